@@ -269,6 +269,10 @@ fn simplify(whole: &mut WholeScenario) -> BTreeSet<&'static str> {
         whole.set_trunks(&channel.name, None);
         whole.set_preferred_agents(&channel.name, Vec::new());
     }
+    note("demand.turns", whole.has_turns());
+    for demand in whole.base().demand.clone() {
+        whole.set_turns(&demand.name, None);
+    }
     let scenario = whole.base_mut();
     (scenario.warm_up, scenario.cool_down, scenario.at_end) = (Span::default(), Span::default(), AtEnd::Finish);
     (scenario.plan, scenario.fairness) = (None, None);

@@ -126,7 +126,11 @@ fn a_scenario_is_written_and_converted_without_loss() {
         let by_parts =
             ok(Setup::with_policy(setup.scenario().clone(), "", "", setup.policy().clone())).with_options(setup.options());
         let by_parts = ok(by_parts.with_peak_plans(setup.peak_plans().to_vec(), setup.peak_periods().to_vec()));
-        assert_eq!(run(&by_parts, seed, 1).digest, run(&setup, seed, 1).digest, "seed {seed}");
+        // The released parts have no place for turns.
+        let mut single = whole.clone();
+        single.set_turns("support", None);
+        let single = ok(Setup::from_whole(single, "", "", setup.whole_policy().clone()));
+        assert_eq!(run(&by_parts, seed, 1).digest, run(&single, seed, 1).digest, "seed {seed}");
     }
 }
 

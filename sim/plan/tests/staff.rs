@@ -3,12 +3,13 @@
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use tidegate_plan::backtest::{self, BacktestError, backtest};
-use tidegate_plan::staff::{Interval, Method, Options, StaffError, Staffed, staff, staff_fitted};
+use tidegate_plan::staff::{Deferred, Interval, Method, Options, StaffError, Staffed, staff, staff_fitted};
 use tidegate_sim::calibrate::read::{ReadReport, Sink};
 use tidegate_sim::calibrate::{At, Ended, History, Observed, Service, Standing, calibrate};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::kernel::{Mrg32k3a, Streams};
 use tidegate_sim::run::{Alone, Crew, Part, RunConfig, simulate};
+use tidegate_sim::scenario::WholeScenario;
 
 /// Monday, 1 March 2027, 08:00.
 const MONDAY_S: i64 = 1_803_888_000;
@@ -258,4 +259,45 @@ fn a_backtest_is_close_on_a_steady_centre_and_does_not_see_the_predicted_days() 
 
     let one_day = backtest(&call_log(1, |_| 240.0, "calls"), &backtest::Options::default(), &Alone);
     assert_eq!(one_day, Err(BacktestError::TooShort { days: 1 }));
+}
+
+#[test]
+fn mail_of_several_turns_is_staffed_for_all_of_them() {
+    // Eight hours with a busy morning: 480 conversations of six minutes a turn.
+    let volumes = [[40.0; 8], [20.0; 8]].concat();
+    let plan = |turns: Option<f64>| {
+        let mut options = Options::new(0.9, 7_200.0);
+        let deferred = options.deferred.insert(Deferred::default());
+        (deferred.turns, deferred.reply_after_s, deferred.assignee_wait_s) =
+            (turns, turns.and(Some(3_600.0)), turns.and(Some(600.0)));
+        options.replications = Some(24);
+        staff(&half_hours(&volumes, 360.0), &options, &Alone)
+    };
+    let (single, several) = (plan(None).expect("a plan"), plan(Some(2.5)).expect("a plan"));
+    near(single.total().agent_hours, 54.0, 6.0);
+    near(several.total().agent_hours, 129.0, 9.0);
+    near(several.offered, 480.0, 1e-6);
+    assert!(matches!(plan(Some(0.5)), Err(StaffError::Option { .. })));
+
+    // The fourth of five such days in a row, with other customers.
+    let service_level = |staffed: &Staffed| {
+        let agents: Vec<u32> = staffed.intervals.iter().map(|interval| interval.agents).collect();
+        let text = format!(
+            "name = 'mail'\npolicy = 'p'\nlength = '40h'\nwarm_up = '24h'\ncool_down = '8h'\nwithin = '2h'\n\
+             [[demand]]\nname = 'mail'\narrivals = {{ grid = '30min', contacts = {:?} }}\nturns = 2.5\n\
+             handle = {{ kind = 'exponential', mean = '6min' }}\nreply_after = {{ kind = 'exponential', mean = '1h' }}\n\
+             [[group]]\nname = 'all'\nstaffing = {{ grid = '30min', by_interval = {:?} }}\n",
+            volumes.repeat(5),
+            agents.repeat(5)
+        );
+        let policy = "name = 'p'\ndefault_queue = 'mail'\ndefault_class = 'all'\nclass = [{ name = 'all' }]\n\
+                      queue = [{ name = 'mail', async = true, assignee_wait = '10min' }]";
+        let scenario = WholeScenario::parse("s", &text).expect("a scenario");
+        let setup = Setup::from_policy_text(scenario, "s", &text, "p", policy).expect("a setup");
+        let counts = (0..20).map(|number| setup.replicate(77, number, false, &mut setup.tallies()).demands[0].counts);
+        let (within, offered) = counts.fold((0, 0), |sum, counts| (sum.0 + counts.served_within, sum.1 + counts.offered));
+        within as f64 / offered as f64
+    };
+    let (enough, too_few) = (service_level(&several), service_level(&single));
+    assert!(enough >= 0.9 && too_few < 0.1, "{enough}, {too_few}");
 }

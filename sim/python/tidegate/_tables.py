@@ -81,6 +81,9 @@ def staff(
     open: str | None = None,
     backlog: float = 0,
     backlog_days: int | None = None,
+    turns: float | None = None,
+    reply_after_s: float | None = None,
+    assignee_wait_s: float | None = None,
     aht_s: float | None = None,
     patience_s: float | None = None,
     shrinkage: float | None = None,
@@ -107,10 +110,15 @@ def staff(
     ``columns`` names what the reader does not recognise, such as ``{"offered": "NCO"}``.
     With ``target=None`` only ``max_asa_s`` and ``max_abandonment`` are targets. With ``deferred`` the contacts can wait, as e-mail
     can, for opening hours such as ``open="Mon-Fri 09:00-18:00"``, and a ``backlog`` is cleared in ``backlog_days`` open days.
+    A conversation may have several ``turns`` of one AHT each, which come ``reply_after_s`` after an answer and wait for its agent
+    for ``assignee_wait_s``.
     """
     _check_targets(target, max_asa_s, max_abandonment)
     if not deferred and (open or backlog):
         raise InputError("open and backlog need deferred=True")
+    later = {"turns": turns, "reply_after_s": reply_after_s, "assignee_wait_s": assignee_wait_s}
+    if not deferred and any(value is not None for value in later.values()):
+        raise InputError("turns, reply_after_s and assignee_wait_s need deferred=True")
     library = choose(frames, table)
     data, hints = read_table(table, interval_s, dates, columns, unit)
     options = {
@@ -118,7 +126,7 @@ def staff(
         "ignore_service_level": target is None,
         "max_asa_s": max_asa_s,
         "max_abandonment": max_abandonment,
-        "deferred": {"open": open, "backlog": backlog, "backlog_days": backlog_days} if deferred else None,
+        "deferred": {"open": open, "backlog": backlog, "backlog_days": backlog_days, **later} if deferred else None,
         "within_s": within_s,
         "aht_s": aht_s,
         "patience_s": patience_s,

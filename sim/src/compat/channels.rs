@@ -40,17 +40,17 @@ fn append_settings(channels: &mut Vec<Channel>, settings: &ChannelSettings) {
     channels.extend(entries);
 }
 
-/// Takes over the trunks and preferred agents. A [`Scenario`] has no peak periods.
+/// Takes over the trunks and preferred agents. A [`Scenario`] has no peak periods and no turns.
 impl From<Scenario> for WholeScenario {
     fn from(mut base: Scenario) -> Self {
         let channels = settings(&base.channel);
         base.channel.retain(is_channel);
-        Self { base, channels, peak_periods: Vec::new() }
+        Self { base, channels, peak_periods: Vec::new(), turns: Default::default() }
     }
 }
 
 impl WholeScenario {
-    /// The scenario as [`parse`](super::parse) gives it: with trunks and preferred agents, and without peak periods.
+    /// The scenario as [`parse`](super::parse) gives it: with trunks and preferred agents, and without peak periods and turns.
     pub fn to_released(&self) -> Scenario {
         let mut scenario = self.base.clone();
         append_settings(&mut scenario.channel, &self.channels);

@@ -16,7 +16,7 @@ use tidegate_core::policy::{FileFaults, Options, PeakPlan, QueueRouting, WholePo
 use tidegate_model::TenantId;
 use tidegate_model::policy::{Policy, Queue};
 
-/// As [`WholeScenario::parse`], without the peak periods.
+/// As [`WholeScenario::parse`], without the peak periods and turns.
 ///
 /// # Errors
 /// Every fault found.
@@ -93,12 +93,16 @@ pub(crate) struct ReleasedParts {
 }
 
 impl Setup {
-    /// As [`Self::from_policy_text`]. The peak periods are read from `text`.
+    /// As [`Self::from_policy_text`]. The peak periods and turns are read from `text`.
     ///
     /// # Errors
     /// [`SetupError`], with every fault of the part that is wrong.
     pub fn new(scenario: Scenario, file: &str, text: &str, policy_file: &str, policy_text: &str) -> Result<Self, SetupError> {
-        let whole = WholeScenario { peak_periods: peak_periods(text), ..scenario.clone().into() };
+        let mut whole = WholeScenario::from(scenario.clone());
+        let has_more = text.contains("peak_plan") || text.contains("turns");
+        if let Some(read) = has_more.then(|| WholeScenario::read(text).ok()).flatten() {
+            (whole.peak_periods, whole.turns) = (read.peak_periods, read.turns);
+        }
         let mut setup = Self::from_policy_text(whole, file, text, policy_file, policy_text)?;
         setup.released.scenario = scenario.into();
         Ok(setup)
@@ -134,7 +138,7 @@ impl Setup {
         Ok(self)
     }
 
-    /// [`Self::whole_scenario`] without its peak periods.
+    /// [`Self::whole_scenario`] without its peak periods and turns.
     pub fn scenario(&self) -> &Scenario {
         self.released.scenario.get_or_init(|| self.scenario.to_released())
     }

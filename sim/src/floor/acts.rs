@@ -61,6 +61,9 @@ impl Floor<'_> {
 
     #[inline]
     fn begins(&mut self, slot: u32, now: u64) {
+        if self.setup.has_turns {
+            self.draw_turns(slot, now);
+        }
         if !self.takes_trunk(slot, now) {
             return;
         }
@@ -100,6 +103,9 @@ impl Floor<'_> {
         let contact = &mut self.contacts[slot as usize];
         contact.ticket = ticket.0;
         contact.state = State::Waiting;
+        if contact.has_turns {
+            self.conversations.set_kind(slot, self.distributor.async_kind(ticket));
+        }
         match self.owner.get_mut(ticket.0 as usize) {
             Some(owner) => *owner = slot,
             None => self.owner.push(slot),
@@ -261,7 +267,7 @@ impl Floor<'_> {
     pub(super) fn looks(&mut self, agent: u32, now: u64) {
         let Agent { open, seat, group } = self.view(agent);
         let (true, Some(seat)) = (open, seat) else { return };
-        if self.distributor.has_routing() {
+        if self.searches_in_full {
             while self.looks_once(agent, now) {}
             return;
         }
@@ -314,7 +320,7 @@ impl Floor<'_> {
 
     /// What is served may give way where an offer did not: the agent looks once more.
     #[inline]
-    fn may_give_way(&mut self, agent: u32, now: u64) {
+    pub(super) fn may_give_way(&mut self, agent: u32, now: u64) {
         if self.parks {
             self.looks(agent, now);
             self.resumes(agent, now);
@@ -331,10 +337,7 @@ impl Floor<'_> {
         let group = &self.setup.groups[g];
         agent.held -= 1;
         agent.takes(&mut self.areas[g], now);
-        let mut factor = agent.factor * group.handle_factor[d];
-        if let Some((extra, over)) = group.learning {
-            factor *= 1.0 + extra * libm::exp(-f64::from(agent.served) / over);
-        }
+        let mut factor = group.factor(agent.factor, agent.served, d);
         agent.served += 1;
         if contact.called_back
             && contact.fate.not_reached
@@ -370,6 +373,9 @@ impl Floor<'_> {
         let others = beside.len().saturating_sub(1 + parked.len());
         for &slot in &beside {
             let contact = &mut self.contacts[slot as usize];
+            if contact.state == State::Pending {
+                continue;
+            }
             let curve = &self.setup.demands[usize::from(contact.demand)].slow_down;
             contact.work = (contact.work - (now - contact.since) as f64 * contact.pace).max(0.0);
             contact.since = now;
@@ -395,6 +401,9 @@ impl Floor<'_> {
     /// A segment ends: the contact leaves or is handed on, the seat wraps up.
     #[inline]
     pub(super) fn ends(&mut self, slot: u32, now: u64) {
+        if self.contacts[slot as usize].has_turns && self.awaits_reply(slot, now) {
+            return;
+        }
         let Contact { number, agent, demand, fate, called_back, wrap_up, .. } = self.contacts[slot as usize];
         let demand = &self.setup.demands[usize::from(demand)];
         self.tell(Happened::Ends { at_ms: now, contact: number, agent });
@@ -435,6 +444,7 @@ impl Floor<'_> {
         next.fate.transfers = false;
         self.coming[to].again.draw_work(&mut next, &self.setup.demands[to], now);
         let slot = self.place(next);
+        self.draw_turns(slot, now);
         self.asks(slot, Some(SeatId(u64::from(contact.agent) + 1)), now);
     }
 
@@ -495,6 +505,12 @@ impl Floor<'_> {
         let number = contact.number;
         self.tell(Happened::Releases { at_ms: now, contact: number, agent: id });
         self.forget(slot);
+        self.frees_units(id, number, units, now);
+    }
+
+    /// An agent's claim on a contact is over. They look for the next one, or leave.
+    #[inline(always)]
+    pub(super) fn frees_units(&mut self, id: u32, number: u64, units: u16, now: u64) {
         let agent = &mut self.agents[id as usize];
         agent.held -= 1;
         if let Some(seat) = agent.seat {
@@ -512,13 +528,19 @@ impl Floor<'_> {
     /// Brings an agent's seat in line with his presence; if it opened, he looks for contacts.
     pub(super) fn settle(&mut self, id: u32, now: u64) {
         let agent = &mut self.agents[id as usize];
-        let (g, was_open) = (usize::from(agent.group), agent.open);
+        let (g, was_open, had_seat) = (usize::from(agent.group), agent.open, agent.seat.is_some());
         let opened = agent.settle(id, &self.setup.groups[g].profile, &mut self.distributor, &mut self.areas[g], now);
+        let (is_open, has_seat) = (agent.open, agent.seat.is_some());
         if opened {
             self.tell(Happened::Opens { at_ms: now, agent: id });
-            self.looks(id, now);
-        } else if was_open && !self.agents[id as usize].open {
+        } else if was_open && !is_open {
             self.tell(Happened::Shuts { at_ms: now, agent: id });
+        }
+        if self.setup.has_turns && has_seat != had_seat {
+            self.reviews_turns_of(id, now);
+        }
+        if opened {
+            self.looks(id, now);
         }
     }
 

@@ -24,6 +24,10 @@ pub(super) enum State {
     Offered,
     /// In service.
     Served,
+    /// Between two turns: it waits for its customer.
+    Pending,
+    /// A later turn waits, outside its queue, for an assignee who is signed out.
+    Aside,
     /// Gone; its seat wraps up, or idles unseen.
     After,
 }
@@ -99,6 +103,8 @@ pub(super) struct Contact {
     pub waits_in_area: bool,
     /// Holds a line of the channel that it came on.
     pub has_trunk: bool,
+    /// Its demand has later turns.
+    pub has_turns: bool,
 }
 
 impl Contact {
@@ -137,6 +143,7 @@ impl Contact {
         called_back: false,
         waits_in_area: false,
         has_trunk: false,
+        has_turns: false,
     };
 }
 

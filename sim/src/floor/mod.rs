@@ -8,7 +8,7 @@
 //! - `roster`: who comes and goes when; `people`: seats as agents hold them;
 //! - `contact`: one customer's state and the draws that came with it;
 //! - `play`: the loop over three sources of time; `acts`: what each event does; `away`: agents who leave their desk; `pools`: AI
-//!   agents; `trunks`: limited lines; `peak`: peak plans;
+//!   agents; `trunks`: limited lines; `peak`: peak plans; `turns`: conversations of several turns;
 //! - `resume`: a run that starts from a live state;
 //! - `outcome`: what is counted; `waits`: how long people waited, by day; `fair`: how evenly agents were busy.
 //!
@@ -29,6 +29,7 @@ mod roster;
 mod routing;
 mod setup;
 mod trunks;
+mod turns;
 mod waits;
 
 pub use outcome::{DemandOutcome, FairnessOutcome, GroupOutcome, IntervalOutcome, Replication};

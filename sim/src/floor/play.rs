@@ -12,6 +12,7 @@ use super::people::{Agent, Areas};
 use super::pools::Pool;
 use super::roster::Change;
 use super::setup::Setup;
+use super::turns::Conversations;
 use super::waits::WaitCounts;
 use crate::kernel::sample::{Uniform, pick};
 use crate::kernel::{Agenda, EntryId, Mrg32k3a, Purpose, Stream, Streams};
@@ -117,6 +118,29 @@ pub enum Happened {
         /// To whom.
         agent: u32,
     },
+    /// An agent has answered in an asynchronous queue, and is free until the customer writes again.
+    Snoozes {
+        /// When.
+        at_ms: u64,
+        /// Whose conversation.
+        contact: u64,
+        /// Its assignee.
+        agent: u32,
+    },
+    /// The customer of a snoozed conversation writes again.
+    Wakes {
+        /// When.
+        at_ms: u64,
+        /// Who.
+        contact: u64,
+    },
+    /// An agent has finished their last contact and signs out. Only a scenario with turns reports it.
+    SignsOut {
+        /// When.
+        at_ms: u64,
+        /// Who.
+        agent: u32,
+    },
 }
 
 /// Kinds of entries in the agenda.
@@ -130,6 +154,8 @@ pub(super) mod kind {
     pub(in crate::floor) const COMES: u8 = 6;
     pub(in crate::floor) const BOT: u8 = 7;
     pub(in crate::floor) const CALLBACK: u8 = 8;
+    pub(in crate::floor) const REPLY: u8 = 11;
+    pub(in crate::floor) const ASIDE: u8 = 12;
     /// Of an agent,
     pub(in crate::floor) const AT_DESK: u8 = 9;
     /// of an AI pool; all others are of a contact.
@@ -143,6 +169,9 @@ pub(super) struct Floor<'s> {
     pub distributor: Distributor,
     /// Whether the policy parks contacts.
     pub parks: bool,
+    /// Whether an agent's search covers more than the lanes: routing settings, or turns of their own.
+    pub searches_in_full: bool,
+    pub conversations: Conversations,
     pub agenda: Agenda,
     pub contacts: Vec<Contact>,
     pub free: Vec<u32>,
@@ -305,6 +334,8 @@ impl<'s> Floor<'s> {
             tallies,
             observer,
             parks: distributor.parks(),
+            searches_in_full: distributor.has_routing() || setup.has_turns,
+            conversations: Conversations::new(setup, |entity| stream(Purpose::Fate, entity)),
             distributor,
             agents,
             coming,
@@ -407,6 +438,8 @@ impl<'s> Floor<'s> {
             kind::ACCEPT => self.accepts(slot, now),
             kind::COMES => self.comes_again(slot, now),
             kind::BOT => self.bot_ends(slot, now),
+            kind::REPLY => self.replies(slot, now),
+            kind::ASIDE => self.searches_for_turn(slot, now),
             _ => self.is_offered_callback(slot, now),
         }
         self.shed();

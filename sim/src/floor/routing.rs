@@ -63,9 +63,13 @@ impl Floor<'_> {
         }
     }
 
-    /// An agent looks for one contact that waits, or else for one that has offers out. Whether they found one.
+    /// An agent looks for a turn of their own, then for one contact that waits, or else for one that has offers out. Whether they found one.
     pub(super) fn looks_once(&mut self, agent: u32, now: u64) -> bool {
         let (at, Some(seat)) = (Timestamp(now), self.agents[agent as usize].seat) else { return false };
+        if let Some(choice) = self.setup.has_turns.then(|| self.distributor.find_woken(seat, at)).flatten() {
+            self.returns_to_assignee(&choice, now);
+            return true;
+        }
         let waiting = self.distributor.find_contact(seat, at).choice;
         let found = waiting.or_else(|| self.distributor.find_offered_contact(seat, at));
         let Some(choice) = found.filter(|choice| !self.distributor.holds_back(choice, at)) else { return false };

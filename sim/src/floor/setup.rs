@@ -74,6 +74,14 @@ pub(super) struct CallbackSetup {
 }
 
 #[derive(Clone, Debug)]
+pub(super) struct TurnsSetup {
+    /// Above 1.
+    pub mean: f64,
+    pub reply_after: Sampler,
+    pub is_email: bool,
+}
+
+#[derive(Clone, Debug)]
 pub(super) struct DemandSetup {
     pub queue: QueueName,
     pub class: ClassName,
@@ -93,6 +101,7 @@ pub(super) struct DemandSetup {
     /// Share, and the demand.
     pub transfer: Option<(f64, usize)>,
     pub callback: Option<CallbackSetup>,
+    pub turns: Option<TurnsSetup>,
     /// Factors beside 0, 1, 2 … others; empty for none.
     pub slow_down: Vec<f64>,
     /// Its channel, if that has limited trunks.
@@ -126,6 +135,18 @@ pub(super) struct GroupSetup {
     pub factors: Vec<f64>,
     /// (extra, over).
     pub learning: Option<(f64, f64)>,
+}
+
+impl GroupSetup {
+    /// The multiplier on a demand's handle time, for an agent with this factor of their own who has served so many contacts.
+    #[inline(always)]
+    pub(super) fn factor(&self, own: f64, served: u32, demand: usize) -> f64 {
+        let mut factor = own * self.handle_factor[demand];
+        if let Some((extra, over)) = self.learning {
+            factor *= 1.0 + extra * libm::exp(-f64::from(served) / over);
+        }
+        factor
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -162,6 +183,7 @@ pub struct Setup {
     pub(super) grid_ms: u64,
     pub(super) intervals: usize,
     pub(super) by_demand: bool,
+    pub(super) has_turns: bool,
 }
 
 impl Setup {
@@ -208,8 +230,10 @@ impl Setup {
         let waiting: u64 = queues.iter().map(|queue| u64::from(queue.length_max)).sum();
         // A demand has lanes in every queue that it can overflow into.
         let overflows = queues.iter().filter(|queue| queue.overflow.is_some()).count();
+        let has_turns = whole.has_turns();
         let limits = MarketLimits {
-            tickets: waiting.min(TICKETS_MAX) as u32,
+            // A full queue refuses no later turn.
+            tickets: if has_turns { TICKETS_MAX } else { waiting.min(TICKETS_MAX) } as u32,
             seats: roster.agents() as u32 + 1,
             lanes: (demands.len() * steps * 2 * (1 + overflows)).min(u16::MAX.into()) as u32 + 1,
             // What a seat has room for is part of its profile where the policy parks contacts.
@@ -235,6 +259,7 @@ impl Setup {
             grid_ms,
             intervals,
             by_demand: false,
+            has_turns,
         };
         setup.prepare_peak_plans();
         Ok(setup)
@@ -350,7 +375,14 @@ fn demand(whole: &WholeScenario, i: usize) -> Result<DemandSetup, SetupError> {
     let slow_down = slow_down.filter(|channel| (trunks.is_none() && preferred.is_empty()) || channel.slow_down.len() > 1);
     let symbol = |name: &str| SkillName::of(name);
     let pool = scenario.ai.iter().enumerate().find_map(|(at, pool)| Some((at, *pool.containment.get(&demand.name)?)));
+    let turns = whole.turns(&demand.name).filter(|turns| turns.mean() > 1.0);
+    let reply_after = optional("reply_after", &turns.and_then(|turns| turns.reply_after().cloned()))?;
     Ok(DemandSetup {
+        turns: turns.zip(reply_after).map(|(turns, reply_after)| TurnsSetup {
+            mean: turns.mean(),
+            reply_after,
+            is_email: turns.is_email(),
+        }),
         queue: QueueName::of(demand.queue_name()),
         class: demand.class.as_deref().map_or(ClassName::NONE, ClassName::of),
         weight: demand.weight,

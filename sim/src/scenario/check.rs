@@ -250,6 +250,9 @@ fn whole(whole: &WholeScenario, faults: &mut Faults<'_>) {
     }
     for (i, demand) in scenario.demand.iter().enumerate() {
         demand_alone(&format!("demand[{i}]"), demand, scenario, faults);
+        if let Some(turns) = whole.turns(&demand.name) {
+            turns.check(&format!("demand[{i}]"), faults);
+        }
     }
     let mut agents = 0;
     for (i, group) in scenario.group.iter().enumerate() {

@@ -24,6 +24,7 @@ mod rules;
 pub(crate) mod serving;
 mod spread;
 pub(crate) mod spread_kind;
+mod turns;
 mod whole;
 mod work;
 
@@ -43,6 +44,7 @@ pub use quantity::{ClockTime, QuantityError, Rate, SPAN_MAX_S, Span};
 pub use rules::{BreakRule, Cover, People, ShiftRule};
 pub use spread::{Part, Spread};
 pub(crate) use spread_kind::SpreadKind;
+pub use turns::Turns;
 pub use whole::WholeScenario;
 pub use work::{BREAKS_MAX, KINDS_MAX, PEOPLE_MAX};
 
@@ -50,5 +52,6 @@ pub use work::{BREAKS_MAX, KINDS_MAX, PEOPLE_MAX};
 pub fn schema() -> serde_json::Value {
     let mut schema = schemars::schema_for!(Scenario).to_value();
     peak_plans::add_to_schema(&mut schema);
+    turns::add_to_schema(&mut schema);
     schema
 }

@@ -3,20 +3,25 @@
 use super::channel::{ChannelSettings, ChannelTable, PreferredAgent};
 use super::fair::FairnessGoals;
 use super::file::Scenario;
+use super::groups::{AiPool, Group};
 use super::peak_plans::{self, PeakPeriod};
 use super::plan::Plan;
+use super::turns::{self, DemandTable, Turns};
 use serde::de::{Error as _, IntoDeserializer as _};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use toml::de::DeTable;
+use std::collections::BTreeMap;
+use toml::de::{DeTable, DeValue};
 
 /// Everything that a scenario file says.
 ///
-/// Pass this value on, and not its [`base`](Self::base): the base alone has no trunks, preferred agents or peak periods.
+/// Pass this value on, and not its [`base`](Self::base): the base alone has no trunks, preferred agents, turns or peak periods.
 #[derive(Clone, Debug, PartialEq)]
 pub struct WholeScenario {
     pub(crate) base: Scenario,
     pub(crate) channels: ChannelSettings,
     pub(crate) peak_periods: Vec<PeakPeriod>,
+    /// By the demand's name.
+    pub(crate) turns: BTreeMap<String, Turns>,
 }
 
 impl WholeScenario {
@@ -25,7 +30,7 @@ impl WholeScenario {
         &self.base
     }
 
-    /// The same, to change. A channel's trunks and preferred agents are found by its name, so set them again after a rename.
+    /// The same, to change. Trunks, preferred agents and turns are found by name, so set them again after a rename.
     pub const fn base_mut(&mut self) -> &mut Scenario {
         &mut self.base
     }
@@ -33,7 +38,7 @@ impl WholeScenario {
     /// The same settings with a changed copy of the [`base`](Self::base).
     #[must_use]
     pub fn with_base(&self, base: Scenario) -> Self {
-        Self { base, channels: self.channels.clone(), peak_periods: self.peak_periods.clone() }
+        Self { base, channels: self.channels.clone(), peak_periods: self.peak_periods.clone(), turns: self.turns.clone() }
     }
 
     /// The number of trunks of a channel; `None` for no limit.
@@ -63,6 +68,22 @@ impl WholeScenario {
         self.channels.preferred_agents.extend((!agents.is_empty()).then(|| (channel.to_owned(), agents)));
     }
 
+    /// How a demand's conversations go on after the first answer; `None` if they end with it.
+    pub fn turns(&self, demand: &str) -> Option<&Turns> {
+        self.turns.get(demand)
+    }
+
+    /// Whether any demand has more than one turn.
+    pub fn has_turns(&self) -> bool {
+        self.base.demand.iter().filter_map(|demand| self.turns(&demand.name)).any(|turns| turns.mean() > 1.0)
+    }
+
+    /// Replaces the turns of one of the scenario's demands.
+    pub fn set_turns(&mut self, demand: &str, turns: Option<Turns>) {
+        self.turns.remove(demand);
+        self.turns.extend(turns.map(|turns| (demand.to_owned(), turns)));
+    }
+
     /// When the policy's peak plans are switched on.
     pub fn peak_periods(&self) -> &[PeakPeriod] {
         &self.peak_periods
@@ -84,15 +105,24 @@ impl WholeScenario {
     /// Reads a text without checking it. Errors keep their place in the text, which [`Deserialize`] cannot do.
     pub(crate) fn read(text: &str) -> Result<Self, toml::de::Error> {
         let mut document = DeTable::parse(text)?;
+        let mut turns = Vec::new();
+        if let Some(DeValue::Array(demands)) = document.get_mut().get_mut("demand").map(|demands| demands.get_mut()) {
+            for demand in demands.iter_mut() {
+                if let DeValue::Table(table) = demand.get_mut() {
+                    turns.push(Turns::take(|key| table.remove(key).map(|value| value.into_deserializer()))?);
+                }
+            }
+        }
         let mut take = |key: &str| document.get_mut().remove(key).map(|tables| tables.into_deserializer());
         let periods = take(peak_plans::KEY).map(Vec::deserialize).transpose()?;
         let channels = take("channel").map(Vec::deserialize).transpose()?;
-        Ok(Self::of_tables(Scenario::deserialize(toml::de::Deserializer::from(document))?, channels, periods))
+        Ok(Self::of_tables(Scenario::deserialize(toml::de::Deserializer::from(document))?, channels, periods, turns))
     }
 
-    fn of_tables(base: Scenario, channels: Option<Vec<ChannelTable>>, periods: Option<Vec<PeakPeriod>>) -> Self {
+    fn of_tables(base: Scenario, channels: Option<Vec<ChannelTable>>, periods: Option<Vec<PeakPeriod>>, turns: Vec<Turns>) -> Self {
+        let turns = turns::by_name(&base.demand, turns);
         let (channel, channels) = ChannelSettings::split(channels.unwrap_or_default());
-        Self { base: Scenario { channel, ..base }, channels, peak_periods: periods.unwrap_or_default() }
+        Self { base: Scenario { channel, ..base }, channels, peak_periods: periods.unwrap_or_default(), turns }
     }
 }
 
@@ -101,7 +131,10 @@ impl<'de> Deserialize<'de> for WholeScenario {
         let read = |mut document: serde_json::Map<String, serde_json::Value>| {
             let periods = document.remove(peak_plans::KEY).map(Vec::deserialize).transpose()?;
             let channels = document.remove("channel").map(Vec::deserialize).transpose()?;
-            serde_json::from_value(document.into()).map(|base| Self::of_tables(base, channels, periods))
+            let demands = document.get_mut("demand").and_then(serde_json::Value::as_array_mut).into_iter().flatten();
+            let tables = demands.filter_map(serde_json::Value::as_object_mut);
+            let turns = tables.map(|table| Turns::take(|key| table.remove(key))).collect::<Result<Vec<_>, _>>()?;
+            serde_json::from_value(document.into()).map(|base| Self::of_tables(base, channels, periods, turns))
         };
         read(Deserialize::deserialize(deserializer)?).map_err(D::Error::custom)
     }
@@ -114,6 +147,11 @@ impl Serialize for WholeScenario {
         struct File<'a> {
             #[serde(flatten)]
             base: Scenario,
+            demand: Vec<DemandTable<'a>>,
+            #[serde(skip_serializing_if = "Vec::is_empty")]
+            group: Vec<Group>,
+            #[serde(skip_serializing_if = "Vec::is_empty")]
+            ai: Vec<AiPool>,
             #[serde(skip_serializing_if = "Vec::is_empty")]
             channel: Vec<ChannelTable>,
             #[serde(skip_serializing_if = "<[_]>::is_empty")]
@@ -125,7 +163,19 @@ impl Serialize for WholeScenario {
         }
         let mut base = self.base.clone();
         let channel = self.channels.join(std::mem::take(&mut base.channel));
-        File { channel, peak_plan: &self.peak_periods, plan: base.plan.take(), fairness: base.fairness.take(), base }
-            .serialize(serializer)
+        let demands = std::mem::take(&mut base.demand).into_iter();
+        let demand = demands.map(|demand| DemandTable { turns: self.turns(&demand.name), demand }).collect();
+        let (group, ai) = (std::mem::take(&mut base.group), std::mem::take(&mut base.ai));
+        File {
+            demand,
+            group,
+            ai,
+            channel,
+            peak_plan: &self.peak_periods,
+            plan: base.plan.take(),
+            fairness: base.fairness.take(),
+            base,
+        }
+        .serialize(serializer)
     }
 }

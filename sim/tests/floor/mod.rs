@@ -10,6 +10,7 @@
 //! - `percentiles`: so do those of percentiles of waits;
 //! - `examples`: every scenario of the repository runs and accounts for every contact;
 //! - `handed_on`: waits for a further agent;
+//! - `turns`: conversations of several turns, and waits for an assignee;
 //! - `machines`: how sure AI pools are, and what they may ask in a minute;
 //! - `fairness`: how evenly equal agents are busy, waits by class, goals of both;
 //! - `reckoned`: how long a run to a precision takes is foreseen;
@@ -36,4 +37,5 @@ mod percentiles;
 mod published;
 mod reckoned;
 mod steady;
+mod turns;
 mod workload;

@@ -163,6 +163,8 @@ struct Twin {
     command: u64,
     /// By contact of the floor: what the tenant decided, (agent, when, offer).
     met: std::collections::BTreeMap<u64, (u32, u64, OfferId)>,
+    /// Decisions for a turn that already had one.
+    repeated: usize,
     inner: std::collections::BTreeMap<u64, AccountId>,
     /// Contacts that got a peak plan's offer.
     offered: std::collections::BTreeSet<u64>,
@@ -171,13 +173,14 @@ struct Twin {
 }
 
 impl Twin {
-    fn new(setup: &Setup, policy: &Policy) -> Self {
+    fn new(setup: &Setup, plan: &[u8]) -> Self {
         let tenant = Tenant::new(TenantId(1), Limits::SMALL, Guard::none());
         let mut twin = Self {
             tenant,
             seq: 0,
             command: 0,
             met: Default::default(),
+            repeated: 0,
             inner: Default::default(),
             offered: Default::default(),
             out: setup.scenario().group.iter().all(|group| group.accept.is_some()).then(Default::default),
@@ -188,13 +191,7 @@ impl Twin {
             let profile = payload::account(&AccountProfile { weight, ..AccountProfile::new("a", Delivery::View) });
             twin.put(0, Input::Admin(Admin::Account { account: AccountId(weight.into()), profile: &profile }));
         }
-        twin.put(
-            0,
-            Input::Admin(Admin::Policy {
-                hash: [7; 32],
-                plan: &tidegate_core::policy::encode_with_peak_plans(policy, setup.options(), setup.peak_plans()),
-            }),
-        );
+        twin.put(0, Input::Admin(Admin::Policy { hash: [7; 32], plan }));
         let mut agent = 0;
         for group in &setup.scenario().group {
             let shifts: u32 = group.staffing.shift.iter().map(|shift| shift.agents).sum();
@@ -217,11 +214,17 @@ impl Twin {
     fn put(&mut self, at: u64, input: Input<'_>) {
         self.seq += 1;
         self.tenant.handle(Timestamp(at), Seq(self.seq), input);
-        let mut offers = Vec::new();
+        let mut offers: Vec<(SeatId, OfferId, ConversationId)> = Vec::new();
         loop {
             while let Some(output) = self.tenant.poll_output() {
                 if let Output::Seat { seat, notice: SeatNotice::Offered { offer, conversation, .. } } = output {
                     offers.push((seat, offer, conversation));
+                } else if let Output::Seat { notice: SeatNotice::Assigned { claim, .. }, .. } = output {
+                    // The tenant accepts a woken contact for its assignee.
+                    if let Some(place) = offers.iter().position(|(_, offer, _)| offer.claim() == claim) {
+                        let (seat, offer, conversation) = offers.remove(place);
+                        self.met.insert(conversation.0 as u64, ((seat.0 - 1) as u32, at, offer));
+                    }
                 } else if let Output::Transcript { conversation, item: Item::PeakOffer { .. }, .. } = output {
                     self.offered.insert(conversation.0 as u64);
                 }
@@ -233,7 +236,7 @@ impl Twin {
                 continue;
             }
             let known = self.met.insert(conversation.0 as u64, ((seat.0 - 1) as u32, at, offer));
-            assert_eq!(known, None, "{conversation:?} was offered twice");
+            self.repeated += usize::from(known.is_some());
             self.seq += 1;
             self.command += 1;
             let accept = SeatInput { seat, command: CommandId::NONE, act: SeatAct::Accept { offer } };
@@ -275,11 +278,18 @@ impl Twin {
 
 /// Differences between the floor's decisions and the tenant's, and how many decisions there were.
 fn compare(setup: &Setup, policy: &Policy) -> (usize, usize) {
+    compare_under(setup, &tidegate_core::policy::encode_with_peak_plans(policy, setup.options(), setup.peak_plans()))
+}
+
+/// As [`compare`], with the tenant's policy encoded.
+fn compare_under(setup: &Setup, plan: &[u8]) -> (usize, usize) {
     let mut happened = Vec::new();
     setup.replicate_observed(5, 0, &mut setup.tallies(), &mut |h| happened.push(h));
-    let mut twin = Twin::new(setup, policy);
+    let mut twin = Twin::new(setup, plan);
     let (mut differences, mut decisions) = (0, 0);
     let (mut preferred, mut offers) = (Vec::new(), 0);
+    // The tenant's decisions and offers of turns that are over.
+    let (mut earlier_met, mut earlier_offers) = (0, 0);
     for h in happened {
         match h {
             Happened::Asks { at_ms, contact, demand } => {
@@ -351,10 +361,31 @@ fn compare(setup: &Setup, policy: &Policy) -> (usize, usize) {
                 twin.until(at_ms);
                 twin.seat(at_ms, agent, SeatAct::Pause { reason: ReasonName::NONE });
             }
+            Happened::Snoozes { at_ms, contact, agent } => {
+                twin.until(at_ms);
+                if let Some(claim) = twin.claim(contact) {
+                    twin.seat(at_ms, agent, SeatAct::Send { claim, body: b"answer" });
+                    twin.seat(at_ms, agent, SeatAct::Snooze { claim, until: None });
+                }
+                earlier_met += usize::from(twin.met.remove(&contact).is_some());
+                if let Some(out) = &mut twin.out {
+                    earlier_offers += out.range((contact, 0)..=(contact, u32::MAX)).count();
+                    out.retain(|(other, _), _| *other != contact);
+                }
+            }
+            Happened::Wakes { at_ms, contact } => {
+                twin.until(at_ms);
+                twin.inbound(at_ms, contact, InboundAct::Message { body: b"question" });
+            }
+            Happened::SignsOut { at_ms, agent } => {
+                twin.until(at_ms);
+                twin.seat(at_ms, agent, SeatAct::SignOut);
+            }
             _ => {}
         }
     }
-    differences += twin.met.len().abs_diff(decisions) + twin.out.map_or(0, |out| out.len().abs_diff(offers));
+    differences += twin.repeated + (earlier_met + twin.met.len()).abs_diff(decisions);
+    differences += twin.out.map_or(0, |out| (earlier_offers + out.len()).abs_diff(offers));
     (differences, decisions)
 }
 
@@ -560,6 +591,52 @@ fn routing_settings_decide_alike_and_each_one_matters() {
     for setting in ROUTING_SETTINGS {
         assert_ne!(digest(&ROUTING.replace(setting, "#")), all, "{setting} changed nothing");
     }
+}
+
+/// A busy hour and a half in which every conversation has several turns, and every queue is asynchronous.
+fn with_turns(policy: &str, scenario: &str) -> Setup {
+    let policy = policy.replace("[[queue]]", "[[queue]]\nasync = true\nassignee_wait = '70s'");
+    let turns = "[[demand]]\nturns = 2.5\nreply_after = { kind = 'exponential', mean = '3min' }";
+    let scenario = scenario.replace("[[demand]]", turns).replace("12/min", "5/min").replace("8/min", "4/min");
+    let scenario = scenario.replace("4/min", "2/min").replace("3/min", "2/min").replace("\"3h\"", "'90min'");
+    // Agents sign out and in again within the wait for them.
+    let staffing = [9, 5, 12, 7, 10, 4, 9, 12, 11].repeat(10);
+    let scenario =
+        scenario.replace("\"30min\", by_interval = [9, 12, 7, 10, 4, 9]", &format!("'1min', by_interval = {staffing:?}"));
+    super::kit::setup(&scenario, &policy)
+}
+
+#[test]
+fn later_turns_wait_for_their_assignee_alike() {
+    let heavy = SCENARIO.replace("class = \"gold\"", "class = 'gold'\nweight = 2");
+    let cases = [
+        ("steps", with_turns(POLICY, SCENARIO)),
+        ("parking", with_turns(MIXED, &format!("{SCENARIO}{LETTERS}"))),
+        ("held capacity", with_turns(&POLICY.replace("\"2min\"", "'20s'"), &heavy)),
+        ("routing", with_turns(&ROUTING.replace("offer_to", "#"), &routing_scenario().replace("accept =", "#"))),
+        ("offers", with_turns(ROUTING, &routing_scenario())),
+    ];
+    let found = cases.map(|(case, setup)| {
+        let (mut assignees, mut by_assignee, mut by_another) = (std::collections::BTreeMap::new(), 0, 0);
+        setup.replicate_observed(5, 0, &mut setup.tallies(), &mut |h| match h {
+            Happened::Snoozes { contact, agent, .. } => _ = assignees.insert(contact, agent),
+            Happened::Meets { contact, agent, .. } if assignees.get(&contact) == Some(&agent) => by_assignee += 1,
+            Happened::Meets { contact, .. } if assignees.contains_key(&contact) => by_another += 1,
+            _ => {}
+        });
+        assert!(by_assignee > 100 && by_another > 50, "{case}: {by_assignee} turns for their assignee, {by_another} for another");
+        (case, compare_under(&setup, &setup.whole_policy().encode(SEM_VERSION)))
+    });
+    assert!(found.iter().all(|(_, (differences, _))| *differences == 0), "differences and decisions: {found:?}");
+}
+
+#[test]
+fn another_wait_for_the_assignee_would_be_seen() {
+    let setup = with_turns(POLICY, SCENARIO);
+    let mut other = setup.whole_policy().clone();
+    other.set_async_queue("sales", other.async_queue("sales").map(|queue| queue.with_assignee_wait(Some(Millis(69_000)))));
+    let (differences, decisions) = compare_under(&setup, &other.encode(SEM_VERSION));
+    assert!(differences > 0, "a wait of 69 s instead of 70 s changed none of {decisions} decisions");
 }
 
 #[test]

@@ -56,6 +56,15 @@ pub struct Staff {
     /// Open days over which the backlog is cleared [default: all].
     #[arg(long, value_name = "DAYS", requires = "backlog", value_parser = clap::value_parser!(u16).range(1..))]
     backlog_days: Option<u16>,
+    /// With --deferred: mean number of answers in a conversation, such as 2.5. Each takes the AHT [default: 1].
+    #[arg(long, value_name = "ANSWERS", requires = "deferred")]
+    turns: Option<f64>,
+    /// Mean opening time from an answer to the customer's next message [default: 2h].
+    #[arg(long, value_name = "TIME", requires = "turns", value_parser = values::seconds)]
+    reply_after: Option<f64>,
+    /// Opening time for which a later turn waits for the agent who answered before [default: 8h].
+    #[arg(long, value_name = "TIME", requires = "turns", value_parser = values::seconds)]
+    assignee_wait: Option<f64>,
     /// Mean time that a customer waits before abandoning, such as 120 (seconds) or 2min. Fitted from a call log.
     #[arg(long, value_parser = values::plausible_seconds)]
     patience: Option<f64>,
@@ -197,6 +206,7 @@ fn options(args: &Staff) -> Options {
         let deferred = options.deferred.insert(Deferred::default());
         (deferred.open, deferred.backlog, deferred.backlog_days) =
             (args.open.clone(), args.backlog.unwrap_or(0).into(), args.backlog_days);
+        (deferred.turns, deferred.reply_after_s, deferred.assignee_wait_s) = (args.turns, args.reply_after, args.assignee_wait);
     }
     options.aht_s = args.aht;
     options.patience_s = args.patience;
@@ -335,9 +345,10 @@ fn drop_invented_dates(staffed: &mut Staffed) {
 fn refused(error: StaffError, lang: Lang) -> Failure {
     let (flag, chinese) = match &error {
         StaffError::Cancelled => return Failure::check(lang.say("interrupted; nothing was written", "已中断；没有写入任何文件")),
-        StaffError::NoHandleTime { queue } => {
-            (" (--aht, or --map aht=COLUMN)", format!("技能组“{queue}”有来量但没有处理时长；请添加 AHT 列，或统一指定"))
-        }
+        StaffError::NoHandleTime { queue } => (
+            " (--aht, or --map aht=COLUMN if the file has a row for each interval)",
+            format!("技能组“{queue}”有来量但没有处理时长；请添加 AHT 列，或统一指定"),
+        ),
         StaffError::NoPatience => (" (--patience)", "Erlang A 需要客户放弃前的平均等待时长".into()),
         StaffError::NobodyAbandons => (" (--patience)", "放弃率目标需要客户放弃前的平均等待时长".into()),
         StaffError::NotDeferred => {

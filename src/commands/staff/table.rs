@@ -209,6 +209,12 @@ fn assumptions(staffed: &Staffed, lang: Lang) -> Vec<String> {
             "工作均摊到营业时间内；Erlang C 则随到随处理。非营业时间的来量计入下一次开始营业时，最后一次结束后的来量计入第一次。",
         );
         notes.push(note.to_owned());
+        notes.extend(deferred.turns.filter(|turns| *turns > 1.0).map(|turns| {
+            pick(
+                format!("Each conversation has {turns} turns on average. The AHT shown covers them all; the service level is that of the first response."),
+                format!("每个会话平均 {turns} 轮。所示 AHT 包含所有轮次；服务水平按首次响应计。"),
+            )
+        }));
         let backlog = deferred.backlog;
         notes.extend((backlog > 0.0).then(|| match deferred.backlog_days {
             Some(days) => pick(

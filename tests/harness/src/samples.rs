@@ -84,6 +84,7 @@ hours = "office"
 closed = "<wait|wait|refuse>"
 ?gives_up_after = "<2|4>min"
 ?exclusive = true
+?async = true<|\nassignee_wait = "30s">
 ?selection = "<random|round-robin>"
 [[queue.step]]
 name = "own"
@@ -177,6 +178,7 @@ name = "support"
 arrivals = { contacts = [<8|15>, 10], grid = "10min" }
 handle = { kind = "gamma", mean = "1min", cv = 0.5 }
 ?callback = { after = "1min", accepts = 0.2 }
+?turns = <1.2|1.5>\nreply_after = { kind = "exponential", mean = "1min" }<|\nemail = true>
 
 [[group]]
 name = "seniors"

@@ -108,7 +108,9 @@ impl<'a> Case<'a> {
         Ok(Load {
             by_demand: whole_demands(&scenario).map(|(d, _)| of(d)).collect(),
             busy: (0..scores.first().map_or(0, Vec::len)).map(squares).collect(),
-            known: whole_demands(&scenario).map(|(_, demand)| known_load(&scenario, demand, counted)).collect(),
+            known: whole_demands(&scenario)
+                .map(|(d, demand)| known_load(&scenario, demand, counted).filter(|_| self.turns(d) <= 1.0))
+                .collect(),
         })
     }
 
@@ -223,7 +225,7 @@ impl<'a> Case<'a> {
         let scenario = &self.scenarios[usize::from(!on.has(Cause::Variation))];
         let coming: Vec<Coming<'_>> = scenario.demand.iter().map(|demand| Coming::new(scenario, demand)).collect();
         let weight = |desk: &Desk, window: Window| {
-            let work = |d: usize| coming[d].within(window) * scenario.demand[d].handle.mean_ms() / window.length();
+            let work = |d: usize| coming[d].within(window) * self.turns(d) * scenario.demand[d].handle.mean_ms() / window.length();
             let work: f64 = (0..coming.len()).filter(|d| desk.demands[*d]).map(work).sum();
             work + work.sqrt()
         };
@@ -266,7 +268,12 @@ impl<'a> Case<'a> {
     /// Work that a demand is expected to bring by itself, in agents.
     fn expected(&self, d: usize) -> f64 {
         let demand = &self.scenarios[0].demand[d];
-        Coming::new(&self.scenarios[0], demand).within(self.window) * demand.handle.mean_ms() / self.window.length()
+        Coming::new(&self.scenarios[0], demand).within(self.window) * self.turns(d) * demand.handle.mean_ms() / self.window.length()
+    }
+
+    /// The mean number of turns in a demand's conversations.
+    fn turns(&self, d: usize) -> f64 {
+        self.question.setup.whole_scenario().turns(&self.scenarios[0].demand[d].name).map_or(1.0, |turns| turns.mean())
     }
 }
 

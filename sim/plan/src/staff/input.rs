@@ -82,6 +82,15 @@ pub struct Deferred {
     pub backlog: f64,
     /// The open days over which the backlog is cleared evenly. Default: all.
     pub backlog_days: Option<u16>,
+    /// The mean number of answers in a conversation, each of which takes the AHT. The service level is that of the first. Default: 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub turns: Option<f64>,
+    /// With `turns`: the mean opening time from an answer to the customer's next message. Default: 2 hours.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reply_after_s: Option<f64>,
+    /// With `turns`: the opening time for which a later turn waits for its assignee alone. Default: 8 hours.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub assignee_wait_s: Option<f64>,
 }
 
 /// The target and the assumptions. Shares run from 0 to 1.
@@ -190,7 +199,13 @@ impl Options {
         require("the AHT", self.aht_s, &duration, "0.001 to 604800 seconds")?;
         require("the ASA target", self.max_asa_s, &|x| (0.1..=DURATION_MAX_S).contains(&x), "0.1 to 604800 seconds")?;
         require("the abandonment target", self.max_abandonment, &|x| (0.001..1.0).contains(&x), "a share from 0.001 to below 1")?;
-        if let Some(Deferred { backlog, backlog_days, .. }) = self.deferred {
+        if let Some(Deferred { backlog, backlog_days, turns, reply_after_s, assignee_wait_s, .. }) = self.deferred {
+            require("the number of turns", turns, &|x| (1.0..=100.0).contains(&x), "1 to 100")?;
+            for (option, value) in [("the customer's time to reply", reply_after_s), ("the wait for the assignee", assignee_wait_s)]
+            {
+                require(option, value, &|x| (0.0..=DURATION_MAX_S).contains(&x), "0 to 604800 seconds")?;
+                require(option, value, &|_| turns.is_some(), "none without a number of turns")?;
+            }
             require("the backlog", Some(backlog), &|x| (0.0..=1e9).contains(&x), "0 or more contacts")?;
             require("the backlog's days", backlog_days.map(f64::from), &|x| x >= 1.0, "at least 1")?;
             let is_hour = |seconds| seconds >= 3_600.0;

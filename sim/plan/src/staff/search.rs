@@ -6,12 +6,12 @@
 //! above the target at 95 % confidence.
 
 use super::formula::{Pool, service_level};
-use super::workload::{Row, Workload};
+use super::workload::{CONTACTS, Row, Workload, with_lead};
 use super::{Options, Requirement, SIMULATED_CONTACTS_MAX, Simulation, StaffError};
 use tidegate_sim::erlang::{AGENTS_MAX, ErlangError};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::run::{Crew, IntervalSums, PairSums, RunConfig, simulate};
-use tidegate_sim::scenario::Staffing;
+use tidegate_sim::scenario::{Staffing, WholeScenario};
 
 /// The contacts that a search simulates by default: two or three seconds on one core.
 const BUDGET: f64 = 5e6;
@@ -158,16 +158,18 @@ pub(super) fn play(
     let mut sums = vec![IntervalSums::default(); agents.len()];
     for block in &workload.blocks {
         let mut scenario = block.scenario.clone();
-        let by_interval = Some(agents[block.rows.clone()].to_vec());
+        let by_interval = Some(with_lead(&agents[block.rows.clone()], block.lead));
         scenario.group[0].staffing = Staffing { by_interval, grid: Some(scenario.grid), ..Staffing::default() };
-        let setup = Setup::from_whole(scenario.into(), "staffing", "", workload.policy.clone())?;
+        let mut scenario = WholeScenario::from(scenario);
+        scenario.set_turns(CONTACTS, workload.turns.clone());
+        let setup = Setup::from_whole(scenario, "staffing", "", workload.policy.clone())?;
         // Every round and block has customers of its own, and none that `simulate` uses with a small seed.
         let seed = seed ^ (((round + 1) << 32) + block.rows.start as u64).wrapping_mul(0xD1B5_4A32_D192_ED03);
         let part = simulate(&setup, &RunConfig { seed, replications, antithetic: false, precision: None, shard: (1, 1) }, crew);
         if crew.stopped() {
             return Err(StaffError::Cancelled);
         }
-        sums[block.rows.clone()].copy_from_slice(&part.series().intervals);
+        sums[block.rows.clone()].copy_from_slice(&part.series().intervals[block.lead..]);
     }
     Ok(sums)
 }

@@ -7,19 +7,27 @@ use super::input::{DURATION_MAX_S, INTERVALS_MAX, SHRINKAGE, is_shrinkage};
 use super::{Deferred, Interval, Options, StaffError, deferred, result};
 use std::collections::BTreeMap;
 use std::ops::Range;
-use tidegate_core::policy::{QueueSelection, WholePolicy};
+use tidegate_core::policy::{AsyncQueue, QueueSelection, WholePolicy};
+use tidegate_model::Millis;
 use tidegate_model::policy::Selection;
 use tidegate_sim::calibrate::handle::Lengths;
 use tidegate_sim::calibrate::scenario::planned_day;
 use tidegate_sim::calibrate::{Calibration, DayNumber};
 use tidegate_sim::floor::SetupError;
 use tidegate_sim::forecast::ahead::busyness;
-use tidegate_sim::scenario::{Channel, Profile, Scenario, Span, Spread, Staffing, WholeScenario};
+use tidegate_sim::scenario::{Channel, Profile, Scenario, Span, Spread, Staffing, Turns, WholeScenario};
 
 const DAY_S: i64 = 86_400;
 const CV_MAX: f64 = 3.0;
 /// A scenario lasts at most 24 days, so longer runs are cut at their quietest interval between these two lengths.
 const CUT_S: Range<i64> = 7 * DAY_S..21 * DAY_S;
+
+/// The longest warm-up of a block with turns. Together they must fit a scenario.
+const LEAD_MAX_S: f64 = 3.0 * DAY_S as f64;
+/// The default time that a customer takes to reply.
+const REPLY_AFTER_S: f64 = 7_200.0;
+/// The demand and the queue of [`ONE_QUEUE`].
+pub(super) const CONTACTS: &str = "contacts";
 
 /// One queue with exponential handle times. The mean is one second, so that the handle profile holds the AHT.
 const ONE_QUEUE: &str = r#"
@@ -67,6 +75,8 @@ pub(super) struct Block {
     pub rows: Range<usize>,
     /// Complete but for its staffing.
     pub scenario: Scenario,
+    /// The scenario begins with so many of the block's last intervals, as a warm-up.
+    pub lead: usize,
 }
 
 pub(super) struct Workload {
@@ -81,6 +91,8 @@ pub(super) struct Workload {
     pub is_fitted: bool,
     /// The working weeks of the input, where the rows do not show them.
     pub weeks: Option<f64>,
+    /// With turns, the rows have the AHT of a whole conversation, and the blocks that of one turn.
+    pub turns: Option<Turns>,
 }
 
 impl Row {
@@ -169,7 +181,20 @@ impl Workload {
         let early_s = rows.first().filter(|_| deferred.open.is_some()).map_or(0.0, |row| f64::from(row.interval_s) / 2.0);
         let options = Options { within_s: options.within_s - early_s, ..options.clone() };
         let workload = Self::of_rows(rows.iter().zip(0..).map(consecutive).collect(), &options)?;
-        Ok(Self { rows, without_aht: self.without_aht, weeks: Some(result::weeks(&self.rows)), ..workload })
+        let workload = Self { rows, without_aht: self.without_aht, weeks: Some(result::weeks(&self.rows)), ..workload };
+        Ok(workload.with_turns(deferred))
+    }
+
+    /// The same contacts as conversations of several turns, in an asynchronous queue.
+    fn with_turns(mut self, deferred: &Deferred) -> Self {
+        let Some(turns) = deferred.turns.filter(|turns| *turns > 1.0) else { return self };
+        let reply_after = Spread::exponential_seconds(deferred.reply_after_s.unwrap_or(REPLY_AFTER_S).max(1.0));
+        self.turns = Some(Turns::new(turns, reply_after).with_email(true));
+        let wait = deferred.assignee_wait_s.map(|seconds| Millis((seconds * 1e3) as u64));
+        self.policy.set_async_queue(CONTACTS, Some(AsyncQueue::default().with_assignee_wait(wait)));
+        self.rows.iter_mut().for_each(|row| row.aht_s *= turns);
+        self.blocks.iter_mut().for_each(Block::add_lead);
+        self
     }
 
     fn of_rows(rows: Vec<Row>, options: &Options) -> Result<Self, StaffError> {
@@ -244,7 +269,7 @@ impl Workload {
     fn new(rows: Vec<Row>, blocks: Vec<Block>, patience_s: Option<f64>, slow_down: Vec<f64>) -> Result<Self, StaffError> {
         let text = blocks.first().and_then(|block| block.scenario.policy_text.as_deref()).ok_or(StaffError::NoContacts)?;
         let policy = policy(text, &slow_down)?;
-        Ok(Self { rows, blocks, policy, patience_s, slow_down, without_aht: 0, is_fitted: false, weeks: None })
+        Ok(Self { rows, blocks, policy, patience_s, slow_down, without_aht: 0, is_fitted: false, weeks: None, turns: None })
     }
 }
 
@@ -252,8 +277,25 @@ impl Block {
     fn new(mut scenario: Scenario, rows: Range<usize>, grid: Span) -> Self {
         (scenario.grid, scenario.length) = (grid, span(grid.seconds() * rows.len() as f64));
         scenario.demand.iter_mut().flat_map(|demand| &mut demand.arrivals).for_each(|arrivals| arrivals.grid = Some(grid));
-        Self { rows, scenario }
+        Self { rows, scenario, lead: 0 }
     }
+
+    /// The period is taken to repeat, so it begins with the replies to the answers at its end.
+    fn add_lead(&mut self) {
+        let grid_s = self.scenario.grid.seconds();
+        self.lead = self.rows.len().min((LEAD_MAX_S / grid_s) as usize);
+        self.scenario.length = span(grid_s * (self.lead + self.rows.len()) as f64);
+        let demand = &mut self.scenario.demand[0];
+        let contacts = demand.arrivals.as_mut().and_then(|arrivals| arrivals.contacts.as_mut());
+        for values in contacts.into_iter().chain(demand.handle_profile.as_mut().map(|profile| &mut profile.factors)) {
+            *values = with_lead(values.as_slice(), self.lead);
+        }
+    }
+}
+
+/// The last `lead` values, and then all.
+pub(super) fn with_lead<T: Clone>(values: &[T], lead: usize) -> Vec<T> {
+    [&values[values.len() - lead..], values].concat()
 }
 
 /// What the Erlang formulas can use of a calibration.

@@ -67,6 +67,7 @@ ninety-nine = 99th percentile
 longest = Longest
 answer = ASA
 waits-again = Waits after a transfer (not included above)
+later-waits = Waits after a customer's reply or a transfer (not included above)
 handed-on = Transferred
 demands-heading = Volume
 demands = Mean contacts per replication

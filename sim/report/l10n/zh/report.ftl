@@ -67,6 +67,7 @@ ninety-nine = 第 99 百分位
 longest = 最长
 answer = 平均应答速度（ASA）
 waits-again = 转接之后的等待时间（不计入上表）
+later-waits = 客户回复或转接之后的等待时间（不计入上表）
 handed-on = 已转接
 demands-heading = 进线
 demands = 每次重复的平均会话数
