@@ -24,7 +24,7 @@ const ROWS = 20;
 const REQUESTS_MAX = 5;
 const OUTCOMES = [
   "served", "abandoned_waiting", "abandoned_with_bot", "customer_left", "timed_out", "callback_declined", "callback_not_reached",
-  "refused", "failed", "cancelled",
+  "refused", "failed", "cancelled", "missed", "not_connected", "abandoned_in_menu",
 ];
 
 /** @param {Past} past */

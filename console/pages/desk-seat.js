@@ -328,7 +328,8 @@ export class Seat {
   /** How long the customer has been waiting for an answer, in milliseconds of log time; 0 when nobody waits. */
   unanswered(chat) {
     if (chat.wrapUntil || chat.ended) return 0;
-    const answered = chat.items.findLastIndex((item) => item.kind === "agent");
+    // A message of an earlier contact is not owed an answer any more.
+    const answered = chat.items.findLastIndex((item) => item.kind === "agent" || item.kind === "began");
     const oldest = chat.items.slice(answered + 1).find((item) => item.kind === "customer");
     return oldest ? Math.max(0, this.now() - oldest.at) : 0;
   }

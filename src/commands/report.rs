@@ -1,4 +1,4 @@
-//! `tidegate report`: a running node's report by queue, agent or channel, as a table, as JSON or in a file.
+//! `tidegate report`: one of a running node's reports, as a table, as JSON or in a file.
 
 use super::columns::{aligned, printable};
 use super::history::{Client, Period, parse};
@@ -63,6 +63,11 @@ enum Subject {
     Queues,
     Agents,
     Channels,
+    Stays,
+    Responses,
+    Tags,
+    Overdue,
+    Contacts,
 }
 
 /// A file, and the format that its name asks for.
@@ -116,6 +121,51 @@ const OF_AGENTS: [Column; 12] = [
     ("csat", "CSAT %", "满意率 %", Unit::Percent),
 ];
 
+const TAG: [Column; 1] = [("tag", "tag", "标签", Unit::Text)];
+
+const OF_STAYS: [Column; 10] = [
+    ("stays", "stays", "入队次数", Unit::Count),
+    ("open", "open", "未结束", Unit::Count),
+    ("offered", "offered", "请求量", Unit::Count),
+    ("answered", "answered", "接通量", Unit::Count),
+    ("abandoned", "abandoned", "放弃量", Unit::Count),
+    ("missed", "missed", "未回复", Unit::Count),
+    ("transferred_out", "transferred", "转出", Unit::Count),
+    ("service_level", "SL %", "服务水平 %", Unit::Percent),
+    ("asa_s", "ASA s", "平均等待 秒", Unit::Seconds),
+    ("aht_s", "AHT s", "平均处理 秒", Unit::Seconds),
+];
+
+const OF_RESPONSES: [Column; 8] = [
+    ("contacts", "contacts", "会话数", Unit::Count),
+    ("unanswered", "unanswered", "未回复", Unit::Count),
+    ("awaiting", "awaiting", "待回复", Unit::Count),
+    ("first_response_p50_s", "first p50 s", "首次响应 p50 秒", Unit::Seconds),
+    ("first_response_p90_s", "first p90 s", "首次响应 p90 秒", Unit::Seconds),
+    ("next_response_p50_s", "next p50 s", "后续响应 p50 秒", Unit::Seconds),
+    ("resolution_p50_s", "resolution p50 h", "解决时长 p50 小时", Unit::Hours),
+    ("resolution_p90_s", "resolution p90 h", "解决时长 p90 小时", Unit::Hours),
+];
+
+const CONTACT: [Column; 4] = [
+    ("contact", "contact", "会话", Unit::Text),
+    ("channel", "channel", "渠道", Unit::Text),
+    ("queue", "queue", "技能组", Unit::Text),
+    ("agent_name", "agent", "坐席", Unit::Text),
+];
+
+const OF_OVERDUE: [Column; 2] = [
+    ("unanswered_since", "unanswered since", "待回复起始时间", Unit::Text),
+    ("unanswered_open_s", "open h", "服务时间 小时", Unit::Hours),
+];
+
+const OF_CONTACT: [Column; 4] = [
+    ("began", "began", "开始时间", Unit::Text),
+    ("outcome", "outcome", "结果", Unit::Text),
+    ("wait_s", "wait s", "等待 秒", Unit::Seconds),
+    ("first_response_s", "first response s", "首次响应 秒", Unit::Seconds),
+];
+
 pub fn run(args: &Report, lang: Lang) -> Result<(), Failure> {
     let mut query = Period::new(args.from, args.to, args.zone.as_ref())?.report_query()?;
     let client = Client::connect(&args.node.at, &args.node.token_file, args.tenant, lang)?;
@@ -132,6 +182,11 @@ pub fn run(args: &Report, lang: Lang) -> Result<(), Failure> {
         Subject::Queues => ("reports/queues", [&QUEUE[..], &OF_CONTACTS].concat()),
         Subject::Channels => ("reports/channels", [&CHANNEL[..], &OF_CONTACTS].concat()),
         Subject::Agents => ("reports/agents", OF_AGENTS.to_vec()),
+        Subject::Stays => ("reports/stays", [&QUEUE[..], &OF_STAYS].concat()),
+        Subject::Responses => ("reports/responses", [&QUEUE[..], &OF_RESPONSES].concat()),
+        Subject::Tags => ("reports/tags", [&TAG[..], &OF_RESPONSES].concat()),
+        Subject::Overdue => ("reports/overdue", [&CONTACT[..], &OF_OVERDUE].concat()),
+        Subject::Contacts => ("reports/contacts", [&CONTACT[..], &OF_CONTACT].concat()),
     };
     if format != "json" {
         // A spreadsheet does not say whether the history is current; a page does.
@@ -163,7 +218,10 @@ fn table(report: &Value, columns: &[Column], lang: Lang) -> String {
     let mut total = cells(&report["total"]);
     total[..labels].fill(String::new());
     total[0].push_str(lang.say("total", "合计"));
-    rows.push(total);
+    // A list of contacts has nothing to add up.
+    if columns[0].0 != CONTACT[0].0 {
+        rows.push(total);
+    }
     let [from, to, zone] = ["from", "to", "zone"].map(|key| cell(&report[key], Unit::Text));
     format!("{from} {} {to} ({zone})\n\n{}", lang.say("to", "至"), aligned(&rows, labels))
 }

@@ -28,6 +28,7 @@ struct TenantFigures {
     id: TenantId,
     ledger: Ledger,
     exits: ExitTotals,
+    pending: u64,
     pressure: Vec<(&'static str, u64, u64)>,
     queues: Vec<(String, u32, u32)>,
     conversations: u32,
@@ -106,6 +107,7 @@ async fn tenants(node: &NodeHandle, until: Instant) -> Vec<TenantFigures> {
                 id,
                 ledger: machine.ledger(),
                 exits: machine.exit_totals(),
+                pending: machine.pending().into(),
                 pressure: machine.pressure(),
                 queues,
                 conversations: machine.conversations(),
@@ -437,7 +439,8 @@ fn ledger(figures: &TenantFigures) {
         ("bot", ledger.with_bot),
         ("lane", ledger.waiting),
         ("offer", ledger.in_offer),
-        ("seat", ledger.in_service),
+        ("seat", ledger.in_service - figures.pending),
+        ("pending", figures.pending),
         ("manual", ledger.manual),
     ] {
         gauge!("tidegate_contacts_open", "tenant" => tenant.clone(), "owner" => owner).set(count as f64);

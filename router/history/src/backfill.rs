@@ -1,7 +1,7 @@
 //! Fills the history up to the oldest snapshot, when the entries before it cannot be replayed.
 //!
 //! Their transcripts are still there, and give contacts, messages and talk time. Offers that were not accepted, wrap-ups, priority
-//! classes and agents' states before the snapshot are lost.
+//! classes, the links between reopened contacts and agents' states before the snapshot are lost.
 
 use crate::change::{Change, What, symbols_of};
 use crate::fold::{Agent, Changed, Open};
@@ -14,11 +14,12 @@ use tidegate_cell::cell::Machines;
 use tidegate_cell::transcript::body_of;
 use tidegate_core::tenant::{OpenContact, OpenStage};
 use tidegate_core::{Abode, Tenant};
+use tidegate_model::call::CallEvent;
 use tidegate_model::input::Input;
-use tidegate_model::output::{Item, Presence, SeatNotice};
+use tidegate_model::output::{Item, Presence, Progress, SeatNotice};
 use tidegate_model::policy::AI_SKILL;
 use tidegate_model::port::TranscriptItem;
-use tidegate_model::record::ContactRecord;
+use tidegate_model::record::{ContactRecord, Direction};
 use tidegate_model::{
     AccountId, ClaimId, ClassName, ContactId, ConversationId, CustomerId, QueueName, SeatId, Seq, SkillName, TenantId, Timestamp,
     codec,
@@ -72,6 +73,8 @@ impl Seed {
         let contact = |open: OpenContact| {
             let OpenContact { contact: id, conversation, account, queue, began_at, requested_at, stage, .. } = open;
             let customer = machine.conversation(conversation).map_or(CustomerId::NONE, |view| view.customer);
+            let direction = machine.contact_status(conversation).map(|status| status.direction()).unwrap_or_default();
+            let requested_at = requested_at.filter(|_| direction == Direction::Inbound);
             let (ticket, is_waiting) = (tickets.get(&id).copied(), stage == OpenStage::Waiting);
             (
                 id,
@@ -84,6 +87,7 @@ impl Seed {
                     began_at,
                     requested_at,
                     ticket,
+                    direction,
                     is_waiting,
                     ..Contact::default()
                 },
@@ -150,6 +154,7 @@ fn reconcile(db: &mut Db, seed: &Seed, from: Timestamp, until: Timestamp) -> Res
         db.all("SELECT id FROM contact WHERE tenant = ?1 AND ended_ms IS NULL", params![tenant], |row| ContactId(row.int(0)))?;
     let ended: Vec<_> = open.iter().filter(|id| !seed.contacts.contains_key(id)).map(|id| params![tenant, id.0, until]).collect();
     db.run_all("UPDATE contact SET ended_ms = ?3 WHERE tenant = ?1 AND id = ?2", &ended)?;
+    db.run_all("UPDATE stay SET ended_ms = ?3 WHERE tenant = ?1 AND contact = ?2 AND ended_ms IS NULL", &ended)?;
     let open: HashSet<ContactId> = open.into_iter().collect();
     let missing = seed.contacts.values().filter(|contact| !open.contains(&contact.id));
     db.run_all(&WRITE_CONTACT, &missing.map(|contact| contact.values(seed.tenant)).collect::<Vec<_>>())?;
@@ -158,6 +163,20 @@ fn reconcile(db: &mut Db, seed: &Seed, from: Timestamp, until: Timestamp) -> Res
         params![tenant, from],
     )?;
     db.run("UPDATE agent SET presence = '', state = '' WHERE tenant = ?1", params![tenant])
+}
+
+/// Who began the contact whose first item is at `place`, as far as the items of the same moment tell.
+fn direction_at(items: &[TranscriptItem], place: usize) -> Direction {
+    let at = items[place].at;
+    let before = place.checked_sub(1).map(|place| &items[place]).filter(|item| item.at == at).map(|item| item.item);
+    let after: Vec<Item> = items[place + 1..].iter().take_while(|item| item.at == at).map(|item| item.item).collect();
+    match (before, after.first()) {
+        (Some(Item::Call { event: CallEvent::Dialled, .. }), _) | (_, Some(Item::Pending { .. })) => Direction::Outbound,
+        _ if after.contains(&Item::FromCustomer) => Direction::Inbound,
+        (Some(Item::Undelivered { .. }), _) => Direction::Internal,
+        _ if after.iter().any(|item| matches!(item, Item::Mail { .. })) => Direction::Internal,
+        _ => Direction::Inbound,
+    }
 }
 
 /// The changes that would have given these items. Each body is a whole log entry.
@@ -170,9 +189,15 @@ fn retell(conversation: ConversationId, items: &[TranscriptItem], mut take: impl
     }
     // The open contact, and who has it since when.
     let (mut open, mut has) = (None::<ContactRecord>, None::<(SeatId, Timestamp)>);
-    for &TranscriptItem { n, at, item, ref body } in items {
+    let (mut direction, mut is_call) = (Direction::Inbound, false);
+    for (place, &TranscriptItem { n, at, item, ref body }) in items.iter().enumerate() {
+        if let Item::Call { event, .. } = item {
+            is_call = event.starts() || (is_call && event != CallEvent::Ended);
+        }
         if let Item::Began { contact } = item {
+            direction = direction_at(items, place);
             take(at, What::Began { conversation, contact, account, customer });
+            take(at, What::Progress(contact, Progress::Opened { direction, reopens: ContactId::NONE, is_call }));
             open = Some(ContactRecord {
                 contact,
                 conversation,
@@ -191,7 +216,8 @@ fn retell(conversation: ConversationId, items: &[TranscriptItem], mut take: impl
                 segments: 0,
             });
         }
-        let stops = matches!(item, Item::Queued { .. } | Item::Transferred | Item::Ended { .. } | Item::CallbackMissed { .. });
+        let stops = matches!(item, Item::Queued { .. } | Item::Transferred | Item::Ended { .. } | Item::CallbackMissed { .. })
+            || matches!(item, Item::Pending { .. } | Item::Woken { .. });
         if let Some((record, (seat, since))) = open.as_ref().zip(has.take_if(|_| stops)) {
             // Real claims count up from 1.
             let claim = ClaimId(u64::MAX - (record.contact.0 << 16) - u64::from(record.segments));
@@ -201,7 +227,11 @@ fn retell(conversation: ConversationId, items: &[TranscriptItem], mut take: impl
         take(at, What::Item { conversation, n, item, body: body_of(body, item.is_file()).into() });
         let Some(record) = &mut open else { continue };
         match item {
-            Item::Queued { queue } => (record.queue, record.requested_at) = (queue, record.requested_at.or(Some(at))),
+            Item::Queued { queue } => {
+                record.queue = queue;
+                record.requested_at = record.requested_at.or(Some(at)).filter(|_| direction == Direction::Inbound);
+            }
+            Item::Pending { seat, .. } => (record.seat, record.assigned_at) = (seat, record.assigned_at.or(Some(at))),
             Item::Assigned { seat } => {
                 (record.seat, record.assigned_at, has) = (seat, record.assigned_at.or(Some(at)), Some((seat, at)));
                 record.segments = record.segments.saturating_add(1);

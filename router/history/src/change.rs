@@ -7,7 +7,7 @@ use tidegate_core::payload;
 use tidegate_core::policy::WholePolicy;
 use tidegate_core::tenant::AccessChange;
 use tidegate_model::input::{Admin, Input, SeatAct, SeatInput};
-use tidegate_model::output::{Item, Moved, Outcome, Output, SeatNotice};
+use tidegate_model::output::{Item, Moved, Outcome, Output, Progress, SeatNotice};
 use tidegate_model::policy::{AI_SKILL, Policy};
 use tidegate_model::record::ContactRecord;
 use tidegate_model::{
@@ -43,6 +43,7 @@ pub(crate) enum What {
         body: Box<[u8]>,
     },
     Seat(SeatId, SeatNotice),
+    Progress(ContactId, Progress),
     Ended(Box<ContactRecord>),
     Disposition(ClaimId, ReasonName),
     Agent {
@@ -92,6 +93,9 @@ pub(crate) fn changes_of(step: &Step<'_>, mut take: impl FnMut(Change)) {
             }
             Output::Seat { notice: SeatNotice::Heard { .. }, .. } => continue,
             Output::Seat { seat, notice } => What::Seat(seat, notice),
+            Output::Progress { contact, progress: progress @ (Progress::Opened { .. } | Progress::ClosedByTimer), .. } => {
+                What::Progress(contact, progress)
+            }
             Output::Contact(record) => What::Ended(Box::new(record)),
             Output::Moved(Moved::Left) => What::Left,
             Output::Moved(Moved::Came) => What::Came,

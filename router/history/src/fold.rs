@@ -1,14 +1,15 @@
-//! One tenant's open contacts, segments and agent states, and what each change does to them. It does no I/O.
+//! One tenant's open contacts, stays, segments and agent states, and what each change does to them. It does no I/O.
 //!
 //! Everything here is also in the database after each batch, so that any node can go on from the cursor.
 
 use crate::change::{Change, What};
 use crate::people::FormerAgent;
-use crate::rows::{Contact, HOUR_MS, Segment, reason_of};
+use crate::rows::{Cause, Contact, HOUR_MS, Segment, Stay, reason_of};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use tidegate_model::name::symbol;
-use tidegate_model::output::{Item, Presence, Rescind, SeatNotice};
-use tidegate_model::{ContactId, ConversationId, ReasonName, SeatId, Timestamp};
+use tidegate_model::output::{Item, Presence, Progress, Rescind, SeatNotice};
+use tidegate_model::record::Direction;
+use tidegate_model::{ContactId, ConversationId, QueueName, ReasonName, SeatId, Timestamp};
 
 /// The states in which a signed-in agent's time is counted. Handling goes before wrap-up, and both before the presence.
 pub const STATES: [&str; 5] = ["available", "handling", "wrap_up", "paused", "not_responding"];
@@ -75,6 +76,8 @@ pub(crate) struct Changed<'a> {
     pub contacts: BTreeSet<ContactId>,
     pub ended: BTreeSet<ContactId>,
     pub segments: BTreeSet<u64>,
+    /// The stays that have ended. An open one is written whenever its contact is.
+    pub stays: Vec<Stay>,
     pub agents: BTreeSet<SeatId>,
     /// With the number of agents who were removed from the seat before.
     pub removed: Vec<(SeatId, u32, FormerAgent)>,
@@ -94,12 +97,16 @@ pub(crate) struct Open {
     /// Those that have not ended, and those with an unreleased segment; each with the number of such segments.
     pub contacts: HashMap<ContactId, (Contact, u32)>,
     pub segments: HashMap<u64, Segment>,
+    /// Each contact's stay that has not ended.
+    pub stays: HashMap<ContactId, Stay>,
     pub agents: HashMap<SeatId, Agent>,
     /// Changes come in log time, and are stored in the real time: this much later.
     pub clock_offset_ms: i64,
     by_conversation: HashMap<ConversationId, ContactId>,
     /// The announcement of a ticket, which comes just before its contact begins.
     ticket: Option<(ConversationId, (ReasonName, Timestamp, ConversationId))>,
+    /// The contact that has just been transferred; it is queued in the same entry.
+    transferred: Option<ContactId>,
 }
 
 impl Open {
@@ -151,11 +158,25 @@ impl Open {
                     (Item::Order { from, kind, due }, _) => {
                         self.ticket = Some((*conversation, (kind, due.shifted(self.clock_offset_ms), from)))
                     }
-                    (item, Some(contact)) => self.item(contact, item, at, changed),
+                    (item, Some(contact)) => {
+                        self.stay(contact, (*n, item), at, changed);
+                        self.item(contact, item, at, changed);
+                    }
                     _ => {}
                 }
             }
             What::Seat(seat, notice) => self.notice(*seat, *notice, at, changed),
+            What::Progress(id, progress) => {
+                let Some((contact, _)) = self.contacts.get_mut(id) else { return };
+                match *progress {
+                    Progress::Opened { direction, reopens, is_call } => {
+                        (contact.direction, contact.reopens, contact.is_call) = (direction, reopens, is_call);
+                    }
+                    Progress::ClosedByTimer => contact.is_closed_by_timer = true,
+                    _ => {}
+                }
+                changed.contacts.insert(*id);
+            }
             What::Ended(record) => {
                 let mut record = **record;
                 let optional = [&mut record.requested_at, &mut record.offered_at, &mut record.assigned_at];
@@ -203,6 +224,9 @@ impl Open {
             shift([&mut contact.began_at], [&mut contact.requested_at, &mut contact.offered_at, &mut contact.assigned_at], by);
             changed.contacts.insert(contact.id);
         }
+        for stay in self.stays.values_mut() {
+            shift([&mut stay.entered_at], [&mut stay.accepted_at, &mut None, &mut None], by);
+        }
         for segment in self.segments.values_mut().filter(|segment| segment.released_at.is_none()) {
             shift([&mut segment.offered_at], [&mut segment.accepted_at, &mut segment.active_since, &mut segment.ended_at], by);
             changed.segments.insert(segment.id);
@@ -213,15 +237,61 @@ impl Open {
         }
     }
 
+    /// Begins, changes or ends a contact's stay. Call it before the item changes the contact.
+    fn stay(&mut self, id: ContactId, (n, item): (u32, Item), at: Timestamp, changed: &mut Changed<'_>) {
+        let Some((contact, _)) = self.contacts.get(&id).filter(|(contact, _)| contact.ticket.is_none()) else { return };
+        let first_cause = match contact.direction {
+            _ if contact.assigned_at.is_some() => Cause::Requeue,
+            Direction::Inbound => Cause::New,
+            Direction::Outbound => Cause::Outbound,
+            _ => Cause::Internal,
+        };
+        let (result, next): (&str, Option<(QueueName, Cause)>) = match (item, self.stays.get_mut(&id)) {
+            (Item::Assigned { seat }, Some(stay)) => {
+                (stay.accepted_at, stay.agent) = (Some(at), seat);
+                stay.is_ai = self.agents.get(&seat).is_some_and(|agent| agent.is_ai);
+                return;
+            }
+            // A contact may be queued again within one wait. One that began as pending names its queue only now.
+            (Item::Queued { queue }, Some(stay)) if stay.accepted_at.is_none() => {
+                if stay.queue == queue || stay.queue.is_none() {
+                    stay.queue = queue;
+                    return;
+                }
+                (Stay::MOVED, Some((queue, stay.cause)))
+            }
+            (Item::Queued { queue }, _) => {
+                let is_transfer = self.transferred.take() == Some(id);
+                (Stay::REQUEUED, Some((queue, if is_transfer { Cause::Transfer } else { first_cause })))
+            }
+            (Item::Woken { why, .. }, _) => (Stay::REQUEUED, Some((contact.queue, Cause::of_wake(why)))),
+            (Item::Transferred, _) => {
+                self.transferred = Some(id);
+                (Stay::TRANSFERRED, None)
+            }
+            (Item::CallbackMissed { .. }, _) => (Stay::REQUEUED, None),
+            (Item::Pending { .. }, _) => (Stay::PENDING, None),
+            (Item::Ended { exit }, _) => (exit.slug(), None),
+            _ => return,
+        };
+        changed.stays.extend(self.stays.remove(&id).map(|stay| Stay { ended_at: Some(at), result: result.into(), ..stay }));
+        if let Some((queue, cause)) = next {
+            self.stays
+                .insert(id, Stay { contact: id, n, queue, account: contact.account, cause, entered_at: at, ..Stay::default() });
+        }
+    }
+
     fn item(&mut self, id: ContactId, item: Item, at: Timestamp, changed: &mut Changed<'_>) {
         let Some((contact, _)) = self.contacts.get_mut(&id) else { return };
         match item {
             Item::Queued { queue } => {
                 (contact.queue, contact.is_waiting) = (queue, true);
-                contact.requested_at.get_or_insert(at);
+                if contact.direction == Direction::Inbound {
+                    contact.requested_at.get_or_insert(at);
+                }
             }
-            Item::CallbackMissed { .. } => contact.is_waiting = true,
-            Item::Assigned { seat } => {
+            Item::CallbackMissed { .. } | Item::Woken { .. } => contact.is_waiting = true,
+            Item::Assigned { seat } | Item::Pending { seat, .. } => {
                 let is_ai = self.agents.get(&seat).is_some_and(|agent| agent.is_ai);
                 (contact.agent, contact.is_waiting) = (seat, false);
                 (contact.by_ai, contact.by_human) = (contact.by_ai || is_ai, contact.by_human || !is_ai);
@@ -250,7 +320,9 @@ impl Open {
                 self.segment(offer.0, at, changed, |_, _| ());
             }
             SeatNotice::Assigned { claim, contact, .. } => {
-                self.begin(claim.0, seat, contact, at);
+                if self.begin(claim.0, seat, contact, at).role.is_empty() {
+                    self.stays.entry(contact).and_modify(|stay| stay.segment = claim.0);
+                }
                 self.segment(claim.0, at, changed, |segment, contact| {
                     (segment.accepted_at, segment.active_since) = (Some(at), Some(at));
                     contact.filter(|_| segment.role.is_empty()).into_iter().for_each(|contact| contact.last_segment = claim.0);

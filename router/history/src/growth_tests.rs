@@ -2,6 +2,7 @@
 
 use crate::change::{Change, What};
 use crate::fold::Changed;
+use crate::internal::{OpeningHours, open_stories, response_report, stay_report};
 use crate::rows::{Contact, HOUR_MS};
 use crate::{History, Host, PeerCopy, ReportQuery, Retention, Search, Settings, Subject, store};
 use std::cell::RefCell;
@@ -13,7 +14,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tidegate_model::output::{Item, Presence, SeatNotice};
 use tidegate_model::port::ERASED;
 use tidegate_model::record::Exit;
-use tidegate_model::{AccountId, CellId, ContactId, ConversationId, CustomerId, Millis, SeatId, Seq, TenantId, Timestamp};
+use tidegate_model::{
+    AccountId, CellId, ContactId, ConversationId, CustomerId, Millis, QueueName, SeatId, Seq, TenantId, Timestamp,
+};
 
 const TENANT: TenantId = TenantId(1);
 /// One contact begins in each such span.
@@ -26,7 +29,7 @@ pub fn count(sql: &str, steps: i32) {
 }
 
 #[derive(Default)]
-struct Node {
+pub(crate) struct Node {
     has_erased: AtomicBool,
 }
 
@@ -62,9 +65,11 @@ fn changes(number: u64) -> impl Iterator<Item = Change> {
     let all = [
         What::Began { conversation, contact: id, account, customer },
         What::Item { conversation, n: 1, item: Item::Began { contact: id }, body: Box::default() },
-        message(2),
-        What::Ended(Box::new(record.expect("it has ended"))),
+        What::Item { conversation, n: 2, item: Item::Queued { queue: QueueName::of("sales") }, body: Box::default() },
         message(3),
+        What::Item { conversation, n: 4, item: Item::Ended { exit: Exit::Served }, body: Box::default() },
+        What::Ended(Box::new(record.expect("it has ended"))),
+        message(5),
         What::Seat(SeatId(1), SeatNotice::Presence { presence: [Presence::Ready, Presence::NotResponding][number as usize % 2] }),
     ];
     all.into_iter().map(move |what| Change { tenant: TENANT, seq: Seq(number), logged_at: began_at, at: began_at, what })
@@ -93,8 +98,8 @@ fn steps(stored: u64) -> BTreeMap<String, i32> {
 
     project(&history, stored..stored + 10);
     let (middle, conversation) = (stored / 2, ConversationId((stored / 2).into()));
-    assert_eq!(history.transcript(TENANT, conversation, 0, 10).expect("read").len(), 3);
-    assert_eq!(history.head(TENANT, conversation), Ok(3));
+    assert_eq!(history.transcript(TENANT, conversation, 0, 10).expect("read").len(), 5);
+    assert_eq!(history.head(TENANT, conversation), Ok(5));
     assert_eq!(history.idle_since(TENANT, &[conversation], at(stored)), Ok(vec![conversation]));
     assert_eq!(history.totals(TENANT, at(30)).expect("read").recent.len(), 11);
     history.files(|_, _| panic!("there is no file")).expect("read");
@@ -114,7 +119,13 @@ fn steps(stored: u64) -> BTreeMap<String, i32> {
         let total = history.report(TENANT, &query, at(stored)).expect("read").total;
         assert_eq!(total.offers[0] + total.counts.contacts, 10, "{subject:?}");
     }
+    let query = ReportQuery::new(Subject::Queues, vec![at(middle), at(middle + 10)]);
+    assert_eq!(stay_report(&history, TENANT, &query).expect("read").1.offered, 10);
+    assert_eq!(response_report(&history, TENANT, &query, true, &OpeningHours::default()).expect("read").1.contacts, 10);
+    open_stories(&history, TENANT, &query, |_| panic!("none is open")).expect("read");
     assert_eq!(history.expire(TENANT), Ok(false));
+    let expired = ReportQuery::new(Subject::Queues, vec![at(0), at(7)]);
+    assert_eq!(stay_report(&history, TENANT, &expired).expect("read").1.offered, 2, "stays go with their contacts");
     node.has_erased.store(true, Ordering::Relaxed);
     history.note_erasure(TENANT, &[conversation]);
     history.purge_erased().expect("purged");

@@ -7,12 +7,11 @@ use crate::{Error, History, Shared};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use tidegate_model::file::{FileHash, FileRef};
-use tidegate_model::hours::{CLOSED, QUEUE_FULL};
 use tidegate_model::name::symbol;
 use tidegate_model::output::{Gravity, Item};
 use tidegate_model::policy::Desk;
 use tidegate_model::port::{ERASED, TranscriptItem};
-use tidegate_model::record::{ContactRecord, Exit};
+use tidegate_model::record::{ContactRecord, Exit, built_in_reasons};
 use tidegate_model::{AccountId, ContactId, ConversationId, QueueName, ReasonName, SeatId, TenantId, Timestamp};
 
 /// An item of a later release is left out.
@@ -37,12 +36,12 @@ pub struct Labels {
 }
 
 impl Labels {
-    /// The codes of a policy's `[desk]` table and the built-in reasons for a refusal, none of which is in the log.
+    /// The codes of a policy's `[desk]` table and the built-in reasons of exits, none of which is in the log.
     pub fn of_desk(desk: &Desk) -> Self {
         let own = desk.queues.iter().filter_map(|queue| queue.wrap_up.as_ref()).flatten();
         let codes = own.chain(&desk.wrap_up).chain(&desk.pause).map(|code| (symbol(&code.code), code.code.clone()));
-        let refusals = [(CLOSED.0, "closed".into()), (QUEUE_FULL.0, "queue full".into())];
-        Self { symbols: codes.chain(refusals).collect(), ..Self::default() }
+        let reasons = built_in_reasons().map(|reason| (symbol(reason), reason.to_owned()));
+        Self { symbols: codes.chain(reasons).collect(), ..Self::default() }
     }
 }
 
@@ -62,7 +61,7 @@ pub struct Totals {
 
 impl Shared {
     /// An expired body reads as erased, even before it is removed.
-    fn open(&self, tenant: TenantId, conversation: ConversationId, mut item: TranscriptItem) -> TranscriptItem {
+    pub fn open(&self, tenant: TenantId, conversation: ConversationId, mut item: TranscriptItem) -> TranscriptItem {
         if !item.body.is_empty() && !item.is_erased() {
             let has_expired = item.at < self.expired_before(tenant, &item.item);
             item.body =

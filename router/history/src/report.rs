@@ -2,22 +2,23 @@
 
 use crate::fold::STATES;
 use crate::people::FormerAgents;
-use crate::rows::{HOUR_MS, SEGMENT, Segment, answers_of, automation_of, exit_of};
+use crate::rows::{HOUR_MS, SEGMENT, Segment, answers_of, automation_of, direction_of, exit_of};
 use crate::search::{Conditions, ids_within, within};
 use crate::sql::{Db, Row};
 use crate::{Error, History};
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 use tidegate_model::policy::Target;
+use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{AccountId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
 use tidegate_outcomes::{Counts, Judged, Known, Passage};
 
 /// Contacts that one report may cover.
 const CONTACTS_MAX: u64 = 10_000_000;
 /// Rows of one report.
-const ROWS_MAX: usize = 100_000;
+pub(crate) const ROWS_MAX: usize = 100_000;
 /// When a contact's last agent accepted it.
-const ACCEPTED: &str = "COALESCE((SELECT max(s.accepted_ms) FROM segment s
+pub(crate) const ACCEPTED: &str = "COALESCE((SELECT max(s.accepted_ms) FROM segment s
                                   WHERE s.tenant = ?1 AND s.contact = contact.id AND s.agent = contact.agent), began_ms)";
 
 /// What a report has a row for, in each interval.
@@ -68,6 +69,31 @@ impl ReportQuery {
             within: Target::default().within,
         }
     }
+
+    /// The place of the interval that holds a time.
+    pub(crate) fn interval(&self, at: Timestamp) -> usize {
+        self.boundaries.partition_point(|start| *start <= at).saturating_sub(1)
+    }
+
+    /// The tenant's rows, of the agent's time on their seat if one is named. `time` is when a row's agent had the seat.
+    fn of_agent(&self, tenant: TenantId, time: &str) -> Conditions {
+        let mut wanted = Conditions::new(tenant);
+        if let Some(tenure) = &self.tenure {
+            wanted.sql += &format!(" AND {}", within(time, Some(tenure)));
+        }
+        wanted
+    }
+
+    /// The same with all filters.
+    pub(crate) fn filtered(&self, tenant: TenantId, time: &str) -> Conditions {
+        let mut wanted = self.of_agent(tenant, time);
+        wanted.queue_and_accounts(self.queue, self.accounts.as_deref()).and("agent = {}", self.agent.map(|agent| agent.0));
+        wanted
+    }
+}
+
+pub(crate) fn too_large(max: impl std::fmt::Display, what: &str) -> Error {
+    Error::Invalid { field: "to", what: format!("a report covers at most {max} {what}; split the range") }
 }
 
 /// The counts of one row.
@@ -80,8 +106,26 @@ pub struct Metrics {
     pub judged: Judged,
     /// Contacts that have not ended.
     pub open: u64,
-    /// Contacts that the platform cancelled.
+    /// Contacts that the platform or an agent cancelled.
     pub cancelled: u64,
+    /// Offered contacts that ended without a reply to the customer.
+    pub missed: u64,
+    /// Callers who hung up in a keypad menu.
+    pub abandoned_in_menu: u64,
+    /// Contacts that agents began.
+    pub outbound: u64,
+    /// Those that were calls, unless they were cancelled.
+    pub dialled: u64,
+    /// Of those, the ones that the customer answered.
+    pub connected: u64,
+    /// Calls that did not connect, by reason.
+    pub not_connected: BTreeMap<ReasonName, u64>,
+    /// Outbound contacts whose agents are done. They are not in `handled`.
+    pub outbound_handled: u64,
+    /// Their talk and wrap-up time.
+    pub outbound_handle_time: Millis,
+    /// Contacts that a bounce, a third party or a reopening began.
+    pub internal: u64,
     /// Tickets.
     pub tickets: u64,
     /// Offers to an agent: made, accepted, declined and missed.
@@ -143,12 +187,11 @@ impl History {
     /// The database cannot be read, or the report is too large.
     pub fn report(&self, tenant: TenantId, query: &ReportQuery, now: Timestamp) -> Result<Report, Error> {
         let (Some(from), Some(to)) = (query.boundaries.first(), query.boundaries.last()) else { return Ok(Report::default()) };
-        let too_large = |what| Error::Invalid { field: "to", what: format!("a report covers at most {what}; split the range") };
         let report = self.read(|db| {
             let mut builder = Builder { query, tenant, now, former: FormerAgents::read(db, tenant)?, report: Report::default() };
             let ids = ids_within(db, tenant, Some(*from), Some(*to))?;
             if ids.end.saturating_sub(ids.start) > CONTACTS_MAX {
-                return Err(too_large(format!("{CONTACTS_MAX} contacts")));
+                return Err(too_large(CONTACTS_MAX, "contacts"));
             }
             builder.contacts(db, ids)?;
             if query.subject == Subject::Agents {
@@ -157,15 +200,11 @@ impl History {
             }
             Ok(builder.report)
         })?;
-        if report.rows.len() + report.former.len() > ROWS_MAX { Err(too_large(format!("{ROWS_MAX} rows"))) } else { Ok(report) }
+        if report.rows.len() + report.former.len() > ROWS_MAX { Err(too_large(ROWS_MAX, "rows")) } else { Ok(report) }
     }
 }
 
 impl Builder<'_> {
-    fn interval(&self, at: Timestamp) -> usize {
-        self.query.boundaries.partition_point(|start| *start <= at).saturating_sub(1)
-    }
-
     fn add(&mut self, at: Timestamp, subject: u64, add: impl Fn(&mut Metrics)) {
         self.add_of(at, (subject, at), add);
     }
@@ -173,7 +212,7 @@ impl Builder<'_> {
     /// An agent's row is that of whoever had the seat at `seated_at`.
     fn add_of(&mut self, at: Timestamp, (subject, seated_at): (u64, Timestamp), add: impl Fn(&mut Metrics)) {
         if self.report.rows.len() + self.report.former.len() <= ROWS_MAX {
-            let interval = self.interval(at);
+            let interval = self.query.interval(at);
             match self.former.at(SeatId(subject), seated_at).filter(|_| self.query.subject == Subject::Agents) {
                 Some(former) => add(self.report.former.entry((interval, subject, former.removed_at)).or_default()),
                 None => add(self.report.rows.entry((interval, subject)).or_default()),
@@ -182,25 +221,8 @@ impl Builder<'_> {
         }
     }
 
-    /// The tenant's rows, of the agent's time on their seat if one is named. `time` is when a row's agent had the seat.
-    fn of_agent(&self, time: &str) -> Conditions {
-        let mut wanted = Conditions::new(self.tenant);
-        if let Some(tenure) = &self.query.tenure {
-            wanted.sql += &format!(" AND {}", within(time, Some(tenure)));
-        }
-        wanted
-    }
-
-    fn filtered(&self, time: &str) -> Conditions {
-        let mut wanted = self.of_agent(time);
-        wanted
-            .queue_and_accounts(self.query.queue, self.query.accounts.as_deref())
-            .and("agent = {}", self.query.agent.map(|agent| agent.0));
-        wanted
-    }
-
     fn contacts(&mut self, db: &mut Db, ids: Range<u64>) -> Result<(), Error> {
-        let mut wanted = self.filtered(ACCEPTED);
+        let mut wanted = self.query.filtered(self.tenant, ACCEPTED);
         wanted.and("id >= {}", Some(ids.start)).and("id < {}", Some(ids.end));
         let boundaries = &self.query.boundaries;
         wanted.and("began_ms + 0 >= {}", boundaries.first().copied()).and("began_ms + 0 < {}", boundaries.last().copied());
@@ -220,7 +242,8 @@ impl Builder<'_> {
         };
         let sql = format!(
             "SELECT {subject}, began_ms, ticket_due_ms, ended_ms, outcome, requested_ms, assigned_ms, queue, automation, returned_ms,
-                    solved, satisfied, recommends, talk_ms, wrap_up_ms, transfers, disposition FROM contact WHERE {}",
+                    solved, satisfied, recommends, talk_ms, wrap_up_ms, transfers, disposition, reason, direction, is_call
+             FROM contact WHERE {}",
             wanted.sql
         );
         db.scan(&sql, wanted.params, |row| self.contact(row))
@@ -232,7 +255,7 @@ impl Builder<'_> {
             return self.add(began, subject, |metrics| metrics.tickets += 1);
         }
         let Some(ended) = row.time(3) else { return self.add(began, subject, |metrics| metrics.open += 1) };
-        let Some(exit) = exit_of(row.text(4), 0) else { return };
+        let Some(exit) = exit_of(row.text(4), row.int(17)) else { return };
         let passage =
             Passage { arrived_ms: began.0, asked_ms: row.optional(5), left_queue_ms: row.optional(6).unwrap_or(ended.0), exit };
         let within = self.query.targets.get(&QueueName(row.int(7))).unwrap_or(&self.query.within).0;
@@ -240,21 +263,39 @@ impl Builder<'_> {
         let (solved, again_after) = (answers[0].map(|word| word.value() == 1), row.time(9).map(|at| at.since(ended)));
         let known = Known { exit, solved, again_after, age: self.now.since(ended) };
         let [talk, wrap_up, transfers, disposition] = [13, 14, 15, 16].map(|column| row.int(column));
+        let (direction, is_cancelled) = (direction_of(row.text(18)), matches!(exit, Exit::Cancelled(_)));
+        let is_dialled = direction == Direction::Outbound && row.int(19) > 0 && !is_cancelled;
         self.add(began, subject, |metrics| {
             metrics.counts.record(&passage, within);
-            metrics.cancelled += u64::from(matches!(exit, tidegate_model::record::Exit::Cancelled(_)));
-            metrics.judged.record(&known, automation);
+            metrics.cancelled += u64::from(is_cancelled);
+            metrics.missed += u64::from(exit == Exit::Missed && passage.asked_ms.is_some());
+            metrics.abandoned_in_menu += u64::from(exit == Exit::AbandonedInMenu);
+            metrics.internal += u64::from(direction == Direction::Internal);
+            metrics.dialled += u64::from(is_dialled);
+            metrics.connected += u64::from(is_dialled && exit.was_served());
+            if let Exit::NotConnected(reason) = exit {
+                *metrics.not_connected.entry(reason).or_default() += 1;
+            }
+            if direction == Direction::Inbound {
+                metrics.judged.record(&known, automation);
+            }
             metrics.judged.surveys.score(answers.into_iter().flatten());
-            metrics.handled += u64::from(talk + wrap_up > 0);
-            metrics.talk.0 += talk;
-            metrics.wrap_up.0 += wrap_up;
+            if direction == Direction::Outbound {
+                metrics.outbound += 1;
+                metrics.outbound_handled += u64::from(talk + wrap_up > 0);
+                metrics.outbound_handle_time.0 += talk + wrap_up;
+            } else {
+                metrics.handled += u64::from(talk + wrap_up > 0);
+                metrics.talk.0 += talk;
+                metrics.wrap_up.0 += wrap_up;
+            }
             metrics.transfers += transfers;
             metrics.add_disposition(ReasonName(disposition));
         });
     }
 
     fn segments(&mut self, db: &mut Db, from: Timestamp, to: Timestamp) -> Result<(), Error> {
-        let mut wanted = self.filtered("offered_ms");
+        let mut wanted = self.query.filtered(self.tenant, "offered_ms");
         wanted.and("offered_ms >= {}", Some(from)).and("offered_ms < {}", Some(to));
         db.scan(&format!("SELECT {SEGMENT} FROM segment WHERE {} AND role = ''", wanted.sql), wanted.params, |row| {
             let segment = Segment::read(row);
@@ -277,7 +318,7 @@ impl Builder<'_> {
         let finished =
             ("SELECT agent, state, reason, since_ms, until_ms FROM agent_state", "agent = {}", from.0 / HOUR_MS * HOUR_MS);
         for (select, agent, first) in [finished, ("SELECT id, state, reason, since_ms FROM agent", "id = {}", 0)] {
-            let mut wanted = self.of_agent("since_ms");
+            let mut wanted = self.query.of_agent(self.tenant, "since_ms");
             wanted
                 .and(agent, self.query.agent.map(|agent| agent.0))
                 .and("since_ms >= {}", Some(first))
@@ -287,7 +328,7 @@ impl Builder<'_> {
                 let (mut since, until) = (Timestamp(row.int(3)).max(from), row.time(4).unwrap_or(self.now).min(to));
                 let reason = ReasonName(row.int(2));
                 while since < until {
-                    let end = self.query.boundaries[self.interval(since) + 1].min(until);
+                    let end = self.query.boundaries[self.query.interval(since) + 1].min(until);
                     self.add(since, row.int(0), |metrics| {
                         metrics.states[state].0 += end.since(since).0;
                         if !reason.is_none() {

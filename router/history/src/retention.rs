@@ -27,7 +27,7 @@ pub struct Retention {
     pub recordings: Option<Millis>,
     /// A conversation's key, from its last contact on.
     pub keys: Option<Millis>,
-    /// Contacts, segments and agent states.
+    /// Contacts, stays, segments and agent states.
     pub records: Option<Millis>,
     /// The audit log.
     pub audit: Option<Millis>,
@@ -101,6 +101,9 @@ impl History {
         let mut contacts: Vec<_> = found.iter().map(|(_, contact, conversation)| (*contact, *conversation)).collect();
         contacts.sort_unstable();
         self.shared.index(db, tenant, if content == Content::Recording { &[] } else { &contacts })?;
+        if content != Content::Recording && (found.len() as u64) < BATCH {
+            crate::index::enqueue_expired(db, tenant, content.slug(), before)?;
+        }
         found.last().map_or(Ok(()), |(at, contact, _)| set_progress(db, tenant, content.slug(), (*at, contact.0)))?;
         Ok(found.len() as u64 == BATCH)
     }
@@ -127,7 +130,9 @@ impl History {
 fn expire_records(db: &mut Db, tenant: TenantId, before: Timestamp) -> Result<bool, Error> {
     let found = ended(db, tenant, (Timestamp(0), 0), before)?;
     let sets: Vec<_> = found.iter().map(|(_, contact, _)| params![tenant.0, contact.0, row_id(tenant, contact.0)]).collect();
-    for (table, column) in [("item", "contact"), ("segment", "contact"), ("finding", "contact"), ("contact", "id")] {
+    for (table, column) in
+        [("item", "contact"), ("segment", "contact"), ("stay", "contact"), ("finding", "contact"), ("contact", "id")]
+    {
         db.run_all(&format!("DELETE FROM {table} WHERE tenant = ?1 AND {column} = ?2"), &sets)?;
     }
     db.run_all("DELETE FROM search WHERE rowid = ?3", &sets)?;
@@ -136,5 +141,16 @@ fn expire_records(db: &mut Db, tenant: TenantId, before: Timestamp) -> Result<bo
     let has_more = found.len() as u64 == BATCH;
     let reached = found.last().filter(|_| has_more).map_or(before, |(at, ..)| *at);
     db.run("DELETE FROM agent_state WHERE tenant = ?1 AND since_ms < ?2 AND until_ms <= ?2", params![tenant.0, reached])?;
+    sum_up_hours(db, tenant, reached)?;
     Ok(has_more)
+}
+
+/// The wall needs only the totals and the first hour of each count, so older hours become one row.
+fn sum_up_hours(db: &mut Db, tenant: TenantId, before: Timestamp) -> Result<(), Error> {
+    let sql = "SELECT min(hour_ms), kind, id, reason, CAST(sum(total) AS BIGINT) FROM hourly
+               WHERE tenant = ?1 AND hour_ms < ?2 GROUP BY kind, id, reason";
+    let read = |row: &dyn crate::sql::Row| params![tenant.0, row.int(0), row.text(1), row.int(2), row.int(3), row.int(4)];
+    let sums = db.all(sql, params![tenant.0, before], read)?;
+    db.run("DELETE FROM hourly WHERE tenant = ?1 AND hour_ms < ?2", params![tenant.0, before])?;
+    db.run_all("INSERT INTO hourly VALUES (?1, ?2, ?3, ?4, ?5, ?6)", &sums)
 }

@@ -1,9 +1,9 @@
-//! Contacts, segments and items as they are stored and read back.
+//! Contacts, segments, stays and items as they are stored and read back.
 
 use crate::sql::{Row, Value, params};
 use std::sync::LazyLock;
-use tidegate_model::output::Item;
-use tidegate_model::record::{ContactRecord, Exit};
+use tidegate_model::output::{Item, Wake};
+use tidegate_model::record::{ContactRecord, Direction, Exit};
 use tidegate_model::survey::{Question, Word};
 use tidegate_model::{
     AccountId, ClassName, ContactId, ConversationId, CustomerId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp,
@@ -12,8 +12,11 @@ use tidegate_outcomes::Automation;
 
 pub(crate) const HOUR_MS: u64 = 3_600_000;
 
-/// Every way in which a contact can end; a refusal stands for all of them.
-pub const OUTCOMES: [Exit; 10] = [
+/// Ten of the ways in which a contact can end; a refusal stands for all of them. Its length is released, so it lacks newer ones.
+pub const OUTCOMES: [Exit; 10] = *ALL_OUTCOMES.first_chunk().expect("outcomes are only added");
+
+/// Every way in which a contact can end, each without its reason.
+pub const ALL_OUTCOMES: [Exit; 13] = [
     Exit::Served,
     Exit::AbandonedWaiting,
     Exit::AbandonedWithBot,
@@ -24,13 +27,16 @@ pub const OUTCOMES: [Exit; 10] = [
     Exit::Refused(ReasonName::NONE),
     Exit::Failed,
     Exit::Cancelled(ReasonName::NONE),
+    Exit::Missed,
+    Exit::NotConnected(ReasonName::NONE),
+    Exit::AbandonedInMenu,
 ];
 
 const AUTOMATIONS: [(Automation, &str); 3] =
     [(Automation::Contained, "contained"), (Automation::HandedOver, "handed_over"), (Automation::Unserved, "unserved")];
 
 pub(crate) fn exit_of(outcome: &str, reason: u64) -> Option<Exit> {
-    let exit = OUTCOMES.into_iter().find(|exit| exit.slug() == outcome)?;
+    let exit = ALL_OUTCOMES.into_iter().find(|exit| exit.slug() == outcome)?;
     Some(exit.with_reason(ReasonName(reason)))
 }
 
@@ -40,6 +46,10 @@ pub(crate) fn reason_of(exit: Option<Exit>) -> u64 {
 
 pub(crate) fn automation_of(text: &str) -> Automation {
     AUTOMATIONS.into_iter().find(|(_, name)| *name == text).map_or(Automation::None, |(automation, _)| automation)
+}
+
+pub(crate) fn direction_of(text: &str) -> Direction {
+    Direction::ALL.iter().copied().find(|direction| direction.slug() == text).unwrap_or_default()
 }
 
 pub(crate) fn conversation_text(conversation: ConversationId) -> String {
@@ -115,13 +125,21 @@ pub struct Contact {
     pub answers: [Option<Word>; 3],
     /// When the customer next came, if within seven days.
     pub returned_at: Option<Timestamp>,
+    /// Who began it.
+    pub direction: Direction,
+    /// The ended contact whose matter it continues, if any.
+    pub reopens: ContactId,
+    /// Whether it began as a call.
+    pub is_call: bool,
+    /// Whether it ended because its customer was answered and wrote no more.
+    pub is_closed_by_timer: bool,
     pub(crate) is_waiting: bool,
     pub(crate) last_segment: u64,
 }
 
 const CONTACT_COLUMNS: &str = "id, conversation, customer, account, queue, class, began_ms, requested_ms, offered_ms, assigned_ms, \
      ended_ms, outcome, reason, agent, offers, segments, transfers, talk_ms, wrap_up_ms, disposition, by_ai, by_human, is_waiting, \
-     last_segment, automation, ticket_kind, ticket_due_ms, ticket_from";
+     last_segment, automation, ticket_kind, ticket_due_ms, ticket_from, direction, reopens, is_call, closed_by_timer";
 /// What [`Contact::read`] reads. Answers and returns come after the end, and are written by statements of their own.
 pub(crate) static CONTACT: LazyLock<String> =
     LazyLock::new(|| format!("{CONTACT_COLUMNS}, solved, satisfied, recommends, returned_ms"));
@@ -163,8 +181,14 @@ impl Contact {
 
     /// `contained`, `handed_over` or `unserved`, for an ended contact that a bot or an AI agent had.
     pub fn automation(&self) -> Option<&'static str> {
-        let found = Automation::of(&self.record()?, self.by_ai, self.by_human, self.is_waiting);
+        let classify = if self.is_call { Automation::of_call } else { Automation::of };
+        let found = classify(&self.record()?, self.by_ai, self.by_human, self.is_waiting);
         AUTOMATIONS.into_iter().find(|(automation, _)| *automation == found).map(|(_, name)| name)
+    }
+
+    /// Whether it waits for an agent, or did when it ended.
+    pub fn is_waiting(&self) -> bool {
+        self.is_waiting
     }
 
     pub(crate) fn end(&mut self, record: &ContactRecord) {
@@ -211,6 +235,10 @@ impl Contact {
             self.ticket.map_or(0, |(kind, ..)| kind.0),
             self.ticket.map(|(_, due, _)| due),
             self.ticket.map(|(.., from)| conversation_text(from)).unwrap_or_default(),
+            self.direction.slug(),
+            self.reopens.0,
+            self.is_call,
+            self.is_closed_by_timer,
         ]
     }
 
@@ -240,8 +268,12 @@ impl Contact {
             is_waiting: row.int(22) > 0,
             last_segment: row.int(23),
             ticket: row.time(26).map(|due| (ReasonName(row.int(25)), due, conversation_of(row.text(27)))),
-            answers: answers_of(row, 28),
-            returned_at: row.time(31),
+            direction: direction_of(row.text(28)),
+            reopens: ContactId(row.int(29)),
+            is_call: row.int(30) > 0,
+            is_closed_by_timer: row.int(31) > 0,
+            answers: answers_of(row, 32),
+            returned_at: row.time(35),
         }
     }
 }
@@ -328,6 +360,118 @@ impl Segment {
     }
 }
 
+/// Why a contact entered a queue.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Cause {
+    #[default]
+    New,
+    Transfer,
+    /// Its agent signed out or had no room, or a callback is tried again.
+    Requeue,
+    Reply,
+    Snooze,
+    Bounce,
+    ThirdParty,
+    Resumed,
+    Outbound,
+    Internal,
+}
+
+impl Cause {
+    const ALL: [(Self, &'static str); 10] = [
+        (Self::New, "new"),
+        (Self::Transfer, "transfer"),
+        (Self::Requeue, "requeue"),
+        (Self::Reply, "reply"),
+        (Self::Snooze, "snooze"),
+        (Self::Bounce, "bounce"),
+        (Self::ThirdParty, "third_party"),
+        (Self::Resumed, "resumed"),
+        (Self::Outbound, "outbound"),
+        (Self::Internal, "internal"),
+    ];
+
+    pub fn slug(self) -> &'static str {
+        Self::ALL[self as usize].1
+    }
+
+    pub fn of_wake(why: Wake) -> Self {
+        match why {
+            Wake::Reply => Self::Reply,
+            Wake::ThirdParty => Self::ThirdParty,
+            Wake::Bounce => Self::Bounce,
+            Wake::Snooze => Self::Snooze,
+            Wake::Resumed => Self::Resumed,
+            _ => Self::Requeue,
+        }
+    }
+}
+
+/// One entry into a queue, up to the contact's next entry, pending time or end.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Stay {
+    pub contact: ContactId,
+    /// The transcript item that began it.
+    pub n: u32,
+    pub queue: QueueName,
+    pub account: AccountId,
+    pub cause: Cause,
+    pub entered_at: Timestamp,
+    pub accepted_at: Option<Timestamp>,
+    pub ended_at: Option<Timestamp>,
+    /// One of the constants below, or the contact's exit; empty while it lasts.
+    pub result: String,
+    pub agent: SeatId,
+    pub is_ai: bool,
+    /// The agent's segment, which has the handle time.
+    pub segment: u64,
+}
+
+impl Stay {
+    pub const TRANSFERRED: &'static str = "transferred";
+    pub const REQUEUED: &'static str = "requeued";
+    pub const PENDING: &'static str = "pending";
+    /// It was routed to another queue while it waited.
+    pub const MOVED: &'static str = "moved";
+    pub const COLUMNS: &'static str =
+        "contact, n, queue, account, cause, entered_ms, accepted_ms, ended_ms, result, agent, is_ai, segment";
+
+    pub fn values(&self, tenant: TenantId) -> Vec<Value> {
+        params![
+            tenant.0,
+            self.contact.0,
+            self.n,
+            self.queue.0,
+            self.account.0,
+            self.cause.slug(),
+            self.entered_at,
+            self.accepted_at,
+            self.ended_at,
+            &*self.result,
+            self.agent.0,
+            self.is_ai,
+            self.segment,
+        ]
+    }
+
+    pub fn read(row: &dyn Row) -> Self {
+        Self {
+            contact: ContactId(row.int(0)),
+            n: row.int(1) as u32,
+            queue: QueueName(row.int(2)),
+            account: AccountId(row.int(3) as u32),
+            cause: Cause::ALL.into_iter().find(|(_, name)| *name == row.text(4)).map_or(Cause::Requeue, |(cause, _)| cause),
+            entered_at: Timestamp(row.int(5)),
+            accepted_at: row.time(6),
+            ended_at: row.time(7),
+            result: row.text(8).to_owned(),
+            agent: SeatId(row.int(9)),
+            is_ai: row.int(10) > 0,
+            segment: row.int(11),
+        }
+    }
+}
+
 /// What kind of body an item has. Each kind has its own retention.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
@@ -363,7 +507,8 @@ impl Content {
 pub(crate) fn sender_of(item: &Item) -> &'static str {
     match item {
         Item::FromCustomer | Item::FileFromCustomer => "customer",
-        Item::FromSeat { .. } | Item::FileFromSeat { .. } => "agent",
+        Item::FromSeat { .. } | Item::FileFromSeat { .. } | Item::ToThirdParty { .. } => "agent",
+        Item::FromThirdParty => "third_party",
         Item::Whispered { .. } => "internal",
         Item::Explained { .. } => "system",
         _ => "",

@@ -2,12 +2,14 @@
 
 use crate::fold::{Agent, Changed, Open};
 use crate::rows::{
-    CONTACT, Contact, Content, SEGMENT, Segment, WRITE_CONTACT, WRITE_SEGMENT, conversation_text, customer_text, sender_of, upsert,
+    CONTACT, Contact, Content, SEGMENT, Segment, Stay, WRITE_CONTACT, WRITE_SEGMENT, conversation_text, customer_text, sender_of,
+    upsert,
 };
 use crate::sql::{Db, Value, params};
 use crate::{Error, Shared};
 use std::collections::BTreeMap;
 use tidegate_model::output::Item;
+use tidegate_model::record::Direction;
 use tidegate_model::survey::Question;
 use tidegate_model::{CellId, ContactId, ConversationId, SeatId, TenantId, Timestamp};
 use tidegate_outcomes::WEEK;
@@ -43,6 +45,8 @@ pub(crate) fn load(db: &mut Db, tenant: TenantId, cell: CellId) -> Result<Open, 
         (SeatId(row.int(0)), Agent::new(row.text(1).to_owned(), row.int(2) > 0, presence, Timestamp(row.int(4))))
     })?;
     let mut open = Open::new(contacts, segments, agents.into_iter().collect());
+    let sql = format!("SELECT {} FROM stay WHERE tenant = ?1 AND ended_ms IS NULL", Stay::COLUMNS);
+    open.stays = db.all(&sql, params![tenant.0], Stay::read)?.into_iter().map(|stay| (stay.contact, stay)).collect();
     let offset = |row: &dyn crate::sql::Row| Timestamp(row.int(1)).offset_from(Timestamp(row.int(0)));
     open.clock_offset_ms =
         db.all("SELECT ahead_ms, behind_ms FROM clock WHERE tenant = ?1", params![tenant.0], offset)?.pop().unwrap_or(0);
@@ -77,6 +81,8 @@ pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open,
     db.run_all(&WRITE_CONTACT, &changed.contacts.iter().filter_map(contact).map(|row| row.values(tenant)).collect::<Vec<_>>())?;
     let segments = changed.segments.iter().filter_map(|id| open.segments.get(id));
     db.run_all(&WRITE_SEGMENT, &segments.map(|row| row.values(tenant)).collect::<Vec<_>>())?;
+    let stays = changed.stays.iter().chain(changed.contacts.iter().filter_map(|id| open.stays.get(id)));
+    db.run_all(&upsert("stay", "contact, n", Stay::COLUMNS), &stays.map(|row| row.values(tenant)).collect::<Vec<_>>())?;
     let agents = changed.agents.iter().filter_map(|seat| {
         let agent = open.agents.get(seat)?;
         let (state, reason) = agent.state();
@@ -102,12 +108,14 @@ pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open,
     let ended: Vec<&Contact> = changed.ended.iter().filter_map(contact).collect();
     let mut searchable = write_items(db, tenant, changed)?;
     searchable.extend(ended.iter().map(|contact| (contact.id, contact.conversation)));
-    let erased = shared.index(db, tenant, &searchable.into_iter().collect::<Vec<_>>())?;
+    let written: Vec<ContactId> = changed.items.iter().filter(|new| new.item.has_body()).filter_map(|new| new.contact).collect();
+    let erased = shared.index_with(db, tenant, &searchable.into_iter().collect::<Vec<_>>(), &written, None)?;
     forget_customers(db, tenant, erased.into_iter().filter(|id| changed.ended.contains(id)))?;
     // A contact counts as a return when it begins, and again at its end, by when its customer may have become known.
     let began = changed.items.iter().filter_map(|new| new.contact.filter(|_| matches!(new.item, Item::Began { .. })));
     let returns: Vec<ContactId> = began.filter(|id| !changed.ended.contains(id)).collect();
-    mark_returns(db, tenant, returns.iter().filter_map(contact).chain(ended).filter(|contact| contact.ticket.is_none()).collect())?;
+    let is_customers = |contact: &&Contact| contact.ticket.is_none() && contact.direction == Direction::Inbound;
+    mark_returns(db, tenant, returns.iter().filter_map(contact).chain(ended).filter(is_customers).collect())?;
     if changed.has_left { set_progress(db, tenant, WRITER, (Timestamp(0), 0)) } else { Ok(()) }
 }
 
@@ -179,7 +187,7 @@ fn mark_returns(db: &mut Db, tenant: TenantId, contacts: Vec<&Contact>) -> Resul
             "UPDATE contact SET returned_ms = ?4
              WHERE tenant = ?1 AND (returned_ms IS NULL OR returned_ms > ?4) AND ended_ms + {} >= ?4 AND id =
                (SELECT id FROM contact WHERE tenant = ?1 AND {same} AND id < ?3 AND ended_ms + 0 <= ?4 AND ticket_due_ms IS NULL
-                ORDER BY id DESC LIMIT 1)",
+                AND direction = 'inbound' ORDER BY id DESC LIMIT 1)",
             WEEK.0
         );
         let sets = keys.into_iter().map(|(key, contact)| params![tenant.0, key, contact.id.0, contact.began_at]);

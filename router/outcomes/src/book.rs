@@ -8,15 +8,15 @@
 
 use crate::figures::{Explained, Figures, HandOvers, Judged, OfClass, Orders, Report};
 use crate::intents::{Days, Had, Machines};
-use crate::judge::{Automation, Known, WEEK};
+use crate::judge::{Automation, Known, WEEK, is_inbound};
 use crate::metrics::Passage;
 use crate::tally::Tally;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use tidegate_core::payload;
 use tidegate_model::input::{Admin, Inbound, InboundAct, Input, SeatAct, SeatInput};
-use tidegate_model::output::{Effect, HandOver, Item, Life, Output, SeatNotice};
+use tidegate_model::output::{Effect, HandOver, Item, Life, Output, Progress, SeatNotice};
 use tidegate_model::policy::{AI_SKILL, AgentProfile};
-use tidegate_model::record::{ContactRecord, Exit};
+use tidegate_model::record::{ContactRecord, Direction, Exit};
 use tidegate_model::survey::{Question, Word};
 use tidegate_model::{AccountId, ClaimId, ClassName, ContactId, ConversationId, CustomerId, Millis, ReasonName, SeatId, Timestamp};
 
@@ -39,6 +39,8 @@ struct Thread {
     /// Who has had the open contact.
     machine: bool,
     person: bool,
+    /// Whether it began as a call.
+    is_call: bool,
     /// Whether it stands in a queue, or waits for a callback.
     waits: bool,
     /// The deadline, if the thread is an order's own.
@@ -102,6 +104,8 @@ pub struct Book {
     wrapped_up: Option<(ClaimId, ReasonName)>,
     /// Who asks a bot for a person in the entry under way.
     asks: Option<ConversationId>,
+    /// What the newest return overwrote. A contact's direction is heard only after its beginning.
+    overwritten: Vec<(u64, Option<Millis>)>,
     hand_overs: HandOvers,
     days: Days,
     threads: HashMap<ConversationId, Thread>,
@@ -129,6 +133,7 @@ impl Book {
             claims: HashMap::new(),
             wrapped_up: None,
             asks: None,
+            overwritten: Vec::new(),
             hand_overs: HandOvers::default(),
             days: Days::default(),
             threads: HashMap::new(),
@@ -190,6 +195,13 @@ impl Book {
                 self.item(*conversation, *at, item);
             }
             Output::EffectOpened { effect: Effect::Deliver { account, .. }, .. } => _ = self.provider_accounts.insert(*account),
+            Output::Progress { conversation, progress: Progress::Opened { direction, is_call, .. }, .. } => {
+                self.threads.entry(*conversation).or_default().is_call = *is_call;
+                // The customer has not come again.
+                while let Some((number, before)) = self.overwritten.pop().filter(|_| *direction != Direction::Inbound) {
+                    self.at(number).into_iter().for_each(|kept| kept.again_after = before);
+                }
+            }
             Output::Contact(record) => self.left(record),
             Output::Seat { seat, notice } if self.machines.contains(seat) => self.machine(notice),
             Output::Conversation { conversation, life: Life::Closed, .. } => {
@@ -218,6 +230,7 @@ impl Book {
     fn item(&mut self, conversation: ConversationId, at: Timestamp, item: &Item) {
         match *item {
             Item::Began { .. } => {
+                self.overwritten.clear();
                 let thread = self.threads.entry(conversation).or_default();
                 *thread = Thread { customer: thread.customer, due: thread.due, ..Thread::default() };
                 let (customer, is_order) = (thread.customer, thread.due.is_some());
@@ -233,10 +246,11 @@ impl Book {
                 thread.had.questions = thread.had.questions.saturating_add(u32::from(to_machine));
             }
             Item::HandedOver { why } => self.threads.entry(conversation).or_default().why = Some(why),
+            Item::Pending { .. } => self.threads.entry(conversation).or_default().until(at),
             Item::Queued { .. } | Item::CallbackMissed { .. } => {
                 let thread = self.threads.entry(conversation).or_default();
                 // A bot has no seat: whoever leaves it for a queue has asked for that himself.
-                if self.asks == Some(conversation) {
+                if self.asks == Some(conversation) && !thread.is_call {
                     self.hand_overs.take(Some(HandOver::Asked));
                 }
                 thread.waits = true;
@@ -319,6 +333,7 @@ impl Book {
 
     /// Somebody came: it is the return of whoever was here before.
     fn came(&mut self, conversation: ConversationId, customer: CustomerId, at: Timestamp) {
+        self.overwritten.clear();
         for (way, person) in [Person::Customer(customer), Person::Thread(conversation)].into_iter().enumerate() {
             if person == Person::Customer(CustomerId::NONE) {
                 continue;
@@ -326,11 +341,13 @@ impl Book {
             let mut number = self.newest.get(&person).copied().unwrap_or(NOBODY);
             for _ in 0..LOOKED_THROUGH {
                 let Some(kept) = self.at(number) else { break };
+                let (before, earlier) = (kept.again_after, kept.before[way]);
                 if kept.ended_at <= at {
                     let after = at.since(kept.ended_at);
                     kept.again_after = Some(kept.again_after.map_or(after, |earlier| earlier.min(after)));
                 }
-                number = kept.before[way];
+                self.overwritten.push((number, before));
+                number = earlier;
             }
         }
     }
@@ -345,12 +362,16 @@ impl Book {
             }
             return;
         }
-        // Who he is may have come out on the way.
-        self.came(record.conversation, record.customer, record.began_at);
-        let automation = Automation::of(record, thread.machine, thread.person, thread.waits);
         let sums = self.classes.entry(record.class).or_insert_with(|| Sums::new(self.within));
         sums.tally.record(&Passage::of(record));
         sums.judged.explained.add(&thread.explained);
+        if !is_inbound(record, thread.waits) {
+            return;
+        }
+        // Who he is may have come out on the way.
+        self.came(record.conversation, record.customer, record.began_at);
+        let classify = if thread.is_call { Automation::of_call } else { Automation::of };
+        let automation = classify(record, thread.machine, thread.person, thread.waits);
         let mut kept = Kept {
             contact: record.contact,
             class: record.class,

@@ -53,27 +53,38 @@ pub enum Automation {
     Contained,
     /// A human agent had it too.
     HandedOver,
-    /// It was waiting for a human agent when it ended, or it was refused or failed.
+    /// It was waiting for a human agent when it ended, or it was missed, refused, cancelled or failed.
     Unserved,
 }
 
 impl Automation {
     /// Classifies an ended contact, given whether an AI agent and a human one had it, and whether it ended in a queue.
+    /// Outbound and internal contacts are [`Self::None`].
     pub fn of(record: &ContactRecord, by_ai: bool, by_human: bool, was_waiting: bool) -> Self {
         let with_bot = match record.requested_at {
             Some(requested_at) => requested_at > record.began_at,
             None => record.ended_at > record.began_at || record.exit == Exit::AbandonedWithBot,
         };
-        if !by_ai && !with_bot {
+        if !is_inbound(record, was_waiting) || record.exit == Exit::AbandonedInMenu || (!by_ai && !with_bot) {
             Self::None
         } else if by_human {
             Self::HandedOver
-        } else if was_waiting || matches!(record.exit, Exit::Refused(_) | Exit::Cancelled(_) | Exit::Failed) {
+        } else if was_waiting || matches!(record.exit, Exit::Refused(_) | Exit::Cancelled(_) | Exit::Failed | Exit::Missed) {
             Self::Unserved
         } else {
             Self::Contained
         }
     }
+
+    /// The same for a contact that began as a call. Its time before a queue was in a keypad menu, which is not automation.
+    pub fn of_call(record: &ContactRecord, by_ai: bool, by_human: bool, was_waiting: bool) -> Self {
+        if by_ai { Self::of(record, by_ai, by_human, was_waiting) } else { Self::None }
+    }
+}
+
+/// An inbound contact reaches a queue or an agent only by asking for one; no other contact ever asks.
+pub(crate) fn is_inbound(record: &ContactRecord, was_waiting: bool) -> bool {
+    record.requested_at.is_some() || (record.assigned_at.is_none() && !was_waiting)
 }
 
 impl Resolution {
@@ -96,5 +107,49 @@ impl Resolution {
             (None, _) if known.age > WEEK => Self::NoRepeat7d,
             _ => Self::Unconfirmed,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tidegate_model::{AccountId, ClassName, ContactId, ConversationId, CustomerId, QueueName, ReasonName, SeatId, Timestamp};
+
+    /// A contact that began at 0 and ended at 100.
+    fn record(requested_ms: Option<u64>, assigned_ms: Option<u64>, exit: Exit) -> ContactRecord {
+        ContactRecord {
+            contact: ContactId(1),
+            conversation: ConversationId(1),
+            account: AccountId(1),
+            customer: CustomerId::NONE,
+            queue: QueueName::NONE,
+            class: ClassName::NONE,
+            began_at: Timestamp(0),
+            requested_at: requested_ms.map(Timestamp),
+            offered_at: None,
+            assigned_at: assigned_ms.map(Timestamp),
+            ended_at: Timestamp(100),
+            exit,
+            seat: SeatId::NONE,
+            offers: 0,
+            segments: 0,
+        }
+    }
+
+    #[test]
+    fn menus_and_contacts_that_no_customer_began_are_not_automation() {
+        assert_eq!(Automation::of(&record(None, None, Exit::AbandonedWithBot), false, false, false), Automation::Contained);
+        assert_eq!(Automation::of(&record(None, None, Exit::AbandonedInMenu), false, false, false), Automation::None);
+        let after_menu = record(Some(10), Some(20), Exit::Served);
+        assert_eq!(Automation::of_call(&after_menu, false, true, false), Automation::None);
+        assert_eq!(Automation::of_call(&after_menu, true, false, false), Automation::Contained);
+        let busy = record(None, Some(0), Exit::NotConnected(ReasonName::of("busy")));
+        assert_eq!(Automation::of(&busy, false, true, false), Automation::None);
+        assert_eq!(Automation::of(&record(None, None, Exit::TimedOut), false, false, true), Automation::None);
+    }
+
+    #[test]
+    fn a_contact_that_an_ai_agent_missed_is_not_contained() {
+        assert_eq!(Automation::of(&record(Some(0), Some(0), Exit::Missed), true, false, false), Automation::Unserved);
     }
 }

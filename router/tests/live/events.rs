@@ -187,6 +187,9 @@ async fn the_stream_is_what_the_log_says_and_resumes_where_it_broke() {
             "contact.updated",
             "contact.offer_declined",
             "claim.disposition",
+            "contact.opened",
+            "contact.pending",
+            "contact.woken",
         ]
         .contains(*kind)
     }) {

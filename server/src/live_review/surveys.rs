@@ -19,7 +19,8 @@ const LOOKS_AFTER_S: [u64; 6] = [0, 1, 2, 4, 20, 40];
 /// Sends the survey for a contact in the background, if the policy wants one and its account has a provider.
 pub fn ask(node: &NodeHandle, senders: &Senders, tenant: TenantId, record: ContactRecord) {
     let key = OutboxKey { tenant, account: record.account };
-    if record.exit != Exit::Served || senders.get(key).is_none() {
+    // Only customers who asked for an agent are asked how it went.
+    if record.exit != Exit::Served || record.requested_at.is_none() || senders.get(key).is_none() {
         return;
     }
     let (node, senders) = (node.clone(), senders.clone());

@@ -234,6 +234,9 @@ fn exit_words(exit: Exit, lang: Lang) -> &'static str {
         Exit::TimedOut => lang.say("timed out", "超时"),
         Exit::Cancelled(_) => lang.say("cancelled", "已取消"),
         Exit::Refused(_) => lang.say("refused by a rule or a limit", "被规则或上限拒绝"),
+        Exit::Missed => lang.say("ended without a reply", "未回复即结束"),
+        Exit::NotConnected(_) => lang.say("not connected", "未接通"),
+        Exit::AbandonedInMenu => lang.say("abandoned in the menu", "语音菜单中放弃"),
         exit => exit.slug(),
     }
 }

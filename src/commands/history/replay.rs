@@ -122,7 +122,11 @@ impl Player<'_> {
         for row in &contact.items {
             let (at, Some(found)) = (row.at_ms, row.item()) else { continue };
             match found {
-                Item::Began { .. } => self.add(at, inbound(InboundAct::Message { body: &[] }), item(at, found)),
+                Item::Began { .. } => {
+                    self.add(at, inbound(InboundAct::Message { body: &[] }), item(at, found));
+                    let progress = contact.opened();
+                    self.add(at, Input::Tick, Output::Progress { conversation, contact: id, at: Timestamp(at), progress });
+                }
                 Item::Queued { .. } if left_bot_at.take().is_some() => {
                     self.add(at, inbound(InboundAct::RequestAgent { request: ContactRequest::default() }), item(at, found));
                 }

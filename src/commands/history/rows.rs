@@ -3,10 +3,10 @@
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 use std::collections::BTreeMap;
-use tidegate_history::OUTCOMES;
+use tidegate_history::internal::ALL_OUTCOMES;
 use tidegate_model::name::{symbol, written_symbol};
-use tidegate_model::output::{About, HandOver, Item};
-use tidegate_model::record::{ContactRecord, Exit};
+use tidegate_model::output::{About, HandOver, Item, Progress};
+use tidegate_model::record::{ContactRecord, Direction, Exit};
 use tidegate_model::survey::Questions;
 use tidegate_model::{AccountId, ClassName, ContactId, ConversationId, CustomerId, QueueName, ReasonName, SeatId, Timestamp};
 
@@ -35,6 +35,11 @@ pub struct Contact {
     outcome: Option<String>,
     reason: Option<String>,
     agent: Option<String>,
+    /// An older node names none.
+    direction: Option<String>,
+    reopens: Option<String>,
+    #[serde(default)]
+    call: bool,
     /// Set if a bot or an AI agent had it.
     pub automation: Option<String>,
     pub survey: BTreeMap<String, u8>,
@@ -94,6 +99,13 @@ impl Contact {
         self.segments.iter().any(|segment| segment.ai && segment.agent == seat.0)
     }
 
+    /// What kind of contact it is.
+    pub fn opened(&self) -> Progress {
+        let direction = Direction::ALL.iter().copied().find(|known| Some(known.slug()) == self.direction.as_deref());
+        let reopens = ContactId(number(self.reopens.as_deref()).unwrap_or(0));
+        Progress::Opened { direction: direction.unwrap_or_default(), reopens, is_call: self.call }
+    }
+
     /// None while it is open.
     pub fn record(&self) -> Option<ContactRecord> {
         let offers = || self.segments.iter().filter(|segment| segment.role.is_none());
@@ -133,6 +145,7 @@ impl Row {
             "from_customer" => Item::FromCustomer,
             "from_seat" if self.file.is_none() => Item::FromSeat { seat: seat()? },
             "assigned" => Item::Assigned { seat: seat()? },
+            "pending" => Item::Pending { seat: seat()?, until: None },
             "transferred" => Item::Transferred,
             "handed_over" => Item::HandedOver { why: HandOver::ALL.into_iter().find(|known| Some(known.slug()) == why)? },
             "explained" => Item::Explained { of: self.of?, about: About::ALL.into_iter().find(|known| Some(known.slug()) == why)? },
@@ -150,7 +163,7 @@ pub fn symbol_of(name: Option<&str>) -> u64 {
 }
 
 fn exit_of(outcome: &str, reason: Option<&str>) -> Option<Exit> {
-    let exit = OUTCOMES.into_iter().find(|exit| exit.slug() == outcome)?;
+    let exit = ALL_OUTCOMES.into_iter().find(|exit| exit.slug() == outcome)?;
     Some(exit.with_reason(ReasonName(symbol_of(reason))))
 }
 

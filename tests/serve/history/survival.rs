@@ -226,6 +226,8 @@ async fn a_backup_of_a_running_node_holds_its_history() {
 async fn a_customer_who_returns_after_the_log_has_forgotten_them_goes_on_in_the_same_conversation() {
     let centre = Centre::new(None);
     centre.site.edit("policy.toml", "default_queue", "idle_close_after = '2s'\ndefault_queue");
+    // A conversation stays in memory for as long as a message would be a follow-up.
+    centre.site.edit("policy.toml", "offer_timeout", "follow_up_within = '1s'\noffer_timeout");
     let node = centre.site.start();
     let mut lin = node.desk("Lin").await;
     let page = serve_new(&node, &mut lin, "long ago").await;

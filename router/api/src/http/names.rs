@@ -16,6 +16,7 @@ use tidegate_model::input::{Admin, Input};
 use tidegate_model::mask::mask_text;
 use tidegate_model::name::{Level, QueueName, SkillName, symbol, written_symbol};
 use tidegate_model::policy::{AI_SKILL, AgentProfile, Policy};
+use tidegate_model::record::built_in_reasons;
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
@@ -42,6 +43,7 @@ impl Names {
         let names = api.node(tenant).query(tenant, move |machine| {
             let mut names = machine.base_policy().map(Self::of).unwrap_or_default();
             names.texts.extend(machine.kept_names().map(|(symbol, text)| (symbol, text.to_owned())));
+            names.texts.extend(built_in_reasons().map(|reason| (symbol(reason), reason.to_owned())));
             names.skills = conversations.iter().map(|id| (*id, machine.contact_skills(*id))).collect();
             names
         });

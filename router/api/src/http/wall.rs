@@ -114,8 +114,8 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
     let log_time = only.map_or(cells.first(), |tenant| cells.of(tenant)).cell().log_time();
     let tenants: Vec<TenantId> = cells.all().iter().flat_map(|node| node.residents()).collect();
     let (mut queues, mut agents, mut codes, mut since) = (Vec::new(), [0_u64; 6], Vec::new(), None);
-    let (mut offered, mut waiting, mut in_service) = (0, 0, 0);
-    let (mut served, mut abandoned, mut left) = (0, 0, 0);
+    let (mut offered, mut waiting, mut in_service, mut pending) = (0, 0, 0, 0);
+    let (mut served, mut abandoned, mut missed, mut left) = (0, 0, 0, 0);
     let (mut evenness, mut classes, mut findings) = (Evenness::default(), Vec::new(), Vec::new());
     let mut refused = [0_u64; REFUSALS.len()];
     for tenant in tenants.iter().filter(|id| only.is_none_or(|only| only == **id)) {
@@ -126,9 +126,9 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
             let names = super::roster::names(machine);
             let rows = machine.queues().into_iter();
             let rows: Vec<_> = rows.map(|view| (names.get(&view.queue).cloned().unwrap_or_default(), view)).collect();
-            (machine.seats(), rows, machine.ledger(), machine.exit_totals(), named)
+            (machine.seats(), rows, machine.ledger(), machine.exit_totals(), u64::from(machine.pending()), named)
         });
-        let Ok((seats, rows, ledger, exits, named)) = question.await else { continue };
+        let Ok((seats, rows, ledger, exits, own_pending, named)) = question.await else { continue };
         // Not the tenant's own time, which stands still between inputs.
         let now = node.cell().log_time();
         seats.iter().for_each(|seat| agents[state_of(seat)] += 1);
@@ -151,10 +151,12 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
         queues.append(&mut rows);
         offered += ledger.offered;
         waiting += ledger.waiting;
-        in_service += ledger.in_service;
+        in_service += ledger.in_service - own_pending;
+        pending += own_pending;
         // As a queue's: who had an agent, and who left waiting for one.
         served += exits.get("served") + exits.get("customer_left");
         abandoned += exits.get("abandoned_waiting");
+        missed += exits.get("missed");
         left += ledger.exited();
     }
     // The worst first, and of those the newest.
@@ -179,8 +181,8 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
         "classes": classes,
         "findings": findings,
         "totals": {
-            "offered": offered, "waiting": waiting, "in_service": in_service,
-            "served": served, "abandoned": abandoned, "left": left,
+            "offered": offered, "waiting": waiting, "in_service": in_service, "pending": pending,
+            "served": served, "abandoned": abandoned, "missed": missed, "left": left,
         },
     })
 }

@@ -38,6 +38,7 @@ pub(super) enum What {
     Taken { seat: SeatId, offer: OfferId },
     Assigned { conversation: ConversationId, seat: SeatId, claim: ClaimId },
     Transferred { conversation: ConversationId },
+    Pending { conversation: ConversationId, seat: SeatId },
     Ended { conversation: ConversationId, exit: Exit },
     Poisoned { contact: ContactId },
     PolicyChanged,
@@ -106,7 +107,9 @@ fn of(output: &Output, entry: &[u8]) -> Option<What> {
                 What::Began { conversation, contact, account, event }
             }
             Item::Queued { queue } => What::Queued { conversation, queue },
-            Item::Transferred => What::Transferred { conversation },
+            // Both begin another wait for an agent.
+            Item::Transferred | Item::Woken { .. } => What::Transferred { conversation },
+            Item::Pending { seat, .. } => What::Pending { conversation, seat },
             _ => return None,
         },
         Output::Seat { seat, notice } => match notice {

@@ -263,6 +263,7 @@ impl Book {
             | What::Offered { conversation, .. }
             | What::Assigned { conversation, .. }
             | What::Transferred { conversation }
+            | What::Pending { conversation, .. }
             | What::Ended { conversation, .. } => conversation,
             What::PolicyChanged => return,
         };
@@ -349,6 +350,11 @@ impl Open {
                 let mut accept = Draft::of(Part::Accept, self.offers, times.durable);
                 accept.attributes.push(number("tidegate.seat", seat.0));
                 self.child(pen, accept);
+                self.stage = Stage::Served;
+                self.root(pen, times.decided, number("tidegate.seat", seat.0));
+            }
+            // An e-mail thread that an agent starts is theirs without an offer.
+            What::Pending { seat, .. } => {
                 self.stage = Stage::Served;
                 self.root(pen, times.decided, number("tidegate.seat", seat.0));
             }

@@ -9,6 +9,7 @@ use super::fact::{Event, EventNo, Fact};
 use std::collections::HashMap;
 use tidegate_core::Tenant;
 use tidegate_model::output::{Item, Life, Moved, Output, Progress, SeatNotice};
+use tidegate_model::record::Direction;
 use tidegate_model::{ContactId, ConversationId, OfferId, Seq, TenantId, Timestamp};
 
 /// See the module head.
@@ -69,6 +70,8 @@ impl Deriver {
                     Item::Flagged { rule, gravity, shows } => Fact::ConversationFlagged { conversation, n, rule, gravity, shows },
                     Item::Explained { of, about } => Fact::ContactExplained { conversation, n, of, about },
                     Item::HandedOver { why } => Fact::ContactHandedOver { conversation, n, why },
+                    Item::Pending { seat, until } => Fact::ContactPending { conversation, n, seat, until },
+                    Item::Woken { why, since } => Fact::ContactWoken { conversation, n, why, since },
                     // The seat's notice and the contact's record say more.
                     _ => return None,
                 };
@@ -82,6 +85,9 @@ impl Deriver {
                     Progress::Updated { queue, class, .. } => Fact::ContactUpdated { conversation, contact, queue, class },
                     Progress::Declined { seat, offer, reason } => {
                         Fact::OfferDeclined { conversation, contact, seat, offer, reason }
+                    }
+                    Progress::Opened { direction, reopens, .. } if direction != Direction::Inbound || !reopens.is_none() => {
+                        Fact::ContactOpened { conversation, contact, direction, reopens }
                     }
                     Progress::OfferTaken { offer, .. } => {
                         self.taken = Some(offer);

@@ -7,8 +7,8 @@
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
-use tidegate_model::output::{About, Gravity, HandOver, Presence, Rescind};
-use tidegate_model::record::{ContactRecord, DecisionRecord};
+use tidegate_model::output::{About, Gravity, HandOver, Presence, Rescind, Wake};
+use tidegate_model::record::{ContactRecord, DecisionRecord, Direction};
 use tidegate_model::{
     AccountId, ClaimId, ClassName, ContactId, ConversationId, OfferId, QueueName, ReasonName, SeatId, Seq, TenantId, Timestamp,
 };
@@ -338,6 +338,42 @@ pub enum Fact {
         /// The offer.
         offer: OfferId,
     },
+    /// The contact that has just begun is outbound or internal, or continues an ended one.
+    #[non_exhaustive]
+    ContactOpened {
+        /// In which conversation.
+        conversation: ConversationId,
+        /// Which contact.
+        contact: ContactId,
+        /// Who began it.
+        direction: Direction,
+        /// The contact whose matter it continues; 0 for none.
+        reopens: ContactId,
+    },
+    /// It waits for the customer or is snoozed. This repeats when its assignee changes.
+    #[non_exhaustive]
+    ContactPending {
+        /// In which conversation.
+        conversation: ConversationId,
+        /// Transcript number.
+        n: u32,
+        /// The assignee.
+        seat: SeatId,
+        /// When it wakes in any case.
+        until: Option<Timestamp>,
+    },
+    /// It needs an agent again, and is queued next.
+    #[non_exhaustive]
+    ContactWoken {
+        /// In which conversation.
+        conversation: ConversationId,
+        /// Transcript number.
+        n: u32,
+        /// Why.
+        why: Wake,
+        /// From when its wait counts.
+        since: Timestamp,
+    },
 }
 
 /// Every type of event, by name, in the order of [`Fact`].
@@ -367,6 +403,9 @@ pub const EVENT_TYPES: &[&str] = &[
     "contact.updated",
     "contact.offer_declined",
     "claim.disposition",
+    "contact.opened",
+    "contact.pending",
+    "contact.woken",
 ];
 
 impl Fact {
@@ -403,6 +442,9 @@ impl Fact {
             Self::ContactUpdated { .. } => 22,
             Self::OfferDeclined { .. } => 23,
             Self::Disposition { .. } => 24,
+            Self::ContactOpened { .. } => 25,
+            Self::ContactPending { .. } => 26,
+            Self::ContactWoken { .. } => 27,
         }
     }
 
@@ -425,6 +467,9 @@ impl Fact {
             | Self::MessageFromAgent { conversation, .. }
             | Self::ContactEscalated { conversation, .. }
             | Self::ContactUpdated { conversation, .. }
+            | Self::ContactOpened { conversation, .. }
+            | Self::ContactPending { conversation, .. }
+            | Self::ContactWoken { conversation, .. }
             | Self::OfferTaken { conversation, .. }
             | Self::OfferDeclined { conversation, .. }
             | Self::Disposition { conversation, .. }

@@ -12,7 +12,7 @@ use std::collections::HashMap;
 use tidegate_model::file::FileFacts;
 use tidegate_model::output::{Presence, Rescind};
 use tidegate_model::policy::Policy;
-use tidegate_model::record::{ContactRecord, DecisionRecord, Face};
+use tidegate_model::record::{ContactRecord, DecisionRecord, Face, built_in_reasons};
 use tidegate_model::{ConversationId, Timestamp};
 
 /// Texts of names by symbol; a symbol means the same under every policy, so names are only ever added.
@@ -29,7 +29,7 @@ impl Names {
         for name in queues.chain(steps).chain(classes).chain(reasons).chain(&policy.skills) {
             self.0.entry(tidegate_model::name::symbol(name)).or_insert_with(|| name.clone());
         }
-        self.0.extend(tidegate_model::hours::REASONS.map(|reason| (tidegate_model::name::symbol(reason), reason.to_owned())));
+        self.0.extend(built_in_reasons().map(|reason| (tidegate_model::name::symbol(reason), reason.to_owned())));
     }
 
     /// Learns what the rules of a review are called.
@@ -154,6 +154,11 @@ fn data(event: &Event, names: &Names, body: &Body) -> Value {
         Fact::Disposition { contact, seat, claim, code, .. } => {
             json!({ "contact": id(contact.0), "seat": id(seat.0), "claim": id(claim.0), "code": names.of(code.0) })
         }
+        Fact::ContactOpened { contact, direction, reopens, .. } => {
+            json!({ "contact": id(contact.0), "direction": direction.slug(), "reopens": some(reopens.0) })
+        }
+        Fact::ContactPending { n, seat, until, .. } => json!({ "n": n, "seat": id(seat.0), "until_ms": ms(until) }),
+        Fact::ContactWoken { n, why, since, .. } => json!({ "n": n, "why": why.slug(), "waiting_since_ms": since.0 }),
         Fact::Ping => json!({}),
     };
     if let (Some(conversation), Some(data)) = (event.fact.conversation(), data.as_object_mut()) {

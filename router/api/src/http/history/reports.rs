@@ -1,23 +1,28 @@
 //! Reports by queue, channel and agent. Each column is defined once here, for JSON, CSV, XLSX and the OpenAPI document.
+//!
+//! `stays`, `responses` and `lists` have the other reports, and `request` what all of them share.
 
-use super::table::{self, XLSX};
-use super::{Context, FILTERS, agent, midnight, time, with_filters, zone, zoned};
+mod columns;
+mod lists;
+mod request;
+mod responses;
+mod stays;
+
+use super::Context;
 use crate::http::op::{Declare, Op, get};
 use crate::http::request::Asked;
 use crate::http::shape;
-use axum::Json;
 use axum::extract::Path;
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
+use columns::{mean_s, ratio, rounded};
+use request::{Request, envelope, parameters, with_acceptable_wait, with_formats, with_intervals};
 use serde_json::{Map, Value, json};
-use tidegate_history::{Interval, Metrics, ReportQuery, STATES, Subject, boundaries};
+use tidegate_history::{Metrics, STATES, Subject};
 use tidegate_http::Problem;
-use tidegate_model::{AccountId, Millis, QueueName, ReasonName, SeatId, Timestamp};
+use tidegate_model::{AccountId, ReasonName, SeatId, Timestamp};
 use tidegate_store::auth::Permission;
 use utoipa::openapi::schema::{ObjectBuilder, Type};
 use utoipa::openapi::{RefOr, Schema};
-
-/// Longest acceptable wait, in seconds.
-const WITHIN_S_MAX: u64 = 30 * 86_400;
 
 #[derive(Clone, Copy)]
 enum Cell {
@@ -32,14 +37,6 @@ use Cell::{Count, Named, Number};
 
 /// Its name, its definition and its value.
 type Column = (&'static str, &'static str, Cell);
-
-fn ratio(part: u64, whole: u64) -> Option<f64> {
-    (whole > 0).then(|| part as f64 / whole as f64)
-}
-
-fn mean_s(sum_ms: u64, count: u64) -> Option<f64> {
-    ratio(sum_ms, count * 1_000)
-}
 
 /// Seconds in one of [`STATES`].
 fn state_s<const STATE: usize>(metrics: &Metrics) -> Option<f64> {
@@ -67,7 +64,11 @@ const OF_OFFERS: [Column; 4] = [
 ];
 
 const OF_HANDLING: [Column; 7] = [
-    ("handled", "Contacts that human agents have finished; for an agent, accepted offers that are finished.", Count(|m| m.handled)),
+    (
+        "handled",
+        "Contacts that human agents have finished, without outbound ones; for an agent, accepted offers that are finished.",
+        Count(|m| m.handled),
+    ),
     ("aht_s", "Mean talk and wrap-up time of the handled, in seconds.", Number(|m| mean_s(m.talk.0 + m.wrap_up.0, m.handled))),
     ("talk_s", "Their mean talk time, without the time parked.", Number(|m| mean_s(m.talk.0, m.handled))),
     ("wrap_up_s", "Their mean wrap-up time.", Number(|m| mean_s(m.wrap_up.0, m.handled))),
@@ -90,7 +91,31 @@ const OF_OUTCOMES: [Column; 6] = [
         Number(|m| m.judged.repeats.within_24h.rate()),
     ),
     ("repeat_7d", "The same for seven days.", Number(|m| m.judged.repeats.within_7d.rate())),
-    ("cancelled", "Contacts that were cancelled over the API. They do not count as offered.", Count(|m| m.cancelled)),
+    (
+        "cancelled",
+        "Contacts that were cancelled over the API or by an agent, as spam is. They do not count as offered.",
+        Count(|m| m.cancelled),
+    ),
+];
+
+const OF_DIRECTIONS: [Column; 9] = [
+    ("missed", "Offered contacts whose customer wrote and got no reply from their agent.", Count(|m| m.missed)),
+    ("abandoned_in_menu", "Callers who hung up in a keypad menu. They count towards no rate.", Count(|m| m.abandoned_in_menu)),
+    ("internal", "Contacts that a bounce, a third party or a reopening began. They are not offered.", Count(|m| m.internal)),
+    ("outbound", "Contacts that agents began. They are not offered.", Count(|m| m.outbound)),
+    (
+        "outbound_aht_s",
+        "Their mean talk and wrap-up time, in seconds.",
+        Number(|m| mean_s(m.outbound_handle_time.0, m.outbound_handled)),
+    ),
+    ("dialled", "Outbound calls, without cancelled ones.", Count(|m| m.dialled)),
+    ("connected", "Of those, the ones that the customer answered.", Count(|m| m.connected)),
+    ("connect_rate", "`connected` / `dialled`.", Number(|m| ratio(m.connected, m.dialled))),
+    (
+        "not_connected",
+        "Outbound calls that reached nobody, by reason.",
+        Named(|m| m.not_connected.iter().map(|(reason, count)| (*reason, json!(count))).collect()),
+    ),
 ];
 
 const OF_STATES: [Column; 2 + STATES.len()] = [
@@ -116,7 +141,9 @@ const DISPOSITIONS: [Column; 1] = [(
 fn columns(subject: Subject) -> Vec<Column> {
     match subject {
         Subject::Agents => [&OF_OFFERS[..], &OF_HANDLING, &OF_STATES, &DISPOSITIONS].concat(),
-        Subject::Queues | Subject::Channels => [&OF_CONTACTS[..], &OF_HANDLING, &OF_OUTCOMES, &DISPOSITIONS].concat(),
+        Subject::Queues | Subject::Channels => {
+            [&OF_CONTACTS[..], &OF_HANDLING, &OF_OUTCOMES, &OF_DIRECTIONS, &DISPOSITIONS].concat()
+        }
     }
 }
 
@@ -146,30 +173,18 @@ fn schema(subject: Subject) -> RefOr<Schema> {
         .chain((subject == Subject::Agents).then_some(&"removed"))
         .map(|name| (*name, shape::or_null(shape::any_text())));
     let row = shape::open_object(&keys.chain(metrics.clone()).collect::<Vec<_>>());
-    let texts = ["from", "to", "zone"].map(|name| (name, shape::any_text()));
-    let rest = [("current", shape::switch()), ("rows", shape::list(row, 100_000)), ("total", shape::open_object(&metrics))];
-    shape::open_object(&[texts, rest].concat())
+    envelope(row, shape::open_object(&metrics))
 }
 
 pub(super) fn operations() -> Vec<Op> {
     let declare = |op: Op, subject, need| {
-        with_filters(op)
-            .says(
-                "The range is today unless `from` or `to` is given. A row in which nothing happened is left out. `current` is false while the \
-                 history is behind the node.",
-            )
-            .needs(need)
-            .query("interval", shape::words(&Interval::ALL.map(|(name, _)| name)), "Rows for each interval of the clock in `zone`.")
-            .query("within_s", shape::integer(0, WITHIN_S_MAX), "The acceptable wait. The default is each queue's current target.")
-            .query("format", shape::words(&["json", "csv", "xlsx"]), "The default is `json`.")
-            .answer(200, "The report.", Some(("application/json", schema(subject))))
-            .or_as("text/csv", shape::any_text())
-            .or_as(XLSX, shape::any_text())
+        let op = with_acceptable_wait(with_intervals(op), "The acceptable wait. The default is each queue's current target.");
+        with_formats(op.needs(need), schema(subject))
     };
     let queues = get("/v1/tenants/{tenant}/reports/queues", |path, asked| report(path, asked, Subject::Queues));
     let channels = get("/v1/tenants/{tenant}/reports/channels", |path, asked| report(path, asked, Subject::Channels));
     let agents = get("/v1/tenants/{tenant}/reports/agents", |path, asked| report(path, asked, Subject::Agents));
-    vec![
+    let own = [
         declare(queues.named("history", "reportQueues", "Report by queue"), Subject::Queues, Permission::ReadFigures),
         declare(
             channels.named("history", "reportChannels", "Report by channel account"),
@@ -177,41 +192,23 @@ pub(super) fn operations() -> Vec<Op> {
             Permission::ReadFigures,
         ),
         declare(agents.named("history", "reportAgents", "Report by agent"), Subject::Agents, Permission::ReadFloor),
-    ]
+        stays::operation(),
+    ];
+    own.into_iter().chain(responses::operations()).chain(lists::operations()).collect()
 }
 
 async fn report(Path(tenant): Path<String>, asked: Asked, subject: Subject) -> Result<Response, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &[&FILTERS[..], &["interval", "within_s", "format"]].concat())?;
-    let (api, zone) = (&asked.api, zone(&query)?);
-    let format = query.choice("format", &["json", "csv", "xlsx"].map(|name| (name, name)))?.unwrap_or("json");
-    let now = api.node(tenant).cell().real_time();
-    let tomorrow = zoned(now, &zone).date().tomorrow().ok().and_then(|day| midnight(day, &zone));
-    let to = time(&query, "to", &zone)?.or(tomorrow).unwrap_or(now);
-    let from =
-        time(&query, "from", &zone)?.or_else(|| midnight(zoned(to.before(Millis(1)), &zone).date(), &zone)).unwrap_or_default();
-    let starts = boundaries(from, to, query.choice("interval", &Interval::ALL)?, &zone).map_err(super::problem)?;
-    let within = query.value("within_s").map(|_| query.integer("within_s", 0..=WITHIN_S_MAX, 0)).transpose()?;
-    let mut wanted = ReportQuery::new(subject, starts.clone());
-    wanted.agent = agent(&query)?;
-    let context = Context::read(api, tenant).await?;
-    (wanted.queue, wanted.accounts) = (context.queue(&query)?, context.accounts(&query)?);
-    wanted.tenure = context.tenure(&query, &zone)?;
-    match within {
-        Some(seconds) => wanted.within = Millis::from_secs(seconds),
-        None => {
-            wanted.targets = context.desk.queues.iter().map(|queue| (QueueName::of(&queue.name), queue.target.within)).collect()
-        }
-    }
+    let request = Request::read(&asked, &tenant, &parameters(&["interval", "within_s"]), subject).await?;
+    let tenant = request.tenant;
     let answer = move |history: &tidegate_history::History| {
-        let report = history.report(tenant, &wanted, now)?;
-        let text = |at: Timestamp| zoned(at, &zone).strftime("%Y-%m-%dT%H:%M:%S%.f%:z").to_string();
+        let (report, context) = (history.report(tenant, &request.wanted, request.now)?, &request.context);
         let ((name, keys), columns) = (heading(subject), columns(subject));
         let row = |(interval, id, removed_at, metrics): (&usize, &u64, Option<Timestamp>, _)| {
-            let mut row = cells(&columns, metrics, &context);
-            let values = [Some(text(starts[*interval]))].into_iter().chain(subject_of(subject, *id, removed_at, &context));
+            let mut row = cells(&columns, metrics, context);
+            let values = [Some(request.start(*interval))].into_iter().chain(subject_of(subject, *id, removed_at, context));
             row.extend(keys.iter().map(|key| (*key).to_owned()).zip(values.map(Value::from)));
             if subject == Subject::Agents {
-                row.insert("removed".into(), removed_at.map(text).into());
+                row.insert("removed".into(), removed_at.map(|at| request.text(at)).into());
             }
             (*interval, row)
         };
@@ -222,18 +219,9 @@ async fn report(Path(tenant): Path<String>, asked: Asked, subject: Subject) -> R
         rows.sort_by(|(one, a), (other, b)| (one, a[by].as_str()).cmp(&(other, b[by].as_str())));
         let rows: Vec<_> = rows.into_iter().map(|(_, row)| row).collect();
         let names: Vec<&str> = keys.iter().copied().chain(columns.iter().map(|(name, ..)| *name)).collect();
-        let file = format!("{name}-{}", zoned(from, &zone).date());
-        Ok(match format {
-            "csv" => table::csv(&file, &names, &rows),
-            "xlsx" => table::xlsx(&file, &names, &rows),
-            _ => {
-                let (zone, total) = (zone.iana_name().unwrap_or("UTC"), cells(&columns, &report.total, &context));
-                let body = json!({ "from": text(from), "to": text(to), "zone": zone, "current": context.is_current, "rows": rows, "total": total });
-                Ok(Json(body).into_response())
-            }
-        })
+        Ok(request.respond(name, &names, &rows, cells(&columns, &report.total, context)))
     };
-    api.read_history(tenant, answer).await?
+    asked.api.read_history(tenant, answer).await?
 }
 
 /// The values of [`heading`] after `start`.
@@ -252,7 +240,7 @@ fn subject_of(subject: Subject, id: u64, removed_at: Option<Timestamp>, context:
 fn cells(columns: &[Column], metrics: &Metrics, context: &Context) -> Map<String, Value> {
     let value = |cell: Cell| match cell {
         Count(read) => json!(read(metrics)),
-        Number(read) => json!(read(metrics).map(|number| (number * 1e4).round() / 1e4)),
+        Number(read) => rounded(read(metrics)),
         Named(read) => read(metrics).into_iter().filter_map(|(name, value)| Some((context.names.text(name.0)?, value))).collect(),
     };
     columns.iter().map(|(name, _, cell)| ((*name).to_owned(), value(*cell))).collect()

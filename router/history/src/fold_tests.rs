@@ -1,0 +1,147 @@
+//! Changes as the deciding code gives them, stored one at a time and then reported.
+
+use crate::change::{Change, What};
+use crate::fold::Changed;
+use crate::growth_tests::Node;
+use crate::internal::stay_report;
+use crate::rows::Contact;
+use crate::sql::params;
+use crate::{History, ReportQuery, Settings, Subject, store};
+use std::sync::Arc;
+use tidegate_model::output::{Item, Progress, SeatNotice, Wake};
+use tidegate_model::record::{Direction, Exit};
+use tidegate_model::{
+    AccountId, CellId, ClaimId, ContactId, ConversationId, CustomerId, Millis, QueueName, ReasonName, SeatId, Seq, TenantId,
+    Timestamp,
+};
+
+const TENANT: TenantId = TenantId(1);
+const AGENT: SeatId = SeatId(1);
+const SALES: QueueName = QueueName::of("sales");
+const SUPPORT: QueueName = QueueName::of("support");
+
+/// A history, and the contact that the next changes are about. All contacts are of one conversation.
+struct Script {
+    history: History,
+    contact: Contact,
+    n: u32,
+    claim: ClaimId,
+    _home: tempfile::TempDir,
+}
+
+impl Script {
+    fn new() -> Self {
+        let home = tempfile::tempdir().expect("a temporary directory");
+        let history = History::new(Settings::default(), home.path().into(), 0, b"secret", Arc::new(Node::default()));
+        Self { history, contact: Contact::default(), n: 0, claim: ClaimId(0), _home: home }
+    }
+
+    /// Each call loads the open rows again, as after a restart.
+    fn store(&mut self, at: u64, all: Vec<What>) -> &mut Self {
+        let at = Timestamp(at);
+        let changes: Vec<_> = all.into_iter().map(|what| Change { tenant: TENANT, seq: Seq(1), logged_at: at, at, what }).collect();
+        let written = self.history.shared.write(|db| {
+            let (mut open, mut changed) = (store::load(db, TENANT, CellId(1))?, Changed::default());
+            changes.iter().for_each(|change| open.apply(change, &mut changed));
+            store::write(&self.history.shared, db, TENANT, &open, &changed)
+        });
+        written.expect("written");
+        self
+    }
+
+    fn items(&mut self, at: u64, items: &[Item]) -> &mut Self {
+        let conversation = self.contact.conversation;
+        let all = (self.n + 1..).zip(items).map(|(n, &item)| What::Item { conversation, n, item, body: Box::default() }).collect();
+        self.n += items.len() as u32;
+        self.store(at, all)
+    }
+
+    fn begin(&mut self, at: u64, direction: Direction, is_call: bool) -> &mut Self {
+        let (id, conversation, account) = (ContactId(self.contact.id.0 + 1), ConversationId(1), AccountId(1));
+        self.contact = Contact { id, conversation, account, began_at: Timestamp(at), direction, ..Contact::default() };
+        let opened = Progress::Opened { direction, reopens: ContactId::NONE, is_call };
+        let began = What::Began { conversation, contact: id, account, customer: CustomerId::NONE };
+        self.store(at, vec![began, What::Progress(id, opened)]).items(at, &[Item::Began { contact: id }])
+    }
+
+    /// `before` are the items of the same entry.
+    fn queue(&mut self, at: u64, before: &[Item], queue: QueueName) -> &mut Self {
+        self.contact.queue = queue;
+        if self.contact.direction == Direction::Inbound {
+            self.contact.requested_at.get_or_insert(Timestamp(at));
+        }
+        self.items(at, &[before, &[Item::Queued { queue }]].concat())
+    }
+
+    fn accept(&mut self, at: u64) -> &mut Self {
+        self.claim.0 += 1;
+        self.contact.assigned_at.get_or_insert(Timestamp(at));
+        let notice = SeatNotice::Assigned { claim: self.claim, contact: self.contact.id, conversation: self.contact.conversation };
+        self.store(at, vec![What::Seat(AGENT, notice)]).items(at, &[Item::Assigned { seat: AGENT }])
+    }
+
+    fn release(&mut self, at: u64) -> &mut Self {
+        self.store(at, vec![What::Seat(AGENT, SeatNotice::Released { claim: self.claim })])
+    }
+
+    fn end(&mut self, at: u64, exit: Exit) -> &mut Self {
+        (self.contact.ended_at, self.contact.exit) = (Some(Timestamp(at)), Some(exit));
+        let record = self.contact.record().expect("it has ended");
+        self.items(at, &[Item::Ended { exit }]).store(at, vec![What::Ended(Box::new(record))]).release(at)
+    }
+
+    fn lines(&self, sql: &str) -> Vec<String> {
+        self.history.read(|db| db.all(sql, params![], |row| row.text(0).to_owned())).expect("read")
+    }
+}
+
+fn always() -> ReportQuery {
+    ReportQuery::new(Subject::Queues, vec![Timestamp(0), Timestamp(1 << 40)])
+}
+
+#[test]
+fn dialled_calls_and_menus_change_no_rate_of_the_callers() {
+    let (mut script, busy) = (Script::new(), ReasonName::of("busy"));
+    script.begin(0, Direction::Inbound, true).queue(50, &[], SALES).end(90, Exit::AbandonedWaiting);
+    for (at, exit) in (1..).map(|place| place * 100).zip([Exit::NotConnected(busy); 3].into_iter().chain([Exit::Served])) {
+        script.begin(at, Direction::Outbound, true).queue(at, &[], SALES).accept(at).end(at + 10, exit);
+    }
+    assert_eq!(script.lines("SELECT direction FROM contacts WHERE returned_ms IS NOT NULL"), [""; 0], "the agent called");
+    script.begin(900, Direction::Inbound, true).end(950, Exit::AbandonedInMenu);
+
+    let total = script.history.report(TENANT, &always(), Timestamp(1_000)).expect("read").total;
+    assert_eq!((total.counts.contacts, total.counts.offered, total.counts.served_within), (6, 1, 0));
+    assert_eq!((total.outbound, total.dialled, total.connected, total.not_connected), (4, 4, 1, [(busy, 3)].into()));
+    assert_eq!((total.handled, total.outbound_handled, total.outbound_handle_time), (0, 4, Millis(40)));
+    assert_eq!((total.abandoned_in_menu, total.judged.containment.had), (1, 0));
+    let (_, stays) = stay_report(&script.history, TENANT, &always()).expect("read");
+    assert_eq!((stays.causes["outbound"], stays.offered, stays.abandoned, stays.handled), (4, 1, 1, 0));
+}
+
+#[test]
+fn each_entry_into_a_queue_is_one_stay_and_their_handle_times_add_up() {
+    let (mut script, pending) = (Script::new(), [Item::Pending { seat: AGENT, until: None }]);
+    let woken = |why, at| [Item::Woken { why, since: Timestamp(at) }];
+    script.begin(0, Direction::Inbound, false).queue(0, &[], SUPPORT).queue(5, &[], SALES).queue(7, &[], SALES).accept(10);
+    script.queue(30, &[Item::Transferred], SUPPORT).release(30).accept(36).items(40, &pending).release(40);
+    script.queue(100, &woken(Wake::Reply, 100), SUPPORT).queue(150, &[], SUPPORT).accept(160).queue(170, &[], SUPPORT).release(170);
+    script.accept(180).items(181, &pending).release(181).queue(300, &woken(Wake::Snooze, 300), SUPPORT).accept(300);
+    script.end(302, Exit::Served);
+    let sql = "SELECT cause || ' ' || wait_ms || ' ' || result || ' ' || COALESCE(talk_ms, '-') FROM stays ORDER BY n";
+    assert_eq!(
+        script.lines(sql),
+        [
+            "new 5 moved -",
+            "new 5 transferred 20",
+            "transfer 6 pending 4",
+            "reply 60 requeued 10",
+            "requeue 10 pending 1",
+            "snooze 0 served 2"
+        ]
+    );
+    let (rows, total) = stay_report(&script.history, TENANT, &always()).expect("read");
+    let figures = |queue| (rows[&(0, queue)].offered, rows[&(0, queue)].answered, rows[&(0, queue)].wait_of_answered.0);
+    assert_eq!([SALES, SUPPORT].map(figures), [(1, 1, 5), (2, 2, 66)]);
+    let contacts = script.history.report(TENANT, &always(), Timestamp(1_000)).expect("read").total;
+    assert_eq!((total.handle_time, contacts.talk), (Millis(37), Millis(37)));
+}

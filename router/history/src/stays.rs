@@ -1,0 +1,102 @@
+//! The report of stays: each entry into a queue counts for that queue, with its own wait and handle time.
+
+use crate::report::{ROWS_MAX, ReportQuery, too_large};
+use crate::rows::{Cause, Stay, exit_of};
+use crate::sql::Row;
+use crate::{Error, History};
+use std::collections::BTreeMap;
+use tidegate_model::record::Exit;
+use tidegate_model::{Millis, QueueName, TenantId};
+
+/// The counts of one row. All but `open` are of ended stays.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StayMetrics {
+    /// Stays by cause.
+    pub causes: BTreeMap<&'static str, u64>,
+    /// Stays that have not ended.
+    pub open: u64,
+    /// Stays that count towards the service level.
+    pub offered: u64,
+    /// Of those, the ones that an agent accepted and did not miss.
+    pub answered: u64,
+    /// Of those, the ones within the acceptable wait.
+    pub answered_within: u64,
+    /// The sum of their waits.
+    pub wait_of_answered: Millis,
+    /// Offered stays whose customer left while waiting.
+    pub abandoned: u64,
+    /// Offered stays that ended their contact as missed.
+    pub missed: u64,
+    /// Stays that ended with a transfer.
+    pub transferred: u64,
+    /// Stays that left for another queue before anybody accepted them.
+    pub moved: u64,
+    /// Stays whose human agent is done.
+    pub handled: u64,
+    /// Their talk and wrap-up time.
+    pub handle_time: Millis,
+}
+
+impl StayMetrics {
+    /// `handle_time` is known once the stay's agent is free again.
+    fn add(&mut self, stay: &Stay, handle_time: Option<Millis>, within: Millis) {
+        if stay.ended_at.is_none() {
+            self.open += 1;
+            return;
+        }
+        *self.causes.entry(stay.cause.slug()).or_default() += 1;
+        self.transferred += u64::from(stay.result == Stay::TRANSFERRED);
+        self.moved += u64::from(stay.result == Stay::MOVED);
+        if let Some(time) = handle_time.filter(|_| !stay.is_ai && stay.cause != Cause::Outbound) {
+            self.handled += 1;
+            self.handle_time.0 += time.0;
+        }
+        let exit = exit_of(&stay.result, 0);
+        // An empty result was in a part of the log that is lost.
+        let is_left_out = [Stay::MOVED, ""].contains(&stay.result.as_str()) || matches!(exit, Some(Exit::Cancelled(_)));
+        if is_left_out || !matches!(stay.cause, Cause::New | Cause::Transfer | Cause::Reply) {
+            return;
+        }
+        self.offered += 1;
+        self.missed += u64::from(exit == Some(Exit::Missed));
+        match stay.accepted_at.map(|at| at.since(stay.entered_at)) {
+            Some(wait) if exit.is_none_or(Exit::was_served) => {
+                self.answered += 1;
+                self.answered_within += u64::from(wait <= within);
+                self.wait_of_answered.0 += wait.0;
+            }
+            Some(_) => {}
+            None => self.abandoned += u64::from(matches!(exit, Some(Exit::AbandonedWaiting | Exit::CustomerLeft))),
+        }
+    }
+}
+
+/// The rows by the place of the interval and the queue, and their total.
+type StayReport = (BTreeMap<(usize, QueueName), StayMetrics>, StayMetrics);
+
+/// Counts each stay in the interval in which it began. Blocking.
+///
+/// # Errors
+/// The database cannot be read, or the report is too large.
+pub fn stay_report(history: &History, tenant: TenantId, query: &ReportQuery) -> Result<StayReport, Error> {
+    let report = history.read(|db| {
+        let ((mut rows, mut total), mut wanted) = (StayReport::default(), query.filtered(tenant, "accepted_ms"));
+        wanted.and("entered_ms >= {}", query.boundaries.first().copied()).and("entered_ms < {}", query.boundaries.last().copied());
+        let sql = format!(
+            "SELECT {}, (SELECT s.talk_ms + s.released_ms - s.ended_ms FROM segment s
+                         WHERE s.tenant = ?1 AND s.contact = stay.contact AND s.id = stay.segment) FROM stay WHERE {}",
+            Stay::COLUMNS,
+            wanted.sql
+        );
+        db.scan(&sql, wanted.params, |row: &dyn Row| {
+            let (stay, handle_time) = (Stay::read(row), row.optional(12).map(Millis));
+            let within = *query.targets.get(&stay.queue).unwrap_or(&query.within);
+            if rows.len() <= ROWS_MAX {
+                rows.entry((query.interval(stay.entered_at), stay.queue)).or_default().add(&stay, handle_time, within);
+                total.add(&stay, handle_time, within);
+            }
+        })?;
+        Ok((rows, total))
+    })?;
+    if report.0.len() > ROWS_MAX { Err(too_large(ROWS_MAX, "rows")) } else { Ok(report) }
+}
