@@ -79,7 +79,9 @@ pub mod auth {
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    pub use tidegate_api::internal::{enforce_blocks, has_record};
     pub use tidegate_cell::internal::CellBuilder;
     pub use tidegate_cluster::internal::config_for_cell;
     pub use tidegate_node::internal::NodeBuilder;
+    pub use tidegate_store::internal::is_record_key;
 }

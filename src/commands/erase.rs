@@ -18,7 +18,9 @@ use tidegate_model::TenantId;
 use tidegate_model::ids::{ConversationId, CustomerId};
 use tidegate_router::audit::{Actor, Audit};
 use tidegate_router::blobs::{BlobLimits, Store, Tree, wall_clock};
+use tidegate_router::documents::{self, Documents};
 use tidegate_router::http::customer_of;
+use tidegate_router::internal::has_record;
 use tidegate_router::keys::{EraseError, Keys, Whom};
 use tidegate_server::data_dir::log::log_directory;
 use tidegate_server::system::wall_ms;
@@ -169,6 +171,10 @@ fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
         Erased::Conversation(conversation) => Whom::Conversation(*conversation),
         Erased::Named(name) => Whom::Customer(customer_of(tenant, name)),
     };
+    if is_saved(dir, &keys, tenant, whom).map_err(Failure::Input)? {
+        let problem = "this customer is saved in the customer directory; start the node and erase them there (--at URL)";
+        return Err(Failure::Input(anyhow!("{shown}: {problem}")));
+    }
     let threads = keys.threads_of(tenant, whom);
     if threads.is_empty() {
         return Err(Failure::Input(anyhow!("{shown}: {}", EraseError::Unknown)));
@@ -183,6 +189,16 @@ fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
     done?;
     let conversations = threads.iter().map(|id| format!("{:032x}", id.0)).collect();
     Ok(Erasure { tenant, conversations, linked: Vec::new() })
+}
+
+/// Only a running node erases a record and the customer's other identities.
+fn is_saved(dir: &Path, keys: &Keys, tenant: TenantId, whom: Whom) -> anyhow::Result<bool> {
+    let path = dir.join(documents::DIRECTORY);
+    if !path.is_dir() {
+        return Ok(false);
+    }
+    let documents = Documents::open(&path, wall_ms).with_context(|| format!("{} cannot be read", path.display()))?;
+    Ok(has_record(&documents, keys, &tidegate_server::data_dir::secret::open(dir)?, tenant, whom))
 }
 
 fn erase(dir: &Path, keys: &Keys, tenant: TenantId, whom: Whom, threads: &[ConversationId]) -> anyhow::Result<()> {

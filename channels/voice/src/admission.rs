@@ -72,6 +72,11 @@ impl Owner for Admission {
             };
         };
         let conversation = Host::conversation(&line.account, invite.message.header("Call-ID"));
+        let (number, name) = caller(&invite.message);
+        let customer = line.config.settings.customer(line.account.tenant, &number);
+        if exchange.host.ports.ingress.is_blocked(line.account.tenant, conversation, customer) {
+            return invite.refuse(603, "");
+        }
         if exchange.host.ports.ingress.admit(line.account.tenant, line.account.account, conversation).is_err() {
             line.count("refused_overload");
             return invite.refuse(503, "");
@@ -81,7 +86,6 @@ impl Owner for Admission {
             // With Retry-After, a carrier would send us no calls at all for that long.
             return invite.refuse(503, "");
         };
-        let (number, name) = caller(&invite.message);
         match invite.take(port.address()) {
             Some(incoming) => drop(tokio::spawn(call::open(Opening::new(
                 slot,

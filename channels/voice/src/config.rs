@@ -142,6 +142,7 @@ impl Config {
             settings.dial.iter().all(is_allowed),
             "expected numbers such as \"+15550100\", or beginnings such as \"+1555*\"",
         );
+        require("country", settings.country.is_some() == settings.country().is_some(), "expected a country code such as \"GB\"");
         require("dial", settings.dial.is_empty() || self.outgoing().is_some(), "needs a trunk with a server");
         require("caller_id", settings.caller_id.as_deref().is_none_or(is_number), "expected digits, with an optional +");
         require("callback_key", settings.callback_key.is_none() || !settings.dial.is_empty(), "needs the numbers in dial");

@@ -15,6 +15,7 @@ mod admission;
 mod bot;
 mod call;
 mod config;
+mod customer;
 mod exchange;
 mod log;
 mod openapi;

@@ -25,6 +25,9 @@ pub struct Settings {
     pub queue: Option<String>,
     /// The dialled numbers that reach this line. A final `*` matches any rest.
     pub numbers: Vec<String>,
+    /// The country of callers' national numbers, such as `GB`. With it, a number is one customer in whatever format it arrives.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub country: Option<String>,
     /// What a call asks for, by its dialled number: a queue, class, skills, tags or language. The longest match applies.
     #[serde(default)]
     pub route: BTreeMap<String, Choice>,

@@ -12,3 +12,9 @@ pub mod http;
 
 pub use tidegate_diagnostics::{explain, metrics};
 pub use tidegate_people::oidc;
+
+/// Shared with Tidegate's other crates, and not part of the interface.
+#[doc(hidden)]
+pub mod internal {
+    pub use tidegate_people::internal::{enforce_blocks, has_record};
+}

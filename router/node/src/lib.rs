@@ -23,5 +23,6 @@ pub use tidegate_webhook as webhook;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::node::blocking::block_with;
     pub use crate::node::builder::NodeBuilder;
 }

@@ -29,7 +29,7 @@ pub struct Administration {
 pub(crate) struct Store {
     pub(crate) documents: Arc<Documents>,
     pub(crate) rules: SignInRules,
-    /// Behind the secrets of authenticator apps, and a cluster's first invitation.
+    /// Behind the secrets of authenticator apps, a cluster's first invitation, and the customer directory's hashes.
     pub(crate) key: [u8; 32],
     pub(crate) hasher: Hasher,
     /// The hash and expiry of the first administrator's invitation.

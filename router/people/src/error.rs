@@ -7,6 +7,7 @@ use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
 use tidegate_node::node::{ActivateError, CreateTenantError};
 use tidegate_store::documents::DocumentError;
+use tidegate_store::keys::EraseError;
 
 /// Why an operation failed. The API matches every variant, so a new one does not compile until it has a response.
 #[derive(Debug, thiserror::Error)]
@@ -85,6 +86,25 @@ pub enum Error {
     /// The session can no longer be renewed.
     #[error("the session has ended; sign in again")]
     SessionEnded,
+
+    /// The node has no keys to encrypt customer records with.
+    #[error("this node stores messages unencrypted, so it keeps no customer directory")]
+    NoKeys,
+    /// No such customer.
+    #[error("no customer has this id")]
+    UnknownCustomer,
+    /// The record with this id has an identity that another was to get.
+    #[error("one of these numbers, addresses or ids belongs to customer {0:016x}")]
+    IdentityInUse(u64),
+    /// A record's key is missing.
+    #[error("the key of one of the customer's records is not available; try again, or remove that record if its key is lost")]
+    UnreadableCustomer,
+    /// A customer cannot be recognised.
+    #[error("the customer has no number, address or id to block")]
+    NothingToBlock,
+    /// Keys were not destroyed.
+    #[error(transparent)]
+    Erase(EraseError),
 
     /// A tenant was not created.
     #[error(transparent)]

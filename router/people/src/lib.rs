@@ -1,4 +1,4 @@
-//! Who uses a node and what they administer: users, passwords, sessions, single sign-on, rate limits, tenants and queues.
+//! Who uses a node and what they administer: users, passwords, sessions, single sign-on, rate limits, tenants, queues and customers.
 //!
 //! It has no requests, responses or statuses. `tidegate-api` reads a request, calls this crate, and turns an error into a response.
 //!
@@ -8,6 +8,7 @@
 
 mod administration;
 mod agents;
+mod customers;
 mod error;
 pub mod oidc;
 mod passwords;
@@ -28,6 +29,10 @@ mod users;
 pub mod internal {
     pub use crate::administration::{Administration, AgentKey, DEFAULT_SESSION_S, SignInRules, TotpRule};
     pub use crate::agents::LoginChange;
+    pub use crate::customers::erase::ERASED_REASON;
+    pub use crate::customers::identity::{Country, EMAIL_BYTES_MAX, Identity};
+    pub use crate::customers::index::{enforce_blocks, has_record};
+    pub use crate::customers::{Customer, DeriveId, Details, Directory, Record, RecordState};
     pub use crate::error::{Conflict, Error, SeatError};
     pub use crate::policy_text::{Change, EditedText};
     pub use crate::policy_versions::PolicyVersion;

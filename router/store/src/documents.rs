@@ -1,4 +1,4 @@
-//! Settings that people edit and no decision reads: users, canned replies, added FAQ entries and the list of policy versions.
+//! Settings that people edit and no decision reads: users, customers, canned replies, added FAQ entries and the list of policy versions.
 //!
 //! Each [`Document`] is JSON in an object of its own. Nodes of a cluster exchange the objects, and the later write wins. A removed
 //! document leaves an empty object, so that a node that was away does not bring it back.
@@ -84,6 +84,16 @@ impl Documents {
         self.bodies::<D>(tenant).iter().filter_map(|body| serde_json::from_slice(body).ok()).collect()
     }
 
+    /// How many of a kind there are.
+    pub fn count<D: Document>(&self, tenant: TenantId) -> usize {
+        self.objects.count(name::<D>(tenant, 0)..=name::<D>(tenant, KEY_MASK))
+    }
+
+    /// Whether one of a kind was ever written. It is cheaper than a look-up.
+    pub fn ever_had<D: Document>(&self, tenant: TenantId) -> bool {
+        self.objects.has_any(name::<D>(tenant, 0)..=name::<D>(tenant, KEY_MASK))
+    }
+
     fn bodies<D: Document>(&self, tenant: TenantId) -> Vec<Vec<u8>> {
         let mut bodies = self.objects.bodies(name::<D>(tenant, 0)..=name::<D>(tenant, KEY_MASK));
         bodies.retain(|body| !body.is_empty());
@@ -109,7 +119,7 @@ impl Documents {
         if body.len() > BODY_BYTES_MAX {
             return Err(DocumentError::TooLarge.into());
         }
-        if is_new && !body.is_empty() && self.bodies::<D>(tenant).len() >= D::COUNT_MAX {
+        if is_new && !body.is_empty() && self.count::<D>(tenant) >= D::COUNT_MAX {
             return Err(DocumentError::TooMany(D::COUNT_MAX).into());
         }
         // Clocks differ between nodes, so a write is always later than what it replaces. The body's hash breaks a tie.

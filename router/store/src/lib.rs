@@ -18,6 +18,12 @@ pub mod object_files;
 pub mod replicated;
 pub mod webhook;
 
+/// Shared with Tidegate's other crates, and not part of the interface.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::keys::records::{Opened, customer_of, is_record_key, open_record, record_key, seal_record};
+}
+
 /// Wall clock, in milliseconds since the Unix epoch.
 #[must_use]
 pub fn wall_ms() -> u64 {

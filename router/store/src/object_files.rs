@@ -3,7 +3,7 @@
 use crate::files::{self, Directory};
 use crate::notes;
 use crate::replicated::{Digests, Name, Object, Shelf, bucket_of};
-use parking_lot::Mutex;
+use parking_lot::{Mutex, RwLock};
 use std::collections::BTreeMap;
 use std::io;
 use std::ops::RangeInclusive;
@@ -14,7 +14,9 @@ use tidegate_model::ids::TenantId;
 /// A directory of objects.
 pub struct ObjectFiles {
     dir: Arc<dyn Directory>,
-    inner: Mutex<Inner>,
+    inner: RwLock<Inner>,
+    /// Held while files are written, so that readers do not wait for the disk.
+    writing: Mutex<()>,
 }
 
 #[derive(Default)]
@@ -43,18 +45,28 @@ impl ObjectFiles {
                 _ => tracing::warn!("{} is not a replicated record and is ignored", path.join(name).display()),
             }
         }
-        Ok(Self { dir, inner: Mutex::new(inner) })
+        Ok(Self { dir, inner: RwLock::new(inner), writing: Mutex::new(()) })
     }
 
     /// The bodies of the objects in a range of names.
     pub(crate) fn bodies(&self, names: RangeInclusive<Name>) -> Vec<Vec<u8>> {
-        self.inner.lock().held.range(names).map(|(_, object)| object.body.clone()).collect()
+        self.inner.read().held.range(names).map(|(_, object)| object.body.clone()).collect()
+    }
+
+    /// How many objects in a range of names have a body.
+    pub(crate) fn count(&self, names: RangeInclusive<Name>) -> usize {
+        self.inner.read().held.range(names).filter(|(_, object)| !object.body.is_empty()).count()
+    }
+
+    /// Whether a range of names has any object.
+    pub(crate) fn has_any(&self, names: RangeInclusive<Name>) -> bool {
+        self.inner.read().held.range(names).next().is_some()
     }
 }
 
 impl Shelf for ObjectFiles {
     fn read(&self, names: &[Name]) -> Vec<Object> {
-        let inner = self.inner.lock();
+        let inner = self.inner.read();
         names.iter().filter_map(|name| inner.held.get(name).cloned()).collect()
     }
 
@@ -63,25 +75,25 @@ impl Shelf for ObjectFiles {
     }
 
     fn keep(&self, objects: &[Object]) -> io::Result<()> {
-        // Held while it is written: nobody is told of a note that is not durable.
-        let mut inner = self.inner.lock();
+        let _writing = self.writing.lock();
         for object in objects {
-            if inner.held.get(&object.name).is_some_and(|held| held.version >= object.version) {
+            if self.inner.read().held.get(&object.name).is_some_and(|held| held.version >= object.version) {
                 continue;
             }
             let bytes = postcard::to_allocvec(object).map_err(io::Error::other)?;
             notes::write(&*self.dir, &format!("{}-{}.note", object.name.tenant.0, object.name.of), &bytes)?;
-            inner.put(object.clone());
+            // Only now: nobody is told of an object that is not durable.
+            self.inner.write().put(object.clone());
         }
         Ok(())
     }
 
     fn digests(&self) -> Vec<u64> {
-        self.inner.lock().digests.all()
+        self.inner.read().digests.all()
     }
 
     fn buckets(&self, wanted: &[usize]) -> Vec<Object> {
-        let inner = self.inner.lock();
+        let inner = self.inner.read();
         inner.held.values().filter(|object| wanted.binary_search(&bucket_of(&object.name)).is_ok()).cloned().collect()
     }
 }

@@ -12,6 +12,7 @@ use tidegate_history::{Database, Error, History, Labels};
 use tidegate_model::name::symbol;
 use tidegate_model::{ConversationId, Millis, TenantId, Timestamp};
 use tidegate_router::audit::Audit;
+use tidegate_router::internal::is_record_key;
 use tidegate_router::node::{Cells, NodeHandle};
 use tidegate_router::statistics::Earlier;
 use tokio::time::sleep;
@@ -166,8 +167,11 @@ impl Upkeep {
         while let Some(from) = after {
             let keys = keys.clone();
             let find = move |history: &History| {
-                let old = keys.made_before(tenant, before.0, from, KEYS);
-                Ok((old.last().copied(), history.idle_since(tenant, &old, before)?))
+                let mut old = keys.made_before(tenant, before.0, from, KEYS);
+                let last = old.last().copied();
+                // A saved customer stays until they are removed or erased.
+                old.retain(|id| !is_record_key(*id));
+                Ok((last, history.idle_since(tenant, &old, before)?))
             };
             let (last, idle) = self.blocking(find).await?;
             node.expire_keys(tenant, idle).await?;

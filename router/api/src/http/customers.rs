@@ -54,10 +54,14 @@ pub(super) fn only(found: impl IntoIterator<Item = CustomerId>) -> Result<Option
     let mut found = found.into_iter();
     let first = found.next();
     if found.any(|other| Some(other) != first) {
-        let detail = format!("set {FORM}: own for your own id, hex for the id in responses, or decimal for the one in events");
-        return Err(Problem::of("ambiguous-customer", detail).at("customer"));
+        return Err(ambiguous());
     }
     Ok(first)
+}
+
+pub(super) fn ambiguous() -> Problem {
+    let detail = format!("set {FORM}: own for your own id, hex for the id in responses, or decimal for the one in events");
+    Problem::of("ambiguous-customer", detail).at("customer")
 }
 
 /// Declares the parameters of [`in_query`].

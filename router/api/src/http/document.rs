@@ -61,6 +61,7 @@ pub fn openapi(others: Option<OpenApi>) -> OpenApi {
     let tags = [
         ("conversations", "Customer conversations, for platforms with their own front end"),
         ("identities", "Verified identities that link one customer across channels"),
+        ("customers", "The customer directory"),
         ("messages", "Messages and transcripts"),
         ("contacts", "Open requests for service"),
         ("tenants", "Create and list tenants."),
@@ -157,6 +158,7 @@ fn problem_shape() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
         .property("field", text())
         .property("contact", text())
         .property("conversation", text())
+        .property("customer", text())
         .property("oldest", text())
         .property("errors", shape::array(utoipa::openapi::Ref::from_schema_name("PolicyFault").into()))
         .property("retry_after_ms", shape::integer(0, u64::MAX));

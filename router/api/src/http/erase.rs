@@ -9,26 +9,25 @@
 //! is the node's matter.
 
 use super::audit::Details;
+use super::errors::to_problem;
 use super::idempotency::Answer;
 use super::json::Fields;
 use super::request::Sent;
-use super::{checks, customers};
+use super::{Api, checks, customers, directory, names};
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
 use tidegate_http::Problem;
-use tidegate_model::Millis;
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::port::Ingress as _;
 use tidegate_node::node::{Erased, NodeHandle};
+use tidegate_people::internal::{Customer, ERASED_REASON, Error, Identity};
 use tidegate_store::keys::{EraseError, Whom};
 use utoipa::ToSchema;
 
 /// Largest body here, in bytes.
 const BODY_BYTES_MAX: usize = 1_024;
-/// When to ask again while nobody leads the cluster.
-const AGAIN: Millis = Millis(1_000);
 /// How long the response waits for the search entries to be removed.
 const PURGE_WAIT: std::time::Duration = std::time::Duration::from_secs(10);
 /// Conversations that the audit's record names.
@@ -54,6 +53,7 @@ pub(super) async fn conversation(Path((tenant, conversation)): Path<(String, Str
 }
 
 /// Whom a path names.
+#[derive(Clone, Copy)]
 enum Target<'a> {
     Customer(&'a str),
     Conversation(&'a str),
@@ -86,26 +86,41 @@ async fn erase_one_of(node: &NodeHandle, tenant: TenantId, mut readings: Vec<Who
 }
 
 fn problem(error: EraseError) -> Problem {
-    match error {
-        EraseError::Unknown => Problem::of("unknown-customer", error.to_string()),
-        EraseError::NoMajority => Problem::of("busy", error.to_string()).after(AGAIN),
-        cause => {
-            tracing::error!(
-                cause = tidegate_cell::cell::chain(&cause),
-                "keys or files of a customer being erased cannot be removed"
-            );
-            Problem::internal("the disk write failed: restart the node and erase again; see the node's log")
+    to_problem(Error::Erase(error))
+}
+
+/// The customer whom a path names, if the directory must erase them: they have a record, or their contacts are to end.
+async fn in_directory(
+    api: &Api,
+    tenant: TenantId,
+    (target, form): (Target<'_>, Option<customers::Form>),
+    ends_contacts: bool,
+) -> Result<Option<Customer>, Problem> {
+    let directory = match api.directory(tenant) {
+        Err(_) if !ends_contacts => return Ok(None),
+        directory => directory?,
+    };
+    let mut found = match target {
+        Target::Customer(text) => directory::matches(&directory, tenant, text, form).await?,
+        Target::Conversation(text) => {
+            let conversation = Identity::Conversation(checks::conversation(text)?.0);
+            Vec::from_iter(directory.find(&conversation).await.map_err(to_problem)?)
         }
+    };
+    if !ends_contacts && !found.iter().any(Customer::is_saved) {
+        return Ok(None);
     }
+    if found.len() > 1 { Err(customers::ambiguous()) } else { Ok(found.pop()) }
 }
 
 async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Result<Response, Problem> {
     let (id, ready) = sent.json_at(tenant, BODY_BYTES_MAX).await?;
     let fields = Fields::read(if ready.body.is_empty() { b"{}" } else { &ready.body })?;
     let with_linked = fields.flag("linked")?.unwrap_or(false);
+    let (ends_contacts, mut form) = (fields.flag("cancel_contacts")?, None);
     let readings = match target {
         Target::Customer(text) => {
-            let form = fields.word(customers::FORM, &customers::FORMS.map(|(word, form)| (word, Some(form))), Some(None))?;
+            form = fields.word(customers::FORM, &customers::FORMS.map(|(word, form)| (word, Some(form))), Some(None))?;
             customers::readings(id, text, form)?.into_iter().map(Whom::Customer).collect()
         }
         Target::Conversation(text) => vec![Whom::Conversation(checks::conversation(text)?)],
@@ -120,7 +135,14 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
     }
     let mut named = Vec::new();
     let act = async {
-        let erased = erase_one_of(node, id, readings, with_linked).await?;
+        let erased = match in_directory(&ready.api, id, (target, form), ends_contacts == Some(true)).await? {
+            Some(customer) => {
+                names::keep_reason(&ready.api, id, ERASED_REASON).await?;
+                let directory = ready.api.directory(id)?;
+                directory.erase(&customer, with_linked, ends_contacts != Some(false)).await.map_err(to_problem)?
+            }
+            None => erase_one_of(node, id, readings, with_linked).await?,
+        };
         if let Some(history) = ready.api.history().cloned() {
             // If the database is down or slow, the node goes on with it by itself.
             let _later = tokio::time::timeout(PURGE_WAIT, tokio::task::spawn_blocking(move || history.purge_erased())).await;

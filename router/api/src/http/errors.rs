@@ -5,6 +5,7 @@ use tidegate_http::Problem;
 use tidegate_model::Millis;
 use tidegate_node::node::CreateTenantError;
 use tidegate_people::internal::{Conflict, Error};
+use tidegate_store::keys::EraseError;
 
 pub(super) fn to_problem(error: Error) -> Problem {
     let detail = error.to_string();
@@ -38,6 +39,19 @@ pub(super) fn to_problem(error: Error) -> Problem {
         Error::CodeRequired(_, Some(set_up)) => Problem::of("code-required", detail).at("/code").with("totp", set_up),
         Error::UserChanged => Problem::of("code-required", detail),
         Error::SessionEnded => Problem::of("unauthorised", detail),
+
+        Error::NoKeys => Problem::of("no-keys", detail),
+        Error::UnknownCustomer | Error::Erase(EraseError::Unknown) => Problem::of("unknown-customer", detail),
+        Error::IdentityInUse(id) => Problem::of("identity-in-use", detail).with("customer", format!("{id:016x}").into()),
+        Error::UnreadableCustomer | Error::Erase(EraseError::NoMajority) => Problem::of("busy", detail).after(Millis(1_000)),
+        Error::NothingToBlock => Problem::of("contradictory", detail),
+        Error::Erase(cause) => {
+            tracing::error!(
+                cause = tidegate_cell::cell::chain(&cause),
+                "keys or files of a customer being erased cannot be removed"
+            );
+            Problem::internal("the disk write failed: restart the node and erase again; see the node's log")
+        }
 
         Error::CreateTenant(CreateTenantError::Taken | CreateTenantError::OldLeader) => Problem::of("contradictory", detail),
         Error::CreateTenant(error) => {

@@ -11,6 +11,7 @@
 
 mod accounts;
 mod archive;
+pub(crate) mod blocking;
 mod bootstrap;
 pub(crate) mod builder;
 mod catalogue;
@@ -23,6 +24,7 @@ mod places;
 mod policy;
 mod ports;
 mod returning;
+mod seat_views;
 mod tasks;
 mod tenants;
 mod watchers;
@@ -158,6 +160,7 @@ struct Inner {
     accounts: OnceLock<accounts::Reporter>,
     admission: OnceLock<Arc<Admission>>,
     archive: OnceLock<Arc<dyn Archive>>,
+    blocklist: OnceLock<blocking::Blocklist>,
     returning: returning::Returning,
     draining: AtomicBool,
     started: Instant,
@@ -272,6 +275,7 @@ fn start_with(
             accounts: OnceLock::new(),
             admission: OnceLock::new(),
             archive: OnceLock::new(),
+            blocklist: OnceLock::new(),
             returning: returning::Returning::default(),
             draining: AtomicBool::new(false),
             started: Instant::now(),

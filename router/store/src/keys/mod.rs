@@ -23,6 +23,7 @@ mod form;
 mod index;
 mod listing;
 mod ranges;
+pub(crate) mod records;
 mod shared;
 mod slots;
 mod table;

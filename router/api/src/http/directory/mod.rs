@@ -1,0 +1,315 @@
+//! The customer directory over HTTP. Its rules are in `tidegate-people`.
+//!
+//! The audit log gets the ids of saved records, and never a name, a number or an address.
+
+mod contacts;
+pub(super) mod operations;
+
+use super::Api;
+use super::audit::Details as Audited;
+use super::checks::{self, Query};
+use super::conditions::{Condition, Etag};
+use super::conversations::CUSTOMER_BYTES_MAX;
+use super::customers::{self, Form};
+use super::errors::to_problem;
+use super::idempotency::{self, Answer};
+use super::json::Fields;
+use super::request::{Asked, Sent};
+use axum::Json;
+use axum::extract::Path;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use serde::Serialize;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use tidegate_http::Problem;
+use tidegate_model::TenantId;
+use tidegate_people::internal::{Country, Customer, Details, Directory, EMAIL_BYTES_MAX, Error, Identity, Record, RecordState};
+use utoipa::ToSchema;
+
+const BODY_BYTES_MAX: usize = 32 * 1_024;
+const NAME_BYTES_MAX: usize = 256;
+const NOTE_BYTES_MAX: usize = 4_096;
+const PHONE_BYTES_MAX: usize = 40;
+/// Of each kind, in one record.
+const IDENTITIES_MAX: usize = 8;
+const ATTRIBUTES_MAX: usize = 16;
+const KEY_BYTES_MAX: usize = 64;
+const VALUE_BYTES_MAX: usize = 256;
+const PAGE_MAX: u64 = 200;
+
+/// One person across channels.
+#[derive(Serialize, ToSchema)]
+struct CustomerView {
+    #[serde(flatten)]
+    #[schema(inline)]
+    record: CustomerRecord,
+    /// The records that are merged into this one. Their identities are this customer's too.
+    merged: Vec<CustomerRecord>,
+    blocked: bool,
+    /// For `If-Match`.
+    etag: String,
+}
+
+/// A record of the directory.
+#[derive(Serialize, ToSchema)]
+struct CustomerRecord {
+    /// Hexadecimal. A customer gets a new one when first saved; the old one still finds them.
+    id: String,
+    /// `saved`; `unsaved` if only a channel knows the customer; `erased` or `unreadable` if the record's key is destroyed or missing.
+    state: &'static str,
+    saved_at_ms: Option<u64>,
+    name: String,
+    note: String,
+    attributes: BTreeMap<String, String>,
+    /// In E.164.
+    phones: Vec<String>,
+    /// In lower case.
+    emails: Vec<String>,
+    /// Your own ids.
+    external_ids: Vec<String>,
+    /// The customer ids and conversation ids under which the record was saved, if their number or address is not known.
+    channel_ids: Vec<String>,
+}
+
+/// A page of customers.
+#[derive(Serialize, ToSchema)]
+struct CustomerPage {
+    customers: Vec<CustomerView>,
+    /// Pass as `after` to get the next page; null at the end. A page may be short or empty and still have a next one.
+    next: Option<String>,
+}
+
+/// The id of a record.
+#[derive(Serialize, ToSchema)]
+struct CustomerRef {
+    /// 16 hexadecimal digits.
+    id: String,
+}
+
+impl Api {
+    pub(super) fn directory(&self, tenant: TenantId) -> Result<Directory<'_>, Problem> {
+        self.people().directory(tenant, idempotency::customer_of).map_err(to_problem)
+    }
+}
+
+/// The place of an identity's kind among phones, addresses, external ids and channel ids.
+fn kind(identity: &Identity) -> usize {
+    match identity {
+        Identity::Phone(_) => 0,
+        Identity::Email(_) => 1,
+        Identity::External(_) => 2,
+        Identity::Derived(_) | Identity::Conversation(_) => 3,
+    }
+}
+
+fn view(directory: &Directory<'_>, customer: &Customer) -> CustomerView {
+    let shown = |record: &Record| {
+        let Details { name, note, attributes, identities } = record.details().clone();
+        let [phones, emails, external_ids, channel_ids] =
+            [0, 1, 2, 3].map(|place| identities.iter().filter(|own| kind(own) == place).map(Identity::text).collect::<Vec<_>>());
+        let state = match record.state() {
+            RecordState::Unsaved => "unsaved",
+            RecordState::Saved => "saved",
+            RecordState::Erased => "erased",
+            RecordState::Unreadable => "unreadable",
+        };
+        let (id, saved_at_ms) = (directory.id_of(record), record.saved_at_ms());
+        CustomerRecord { id, state, saved_at_ms, name, note, attributes, phones, emails, external_ids, channel_ids }
+    };
+    CustomerView {
+        record: shown(&customer.records()[0]),
+        merged: customer.records()[1..].iter().map(shown).collect(),
+        blocked: customer.is_blocked(),
+        etag: Etag(customer.revision()).text(),
+    }
+}
+
+/// A response whose record in the audit log names a saved customer.
+fn answer(directory: &Directory<'_>, customer: Result<Customer, Error>) -> Result<Response, Problem> {
+    let customer = customer.map_err(to_problem)?;
+    let mut response = Json(view(directory, &customer)).into_response();
+    if customer.is_saved() {
+        let ids: Vec<_> = customer.records().iter().map(|record| directory.id_of(record)).collect();
+        response.extensions_mut().insert(Audited(vec![("records", ids.join(" "))]));
+    }
+    Ok(response)
+}
+
+/// Every customer whom an id in a path could mean.
+pub(super) async fn matches(
+    directory: &Directory<'_>,
+    tenant: TenantId,
+    text: &str,
+    form: Option<Form>,
+) -> Result<Vec<Customer>, Problem> {
+    let own = idempotency::customer_of(tenant, text);
+    let readings = customers::readings(tenant, text, form)?.into_iter();
+    let mut identities: Vec<_> = readings.map(|id| if id == own { Identity::own(text) } else { Identity::Derived(id.0) }).collect();
+    identities.extend(checks::hexadecimal(text).filter(|_| text.len() == 32 && form.is_none()).map(Identity::Conversation));
+    let mut found: Vec<Customer> = Vec::new();
+    for identity in identities {
+        let id = |customer: &Customer| directory.id_of(&customer.records()[0]);
+        let customer = directory.find(&identity).await.map_err(to_problem)?;
+        found.extend(customer.filter(|customer| found.iter().all(|other| id(other) != id(customer))));
+    }
+    Ok(found)
+}
+
+async fn find(directory: &Directory<'_>, tenant: TenantId, text: &str) -> Result<Customer, Problem> {
+    let mut found = matches(directory, tenant, text, None).await?;
+    if found.len() > 1 {
+        let detail = "name the customer by another id, or look them up by `external_id`";
+        return Err(Problem::of("ambiguous-customer", detail).at("customer"));
+    }
+    found.pop().ok_or_else(|| to_problem(Error::UnknownCustomer))
+}
+
+fn attributes(value: Value) -> Result<BTreeMap<String, String>, Problem> {
+    let is_line = |text: &str, bytes_max| text.len() <= bytes_max && !text.contains(char::is_control);
+    let is_valid =
+        |(key, value): (&String, &String)| !key.is_empty() && is_line(key, KEY_BYTES_MAX) && is_line(value, VALUE_BYTES_MAX);
+    let read = serde_json::from_value::<BTreeMap<String, String>>(value).ok();
+    read.filter(|read| read.len() <= ATTRIBUTES_MAX && read.iter().all(is_valid)).ok_or_else(|| {
+        let detail = format!(
+            "expected an object of up to {ATTRIBUTES_MAX} strings, with names of 1 to {KEY_BYTES_MAX} bytes and values of up to \
+             {VALUE_BYTES_MAX}, without control characters"
+        );
+        Problem::field("/attributes", detail)
+    })
+}
+
+/// What a body does to a record.
+fn read_edit(body: &[u8]) -> Result<impl FnOnce(&mut Details) + Send + use<>, Problem> {
+    let fields = Fields::read(body)?;
+    let (name, note) = (fields.optional_text("name", 0..=NAME_BYTES_MAX)?, fields.optional_prose("note", 0..=NOTE_BYTES_MAX)?);
+    let attributes = fields.any("attributes").ok().map(attributes).transpose()?;
+    let country = fields.optional_text("country", 2..=2)?.map(|code| Country::of(&code)).transpose();
+    let country = country.map_err(|rule| Problem::field("/country", rule))?;
+    let list = |name: &'static str, bytes_max: usize, read: &dyn Fn(&str) -> Result<Identity, &'static str>| {
+        let one = |(at, text): (usize, &String)| read(text).map_err(|rule| Problem::field(format!("/{name}/{at}"), rule));
+        let texts = fields.texts(name, IDENTITIES_MAX, 1..=bytes_max)?;
+        texts.map(|texts| texts.iter().enumerate().map(one).collect::<Result<Vec<_>, Problem>>()).transpose()
+    };
+    let lists = [
+        list("phones", PHONE_BYTES_MAX, &|text| Identity::phone(text, country))?,
+        list("emails", EMAIL_BYTES_MAX, &Identity::email)?,
+        list("external_ids", CUSTOMER_BYTES_MAX, &|text| Ok(Identity::External(text.to_owned())))?,
+    ];
+    fields.end()?;
+    Ok(move |details: &mut Details| {
+        details.name = name.unwrap_or_else(|| details.name.clone());
+        details.note = note.unwrap_or_else(|| details.note.clone());
+        details.attributes = attributes.unwrap_or_else(|| details.attributes.clone());
+        for (place, list) in lists.into_iter().enumerate().filter_map(|(place, list)| Some((place, list?))) {
+            details.identities.retain(|identity| kind(identity) != place);
+            details.identities.extend(list);
+        }
+        // Of two identities with one customer id, the first is kept.
+        details.identities.sort_by_key(kind);
+    })
+}
+
+const LOOKUPS: [&str; 4] = ["phone", "email", "external_id", "conversation"];
+
+/// The identity that a list's parameters ask for.
+fn lookup(query: &Query<'_>) -> Result<Option<Identity>, Problem> {
+    let country = query.value("country").map(Country::of).transpose().map_err(|rule| Problem::parameter("country", rule))?;
+    let mut given = LOOKUPS.into_iter().chain(["q", "blocked", "after"]).filter(|name| query.value(name).is_some());
+    let Some(name) = given.next().filter(|name| LOOKUPS.contains(name)) else { return Ok(None) };
+    if let Some(other) = given.next() {
+        return Err(Problem::parameter(other, format!("cannot be combined with `{name}`")));
+    }
+    // A plus that was not escaped has become a space.
+    let text = query.text(name)?.unwrap_or_default();
+    let identity = match name {
+        "phone" => Identity::phone(&text.strip_prefix(' ').map_or_else(|| text.clone(), |rest| format!("+{rest}")), country),
+        "email" => Identity::email(&text.replace(' ', "+")),
+        "external_id" => Ok(Identity::External(text)),
+        _ => Ok(Identity::Conversation(checks::conversation(&text)?.0)),
+    };
+    identity.map(Some).map_err(|rule| Problem::parameter(name, rule))
+}
+
+async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<CustomerPage>, Problem> {
+    let (tenant, query) = asked.read_at(&tenant, &[&LOOKUPS[..], &["country", "q", "blocked", "after", "max"]].concat())?;
+    let (directory, max) = (asked.api.directory(tenant)?, query.integer("max", 1..=PAGE_MAX, 50)? as usize);
+    let page = match lookup(&query)? {
+        Some(identity) => directory.find(&identity).await.map(|found| (Vec::from_iter(found), None)),
+        None => {
+            let (before, text) = (Some(query.after()?).filter(|after| *after > 0).unwrap_or(u64::MAX), query.text("q")?);
+            directory.list(before, max, text.as_deref().map(str::trim), query.switch("blocked")?).await
+        }
+    };
+    let (found, next) = page.map_err(to_problem)?;
+    let customers = found.iter().map(|customer| view(&directory, customer)).collect();
+    Ok(Json(CustomerPage { customers, next: next.map(|next| next.to_string()) }))
+}
+
+/// The response has only the id, because it is kept for retries where no erasure reaches it.
+async fn create(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Problem> {
+    let (tenant, ready) = sent.json_at(&tenant, BODY_BYTES_MAX).await?;
+    let (mut details, mut audited) = (Details::default(), Vec::new());
+    read_edit(&ready.body)?(&mut details);
+    let act = async {
+        let id = ready.api.directory(tenant)?.create(details).await.map_err(to_problem)?;
+        audited.push(("records", id.clone()));
+        Ok(Answer::of(StatusCode::CREATED, &CustomerRef { id }))
+    };
+    let mut response = ready.once(&format!("{}/customers", tenant.0), act).await?;
+    response.extensions_mut().insert(Audited(audited));
+    Ok(response)
+}
+
+/// Admits a request without a body, and finds the customer of its path.
+async fn named((tenant, customer): (String, String), asked: &Asked) -> Result<(Directory<'_>, Customer), Problem> {
+    let tenant = asked.read_at(&tenant, &[])?.0;
+    let directory = asked.api.directory(tenant)?;
+    let customer = find(&directory, tenant, &customer).await?;
+    Ok((directory, customer))
+}
+
+async fn read(Path(path): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
+    let (directory, customer) = named(path, &asked).await?;
+    answer(&directory, Ok(customer))
+}
+
+async fn edit(Path((tenant, customer)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
+    let (tenant, ready) = sent.json_at(&tenant, BODY_BYTES_MAX).await?;
+    let (edit, condition, directory) = (read_edit(&ready.body)?, Condition::read(&ready.headers)?, ready.api.directory(tenant)?);
+    let customer = find(&directory, tenant, &customer).await?;
+    answer(&directory, directory.edit(&customer, condition.0, edit).await)
+}
+
+async fn remove(Path(path): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
+    let (directory, customer) = named(path, &asked).await?;
+    let id = directory.remove(&customer).await.map_err(to_problem)?;
+    let mut response = Json(CustomerRef { id: id.clone() }).into_response();
+    response.extensions_mut().insert(Audited(vec![("records", id)]));
+    Ok(response)
+}
+
+async fn merge(Path((tenant, customer)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
+    let (tenant, ready) = sent.json_at(&tenant, BODY_BYTES_MAX).await?;
+    let into = Fields::read(&ready.body)
+        .and_then(|fields| fields.text("into", 1..=CUSTOMER_BYTES_MAX).and_then(|into| fields.end().map(|()| into)))?;
+    let directory = ready.api.directory(tenant)?;
+    let customer = find(&directory, tenant, &customer).await?;
+    let into = find(&directory, tenant, &into).await.map_err(|problem| problem.at("/into"))?;
+    answer(&directory, directory.merge(&customer, &into).await)
+}
+
+async fn unmerge(Path(path): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
+    let (directory, customer) = named(path, &asked).await?;
+    answer(&directory, directory.unmerge(&customer).await)
+}
+
+async fn block(Path(path): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
+    let (directory, customer) = named(path, &asked).await?;
+    answer(&directory, directory.set_blocked(&customer, true).await)
+}
+
+async fn unblock(Path(path): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
+    let (directory, customer) = named(path, &asked).await?;
+    answer(&directory, directory.set_blocked(&customer, false).await)
+}

@@ -1,0 +1,134 @@
+//! The routes of the customer directory, and the shapes of their requests.
+
+use super::{ATTRIBUTES_MAX, CustomerPage, CustomerRef, CustomerView, IDENTITIES_MAX, NAME_BYTES_MAX, NOTE_BYTES_MAX, PAGE_MAX};
+use super::{PHONE_BYTES_MAX, VALUE_BYTES_MAX, contacts};
+use crate::http::conversations::CUSTOMER_BYTES_MAX;
+use crate::http::history::search::HistoryPage;
+use crate::http::op::{Declare, Op, delete, get, patch, post, put};
+use crate::http::{conditions, shape};
+use tidegate_people::internal::EMAIL_BYTES_MAX;
+use tidegate_store::auth::Permission;
+use utoipa::openapi::{RefOr, Schema};
+
+const TAG: &str = "customers";
+
+fn country() -> RefOr<Schema> {
+    shape::pattern("^[A-Z]{2}$")
+}
+
+fn details() -> RefOr<Schema> {
+    let list = |bytes| shape::list(shape::line(1, bytes), IDENTITIES_MAX);
+    shape::object(&[
+        ("name", false, shape::line(0, NAME_BYTES_MAX)),
+        ("note", false, shape::prose(0, NOTE_BYTES_MAX)),
+        ("attributes", false, shape::extensible(&[])),
+        ("phones", false, list(PHONE_BYTES_MAX)),
+        ("country", false, country()),
+        ("emails", false, list(EMAIL_BYTES_MAX)),
+        ("external_ids", false, list(CUSTOMER_BYTES_MAX)),
+    ])
+}
+
+fn paged(op: Op) -> Op {
+    op.query("after", shape::pattern(shape::decimal(u64::MAX)), "`next` of the previous page.")
+}
+
+fn reads() -> [Op; 3] {
+    let max = |op: Op| paged(op).query("max", shape::integer(1, PAGE_MAX), "Rows on a page; the default is 50.");
+    let list = max(get("/v1/tenants/{tenant}/customers", super::list))
+        .audited("customer.list")
+        .named(TAG, "listCustomers", "List saved customers, or look one up")
+        .says(
+            "`phone`, `email`, `external_id` and `conversation` each find at most one customer, saved or not, and cannot be combined \
+             with another filter.",
+        )
+        .query("phone", shape::any_text(), "A phone number in any format.")
+        .query("country", country(), "With `phone`: the country of a number without `+`.")
+        .query("email", shape::any_text(), "An e-mail address.")
+        .query("external_id", shape::any_text(), "Your own id of the customer.")
+        .query("conversation", shape::path_parameter("conversation").0, "One of the customer's conversations.")
+        .query("q", shape::any_text(), "Part of a name, number, address or id.")
+        .query("blocked", shape::switch(), "Only blocked customers.")
+        .answers::<CustomerPage>(200, "A page of customers, newest first.")
+        .problems(&["bad-parameter"]);
+    let one = get("/v1/tenants/{tenant}/customers/{customer}", super::read)
+        .audited("customer.read")
+        .named(TAG, "getCustomer", "Read a customer")
+        .says("The id of a merged record gives the customer that it is merged into.")
+        .answers::<CustomerView>(200, "The customer.");
+    let contacts = max(get("/v1/tenants/{tenant}/customers/{customer}/contacts", contacts::of_customer))
+        .audited("customer.contacts")
+        .named(TAG, "listCustomerContacts", "List a customer's contacts on all channels")
+        .query("items", shape::switch(), "Include each contact's transcript.")
+        .answers::<HistoryPage>(200, "A page of open and ended contacts, newest first.")
+        .problems(&["history-unavailable"]);
+    [list, one, contacts].map(|op| op.needs(Permission::ReadTranscripts))
+}
+
+fn writes() -> [Op; 7] {
+    let create = post("/v1/tenants/{tenant}/customers", super::create)
+        .audited("customer.create")
+        .named(TAG, "createCustomer", "Save a customer")
+        .says(format!(
+            "Past and future contacts with these numbers, addresses and ids become this customer's. A number without `+` needs \
+             `country`. `attributes` has up to {ATTRIBUTES_MAX} strings of up to {VALUE_BYTES_MAX} bytes."
+        ))
+        .keyed(false)
+        .reads("CreateCustomer", details())
+        .answers::<CustomerRef>(201, "The customer is saved.")
+        .problems(&["identity-in-use"]);
+    let edit = conditions::conditional(patch("/v1/tenants/{tenant}/customers/{customer}", super::edit))
+        .audited("customer.edit")
+        .named(TAG, "updateCustomer", "Change a customer")
+        .says("Each given field replaces the old one whole. The id or identity of a merged record changes that record.")
+        .reads("UpdateCustomer", details())
+        .answers::<CustomerView>(200, "The customer.")
+        .problems(&["identity-in-use"]);
+    let remove = delete("/v1/tenants/{tenant}/customers/{customer}", super::remove)
+        .audited("customer.remove")
+        .named(TAG, "removeCustomer", "Remove a record from the directory")
+        .says(
+            "Conversations and blocks stay, and records that were merged into it become separate again. See also `eraseCustomer`.",
+        )
+        .answers::<CustomerRef>(200, "The record is removed.");
+    let merge = put("/v1/tenants/{tenant}/customers/{customer}/merge", super::merge)
+        .audited("customer.merge")
+        .named(TAG, "mergeCustomer", "Merge a customer into another")
+        .reads("MergeCustomer", shape::object(&[("into", true, shape::line(1, CUSTOMER_BYTES_MAX))]))
+        .answers::<CustomerView>(200, "The merged customer.");
+    let unmerge = delete("/v1/tenants/{tenant}/customers/{customer}/merge", super::unmerge)
+        .audited("customer.unmerge")
+        .named(TAG, "unmergeCustomer", "Undo the merge of a record")
+        .answers::<CustomerView>(200, "The customer that the record is now.");
+    let block = put("/v1/tenants/{tenant}/customers/{customer}/block", super::block)
+        .audited("customer.block")
+        .named(TAG, "blockCustomer", "Refuse a customer's calls and messages on every channel")
+        .answers::<CustomerView>(200, "The customer.")
+        .problems(&["contradictory"]);
+    let unblock = delete("/v1/tenants/{tenant}/customers/{customer}/block", super::unblock)
+        .audited("customer.unblock")
+        .named(TAG, "unblockCustomer", "Remove a block, also that of an erased customer")
+        .answers::<CustomerView>(200, "The customer.");
+    [create, edit, remove, merge, unmerge, block, unblock]
+        .map(|op| op.needs(Permission::LinkCustomers).problems(&["limit-reached", "log-failed"]))
+}
+
+fn for_desks() -> [Op; 2] {
+    let customer = get("/v1/desk/conversations/{conversation}/customer", contacts::served_customer)
+        .named("desk", "deskCustomer", "Read the customer whom the agent serves")
+        .answers::<CustomerView>(200, "The customer.");
+    let contacts = paged(get("/v1/desk/conversations/{conversation}/customer/contacts", contacts::served_contacts))
+        .named("desk", "deskCustomerContacts", "List that customer's contacts on all channels")
+        .answers::<HistoryPage>(200, "Up to 20 contacts with their transcripts, newest first.")
+        .problems(&["history-unavailable"]);
+    let problems = &["unauthorised", "bad-parameter", "foreign-conversation", "audit-failed"];
+    [customer, contacts].map(|op| op.secured("agent_token", String::new()).problems(problems))
+}
+
+pub(in crate::http) fn operations() -> Vec<Op> {
+    let declare = |op: Op| {
+        let of_one: &[_] = if op.path.contains("{customer}") { &["unknown-customer", "ambiguous-customer"] } else { &[] };
+        op.problems(of_one).problems(&["no-such-route", "no-keys", "unknown-parameter", "busy", "closed", "internal"])
+    };
+    reads().into_iter().chain(writes()).chain(for_desks()).map(declare).collect()
+}

@@ -1,0 +1,113 @@
+//! Erases a customer on every channel: their open contacts, the keys of their conversations, and last their records, by which an
+//! erasure that was cut short is repeated.
+
+use super::identity::Handle;
+use super::{Customer, Directory, RecordState};
+use crate::error::Error;
+use tidegate_model::input::{Closing, Inbound, InboundAct, Input, SeatAct, SeatInput};
+use tidegate_model::output::{Outcome, Refusal};
+use tidegate_model::port::Ingress;
+use tidegate_model::task::{Task, TaskAction};
+use tidegate_model::{CommandId, ConversationId, CustomerId, EventId, ReasonName};
+use tidegate_node::node::Erased;
+use tidegate_store::keys::{EraseError, Whom};
+
+/// The reason of the contacts that an erasure cancels.
+pub const ERASED_REASON: &str = "erased";
+/// How often a contact may change hands while it is being cancelled.
+const ATTEMPTS: usize = 4;
+
+impl Directory<'_> {
+    /// Erases a customer. `with_linked` includes the conversations that a verified identity links to theirs. A block stays.
+    pub async fn erase(&self, customer: &Customer, with_linked: bool, ends_contacts: bool) -> Result<Erased, Error> {
+        let _turn = self.begin().await?;
+        let customer = self.current(customer).await?;
+        if customer.records.iter().any(|record| record.state == RecordState::Unreadable) {
+            return Err(Error::UnreadableCustomer);
+        }
+        if customer.is_blocked {
+            self.put_blocks(&customer, true).await?;
+        }
+        let mut all = Erased { conversations: Vec::new(), left: Vec::new() };
+        for handle in self.handles(&customer) {
+            if ends_contacts {
+                self.cancel_contacts(self.conversations(handle).await?).await?;
+            }
+            let whom = match handle {
+                Handle::Customer(id) => Whom::Customer(id),
+                Handle::Conversation(id) => Whom::Conversation(id),
+            };
+            match self.node().erase(self.tenant, whom, with_linked).await {
+                Ok(erased) => {
+                    all.conversations.extend(erased.conversations);
+                    all.left.extend(erased.left);
+                }
+                Err(EraseError::Unknown) => {}
+                Err(error) => return Err(Error::Erase(error)),
+            }
+        }
+        if ends_contacts {
+            // Those of linked conversations, and any that began meanwhile.
+            self.cancel_contacts(all.conversations.clone()).await?;
+        }
+        if customer.is_saved() {
+            for record in customer.records.iter().rev() {
+                self.destroy(&record.stored).await?;
+            }
+        } else if all.conversations.is_empty() {
+            return Err(Error::Erase(EraseError::Unknown));
+        }
+        all.left.retain(|id| !all.conversations.contains(id));
+        all.left.sort_unstable();
+        all.left.dedup();
+        Ok(all)
+    }
+
+    async fn cancel_contacts(&self, conversations: Vec<ConversationId>) -> Result<(), Error> {
+        let (node, reason) = (self.node(), ReasonName::of(ERASED_REASON));
+        for _ in 0..ATTEMPTS {
+            node.catch_up(self.tenant).await?;
+            let conversations = conversations.clone();
+            let open = node.query(self.tenant, move |machine| {
+                let open = |conversation| {
+                    let view = machine.conversation(conversation)?;
+                    let (contact, seat) = view.contact.map(|open| (open.contact, open.seat))?;
+                    let mut claims = machine.seat_snapshot(seat).into_iter().flat_map(|snapshot| snapshot.claims);
+                    let claim = claims.find(|claim| claim.contact == contact && claim.wrap_up_until.is_none());
+                    Some((view.account, conversation, contact, claim.map(|claim| (seat, claim.claim))))
+                };
+                conversations.into_iter().filter_map(open).collect::<Vec<_>>()
+            });
+            let mut is_done = true;
+            for (account, conversation, contact, claim) in open.await? {
+                let mut id = [0; 16];
+                getrandom::fill(&mut id).map_err(|_| Error::Internal("the system's random number generator failed"))?;
+                let id = u128::from_le_bytes(id) | 1;
+                // Only its agent can cancel a contact that is being served.
+                let input = if let Some((seat, claim)) = claim {
+                    Input::Seat(SeatInput {
+                        seat,
+                        command: CommandId(id),
+                        act: SeatAct::Close { claim, exit: Closing::Cancelled(reason) },
+                    })
+                } else {
+                    let act = InboundAct::Task(Task::new(TaskAction::Cancel { contact, reason }, 0));
+                    Input::Inbound(Inbound {
+                        account,
+                        conversation,
+                        event: EventId(id),
+                        customer: CustomerId::NONE,
+                        known_n: 0,
+                        act,
+                    })
+                };
+                let outcome = node.submit(self.tenant, &input).await?;
+                is_done &= matches!(outcome, Outcome::Done { .. } | Outcome::Duplicate { .. } | Outcome::Refused(Refusal::NotOpen));
+            }
+            if is_done {
+                return Ok(());
+            }
+        }
+        Err(Error::NotReplicated("one of the customer's contacts could not be cancelled; erase the customer again"))
+    }
+}

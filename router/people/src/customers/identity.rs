@@ -1,0 +1,149 @@
+//! What a customer is known by: a normalised [`Identity`], and the [`Handle`] that inputs carry in its place.
+
+use phonenumber::Mode;
+use serde::{Deserialize, Serialize};
+use tidegate_model::{ConversationId, CustomerId};
+
+/// The longest e-mail address, in bytes (RFC 5321).
+pub const EMAIL_BYTES_MAX: usize = 254;
+/// What the voice channel puts before a caller's number to make their id.
+pub(super) const PHONE_PREFIX: &str = "tel:";
+
+/// One way in which a customer is known. Its serialised form is stored.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Identity {
+    /// In E.164.
+    Phone(String),
+    /// In lower case.
+    Email(String),
+    /// The tenant's own id, as in a signed identity or an API request.
+    External(String),
+    /// An id that a channel derived from a value that the directory does not know.
+    Derived(u64),
+    /// The conversation of somebody without an id, such as a WeChat user or an anonymous visitor.
+    Conversation(u128),
+}
+
+/// What inputs, keys and the history know of an identity.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Handle {
+    /// Every conversation with this customer id.
+    Customer(CustomerId),
+    /// This conversation.
+    Conversation(ConversationId),
+}
+
+/// The country in which national phone numbers are read.
+#[derive(Clone, Copy)]
+pub struct Country(phonenumber::country::Id);
+
+impl Country {
+    /// From an ISO 3166 code, such as `GB`.
+    pub fn of(code: &str) -> Result<Self, &'static str> {
+        code.parse().map(Self).map_err(|_| "expected a country code of two capital letters, such as GB or CN")
+    }
+}
+
+fn is_e164(text: &str) -> bool {
+    let digits = text.strip_prefix('+').unwrap_or_default();
+    (7..=15).contains(&digits.len()) && !digits.starts_with('0') && digits.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+impl Identity {
+    /// A phone number as people write it. One without `+` needs its country.
+    pub fn phone(text: &str, country: Option<Country>) -> Result<Self, &'static str> {
+        let bare = text.replace([' ', '-', '.', '(', ')', '/', '\u{a0}'], "");
+        let valid = |country| {
+            let number = phonenumber::parse(country, &bare).ok().filter(phonenumber::PhoneNumber::is_valid)?;
+            Some(number.format().mode(Mode::E164).to_string())
+        };
+        if is_e164(&bare) {
+            // Numbering plans change faster than the library, so it only takes out the 0 of "+44 (0)20".
+            let corrected = valid(None).filter(|valid| valid.replace('0', "") == bare.replace('0', ""));
+            return Ok(Self::Phone(corrected.unwrap_or(bare)));
+        }
+        if bare.is_empty() || !bare.bytes().all(|byte| byte.is_ascii_digit()) {
+            return Err("expected a phone number such as +442079460123; a withheld number identifies nobody");
+        }
+        let country = country.ok_or("a number without + needs `country`")?;
+        valid(Some(country.0)).map(Self::Phone).ok_or("this is not a valid number in the given country")
+    }
+
+    /// An e-mail address. Dots and plus parts are kept: only its provider knows whether they matter.
+    pub fn email(text: &str) -> Result<Self, &'static str> {
+        let address = text.trim().to_lowercase();
+        let is_part = |part: &str| !part.is_empty() && !part.contains(|c: char| c.is_whitespace() || "@<>,;".contains(c));
+        let is_valid = address.split_once('@').is_some_and(|(user, domain)| is_part(user) && is_part(domain));
+        if is_valid && address.len() <= EMAIL_BYTES_MAX {
+            Ok(Self::Email(address))
+        } else {
+            Err("expected an e-mail address such as wei@example.com")
+        }
+    }
+
+    /// A tenant's own id. The ids of callers and senders share its namespace, and are recognised.
+    pub fn own(text: &str) -> Self {
+        if let Some(number) = text.strip_prefix(PHONE_PREFIX).filter(|number| is_e164(number)) {
+            return Self::Phone(number.to_owned());
+        }
+        Self::email(text)
+            .ok()
+            .filter(|email| *email == Self::Email(text.to_owned()))
+            .unwrap_or_else(|| Self::External(text.to_owned()))
+    }
+
+    /// As it is shown.
+    pub fn text(&self) -> String {
+        match self {
+            Self::Phone(text) | Self::Email(text) | Self::External(text) => text.clone(),
+            Self::Derived(id) => format!("{id:016x}"),
+            Self::Conversation(id) => format!("{id:032x}"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_phone_number_has_one_spelling() {
+        let read = |text, country: &str| Identity::phone(text, Country::of(country).ok()).ok().map(|phone| phone.text());
+        for (text, country, expected) in [
+            ("020 7946 0123", "GB", Some("+442079460123")),
+            ("+44 (0)20 7946-0123", "", Some("+442079460123")),
+            ("0044 20 7946 0123", "CN", Some("+442079460123")),
+            ("138 0013 8000", "CN", Some("+8613800138000")),
+            ("8613800138000", "CN", Some("+8613800138000")),
+            ("(202) 555-0123", "US", Some("+12025550123")),
+            ("+39 06 6988 4857", "GB", Some("+390669884857")),
+            ("+7 800 555 35 35", "", Some("+78005553535")),
+            ("+15550123", "", Some("+15550123")),
+            ("020 7946 0123", "", None),
+            ("123", "GB", None),
+            ("anonymous", "GB", None),
+            ("0000000000", "GB", None),
+            ("+", "GB", None),
+        ] {
+            assert_eq!(read(text, country).as_deref(), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn addresses_keep_dots_and_plus_parts() {
+        assert_eq!(Identity::email(" Wei.Li+Shop@Example.COM"), Ok(Identity::Email("wei.li+shop@example.com".into())));
+        for wrong in ["wei", "@example.com", "wei@", "a@b@c", "Wei <wei@example.com>"] {
+            assert!(Identity::email(wrong).is_err(), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn the_stored_form_is_read() {
+        let stored =
+            r#"[{"phone":"+15550123"},{"email":"a@b"},{"external":"A@b"},{"derived":7},{"conversation":36893488147419103232}]"#;
+        let own = ["tel:+15550123", "a@b", "A@b"].map(Identity::own);
+        let expected = [&own[..], &[Identity::Derived(7), Identity::Conversation(1 << 65)]].concat();
+        assert_eq!(serde_json::from_str::<Vec<Identity>>(stored).expect("identities"), expected);
+    }
+}

@@ -1,0 +1,299 @@
+//! The customer directory: one [`Customer`] across channels. [`Directory`] finds and changes them.
+//!
+//! Channels derive a customer id from a number, an address or a tenant's own id, and know nothing else of the directory. Somebody who
+//! has only called or written is a customer without a record. Editing, merging or blocking saves one: a replicated document whose
+//! details are encrypted under a key of their own, and that is found by keyed hashes (`index`).
+
+mod edit;
+pub(crate) mod erase;
+pub(crate) mod identity;
+pub(crate) mod index;
+
+use crate::administration::Administration;
+use crate::error::Error;
+use crate::revision::Revision;
+use identity::{Handle, Identity, PHONE_PREFIX};
+use index::{Index, Stored};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use tidegate_model::port::PortError;
+use tidegate_model::{ConversationId, CustomerId, TenantId};
+use tidegate_node::node::NodeHandle;
+use tidegate_store::internal::{Opened, customer_of, is_record_key, open_record, record_key};
+use tidegate_store::keys::{Keys, Whom};
+
+/// The bits of a record's id that are random. Those above are the time at which it was saved.
+const RANDOM_BITS: u32 = 22;
+/// Records that one page of a filtered list looks at.
+const SCANNED_MAX: usize = 1_000;
+/// The newest conversations of each identity whose verified links are followed.
+const FOLLOWED_MAX: usize = 32;
+
+/// What is known about a customer. Its serialised form is stored, encrypted.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Details {
+    /// May be empty.
+    pub name: String,
+    /// For agents; may be empty.
+    pub note: String,
+    /// The tenant's own data.
+    pub attributes: BTreeMap<String, String>,
+    /// Each belongs to one record.
+    pub identities: Vec<Identity>,
+}
+
+/// Whether a record is stored and can be read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum RecordState {
+    /// Only a channel knows the customer.
+    Unsaved,
+    /// It is in the directory.
+    Saved,
+    /// Its key is destroyed, but it is not removed yet.
+    Erased,
+    /// Its key is missing.
+    Unreadable,
+}
+
+/// One record of a customer.
+#[derive(Clone)]
+pub struct Record {
+    stored: Stored,
+    state: RecordState,
+    details: Details,
+}
+
+impl Record {
+    /// The state.
+    pub fn state(&self) -> RecordState {
+        self.state
+    }
+
+    /// Empty unless it can be read.
+    pub fn details(&self) -> &Details {
+        &self.details
+    }
+
+    /// When it was saved, in milliseconds since the Unix epoch.
+    pub fn saved_at_ms(&self) -> Option<u64> {
+        (self.state != RecordState::Unsaved).then_some(self.stored.id >> RANDOM_BITS)
+    }
+}
+
+/// One person: a record, and those that are merged into it.
+#[derive(Clone)]
+pub struct Customer {
+    /// Never empty; the surviving record first.
+    records: Vec<Record>,
+    /// The place of the record that was asked for, and the handle by which it was found.
+    named: (usize, Option<Handle>),
+    is_blocked: bool,
+}
+
+impl Customer {
+    /// The surviving record, and then those that are merged into it.
+    pub fn records(&self) -> &[Record] {
+        &self.records
+    }
+
+    /// Whether their calls and messages are refused.
+    pub fn is_blocked(&self) -> bool {
+        self.is_blocked
+    }
+
+    /// Whether they have a record in the directory.
+    pub fn is_saved(&self) -> bool {
+        self.records[0].state != RecordState::Unsaved
+    }
+
+    /// It changes with every edit and merge.
+    pub fn revision(&self) -> Revision {
+        Revision::of(&self.records.iter().map(|record| (record.stored.id, &record.stored.sealed)).collect::<Vec<_>>())
+    }
+
+    fn mentions(&self, lower_case: &str) -> bool {
+        self.records.iter().any(|Record { details, .. }| {
+            let mut texts = details.identities.iter().map(Identity::text).chain([details.name.clone()]);
+            texts.any(|text| text.to_lowercase().contains(lower_case))
+        })
+    }
+}
+
+/// Derives a customer id from a tenant's own id, as the channels do.
+pub type DeriveId = fn(TenantId, &str) -> CustomerId;
+
+/// One tenant's customers.
+pub struct Directory<'a> {
+    people: &'a Administration,
+    index: Index<'a>,
+    tenant: TenantId,
+    /// The cell that has the tenant's keys.
+    home: &'a NodeHandle,
+    keys: Keys,
+    derive_id: DeriveId,
+}
+
+impl Administration {
+    /// A tenant's customer directory.
+    pub fn directory(&self, tenant: TenantId, derive_id: DeriveId) -> Result<Directory<'_>, Error> {
+        let (store, home) = (self.store()?, &self.cells.all()[self.cells.home_of(tenant)]);
+        let (index, keys) = (Index { documents: &store.documents, secret: &store.key, tenant }, home.keys().ok_or(Error::NoKeys)?);
+        Ok(Directory { people: self, index, tenant, home, keys: keys.clone(), derive_id })
+    }
+}
+
+impl Directory<'_> {
+    /// A record's id in hexadecimal. That of an unsaved customer is the one that their contacts have.
+    pub fn id_of(&self, record: &Record) -> String {
+        match record.details.identities.first().filter(|_| record.state == RecordState::Unsaved).map(|own| self.handle(own)) {
+            Some(Handle::Customer(id)) => format!("{:016x}", id.0),
+            Some(Handle::Conversation(id)) => format!("{:032x}", id.0),
+            None => format!("{:016x}", record.stored.id),
+        }
+    }
+
+    fn handle(&self, identity: &Identity) -> Handle {
+        match identity {
+            Identity::Phone(number) => Handle::Customer((self.derive_id)(self.tenant, &format!("{PHONE_PREFIX}{number}"))),
+            Identity::Email(text) | Identity::External(text) => Handle::Customer((self.derive_id)(self.tenant, text)),
+            Identity::Derived(id) => Handle::Customer(CustomerId(*id)),
+            Identity::Conversation(id) => Handle::Conversation(ConversationId(*id)),
+        }
+    }
+
+    fn handles(&self, customer: &Customer) -> Vec<Handle> {
+        let identities = customer.records.iter().flat_map(|record| &record.details.identities);
+        let mut handles: Vec<_> = identities.map(|identity| self.handle(identity)).collect();
+        // An erased record no longer says what it was found by.
+        handles.extend(customer.named.1.filter(|handle| !handles.contains(handle)));
+        handles
+    }
+
+    fn node(&self) -> &NodeHandle {
+        self.people.node(self.tenant)
+    }
+
+    async fn with_keys<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Keys, TenantId) -> Result<T, PortError> + Send + 'static,
+    ) -> Result<T, Error> {
+        let (keys, tenant) = (self.keys.clone(), self.tenant);
+        Ok(tokio::task::spawn_blocking(move || work(&keys, tenant)).await.map_err(|_| PortError::Closed)??)
+    }
+
+    /// The conversations of a handle that have a key, newest first.
+    async fn conversations(&self, handle: Handle) -> Result<Vec<ConversationId>, Error> {
+        let look_up = move |keys: &Keys, tenant| match handle {
+            Handle::Customer(id) => keys.newest_threads_of(tenant, id),
+            Handle::Conversation(id) => keys.try_threads_of(tenant, Whom::Conversation(id)),
+        };
+        self.with_keys(move |keys, tenant| Ok(look_up(keys, tenant))).await?.map_err(|_| Error::Internal("the keys cannot be read"))
+    }
+
+    /// The customer with an identity. An [`Identity::Derived`] may also be a record's id.
+    pub async fn find(&self, identity: &Identity) -> Result<Option<Customer>, Error> {
+        let mut identity = identity.clone();
+        let mut is_seen = false;
+        if let Handle::Conversation(id) = self.handle(&identity)
+            && self.index.record_of(Handle::Conversation(id)).is_none()
+        {
+            if is_record_key(id) || id.is_none() {
+                return Ok(None);
+            }
+            let live = self.node().query(self.tenant, move |machine| machine.conversation(id).map(|view| view.customer)).await?;
+            let keyed = self.with_keys(move |keys, tenant| customer_of(keys, tenant, id)).await?;
+            is_seen = keyed.is_some() || live.is_some();
+            if let Some(customer) = keyed.into_iter().chain(live).find(|customer| !customer.is_none()) {
+                identity = Identity::Derived(customer.0);
+            }
+        }
+        let handle = self.handle(&identity);
+        if let Some(record) = self.index.record_of(handle) {
+            let by = Some(handle).filter(|_| identity != Identity::Derived(record.id));
+            return self.open(record, by).await.map(Some);
+        }
+        let is_blocked = self.index.has_block(&self.index.hash(handle));
+        if !is_seen && !is_blocked && self.conversations(handle).await?.is_empty() {
+            return Ok(None);
+        }
+        let details = Details { identities: vec![identity], ..Details::default() };
+        let record = Record { stored: Stored::default(), state: RecordState::Unsaved, details };
+        Ok(Some(Customer { records: vec![record], named: (0, Some(handle)), is_blocked }))
+    }
+
+    /// The customer whom a record belongs to.
+    async fn open(&self, record: Stored, by: Option<Handle>) -> Result<Customer, Error> {
+        let (id, group) = (record.id, self.index.group(record));
+        let (place, is_blocked) = (group.iter().position(|record| record.id == id).unwrap_or(0), self.index.is_blocked(&group));
+        let mut records = Vec::new();
+        for stored in group {
+            let decrypt = |sealed: String| self.with_keys(move |keys, _| Ok(open_record(keys, &sealed)));
+            let mut opened = decrypt(stored.sealed.clone()).await?;
+            if let (Opened::Unreadable, Some(cluster)) = (&opened, self.home.cluster()) {
+                cluster.fetch_key(self.tenant, record_key(stored.id)).await;
+                opened = decrypt(stored.sealed.clone()).await?;
+            }
+            let read = match opened {
+                Opened::Text(text) => serde_json::from_slice(&text).map_err(|_| RecordState::Unreadable),
+                Opened::Erased => Err(RecordState::Erased),
+                Opened::Unreadable => Err(RecordState::Unreadable),
+            };
+            let (state, details) = read.map_or_else(|state| (state, Details::default()), |details| (RecordState::Saved, details));
+            records.push(Record { stored, state, details });
+        }
+        Ok(Customer { records, named: (place, by), is_blocked })
+    }
+
+    async fn read(&self, id: u64) -> Result<Customer, Error> {
+        self.open(self.index.record(id).ok_or(Error::UnknownCustomer)?, None).await
+    }
+
+    /// Saved customers with ids below `before`, newest first, and where the next page begins. `text` is part of a name or an identity.
+    pub async fn list(
+        &self,
+        before: u64,
+        max: usize,
+        text: Option<&str>,
+        blocked_only: bool,
+    ) -> Result<(Vec<Customer>, Option<u64>), Error> {
+        let (documents, tenant) = (Arc::clone(&self.people.store()?.documents), self.tenant);
+        let all = tokio::task::spawn_blocking(move || documents.list::<Stored>(tenant));
+        let mut all = all.await.map_err(|_| PortError::Closed)?;
+        all.retain(|record| record.id < before);
+        all.sort_unstable_by_key(|record| std::cmp::Reverse(record.id));
+        let (text, mut found, mut last) = (text.map(str::to_lowercase), Vec::new(), None);
+        for (scanned, record) in all.into_iter().enumerate() {
+            if found.len() == max || scanned == SCANNED_MAX {
+                return Ok((found, last));
+            }
+            last = Some(record.id);
+            if self.index.parent(&record).is_none() && (!blocked_only || self.index.is_blocked(&self.index.group(record.clone()))) {
+                let customer = self.open(record, None).await?;
+                found.extend(Some(customer).filter(|customer| text.as_ref().is_none_or(|text| customer.mentions(text))));
+            }
+        }
+        Ok((found, None))
+    }
+
+    /// The customer ids and conversations whose contacts are a customer's, with those that a verified identity links to them.
+    pub async fn sources(&self, customer: &Customer) -> Result<(Vec<CustomerId>, Vec<ConversationId>), Error> {
+        let (mut customers, mut own) = (Vec::new(), Vec::new());
+        for handle in self.handles(customer) {
+            match handle {
+                Handle::Customer(id) => customers.push(id),
+                Handle::Conversation(id) => own.push(id),
+            }
+            own.extend(self.conversations(handle).await?.into_iter().take(FOLLOWED_MAX));
+        }
+        let with_links = self.node().query(self.tenant, move |machine| {
+            let linked: Vec<_> = own.iter().flat_map(|id| machine.linked(*id)).map(|other| other.conversation).collect();
+            [own, linked].concat()
+        });
+        let mut conversations = with_links.await?;
+        conversations.sort_unstable();
+        conversations.dedup();
+        Ok((customers, conversations))
+    }
+}
