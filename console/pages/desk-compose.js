@@ -63,7 +63,7 @@ const size = (draft) => draft.files.reduce((sum, file) => sum + file.base64.leng
 /** @param {Chat} chat @returns {Item[]} What a reply can answer: our e-mail, if it began the thread, and those that people sent us. */
 function letters({ items }) {
   const first = items.find((item) => item.kind === "mail");
-  return items.filter((item, at) => item === first || (item.kind === "mail" && !item.seat && items[at + 1]?.kind === "customer"));
+  return items.filter((item, at) => item === first || (item.kind === "mail" && !item.seat && ["customer", "from_third_party"].includes(items[at + 1]?.kind)));
 }
 
 /** @param {Item | undefined} item @returns {Omit<Draft, "id" | "files"> | undefined} The reply to a letter, once that has loaded. */
@@ -133,7 +133,7 @@ export async function sendMail(chat) {
     else show(false);
   } catch (problem) {
     const { type, field } = /** @type {{ type?: string, field?: string }} */ (problem);
-    toast(t("failed", { why: field === "/to" || field === "/cc" ? t("mail-bad-address") : whyText(type) }));
+    toast(t("failed", { why: field === "/to" || field === "/cc" ? t("mail-bad-address") : field === "/quote" ? t("mail-quote-strangers") : whyText(type) }));
   }
   busy.delete(key);
   keep();

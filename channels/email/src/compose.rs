@@ -6,8 +6,12 @@ use crate::settings::Settings;
 use crate::thread::bare_subject;
 use mail_builder::MessageBuilder;
 use mail_builder::headers::address::Address;
+use mail_builder::headers::content_type::ContentType;
 use mail_builder::headers::raw::Raw;
+use mail_builder::mime::MimePart;
 
+/// Of the text that an agent writes, and of the text that a desk is shown.
+pub const TEXT_BYTES_MAX: usize = 256 << 10;
 /// How much of the answered message is quoted.
 const QUOTED_BYTES_MAX: usize = 16 << 10;
 /// References that a reply repeats beside the first.
@@ -20,7 +24,14 @@ pub struct Draft<'a> {
     pub cc: Vec<String>,
     pub subject: String,
     pub text: String,
+    /// The text with its formatting, sanitised.
+    pub html: Option<String>,
+    /// What stands under the text, if not the mailbox's signature.
+    pub signature: Option<String>,
     pub attachments: Vec<Attachment>,
+    /// The pictures that the HTML shows in place, each with its `Content-ID`.
+    pub pictures: Vec<(String, Attachment)>,
+    pub forwarded: Option<Forwarded>,
     /// The message that it answers.
     pub answers: Option<&'a Message>,
     /// What it quotes of that message.
@@ -42,6 +53,35 @@ impl Quote {
         let author = settings.customer(earlier).or(earlier.from.as_ref()).map(|who| who.address.clone()).unwrap_or_default();
         let text = earlier.text[..earlier.text.floor_char_boundary(QUOTED_BYTES_MAX)].replace('\r', "");
         (!text.is_empty()).then_some(Self { author, text })
+    }
+}
+
+/// A whole earlier message under a forward.
+pub struct Forwarded {
+    head: String,
+    text: String,
+    html: String,
+}
+
+impl Forwarded {
+    /// `html` is the message's own, sanitised.
+    pub fn of(earlier: &Message, html: Option<String>) -> Self {
+        let people = |list: &[Person]| {
+            let one = |who: &Person| format!("{} <{}>", who.name, who.address).trim().to_owned();
+            list.iter().map(one).collect::<Vec<_>>().join(", ")
+        };
+        let date = earlier.date_s.map(|at| mail_parser::DateTime::from_timestamp(at).to_rfc822()).unwrap_or_default();
+        let fields = [
+            ("From", people(earlier.from.as_slice())),
+            ("Date", date),
+            ("Subject", earlier.subject.clone()),
+            ("To", people(&earlier.to)),
+            ("Cc", people(&earlier.cc)),
+        ];
+        let head =
+            fields.iter().filter(|(_, value)| !value.is_empty()).flat_map(|(name, value)| ["\n", name, ": ", value]).collect();
+        let text = earlier.text.replace('\r', "");
+        Self { head, html: html.unwrap_or_else(|| escape(&text)), text }
     }
 }
 
@@ -102,31 +142,51 @@ pub fn write(draft: Draft<'_>, settings: &Settings, token: &str, now_s: u64) -> 
         message = message.header("Auto-Submitted", Raw::new("auto-replied")).header("X-Auto-Response-Suppress", Raw::new("All"));
     }
     let mut text = draft.text.replace("\r\n", "\n").replace(['\r', '\0'], "").trim_end().to_owned();
-    if !settings.signature.trim().is_empty() {
-        text = format!("{text}\n\n-- \n{}", settings.signature.trim());
+    let mut html = draft.html.unwrap_or_else(|| escape(&text));
+    let signature = draft.signature.as_ref().unwrap_or(&settings.signature).replace(['\r', '\0'], "");
+    if !signature.trim().is_empty() {
+        let signature = format!("\n\n-- \n{}", signature.trim());
+        html += &escape(&signature);
+        text += &signature;
     }
-    let mut html = format!("<div>{}</div>", escape(&text));
+    html = format!("<div>{html}</div>");
+    let is_chinese = draft.text.chars().any(|c| ('\u{4e00}'..='\u{9fff}').contains(&c));
+    if let Some(earlier) = draft.forwarded {
+        let head = format!("---------- {} ----------{}", if is_chinese { "转发的邮件" } else { "Forwarded message" }, earlier.head);
+        html = format!("{html}\n<p>{}</p>\n<div>{}</div>", escape(&head), earlier.html);
+        text = format!("{text}\n\n{head}\n\n{}", earlier.text);
+    }
     if let Some((earlier, Quote { author: who, text: quoted })) = draft.answers.zip(draft.quote) {
         let date = mail_parser::DateTime::from_timestamp(earlier.date_s.unwrap_or(now_s as i64)).to_rfc3339();
         let day = date.split('T').next().unwrap_or_default();
-        let is_chinese = draft.text.chars().any(|c| ('\u{4e00}'..='\u{9fff}').contains(&c));
         let attribution = if is_chinese { format!("在 {day}，{who} 写道：") } else { format!("On {day}, {who} wrote:") };
         html = format!("{html}\n<p>{}</p>\n<blockquote type=\"cite\">{}</blockquote>", escape(&attribution), escape(&quoted));
         text = format!("{text}\n\n{attribution}\n> {}", quoted.replace('\n', "\n> "));
     }
-    message = message.text_body(text.replace('\n', "\r\n")).html_body(html.replace('\n', "\r\n"));
-    for file in draft.attachments {
+    let body = body(&text, &html, draft.pictures, draft.attachments);
+    let mut raw = Vec::new();
+    drop(message.body(body).write_to(&mut raw));
+    raw
+}
+
+fn body(text: &str, html: &str, pictures: Vec<(String, Attachment)>, attachments: Vec<Attachment>) -> MimePart<'static> {
+    // A part that would be alone in its multipart stands for it.
+    let with = |kind: &'static str, first: MimePart<'static>, others: Vec<MimePart<'static>>| {
+        if others.is_empty() { first } else { MimePart::new(kind, [first].into_iter().chain(others).collect::<Vec<_>>()) }
+    };
+    let picture = |(id, file): (String, Attachment)| {
+        MimePart::new(ContentType::new(file.media_type).attribute("name", file.name), file.bytes).inline().cid(id)
+    };
+    let attachment = |file: Attachment| {
         // These types may not be encoded, and text would have its line ends changed.
         let is_opaque = ["message/", "multipart/", "text/"].iter().any(|kind| file.media_type.starts_with(kind));
-        message = message.attachment(
-            if is_opaque { "application/octet-stream".to_owned() } else { file.media_type },
-            file.name,
-            file.bytes,
-        );
-    }
-    let mut raw = Vec::new();
-    drop(message.write_to(&mut raw));
-    raw
+        let kind = if is_opaque { "application/octet-stream".to_owned() } else { file.media_type };
+        MimePart::new(kind, file.bytes).attachment(file.name)
+    };
+    let html = MimePart::new("text/html", html.replace('\n', "\r\n"));
+    let html = with("multipart/related", html, pictures.into_iter().map(picture).collect());
+    let both = with("multipart/alternative", MimePart::new("text/plain", text.replace('\n', "\r\n")), vec![html]);
+    with("multipart/mixed", both, attachments.into_iter().map(attachment).collect())
 }
 
 #[cfg(test)]
@@ -146,7 +206,7 @@ mod tests {
         let (to, cc) = reply_recipients(&earlier, &settings, false);
         let subject = format!("{} {hostile}", reply_subject(&earlier));
         let (answers, quote) = (Some(&earlier), Quote::of(&earlier, &settings));
-        let draft = Draft { to, cc, subject, text: "<b>".into(), attachments, answers, quote, is_automatic: false };
+        let draft = Draft { to, cc, subject, text: "<b>".into(), attachments, answers, quote, ..Draft::default() };
         let raw = String::from_utf8(write(draft, &settings, "tg1", 1_800_000_000)).expect("text");
         let head = raw.split("\r\n\r\n").next().expect("a header");
         let fields: Vec<_> =

@@ -1,9 +1,10 @@
-//! Who the customer is: of one message, and of a thread that others have written into.
+//! The parties of a thread: its customer, who is fixed by the first letter, people who are copied, and third parties.
 
 use crate::mailbox::Mailbox;
 use crate::message::{Message, Person};
 use crate::settings::Settings;
-use crate::stored::Stored;
+use crate::stored::{Stored, key_of};
+use crate::thread::Thread;
 use tidegate_model::SeatId;
 use tidegate_model::output::Item;
 use tidegate_model::port::{BlobError, TranscriptItem};
@@ -11,6 +12,19 @@ use tidegate_model::port::{BlobError, TranscriptItem};
 /// The user names, without punctuation, that web forms send from.
 const FORM_USERS: [&str; 9] =
     ["form", "forms", "webform", "contactform", "formsubmission", "wordpress", "website", "wwwdata", "apache"];
+
+/// How many of a thread's newest e-mails are read for its parties.
+const LETTERS_READ: usize = 50;
+
+/// What somebody is to a thread, the closest first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Role {
+    Customer,
+    /// In To or Cc of a letter from or to the customer.
+    Copied,
+    ThirdParty,
+}
 
 impl Settings {
     /// The one customer behind a message. None if it names only this mailbox and addresses that many people's mail comes from.
@@ -30,14 +44,14 @@ pub struct Letter<'a> {
     pub item: &'a TranscriptItem,
     pub message: Message,
     /// In lower case: who wrote it, or for one of ours whom it went to.
-    party: Option<String>,
+    pub party: Option<String>,
 }
 
-/// A thread's e-mails without the notices, which have no text after them.
+/// The e-mails that routing took to be from or to the customer.
 fn letters(items: &[TranscriptItem]) -> impl DoubleEndedIterator<Item = &TranscriptItem> {
     let is_letter = |pair: &&[TranscriptItem]| match pair[0].item {
         Item::Mail { seat: SeatId::NONE, .. } => pair[1].item == Item::FromCustomer,
-        item => matches!(item, Item::Mail { .. }),
+        item => matches!(item, Item::Mail { .. }) && matches!(pair[1].item, Item::FromSeat { .. }),
     };
     items.windows(2).filter(is_letter).map(|pair| &pair[0])
 }
@@ -45,16 +59,14 @@ fn letters(items: &[TranscriptItem]) -> impl DoubleEndedIterator<Item = &Transcr
 impl Mailbox {
     /// None if it has been erased or has expired.
     async fn letter<'a>(&self, item: &'a TranscriptItem) -> Result<Option<Letter<'a>>, BlobError> {
-        let message = match Stored::read(&self.host, self.account.tenant, item).await {
-            Err(BlobError::Unknown | BlobError::Damaged) => return Ok(None),
-            stored => stored?.parse().await,
-        };
+        let Some(stored) = Stored::read_kept(&self.host, self.account.tenant, item).await? else { return Ok(None) };
+        let message = stored.parse().await;
         let party = if item.item.is_for_customer() { message.to.first() } else { self.settings.customer(&message) };
         Ok(Some(Letter { item, party: party.map(|who| who.address.to_lowercase()), message }))
     }
 
     /// The first letter that names somebody: they are the thread's customer.
-    async fn opening<'a>(&self, items: &'a [TranscriptItem]) -> Result<Option<Letter<'a>>, BlobError> {
+    pub async fn opening<'a>(&self, items: &'a [TranscriptItem]) -> Result<Option<Letter<'a>>, BlobError> {
         for item in letters(items) {
             if let Some(letter) = self.letter(item).await?.filter(|letter| letter.party.is_some()) {
                 return Ok(Some(letter));
@@ -63,10 +75,61 @@ impl Mailbox {
         Ok(None)
     }
 
-    /// Whether an incoming message is from somebody else than the customer of the thread with these `items`.
-    pub async fn is_third_party(&self, items: &[TranscriptItem], message: &Message) -> Result<bool, BlobError> {
-        let author = self.settings.customer(message).map(|who| who.address.to_lowercase());
-        Ok(self.opening(items).await?.is_some_and(|opening| opening.party != author))
+    /// The address of the thread's customer, in lower case.
+    pub async fn customer(&self, items: &[TranscriptItem]) -> Result<Option<String>, BlobError> {
+        Ok(self.opening(items).await?.and_then(|opening| opening.party))
+    }
+
+    /// Whether an incoming message is from somebody else than `customer`, who is that of the thread with these `items`.
+    pub fn is_third_party(&self, customer: Option<&str>, items: &[TranscriptItem], message: &Message) -> bool {
+        match customer {
+            Some(customer) => self.settings.customer(message).is_none_or(|who| who.address.to_lowercase() != customer),
+            // Whoever answers a forward does not become the customer that a web form failed to name.
+            None => items.iter().any(|item| matches!(item.item, Item::ToThirdParty { .. })),
+        }
+    }
+
+    /// Everybody on the newest letters of a thread, which is the first of `threads`, and of those merged into it.
+    pub(crate) async fn parties(&self, threads: &[Thread]) -> Result<Vec<(Role, Person)>, BlobError> {
+        let customer = self.customer(threads.first().map_or(&[][..], |own| &own.items[..])).await?;
+        let has_text = |pair: &&[TranscriptItem]| match pair[0].item {
+            Item::Mail { automatic: true, .. } => pair[1].item == Item::FromCustomer,
+            _ => key_of(&pair[0]).is_some(),
+        };
+        let mut mails = Vec::new();
+        for thread in threads {
+            mails.extend(thread.items.windows(2).filter(has_text).map(|pair| &pair[0]));
+        }
+        mails.sort_by_key(|item| item.at);
+        let unnamed = |address: &String| Person { name: String::new(), address: address.clone() };
+        let mut found = Vec::from_iter(customer.iter().map(|address| (Role::Customer, unnamed(address))));
+        for item in &mails[mails.len().saturating_sub(LETTERS_READ)..] {
+            let Some(stored) = Stored::read_kept(&self.host, self.account.tenant, item).await? else { continue };
+            let header = Message::of_header(&stored.raw);
+            if header.automatic == Some(crate::message::Automatic::Report) {
+                continue;
+            }
+            let is_customer = |who: &Person| customer.as_ref() == Some(&who.address.to_lowercase());
+            let (author, named) = (self.settings.customer(&header), Vec::from_iter(header.to.iter().chain(&header.cc).cloned()));
+            let is_shared =
+                if item.item.is_for_customer() { named.iter().any(is_customer) } else { author.is_some_and(is_customer) };
+            let others = author.cloned().into_iter().chain(stored.stamp.bcc.iter().map(unnamed)).map(|who| (Role::ThirdParty, who));
+            let role = if is_shared { Role::Copied } else { Role::ThirdParty };
+            for (role, who) in others.chain(named.into_iter().map(|who| (role, who))).filter(|(_, who)| !self.is_ours(&who.address))
+            {
+                match found.iter_mut().find(|(_, known)| known.address.to_lowercase() == who.address.to_lowercase()) {
+                    Some((closest, known)) => {
+                        *closest = role.min(*closest);
+                        if known.name.is_empty() {
+                            known.name = who.name;
+                        }
+                    }
+                    None => found.push((role, who)),
+                }
+            }
+        }
+        found.sort_by_key(|(role, _)| *role);
+        Ok(found)
     }
 
     /// What a plain reply after these `items` answers: the customer's last letter, or else ours to them.

@@ -3,18 +3,21 @@
 //! A message's key is a hash of what its sender wrote. The log drops a recent repeat by it, and an old one is found by its file's
 //! name in the thread, so a sender may retry for days.
 
-use crate::desk::TEXT_BYTES_MAX;
+use crate::compose::TEXT_BYTES_MAX;
+use crate::customer::Letter;
 use crate::mailbox::Mailbox;
 use crate::message::{Automatic, Message, Unreadable, one_line};
 use crate::quotes::Quoting;
+use crate::report::Original;
 use crate::route;
 use crate::server::{of_files, of_port};
-use crate::stored::{Stamp, Stored, key_of};
+use crate::stored::{Stamp, Stored, hash, key_of, summary};
 use crate::thread::Thread;
-use crate::verify::Client;
+use crate::verify::{Client, Results};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::ids;
+use tidegate_model::annotation::Annotation;
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::input::{ContactRequest, Inbound, InboundAct};
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX};
@@ -98,22 +101,17 @@ impl Incoming {
     }
 }
 
-pub fn hash<'a>(parts: impl IntoIterator<Item = &'a [u8]>) -> u128 {
-    let (mut hasher, mut first) = (blake3::Hasher::new(), [0; 16]);
-    for part in parts {
-        hasher.update(&(part.len() as u64).to_le_bytes()).update(part);
-    }
-    hasher.finalize_xof().fill(&mut first);
-    u128::from_le_bytes(first).max(1)
-}
-
-/// `text` within the limits of a message in the log.
-pub fn summary(text: &str) -> String {
-    match text.trim() {
-        "" => "[空邮件 empty e-mail]".to_owned(),
-        text if text.len() > BODY_BYTES_MAX => format!("{}…", &text[..text.floor_char_boundary(BODY_BYTES_MAX - 3)]),
-        text => text.to_owned(),
-    }
+/// What the mailbox that received a message has found out about it.
+struct Arrival<'a> {
+    incoming: &'a Incoming,
+    envelope: &'a Envelope,
+    results: Results,
+    /// Whose threads it may join by address.
+    customer: String,
+    /// In lower case.
+    recipients: Vec<String>,
+    original: Option<Original>,
+    has_parties: bool,
 }
 
 /// Why a message is not stored yet. Its sender must try again.
@@ -160,26 +158,59 @@ impl Mailbox {
         {
             return Ok(false);
         }
-        self.require_support().await?;
+        let has_parties = self.has_parties().await?;
         let results = if unreadable.is_some() {
             Default::default()
         } else {
             self.verifier.check(raw, message, envelope.client.as_ref()).await
         };
-        let author = self.settings.customer(message);
-        let address = author.map(|who| who.address.to_lowercase());
+        let address = self.settings.customer(message).map(|who| who.address.to_lowercase());
         // A forged sender must not join the real one's threads, and nor must one unknown customer join another's.
-        let customer = address.clone().unwrap_or_else(|| format!("unknown {key:x}"));
+        let customer = address.unwrap_or_else(|| format!("unknown {key:x}"));
         let customer = if results.is_forged() { format!("forged {customer}") } else { customer };
         let named = message.to.iter().chain(&message.cc).map(|who| &who.address);
         let recipients: Vec<_> =
             named.chain(&envelope.recipients).chain(&message.delivered_to).map(|to| to.to_lowercase()).collect();
         let own = message.id.clone().unwrap_or_else(|| format!("{key:x}"));
-        let mut thread = self.thread(message, &own, &customer, &recipients).await?;
-        if thread.items.iter().any(|item| key_of(item).is_some_and(|own| [*key, *released_key].contains(&own))) {
+        let (tenant, thread) = (self.account.tenant, self.thread(message, &own, &customer, &recipients).await?);
+        let original = self.original(message, &thread).await.map_err(Deferred::Files)?;
+        // A delivery report stays with the message that it is about.
+        let is_report = message.automatic == Some(Automatic::Report) && original.is_some();
+        let mut successors = if is_report { Vec::new() } else { thread.successors(&self.host, tenant).await? };
+        let has_it = |own: &Thread| own.items.iter().filter_map(key_of).any(|own| [*key, *released_key].contains(&own));
+        let is_repeat = has_it(&thread) || successors.iter().any(has_it);
+        let arrival = Arrival { incoming, envelope, results, customer, recipients, original, has_parties };
+        let is_new = match successors.pop() {
+            _ if is_repeat => false,
+            Some(last) => {
+                let name = Stored::mailbox_of(&self.host, tenant, &last.items).await.map_err(Deferred::Files)?;
+                match name.and_then(|name| self.sibling(&name)) {
+                    Some(mailbox) => mailbox.append(&arrival, Thread { token: thread.token, ..last }).await?,
+                    // That thread is erased, or its mailbox is gone.
+                    None => self.append(&arrival, thread).await?,
+                }
+            }
+            None => self.append(&arrival, thread).await?,
+        };
+        self.mark_bounced(arrival.original.as_ref()).await?;
+        if is_new && arrival.original.is_some_and(|own| own.has_bounced) {
+            self.count_inbound("bounced");
+        }
+        Ok(is_new)
+    }
+
+    /// Adds a message to a thread of this mailbox. Whether it was new.
+    async fn append(&self, arrival: &Arrival<'_>, mut thread: Thread) -> Result<bool, Deferred> {
+        let &Arrival { incoming, envelope, results, ref customer, ref recipients, ref original, has_parties } = arrival;
+        let Incoming { raw, message, unreadable, key, .. } = incoming;
+        let author = self.settings.customer(message);
+        let address = author.map(|who| who.address.to_lowercase());
+        // A blocked sender's mail is taken and dropped: a refusal would hold up the folder.
+        let sender = address.as_deref().map_or(CustomerId::NONE, |address| ids::customer(self.account.tenant, address));
+        if self.host.ports.ingress.is_blocked(self.account.tenant, thread.conversation, sender) {
             return Ok(false);
         }
-        let stamp = Stamp { mailbox: self.account.name.clone(), results, is_unreadable: unreadable.is_some() };
+        let stamp = Stamp { mailbox: self.account.name.clone(), results, is_unreadable: unreadable.is_some(), ..Stamp::default() };
         let write = |conversation| {
             Stored::write(
                 &self.host,
@@ -192,7 +223,7 @@ impl Mailbox {
         let file = match write(thread.conversation).await {
             // The thread has used its hourly quota. Waiting for it would hold up the whole folder.
             Err(BlobError::TooMuch { .. }) => {
-                thread = Thread { conversation: self.conversation(&customer, &format!("{key:x}")), items: Vec::new(), token: None };
+                thread = Thread { conversation: self.conversation(customer, &format!("{key:x}")), items: Vec::new(), token: None };
                 write(thread.conversation).await
             }
             written => written,
@@ -200,46 +231,67 @@ impl Mailbox {
         let (file, conversation, is_first) = (file.map_err(Deferred::Files)?, thread.conversation, thread.items.is_empty());
         let new_text = incoming.new_text(&self.quoting(message).after(&thread.items));
         let text = incoming.text(&new_text, is_first);
-        let mut origin = self.origin(incoming, &new_text, envelope, &thread, &customer);
-        let is_third_party =
-            thread.token.is_some() && self.is_third_party(&thread.items, message).await.map_err(Deferred::Files)?;
-        // An automatic answer would go to the customer, and be about somebody else's words.
-        if origin == Origin::Person && is_third_party {
-            origin = Origin::Program;
-        }
-        if origin == Origin::Notice {
-            self.mark_bounced(message, &thread).await?;
-        }
-        let mut request = route::request(&self.settings.route, message, author, &text, &recipients);
-        let agents = thread.items.iter().rev().filter_map(|item| match item.item {
-            Item::Assigned { seat } | Item::FromSeat { seat } => Some(seat),
-            _ => None,
-        });
-        request.preferred =
-            agents.into_iter().find(|seat| !self.host.ai_seats.contains(&(self.account.tenant, *seat))).unwrap_or_default();
         // Whoever joins by a token may be a colleague in Cc.
+        let opening = if thread.token.is_some() { self.opening(&thread.items).await.map_err(Deferred::Files)? } else { None };
+        let party = opening.as_ref().and_then(|own| own.party.as_deref());
+        let is_third_party = thread.token.is_some() && self.is_third_party(party, &thread.items, message);
+        let origin = match self.origin(incoming, &new_text, envelope, &thread, customer) {
+            Origin::Notice if has_parties => original.as_ref().and_then(Original::origin).unwrap_or(Origin::Notice),
+            Origin::Person | Origin::Program if is_third_party && has_parties => Origin::ThirdParty,
+            // An automatic answer would go to the customer, and be about somebody else's words.
+            Origin::Person if is_third_party => Origin::Program,
+            origin => origin,
+        };
+        let mut request = route::request(&self.settings.route, message, author, &text, recipients);
+        if matches!(origin, Origin::Bounce | Origin::ThirdParty) {
+            // It belongs where the thread's first letter went, not where a mailer daemon's would.
+            request = opening.as_ref().map(|first| self.first_request(first)).unwrap_or_default();
+            request.preferred = self.sender(original.as_ref()).await?;
+        } else {
+            let agents = thread.items.iter().rev().filter_map(|item| match item.item {
+                Item::Assigned { seat } | Item::FromSeat { seat } => Some(seat),
+                _ => None,
+            });
+            request.preferred =
+                agents.into_iter().find(|seat| !self.host.ai_seats.contains(&(self.account.tenant, *seat))).unwrap_or_default();
+        }
         let known = address.as_deref().filter(|_| thread.token.is_none());
         let is_sender = message.from.as_ref().is_some_and(|from| Some(from.address.to_lowercase()) == address);
         let link = self.link(conversation, known.filter(|_| is_first && is_sender && !results.is_forged()));
-        if let Some(who) = author.filter(|_| origin != Origin::Notice && !is_third_party) {
+        if let Some(who) = author.filter(|_| matches!(origin, Origin::Person | Origin::Program) && !is_third_party) {
             let name = one_line(if who.name.is_empty() { &who.address } else { &who.name }, NAME_BYTES_MAX);
             self.host.ports.ingress.introduce(self.account.tenant, conversation, &name);
         }
         let log = |request| self.log(conversation, known, *key, self.act(Mail::new(&file, text.as_bytes()), origin, request));
         let outcome = match tokio::join!(link, log(request)).1? {
             // The policy has changed since the rules were checked.
-            Outcome::Refused(Refusal::UnknownQueue | Refusal::UnknownClass) => log(ContactRequest::default()).await?,
+            Outcome::Refused(Refusal::UnknownQueue | Refusal::UnknownClass) => {
+                log(ContactRequest { preferred: request.preferred, ..ContactRequest::default() }).await?
+            }
             outcome => outcome,
         };
         match outcome {
             Outcome::Done { n, .. } if is_first && origin == Origin::Person && !envelope.is_old && !results.is_forged() => {
-                self.acknowledge(conversation, n, &customer).await;
+                if !(has_parties && self.is_acknowledged_elsewhere(conversation, *key).await) {
+                    self.acknowledge(conversation, n, customer).await;
+                }
                 Ok(true)
             }
             Outcome::Done { .. } => Ok(true),
             Outcome::Duplicate { .. } | Outcome::Conflict => Ok(false),
             outcome => Err(Deferred::Refused(outcome)),
         }
+    }
+
+    /// How the rules route a thread's first letter.
+    fn first_request(&self, first: &Letter<'_>) -> ContactRequest {
+        if first.item.item.is_for_customer() {
+            return ContactRequest::default();
+        }
+        let message = &first.message;
+        let named = message.to.iter().chain(&message.cc).map(|who| &who.address);
+        let recipients: Vec<_> = named.chain(&message.delivered_to).map(|to| to.to_lowercase()).collect();
+        route::request(&self.settings.route, message, self.settings.customer(message), &summary(&message.text), &recipients)
     }
 
     fn origin(&self, incoming: &Incoming, new_text: &str, envelope: &Envelope, thread: &Thread, customer: &str) -> Origin {
@@ -281,6 +333,17 @@ impl Mailbox {
         let identity = ids::identity(self.account.tenant, Evidence::Email, address);
         let act = InboundAct::Prove { identity, by: Evidence::Email, witness: Witness::Channel };
         drop(self.log(conversation, None, ids::proof(conversation, identity).0, act).await);
+    }
+
+    /// Whether another mailbox got the same letter first. The log takes the note's event once, whichever mailbox and node gives it.
+    async fn is_acknowledged_elsewhere(&self, conversation: ConversationId, key: u128) -> bool {
+        if self.settings.acknowledgement.is_none() || !self.shares_acknowledging() {
+            return false;
+        }
+        let event = EventId(hash([&b"acknowledged"[..], &key.to_le_bytes()]));
+        let act = InboundAct::Annotate { kind: Annotation::Mail, body: b"acknowledges\t" };
+        let note = Inbound { account: self.account.account, conversation, event, customer: CustomerId::NONE, known_n: 0, act };
+        matches!(self.host.ports.ingress.accept(self.account.tenant, note).await, Ok(Outcome::Duplicate { .. } | Outcome::Conflict))
     }
 
     async fn acknowledge(&self, conversation: ConversationId, of: u32, customer: &str) {

@@ -8,10 +8,10 @@ use crate::customer::Letter;
 use crate::intake::NOTICE_EVERY;
 use crate::login::Login;
 use crate::mailbox::Mailbox;
-use crate::message::{Attachment, Message, Person};
+use crate::message::{Attachment, Message};
 use crate::server::{Step, of_files, of_port};
 use crate::state::State;
-use crate::stored::Stored;
+use crate::stored::{Stamp, Stored};
 use crate::submit::{NotSent, submit};
 use crate::token::Token;
 use parking_lot::Mutex;
@@ -20,6 +20,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::provider::health::Operation;
 use tidegate_channels::provider::media::whole;
+use tidegate_model::mail::Origin;
 use tidegate_model::output::Item;
 use tidegate_model::port::{BlobError, Delivery, FileRef, PushAnswer, TranscriptItem, Undelivered};
 use tidegate_model::{ConversationId, EffectId, Millis};
@@ -33,7 +34,7 @@ const CONNECTIONS: usize = 3;
 const ANSWER_WITHIN: Duration = Duration::from_secs(8);
 /// Answers of AI agents to one address, each within an hour of the last.
 const AUTOMATIC_ANSWERS_MAX: u32 = 10;
-/// Failures after which people in Cc are given up, once the others have the reply. Later replies wait behind it.
+/// Failures after which people in Cc and Bcc are given up, once the others have the reply. Later replies wait behind it.
 const COPY_FAILURES_MAX: u32 = 4;
 /// Replies that have reached only some recipients and are remembered over a restart.
 const PARTLY_SENT_MAX: usize = 200;
@@ -78,6 +79,7 @@ impl<T: Into<NotSent>> From<T> for Held {
 /// A reply that is ready to go.
 struct Outgoing {
     raw: Vec<u8>,
+    stamp: Stamp,
     /// For an automatic one: its customer, as a key of the mailbox's memory.
     automatic: Option<ConversationId>,
 }
@@ -94,13 +96,13 @@ fn no_recipient() -> NotSent {
 /// Notes what became of the recipients that were `tried`. Returns those who will never get the reply, or why it is tried again.
 fn settle(
     settled: &mut HashMap<String, Option<NotSent>>,
-    header: &Message,
+    (header, stamp): (&Message, &Stamp),
     tried: Vec<String>,
     refused: Vec<(String, NotSent)>,
     failures: u32,
 ) -> Result<Vec<(String, NotSent)>, NotSent> {
     settled.extend(tried.into_iter().map(|address| (address, None)));
-    let is_copy = |address: &str| header.to.iter().all(|who| who.address != address);
+    let is_copy = |address: &str| header.to.iter().all(|who| who.address != address) && !stamp.is_primary(header, address);
     let is_over = failures >= COPY_FAILURES_MAX && refused.iter().all(|(address, why)| why.permanent.is_some() || is_copy(address));
     let mut later = None;
     for (address, why) in refused {
@@ -111,8 +113,8 @@ fn settle(
             later = Some(why);
         }
     }
-    let failure = |who: &Person| Some((who.address.clone(), settled.get(&who.address)?.clone()?));
-    later.map_or_else(|| Ok(header.to.iter().chain(&header.cc).filter_map(failure).collect()), Err)
+    let failure = |address: String| settled.get(&address)?.clone().map(|why| (address, why));
+    later.map_or_else(|| Ok(stamp.recipients(header).into_iter().filter_map(failure).collect()), Err)
 }
 
 impl Leader {
@@ -183,9 +185,10 @@ impl Leader {
     async fn attempt(self: Arc<Self>, delivery: Delivery, settled: Settled, failures: u32) -> Result<(), Held> {
         let _connection = self.connections.acquire().await;
         self.admit().await?;
-        let Outgoing { raw, automatic } = self.prepare(&delivery).await?;
+        let Outgoing { raw, stamp, automatic } = self.prepare(&delivery).await?;
         let header = Message::of_header(&raw);
-        let all = || header.to.iter().chain(&header.cc).map(|who| &who.address);
+        let everybody = stamp.recipients(&header);
+        let all = || everybody.iter();
         let name = format!("{:032x}-{}", delivery.conversation.0, delivery.n);
         if let Some((_, places)) = self.state.read().await?.reached.iter().find(|(reply, _)| *reply == name) {
             settled.lock().extend(places.iter().filter_map(|at| Some((all().nth(*at)?.clone(), None))));
@@ -200,18 +203,21 @@ impl Leader {
             // It has left, so a failure to count it must not send it again.
             drop(self.state.change(|saved| *saved.sent.entry(quarter).or_default() += count).await);
         }
-        let unreached = settle(&mut settled.lock(), &header, recipients, refused, failures);
+        let unreached = settle(&mut settled.lock(), (&header, &stamp), recipients, refused, failures);
         let has_it = |address: &String| unreached.is_err() && matches!(settled.lock().get(address), Some(None));
         self.note_reached(name, all().enumerate().filter(|(_, address)| has_it(address)).map(|(at, _)| at).collect()).await;
         let unreached = unreached?;
-        let has_arrived = |who: &Person| unreached.iter().all(|(to, _)| *to != who.address);
-        let has_failed = !header.to.iter().any(has_arrived);
-        if !unreached.is_empty() && header.to.iter().chain(&header.cc).any(has_arrived) {
+        let has_arrived = |address: &String| unreached.iter().all(|(to, _)| to != address);
+        let has_failed = !all().any(|address| stamp.is_primary(&header, address) && has_arrived(address));
+        // Routing wakes the conversation when the customer's reply fails. For a forward, the report has to.
+        let origin = if has_failed && stamp.is_to_others { Origin::ThirdParty } else { Origin::Notice };
+        if !unreached.is_empty() && (origin == Origin::ThirdParty || all().any(has_arrived)) {
             let row = |(to, why): &(String, NotSent)| (to.clone(), why.permanent.unwrap_or_default(), why.failure.cause.clone());
-            self.mailbox.report(delivery.conversation, &header, &unreached.iter().map(row).collect::<Vec<_>>()).await;
+            self.mailbox.report(delivery.conversation, &header, &unreached.iter().map(row).collect::<Vec<_>>(), origin).await;
         }
         if has_failed {
-            return Err(unreached.into_iter().next().map_or_else(no_recipient, |(_, why)| why).into());
+            let failure = unreached.into_iter().find(|(to, _)| stamp.is_primary(&header, to));
+            return Err(failure.map_or_else(no_recipient, |(_, why)| why).into());
         }
         if let Some(customer) = automatic {
             let mut memory = self.mailbox.memory.lock();
@@ -273,7 +279,8 @@ impl Leader {
             return Err(unreadable(BlobError::Unknown).into());
         }
         if matches!(own.item, Item::Mail { .. }) {
-            return Ok(Outgoing { raw: Stored::read(host, tenant, &own).await.map_err(unreadable)?.raw, automatic: None });
+            let Stored { raw, stamp } = Stored::read(host, tenant, &own).await.map_err(unreadable)?;
+            return Ok(Outgoing { raw, stamp, automatic: None });
         }
         let items = host.transcript(tenant, delivery.conversation, 0).await.map_err(|error| Step::Store.failed(of_port(&error)))?;
         let before = &items[..items.partition_point(|item| item.n <= own.n)];
@@ -281,10 +288,13 @@ impl Leader {
             mailbox.answered(before).await.map_err(unreadable)?.ok_or_else(no_recipient)?;
         let (to, _) = compose::reply_recipients(&earlier, &mailbox.settings, answered.item.is_for_customer());
         let customer = mailbox.conversation(&to.first().ok_or_else(no_recipient)?.to_lowercase(), "automatic");
-        let is_automatic = match own.item {
-            Item::FromSeat { seat } | Item::FileFromSeat { seat } => host.ai_seats.contains(&(tenant, seat)),
-            _ => true,
+        let signature = match own.item {
+            Item::FromSeat { seat } | Item::FileFromSeat { seat } if !host.ai_seats.contains(&(tenant, seat)) => {
+                Some(mailbox.signature(seat).await)
+            }
+            _ => None,
         };
+        let is_automatic = signature.is_none();
         if is_automatic {
             let memory = mailbox.memory.lock();
             let has_had_notice = memory.notices.get(&customer, NOTICE_EVERY).is_some_and(|thread| thread != delivery.conversation);
@@ -301,6 +311,7 @@ impl Leader {
             answers: Some(&earlier),
             // An automatic reply quotes nothing, or anyone could have their text sent to a forged sender.
             quote: Quote::of(&earlier, &mailbox.settings).filter(|_| !is_automatic),
+            signature,
             is_automatic,
             ..Draft::default()
         };
@@ -313,6 +324,6 @@ impl Leader {
         }
         let token = mailbox.signer.sign(Token { conversation: delivery.conversation, message: own.n });
         let raw = compose::write(draft, &mailbox.settings, &token, mailbox.now_s());
-        Ok(Outgoing { raw, automatic: is_automatic.then_some(customer) })
+        Ok(Outgoing { raw, stamp: Stamp::default(), automatic: is_automatic.then_some(customer) })
     }
 }

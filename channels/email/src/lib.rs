@@ -11,6 +11,7 @@
 
 #![forbid(unsafe_code)]
 
+mod access;
 mod charset;
 pub mod check;
 mod compose;
@@ -25,12 +26,16 @@ mod intake;
 mod leader;
 mod login;
 mod mailbox;
+mod merge;
 mod message;
 mod openapi;
+mod overview;
 mod post;
 mod quotes;
 mod report;
 mod route;
+mod sanitise;
+mod send;
 mod server;
 pub mod settings;
 mod smtp;
@@ -49,13 +54,11 @@ pub use {post::unwrap as unwrap_post, quotes::Quoting, verify::read_header as re
 
 use leader::Leader;
 use mailbox::Mailbox;
-use parking_lot::Mutex;
 use settings::Settings;
-use std::collections::HashMap;
 use std::net::SocketAddr;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Weak};
 use tidegate_channels::channel::{Channel, Check, Host, Running, RunsOn, Started, Status, Terms};
 use tidegate_channels::provider::Account;
 use tidegate_model::port::{BoxFuture, Delivery, Promise, PushAnswer};
@@ -64,8 +67,7 @@ use tokio::task::AbortHandle;
 /// The channel. Fetching and sending run on the leader, listeners and routes on every node.
 #[derive(Default)]
 pub struct Email {
-    /// By name. Weak, because a mailbox holds the node.
-    mailboxes: Mutex<HashMap<String, Weak<Mailbox>>>,
+    mailboxes: mailbox::Registry,
 }
 
 impl Email {
@@ -76,8 +78,8 @@ impl Email {
             let tenant = account.tenant;
             let siblings = accounts.iter().filter(|(other, _)| other.tenant == tenant).map(|(_, settings)| settings.clone());
             let place = known.entry(account.name.clone()).or_default();
-            let mailbox =
-                place.upgrade().unwrap_or_else(|| Arc::new(Mailbox::new(account, settings, siblings.collect(), host.clone())));
+            let new = || Mailbox::new(account, settings, siblings.collect(), Arc::clone(&self.mailboxes), host.clone());
+            let mailbox = place.upgrade().unwrap_or_else(|| Arc::new(new()));
             *place = Arc::downgrade(&mailbox);
             mailbox
         };

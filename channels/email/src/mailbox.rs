@@ -8,22 +8,28 @@ use crate::thread::{Recent, is_forward};
 use crate::token::Signer;
 use crate::verify::Verifier;
 use parking_lot::Mutex;
-use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::collections::{BTreeMap, HashMap};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 use tidegate_channels::channel::{Host, Status};
 use tidegate_channels::provider::{Account, Health};
-use tidegate_model::ConversationId;
+use tidegate_model::internal::since;
 use tidegate_model::mail::MAIL_SINCE;
 use tidegate_model::port::PortError;
+use tidegate_model::{ConversationId, SeatId};
 
 /// The default limit: 25 MB of attachments once they are encoded.
 const MESSAGE_BYTES_MAX: u64 = 35 << 20;
+
+/// The node's mailboxes by name. Weak, because a mailbox holds the node.
+pub(crate) type Registry = Arc<Mutex<HashMap<String, Weak<Mailbox>>>>;
 
 pub struct Mailbox {
     pub account: Account,
     pub settings: Settings,
     /// All mailboxes of the tenant, this one too.
     siblings: Vec<Settings>,
+    registry: Registry,
     pub host: Host,
     pub signer: Signer,
     pub verifier: Verifier,
@@ -31,7 +37,8 @@ pub struct Mailbox {
     pub memory: Mutex<Memory>,
     /// When the folder was last read to its end, in Unix seconds; 0 while this node does not fetch.
     pub fetched_s: AtomicU64,
-    is_supported: AtomicBool,
+    /// The highest version of the routing logic that the tenant was seen to run.
+    logic_version: AtomicU32,
 }
 
 /// What may be forgotten. Keys are hashes, so it holds no address and no text.
@@ -50,7 +57,7 @@ pub struct Memory {
 }
 
 impl Mailbox {
-    pub fn new(account: Account, settings: Settings, siblings: Vec<Settings>, host: Host) -> Self {
+    pub fn new(account: Account, settings: Settings, siblings: Vec<Settings>, registry: Registry, host: Host) -> Self {
         let inbound = ["stored", "duplicate", "set_aside", "refused", "deferred", "bounced"].map(|name| (name, 0)).into();
         let replies = ["sent", "later", "refused", "suppressed"].map(|name| (name, 0)).into();
         Self {
@@ -59,10 +66,11 @@ impl Mailbox {
             health: Health::new(&account.name, &host.ports.clock, false),
             memory: Mutex::new(Memory { inbound, replies, ..Memory::default() }),
             fetched_s: AtomicU64::new(0),
-            is_supported: AtomicBool::new(false),
+            logic_version: AtomicU32::new(0),
             account,
             settings,
             siblings,
+            registry,
             host,
         }
     }
@@ -74,6 +82,23 @@ impl Mailbox {
     /// Whether mail to `address` reaches any mailbox of the tenant.
     pub fn is_ours(&self, address: &str) -> bool {
         self.siblings.iter().any(|settings| settings.owns(address))
+    }
+
+    /// A mailbox of the same tenant.
+    pub fn sibling(&self, name: &str) -> Option<Arc<Self>> {
+        self.registry.lock().get(name)?.upgrade().filter(|other| other.account.tenant == self.account.tenant)
+    }
+
+    /// Whether another mailbox of the tenant acknowledges letters too.
+    pub fn shares_acknowledging(&self) -> bool {
+        self.siblings.iter().filter(|settings| settings.acknowledgement.is_some()).count() > 1
+    }
+
+    /// What stands under a letter that this agent writes.
+    pub async fn signature(&self, seat: SeatId) -> String {
+        let Some(template) = &self.settings.agent_signature else { return self.settings.signature.clone() };
+        let catalogue = self.host.seats.catalogue(self.account.tenant, seat).await;
+        catalogue.map_or_else(|| self.settings.signature.clone(), |own| template.replace("{agent}", &own.agent))
     }
 
     /// The largest message that it takes. The quotas for files must have room for one.
@@ -105,17 +130,15 @@ impl Mailbox {
         *self.memory.lock().replies.entry(result).or_default() += 1;
     }
 
-    /// Fails until every node of the cluster can read e-mail in the log.
-    pub async fn require_support(&self) -> Result<(), PortError> {
-        if !self.is_supported.load(Ordering::Relaxed) {
-            if self.host.ports.ingress.logic_version(self.account.tenant).await? < MAIL_SINCE {
-                return Err(PortError::Invalid {
-                    what: format!("e-mail needs routing logic version {MAIL_SINCE}; upgrade every node"),
-                });
-            }
-            self.is_supported.store(true, Ordering::Relaxed);
+    /// Whether routing knows third parties and bounces. Fails until every node of the cluster can read e-mail in the log.
+    pub async fn has_parties(&self) -> Result<bool, PortError> {
+        if self.logic_version.load(Ordering::Relaxed) < since::OUTCOMES {
+            self.logic_version.fetch_max(self.host.ports.ingress.logic_version(self.account.tenant).await?, Ordering::Relaxed);
         }
-        Ok(())
+        match self.logic_version.load(Ordering::Relaxed) {
+            version if version >= MAIL_SINCE => Ok(version >= since::OUTCOMES),
+            _ => Err(PortError::Invalid { what: format!("e-mail needs routing logic version {MAIL_SINCE}; upgrade every node") }),
+        }
     }
 
     pub fn status(&self) -> Status {

@@ -18,6 +18,8 @@ pub const PARTS_MAX: usize = 1_000;
 const LIST_MAX: usize = 100;
 /// A longer plain part is kept, even beside HTML that says more.
 const STUB_BYTES_MAX: usize = 300;
+/// A message whose texts are longer, in all its alternatives together, is shown as plain text only.
+const HTML_BYTES_MAX: usize = 2 << 20;
 
 /// Why a message cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -119,6 +121,10 @@ pub struct Message {
     pub text: String,
     /// Its attachments and inline images.
     pub attachments: Vec<Attachment>,
+    /// The `Content-ID` of each attachment, by which the HTML shows it in place.
+    pub(crate) content_ids: Vec<Option<String>>,
+    /// All its text as the sender formatted it, not yet sanitised; none if it has no HTML.
+    pub(crate) html: Option<String>,
     /// The sender before a mailing list or a forwarder put its own address into `From`.
     original_from: Option<Person>,
     /// In lower case: the addresses that stand for the mailing list that it came through.
@@ -133,7 +139,9 @@ impl Message {
     pub fn parse(raw: &[u8]) -> Result<Self, Unreadable> {
         let mut walk = Walk::default();
         let texts = walk.part(raw, 0, "text/plain")?;
-        Ok(Self { text: render(texts), attachments: walk.attachments, ..Self::of_header(raw) })
+        let has_html = walk.text_bytes <= HTML_BYTES_MAX && walk.formatted.iter().any(|text| text.is_html);
+        let html = has_html.then(|| walk.formatted.into_iter().map(Text::into_html).collect());
+        Ok(Self { text: render(texts), attachments: walk.attachments, content_ids: walk.content_ids, html, ..Self::of_header(raw) })
     }
 
     /// The header and whatever text can be read of a message that is past a limit, or cut.
@@ -263,6 +271,11 @@ struct Text {
 }
 
 impl Text {
+    fn into_html(self) -> String {
+        let html = if self.is_html { self.content } else { html::escape(&self.content.replace('\r', "")) };
+        if self.is_quoted { format!("<blockquote>{html}</blockquote>") } else { format!("<div>{html}</div>") }
+    }
+
     fn render(self, converter: &mut html::Converter) -> String {
         let text = if self.is_html { converter.text(&self.content) } else { self.content };
         let lines = text.trim_end().trim_start_matches(['\r', '\n']).lines();
@@ -294,6 +307,10 @@ struct Walk {
     is_lenient: bool,
     parts: usize,
     attachments: Vec<Attachment>,
+    content_ids: Vec<Option<String>>,
+    /// The texts so far, with HTML preferred among alternatives.
+    formatted: Vec<Text>,
+    text_bytes: usize,
     /// Inside an attached message, whose own attachments stay in it.
     is_enclosed: bool,
 }
@@ -322,7 +339,16 @@ impl Walk {
             && let Some(parts) = parameter("boundary").and_then(|boundary| split_parts(body, boundary))
         {
             let inner = if subtype == "digest" { "message/rfc822" } else { "text/plain" };
-            let texts = parts.into_iter().map(|part| self.part(part, depth + 1, inner)).collect::<Result<Vec<_>, _>>()?;
+            let (first, mut texts) = (self.formatted.len(), Vec::new());
+            for part in parts {
+                let own = self.formatted.len();
+                texts.push(self.part(part, depth + 1, inner)?);
+                if subtype == "alternative" && own > first {
+                    let is_richer = self.formatted[own..].iter().any(|text| text.is_html);
+                    let unwanted = if is_richer { first..own } else { own..self.formatted.len() };
+                    self.formatted.drain(unwanted);
+                }
+            }
             return Ok(if subtype == "alternative" { choose(texts) } else { texts.into_iter().flatten().collect() });
         }
         let encoding = head.and_then(MimeHeaders::content_transfer_encoding).unwrap_or_default().to_ascii_lowercase();
@@ -339,7 +365,12 @@ impl Walk {
             || kind.ends_with("delivery-status");
         if is_text {
             let content = charset::decode(&bytes, parameter("charset")).replace('\0', "");
-            return Ok(vec![Text { content, is_html: kind == "text/html", is_quoted: false }]);
+            let is_html = kind == "text/html";
+            self.text_bytes += content.len();
+            if self.text_bytes <= HTML_BYTES_MAX && !content.trim().is_empty() {
+                self.formatted.push(Text { content: content.clone(), is_html, is_quoted: self.is_enclosed });
+            }
+            return Ok(vec![Text { content, is_html, is_quoted: false }]);
         }
         let (mut texts, is_message) = (Vec::new(), matches!(kind.as_str(), "message/rfc822" | "message/global"));
         if is_message && !self.is_enclosed {
@@ -355,6 +386,7 @@ impl Walk {
             };
             let name = name.map(|name| clean_name(&one_line(name, FILE_NAME_BYTES_MAX))).filter(|name| !name.is_empty());
             self.attachments.push(Attachment { name: name.unwrap_or_else(unnamed), media_type: kind, bytes });
+            self.content_ids.push(head.and_then(MimeHeaders::content_id).map(str::to_owned));
         }
         Ok(texts)
     }

@@ -1,20 +1,39 @@
 //! Delivery reports: those that mail servers send, and our own for a reply that reached only some of its recipients.
 
-use crate::intake::hash;
 use crate::mailbox::Mailbox;
 use crate::message::{Automatic, Message};
-use crate::stored::{Stamp, Stored, key_of};
+use crate::stored::{Stamp, Stored, hash, key_of, summary};
 use crate::thread::Thread;
 use crate::token::Token;
 use mail_builder::MessageBuilder;
 use tidegate_model::input::{ContactRequest, InboundAct};
 use tidegate_model::mail::{Mail, Origin};
 use tidegate_model::output::Item;
-use tidegate_model::port::{FileOwner, PortError, TranscriptItem, Undelivered, Uploader};
+use tidegate_model::port::{BlobError, FileOwner, PortError, TranscriptItem, Undelivered, Uploader};
 use tidegate_model::{ConversationId, SeatId};
 
 /// Notices after a reply that are read for its recipients' results.
 const NOTICES_MAX: usize = 20;
+
+/// The message of ours that an incoming one is about.
+pub(crate) struct Original {
+    conversation: ConversationId,
+    n: u32,
+    /// The person who sent it and their seat's count of removals then; none for a program.
+    sender: Option<(SeatId, u32)>,
+    is_to_others: bool,
+    /// Whether the incoming message reports any failure.
+    pub has_bounced: bool,
+    /// Why it failed, unless only copies did or this is known already.
+    failure: Option<Undelivered>,
+}
+
+impl Original {
+    /// How routing takes the report, if somebody must act on it.
+    pub(crate) fn origin(&self) -> Option<Origin> {
+        self.failure.and(self.sender).map(|_| if self.is_to_others { Origin::ThirdParty } else { Origin::Bounce })
+    }
+}
 
 /// The failures in a delivery report, each with its recipient in lower case if it names one. A delay or a receipt has none.
 fn failures(report: &Message) -> Vec<(Option<String>, Undelivered)> {
@@ -48,27 +67,53 @@ fn number(item: &TranscriptItem) -> u32 {
 }
 
 impl Mailbox {
-    /// Marks the reply that a delivery report says has failed, unless it failed only for people in Cc.
-    pub async fn mark_bounced(&self, report: &Message, thread: &Thread) -> Result<(), PortError> {
-        let (Some(token), mut failures) = (thread.token, failures(report)) else { return Ok(()) };
-        let reply = thread.items.iter().find(|item| item.item.is_for_customer() && number(item) == token.message);
-        let Some(reply) = reply.filter(|_| !failures.is_empty()) else { return Ok(()) };
-        if key_of(reply).is_some()
-            && let Ok(stored) = Stored::read(&self.host, self.account.tenant, reply).await
-        {
-            let copied = Message::of_header(&stored.raw).cc;
-            failures.retain(|(to, _)| !copied.iter().any(|who| Some(who.address.to_lowercase()) == *to));
-        }
-        self.count_inbound("bounced");
-        let Some((_, why)) = failures.into_iter().next() else { return Ok(()) };
-        let key = hash([&b"bounce"[..], &thread.conversation.0.to_le_bytes(), &reply.n.to_le_bytes()]);
-        self.log(thread.conversation, None, key, InboundAct::Undelivered { n: reply.n, why }).await.map(drop)
+    /// The message that the thread's token names, and what `incoming` says of its delivery.
+    pub(crate) async fn original(&self, incoming: &Message, thread: &Thread) -> Result<Option<Original>, BlobError> {
+        let (tenant, Some(token)) = (self.account.tenant, thread.token) else { return Ok(None) };
+        let Some(own) = thread.items.iter().find(|item| item.item.is_for_customer() && number(item) == token.message) else {
+            return Ok(None);
+        };
+        let stored = if key_of(own).is_some() { Stored::read_kept(&self.host, tenant, own).await? } else { None };
+        let (header, stamp) = stored.map(|stored| (Message::of_header(&stored.raw), stored.stamp)).unwrap_or_default();
+        let mut copies = stamp.recipients(&header);
+        copies.retain(|address| !stamp.is_primary(&header, address));
+        // A report may name an address that the customer's mail is passed on to, or none.
+        let failures = failures(incoming);
+        let failure = failures.iter().find(|(to, _)| copies.iter().all(|copy| Some(copy.to_lowercase()) != *to));
+        let is_known = thread.items.iter().any(|item| matches!(item.item, Item::Undelivered { n, .. } if n == own.n));
+        let seat = match own.item {
+            Item::Mail { seat, .. } | Item::FromSeat { seat } | Item::FileFromSeat { seat } => Some(seat),
+            _ => None,
+        };
+        Ok(Some(Original {
+            conversation: thread.conversation,
+            n: own.n,
+            // A plain reply has no stamp, so its sender is known only on a seat that never had another agent.
+            sender: seat.filter(|seat| !self.host.ai_seats.contains(&(tenant, *seat))).map(|seat| (seat, stamp.removals)),
+            is_to_others: stamp.is_to_others,
+            has_bounced: !failures.is_empty(),
+            failure: failure.filter(|_| !is_known).map(|(_, why)| *why),
+        }))
+    }
+
+    /// The seat of a message's sender, if they still have it.
+    pub(crate) async fn sender(&self, original: Option<&Original>) -> Result<SeatId, PortError> {
+        let Some((seat, removals)) = original.and_then(|own| own.sender) else { return Ok(SeatId::NONE) };
+        Ok(if self.host.seats.status(self.account.tenant, seat).await?.removals == removals { seat } else { SeatId::NONE })
+    }
+
+    /// Marks a message that has failed. Call it after the report is logged: routing would otherwise reopen the conversation for its
+    /// last agent, who need not be the sender.
+    pub(crate) async fn mark_bounced(&self, original: Option<&Original>) -> Result<(), PortError> {
+        let Some(&Original { conversation, n, failure: Some(why), .. }) = original else { return Ok(()) };
+        let key = hash([&b"bounce"[..], &conversation.0.to_le_bytes(), &n.to_le_bytes()]);
+        self.log(conversation, None, key, InboundAct::Undelivered { n, why }).await.map(drop)
     }
 
     /// The recipients whom the first of `items`, a reply, has not reached, by the reports among the others.
     pub async fn unreached(&self, items: &[TranscriptItem]) -> Vec<(String, Undelivered)> {
         let is_notice = |at: &usize| {
-            items[*at].item == Item::Mail { seat: SeatId::NONE, automatic: true }
+            matches!(items[*at].item, Item::Mail { seat: SeatId::NONE, .. })
                 && items.get(at + 1).is_none_or(|next| next.item != Item::FromCustomer)
         };
         let mut unreached = Vec::new();
@@ -83,12 +128,18 @@ impl Mailbox {
     }
 
     /// Adds a report to the thread, which says whom the reply with this `header` has not reached, and what the server said.
-    pub async fn report(&self, conversation: ConversationId, header: &Message, refused: &[(String, Undelivered, String)]) {
+    pub async fn report(
+        &self,
+        conversation: ConversationId,
+        header: &Message,
+        refused: &[(String, Undelivered, String)],
+        origin: Origin,
+    ) {
         let block = |(to, why, said): &(String, Undelivered, String)| {
             let status = if *why == Undelivered::Recipient { "5.1.0" } else { "5.0.0" };
             format!("\r\n\r\nFinal-Recipient: rfc822; {to}\r\nAction: failed\r\nStatus: {status}\r\nDiagnostic-Code: smtp; {said}")
         };
-        let lead = "以下收件人未收到该回复，其他收件人已发出。 The reply was sent, but not to these recipients.".to_owned();
+        let lead = "以下收件人未收到该邮件。 The e-mail did not reach these recipients.".to_owned();
         let text = refused.iter().map(block).fold(lead, |text, block| text + &block);
         let (id, mut raw) = (header.id.clone().unwrap_or_default(), Vec::new());
         let key = hash([&b"report"[..], id.as_bytes()]);
@@ -99,8 +150,8 @@ impl Mailbox {
         let stamp = Stamp { mailbox: self.account.name.clone(), ..Stamp::default() };
         let logged = async {
             let file = Stored::write(&self.host, owner, key, &stamp, &raw).await.ok()?;
-            let summary = crate::intake::summary(&text);
-            let act = self.act(Mail::new(&file, summary.as_bytes()), Origin::Notice, ContactRequest::default());
+            let summary = summary(&text);
+            let act = self.act(Mail::new(&file, summary.as_bytes()), origin, ContactRequest::default());
             self.log(conversation, None, key, act).await.ok()
         };
         let is_stored = logged.await.is_some();

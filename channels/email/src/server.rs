@@ -140,7 +140,7 @@ pub fn of_port(error: &PortError) -> String {
 
 /// As [`of_port`].
 pub fn of_files(error: &BlobError) -> String {
-    words(&crate::desk::files(error.clone()))
+    words(&crate::access::files(error.clone()))
 }
 
 /// As [`of_port`].

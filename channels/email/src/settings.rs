@@ -40,6 +40,9 @@ pub struct Settings {
     /// Text under every reply.
     #[serde(default)]
     pub signature: String,
+    /// Replaces `signature` under what a person writes. `{agent}` stands for their name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub agent_signature: Option<String>,
     /// An automatic reply to a new thread, sent to one address at most once a day.
     pub acknowledgement: Option<String>,
     /// The login for IMAP and for sending; defaults to `address`.

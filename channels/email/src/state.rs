@@ -18,7 +18,7 @@ pub struct Saved {
     pub refresh_token: Option<(String, String)>,
     /// Recipients by Unix time in quarters of an hour, for the last day.
     pub sent: BTreeMap<u64, u32>,
-    /// Of replies that some recipients still wait for, oldest first: the reply's name, and the places in To and Cc of the others.
+    /// Of replies that some recipients still wait for, oldest first: the reply's name, and the places in To, Cc and Bcc of the others.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub reached: Vec<(String, Vec<usize>)>,
 }

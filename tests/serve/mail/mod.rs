@@ -1,17 +1,20 @@
 //! E-mail on the real binary, with Postfix, Dovecot, swaks and dkimpy as peers.
 
+mod bounces;
+mod formatting;
 mod golden;
 mod golden_imap;
 mod hurried;
 mod intake;
 mod kept;
 mod operation;
+mod parties;
 mod replies;
 mod situations;
 mod threads;
 
 use super::configured::Site;
-use super::talk::take;
+use super::talk::{soon, take};
 use crate::support::mail::{SUPPORT, eventually};
 use crate::support::node::{Answer, Node};
 use serde_json::{Value, json};
@@ -19,7 +22,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU32, Ordering};
-use tidegate_channels::client::{ClaimSeen, DeskClient};
+use tidegate_channels::client::{ClaimSeen, DeskClient, DeskEvent};
 
 pub const WEI: &str = "wei@customer.example";
 const POST_TOKEN: &str = "a-token-for-the-inbound-parse-service";
@@ -38,6 +41,12 @@ pub fn letter(from: &str, id: &str, more: &[&str], text: &str) -> String {
     let more: String = more.iter().flat_map(|line| [line, "\r\n"]).collect();
     let text = text.replace('\n', "\r\n");
     format!("From: {from}\r\nTo: {SUPPORT}\r\nMessage-ID: <{id}@customer.example>\r\n{subject}{more}\r\n{text}\r\n")
+}
+
+/// The value of a header field that fits on one line.
+#[track_caller]
+fn field<'a>(raw: &'a str, name: &str) -> &'a str {
+    raw.split_once(&format!("\n{name}:")).and_then(|(_, rest)| rest.trim_start().lines().next()).expect("the field")
 }
 
 /// The example's site with a mailbox.
@@ -75,11 +84,15 @@ pub fn rows(get: impl Fn(&str) -> Value, path: &str, key: &str) -> Vec<Value> {
     all
 }
 
-/// What customers wrote in each conversation, sorted by the first text.
+/// What customers and third parties wrote in each conversation, sorted by the first text.
 pub fn threads(get: impl Fn(&str) -> Value) -> Vec<Vec<String>> {
     let texts = |conversation: &Value| {
         let items = rows(&get, &format!("conversations/{}/messages", text(&conversation["conversation"])), "items");
-        items.iter().filter(|item| item["item"] == "from_customer").map(|item| text(&item["text"]).to_owned()).collect()
+        items
+            .iter()
+            .filter(|item| item["item"] == "from_customer" || item["item"] == "from_third_party")
+            .map(|item| text(&item["text"]).to_owned())
+            .collect()
     };
     let mut all: Vec<Vec<_>> = rows(&get, "conversations", "conversations").iter().map(texts).collect();
     all.sort();
@@ -107,6 +120,13 @@ struct Shop {
 impl Shop {
     fn open(mailbox: &str) -> Self {
         Self::of(site(mailbox))
+    }
+
+    /// With an asynchronous support queue.
+    fn asynchronous(mailbox: &str) -> Self {
+        let site = site(mailbox);
+        site.edit("policy.toml", "[[queue]]\nname = \"support\"", "[[queue]]\nname = \"support\"\nasync = true");
+        Self::of(site)
     }
 
     fn of(site: Site) -> Self {
@@ -194,12 +214,13 @@ impl Shop {
         answer.json()
     }
 
-    /// Chen sends a message with these fields, and otherwise as the desk proposes.
+    /// Chen sends a message with these fields, and otherwise answers the customer's last letter as the desk proposes.
     fn write(&self, conversation: Option<&str>, fields: &Value) -> Answer {
         static IDS: AtomicU32 = AtomicU32::new(0);
         let mut body = json!({ "id": IDS.fetch_add(1, Ordering::Relaxed).to_string(), "text": "It ships today." });
         if let Some(conversation) = conversation {
-            let n = self.last_mail(conversation);
+            let items = self.items(conversation);
+            let n = items.windows(2).rfind(|pair| pair[1]["item"] == "from_customer").expect("a letter")[0]["n"].clone();
             let reply = &self.view(conversation, &n)["reply"];
             (body["to"], body["subject"]) = (reply["to"].clone(), reply["subject"].clone());
             body["answers"] = json!({ "conversation": conversation, "n": n });
@@ -226,6 +247,19 @@ impl Shop {
 struct Agent {
     desk: DeskClient,
     claim: ClaimSeen,
+}
+
+impl Agent {
+    /// Waits until a pending conversation has woken and is the agent's again, which needs no accepting.
+    async fn resume(&mut self) {
+        loop {
+            if let DeskEvent::Assigned(claim) = soon("the conversation's return", self.desk.next_event()).await {
+                assert_eq!(claim.conversation, self.claim.conversation);
+                self.claim = claim;
+                return;
+            }
+        }
+    }
 }
 
 /// A client that sends whatever it is told to.

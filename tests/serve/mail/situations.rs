@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_bounce_marks_the_failed_message_and_starts_nothing() {
+async fn a_bounce_marks_the_failed_message_and_its_repeat_starts_nothing() {
     let servers = MailServers::with(&["smtpd_reject_unlisted_recipient = no"]);
     let shop = Shop::open(&servers.mailbox("acknowledgement = 'We have your message.'"));
     super::await_opened(&servers);
@@ -23,7 +23,7 @@ async fn a_bounce_marks_the_failed_message_and_starts_nothing() {
     assert_eq!(shop.threads(), [["Order\n\nWhere is my parcel?"]]);
     let report = shop.view(&agent.claim.conversation, &shop.last_mail(&agent.claim.conversation));
     assert_eq!(report["automatic"], "report");
-    // A report that comes after the contact has ended does not begin another.
+    // A second report of the same failure, after the contact has ended, does not begin another.
     soon("the end", agent.desk.end(&agent.claim.claim)).await;
     let first = servers.doveadm(&["-f", "pager", "fetch", "-u", SUPPORT, "text", "mailbox", "INBOX", "uid", "3"]);
     servers.put(9, first.trim_start_matches("text:\n").replacen("Message-Id: <", "Message-Id: <late", 1).as_bytes(), false);

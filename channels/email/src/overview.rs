@@ -1,0 +1,108 @@
+//! The desk's routes for a whole thread: its parties and messages, and merging it into another.
+
+use crate::access::{Desk, done, files, hex, not_upgraded, port, unknown};
+use crate::merge::THREADS_MAX;
+use crate::message::one_line;
+use crate::post::body;
+use crate::stored::hash;
+use crate::thread::Thread;
+use axum::Json;
+use axum::extract::{Path, Request, State};
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tidegate_http::Problem;
+use tidegate_model::input::{Closing, SeatAct, SeatInput};
+use tidegate_model::output::Item;
+use tidegate_model::{CommandId, ReasonName, Timestamp};
+
+/// The newest messages that are listed.
+const MESSAGES_MAX: usize = 500;
+
+fn messages(thread: &Thread) -> impl Iterator<Item = (Timestamp, Value)> + '_ {
+    thread.items.iter().enumerate().filter_map(|(at, item)| {
+        let kind = match item.item {
+            Item::FromCustomer => "from_customer",
+            Item::FromSeat { .. } => "to_customer",
+            Item::FromThirdParty => "from_third_party",
+            Item::ToThirdParty { .. } => "to_third_party",
+            _ => return None,
+        };
+        // A notice is the one e-mail without a text after it, and a plain reply may follow one.
+        let is_own = |mail: Item| matches!(mail, Item::Mail { seat, .. } if seat.is_none() != kind.starts_with("to_"));
+        let mail = thread.items[..at].last().filter(|before| is_own(before.item)).map(|mail| mail.n);
+        let text = (!item.is_erased() && !item.body.is_empty()).then(|| String::from_utf8_lossy(&item.body));
+        Some((item.at, json!({ "conversation": hex(thread.conversation), "mail": mail, "kind": kind, "text": text })))
+    })
+}
+
+pub(crate) async fn view(State(desk): State<Desk>, Path(id): Path<String>, headers: HeaderMap) -> Result<Response, Problem> {
+    let agent = desk.host.agent(&headers).await?;
+    let thread = desk.thread(&agent, &id).await?;
+    if !desk.may_read(&agent, &thread).await? {
+        return Err(unknown());
+    }
+    let (mailbox, merged_into) = (desk.mailbox_of(&agent, &thread).await?, thread.merged_into().map(hex));
+    let threads = thread.with_merged(&desk.host, agent.tenant).await.map_err(port)?;
+    let parties = mailbox.parties(&threads).await.map_err(files)?;
+    let parties: Vec<_> =
+        parties.iter().map(|(role, who)| json!({ "name": who.name, "address": who.address, "role": role })).collect();
+    let mut all: Vec<_> = threads.iter().flat_map(messages).collect();
+    all.sort_by_key(|(at, _)| *at);
+    let left_out = all.len().saturating_sub(MESSAGES_MAX);
+    let shown = json!({
+        "mailbox": mailbox.account.name, "parties": parties, "merged_into": merged_into,
+        "merged": threads[1..].iter().map(|other| hex(other.conversation)).collect::<Vec<_>>(),
+        "messages": all.into_iter().skip(left_out).map(|(_, message)| message).collect::<Vec<_>>(), "is_cut": left_out > 0,
+    });
+    Ok(([(header::CACHE_CONTROL, "no-store")], Json(shown)).into_response())
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Merge {
+    into: String,
+}
+
+pub(crate) async fn merge(State(desk): State<Desk>, Path(id): Path<String>, request: Request) -> Result<StatusCode, Problem> {
+    let (host, agent) = (&desk.host, desk.host.agent(request.headers()).await?);
+    let (body, _held) = body(request, 1_024).await?;
+    let Merge { into } = serde_json::from_slice(&body).map_err(|error| Problem::malformed(one_line(&error.to_string(), 200)))?;
+    let (source, target) = (desk.thread(&agent, &id).await?, desk.thread(&agent, &into).await?);
+    let (from, into) = (source.conversation, target.conversation);
+    if from == into {
+        return Err(Problem::field("/into", "expected another conversation"));
+    }
+    let claims = desk.claims(&agent).await?;
+    let claim_in = |id| claims.iter().find(|own| own.conversation == id && own.role.is_none()).map(|own| own.claim);
+    // With both in hand, an unanswered letter cannot vanish into a thread that nobody looks at.
+    let claim = match (claim_in(from), claim_in(into)) {
+        (Some(claim), Some(_)) => claim,
+        (None, Some(_)) if source.merged_into() == Some(into) => return Ok(StatusCode::NO_CONTENT),
+        _ => return Err(Problem::of("claim-gone", "this agent must serve both conversations")),
+    };
+    let (own, other) = (desk.mailbox_of(&agent, &source).await?, desk.mailbox_of(&agent, &target).await?);
+    if !own.has_parties().await.map_err(port)? {
+        return Err(not_upgraded());
+    }
+    let customer = own.customer(&source.items).await.map_err(files)?;
+    if customer.is_some() && customer != other.customer(&target.items).await.map_err(files)? {
+        return Err(Problem::field("/into", "that thread has another customer"));
+    }
+    if target.merged_into().is_some() {
+        return Err(Problem::field("/into", "that thread has itself been merged into another"));
+    }
+    let mut all = source.with_merged(host, agent.tenant).await.map_err(port)?;
+    all.extend(target.with_merged(host, agent.tenant).await.map_err(port)?);
+    if all.iter().map(|thread| thread.conversation).collect::<std::collections::BTreeSet<_>>().len() > THREADS_MAX {
+        return Err(Problem::field("/into", "at most 32 threads can be merged into one"));
+    }
+    // Each step counts once, so a retry finishes an interrupted merge.
+    let key = hash([&b"merge"[..], &claim.0.to_le_bytes(), &from.0.to_le_bytes(), &into.0.to_le_bytes()]);
+    done(other.note_merged_from(into, from, key).await)?;
+    done(own.note_merged_into(from, into, key).await)?;
+    let act = SeatAct::Close { claim, exit: Closing::Cancelled(ReasonName::of("merged")) };
+    done(host.seats.command(agent.tenant, SeatInput { seat: agent.seat, command: CommandId(key), act }).await)?;
+    Ok(StatusCode::NO_CONTENT)
+}
