@@ -156,6 +156,7 @@ fn other_routes() -> Vec<Operation> {
         ("name", false, or_null(line(1, SHORT_BYTES_MAX))),
         ("visitor", false, or_null(pattern(format!("^[A-Za-z0-9_-]{{{VISITOR_BYTES_MIN},{SHORT_BYTES_MAX}}}$")))),
         ("identity", false, or_null(prose(1, crate::auth::TOKEN_BYTES_MAX))),
+        ("from_visitor", false, or_null(pattern(format!("^[A-Za-z0-9_-]{{{VISITOR_BYTES_MIN},{SHORT_BYTES_MAX}}}$")))),
     ]);
     let opened = extensible(&[
         ("token", true, any_text()),
@@ -163,6 +164,8 @@ fn other_routes() -> Vec<Operation> {
         ("visitor", false, any_text()),
         ("verified", true, switch()),
         ("expires_in_s", true, integer(1, 1 << 31)),
+        ("kept", false, switch()),
+        ("staffed", false, switch()),
     ]);
     let items = ArrayBuilder::new().items(open_object(&[("n", integer(1, u32::MAX.into())), ("kind", any_text())])).build();
     let page = open_object(&[("conversation", any_text()), ("items", items.into()), ("n", item_number())]);
@@ -171,7 +174,8 @@ fn other_routes() -> Vec<Operation> {
     let conversation = || pattern("^(?!0{32}$)[0-9a-fA-F]{32}$");
     vec![
         public(Post, "/v1/web/sessions", "openSession", "Open a customer session")
-            .says("Anonymous, or verified by the site's signed identity. Keep `visitor`: it gives the same conversation next time.")
+            .says("Anonymous, or verified by the site's signed identity. Keep `visitor`: it gives the same conversation next time. \
+                 When a visitor signs in, send it as `from_visitor` with `identity`: `kept` says whether their open chat goes on.")
             .json_body("OpenSession", session)
             .answer(201, "The session.", Some((JSON, opened)))
             .problems(&["unknown-inbox", "rate-limited", "internal", "verified-only"])
@@ -201,6 +205,11 @@ fn other_routes() -> Vec<Operation> {
             .query("queue", any_text(), "The queue's name. By default, the inbox's queue.")
             .answer(200, "Whether it is open now.", Some((JSON, extensible(&hours))))
             .problems(&["rate-limited", "log-failed", "unknown"]),
+        secured(Get, "/v1/web/availability", "webAvailability", "Check whether an agent is online")
+            .says("`staffed` is true while a ready agent, busy or not, serves the queue. It is absent when the node cannot tell just now.")
+            .query("queue", any_text(), "The queue's name. By default, the inbox's queue.")
+            .answer(200, "Whether the queue is staffed, up to a second ago.", Some((JSON, extensible(&[("staffed", false, switch())]))))
+            .problems(&["rate-limited"]),
         upload("/v1/web/files", "webUpload", "Upload a file as a customer"),
         download("/v1/web/files/{file}", "webDownload", "Download a file as a customer"),
         secured(Get, "/v1/desk/history", "deskHistory", "Read the history of the customer being served")
@@ -209,14 +218,16 @@ fn other_routes() -> Vec<Operation> {
                  while the agent is serving the customer and the link exists.",
             )
             .parameter("conversation", Query, true, conversation(), "The conversation that the agent is serving.")
-            .query("of", conversation(), "A linked conversation.")
+            .query("of", conversation(), "A linked conversation; for an assignee, also `conversation` itself.")
             .query("after", item_number(), "With `of`: return items after this number.")
             .answer(200, "The conversations, or a page of items; `n` is the next `after`.", Some((JSON, open_object(&[("conversation", any_text())]))))
             .problems(&["foreign-conversation", "unknown", "log-failed", "internal"]),
         upload("/v1/desk/files", "deskUpload", "Upload a file as an agent")
             .parameter("claim", Query, true, pattern(HEX_ID), "The claim: 1 to 16 hexadecimal digits.")
             .problems(&["claim-gone", "unknown"]),
-        download("/v1/desk/files/{file}", "deskDownload", "Download a file as an agent"),
+        download("/v1/desk/files/{file}", "deskDownload", "Download a file as an agent")
+            .query("conversation", conversation(), "Also look in this conversation, whose assignee the agent is.")
+            .problems(&["bad-parameter"]),
         socket("/v1/web/ws", "webSocket", "Open the customer WebSocket"),
         socket("/v1/desk/ws", "deskSocket", "Open the agent desk WebSocket"),
     ]

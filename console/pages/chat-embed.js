@@ -205,7 +205,7 @@ export function drawn() {
   /** The number of an item, kept over page views. @param {string} name */
   const mark = (name) => Number(stored(`${mine}.${name}`));
   introduce(page);
-  if (site.idle && (!site.hidden || stored(`${mine}.active`))) {
+  if (site.idle && (!site.hidden || stored(`${mine}.active`) || stored(`${page.keyOf()}.active`))) {
     site.idle = false;
     link.start();
   }

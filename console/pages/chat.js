@@ -35,6 +35,7 @@ const TYPING_SHOWN_MS = 5_000;
 /** Items in the page; a button brings earlier ones. */
 const ITEMS_SHOWN = 300;
 const HOURS_EVERY_MS = 60_000;
+const STAFF_EVERY_MS = 15_000;
 
 const state = {
   items: [],
@@ -158,13 +159,18 @@ function refuse(id, problem) {
 
 async function session() {
   const { identity, name } = site;
-  const visitor = stored(`${mine}.visitor`) ?? undefined;
-  const body = JSON.stringify(identity ? { inbox, name, identity } : { inbox, name, visitor });
+  const visitor = stored(`${keyOf()}.visitor`) ?? undefined;
+  const body = JSON.stringify(identity ? { inbox, name, identity, from_visitor: visitor } : { inbox, name, visitor });
   const answer = await fetch(api("sessions"), { method: "POST", headers: { "content-type": "application/json" }, body });
   if ([429, 503].includes(answer.status)) throw { state: "busy", after: answer.headers.get("retry-after") * 1000 };
   if (!answer.ok) throw { final: answer.status < 500 };
   const said = await answer.json();
   if (said.visitor) store(`${mine}.visitor`, said.visitor);
+  if (identity) (await import("./chat-embed-sign-in.js")).signedIn(said, mine, keyOf());
+  if (said.kept) recall();
+  // The visitor has signed in elsewhere, or has a newer chat: nothing of this one may stay on the page.
+  if (state.n && state.conversation !== said.conversation) return location.reload(), new Promise(() => {});
+  state.conversation = said.conversation;
   state.token = said.token;
   state.tokenUntil = performance.now() + said.expires_in_s * 800;
 }
@@ -207,7 +213,6 @@ function frame(said) {
   switch (said.type) {
     case "welcome":
       tries = 0;
-      state.conversation = said.conversation;
       link.live();
       flush();
       hours();
@@ -269,12 +274,24 @@ async function startCall() {
   state.calls.call(caller);
 }
 
+const about = (path) => get(api(site.queue ? `${path}?queue=${encodeURIComponent(site.queue)}` : path));
+
+let staffTimer;
+/** Asks whether an agent is online, and again for as long as none is or the customer waits. */
+async function staff() {
+  state.nobody = (await about("availability")).staffed === false;
+  clearTimeout(staffTimer);
+  if (state.nobody || stage() === "waiting") staffTimer = setTimeout(staff, STAFF_EVERY_MS);
+  update();
+}
+
 let hoursTimer;
 /** Asks whether we are closed: once for a burst of items, and again and again while we are. @param {number} [after] Milliseconds. */
 function hours(after = 50) {
   clearTimeout(hoursTimer);
   hoursTimer = setTimeout(async () => {
-    const answer = await get(api(site.queue ? `hours?queue=${encodeURIComponent(site.queue)}` : "hours"));
+    staff();
+    const answer = await about("hours");
     state.closed = answer.open === false && answer;
     if (state.closed) hours(Math.min(HOURS_EVERY_MS, (answer.opens_at ?? Infinity) - answer.at));
     update();
@@ -408,6 +425,7 @@ function Page() {
     if (items[i].exit === "refused" && items[i + 1].kind === "customer" && items[i + 1].at === items[i].at) items.splice(i, 2, items[i + 1], items[i]);
   }
   const { closed } = state;
+  const nobody = state.nobody && !closed && at !== "serving";
   const first = state.elder || state.facts.human_first;
   const human_button = human && html`<button class="human" onClick=${call}>${t("human")}</button>`;
   return html`<main class=${state.elder ? "elder" : ""} data-stage=${at} data-link=${link_state} data-n=${state.n}>
@@ -425,9 +443,10 @@ function Page() {
       <strong>${closed.opens_at ? t("closed-until", { time: openingText(closed.opens_at) }) : t("closed")}</strong>
       <span>${t(closed.takes_messages ? "closed-leave-message" : "closed-come-back")}</span>
     </section>`}
+    ${nobody && html`<section class="closed nobody" role="status">${t("nobody")}</section>`}
     ${at === "waiting" && html`<section class="standing" aria-live="polite">
       <strong>${state.standing ? t("waiting-position", { position: state.standing.position, waiting: state.standing.waiting }) : t("waiting")}</strong>
-      <span>${!closed && t(...waitWords(state.standing?.wait_ms))}</span><small>${t("wait-kept")}</small>
+      <span>${!closed && !nobody && t(...waitWords(state.standing?.wait_ms))}</span><small>${t("wait-kept")}</small>
       ${later || html`<button class="plain" id="later" onClick=${() => say("call_back", {})}>${t("answer-later")}</button>`}
     </section>`}
     <ol aria-live="polite" aria-label=${t("log")} tabindex="0">

@@ -44,7 +44,7 @@ pub struct File {
 }
 
 impl File {
-    /// What browsers receive: a module without its comment lines. Line numbers stay.
+    /// What browsers receive: a module without its comment lines and its indentation. Line numbers stay.
     pub fn served(&self) -> Vec<u8> {
         if self.kind != Kind::Module {
             return self.bytes.to_vec();
@@ -54,7 +54,7 @@ impl File {
             let text = line.trim_ascii();
             let is_block = in_block || text.starts_with(b"/**");
             in_block = is_block && !text.ends_with(b"*/");
-            if is_block || text.starts_with(b"//") { &[][..] } else { line }
+            if is_block || text.starts_with(b"//") { &[][..] } else { text }
         });
         lines.collect::<Vec<_>>().join(&b'\n')
     }
@@ -76,6 +76,7 @@ pub const FILES: &[File] = files! {
     Page "wall.html" "pages/wall.html";
     Module "chat-call.js" "pages/chat-call.js";
     Module "chat-embed-form.js" "pages/chat-embed-form.js";
+    Module "chat-embed-sign-in.js" "pages/chat-embed-sign-in.js";
     Module "chat-embed-survey.js" "pages/chat-embed-survey.js";
     Module "chat-embed.js" "pages/chat-embed.js";
     Module "chat.js" "pages/chat.js";

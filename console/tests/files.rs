@@ -129,7 +129,7 @@ fn pages_stay_within_their_budget() {
 fn modules_are_served_with_all_their_code_and_no_comment_lines() {
     let source = b"// Head.\n/**\n * Block.\n */\nlet a = 1; // Kept.\n  /** Line. */\nlet b = 2\n  * 3;\n";
     let served = File { name: "a.js", kind: Kind::Module, bytes: source }.served();
-    assert_eq!(served, b"\n\n\n\nlet a = 1; // Kept.\n\nlet b = 2\n  * 3;\n");
+    assert_eq!(served, b"\n\n\n\nlet a = 1; // Kept.\n\nlet b = 2\n* 3;\n");
     for vendored in VENDORED {
         assert_eq!(file(vendored).served(), file(vendored).bytes);
     }

@@ -19,6 +19,7 @@ use crate::web::frame::{Kind, StandingFrame, Submission, answer, submission};
 use crate::web::machine::{Admission, Machine, standing_interval};
 use crate::web::rim::{self, Bell};
 use crate::web::service::{WebService, accept};
+use crate::web::sign_in::Choice;
 use axum::body::{Body, to_bytes};
 use axum::extract::{RawQuery, Request, State};
 use axum::http::{HeaderMap, StatusCode};
@@ -34,7 +35,7 @@ use std::time::Duration;
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::port::{CustomerGrant, Egress, PortError, Standing, TranscriptItem};
-use tidegate_model::{CustomerId, Millis};
+use tidegate_model::{CustomerId, Millis, QueueName};
 use tokio::time::{sleep_until, timeout_at};
 
 pub(super) async fn body(request: Request) -> Result<axum::body::Bytes, Problem> {
@@ -51,6 +52,11 @@ struct SessionMade<'a> {
     visitor: Option<&'a str>,
     verified: bool,
     expires_in_s: u64,
+    /// With `from_visitor`: whether the session goes on in that visitor's conversation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kept: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    staffed: Option<bool>,
 }
 
 /// `POST /v1/web/sessions`.
@@ -64,13 +70,18 @@ pub(crate) async fn open_session(State(web): State<Arc<WebService>>, headers: He
     let (name, mut object) = named?;
     let visitor = object.opt_text("visitor", SHORT_BYTES_MAX)?;
     let identity = object.opt_text("identity", crate::auth::TOKEN_BYTES_MAX)?;
+    let from_visitor = object.opt_text("from_visitor", SHORT_BYTES_MAX)?;
     let called = object.opt_text("name", SHORT_BYTES_MAX)?;
     object.finish()?;
     if called.as_ref().is_some_and(|called| called.chars().any(char::is_control)) {
         return Err(Problem::field("name", "name must have no control characters"));
     }
     let inbox = find_inbox(shared, &name, origin)?;
-    let (visitor, customer, verified) = match identity {
+    if from_visitor.as_deref().is_some_and(|visitor| identity.is_none() || anonymous(Some(visitor)).is_err()) {
+        return Err(Problem::field("from_visitor", "from_visitor must be the visitor of an earlier session, sent with identity"));
+    }
+    let is_returning = visitor.is_some();
+    let (mut visitor, customer, verified) = match identity {
         Some(token) => {
             let no_keys = || Problem::field("identity", "this inbox does not accept signed identities");
             let keys = inbox.site_keys.as_ref().ok_or_else(no_keys)?;
@@ -87,9 +98,24 @@ pub(crate) async fn open_session(State(web): State<Arc<WebService>>, headers: He
         }
         None => (anonymous(visitor.as_deref())?, CustomerId::NONE, false),
     };
-    let conversation = ids::conversation(inbox.account, &visitor, verified);
+    let (usual, port) = (ids::conversation(inbox.account, &visitor, verified), |error: PortError| Problem::port(&error));
+    let choice = if verified {
+        web.sign_ins.choose(shared, inbox, &visitor, from_visitor.as_deref()).await.map_err(port)?
+    } else {
+        Choice::Own(usual)
+    };
+    let (Choice::Own(conversation) | Choice::Anonymous(conversation)) = choice;
     shared.ingress.admit(inbox.tenant, inbox.account, conversation).map_err(Problem::busy)?;
-    let grant = CustomerGrant { tenant: inbox.tenant, account: inbox.account, conversation, customer };
+    let mut grant = CustomerGrant { tenant: inbox.tenant, account: inbox.account, conversation, customer };
+    if matches!(choice, Choice::Anonymous(_)) && !web.sign_ins.claim(shared, inbox, &visitor, &grant).await.map_err(port)? {
+        grant.conversation = usual;
+    }
+    // The conversation belongs to whoever signed in to it, so this browser starts again.
+    if is_returning && web.sign_ins.is_superseded(shared, &grant).await.map_err(port)? {
+        visitor = anonymous(None)?;
+        grant.conversation = ids::conversation(inbox.account, &visitor, false);
+    }
+    let conversation = grant.conversation;
     let life = shared.config.web.token.as_secs();
     let token = shared.config.authority.mint_customer(&grant, life).map_err(Problem::auth)?;
     bump(&shared.counters.sessions_opened);
@@ -105,6 +131,8 @@ pub(crate) async fn open_session(State(web): State<Arc<WebService>>, headers: He
         visitor: (!verified).then_some(&visitor),
         verified,
         expires_in_s: life,
+        kept: from_visitor.map(|visitor| ids::conversation(inbox.account, &visitor, false) == conversation),
+        staffed: web.is_staffed(&grant, QueueName::NONE).await,
     };
     Ok(json(StatusCode::CREATED, &made))
 }
@@ -168,6 +196,7 @@ async fn post(web: &WebService, headers: &HeaderMap, kind: Kind, request: Reques
         return Err(Problem::of("verified-only", "this inbox requires a signed identity"));
     }
     web.allows(&admission.grant, &submission.act)?;
+    web.sign_ins.check(shared, &admission.grant).await?;
     let result = decide(shared, &admission.grant, submission).await;
     drop((slot, drain));
     result
@@ -304,6 +333,7 @@ pub(crate) async fn transcript(State(web): State<Arc<WebService>>, headers: Head
     }
     // The token may have expired during the wait.
     admit(shared, &headers, None)?;
+    web.sign_ins.check(shared, &grant).await?;
     let mut text = format!("{{\"conversation\":\"{}\",\"items\":[", item::conversation_text(grant.conversation));
     let mut n = query.after;
     for found in &items {

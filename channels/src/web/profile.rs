@@ -30,6 +30,7 @@ pub(crate) async fn profile(State(web): State<Arc<WebService>>, headers: HeaderM
     if !may_write {
         return Err(Problem::of("verified-only", "this inbox requires a signed identity"));
     }
+    web.sign_ins.check(shared, &grant).await?;
     let CustomerGrant { tenant, account, conversation, customer } = grant;
     if shared.ingress.logic_version(tenant).await.map_err(|error| Problem::port(&error))? < ANNOTATIONS_SINCE {
         return Err(Problem::of("contradictory", "profiles need every node of the cluster to be upgraded"));

@@ -8,12 +8,15 @@ use crate::gauges::{Part, Slot, bump};
 use crate::recheck::Recheck;
 use crate::shared::Shared;
 use crate::socket::{Alarm, Cut, Ending, Heard, Out, Pipe, ROUNDS_MAX, close_code, maybe};
+use crate::web::frame::Submission;
 use crate::web::machine::{Act, Machine};
 use crate::web::service::{WebService, accept};
+use crate::web::sign_in::superseded;
 use futures_util::FutureExt;
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, CustomerGrant, Egress, PortError, TranscriptItem, Watch};
 use tidegate_model::{ConversationId, SeatId};
 use tokio::sync::Notify;
@@ -76,6 +79,42 @@ pub(crate) fn resume_page(
     })
 }
 
+/// Hands an act to the router; none if the token is an anonymous one and its visitor has signed in since.
+fn checked_submit(
+    web: &Arc<WebService>,
+    grant: CustomerGrant,
+    submission: Submission,
+) -> BoxFuture<Option<Result<Outcome, PortError>>> {
+    let web = Arc::clone(web);
+    Box::pin(async move {
+        match web.sign_ins.is_superseded(&web.shared, &grant).await {
+            Ok(false) => Some(accept(&web.shared, &grant, submission).await),
+            Ok(true) => None,
+            Err(error) => Some(Err(error)),
+        }
+    })
+}
+
+/// The same for a page that is being read.
+fn checked_page(
+    web: &Arc<WebService>,
+    grant: CustomerGrant,
+    page: BoxFuture<Result<Vec<TranscriptItem>, PortError>>,
+) -> BoxFuture<Option<Result<Vec<TranscriptItem>, PortError>>> {
+    let web = Arc::clone(web);
+    Box::pin(async move {
+        match page.await {
+            Ok(items) if !items.is_empty() => web
+                .sign_ins
+                .is_superseded(&web.shared, &grant)
+                .await
+                .map(|is_superseded| (!is_superseded).then_some(items))
+                .transpose(),
+            other => Some(other),
+        }
+    })
+}
+
 /// Serves a connection to its end.
 pub(crate) async fn serve<P: Pipe>(
     web: Arc<WebService>,
@@ -93,7 +132,13 @@ pub(crate) async fn serve<P: Pipe>(
 }
 
 /// Runs until the connection ends.
-async fn run<P: Pipe>(web: &WebService, pipe: &mut P, machine: &mut Machine, origin: Option<&str>, mut recheck: Recheck) -> Ending {
+async fn run<P: Pipe>(
+    web: &Arc<WebService>,
+    pipe: &mut P,
+    machine: &mut Machine,
+    origin: Option<&str>,
+    mut recheck: Recheck,
+) -> Ending {
     let shared = &*web.shared;
     let stall = shared.config.web.stall;
     let bell = Arc::new(Bell::default());
@@ -125,17 +170,18 @@ async fn run<P: Pipe>(web: &WebService, pipe: &mut P, machine: &mut Machine, ori
                 }
                 Act::Submit { grant, submission } => {
                     match web.allows(&grant, &submission.act) {
-                        Ok(()) => submit = Some(accept(shared, &grant, submission)),
+                        Ok(()) => submit = Some(checked_submit(web, grant, submission)),
                         Err(problem) => machine.on_forbidden(&problem),
                     }
                     continue;
                 }
                 Act::Fetch { grant, after, max } if machine.is_resuming() => {
-                    fetch = Some(resume_page(shared, &grant, after, max));
+                    fetch = Some(checked_page(web, grant.clone(), resume_page(shared, &grant, after, max)));
                     continue;
                 }
                 Act::Fetch { grant, after, max } => {
-                    fetch = Some(shared.ingress.transcript(grant.tenant, grant.conversation, after, max));
+                    let page = shared.ingress.transcript(grant.tenant, grant.conversation, after, max);
+                    fetch = Some(checked_page(web, grant, page));
                     continue;
                 }
                 Act::Standing { grant } => {
@@ -178,12 +224,19 @@ async fn run<P: Pipe>(web: &WebService, pipe: &mut P, machine: &mut Machine, ori
         tokio::select! {
             biased;
             result = maybe(&mut submit) => {
+                let Some(result) = result else {
+                    machine.on_denied(&superseded());
+                    continue;
+                };
                 if matches!(result, Err(PortError::Busy { .. })) {
                     bump(&shared.counters.ports_busy);
                 }
                 machine.on_outcome(result);
             }
-            page = maybe(&mut fetch) => machine.on_page(shared.now(), page),
+            page = maybe(&mut fetch) => match page {
+                Some(page) => machine.on_page(shared.now(), page),
+                None => machine.on_denied(&superseded()),
+            },
             n = bell.rung() => {
                 machine.on_wake(n);
                 if let Some(seat) = bell.typing() {

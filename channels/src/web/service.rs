@@ -1,6 +1,7 @@
 //! [`WebService`] is web chat on one node: its routes, its connections, and what visitors may ask for.
 
 use super::frame::{CustomerAct, Kind, Submission};
+use super::sign_in::SignIns;
 use super::{hours, http, profile};
 use crate::allow::AllowList;
 use crate::attachment::resolve;
@@ -15,9 +16,22 @@ use parking_lot::{Mutex, RwLock};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, CustomerGrant, FileFacts, FileOwner, PortError, Uploader};
-use tidegate_model::{AccountId, Millis, TenantId};
+use tidegate_model::{AccountId, Millis, QueueName, TenantId, Timestamp};
+use tokio::sync::OnceCell;
+
+/// How long all visitors share one answer to whether a queue is staffed, and how long they wait for it.
+const STAFFED_FOR: Millis = Millis(1_000);
+const STAFFED_WAIT: Duration = Duration::from_millis(250);
+
+/// Whether each queue that was asked about is staffed.
+#[derive(Default)]
+struct Staffing {
+    until: Timestamp,
+    queues: HashMap<(TenantId, AccountId, QueueName), Arc<OnceCell<Option<bool>>>>,
+}
 
 /// Web chat on one node.
 pub struct WebService {
@@ -29,6 +43,8 @@ pub struct WebService {
     /// By tenant; `None` is for requests that name no inbox.
     sessions: Mutex<HashMap<Option<TenantId>, Bucket>>,
     sessions_limited: AtomicU64,
+    staffing: Mutex<Staffing>,
+    pub(super) sign_ins: SignIns,
 }
 
 impl WebService {
@@ -43,6 +59,8 @@ impl WebService {
             allow_lists: RwLock::default(),
             sessions: Mutex::default(),
             sessions_limited: AtomicU64::new(0),
+            staffing: Mutex::default(),
+            sign_ins: SignIns::default(),
         })
     }
 
@@ -65,6 +83,22 @@ impl WebService {
     pub(super) fn allows(&self, grant: &CustomerGrant, act: &CustomerAct) -> Result<(), Problem> {
         let (CustomerAct::Begin { request, .. } | CustomerAct::RequestAgent { request }) = act else { return Ok(()) };
         self.allow_lists.read().get(&(grant.tenant, grant.account)).map_or(Ok(()), |list| list.check(request))
+    }
+
+    /// Whether an agent is online for a queue; none if the router does not say so in time.
+    pub(super) async fn is_staffed(&self, grant: &CustomerGrant, queue: QueueName) -> Option<bool> {
+        let answer = {
+            let (mut staffing, now) = (self.staffing.lock(), self.shared.now());
+            if now >= staffing.until {
+                *staffing = Staffing { until: now + STAFFED_FOR, queues: HashMap::new() };
+            }
+            Arc::clone(staffing.queues.entry((grant.tenant, grant.account, queue)).or_default())
+        };
+        let ask = || async {
+            let asked = self.shared.ingress.is_staffed(grant.tenant, grant.account, queue);
+            tokio::time::timeout(STAFFED_WAIT, asked).await.ok().and_then(Result::ok)
+        };
+        *answer.get_or_init(ask).await
     }
 
     /// Takes one opening of a session from the tenant's rate.
@@ -93,6 +127,7 @@ impl Running for Arc<WebService> {
             .route("/v1/web/typing", post(http::typing))
             .route("/v1/web/inbox", get(http::inbox))
             .route("/v1/web/hours", get(hours::hours))
+            .route("/v1/web/availability", get(hours::availability))
             .route("/v1/web/transcript", get(http::transcript))
             .route("/v1/web/events", get(http::events))
             .route("/v1/web/ws", get(http::websocket))

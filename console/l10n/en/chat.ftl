@@ -43,6 +43,7 @@ closed = We are closed at the moment.
 closed-until = We are closed until { $time }.
 closed-come-back = Please write again when we are open.
 closed-leave-message = Leave a message, and we will reply here when we open.
+nobody = No agent is online. Leave a message, and we will reply here.
 again = Send a message to start a new chat.
 order-made = We opened a ticket and will get back to you here by { $due }.
 survey-solved = Was your problem solved?

@@ -43,6 +43,7 @@ closed = 现在是非服务时间。
 closed-until = 现在是非服务时间，{ $time } 恢复服务。
 closed-come-back = 请在服务时间再联系我们。
 closed-leave-message = 您可以留言，我们会在服务时间在这里回复。
+nobody = 当前没有客服在线。您可以留言，我们会在这里回复。
 again = 发送消息即可开始新的会话。
 order-made = 已为您创建工单，最迟 { $due } 在这里回复您。
 survey-solved = 问题解决了吗？

@@ -1,29 +1,32 @@
-//! The search index, and the queries for contacts.
+//! The queries for contacts.
 //!
-//! The index holds keyed hashes of each ended contact's words. It only proposes candidates: each is decrypted and checked, so a hash
-//! collision, an erased customer or an expired message never gives a result.
+//! The search index only proposes candidates: each is decrypted and checked, so a hash collision, an erased customer or an expired
+//! message never gives a result.
 
+pub(crate) use crate::index::row_id;
+
+use crate::index::{reference_of, text_of};
 use crate::rows::{CONTACT, Contact, SEGMENT, Segment, conversation_text, customer_text};
 use crate::sql::{Db, Dialect, Value, params};
-use crate::words::{self, Term};
+use crate::words::{Query, Term, hashes_text, wanted_hashes};
 use crate::{Error, History, Shared};
-use serde_json::Value as Json;
 use std::ops::Range;
-use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
-use tidegate_model::record::Exit;
+use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, QueueName, SeatId, TenantId, Timestamp};
 
 /// Candidates that one search checks before it returns what it has.
 const CHECKED_MAX: usize = 2_000;
-/// The contacts of a tenant are numbered below this in the index.
-const CONTACTS_MAX: u64 = 1 << 32;
+/// Reading one stored e-mail counts as so many candidates.
+const MAIL_COST: usize = 10;
+/// Clauses with alternatives that the index is asked for. Further ones are only checked.
+const CHOICES_MAX: usize = 8;
 
 /// Which contacts are wanted. Every part that is given must hold.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Search {
-    /// Words that all occur in its messages.
+    /// Words that all occur in its messages. Call [`History::index_all`] first to find the newest ones.
     pub text: Option<String>,
     /// It began at or after this.
     pub from: Option<Timestamp>,
@@ -33,6 +36,8 @@ pub struct Search {
     pub customer: Option<CustomerId>,
     /// Its conversation.
     pub conversation: Option<ConversationId>,
+    /// It has one of these customers, or one of these conversations.
+    pub among: Option<(Vec<CustomerId>, Vec<ConversationId>)>,
     /// It has ended, and has this reference.
     pub reference: Option<String>,
     /// An agent who accepted it.
@@ -46,6 +51,8 @@ pub struct Search {
     pub accounts: Option<Vec<AccountId>>,
     /// How it ended; any refusal matches any other.
     pub outcome: Option<Exit>,
+    /// Who began it.
+    pub direction: Option<Direction>,
     /// Its number is within this range.
     pub ids: Option<Range<u64>>,
     /// How many to return.
@@ -68,46 +75,6 @@ pub struct Found {
     pub data: Option<TranscriptItem>,
     /// Its transcript, if that was asked for.
     pub items: Vec<TranscriptItem>,
-}
-
-pub(crate) fn row_id(tenant: TenantId, contact: u64) -> u64 {
-    u64::from(tenant.0) << 32 | contact.min(CONTACTS_MAX - 1)
-}
-
-/// The text of an item that a search looks at.
-fn text_of(item: &TranscriptItem) -> Option<String> {
-    match item.item {
-        _ if item.body.is_empty() || item.is_erased() => None,
-        Item::Address | Item::Mail { .. } | Item::Recording { .. } => None,
-        // The names of attributes would match every contact.
-        Item::Annotated { .. } => {
-            let text = String::from_utf8_lossy(&item.body);
-            Some(text.lines().filter_map(|line| line.rsplit('\t').next()).collect::<Vec<_>>().join(" "))
-        }
-        Item::TaskData { .. } => serde_json::from_slice(&item.body).ok().as_ref().map(values_of),
-        _ if item.item.is_file() => item.file().map(|file| file.name.to_owned()),
-        _ => Some(String::from_utf8_lossy(&item.body).into_owned()),
-    }
-}
-
-fn values_of(json: &Json) -> String {
-    match json {
-        Json::String(text) => format!("{text} "),
-        Json::Number(number) => format!("{number} "),
-        Json::Array(values) => values.iter().map(values_of).collect(),
-        Json::Object(members) => members.values().map(values_of).collect(),
-        Json::Null | Json::Bool(_) => String::new(),
-    }
-}
-
-fn reference_of(item: &TranscriptItem) -> Option<String> {
-    let Item::TaskData { .. } = item.item else { return None };
-    serde_json::from_slice::<Json>(&item.body).ok()?["reference"].as_str().map(str::to_owned)
-}
-
-/// A whole reference as one term, which no word can equal.
-fn reference_term(reference: &str) -> Term {
-    Term::Word(format!("={reference}"))
 }
 
 /// The numbers of the contacts that began within a range of time. After a clock was set back, others lie between them.
@@ -165,50 +132,65 @@ impl Conditions {
 }
 
 impl Shared {
-    fn search_key(&self, tenant: TenantId) -> [u8; 32] {
-        *blake3::keyed_hash(&self.search_key, &tenant.0.to_le_bytes()).as_bytes()
-    }
-
-    /// Indexes what can be read of these contacts now, in place of what was indexed before. Returns those whose bodies are all
-    /// erased or expired.
-    pub fn index(&self, db: &mut Db, tenant: TenantId, contacts: &[(ContactId, ConversationId)]) -> Result<Vec<ContactId>, Error> {
-        let mut erased = Vec::new();
-        let (key, mut documents, mut empty) = (self.search_key(tenant), Vec::new(), Vec::new());
-        for ((contact, _), items) in contacts.iter().zip(self.items_of(db, tenant, contacts, true)?) {
-            erased.extend((!items.is_empty() && items.iter().all(TranscriptItem::is_erased)).then_some(*contact));
-            let mut terms: Vec<_> = items.iter().filter_map(text_of).flat_map(|text| words::terms(&text)).collect();
-            terms.extend(items.iter().filter_map(reference_of).map(|reference| (0, reference_term(&reference))));
-            match words::hashed(&key, terms.iter().map(|(_, term)| term), true) {
-                tokens if tokens.is_empty() => empty.push(params![row_id(tenant, contact.0)]),
-                tokens => documents.push(params![row_id(tenant, contact.0), tokens]),
-            }
+    /// Adds the condition that a contact's entry in the index has the hashes of every clause.
+    fn ask_index(&self, dialect: Dialect, tenant: TenantId, clauses: &[Vec<Vec<Term>>], wanted: &mut Conditions) {
+        let (plain, choices): (Vec<_>, Vec<_>) = clauses.iter().partition(|clause| clause.len() == 1);
+        let plain = [plain.iter().flat_map(|clause| clause[0].iter().cloned()).collect::<Vec<_>>()];
+        let all = choices.into_iter().take(CHOICES_MAX).map(Vec::as_slice).chain((!plain[0].is_empty()).then_some(&plain[..]));
+        let key = self.search_key(tenant);
+        let sets = all.map(|clause| clause.iter().map(|terms| hashes_text(&wanted_hashes(&key, terms))).collect::<Vec<_>>());
+        if dialect == Dialect::Sqlite {
+            let groups: Vec<_> = sets.map(|sets| format!("(({}))", sets.join(") OR ("))).collect();
+            wanted.and("search MATCH {}", Some(groups.join(" AND ")));
+            return;
         }
-        db.run_all("DELETE FROM search WHERE rowid = ?1", &empty)?;
-        let sql = match db.dialect() {
-            Dialect::Sqlite => "INSERT OR REPLACE INTO search (rowid, tokens) VALUES (?1, ?2)",
-            Dialect::Postgres => {
-                "INSERT INTO search VALUES (?1, string_to_array(?2, ' ')::integer[]) ON CONFLICT (rowid) DO UPDATE SET tokens = excluded.tokens"
+        for sets in sets {
+            let mut any = Vec::new();
+            for set in sets {
+                wanted.params.push(set.into());
+                any.push(format!("tokens @> string_to_array(?{}, ' ')::integer[]", wanted.params.len()));
             }
-        };
-        db.run_all(sql, &documents).map(|()| erased)
+            wanted.sql += &format!(" AND ({})", any.join(" OR "));
+        }
     }
 
-    /// The newest contacts within `ids` that meet the conditions and may hold the terms.
+    /// The snippet of a contact that meets the query. Its stored e-mails are read only if the logged text does not.
+    fn snippet(&self, tenant: TenantId, query: &Query, items: &[TranscriptItem], checked: &mut usize) -> Option<(u32, String)> {
+        let mut texts: Vec<_> = items.iter().filter_map(|item| Some((item.n, text_of(item)?))).collect();
+        query.best_match(&texts).or_else(|| {
+            let mails = Some(self.mails_of(tenant, items)).filter(|mails| !mails.is_empty())?;
+            *checked += MAIL_COST * mails.len();
+            texts.extend(mails.into_iter().rev().filter_map(|(item, _)| Some((item.n, self.mail_text(tenant, item)?))));
+            query.best_match(&texts)
+        })
+    }
+
+    /// The newest contacts within `ids` that meet the conditions and may meet the clauses.
     fn candidates(
         &self,
         db: &mut Db,
         tenant: TenantId,
         search: &Search,
-        terms: &[Term],
+        clauses: &[Vec<Vec<Term>>],
         ids: &Range<u64>,
     ) -> Result<Vec<Contact>, Error> {
         let (mut wanted, accepted) = (Conditions::new(tenant), within("s.accepted_ms", search.tenure.as_ref()));
+        if let Some((customers, conversations)) = &search.among {
+            // The ids are hexadecimal, and the first of each list is nobody's.
+            let customers = customers.iter().fold("'-'".to_owned(), |list, id| format!("{list}, '{}'", customer_text(*id)));
+            let threads = conversations.iter().fold("'-'".to_owned(), |list, id| format!("{list}, '{}'", conversation_text(*id)));
+            wanted.sql += &format!(
+                " AND id IN (SELECT id FROM contact WHERE tenant = ?1 AND customer IN ({customers}) AND customer <> ''
+                             UNION SELECT id FROM contact WHERE tenant = ?1 AND conversation IN ({threads}))"
+            );
+        }
         wanted
             .and("customer = {} AND customer <> ''", search.customer.map(customer_text))
             .and("conversation = {}", search.conversation.map(conversation_text))
             .and("began_ms + 0 >= {}", search.from)
             .and("began_ms + 0 < {}", search.to)
             .and("outcome = {}", search.outcome.map(Exit::slug))
+            .and("direction = {}", search.direction.map(Direction::slug))
             .queue_and_accounts(search.queue, search.accounts.as_deref())
             .and(
                 &format!(
@@ -216,12 +198,13 @@ impl Shared {
                 ),
                 search.agent.map(|agent| agent.0),
             );
-        let (from, order, range) = if terms.is_empty() {
+        if search.reference.is_some() {
+            wanted.sql += " AND ended_ms + 0 IS NOT NULL";
+        }
+        let (from, order, range) = if clauses.is_empty() {
             ("contact c", "id", ids.clone())
         } else {
-            let holds =
-                if db.dialect() == Dialect::Sqlite { "search MATCH {}" } else { "tokens @> string_to_array({}, ' ')::integer[]" };
-            wanted.and(holds, Some(words::hashed(&self.search_key(tenant), terms.iter(), false)));
+            self.ask_index(db.dialect(), tenant, clauses, &mut wanted);
             wanted.and("id = search.rowid - {}", Some(row_id(tenant, 0)));
             ("search CROSS JOIN contact c", "search.rowid", row_id(tenant, ids.start)..row_id(tenant, ids.end))
         };
@@ -241,35 +224,34 @@ impl History {
     /// # Errors
     /// The database cannot be read, or the text has no word.
     pub fn search(&self, tenant: TenantId, search: &Search) -> Result<(Vec<Found>, Option<ContactId>), Error> {
-        let terms: Vec<Term> = search.text.iter().flat_map(|text| words::terms(text)).map(|(_, term)| term).collect();
-        if search.text.is_some() && terms.is_empty() {
+        let query = search.text.as_deref().map(Query::new);
+        if query.as_ref().is_some_and(|query| query.clauses.is_empty()) {
             return Err(Error::Invalid { field: "q", what: "expected at least one word".into() });
         }
-        let indexed: Vec<Term> = terms.iter().cloned().chain(search.reference.as_deref().map(reference_term)).collect();
+        let reference = search.reference.as_deref().map(|reference| vec![vec![Term::reference(reference)]]);
+        let indexed: Vec<_> = query.iter().flat_map(|query| query.clauses.iter().cloned()).chain(reference).collect();
         self.read(|db| {
             let mut ids = ids_within(db, tenant, search.from, search.to)?;
             ids = search.ids.as_ref().map_or(ids.clone(), |only| ids.start.max(only.start).min(ids.end)..ids.end.min(only.end));
             let (mut found, mut checked, mut is_last) = (Vec::new(), 0, false);
             while !is_last && found.len() < search.max && checked < CHECKED_MAX {
                 let candidates = self.shared.candidates(db, tenant, search, &indexed, &ids)?;
-                (is_last, checked) = (candidates.len() < search.max, checked + candidates.len());
+                is_last = candidates.len() < search.max;
                 let places: Vec<_> = candidates.iter().map(|contact| (contact.id, contact.conversation)).collect();
-                let needs_items = search.with_items || !terms.is_empty();
+                let needs_items = search.with_items || query.is_some();
                 let mut items =
                     self.shared.items_of(db, tenant, if needs_items { &places } else { &[] }, !search.with_items)?.into_iter();
                 let data = self.shared.task_data_of(db, tenant, &places)?;
                 for (contact, data) in candidates.into_iter().zip(data) {
-                    if found.len() == search.max {
+                    if found.len() == search.max || checked >= CHECKED_MAX {
                         is_last = false;
                         break;
                     }
-                    ids.end = contact.id.0;
+                    (ids.end, checked) = (contact.id.0, checked + 1);
                     let items = items.next().unwrap_or_default();
-                    let texts = items.iter().filter(|_| !terms.is_empty()).filter_map(|item| Some((item.n, text_of(item)?)));
-                    let (numbers, texts): (Vec<u32>, Vec<String>) = texts.unzip();
-                    let snippet = words::best_match(&texts, &terms).map(|(place, text)| (numbers[place], text));
+                    let snippet = query.as_ref().and_then(|query| self.shared.snippet(tenant, query, &items, &mut checked));
                     let has_reference = search.reference.is_none() || search.reference == data.as_ref().and_then(reference_of);
-                    if has_reference && (terms.is_empty() || snippet.is_some()) {
+                    if has_reference && (query.is_none() || snippet.is_some()) {
                         found.push(Found {
                             contact,
                             segments: Vec::new(),

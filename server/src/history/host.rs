@@ -1,17 +1,21 @@
 //! What the history needs of its node. It exists before the cells do, and lets go of them when the node stops.
 
-use super::peers;
+use super::{indexing, peers};
 use parking_lot::RwLock;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock, Weak};
 use tidegate_history::{Host, PeerCopy};
 use tidegate_model::output::Item;
-use tidegate_model::{CellId, ConversationId, Seq, TenantId, Timestamp};
+use tidegate_model::port::{Blobs, TranscriptItem};
+use tidegate_model::{CellId, ConversationId, Millis, Seq, TenantId, Timestamp};
 use tidegate_router::cell::Sealer;
 use tidegate_router::cluster::Transport;
 use tidegate_router::node::Cells;
 use tokio::runtime::Handle;
+
+/// How long the search index tries again to read an e-mail that no node has.
+const MISSING_MAIL_WAIT: Millis = Millis(86_400_000);
 
 pub(super) struct Joined {
     pub cells: Cells,
@@ -21,13 +25,15 @@ pub(super) struct Joined {
 pub(super) struct NodeHost {
     joined: RwLock<Option<Arc<Joined>>>,
     runtime: Handle,
+    /// The node's files, once they are open. Weak, because they hold the node.
+    pub blobs: OnceLock<Weak<dyn Blobs>>,
     /// Nothing expires by a later time.
     pub trusted_ms: AtomicU64,
 }
 
 impl NodeHost {
     pub fn new() -> Self {
-        Self { joined: RwLock::default(), runtime: Handle::current(), trusted_ms: AtomicU64::new(u64::MAX) }
+        Self { joined: RwLock::default(), runtime: Handle::current(), blobs: OnceLock::new(), trusted_ms: AtomicU64::new(u64::MAX) }
     }
 
     pub fn join(&self, joined: Option<Joined>) {
@@ -67,6 +73,14 @@ impl Host for NodeHost {
             self.wait(async move { cluster.fetch_key(tenant, conversation).await });
         }
         Sealer::open(keys, tenant, item, body)
+    }
+
+    fn mail_text(&self, tenant: TenantId, item: &TranscriptItem) -> Option<String> {
+        let (blobs, hash) = (self.blobs.get()?.upgrade()?, item.file()?.hash);
+        let raw = self.wait(async move { indexing::read_mail(&*blobs, tenant, hash).await })??;
+        // The nodes that have a new file may be out of reach for a while.
+        let may_come = raw.is_empty() && self.now(tenant) < item.at + MISSING_MAIL_WAIT;
+        (!may_come).then(|| indexing::searchable(&raw, item.item.is_for_customer()))
     }
 
     fn fetch_copy(&self, cell: CellId, seq: Seq, since: Timestamp, to: &Path) -> PeerCopy {

@@ -1,8 +1,9 @@
 //! Connects the history to a node: its keys (`host`), old transcripts and files (`archive`), other nodes (`peers`) and the work that
-//! is done from time to time (`upkeep`).
+//! is done from time to time (`upkeep`, `indexing`).
 
 mod archive;
 mod host;
+mod indexing;
 mod peers;
 mod retention_clock;
 mod upkeep;
@@ -14,6 +15,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tidegate_history::{DIRECTORY, History, Host, Settings};
 use tidegate_model::TenantId;
+use tidegate_model::port::Blobs;
 use tidegate_model::wire::ServiceId;
 use tidegate_router::audit::Audit;
 use tidegate_router::cluster::Transport;
@@ -76,8 +78,14 @@ impl Running {
             },
         );
         let upkeep = upkeep::run(history.clone(), cells.clone(), accounts.clone(), audit);
-        self.upkeep = Some(tokio::spawn(async move { tokio::join!(upkeep, trust).0 }));
+        let indexing = indexing::run(history.clone(), cells.clone());
+        self.upkeep = Some(tokio::spawn(async move { tokio::join!(upkeep, trust, indexing).0 }));
         Ok(())
+    }
+
+    /// Lets the search read stored e-mails from these files.
+    pub fn read_mail_from(&self, blobs: &Arc<dyn Blobs>) {
+        self.host.blobs.get_or_init(|| Arc::downgrade(blobs));
     }
 
     /// What is left to do to stop it. It blocks.

@@ -177,6 +177,7 @@ impl Server {
         cells.admit_with(&control);
         let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, system_clock()).with_epoch(epoch));
         let (blobs, notes) = (start_files(&cells, parts.files, dir).await?, channels::open_notes(&cells, dir)?);
+        history.read_mail_from(&blobs);
         let (accounts, authenticator) = (parts.accounts.described(), authority.clone());
         let framing: Vec<_> =
             parts.accounts.of::<Web>().into_iter().map(|(account, inbox)| (account.name, inbox.origins)).collect();
@@ -189,6 +190,7 @@ impl Server {
             sign_in: parts.sign_in,
             totp_key: blake3::derive_key("tidegate one-time codes 1", &secret),
         };
+        tidegate_router::internal::enforce_blocks(&cells, Arc::clone(&workplace.documents), workplace.totp_key);
         let ports = Ports { ingress: Arc::new(cells.clone()), blobs: Some(blobs), notes, clock: system_clock() };
         let signing_key = blake3::derive_key("tidegate channel signatures 1", &secret);
         let mut host = Host::new(ports, Arc::new(cells.clone()), authority.clone(), signing_key);

@@ -194,7 +194,7 @@ async fn a_named_visitor_chats_and_finds_unread_messages_after_a_reload_with_sto
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_pre_chat_form_fills_a_phone_and_a_signed_identity_has_its_own_conversation() {
+async fn the_pre_chat_form_fills_a_phone_and_a_wrong_identity_can_be_replaced() {
     let node = node(&patient()).await;
     let site = shop(&node, "data-pre-chat='name, email' data-theme=dark data-color=#ffcc00", "").await;
     let browser = Browser::start(375, 700, AWAKE).await;
@@ -226,7 +226,52 @@ async fn the_pre_chat_form_fills_a_phone_and_a_signed_identity_has_its_own_conve
     browser.run(identify, vec![json!(identity)]).await;
     enter(&browser).await;
     browser.until(&format!("{LIVE} && document.getElementById('field')")).await;
-    assert_eq!(shown(&browser).await, []);
+    browser.until(&says("ol", "order.docx")).await;
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_visitor_hears_that_nobody_is_online_and_keeps_the_chat_on_signing_in() {
+    let node = node(&patient()).await;
+    let site = shop(&node, "", "").await;
+    let browser = Browser::start(1100, 860, AWAKE).await;
+    browser.go(site.base()).await;
+    open(&browser).await;
+    browser.until(&says(".nobody", "No agent is online")).await;
+    browser.assert_accessible().await;
+    for text in ["当前没有客服在线", "No agent is online"] {
+        browser.ask("document.getElementById('language').click()").await;
+        browser.until(&says(".nobody", text)).await;
+    }
+    browser.keys("#field", &format!("Where is my order?{ENTER}")).await;
+    let (_desk, _) = accept(&node, 0).await;
+    browser.until("document.querySelector('main[data-stage=serving]') && !document.querySelector('.nobody')").await;
+    browser.keys("#field", "half a sentence").await;
+
+    // Each change of person loads the frame again. Nobody but Anna sees her chat, or her draft.
+    let keys = KeyRing::new(vec![Key::new("k1", SECRET)]).expect("a key");
+    for user in [Some("anna"), None, Some("ben"), Some("anna")] {
+        browser.ask("window.isEarlier = true").await;
+        browser.leave_frame().await;
+        let identity = user.map(|user| sign_identity(&keys, "shop", user, system_clock()() + 600).expect("signed"));
+        browser.run("tidegate.identify({ identity: arguments[0] ?? undefined })", vec![json!(identity)]).await;
+        enter(&browser).await;
+        browser.until(&format!("!window.isEarlier && {LIVE}")).await;
+        let is_anna = user == Some("anna");
+        assert_eq!(browser.ask("document.getElementById('field').value").await, if is_anna { "half a sentence" } else { "" });
+        if is_anna {
+            browser.until(&says("ol", "Where is my order?")).await;
+            assert_eq!(rows(&node, "signed_in", 1).await.iter().map(|row| &row["text"]).collect::<Vec<_>>(), ["anna"]);
+        } else {
+            // The answer to a message comes after every earlier item of the conversation.
+            browser.keys("#field", &format!("Hello{ENTER}")).await;
+            browser.until(&says("ol [data-n][data-kind=customer]", "Hello")).await;
+            assert_eq!(shown(&browser).await.len(), 1);
+            browser.press("#leave").await;
+            browser.press(".sure button").await;
+            browser.until("document.querySelector('main[data-stage=ended]')").await;
+        }
+    }
     browser.end().await;
 }
 

@@ -18,6 +18,7 @@ async fn each_kind_of_data_expires_after_its_own_time(centre: Centre) {
     soon("a message", page.send_text("an old secret")).await;
     let file = soon("upload", page.upload("receipt.txt", "text/plain", b"paid".to_vec())).await;
     soon("a file", page.send_file(&file)).await;
+    soon("a reply", desk.send_text(&claim.claim, "Noted")).await;
     soon("end", desk.end(&claim.claim)).await;
     server.drain().await.expect("drained");
     let (transcript, token) = (format!("conversations/{}/messages", page.conversation()), page.token());
@@ -26,7 +27,7 @@ async fn each_kind_of_data_expires_after_its_own_time(centre: Centre) {
 
     // Nothing goes by default.
     let server = centre.start_at(&days(40)).await;
-    assert_eq!(texts(&get(&server.base(), &transcript)), ["an old secret"]);
+    assert_eq!(texts(&get(&server.base(), &transcript)), ["an old secret", "Noted"]);
     server.drain().await.expect("drained");
 
     let retention = "retention = { messages_days = 30, files_days = 60, records_days = 400 }";
@@ -37,7 +38,7 @@ async fn each_kind_of_data_expires_after_its_own_time(centre: Centre) {
     for path in [&transcript, "history/1"] {
         let page = get(base, path);
         let expired: Vec<_> = page["items"].as_array().expect("items").iter().filter(|item| item["expired"] == true).collect();
-        assert!(texts(&page).is_empty() && expired.len() == 1, "{page}");
+        assert!(texts(&page).is_empty() && expired.len() == 2, "{page}");
     }
     assert_eq!([found(base, "q=secret"), found(base, "q=receipt")], [[2], [1]]);
     assert_eq!(download(base).await.as_deref(), Some(&b"paid"[..]));

@@ -1,8 +1,9 @@
 //! Search, who may use it, and what an erasure leaves of it.
 
-use super::{Centre, ask, found, get, serve, serve_new, texts};
+use super::{Centre, ask, customer, found, get, serve, serve_new, texts};
 use crate::serve::access::done;
 use crate::serve::configured::Site;
+use crate::serve::mail::letter;
 use crate::serve::talk::{meet, soon};
 use crate::support::node::Answer;
 use crate::support::run::tidegate;
@@ -10,7 +11,13 @@ use crate::support::sip::until;
 use serde_json::json;
 use tidegate_channels::client::Begin;
 
-on_both!(contacts_are_found_by_words_and_filters, an_erased_customer_is_in_no_table_and_no_search);
+on_both!(
+    contacts_are_found_by_words_and_filters,
+    an_erased_customer_is_in_no_table_and_no_search,
+    numbers_and_names_are_found_as_agents_type_them,
+    mail_is_found_by_its_sender_its_attachments_and_all_its_text,
+    an_open_contact_leaves_the_index_as_its_messages_expire,
+);
 
 async fn contacts_are_found_by_words_and_filters(centre: Centre) {
     centre.site.edit(
@@ -43,6 +50,9 @@ async fn contacts_are_found_by_words_and_filters(centre: Centre) {
         ("q=refund&queue=support", &[1]),
         ("q=refund&agent=1", &[4, 2]),
         ("agent=2", &[]),
+        ("q=refund&direction=inbound", &[4, 2, 1]),
+        ("direction=outbound", &[]),
+        ("outcome=missed", &[]),
         ("outcome=abandoned_waiting&channel=shop", &[1]),
         ("to=2020-01-01", &[]),
         (&format!("conversation={}", page.conversation()), &[4, 2]),
@@ -90,8 +100,8 @@ async fn an_erased_customer_is_in_no_table_and_no_search(centre: Centre) {
     // This contact is still open when its customer is erased.
     let claim = meet(&mut pages[0], &mut lin).await;
     soon("a message", pages[0].send_text("the passport again")).await;
-    assert_eq!(found(&node.base(), "q=passport"), [2, 1]);
-    let (kept, hashes) = (stored(&centre, 2), stored(&centre, 1).1);
+    assert_eq!(found(&node.base(), "q=passport"), [4, 2, 1]);
+    let (kept, hashes, open_hashes) = (stored(&centre, 2), stored(&centre, 1).1, stored(&centre, 4).1);
     let everything = || match &centre.postgres {
         Some(server) => server.program("pg_dump").arg(server.url()).output().expect("a dump").stdout,
         None => ["", "-wal"]
@@ -101,14 +111,15 @@ async fn an_erased_customer_is_in_no_table_and_no_search(centre: Centre) {
     };
     let holds = |text: &str| everything().windows(text.len()).any(|part| part == text.as_bytes());
     // The second is "passport" as PostgreSQL shows bytes.
-    assert!(holds(&hashes) && !holds("passport") && !holds("70617373706f7274"));
+    assert!(holds(&hashes) && holds(&open_hashes) && !holds("passport") && !holds("70617373706f7274"));
 
     done(&node, Site::ADMIN, "POST", &format!("conversations/{}/erase", pages[0].conversation()), json!({})).await;
+    until("the open contact's entry to go", || stored(&centre, 4).1.is_empty().then_some(()));
     soon("end", lin.end(&claim.claim)).await;
     assert_eq!([found(&node.base(), "q=passport"), found(&node.base(), "q=护照")], [vec![2], vec![]]);
     let nothing = ("0".to_owned(), String::new());
     assert_eq!([stored(&centre, 1), stored(&centre, 4), stored(&centre, 2)], [nothing.clone(), nothing.clone(), kept.clone()]);
-    assert!(!holds(&hashes));
+    assert!(!holds(&hashes) && !holds(&open_hashes));
     let erased = get(&node.base(), "history/1");
     assert!(texts(&erased).is_empty() && erased["items"].as_array().expect("items").iter().any(|item| item["erased"] == true));
 
@@ -118,4 +129,111 @@ async fn an_erased_customer_is_in_no_table_and_no_search(centre: Centre) {
     let _node = centre.site.start();
     until("the erasure", || (stored(&centre, 3) == nothing).then_some(()));
     assert_eq!(stored(&centre, 2), kept);
+}
+
+/// `q=` and a text, in which a plus sign stays one.
+fn words(text: &str) -> String {
+    text.bytes().fold("q=".to_owned(), |query, byte| query + &format!("%{byte:02X}"))
+}
+
+async fn numbers_and_names_are_found_as_agents_type_them(centre: Centre) {
+    let mut cases: Vec<_> = include_str!("search.tsv").lines().skip(1).map(|row| row.split_once('\t').expect("a tab")).collect();
+    cases.extend([
+        ("this is José", "jose"),
+        ("請開發票", "发票"),
+        ("我要退货", "退貨"),
+        ("call 138 0013 8642", "8642"),
+        ("parcel SF9031658827", "3165"),
+        ("on 020 7946 0958", "+44 20 7946 0958"),
+    ]);
+    let node = centre.site.start();
+    let mut lin = node.desk("Lin").await;
+    for (message, _) in &cases {
+        serve_new(&node, &mut lin, message).await;
+    }
+    // The last contact stays open, and is found by each message as it comes.
+    let mut page = node.customer().await;
+    meet(&mut page, &mut lin).await;
+    let open = cases.len() as u64 + 1;
+    for (message, query) in [("my kettle leaks", "kettle"), ("serial 55-83-21", "kettle 558321")] {
+        soon("a message", page.send_text(message)).await;
+        assert_eq!(found(&node.base(), &words(query)), [open]);
+    }
+    cases.push(("serial 55-83-21", "558321"));
+    let token = node.line["agents"][0]["token"].as_str().expect("a token");
+    for (contact, (message, query)) in (1_u64..).zip(&cases) {
+        assert_eq!(found(&node.base(), &words(query)), [contact], "{query}");
+        let own = node.admin_request("GET", &format!("/v1/desk/contacts?{}", words(query)), token, "", "").json();
+        let rows = own["contacts"].as_array().unwrap_or_else(|| panic!("{own}"));
+        let rows: Vec<_> = rows.iter().map(|row| json!([row["contact"], row["snippet"]["text"]])).collect();
+        assert_eq!(rows, [json!([contact.to_string(), message])], "{query}");
+    }
+
+    // An index from before this release is written again without anybody asking.
+    assert!(node.terminate().0.success());
+    let entries = || centre.query("SELECT rowid, tokens FROM search ORDER BY rowid");
+    let before = entries();
+    centre.query("DELETE FROM search");
+    centre.query("DELETE FROM progress WHERE task = 'search 2'");
+    let _node = centre.site.start();
+    until("the index", || (entries() == before).then_some(()));
+}
+
+async fn mail_is_found_by_its_sender_its_attachments_and_all_its_text(centre: Centre) {
+    let token = "a-token-for-the-inbound-parse-service";
+    let mailbox = "\n[[tenant.email]]\nname = 'support'\naccount = 25\naddress = 'support@shop.example'\nqueue = 'support'\n\
+                   post_token_file = 'post.token'\nsend.directory = 'sent'\nverify.trusted_header = 'mx.shop.example'\n\
+                   acknowledgement = 'Thank you.'\n";
+    let config = std::fs::read_to_string(centre.site.path("tidegate.toml")).expect("read");
+    std::fs::write(centre.site.path("tidegate.toml"), config + mailbox).expect("written");
+    std::fs::write(centre.site.path("post.token"), token).expect("written");
+    let node = centre.site.start();
+    let base = &node.base();
+    let post = |raw: String| assert_eq!(node.admin_request("POST", "/v1/mail/support", token, "message/rfc822", &raw).status, 204);
+    let parts = format!(
+        "--cut\n\n{}The gasket is torn.\n--cut\nContent-Type: application/pdf\n\
+         Content-Disposition: attachment; filename=warranty_card.pdf\n\n%PDF-1.4\n--cut--",
+        "So much to tell you first.\n".repeat(500)
+    );
+    post(letter("Wei Zhang <wei.zh@customer.example>", "a", &["Content-Type: multipart/mixed; boundary=cut"], &parts));
+    let sent = until("the acknowledgement", || {
+        let mut files = std::fs::read_dir(centre.site.path("sent")).ok()?.flatten();
+        let file = files.find(|file| file.path().extension().is_some_and(|end| end == "eml"))?;
+        std::fs::read_to_string(file.path()).ok()?.lines().find_map(|line| Some(line.strip_prefix("Message-ID: ")?.to_owned()))
+    });
+    post(letter("Ola <ola@carrier.example>", "b", &[&format!("In-Reply-To: {sent}")], "The pallet was dropped."));
+    post(letter("bo@customer.example", "c", &[], "Something else"));
+
+    for query in ["wei.zh@customer.example", "zhang", "warranty_card.pdf", "gasket", "pallet", "ola@carrier.example gasket"] {
+        assert_eq!(found(base, &words(query)), [1], "{query}");
+    }
+    assert_eq!([found(base, "q=customer.example"), found(base, "q=support@shop.example")], [vec![2, 1], vec![]]);
+    let contact = &get(base, "history?q=gasket")["contacts"][0];
+    assert!(contact["snippet"]["text"].as_str().is_some_and(|text| text.contains("The gasket is torn.")), "{contact}");
+
+    done(
+        &node,
+        Site::ADMIN,
+        "POST",
+        &format!("conversations/{}/erase", contact["conversation"].as_str().expect("an id")),
+        json!({}),
+    )
+    .await;
+    assert_eq!(found(base, "q=customer.example"), [2]);
+    until("the entry to go", || stored(&centre, 1).1.is_empty().then_some(()));
+}
+
+async fn an_open_contact_leaves_the_index_as_its_messages_expire(centre: Centre) {
+    centre.site.edit("tidegate.toml", "id = 1", "id = 1\nretention = { messages_days = 1 }");
+    let hours = |hours: i64| (jiff::Timestamp::now() + jiff::SignedDuration::from_hours(hours)).to_string();
+    let server = centre.start_at(&hours(0)).await;
+    soon("a message", customer(&server.base()).await.send_text("an old secret")).await;
+    assert_eq!(found(&server.base(), "q=secret"), [1]);
+    server.drain().await.expect("drained");
+
+    let server = centre.start_at(&hours(25)).await;
+    assert_eq!(found(&server.base(), "q=secret"), [0; 0]);
+    until("the entry to go", || stored(&centre, 1).1.is_empty().then_some(()));
+    assert_eq!(get(&server.base(), "history/1")["ended_ms"], json!(null));
+    server.drain().await.expect("drained");
 }

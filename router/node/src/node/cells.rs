@@ -138,6 +138,8 @@ by_tenant!(Ingress {
     logic_version() -> BoxFuture<Result<u32, PortError>>;
     standing(conversation: ConversationId) -> Option<Standing>;
     closure(account: AccountId, queue: QueueName) -> BoxFuture<Result<Option<Closure>, PortError>>;
+    is_blocked(conversation: ConversationId, customer: tidegate_model::CustomerId) -> bool;
+    is_staffed(account: AccountId, queue: QueueName) -> BoxFuture<Result<bool, PortError>>;
     typing(conversation: ConversationId);
     introduce(conversation: ConversationId, name: &str);
     replies(conversation: ConversationId, replies: Replies);
@@ -151,6 +153,9 @@ by_tenant!(SeatPort {
     command(input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>>;
     snapshot(seat: SeatId) -> BoxFuture<Result<SeatSnapshot, PortError>>;
     status(seat: SeatId) -> BoxFuture<Result<SeatStatus, PortError>>;
+    is_assignee(seat: SeatId, conversation: ConversationId) -> BoxFuture<Result<bool, PortError>>;
+    list_versions(seat: SeatId) -> BoxFuture<Result<[u64; 2], PortError>>;
+    clock() -> BoxFuture<Result<(tidegate_model::Timestamp, i64), PortError>>;
     context(conversation: ConversationId) -> BoxFuture<Option<OfferContext>>;
     history(seat: SeatId, conversation: ConversationId) -> BoxFuture<Result<Vec<OtherConversation>, PortError>>;
     history_page(seat: SeatId, conversation: ConversationId, page: HistoryPage) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>>;

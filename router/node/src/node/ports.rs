@@ -21,7 +21,7 @@ use tidegate_model::port::{
     BoxFuture, Catalogue, Egress, HistoryPage, Ingress, OfferContext, OtherConversation, PortError, Replies, SeatPort, SeatSink,
     SeatSnapshot, SeatStatus, Standing, TranscriptItem, Watch,
 };
-use tidegate_model::time::Millis;
+use tidegate_model::time::{Millis, Timestamp};
 
 /// What a read of transcripts is told when too many are under way.
 const READ_AGAIN: Millis = Millis(50);
@@ -71,6 +71,7 @@ impl Ingress for NodeHandle {
 
     fn accept(&self, tenant: TenantId, inbound: Inbound<'_>) -> BoxFuture<Result<Outcome, PortError>> {
         match check_inbound(&inbound) {
+            Ok(()) if self.blocks_input(tenant, &inbound) => Box::pin(std::future::ready(Ok(super::blocking::BLOCKED))),
             Ok(()) => self.timed(self.submit(tenant, &Input::Inbound(inbound))),
             Err(error) => Box::pin(std::future::ready(Err(error))),
         }
@@ -79,6 +80,9 @@ impl Ingress for NodeHandle {
     fn commit(&self, tenant: TenantId, inbound: Inbound<'_>) -> BoxFuture<Result<(), PortError>> {
         if let Err(error) = check_inbound(&inbound) {
             return Box::pin(std::future::ready(Err(error)));
+        }
+        if self.blocks_input(tenant, &inbound) {
+            return Box::pin(std::future::ready(Ok(())));
         }
         let committed = self.numbered(tenant, &Input::Inbound(inbound), |node, tenant, input| match node.cluster() {
             Some(cluster) => cluster.commit(tenant, input),
@@ -104,6 +108,10 @@ impl Ingress for NodeHandle {
             };
             node.completed(page, logged).await
         })
+    }
+
+    fn is_blocked(&self, tenant: TenantId, conversation: ConversationId, customer: CustomerId) -> bool {
+        self.blocks(tenant, conversation, customer)
     }
 
     fn catch_up(&self, _: TenantId) -> BoxFuture<Result<(), PortError>> {
@@ -140,6 +148,23 @@ impl Ingress for NodeHandle {
         }))
     }
 
+    fn is_staffed(&self, tenant: TenantId, account: AccountId, queue: QueueName) -> BoxFuture<Result<bool, PortError>> {
+        let now = self.at(tenant).inner.cell.log_time();
+        Box::pin(self.query(tenant, move |machine| {
+            let Some(policy) = machine.base_policy() else { return false };
+            let own = || machine.accounts().iter().find(|view| view.account == account).map_or(queue, |view| view.queue);
+            let named = |name: QueueName| policy.queues.iter().find(|queue| QueueName::of(&queue.name) == name);
+            let first = named(if queue.is_none() { own() } else { queue }).or_else(|| named(QueueName::of(&policy.default_queue)));
+            let now = now.shifted(machine.clock_offset_ms());
+            let takers = std::iter::successors(first, |queue| {
+                let is_closed = policy.hours.iter().any(|hours| queue.hours.as_ref() == Some(&hours.name) && !hours.is_open(now));
+                let overflows = is_closed && queue.closed == tidegate_model::policy::Closed::Overflow;
+                named(QueueName::of(queue.overflow.as_ref().filter(|_| overflows)?))
+            });
+            takers.take(policy.queues.len()).last().is_some_and(|queue| machine.is_staffed(QueueName::of(&queue.name)))
+        }))
+    }
+
     fn typing(&self, tenant: TenantId, conversation: ConversationId) {
         self.show_everywhere(tenant, conversation, Hint::CustomerTypes);
     }
@@ -170,7 +195,12 @@ impl SeatPort for NodeHandle {
         if let Err(busy) = self.check_past_start(tenant) {
             return Box::pin(std::future::ready(Err(busy)));
         }
-        Box::pin(self.query(tenant, move |machine| SeatStatus::new(machine.seat_access(seat).generation, machine.is_linked(seat))))
+        Box::pin(self.query(tenant, move |machine| {
+            let access = machine.seat_access(seat);
+            let mut status = SeatStatus::new(access.generation, machine.is_linked(seat));
+            status.removals = access.removals;
+            status.with_away(machine.is_away(seat))
+        }))
     }
 
     fn snapshot(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<SeatSnapshot, PortError>> {
@@ -183,6 +213,19 @@ impl SeatPort for NodeHandle {
         self.inner.live.watch_seat(tenant, seat, sink)
     }
 
+    fn is_assignee(&self, tenant: TenantId, seat: SeatId, conversation: ConversationId) -> BoxFuture<Result<bool, PortError>> {
+        Box::pin(self.query(tenant, move |machine| machine.is_assignee(seat, conversation)))
+    }
+
+    fn list_versions(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<[u64; 2], PortError>> {
+        Box::pin(self.query(tenant, move |machine| super::seat_views::list_versions(machine, seat)))
+    }
+
+    fn clock(&self, tenant: TenantId) -> BoxFuture<Result<(Timestamp, i64), PortError>> {
+        let now = self.at(tenant).inner.cell.log_time();
+        Box::pin(self.query(tenant, move |machine| (now, machine.clock_offset_ms())))
+    }
+
     fn context(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Option<OfferContext>> {
         Box::pin(self.inner.live.context(tenant, conversation))
     }
@@ -193,11 +236,10 @@ impl SeatPort for NodeHandle {
         seat: SeatId,
         conversation: ConversationId,
     ) -> BoxFuture<Result<Vec<OtherConversation>, PortError>> {
-        let linked = self.query(tenant, move |machine| machine.linked_for(seat, conversation));
         let node = self.clone();
         Box::pin(async move {
             let mut others = Vec::new();
-            for LinkedView { conversation, account, by } in linked.await?.ok_or(PortError::Unknown)? {
+            for LinkedView { conversation, account, by } in node.other_conversations(tenant, seat, conversation).await? {
                 let n = match node.inner.cell.transcript_head(tenant, conversation) {
                     0 => node.archived_head(tenant, conversation).await,
                     n => n,
@@ -215,11 +257,10 @@ impl SeatPort for NodeHandle {
         conversation: ConversationId,
         page: HistoryPage,
     ) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>> {
-        let linked = self.query(tenant, move |machine| machine.linked_for(seat, conversation));
         let node = self.clone();
         Box::pin(async move {
-            let is_his = linked.await?.is_some_and(|linked| linked.iter().any(|other| other.conversation == page.of));
-            if !is_his {
+            let others = node.other_conversations(tenant, seat, conversation).await?;
+            if others.iter().all(|other| other.conversation != page.of) {
                 return Err(PortError::Unknown);
             }
             node.any_transcript(tenant, page.of, page.after, page.max).await

@@ -10,9 +10,10 @@ use axum::Json;
 use axum::extract::Path;
 use serde::Serialize;
 use std::collections::BTreeMap;
-use tidegate_history::{Found, OUTCOMES, Search, Segment};
+use tidegate_history::internal::ALL_OUTCOMES;
+use tidegate_history::{Found, Search, Segment};
 use tidegate_http::Problem;
-use tidegate_model::record::Exit;
+use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{CustomerId, TenantId, Timestamp};
 use tidegate_node::node::TaskData;
 use tidegate_store::auth::Permission;
@@ -20,6 +21,7 @@ use utoipa::ToSchema;
 
 /// Contacts on a page.
 const PAGE_MAX: u64 = 1_000;
+const DIRECTIONS: [Direction; 3] = [Direction::Inbound, Direction::Outbound, Direction::Internal];
 
 /// A page of past contacts, newest first.
 #[derive(Serialize, ToSchema)]
@@ -27,7 +29,7 @@ pub(in crate::http) struct HistoryPage {
     contacts: Vec<PastContact>,
     /// Pass as `after` to get the next page; null at the end. A page may be short or empty and still have a next one.
     next: Option<String>,
-    /// False while the history is behind the node.
+    /// False while the history or its search index is behind the node.
     current: bool,
 }
 
@@ -56,8 +58,16 @@ struct PastContact {
     ended_ms: Option<u64>,
     /// How it ended.
     outcome: Option<&'static str>,
-    /// With `refused` or `cancelled`: why.
+    /// With `refused`, `cancelled` or `not_connected`: why.
     reason: Option<String>,
+    /// `inbound`, `outbound` or `internal`.
+    direction: &'static str,
+    /// The ended contact whose matter it continues: decimal string.
+    reopens: Option<String>,
+    /// Whether it began as a call.
+    call: bool,
+    /// Whether it ended because its customer was answered and wrote no more.
+    closed_by_timer: bool,
     /// The last agent who had it: decimal string.
     agent: Option<String>,
     agent_name: Option<String>,
@@ -138,10 +148,11 @@ pub(super) fn operations() -> Vec<Op> {
         .named("history", "searchHistory", "Search past contacts")
         .says("`from` and `to` apply to a contact's beginning. `q` and `items` also need the permission to read transcripts.")
         .needs(Permission::ReadFloor)
-        .query("q", shape::any_text(), "Words in English or Chinese that all occur in an ended contact's messages or file names.")
+        .query("q", shape::any_text(), "Words and numbers that all occur in a contact's messages, senders or file names.")
         .query("conversation", shape::path_parameter("conversation").0, "Only this conversation.")
         .query("reference", shape::any_text(), "Only ended contacts with this reference.")
-        .query("outcome", shape::words(&OUTCOMES.map(Exit::slug)), "Only contacts that ended in this way.")
+        .query("outcome", shape::words(&ALL_OUTCOMES.map(Exit::slug)), "Only contacts that ended in this way.")
+        .query("direction", shape::words(&DIRECTIONS.map(Direction::slug)), "Only contacts of this direction.")
         .query("items", shape::switch(), "Include each contact's transcript.")
         .query("after", shape::pattern(shape::decimal(u64::MAX)), "`next` of the previous page.")
         .query("max", shape::integer(1, PAGE_MAX), "Contacts on a page; the default is 50.")
@@ -157,9 +168,11 @@ pub(super) fn operations() -> Vec<Op> {
 }
 
 async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<HistoryPage>, Problem> {
-    let known =
-        [&FILTERS[..], &["q", "customer", customers::FORM, "conversation", "reference", "outcome", "items", "after", "max"]]
-            .concat();
+    let known = [
+        &FILTERS[..],
+        &["q", "customer", customers::FORM, "conversation", "reference", "outcome", "direction", "items", "after", "max"],
+    ]
+    .concat();
     let (tenant, query) = asked.read_at(&tenant, &known)?;
     let (mut wanted, zone) = (Search::default(), zone(&query)?);
     (wanted.text, wanted.with_items) = (query.text("q")?.filter(|text| !text.trim().is_empty()), query.switch("items")?);
@@ -170,7 +183,8 @@ async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<History
     let readings = customers::in_query(tenant, &query)?;
     wanted.conversation = query.value("conversation").map(checks::conversation).transpose()?;
     wanted.reference = query.text("reference")?;
-    wanted.outcome = query.choice("outcome", &OUTCOMES.map(|exit| (exit.slug(), exit)))?;
+    wanted.outcome = query.choice("outcome", &ALL_OUTCOMES.map(|exit| (exit.slug(), exit)))?;
+    wanted.direction = query.choice("direction", &DIRECTIONS.map(|direction| (direction.slug(), direction)))?;
     wanted.ids = Some(query.after()?).filter(|after| *after > 0).map(|after| 0..after);
     wanted.max = query.integer("max", 1..=PAGE_MAX, 50)? as usize;
     let context = Context::read(&asked.api, tenant).await?;
@@ -219,13 +233,14 @@ async fn page(
     with_attributes: bool,
 ) -> Result<HistoryPage, Problem> {
     api.read_history(tenant, move |history| {
+        let is_indexed = (wanted.text.is_none() && wanted.reference.is_none()) || history.index_all(tenant);
         let (found, next) = history.search(tenant, &wanted)?;
         let row = |found: Found| {
             let items = wanted.with_items.then(|| transcript_rows(Some(history), tenant, found.items.iter(), &context.names));
             PastContact { items, ..row(found, &context, with_attributes) }
         };
         let (contacts, next) = (found.into_iter().map(row).collect(), next.map(|next| next.0.to_string()));
-        Ok(HistoryPage { contacts, next, current: context.is_current })
+        Ok(HistoryPage { contacts, next, current: context.is_current && is_indexed })
     })
     .await
 }
@@ -269,6 +284,10 @@ fn row(Found { contact, segments, snippet, data, .. }: Found, context: &Context,
         wrap_up_ms: contact.wrap_up.0,
         transfers: contact.transfers,
         disposition: name(contact.disposition.0),
+        direction: contact.direction.slug(),
+        reopens: (!contact.reopens.is_none()).then(|| contact.reopens.0.to_string()),
+        call: contact.is_call,
+        closed_by_timer: contact.is_closed_by_timer,
         automation: contact.automation(),
         survey: contact.answers.iter().flatten().map(|word| (word.question().slug(), word.value())).collect(),
         returned_ms: ms(contact.returned_at),

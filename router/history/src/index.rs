@@ -1,0 +1,258 @@
+//! Writes the search index: for each contact, the keyed hashes of its words.
+//!
+//! A contact is indexed in the transaction that ends it. What would slow the projector down goes through a queue, which is a range of
+//! rows in `progress`: open contacts, contacts with e-mails, whose stored files must be read, and the contacts of earlier releases.
+//! [`History::index_due`] works the queue off in the background, and [`History::index_all`] before a search.
+
+use crate::rows::conversation_of;
+use crate::sql::{Db, Dialect, params};
+use crate::words::{Hashes, Term, Text, hashes_text};
+use crate::{Error, History, Shared};
+use serde_json::Value as Json;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+use tidegate_model::file::FileHash;
+use tidegate_model::output::Item;
+use tidegate_model::port::TranscriptItem;
+use tidegate_model::{ContactId, ConversationId, Millis, TenantId, Timestamp};
+
+/// The contacts of a tenant are numbered below this in the index.
+const CONTACTS_MAX: u64 = 1 << 32;
+/// An open contact is indexed in the background at most once in this time, however many messages it gets.
+const OPEN_DELAY: Millis = Millis(60_000);
+/// Queued contacts in one transaction.
+const BATCH: u64 = 16;
+/// How long one round in the background, and one search, work on the queue.
+const ROUND: Duration = Duration::from_millis(250);
+const BEFORE_SEARCH: Duration = Duration::from_secs(2);
+/// The newest e-mails of a contact that are read in full, and the part of each.
+const MAILS_MAX: usize = 32;
+const MAIL_BYTES_MAX: usize = 128 << 10;
+/// A contact with so many hashes gets no more from e-mails.
+const HASHES_MAX: usize = 50_000;
+/// The task in `progress` for indexing earlier contacts again; those below its id remain. Rename it when the tokens change.
+const REINDEX: &str = "search 2";
+/// Adds a row to `progress`. One that is there keeps its time, and is locked.
+const ENQUEUE: &str = "INSERT INTO progress VALUES (?1, ?2, ?3, ?4) ON CONFLICT (tenant, task) DO UPDATE SET id = excluded.id";
+
+type Place = (ContactId, ConversationId);
+/// The hashes of the e-mails that have been read.
+type Mails = BTreeMap<FileHash, Hashes>;
+
+pub(crate) fn row_id(tenant: TenantId, contact: u64) -> u64 {
+    u64::from(tenant.0) << 32 | contact.min(CONTACTS_MAX - 1)
+}
+
+/// A contact's row in the queue. Letters and digits alone sort alike under every collation.
+fn task(contact: u64) -> String {
+    format!("index{contact:010}")
+}
+
+/// The logged text of an item that a search looks at.
+pub(crate) fn text_of(item: &TranscriptItem) -> Option<String> {
+    match item.item {
+        _ if item.body.is_empty() || item.is_erased() => None,
+        Item::Address | Item::Mail { .. } | Item::Recording { .. } => None,
+        // The names of attributes would match every contact.
+        Item::Annotated { .. } => {
+            let text = String::from_utf8_lossy(&item.body);
+            Some(text.lines().filter_map(|line| line.rsplit('\t').next()).collect::<Vec<_>>().join(" "))
+        }
+        Item::TaskData { .. } => serde_json::from_slice(&item.body).ok().as_ref().map(values_of),
+        _ if item.item.is_file() => item.file().map(|file| file.name.to_owned()),
+        _ => Some(String::from_utf8_lossy(&item.body).into_owned()),
+    }
+}
+
+fn values_of(json: &Json) -> String {
+    match json {
+        Json::String(text) => format!("{text} "),
+        Json::Number(number) => format!("{number} "),
+        Json::Array(values) => values.iter().map(values_of).collect(),
+        Json::Object(members) => members.values().map(values_of).collect(),
+        Json::Null | Json::Bool(_) => String::new(),
+    }
+}
+
+pub(crate) fn reference_of(item: &TranscriptItem) -> Option<String> {
+    let Item::TaskData { .. } = item.item else { return None };
+    serde_json::from_slice::<Json>(&item.body).ok()?["reference"].as_str().map(str::to_owned)
+}
+
+fn enqueue(db: &mut Db, tenant: TenantId, contacts: impl Iterator<Item = u64>, due: Timestamp) -> Result<(), Error> {
+    db.run_all(ENQUEUE, &contacts.map(|contact| params![tenant.0, task(contact), due, contact]).collect::<Vec<_>>())
+}
+
+/// Queues the open contacts that have a body from before `before`, so that its hashes leave the index.
+pub(crate) fn enqueue_expired(db: &mut Db, tenant: TenantId, content: &str, before: Timestamp) -> Result<(), Error> {
+    let sql = "SELECT id FROM contact c WHERE tenant = ?1 AND ended_ms IS NULL AND began_ms + 0 < ?3
+               AND EXISTS (SELECT 1 FROM item i WHERE i.tenant = ?1 AND i.contact = c.id AND i.content = ?2 AND i.at_ms < ?3)";
+    let contacts = BTreeSet::from_iter(db.all(sql, params![tenant.0, content, before], |row| row.int(0))?);
+    enqueue(db, tenant, contacts.into_iter(), Timestamp(0))
+}
+
+/// What the index has of each contact.
+fn stored_hashes(db: &mut Db, tenant: TenantId, contacts: &[Place]) -> Result<Vec<Hashes>, Error> {
+    let tokens = if db.dialect() == Dialect::Sqlite { "tokens" } else { "array_to_string(tokens, ' ')" };
+    let sets: Vec<_> = contacts.iter().map(|(contact, _)| params![row_id(tenant, contact.0)]).collect();
+    let mut stored = vec![Hashes::new(); contacts.len()];
+    db.each(&format!("SELECT {tokens} FROM search WHERE rowid = ?1"), &sets, &mut |place, row| {
+        stored[place] = row.text(0).split(' ').filter_map(|hash| hash.parse().ok()).collect();
+    })?;
+    Ok(stored)
+}
+
+/// Writes the entries with these row ids. `replaces` says that some of them exist.
+fn write_entries(db: &mut Db, entries: &[(u64, Hashes)], replaces: bool) -> Result<(), Error> {
+    // FTS5 would keep a replaced entry, behind a mark, until it next merges. A later erasure could not reach it there.
+    let is_marked = replaces && db.dialect() == Dialect::Sqlite;
+    let secure =
+        |db: &mut Db, is_on: u8| db.script(&format!("INSERT INTO search (search, rank) VALUES ('secure-delete', {is_on})"));
+    if is_marked {
+        secure(db, 1)?;
+    }
+    let (empty, full): (Vec<_>, Vec<_>) = entries.iter().partition(|(_, hashes)| hashes.is_empty());
+    db.run_all("DELETE FROM search WHERE rowid = ?1", &empty.iter().map(|(id, _)| params![*id]).collect::<Vec<_>>())?;
+    let sql = match db.dialect() {
+        Dialect::Sqlite => "INSERT OR REPLACE INTO search (rowid, tokens) VALUES (?1, ?2)",
+        Dialect::Postgres => {
+            "INSERT INTO search VALUES (?1, string_to_array(?2, ' ')::integer[]) ON CONFLICT (rowid) DO UPDATE SET tokens = excluded.tokens"
+        }
+    };
+    db.run_all(sql, &full.iter().map(|(id, hashes)| params![*id, hashes_text(hashes)]).collect::<Vec<_>>())?;
+    if is_marked { secure(db, 0) } else { Ok(()) }
+}
+
+impl Shared {
+    pub fn search_key(&self, tenant: TenantId) -> [u8; 32] {
+        *blake3::keyed_hash(&self.search_key, &tenant.0.to_le_bytes()).as_bytes()
+    }
+
+    /// The e-mails among a contact's items that are searched in full, newest first. They drop out when messages or files expire.
+    pub fn mails_of<'a>(&self, tenant: TenantId, items: &'a [TranscriptItem]) -> Vec<(&'a TranscriptItem, FileHash)> {
+        let is_searched = |item: &&TranscriptItem| {
+            matches!(item.item, Item::Mail { .. }) && item.at >= self.expired_before(tenant, &Item::FromCustomer)
+        };
+        items.iter().rev().filter(is_searched).filter_map(|item| Some((item, item.file()?.hash))).take(MAILS_MAX).collect()
+    }
+
+    /// What is searched of an e-mail; none if it cannot be read just now.
+    pub fn mail_text(&self, tenant: TenantId, item: &TranscriptItem) -> Option<String> {
+        let mut text = self.host.mail_text(tenant, item)?;
+        text.truncate(text.floor_char_boundary(MAIL_BYTES_MAX));
+        Some(text)
+    }
+
+    /// Brings the entries of these contacts up to what can be read of them now; one with e-mails is queued for that. Returns those
+    /// whose bodies are all erased or expired.
+    pub fn index(&self, db: &mut Db, tenant: TenantId, contacts: &[Place]) -> Result<Vec<ContactId>, Error> {
+        self.index_with(db, tenant, contacts, &[], None)
+    }
+
+    /// As [`Self::index`], and queues the `open` contacts. With `mails`, it is the queue that is being worked off.
+    pub fn index_with(
+        &self,
+        db: &mut Db,
+        tenant: TenantId,
+        contacts: &[Place],
+        open: &[ContactId],
+        mails: Option<&Mails>,
+    ) -> Result<Vec<ContactId>, Error> {
+        // The rows in the queue are also locks: nodes that share a database take turns on a contact, and lock in one order.
+        let (now, key) = (self.host.now(tenant), self.search_key(tenant));
+        let all: BTreeSet<u64> = contacts.iter().map(|(contact, _)| contact).chain(open).map(|contact| contact.0).collect();
+        enqueue(db, tenant, all.into_iter(), now + OPEN_DELAY)?;
+        let (items, stored) = (self.items_of(db, tenant, contacts, true)?, stored_hashes(db, tenant, contacts)?);
+        let (mut erased, mut done, mut later, mut entries, mut replaces) = (Vec::new(), Vec::new(), Vec::new(), Vec::new(), false);
+        for (((contact, _), items), stored) in contacts.iter().zip(items).zip(stored) {
+            erased.extend((!items.is_empty() && items.iter().all(TranscriptItem::is_erased)).then_some(*contact));
+            let read: Vec<_> = self.mails_of(tenant, &items).iter().map(|(_, hash)| mails?.get(hash)).collect();
+            if read.iter().all(Option::is_some) {
+                done.push(params![tenant.0, task(contact.0)]);
+            } else if mails.is_some() {
+                later.push(params![tenant.0, task(contact.0), now + OPEN_DELAY]);
+            } else {
+                later.push(params![tenant.0, task(contact.0), now]);
+                continue;
+            }
+            // Only erasure and expiry take hashes away, and not a key or a file that is out of reach for a moment.
+            let starts_anew = items.is_empty() || items.iter().any(TranscriptItem::is_erased);
+            let mut hashes = if starts_anew { Hashes::new() } else { stored.clone() };
+            items.iter().filter_map(text_of).for_each(|text| Text::new(&text).hash(&key, &mut hashes));
+            items.iter().filter_map(reference_of).for_each(|reference| Term::reference(&reference).hash(&key, true, &mut hashes));
+            for mail in read.into_iter().flatten() {
+                if hashes.len() < HASHES_MAX {
+                    hashes.extend(mail);
+                }
+            }
+            if hashes != stored {
+                replaces |= !stored.is_empty();
+                entries.push((row_id(tenant, contact.0), hashes));
+            }
+        }
+        write_entries(db, &entries, replaces)?;
+        db.run_all("UPDATE progress SET at_ms = ?3 WHERE tenant = ?1 AND task = ?2", &later)?;
+        db.run_all("DELETE FROM progress WHERE tenant = ?1 AND task = ?2", &done).map(|()| erased)
+    }
+}
+
+impl History {
+    /// Indexes everything that is queued, so that a search finds the newest messages. False if that takes too long or fails. Blocking.
+    pub fn index_all(&self, tenant: TenantId) -> bool {
+        self.work_off(tenant, Timestamp(i64::MAX.cast_unsigned()), Instant::now() + BEFORE_SEARCH) == Ok(true)
+    }
+
+    /// Does a short round of indexing: the queued contacts that are due, and then those that an earlier release indexed. Blocking.
+    ///
+    /// # Errors
+    /// The database cannot be written.
+    pub fn index_due(&self, tenant: TenantId) -> Result<(), Error> {
+        let (now, until) = (self.shared.host.now(tenant), Instant::now() + ROUND);
+        while self.work_off(tenant, now, until)? && self.enqueue_earlier(tenant)? {}
+        Ok(())
+    }
+
+    /// Queues some of the contacts that were there when this release first ran, newest first. False if none are left.
+    fn enqueue_earlier(&self, tenant: TenantId) -> Result<bool, Error> {
+        let below =
+            self.read(|db| db.int("SELECT id FROM progress WHERE tenant = ?1 AND task = ?2", params![tenant.0, REINDEX]))?;
+        if below == Some(0) {
+            return Ok(false);
+        }
+        self.shared.write(|db| {
+            let sql = "SELECT id FROM contact WHERE tenant = ?1 AND id < ?2 ORDER BY id DESC LIMIT ?3";
+            let contacts = db.all(sql, params![tenant.0, below.unwrap_or(CONTACTS_MAX), BATCH], |row| row.int(0))?;
+            enqueue(db, tenant, contacts.iter().rev().copied(), Timestamp(0))?;
+            db.run(ENQUEUE, params![tenant.0, REINDEX, 0_u64, contacts.last().copied().unwrap_or(0)]).map(|()| true)
+        })
+    }
+
+    /// Goes once through the queued contacts that are due by `due`, newest first. False if the time ran out.
+    fn work_off(&self, tenant: TenantId, due: Timestamp, until: Instant) -> Result<bool, Error> {
+        let sql = "SELECT p.id, c.conversation FROM progress p LEFT JOIN contact c ON c.tenant = ?1 AND c.id = p.id
+                   WHERE p.tenant = ?1 AND p.task > 'index' AND p.task < ?2 AND p.at_ms <= ?3 ORDER BY p.task DESC LIMIT ?4";
+        let (shared, key, mut below) = (&*self.shared, self.shared.search_key(tenant), CONTACTS_MAX);
+        while Instant::now() < until && shared.host.has_keys() {
+            let (contacts, items) = self.read(|db| {
+                let place = |row: &dyn crate::sql::Row| (ContactId(row.int(0)), conversation_of(row.text(1)));
+                let contacts = db.all(sql, params![tenant.0, task(below), due, BATCH], place)?;
+                shared.items_of(db, tenant, &contacts, true).map(|items| (contacts, items))
+            })?;
+            if contacts.is_empty() {
+                return Ok(true);
+            }
+            // Files are read outside any transaction, and a batch ends early when that takes long.
+            let (mut mails, mut taken) = (Mails::new(), 0);
+            while taken < contacts.len() && (taken == 0 || Instant::now() < until) {
+                for (item, file) in shared.mails_of(tenant, &items[taken]) {
+                    let Some(text) = shared.mail_text(tenant, item) else { continue };
+                    Text::new(&text).hash(&key, mails.entry(file).or_default());
+                }
+                taken += 1;
+            }
+            shared.write(|db| shared.index_with(db, tenant, &contacts[..taken], &[], Some(&mails)))?;
+            below = contacts[taken - 1].0.0;
+        }
+        Ok(false)
+    }
+}

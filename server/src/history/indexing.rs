@@ -1,0 +1,48 @@
+//! Keeps the search index up to date in the background, and reads stored e-mails for it.
+
+use std::time::Duration;
+use tidegate_channels::provider::media::whole;
+use tidegate_email::{Message, Person};
+use tidegate_history::{Database, History};
+use tidegate_model::TenantId;
+use tidegate_model::file::FileHash;
+use tidegate_model::port::{BlobError, Blobs};
+use tidegate_router::node::Cells;
+
+const ROUND: Duration = Duration::from_secs(1);
+
+pub(super) async fn run(history: History, cells: Cells) {
+    let is_own = matches!(history.database(), Database::Sqlite(_));
+    loop {
+        // Nodes that share a database leave this to the leader.
+        let nodes = cells.all().iter().filter(|node| node.is_ready() && (is_own || node.cell().leads()));
+        for tenant in nodes.flat_map(|node| node.residents()).collect::<Vec<_>>() {
+            let history = history.clone();
+            // A failure is the database's, which the projector reports. The contacts stay queued.
+            let _tried_again = tokio::task::spawn_blocking(move || history.index_due(tenant)).await;
+        }
+        tokio::time::sleep(ROUND).await;
+    }
+}
+
+/// A stored e-mail: empty if no node has it, and none if it cannot be read just now.
+pub(super) async fn read_mail(blobs: &dyn Blobs, tenant: TenantId, hash: FileHash) -> Option<Vec<u8>> {
+    match whole(blobs, tenant, hash, u64::MAX).await {
+        Ok(raw) => Some(raw),
+        Err(BlobError::Unknown | BlobError::Damaged) => Some(Vec::new()),
+        Err(_) => None,
+    }
+}
+
+/// The other parties, the subject, the attachments' names and the text. Our own address would match every contact.
+pub(super) fn searchable(raw: &[u8], is_ours: bool) -> String {
+    let message = Message::parse(raw).unwrap_or_else(|_| Message::of_header(raw));
+    let others: Vec<&Person> =
+        if is_ours { message.to.iter().collect() } else { message.from.iter().chain(&message.reply_to).collect() };
+    let mut lines: Vec<String> =
+        others.into_iter().chain(&message.cc).map(|who| format!("{} <{}>", who.name, who.address)).collect();
+    lines.push(message.subject);
+    lines.extend(message.attachments.into_iter().map(|file| file.name));
+    lines.push(message.text);
+    lines.join("\n")
+}
