@@ -56,10 +56,9 @@ fn refused(node: &Node) -> u64 {
 
 /// Whether any file below a directory holds a text.
 fn holds(dir: &Path, text: &str) -> bool {
-    std::fs::read_dir(dir).expect("a directory").map(|entry| entry.expect("an entry").path()).any(|path| {
-        let has_text = |bytes: Vec<u8>| bytes.windows(text.len()).any(|part| part == text.as_bytes());
-        if path.is_dir() { holds(&path, text) } else { std::fs::read(&path).is_ok_and(has_text) }
-    })
+    let status = std::process::Command::new("grep").args(["-rqF", text]).arg(dir).status().expect("grep runs");
+    assert!(matches!(status.code(), Some(0 | 1)), "{status}");
+    status.success()
 }
 
 #[test]
