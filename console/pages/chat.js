@@ -446,7 +446,7 @@ function Page() {
     ${nobody && html`<section class="closed nobody" role="status">${t("nobody")}</section>`}
     ${at === "waiting" && html`<section class="standing" aria-live="polite">
       <strong>${state.standing ? t("waiting-position", { position: state.standing.position, waiting: state.standing.waiting }) : t("waiting")}</strong>
-      <span>${!closed && !nobody && t(...waitWords(state.standing?.wait_ms))}</span><small>${t("wait-kept")}</small>
+      <span>${!closed && t(...waitWords(state.standing?.wait_ms))}</span><small>${t("wait-kept")}</small>
       ${later || html`<button class="plain" id="later" onClick=${() => say("call_back", {})}>${t("answer-later")}</button>`}
     </section>`}
     <ol aria-live="polite" aria-label=${t("log")} tabindex="0">
