@@ -67,8 +67,9 @@ pub struct NodeLedger {
     pub ended: u64,
 }
 
+/// Whether the contact reached an agent. A customer who gives up in that moment is missed.
 pub fn is_served(exit: &str) -> bool {
-    matches!(exit, "served" | "customer_left")
+    matches!(exit, "served" | "customer_left" | "missed")
 }
 
 /// Counts of one ledger.
@@ -144,7 +145,10 @@ pub fn compare(own: &BTreeMap<String, Entry>, node: &NodeLedger, counter: u64, i
         result.node.entry(channel).or_default().add(node);
         let drill_exits = ours.map(|ours| ours.exits.clone()).unwrap_or_default();
         let node_exits: Vec<_> = theirs.records.iter().map(|record| record.exit.clone()).collect();
-        if drill != node || channel == Channel::Web && drill_exits != node_exits || node_exits.iter().any(|exit| exit == "failed") {
+        // A customer who was missed is shown an ordinary end.
+        let is_shown_as = |(shown, exit): (&String, &String)| shown == exit || exit == "missed" && is_served(shown);
+        let were_shown = drill_exits.len() == node_exits.len() && drill_exits.iter().zip(&node_exits).all(is_shown_as);
+        if drill != node || channel == Channel::Web && !were_shown || node_exits.iter().any(|exit| exit == "failed") {
             result.differing += 1;
             if result.differences.len() < LISTED_MAX {
                 result.differences.push(Difference { conversation: id.clone(), drill, node, drill_exits, node_exits });

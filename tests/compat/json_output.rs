@@ -54,6 +54,7 @@ async fn released_json_keys_are_still_printed() {
     let (mut page, mut desk) = (node.customer().await, node.desk("Lin").await);
     let claim = meet(&mut page, &mut desk).await;
     soon("a message", page.send_text("hello")).await;
+    soon("an answer", desk.send_text(&claim.claim, "hello")).await;
     soon("the end", desk.end(&claim.claim)).await;
     drop((page, desk));
     assert!(node.terminate().0.success());

@@ -480,8 +480,10 @@ pub(super) fn command_shape() -> RefOr<Schema> {
         act(&["transfer"], vec![("claim", true, id()), ("to", true, shape::one_of(to))]),
         act(&["pick", "assign"], vec![("conversation", true, shape::path_parameter("conversation").0)]),
         act(&["leaves_at"], vec![("at_ms", true, shape::integer(0, TIME_MAX_MS.unsigned_abs()))]),
-        act(&["snooze"], vec![("claim", true, id()), ("for_ms", false, snooze_ms)]),
-        act(&["snooze"], vec![("claim", true, id()), ("until", true, shape::line(1, TIME_BYTES_MAX))]),
+        act(
+            &["snooze"],
+            vec![("claim", true, id()), ("for_ms", false, snooze_ms), ("until", false, shape::line(1, TIME_BYTES_MAX))],
+        ),
         act(&["take"], vec![("conversation", true, shape::path_parameter("conversation").0), ("contact", true, id())]),
         act(&["close"], vec![("claim", true, id()), ("reason", true, shape::words(&CLOSE_REASONS))]),
         act(&["away"], vec![("away", true, shape::switch())]),
