@@ -110,7 +110,7 @@ pub struct Metrics {
     pub cancelled: u64,
     /// Offered contacts that ended without a reply to the customer.
     pub missed: u64,
-    /// Callers who hung up in a keypad menu.
+    /// Calls abandoned in a keypad menu.
     pub abandoned_in_menu: u64,
     /// Contacts that agents began.
     pub outbound: u64,

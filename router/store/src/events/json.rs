@@ -157,7 +157,7 @@ fn data(event: &Event, names: &Names, body: &Body) -> Value {
         Fact::ContactOpened { contact, direction, reopens, .. } => {
             json!({ "contact": id(contact.0), "direction": direction.slug(), "reopens": some(reopens.0) })
         }
-        Fact::ContactPending { n, seat, until, .. } => json!({ "n": n, "seat": id(seat.0), "until_ms": ms(until) }),
+        Fact::ContactPending { n, seat, until, .. } => json!({ "n": n, "seat": id(seat.0), "snoozed_until_ms": ms(until) }),
         Fact::ContactWoken { n, why, since, .. } => json!({ "n": n, "why": why.slug(), "waiting_since_ms": since.0 }),
         Fact::Ping => json!({}),
     };

@@ -28,7 +28,7 @@ fn data(kind: &str) -> Option<Record> {
         "conversation.flagged" => item().texts("rule? severity").with("messages", array(whole())),
         "contact.began" => task().integers("n").texts("contact"),
         "contact.opened" => task().texts("contact direction reopens?"),
-        "contact.pending" => task().integers("n until_ms?").texts("seat"),
+        "contact.pending" => task().integers("n snoozed_until_ms?").texts("seat"),
         "contact.woken" => task().integers("n waiting_since_ms").texts("why"),
         "contact.queued" => task().integers("n").texts("queue?"),
         "contact.escalated" => task().texts("contact queue? step_name?").integers("step"),

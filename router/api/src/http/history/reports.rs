@@ -100,7 +100,7 @@ const OF_OUTCOMES: [Column; 6] = [
 
 const OF_DIRECTIONS: [Column; 9] = [
     ("missed", "Offered contacts whose customer wrote and got no reply from their agent.", Count(|m| m.missed)),
-    ("abandoned_in_menu", "Callers who hung up in a keypad menu. They count towards no rate.", Count(|m| m.abandoned_in_menu)),
+    ("abandoned_in_menu", "Calls abandoned in a keypad menu. They count towards no rate.", Count(|m| m.abandoned_in_menu)),
     ("internal", "Contacts that a bounce, a third party or a reopening began. They are not offered.", Count(|m| m.internal)),
     ("outbound", "Contacts that agents began. They are not offered.", Count(|m| m.outbound)),
     (
