@@ -298,7 +298,8 @@ fn one_late_opening_is_not_forecast_again_but_new_hours_are() {
     }
     for is_late in [(|day| day >= 77) as fn(i64) -> bool, |day| day >= 70 && day % 7 == 3] {
         let (thursday, _, notes) = forecast(is_late);
-        assert!(thursday.as_f64() > Some(1_800.0) && notes == "[]", "{thursday} {notes}");
+        assert!(thursday.as_f64() > Some(1_800.0) && !notes.contains("one-offs"), "{thursday} {notes}");
+        assert!(notes.contains("The opening hours changed on 2026-05-1"), "{notes}");
     }
 }
 
@@ -349,4 +350,130 @@ fn after_call_work_is_part_of_the_handle_time_or_its_absence_is_named() {
     let header = "Enqueue timestamp,Connected to agent timestamp,Disconnect timestamp,ACW end timestamp";
     let dir = with_file(&format!("{header}\n{}", (2..30).map(call).collect::<String>()));
     assert_near(&json_of(&dir, "capacity ./in.csv --weeks 1")["queues"][0]["aht_s"], 300.0, 0.5);
+}
+
+#[test]
+fn calls_stay_calls_in_a_forecast_and_in_capacity() {
+    let of = |channel: &str| {
+        daily("2026-03-02", 28, |_| 400).lines().skip(1).map(|row| format!("{row},{channel},300\n")).collect::<String>()
+    };
+    let deferred = "--deferred --target 90/8h --open Mon-Fri09:00-17:00";
+    for rows in [of("voice"), of("voice") + of("email").as_str()] {
+        let dir = with_file(&format!("date,calls,channel,aht\n{rows}"));
+        run(&dir, "forecast ./in.csv -o ./ahead.csv").ends(0, &[]);
+        for line in [
+            "staff ./ahead.csv --concurrency 3".to_owned(),
+            format!("staff ./ahead.csv {deferred}"),
+            format!("capacity ./in.csv {deferred}"),
+        ] {
+            run(&dir, &line).ends(3, &["the file has calls"]);
+        }
+        if rows.contains("email") {
+            assert_near(&json_of(&dir, &format!("staff ./ahead.csv {deferred} --where channel=email"))["offered"], 2_800.0, 1.0);
+        }
+    }
+}
+
+#[test]
+fn a_forecast_moves_the_date_of_the_scenarios_plan() {
+    let dir = with_file(&half_hours(|_, half| (18..34).contains(&half)));
+    let scenario = r#"name = "day"
+length = "8h"
+start = "09:00"
+grid = "30min"
+within = "20s"
+replications = 10
+policy_text = """
+name = "one queue"
+default_queue = "all"
+default_class = "regular"
+class = [{ name = "regular" }]
+queue = [{ name = "all", overdue_after = "10min", step = [{ name = "own" }] }]
+"""
+[[demand]]
+name = "all"
+arrivals = { grid = "8h", contacts = [80] }
+handle = { kind = "exponential", mean = "300s" }
+patience = { kind = "exponential", mean = "3min" }
+[[group]]
+name = "agents"
+staffing = { agents = 3 }
+[plan]
+begins = "2026-01-05T09:00+01:00"
+interval = "2h"
+[[plan.target]]
+served_within = 0.8
+"#;
+    fs::write(dir.path().join("day.toml"), scenario).expect("written");
+    for (zone, begins) in [("", "2026-05-26T09:00+01:00"), ("--zone Europe/Berlin", "2026-05-26T09:00+02:00")] {
+        let out =
+            run(&dir, &format!("forecast ./in.csv --scenario ./day.toml --begin 2026-05-26 -o ./new.toml {zone}")).ends(0, &[]).out;
+        assert!(fs::read_to_string(dir.path().join("new.toml")).expect("written").contains(begins), "{out}");
+        assert_eq!(out.contains("give --zone"), zone.is_empty(), "{out}");
+    }
+}
+
+#[test]
+fn empty_days_of_open_weekdays_are_named_and_left_out() {
+    let first = DayNumber::of_date("2026-03-02").expect("a date").0;
+    let history = |is_empty: &dyn Fn(i64) -> bool| {
+        with_file(&daily("2026-03-02", 84, |day| if day.weekday() < 5 && !is_empty(day.0 - first) { 400 } else { 0 }))
+    };
+    for (empty, date) in [(77..84, "2026-05-22"), (63..84, "2026-05-22"), (66..67, "2026-05-07")] {
+        let dir = history(&|day| empty.contains(&day));
+        let (found, planned) =
+            (json_of(&dir, "forecast ./in.csv"), json_of(&dir, "capacity ./in.csv --weeks 1 --aht 300 --open-hours 8"));
+        assert_eq!(found["series"][0]["days"][0]["date"], "2026-05-25");
+        (0..5).for_each(|day| assert_near(&found["series"][0]["days"][day]["expected"], 400.0, 1.0));
+        assert_near(&planned["weeks"][0]["contacts"], 2_000.0, 5.0);
+        assert!(found["notes"].to_string().contains(date) && planned["notes"] == found["notes"], "{}", found["notes"]);
+    }
+    let friday = |weeks: i64| json_of(&history(&|day| day % 7 == 4 && day >= 84 - 7 * weeks), "forecast ./in.csv");
+    let (closing, closed) = (friday(3), friday(4));
+    assert!(closing["notes"][0].as_str().expect("a note").contains("hours changed on 2026-05-08"), "{}", closing["notes"]);
+    assert_eq!(json!([closed["series"][0]["days"][4]["expected"], closed["notes"]]), json!([0.0, []]));
+}
+
+#[test]
+fn one_saturday_in_a_short_log_is_named() {
+    let log = |saturday: u32| {
+        let days = [2..7, 9..14, 16..21, saturday..saturday + 1];
+        with_file(&days.map(|days| call_log(days, |agent| ("", format!("a{agent}")))).concat())
+    };
+    let dir = log(21);
+    for command in ["staff ./in.csv --no-simulation", "calibrate ./in.csv"] {
+        assert!(run(&dir, command).ends(0, &[]).out.contains("rests on only 1 of 3 weeks"), "{command}");
+    }
+    let found = json_of(&dir, "forecast ./in.csv");
+    assert_near(&found["series"][0]["days"][6]["expected"], 0.0, 0.0);
+    assert!(found["notes"].to_string().contains("left out: 2026-03-21"), "{}", found["notes"]);
+    let notes = json_of(&log(14), "forecast ./in.csv")["notes"].to_string();
+    assert!(notes.contains("Only one day of its weekday had contacts: 2026-03-14"), "{notes}");
+}
+
+#[test]
+fn a_subtotal_is_no_queue() {
+    let report = |name: &str| {
+        with_file(&format!(
+            "Start,Queue,Calls,AHT\n2026-09-14 10:00,a,60,180\n2026-09-14 10:00,b,40,180\n2026-09-14 10:00,{name},100,180\n"
+        ))
+    };
+    let staff = "staff ./in.csv --interval 30 --no-simulation";
+    for name in ["Subtotal", "Sales Sub-total", "Summe", "小计", "售后 汇总"] {
+        assert_eq!(json_of(&report(name), staff)["offered"], 100.0, "{name}");
+    }
+    run(&report("Sales Total"), staff).ends(3, &["the sum of the other queues"]);
+}
+
+#[test]
+fn doubtful_hours_thresholds_and_backlog_days_are_refused_or_named() {
+    let dir = with_file(&daily("2026-03-02", 5, |_| 200));
+    let line = "./in.csv --aht 6min --deferred --target 90/8h --open Mon-Fri9-17";
+    for command in ["staff", "capacity"] {
+        run(&dir, &format!("{command} {}", line.replace("-17", "-5"))).ends(2, &["09:00-17:00", "09:00-05:00"]);
+        run(&dir, &format!("{command} {}", line.replace("8h", "10min"))).ends(3, &["90/4h"]);
+    }
+    run(&dir, &format!("staff {line} --backlog 500 --backlog-days 20")).ends(3, &["only 5 open day(s)"]);
+    let dir = with_file("Time,Calls,AHT\n11:30,100,300\n12:00,100,300\n12:30,100,300\n1:00,100,300\n1:30,100,300\n");
+    assert!(run(&dir, "staff ./in.csv --no-simulation").ends(0, &[]).out.contains("1:00 is at night"));
 }

@@ -13,10 +13,11 @@ use anyhow::{Context, anyhow};
 use std::fmt::Write;
 use tidegate_server::ai::{AiConfig, trust};
 use tidegate_server::config::{self, Environment};
+use tidegate_sim::calibrate::contact::WEEKDAYS;
 use tidegate_sim::calibrate::machines::{FittedIntent, FittedMachines, Watch};
 use tidegate_sim::calibrate::read::{ReadReport, from_records};
 use tidegate_sim::calibrate::scenario::{ordinary_day, ordinary_week};
-use tidegate_sim::calibrate::{Calibration, Estimate, FittedClass, Tally, calibrate};
+use tidegate_sim::calibrate::{Calibration, DayNumber, Estimate, FittedClass, Tally, calibrate};
 use tidegate_sim::kernel::Streams;
 
 pub fn run(args: &Calibrate, environment: &Environment, lang: Lang) -> Result<(), Failure> {
@@ -29,13 +30,14 @@ pub fn run(args: &Calibrate, environment: &Environment, lang: Lang) -> Result<()
     let client = Client::of(&args.node, args.tenant, lang)?;
     let of_node = client.map(|client| read_history(&client, args, &mut tally, &mut watch, lang)).transpose()?;
     let readers = Readers::of(&args.records);
-    let (report, input) = match of_node {
+    let (report, mut input) = match of_node {
         Some(read) => (readers.merged([Ok(read)], &args.log, lang)?, Input::default()),
         None => readers.calls(&args.records, &args.log, &args.states, &mut tally, &mut watch, lang)?,
     };
     readers.fits();
     let fitted = calibrate(tally, interval_s, report, &Streams::seeded(args.seed)).map_err(|error| Failure::Input(error.into()))?;
     drop(readers);
+    note_rare_weekdays(&fitted, &mut input);
     if let Some(path) = &args.output {
         let scenario = match args.weekday {
             None if args.week => ordinary_week(&fitted),
@@ -91,6 +93,25 @@ fn read_history(
 fn requests_per_minute(agents: &[AiConfig]) -> u32 {
     let limits = || agents.iter().map(|ai| ai.agent.limits.requests_per_minute);
     if limits().any(|limit| limit == 0) { 0 } else { limits().fold(0, u32::saturating_add) }
+}
+
+/// Names the weekdays that had contacts in at most half of the log's weeks, since they are fitted like any other.
+pub(super) fn note_rare_weekdays(fitted: &Calibration, input: &mut Input) {
+    /// A day with fewer contacts has only stray ones.
+    const CONTACTS_MIN: f64 = 20.0;
+    let Some((from, until)) = DayNumber::of_date(&fitted.from).zip(DayNumber::of_date(&fitted.until)) else { return };
+    let most = fitted.arrivals.rates.iter().map(|rates| rates.days).max().unwrap_or(0);
+    for rates in fitted.arrivals.rates.iter().filter(|rates| rates.mean.iter().sum::<f64>() >= CONTACTS_MIN) {
+        let (days, weeks) =
+            (rates.days, (from.0..=until.0).filter(|day| DayNumber(*day).weekday() == rates.weekday).count() as u64);
+        if 2 * days <= weeks.min(most) {
+            let (english, chinese) = (WEEKDAYS[rates.weekday], ["一", "二", "三", "四", "五", "六", "日"][rates.weekday]);
+            input.assume(
+                format!("{english} is a regular working day, although it rests on only {days} of {weeks} weeks; if that was a one-off, remove its rows"),
+                format!("周{chinese}按常规营业日处理，但 {weeks} 周中只有 {days} 周可作依据；若属偶发，请删除这些行"),
+            );
+        }
+    }
 }
 
 /// The weekday with the most contacts.

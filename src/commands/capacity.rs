@@ -1,11 +1,12 @@
 //! `tidegate capacity`: weekly FTE for up to 18 months and a hiring schedule, from interval or daily history.
 
 use super::columns::aligned;
-use super::forecast::inputs::{add_holidays, one_off_note, read_events};
+use super::forecast::inputs::{add_holidays, irregular_days, read_events};
 use super::forecast::{date, history, text};
 use super::print_json;
 use super::readers::Input;
 use super::staff::files::Format;
+use super::staff::{calls_cannot_wait, channel_of};
 use crate::beside::Beside;
 use crate::cli::{IntervalFile, values};
 use crate::failure::Failure;
@@ -16,6 +17,7 @@ use rust_xlsxwriter::{ExcelDateTime, Workbook, XlsxError};
 use serde_json::json;
 use std::io::Write;
 use std::path::{Path, PathBuf};
+use tidegate_exchange::Channel;
 use tidegate_plan::OpeningHours;
 use tidegate_plan::capacity::{Assumptions, FitError, WEEKS_MAX, Week, Workforce, Workload, add_backlog, plan};
 use tidegate_report::html::visible;
@@ -151,14 +153,27 @@ pub fn run(args: &Capacity, lang: Lang) -> Result<(), Failure> {
         let what = lang.say("this would overwrite the input; choose another name", "这会覆盖输入文件；请换一个文件名");
         return Err(Failure::Input(anyhow!("{}: {what}", path.display())));
     }
-    let (mut history, mut input) = history::read_with_aht(&args.history, &args.read, args.aht.is_some(), lang)?;
+    if args.deferred && args.target.is_some_and(|target| target.within_s < 3_600.0) {
+        return Err(Failure::Input(anyhow!(lang.say(
+            "--target: work that can wait needs a threshold of at least an hour, as in 90/4h",
+            "--target：可延后处理的工作，时限至少为一小时，如 90/4h"
+        ))));
+    }
+    let (mut history, channels, mut input) = history::read_with_aht(&args.history, &args.read, args.aht.is_some(), lang)?;
     history::keep_live(&mut history, &mut input);
+    let is_voice = |id: &str| channel_of(id, channels.get(id).map_or("", String::as_str)) == Some(Channel::Voice);
+    if args.deferred && history.iter().any(|(series, _)| is_voice(&series.id)) {
+        return Err(calls_cannot_wait(lang));
+    }
+    let checked =
+        history.into_iter().map(|(series, handled)| Ok((super::forecast::checked(series, &args.history, args.sparse)?, handled)));
+    let mut history = checked.collect::<Result<history::Queues, Failure>>()?;
     let mut events = args.events.as_deref().map(|path| read_events(path, &args.read, lang)).transpose()?.unwrap_or_default();
     let last = history.iter().filter_map(|(series, _)| series.days.keys().next_back().copied()).max().unwrap_or(DayNumber(0));
     let first = args.begin.unwrap_or(DayNumber(last.0 + 7 - last.weekday() as i64));
     let ahead = first..=DayNumber(first.0 + 7 * i64::from(args.weeks) - 1);
     let mut notes = add_holidays(args.holidays, &mut events, history.iter().map(|(series, _)| series), ahead, lang);
-    notes.extend(one_off_note(history.iter().map(|(series, _)| series), &events, first, lang));
+    notes.extend(irregular_days(history.iter_mut().map(|(series, _)| series), &events, first, true, lang));
     if let Some((name, _)) = args.event_factor.iter().find(|(name, _)| !events.values().any(|event| event == name)) {
         let what = lang.say("is not an event in --events", "不是 --events 中的事件");
         return Err(Failure::Input(anyhow!("--event-factor: “{name}” {what}")));
@@ -166,7 +181,6 @@ pub fn run(args: &Capacity, lang: Lang) -> Result<(), Failure> {
     let (names, given): (Vec<String>, _) = (history.iter().map(|(series, _)| series.id.clone()).collect(), assumptions(args));
     let mut queues = Vec::new();
     for ((series, handled), name) in history.into_iter().zip(&names) {
-        let series = super::forecast::checked(series, &args.history, args.sparse)?;
         queues.push(
             Workload::fit(series, &handled, &events, (first, args.weeks), &given).map_err(|error| refused(name, &error, lang))?,
         );

@@ -60,12 +60,21 @@ impl Sink for History {
 impl History {
     /// One series for each queue and channel, with its handle times.
     pub fn into_series(self) -> Vec<(Series, Handled)> {
-        let channels = |queue: &str| self.queues.keys().filter(|(name, _)| name == queue).count();
         let series = self.queues.iter().map(|((name, channel), queue)| {
-            let id = if channels(name) > 1 { format!("{name}/{channel}") } else { name.clone() };
-            (Series::from_counts(&id, queue.interval_s, queue.by_clock()), queue.handled.clone())
+            (Series::from_counts(&self.id(name, channel), queue.interval_s, queue.by_clock()), queue.handled.clone())
         });
         series.collect()
+    }
+
+    /// The channel of each series that has one, by the series' name.
+    pub fn channels(&self) -> BTreeMap<String, String> {
+        let named = self.queues.keys().filter(|(_, channel)| !channel.is_empty());
+        named.map(|(name, channel)| (self.id(name, channel), channel.clone())).collect()
+    }
+
+    fn id(&self, queue: &str, channel: &str) -> String {
+        let channels = self.queues.keys().filter(|(name, _)| name == queue).count();
+        if channels > 1 { format!("{queue}/{channel}") } else { queue.to_owned() }
     }
 }
 

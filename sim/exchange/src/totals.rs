@@ -4,14 +4,20 @@ use crate::row::{IntervalRow, Measure};
 use crate::table::names::{key, listed};
 use crate::table::{Table, note};
 
-const UNMISTAKABLE: &str =
-    "allqueues allskills allsplits allgroups grandtotal 全部队列 所有队列 全部技能组 所有技能组 合计 总计 汇总";
-/// A real queue may be called so.
-const POSSIBLE: &str = "all total totals overall sum summary combined 全部";
+const UNMISTAKABLE: &str = "allqueues allskills allsplits allgroups grandtotal summe gesamt gesamtsumme gesamtergebnis insgesamt \
+    totalgeneral totalgénéral totalgeral 全部队列 所有队列 全部技能组 所有技能组";
+/// These are as unmistakable after a group's name, as in “Sales Subtotal”.
+const ENDINGS: &str = "subtotal subtotals subtotale subtotaal soustotal zwischensumme 小计 合计 总计 汇总 小計 合計 總計 総計";
+/// A real queue may be called so, or end in “total”.
+const POSSIBLE: &str = "all totals overall sum summary combined totale totaal summa suma alle 全部";
+
+fn is_total(text: &str) -> bool {
+    let name = key(text);
+    listed(UNMISTAKABLE, &name) || ENDINGS.split(' ').any(|ending| name.ends_with(ending))
+}
 
 /// Leaves out the rows with an unmistakable name, if the first rows show other queues too.
 pub(crate) fn leave_out(table: &mut Table<'_>, queue: usize) {
-    let is_total = |text: &str| listed(UNMISTAKABLE, &key(text));
     if table.sample().any(|row| !is_total(row.found(queue))) {
         table.leave_out(queue, note!("the total of all queues", "所有队列的合计"), is_total);
     }
@@ -31,7 +37,7 @@ impl Totals {
     pub fn see(&mut self, row: &IntervalRow) {
         if self.last.0 != row.queue() {
             let name = key(row.queue());
-            self.last = (row.queue().to_owned(), listed(UNMISTAKABLE, &name) || listed(POSSIBLE, &name));
+            self.last = (row.queue().to_owned(), is_total(row.queue()) || listed(POSSIBLE, &name) || name.ends_with("total"));
         }
         let contacts = row.amount(Measure::Offered).or(row.amount(Measure::Handled)).map_or(0.0, |amount| amount.as_f64());
         if self.last.1 {

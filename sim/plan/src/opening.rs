@@ -17,6 +17,8 @@ const WEEKDAYS: [(&str, &str); 7] = [
     ("sunday", "日"),
 ];
 const EXPECTED: &str = "write days and times on quarter hours, such as \"Mon-Fri 09:00-18:00, Sat 10:00-14:00\"";
+const AMBIGUOUS: &str = "these times could be on a 12-hour clock; write 09:00-17:00 for 9 to 5 in the afternoon, or 09:00-05:00 for \
+    hours that end at 5 the next morning";
 
 /// When agents work in a week. Times without days apply to every day, and an end before its start is on the next day.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,8 +79,13 @@ impl FromStr for OpeningHours {
                 days.extend(first..=first + (last + 7 - first) % 7);
             }
             if !times.is_empty() {
+                let is_padded = times.split_once('-').is_some_and(|(_, until)| until.trim().starts_with('0'));
                 let times = times.split_once('-').and_then(|(from, until)| step(from).zip(step(until)));
                 let (from, until) = times.filter(|(from, until)| from != until && *from < 96).ok_or(EXPECTED)?;
+                // `9-5` and `1-5`: a start from 1 to 12, and an end that is earlier or has a single digit.
+                if !is_padded && (4..52).contains(&from) && until < from.max(40) {
+                    return Err(AMBIGUOUS);
+                }
                 for day in if days.is_empty() { (0..7).collect() } else { days.clone() } {
                     let steps = from..if until < from { until + 96 } else { until };
                     steps.for_each(|step| is_open[(day * 96 + step) % (7 * 96)] = true);
@@ -120,6 +127,16 @@ mod tests {
         assert_eq!(hours("0-24"), Some([24.0; 7]));
         for wrong in ["", "Mon-Fri", "9-9", "Mon 9-17, Tue", "Mo 9-17", "9:10-17", "9-25", "9"] {
             assert_eq!(hours(wrong), None, "{wrong}");
+        }
+    }
+
+    #[test]
+    fn times_that_could_be_on_a_twelve_hour_clock_are_refused() {
+        for text in ["Mon-Fri 9-5", "8:30-5:30", "09:00-5:00", "9-12, 1-5", "12-10"] {
+            assert_eq!(text.parse::<OpeningHours>(), Err(AMBIGUOUS), "{text}");
+        }
+        for (text, open) in [("09:00-05:00", 20.0), ("22-6", 8.0), ("0-8", 8.0), ("9-0", 15.0), ("01:00-05:00", 4.0)] {
+            assert_eq!(hours(text), Some([open; 7]), "{text}");
         }
     }
 }

@@ -11,6 +11,7 @@ use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;
 use tidegate_sim::forecast::series::{MAX_DAYS, Series};
+use tidegate_sim::internal::{hours_changed, leave_out_empty_days, lone_days};
 
 /// What the caller says about a history.
 #[derive(Deserialize)]
@@ -68,6 +69,28 @@ impl Past {
     }
 }
 
+/// Leaves out the empty days of open weekdays before `first`, and notes them and whatever else breaks the weekly pattern.
+pub(crate) fn irregular_days(
+    history: &mut [(Series, Handled)],
+    events: &Events,
+    first: DayNumber,
+    has_seasons: bool,
+    table: &mut Table,
+) {
+    for (series, _) in history {
+        let empty = leave_out_empty_days(series, events, first, has_seasons);
+        let found = [
+            ("days without contacts on a weekday that is usually open are left out", empty),
+            ("the forecast of a weekday rests on its only day with contacts", lone_days(series, events, first)),
+            ("the forecast mixes old opening hours with those that began on", Vec::from_iter(hours_changed(series, events, first))),
+        ];
+        for (what, days) in found.into_iter().filter(|(_, days)| !days.is_empty()) {
+            let dates: Vec<String> = days.iter().map(|day| day.date()).collect();
+            table.notes.push(format!("{}: {what}: {}", series.id, dates.join(", ")));
+        }
+    }
+}
+
 impl Capacity {
     pub fn run(&self, table: &mut Table) -> Result<Value> {
         let Self { weeks, assumptions, workforce, .. } = self;
@@ -90,9 +113,10 @@ impl Capacity {
             );
         }
         table.ignore_handle_times(assumptions.aht_s.is_some());
-        let (history, last) = self.past.series(table)?;
+        let (mut history, last) = self.past.series(table)?;
         let first = self.past.begin()?.unwrap_or(DayNumber(last.0 + 7 - last.weekday() as i64));
         let events = self.past.events(&history, first, 7 * i64::from(*weeks), table)?;
+        irregular_days(&mut history, &events, first, true, table);
         let fit = |(series, handled): (Series, Handled)| {
             let name = series.id.clone();
             Workload::fit(series, &handled, &events, (first, *weeks), assumptions).context(name)

@@ -1,6 +1,6 @@
 //! The operations behind the Python functions. Each takes its arguments from JSON and returns JSON.
 
-use crate::capacity::{Capacity, Past};
+use crate::capacity::{Capacity, Past, irregular_days};
 use crate::rosters;
 use crate::tables::{self, Hints, States, Table, volume};
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -184,8 +184,9 @@ fn staffed(table: &mut Table, options: &staff::Options, crew: &dyn Crew) -> Resu
 fn forecast(request: &Forecast, table: &mut Table, crew: &dyn Crew) -> Result<Vec<Value>> {
     ensure!((1..=400).contains(&request.days), "days is {}; expected 1 to 400", request.days);
     let (begin, streams) = (request.past.begin()?, Streams::seeded(request.seed));
-    let (history, last) = request.past.series(table)?;
+    let (mut history, last) = request.past.series(table)?;
     let events = request.past.events(&history, begin.unwrap_or(DayNumber(last.0 + 1)), request.days.into(), table)?;
+    irregular_days(&mut history, &events, begin.unwrap_or(DayNumber(last.0 + 1)), false, table);
     let mut rows = Vec::new();
     for (series, handled) in history.into_iter().take_while(|_| !crew.stopped()) {
         let (first, days) = (begin.unwrap_or(DayNumber(last.0 + 1)), request.days.into());

@@ -17,6 +17,7 @@ pub mod series;
 pub mod core;
 pub mod events;
 mod factors;
+pub(crate) mod irregular;
 pub(crate) mod one_off;
 pub mod paths;
 mod profile;

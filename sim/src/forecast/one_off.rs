@@ -12,7 +12,7 @@ use std::ops::Range;
 const WEEKS: i64 = 4;
 const WEEKS_MIN: usize = 3;
 /// Fewer contacts than this, or a smaller share of their day, are stray ones.
-const CONTACTS_MIN: f64 = 20.0;
+pub(super) const CONTACTS_MIN: f64 = 20.0;
 const SHARE_MIN: f64 = 0.03;
 /// If more than one day in so many looks like a one-off, the queue has no usual hours.
 const RARE: usize = 10;
@@ -27,12 +27,12 @@ pub fn one_off_openings(
     let hours: BTreeMap<DayNumber, Option<Range<usize>>> = ordinary.map(|(day, counts)| (*day, open_intervals(counts))).collect();
     let one_off = |day: &DayNumber| {
         let weeks = (-WEEKS..=WEEKS).filter(|weeks| *weeks != 0);
-        let around: Vec<_> = weeks.filter_map(|weeks| hours.get(&DayNumber(day.0 + 7 * weeks)).cloned()).collect();
-        let is_known = around.len() >= WEEKS_MIN;
+        let around: Vec<Option<Range<usize>>> =
+            weeks.filter_map(|weeks| hours.get(&DayNumber(day.0 + 7 * weeks)).cloned()).collect();
+        // On a weekend, two closed days are enough. On other days they may be Christmas and New Year.
+        let is_known = around.len() >= WEEKS_MIN || day.weekday() >= 5 && around == [None, None];
         let usual = around.into_iter().flatten().reduce(|a, b| a.start.min(b.start)..a.end.max(b.end)).unwrap_or(0..0);
-        let total = series.total(*day)?;
-        let outside = total - series.days[day][usual.clone()].iter().filter(|count| count.is_finite()).sum::<f64>();
-        (is_known && outside >= CONTACTS_MIN.max(SHARE_MIN * total)).then_some((*day, usual))
+        (is_known && contacts_outside(series, *day, usual.clone())).then_some((*day, usual))
     };
     let mut found: BTreeMap<_, _> = hours.keys().filter_map(one_off).collect();
     // Several in the latest week may be new opening hours.
@@ -55,7 +55,15 @@ pub(super) fn in_usual_hours<'a>(series: &'a Series, events: &BTreeMap<DayNumber
     usual_hours
 }
 
+/// Whether more than stray contacts came outside these intervals of a day.
+pub(super) fn contacts_outside(series: &Series, day: DayNumber, intervals: Range<usize>) -> bool {
+    series.total(day).is_some_and(|total| {
+        let inside: f64 = series.days[&day][intervals].iter().filter(|count| count.is_finite()).sum();
+        total - inside >= CONTACTS_MIN.max(SHARE_MIN * total)
+    })
+}
+
 /// From the first interval with contacts to the last.
-fn open_intervals(counts: &[f64]) -> Option<Range<usize>> {
+pub(super) fn open_intervals(counts: &[f64]) -> Option<Range<usize>> {
     Some(counts.iter().position(|count| *count > 0.0)?..counts.iter().rposition(|count| *count > 0.0)? + 1)
 }

@@ -3,14 +3,20 @@
 use crate::cli::IntervalFile;
 use crate::cli::reading::{AgentStates, CallLog};
 use crate::commands::readers::{self, Input};
-use crate::commands::staff::call_log_interval_s;
+use crate::commands::staff::{call_log_interval_s, note_twelve_hour_clock};
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::Context;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use tidegate_exchange::history::{Handled, History, fill_closed, remove_ended};
 use tidegate_exchange::{ContactHistory, Kind};
 use tidegate_sim::forecast::series::Series;
+
+/// Each series with its handle times.
+pub type Queues = Vec<(Series, Handled)>;
+/// The channel of each series that has one, by the series' name.
+pub type Channels = BTreeMap<String, String>;
 
 /// Reads files as one history. Mistakes go to stderr, and end it unless rows with mistakes are to be left out.
 ///
@@ -21,7 +27,7 @@ pub fn read_with_aht(
     file: &IntervalFile,
     has_aht: bool,
     lang: Lang,
-) -> Result<(Vec<(Series, Handled)>, Input), Failure> {
+) -> Result<(Queues, Channels, Input), Failure> {
     if readers::kind(&files[0], file, lang)? == Kind::Calls {
         let mut history = ContactHistory::new(call_log_interval_s(file, lang)?).context("the interval must divide a day")?;
         let (report, mut input) =
@@ -36,18 +42,28 @@ pub fn read_with_aht(
             );
         }
         let series = history.into_series();
-        return if series.is_empty() { Err(readers::no_valid_row(&files[0], report.rows, lang)) } else { Ok((series, input)) };
+        return if series.is_empty() {
+            Err(readers::no_valid_row(&files[0], report.rows, lang))
+        } else {
+            Ok((series, Channels::new(), input))
+        };
     }
     let mut history = History::default();
     let mut input = readers::intervals_into(files, file, file.for_workload(has_aht), &mut history, lang)?;
+    let channels = history.channels();
     let mut series = history.into_series();
+    let starts = series.iter().flat_map(|(series, _)| {
+        let has_row = move |at: &usize| series.days.values().any(|counts| counts[*at].is_finite());
+        (0..series.intervals()).filter(has_row).map(move |at| (series.first + at) as i64 * i64::from(series.step_s))
+    });
+    note_twelve_hour_clock(starts, &mut input);
     if fill_closed(&mut series) {
         input.assume(
             "intervals that are missing on most days of their weekday, or for four weeks in a row, had no contacts".to_owned(),
             "在同一星期几的多数日期缺失、或连续四周缺失的时段，按没有会话计".to_owned(),
         );
     }
-    Ok((series, input))
+    Ok((series, channels, input))
 }
 
 /// Leaves out the queues that have ended, such as one that was renamed.

@@ -13,7 +13,7 @@ use tidegate_sim::forecast::answer::Moments;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;
 use tidegate_sim::forecast::series::Series;
-use tidegate_sim::internal::one_off_openings;
+use tidegate_sim::internal::{hours_changed, leave_out_empty_days, lone_days, one_off_openings};
 
 /// Reads a table of special days, written the same way as the history.
 pub fn read_events(path: &Path, like: &IntervalFile, lang: Lang) -> Result<Events, Failure> {
@@ -59,20 +59,50 @@ pub fn add_holidays<'a>(
     notes.into_iter().zip([unseen, years]).filter(|(_, list)| !list.is_empty()).map(|(note, _)| note).collect()
 }
 
-/// Names the latest days before `first` whose contacts outside the usual hours are left out.
-pub fn one_off_note<'a>(
-    history: impl Iterator<Item = &'a Series>,
+/// Leaves out the empty days of open weekdays before `first`, and names them and whatever else breaks the weekly pattern.
+pub fn irregular_days<'a>(
+    history: impl Iterator<Item = &'a mut Series>,
     events: &Events,
     first: DayNumber,
+    has_seasons: bool,
     lang: Lang,
-) -> Option<String> {
-    let days: BTreeSet<DayNumber> = history.flat_map(|series| one_off_openings(series, events, first).into_keys()).collect();
+) -> Vec<String> {
+    let mut found: [BTreeSet<DayNumber>; 4] = Default::default();
+    for series in history {
+        found[0].extend(leave_out_empty_days(series, events, first, has_seasons));
+        found[1].extend(one_off_openings(series, events, first).into_keys());
+        found[2].extend(lone_days(series, events, first));
+        found[3].extend(hours_changed(series, events, first));
+    }
+    let [empty, one_off, lone, changed] = found.each_ref().map(latest_dates);
+    let notes = match lang {
+        Lang::En => [
+            format!(
+                "Days without contacts on a weekday that is usually open are taken as closures or gaps in the export, and left out: {empty}. List those that will recur in --events."
+            ),
+            format!("Contacts outside the usual opening hours are taken as one-offs, and left out: {one_off}."),
+            format!(
+                "Only one day of its weekday had contacts: {lone}. The forecast for that weekday rests on it; if it was a one-off, remove its rows."
+            ),
+            format!(
+                "The opening hours changed on {changed}. The forecast still mixes the old hours with the new: it is too low in added hours, and too high in others. Once the new hours have two weeks of history, give only those rows."
+            ),
+        ],
+        Lang::Zh => [
+            format!("以下日期通常营业却没有来量，视为临时停业或导出缺失，不予计入：{empty}。会再次出现的日期请列入 --events。"),
+            format!("以下日期在通常营业时间之外的来量视为偶发，不予计入：{one_off}。"),
+            format!("同一星期几中只有这一天有来量：{lone}。该星期几的预测以它为依据；若属偶发，请删除这一天的行。"),
+            format!(
+                "营业时间自 {changed} 起有变化。预测仍混合了新旧营业时间：新增时段偏低，其他时段偏高。新营业时间满两周后，请只提供这些行。"
+            ),
+        ],
+    };
+    notes.into_iter().zip(found).filter(|(_, days)| !days.is_empty()).map(|(note, _)| note).collect()
+}
+
+fn latest_dates(days: &BTreeSet<DayNumber>) -> String {
     let dates = days.iter().skip(days.len().saturating_sub(8)).map(|day| day.date()).collect::<Vec<_>>().join(", ");
-    let more = if days.len() > 8 { "…, " } else { "" };
-    (!days.is_empty()).then(|| match lang {
-        Lang::En => format!("Contacts outside the usual opening hours are taken as one-offs, and left out: {more}{dates}."),
-        Lang::Zh => format!("以下日期在通常营业时间之外的来量视为偶发，不予计入：{more}{dates}。"),
-    })
+    if days.len() > 8 { format!("…, {dates}") } else { dates }
 }
 
 /// Reads another engine's points, sample paths or quantiles, by queue.

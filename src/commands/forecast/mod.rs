@@ -19,11 +19,12 @@ use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use clap::Args;
+use history::{Channels, Queues};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
-use tidegate_exchange::history::Handled;
+use tidegate_exchange::moment::Zone;
 use tidegate_sim::calibrate::{At, DayNumber};
 use tidegate_sim::forecast::accuracy::{Accuracy, QUANTILES};
 use tidegate_sim::forecast::ahead::{Ahead, AheadError, Question};
@@ -143,8 +144,8 @@ struct Judged {
 }
 
 pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
-    let (history, input) = series(args, lang)?;
-    let (series, handled): (Vec<_>, Vec<_>) = history.into_iter().unzip();
+    let (history, channels, input) = series(args, lang)?;
+    let (mut series, handled): (Vec<_>, Vec<_>) = history.into_iter().unzip();
     let mut events =
         args.events.as_deref().map(|path| inputs::read_events(path, &args.read, lang)).transpose()?.unwrap_or_default();
     let answer = args.answer.as_deref().map(|path| inputs::read_answer(path, &args.read, lang)).transpose()?.unwrap_or_default();
@@ -163,7 +164,7 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     let first = args.begin.unwrap_or(DayNumber(last + i64::from(!args.today)));
     let mut notes =
         inputs::add_holidays(args.holidays, &mut events, series.iter(), first..=DayNumber(first.0 + days as i64 - 1), lang);
-    notes.extend(inputs::one_off_note(series.iter(), &events, first, lang));
+    notes.extend(inputs::irregular_days(series.iter_mut(), &events, first, false, lang));
     let streams = Streams::seeded(args.seed);
     let mut forecasts = Vec::new();
     for (series, handled) in series.iter().zip(&handled) {
@@ -177,10 +178,11 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
         sample_days(path, &forecasts)?;
     }
     if let (None, Some(path)) = (&args.scenario, &args.output) {
-        write_intervals(path, args, &forecasts, lang)?;
+        write_intervals(path, args, &forecasts, &channels, lang)?;
     }
     if let (Some(from), Some(to), Some(scenario)) = (&args.scenario, &args.output, &mut scenario) {
         put(from, scenario.base_mut(), &forecasts, args.keep_aht, lang)?;
+        notes.extend(move_plan(scenario.base_mut(), first, args.read.zone.as_ref(), lang)?);
         plan::write_staffed(from, to, scenario.clone())?;
     }
     if args.json {
@@ -195,9 +197,9 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
 }
 
 /// The history's series, those that were asked for.
-fn series(args: &Forecast, lang: Lang) -> Result<(Vec<(Series, Handled)>, Input), Failure> {
-    let (mut all, mut input) = match Client::of(&args.node, args.tenant, lang)? {
-        Some(client) => (node::read(&client, args, lang)?, Input::default()),
+fn series(args: &Forecast, lang: Lang) -> Result<(Queues, Channels, Input), Failure> {
+    let (mut all, channels, mut input) = match Client::of(&args.node, args.tenant, lang)? {
+        Some(client) => (node::read(&client, args, lang)?, Channels::new(), Input::default()),
         None => history::read_with_aht(&args.history, &args.read, false, lang)?,
     };
     if args.queues.is_empty() {
@@ -211,7 +213,7 @@ fn series(args: &Forecast, lang: Lang) -> Result<(Vec<(Series, Handled)>, Input)
     }
     let wanted = all.into_iter().filter(|(series, _)| args.queues.is_empty() || args.queues.contains(&series.id));
     let wanted = wanted.map(|(series, handled)| Ok((checked(series, &args.sources(), args.sparse)?, handled)));
-    Ok((wanted.collect::<Result<_, Failure>>()?, input))
+    Ok((wanted.collect::<Result<_, Failure>>()?, channels, input))
 }
 
 /// Refuses a series that spans too many days, and fills the gaps of a sparse one.
@@ -306,7 +308,9 @@ fn judged(args: &Forecast, series: &Series, events: &Events, answer: Option<&Mom
 fn hint(series: &Series, ahead: &Ahead, sparse: bool, lang: Lang) {
     let closed = |day: &DayNumber| ahead.model.weekday[day.weekday()] == 0.0;
     let came = |counts: &Vec<f64>| counts.iter().any(|y| *y > 0.0);
-    if let Some((day, _)) = series.days.iter().find(|(day, counts)| !sparse && closed(day) && came(counts)) {
+    if let Some((day, _)) =
+        series.days.iter().find(|(day, counts)| !sparse && closed(day) && came(counts) && series.total(**day).is_none())
+    {
         let what = lang.say(
             "has rows for less than half the day, so its weekday is treated as closed; use --sparse if missing rows mean no contacts",
             "仅有不到半天的数据，因此每周的这一天按休息日处理；若缺少的行表示没有呼入，请加 --sparse",
@@ -316,7 +320,13 @@ fn hint(series: &Series, ahead: &Ahead, sparse: bool, lang: Lang) {
 }
 
 /// Writes the expected volume, its variation and the AHT by interval, in local time.
-fn write_intervals(path: &Path, args: &Forecast, forecasts: &[Forecasted<'_>], lang: Lang) -> Result<(), Failure> {
+fn write_intervals(
+    path: &Path,
+    args: &Forecast,
+    forecasts: &[Forecasted<'_>],
+    channels: &Channels,
+    lang: Lang,
+) -> Result<(), Failure> {
     let refuse = |english, chinese| Err(Failure::Input(anyhow!("{}: {}", path.display(), lang.say(english, chinese))));
     if !path.extension().is_some_and(|end| end.eq_ignore_ascii_case("csv")) {
         return refuse(
@@ -330,24 +340,20 @@ fn write_intervals(path: &Path, args: &Forecast, forecasts: &[Forecasted<'_>], l
     let beside = Beside::new(path)?;
     let failed = || format!("{} cannot be written", path.display());
     let mut to = csv::Writer::from_writer(beside.create()?);
-    to.write_record(["queue", "interval_start", "interval_s", "offered", "aht_s", "day_cv", "interval_cv"]).with_context(failed)?;
+    let header = ["queue", "interval_start", "interval_s", "offered", "aht_s", "day_cv", "interval_cv", "channel"];
+    let columns = header.len() - usize::from(channels.is_empty());
+    to.write_record(&header[..columns]).with_context(failed)?;
     for forecast @ Forecasted { series, ahead, .. } in forecasts {
         let queue = tidegate_sim::spreadsheet::guarded(&series.id).into_owned();
+        let channel = tidegate_sim::spreadsheet::guarded(channels.get(&series.id).map_or("", String::as_str)).into_owned();
         let [day_cv, interval_cv] = [ahead.model.day_variance, ahead.model.interval_variance].map(|of| format!("{:.4}", of.sqrt()));
         for (day, expected) in ahead.expected.iter().enumerate() {
             for (at, contacts) in expected.iter().enumerate() {
                 let aht_s = forecast.aht_s(day, at).map_or_else(String::new, |aht_s| format!("{aht_s:.1}"));
                 let start = written(series.at(ahead.paths.days[day], at));
-                to.write_record([
-                    &queue,
-                    &start,
-                    &series.step_s.to_string(),
-                    &format!("{contacts:.2}"),
-                    &aht_s,
-                    &day_cv,
-                    &interval_cv,
-                ])
-                .with_context(failed)?;
+                let (step_s, contacts) = (series.step_s.to_string(), format!("{contacts:.2}"));
+                let record = [&queue, &start, &step_s, &contacts, &aht_s, &day_cv, &interval_cv, &channel];
+                to.write_record(&record[..columns]).with_context(failed)?;
             }
         }
     }
@@ -420,6 +426,39 @@ fn put(file: &Path, scenario: &mut Scenario, forecasts: &[Forecasted<'_>], keep_
         return Err(Failure::Input(anyhow!("{file}: {what} {}", listed(forecasts.iter().map(|forecast| &forecast.series.id)))));
     }
     Ok(())
+}
+
+/// Moves `plan.begins` to the same time of day on `first`, and says so. Only a zone can tell that day's offset from UTC.
+fn move_plan(scenario: &mut Scenario, first: DayNumber, zone: Option<&Zone>, lang: Lang) -> Result<Option<String>, Failure> {
+    let begins = scenario.plan.as_mut().and_then(|plan| plan.begins.as_mut());
+    let Some(begins) = begins.filter(|begins| begins.local_day() != first.0) else { return Ok(None) };
+    let moved = match zone {
+        Some(zone) => {
+            let local_s = first.0 * 86_400 + i64::from(begins.clock().seconds());
+            let nearer = |utc_s: i64| local_s - i64::from(zone.at(utc_s).offset_s);
+            zone.at(nearer(nearer(local_s))).to_string().parse().ok()
+        }
+        None => begins.later((first.0 - begins.local_day()) * 86_400),
+    };
+    let Some(moved) = moved.filter(|moved| moved.clock() == begins.clock()) else {
+        let what = lang.say(
+            "this time of day does not exist on the first day; change it, or --begin",
+            "第一天没有这一时刻；请修改它或 --begin",
+        );
+        return Err(Failure::Input(anyhow!("plan.begins: {begins}: {what}")));
+    };
+    *begins = moved;
+    let offset = match zone {
+        Some(_) => "",
+        None => lang.say(
+            " Its offset from UTC is unchanged; give --zone if the clocks change in between.",
+            "其 UTC 偏移未变；若其间有夏令时切换，请给出 --zone。",
+        ),
+    };
+    Ok(Some(match lang {
+        Lang::En => format!("plan.begins is now {moved}.{offset}"),
+        Lang::Zh => format!("plan.begins 已改为 {moved}。{offset}"),
+    }))
 }
 
 fn listed(names: impl Iterator<Item = impl std::fmt::Display>) -> String {

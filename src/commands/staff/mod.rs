@@ -183,6 +183,7 @@ pub fn run(args: &Staff, lang: Lang) -> Result<(), Failure> {
     };
     crew.done();
     let mut staffed = staffed.map_err(|error| refused(error, lang))?;
+    check_backlog_days(args, &staffed, lang)?;
     drop_invented_dates(&mut staffed);
     let view = View::new(&staffed, &input, notes, lang);
     for (path, format) in &outputs {
@@ -260,8 +261,9 @@ fn fit(args: &Staff, lang: Lang) -> Result<(Calibration, Input), Failure> {
     }
     let interval_s = call_log_interval_s(&args.read, lang)?;
     let mut tally = Tally::new(interval_s);
-    let (report, input) = readers::calls(&args.files, &args.read.call_log()?, &args.states, &mut tally, lang)?;
+    let (report, mut input) = readers::calls(&args.files, &args.read.call_log()?, &args.states, &mut tally, lang)?;
     let fitted = calibrate(tally, interval_s, report, &Streams::seeded(args.seed)).map_err(|error| Failure::Input(error.into()))?;
+    super::calibrate::note_rare_weekdays(&fitted, &mut input);
     Ok((fitted, input))
 }
 
@@ -293,13 +295,10 @@ fn intervals(args: &Staff, lang: Lang) -> Result<(Vec<Interval>, Input), Failure
         )));
     }
     rows.retain(|row| args.queue.is_empty() || args.queue.iter().any(|name| name == row.queue()));
-    let channels: BTreeSet<Channel> = rows.iter().filter_map(|row| Channel::of(row.label(Label::Channel))).collect();
+    let channels: BTreeSet<Channel> = rows.iter().filter_map(|row| channel_of(row.queue(), row.label(Label::Channel))).collect();
     let is_concurrent = args.concurrency.is_some_and(|chats| chats > 1) || args.slow_down.len() > 1;
     if channels.contains(&Channel::Voice) && (is_concurrent || args.deferred) {
-        return Err(Failure::Input(anyhow!(lang.say(
-            "the file has calls, which can neither overlap nor wait; choose the other channel's rows with --where",
-            "文件中含有电话，而电话既不能并发也不能延后；请用 --where 筛选其他渠道的行"
-        ))));
+        return Err(calls_cannot_wait(lang));
     }
     if channels.iter().any(|channel| *channel != Channel::Voice) && !is_concurrent && !args.deferred {
         input.assume(
@@ -307,6 +306,7 @@ fn intervals(args: &Staff, lang: Lang) -> Result<(Vec<Interval>, Input), Failure
             "在线会话和邮件按电话的方式处理；见 --concurrency 和 --deferred".into(),
         );
     }
+    note_twelve_hour_clock(rows.iter().map(|row| row.start.local_s()), &mut input);
     let name = series_names(&rows);
     // Without a zone or an offset, times are those of a wall clock.
     let has_offsets = args.read.zone.is_some() || rows.iter().any(|row| row.start.offset_s != 0);
@@ -325,6 +325,42 @@ fn intervals(args: &Staff, lang: Lang) -> Result<(Vec<Interval>, Input), Failure
         Ok(interval)
     };
     Ok((rows.iter().map(interval).collect::<Result<_, _>>()?, input))
+}
+
+/// The kind of channel by its column, or else by a name such as `sales/voice`.
+pub(super) fn channel_of(queue: &str, channel: &str) -> Option<Channel> {
+    Channel::of(channel).or_else(|| Channel::of(queue.rsplit_once('/').filter(|_| channel.is_empty())?.1))
+}
+
+pub(super) fn calls_cannot_wait(lang: Lang) -> Failure {
+    Failure::Input(anyhow!(lang.say(
+        "the file has calls, which can neither overlap nor wait; choose the other channel's rows with --where",
+        "文件中含有电话，而电话既不能并发也不能延后；请用 --where 筛选其他渠道的行"
+    )))
+}
+
+/// Warns if intervals start at 12 and at 1, never after 12, and not in some of the hours between.
+pub(super) fn note_twelve_hour_clock(local_starts_s: impl Iterator<Item = i64>, input: &mut Input) {
+    let hours: BTreeSet<i64> = local_starts_s.map(|start_s| start_s.rem_euclid(86_400) / 3_600).collect();
+    if hours.first() == Some(&1) && hours.last() == Some(&12) && hours.len() < 12 {
+        input.assume(
+            "times are on a 24-hour clock, so 1:00 is at night; if it is after noon, write 13:00 or 1:00 PM".into(),
+            "时间按 24 小时制读取，1:00 是凌晨；若指下午，请写成 13:00 或 1:00 PM".into(),
+        );
+    }
+}
+
+/// Refuses to clear a backlog in fewer days than were asked for.
+fn check_backlog_days(args: &Staff, staffed: &Staffed, lang: Lang) -> Result<(), Failure> {
+    let starts = staffed.intervals.iter().map(|interval| interval.start_s + i64::from(interval.utc_offset_s.unwrap_or(0)));
+    let open = starts.map(|local_s| local_s.div_euclid(86_400)).collect::<BTreeSet<_>>().len();
+    let Some(days) = args.backlog_days.filter(|days| usize::from(*days) > open) else { return Ok(()) };
+    Err(Failure::Input(match lang {
+        Lang::En => anyhow!(
+            "--backlog-days {days}: the file has only {open} open day(s); add days, or give only their share of the backlog"
+        ),
+        Lang::Zh => anyhow!("--backlog-days {days}：文件中只有 {open} 个营业日；请补充日期，或只给出这些天应分担的积压量"),
+    }))
 }
 
 /// The reader puts times of day without a date into a fixed week. That leaves the time, and the weekday if there are several.
