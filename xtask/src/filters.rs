@@ -8,7 +8,7 @@ use crate::parts::{PARTS, Part, Tier, Work};
 use crate::process::{Run, is_set};
 use crate::suites;
 
-pub const NODES: &str = "package(tidegate) & test(/^(api|compat|demo|drill|security|serve|tutorials|voice)::/) - test(/^serve::cluster::/) \
+pub const NODES: &str = "package(tidegate) & test(/^(api|compat|demo|drill|product|security|serve|tutorials|voice)::/) - test(/^serve::cluster::/) \
                          | package(tidegate-router) & test(/^(live|cell::kill)::/)";
 pub const CLUSTER: &str = "package(tidegate) & test(/^serve::cluster::/)";
 pub const BROWSER: &str = "package(tidegate-browser)";
@@ -20,6 +20,7 @@ pub const BALANCED: &str = "(package(tidegate-browser) | package(tidegate) & tes
 pub const FUZZ: &str = "package(tidegate-fuzz)";
 pub const UPGRADE: &str = "package(tidegate) & test(/^serve::cluster::rolling::nightly::/)";
 pub const STALE_LEADER: &str = "package(tidegate) & test(/^serve::cluster::stale::/)";
+pub const PRODUCT: &str = "package(tidegate) & test(/^product::nightly::/)";
 pub const SPEECH: &str = "package(tidegate) & test(/^voice::speech::nightly::/)";
 pub const MODEL_SERVER: &str = "package(tidegate-model-client) & test(/^real::/)";
 /// The long simulations, which `--quick` leaves out.
@@ -39,7 +40,7 @@ pub fn in_process() -> String {
 /// The tests of the space-separated `crates`, except those that need the set-up of another part.
 pub fn of_crates(crates: &str) -> String {
     let package = |name| if name == "tidegate" { "package(tidegate)".to_owned() } else { format!("package(tidegate-{name})") };
-    format!("{} - {}", any(crates.split(' ').map(package)), any([UPGRADE, SPEECH, MODEL_SERVER]))
+    format!("{} - {}", any(crates.split(' ').map(package)), any([UPGRADE, PRODUCT, SPEECH, MODEL_SERVER]))
 }
 
 /// The names of the tests that none of `parts` runs.

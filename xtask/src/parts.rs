@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 
-use crate::filters::{self, BALANCED, BROWSER, CLUSTER, FUZZ, MODEL_SERVER, NODES, SPEECH, STALE_LEADER, UPGRADE};
+use crate::filters::{self, BALANCED, BROWSER, CLUSTER, FUZZ, MODEL_SERVER, NODES, PRODUCT, SPEECH, STALE_LEADER, UPGRADE};
 use crate::process::{Run, cargo};
 use crate::{checks, lint, packages, peers, python, releases, suites};
 
@@ -150,6 +150,7 @@ pub const PARTS: &[Part] = &[
     long("release", 25, "tidegate server", "the release binary plays the day and the week", Check(checks::release)),
     long("upgrade", 2, "tidegate server node cluster replica wire store cell journal core model", "a rolling upgrade from each released commit under load", Nextest(|| UPGRADE.into(), releases::upgrade)),
     long("speech", 5, "voice media", "a spoken call with piper and whisper-tiny", Nextest(|| SPEECH.into(), suites::speech)),
+    long("product", 45, "tidegate server node api history people channels email core", "random users on the whole product: 200 weeks and one year", Nextest(|| PRODUCT.into(), |mut nextest| nextest.run())),
     long("repeat", 60, "tidegate server browser harness", "the parts nodes, cluster and browser five times in a row", Work::Tests(suites::repeat)),
     long("balanced", 15, "api channels server node cluster console email", "the API, channel and browser tests with each request sent to a random node of three", Nextest(|| BALANCED.into(), suites::balanced)),
     long("fuzz-timed", 20, "fuzz model core journal wire channels exchange email voice media", "each fuzz target for 30 s with a fresh seed; ten million audited inputs", Nextest(|| FUZZ.into(), suites::fuzz_timed)),

@@ -1,0 +1,70 @@
+//! The table of everything that a script can do. A new feature adds its rows here.
+
+use super::failure::Checked;
+use super::tenant::Tenant;
+use super::world::World;
+use super::{agents, customers, managers};
+use Run::{Agent, Customer, Global};
+
+/// An action's function. It gets a free `choice`, which it reduces to one of the things that are there.
+#[derive(Clone, Copy)]
+pub(crate) enum Run {
+    /// Takes a customer's number, and returns whether it had an effect.
+    Customer(fn(&mut Tenant, u32, u32) -> Checked<bool>),
+    /// The same with a seat.
+    Agent(fn(&mut Tenant, u32, u32) -> Checked<bool>),
+    /// Its choice is in minutes, if it takes time.
+    Global(fn(&mut World, u32) -> Checked),
+}
+
+pub(crate) struct Action {
+    pub name: &'static str,
+    /// How often a generated script has it.
+    pub weight: u32,
+    pub run: Run,
+}
+
+const fn action(name: &'static str, weight: u32, run: Run) -> Action {
+    Action { name, weight, run }
+}
+
+pub(crate) static ACTIONS: &[Action] = &[
+    action("write", 56, Customer(customers::write)),
+    action("leave", 4, Customer(customers::leave)),
+    action("supplier_writes", 4, Customer(customers::supplier_writes)),
+    action("accept", 4, Agent(agents::accept)),
+    action("decline", 3, Agent(agents::decline)),
+    action("reply", 20, Agent(agents::reply)),
+    action("reply_in_vain", 3, Agent(agents::reply_in_vain)),
+    action("note", 7, Agent(agents::note)),
+    action("reply_with_copies", 4, Agent(agents::reply_with_copies)),
+    action("forward", 5, Agent(agents::forward)),
+    action("start_thread", 2, Agent(agents::start_thread)),
+    action("end", 9, Agent(agents::end)),
+    action("close", 4, Agent(agents::close)),
+    action("snooze", 10, Agent(agents::snooze)),
+    action("take", 4, Agent(agents::take)),
+    action("reopen", 4, Agent(agents::reopen)),
+    action("pick", 4, Agent(agents::pick)),
+    action("transfer", 7, Agent(agents::transfer)),
+    action("consult", 2, Agent(agents::consult)),
+    action("pause", 2, Agent(agents::pause)),
+    action("away", 3, Agent(agents::away)),
+    action("sign_out", 6, Agent(agents::sign_out)),
+    action("finish", 3, Agent(agents::finish)),
+    action("assign", 4, Agent(managers::assign)),
+    action("cancel", 1, Customer(managers::cancel)),
+    action("replace_agent", 2, Agent(managers::replace_agent)),
+    action("change_policy", 3, Customer(managers::change_policy)),
+    action("merge", 2, Customer(managers::merge)),
+    action("block", 2, Customer(managers::block)),
+    action("unblock", 3, Customer(managers::unblock)),
+    action("erase", 3, Customer(managers::erase)),
+    action("wait", 28, Global(World::wait)),
+    action("restart", 2, Global(World::restart)),
+    action("audit", 5, Global(World::audit)),
+    action("catch_up", 0, Global(World::catch_up)),
+    action("rest", 0, Global(World::rest)),
+    action("measure", 0, Global(World::measure)),
+    action("compare_sizes", 0, Global(World::compare_sizes)),
+];

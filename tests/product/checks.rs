@@ -1,0 +1,135 @@
+//! Compares what users can read with the ledger: who has which text, which lists hold the unanswered, and what removal leaves.
+
+use super::agents::SNOOZE_MAX_MS;
+use super::customers::page;
+use super::failure::{Check, Checked};
+use super::ledger::{Channel, HORIZON_MS, name_of};
+use super::peers::Delivery;
+use super::site::{ADMIN, SEATS, list, text};
+use super::tenant::{Tenant, id_of};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The words of [`Site::new_word`](super::site::Site::new_word) in a text.
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.match_indices("zq").filter_map(|(at, _)| text.get(at..at + 8))
+}
+
+fn transcript(tenant: &Tenant, conversation: &str) -> Checked<String> {
+    let (mut all, mut after) = (String::new(), Value::from(0));
+    while !after.is_null() {
+        let mut part =
+            tenant.admin("GET", &format!("conversations/{conversation}/messages?max=1000&after={after}"), Value::Null)?;
+        all += &part["items"].to_string();
+        after = part["next"].take();
+    }
+    Ok(all)
+}
+
+/// The recent transcripts and the pages of the customers who `count`.
+fn stored(tenant: &Tenant, count: impl Fn(u32) -> bool) -> Checked<Vec<Delivery>> {
+    let ledger = &tenant.ledger;
+    let recent = ledger.texts.iter().filter(|text| count(text.customer) && tenant.now_ms() < text.at_ms + HORIZON_MS);
+    let threads: BTreeSet<_> = recent.map(|text| (&text.conversation, text.customer)).collect();
+    let mut found = Vec::new();
+    for (conversation, who) in threads.into_iter().filter(|(conversation, _)| !conversation.is_empty()) {
+        found.push(Delivery { tenant: tenant.id, to: conversation.clone(), text: transcript(tenant, conversation)? });
+        if Channel::of(who).is_web() {
+            found.push(Delivery { tenant: tenant.id, to: name_of(who), text: page(tenant, &ledger.customers[&who].key)? });
+        }
+    }
+    Ok(found)
+}
+
+fn holds_nothing_erased(tenant: &Tenant, stored: &[Delivery]) -> Checked {
+    let erased: BTreeSet<_> = tenant.ledger.texts.iter().filter(|text| text.is_erased).map(|text| &*text.word).collect();
+    stored.iter().try_for_each(|place| {
+        let left = words(&place.text).find(|word| erased.contains(word));
+        Check::Removal.require(left.is_none(), || format!("{} still shows the erased {left:?}", place.to))
+    })
+}
+
+/// Each text is with all the parties that its sender chose, with nobody else, and in no other tenant.
+pub(crate) fn texts_reach_their_parties(tenants: &[Tenant]) -> Checked {
+    let mut everything = tenants[0].site.peers.deliveries();
+    for tenant in tenants {
+        let own = stored(tenant, |_| true)?;
+        holds_nothing_erased(tenant, &own)?;
+        everything.extend(own);
+    }
+    let mut holders = BTreeMap::<&str, BTreeSet<(u32, &str)>>::new();
+    for place in &everything {
+        words(&place.text).for_each(|word| _ = holders.entry(word).or_default().insert((place.tenant, place.to.as_str())));
+    }
+    for (tenant, text) in tenants.iter().flat_map(|tenant| tenant.ledger.texts.iter().map(move |text| (tenant, text))) {
+        let holders = holders.remove(&*text.word).unwrap_or_default();
+        let is_chosen =
+            |(id, to): &(u32, &str)| *id == tenant.id && (text.must_reach.contains(*to) || text.may_reach.contains(*to));
+        let may_be_gone = text.is_erased || tenant.now_ms() >= text.at_ms + HORIZON_MS;
+        let has_arrived = may_be_gone || text.must_reach.iter().all(|to| holders.contains(&(tenant.id, to.as_str())));
+        Check::Delivery.require(has_arrived && holders.iter().all(is_chosen), || {
+            format!("{} of tenant {} is for {:?}, and is with {holders:?}", text.word, tenant.id, text.must_reach)
+        })?;
+    }
+    Ok(())
+}
+
+/// Each contact that is owed an answer is on some agent's screen, or is sure to get there.
+pub(crate) fn unanswered_are_listed(tenant: &Tenant) -> Checked {
+    let (mut shown, mut is_staffed, rows) = (BTreeSet::new(), false, tenant.open_contacts()?);
+    for seat in 1..=SEATS {
+        let (desk, mine, unassigned) = (tenant.desk(seat)?, tenant.listed(seat, "mine")?, tenant.listed(seat, "unassigned")?);
+        is_staffed |= desk["presence"] != "signed_out";
+        let all = [list(&desk["offers"]), list(&desk["claims"]), &mine[..], &unassigned[..]];
+        shown.extend(all.into_iter().flatten().filter(|row| row["wrap_up_until_ms"].is_null()).map(|row| id_of(&row["contact"])));
+    }
+    tenant.ledger.open().filter(|contact| contact.is_owed).try_for_each(|contact| {
+        let assignment = rows.get(&contact.id).map_or(&Value::Null, |row| &row["assignment"]);
+        let is_seen = match &*contact.status {
+            "pending" => false,
+            "snoozed" => assignment["until_ms"].as_u64().is_some_and(|at| at <= tenant.now_ms() + SNOOZE_MAX_MS),
+            // Only the supervisor lists a live queue, and an agent's list needs them signed in.
+            "waiting" if !is_staffed || !tenant.ledger.policy.is_async(&contact.queue) => true,
+            _ => shown.contains(&contact.id),
+        };
+        Check::Visibility.require(is_seen && assignment["answer_owed"] == true, || format!("nobody sees {contact:?}: {assignment}"))
+    })
+}
+
+/// A removed agent's token opens nothing, and the seat's next agent inherits nothing.
+pub(crate) fn agents_see_only_their_own(tenant: &Tenant) -> Checked {
+    for (seat, token) in tenant.removed.iter().rev().take(SEATS as usize) {
+        for path in [tenant.path(&format!("seats/{seat}")), "/v1/desk/conversations".into(), "/v1/desk/contacts".into()] {
+            let (status, answer) = tenant.site.request(token, "GET", &path, Value::Null)?;
+            Check::Removal.require([401, 403].contains(&status), || format!("a removed agent reads {path}: {answer}"))?;
+        }
+    }
+    for (seat, agent) in &tenant.agents {
+        let (mine, past) = (tenant.listed(*seat, "mine")?, tenant.site.get_current(&agent.token, "/v1/desk/contacts")?);
+        let foreign =
+            mine.iter().chain(list(&past["contacts"])).find(|row| !agent.conversations.contains(&text(&row["conversation"])));
+        Check::Removal.require(foreign.is_none(), || format!("agent {seat} sees what was never theirs: {foreign:?}"))?;
+    }
+    Ok(())
+}
+
+/// No transcript, page, search or directory entry has anything of these customers.
+pub(crate) fn erased_are_nowhere(tenant: &Tenant, customers: &[u32]) -> Checked {
+    holds_nothing_erased(tenant, &stored(tenant, |who| customers.contains(&who))?)?;
+    let recent = tenant.ledger.texts.iter().rev().filter(|text| customers.contains(&text.customer)).take(8);
+    let addresses = customers.iter().filter(|who| Channel::of(**who) == Channel::Mail).map(|who| name_of(*who));
+    for query in recent.map(|text| text.word.clone()).chain(addresses) {
+        let found = tenant.site.get_current(ADMIN, &tenant.path(&format!("history?q=%22{query}%22")))?;
+        Check::Removal.require(list(&found["contacts"]).is_empty(), || format!("a search finds the erased {query}: {found}"))?;
+    }
+    let directory = tenant.admin("GET", "customers?max=200", Value::Null)?.to_string();
+    let left = customers.iter().find(|who| directory.contains(&format!("\"{}\"", name_of(**who))));
+    Check::Removal.require(left.is_none(), || format!("the directory has the erased customer {left:?}: {directory}"))
+}
+
+/// The server may say that it does not know a customer only if all their texts are old.
+pub(crate) fn is_forgotten(tenant: &Tenant, who: u32) -> Checked {
+    let mut kept = tenant.ledger.texts.iter().filter(|text| text.customer == who && !text.is_erased && !text.must_reach.is_empty());
+    Check::Removal
+        .require(kept.all(|text| tenant.now_ms() >= text.at_ms + HORIZON_MS), || format!("customer {who} cannot be erased"))
+}

@@ -1,0 +1,36 @@
+//! What a run can find: a [`Failure`] of one [`Check`].
+
+/// A promise of the product.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Check {
+    /// A text reaches exactly the parties that its sender chose.
+    Delivery,
+    /// A customer's message is answered, or is in a list that somebody sees.
+    Visibility,
+    /// Reports equal the ledger.
+    Reports,
+    /// A removed agent gets nothing more, and an erased customer is nowhere.
+    Removal,
+    /// Nothing grows with time, and nothing expires while it is in use.
+    Lifetime,
+    /// The server starts, stops and answers.
+    Server,
+}
+
+#[derive(Debug)]
+pub(crate) struct Failure {
+    pub check: Check,
+    pub detail: String,
+}
+
+pub(crate) type Checked<T = ()> = Result<T, Failure>;
+
+impl Check {
+    pub(crate) fn failed(self, detail: impl std::fmt::Display) -> Failure {
+        Failure { check: self, detail: detail.to_string() }
+    }
+
+    pub(crate) fn require(self, holds: bool, detail: impl FnOnce() -> String) -> Checked {
+        if holds { Ok(()) } else { Err(self.failed(detail())) }
+    }
+}

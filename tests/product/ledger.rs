@@ -1,0 +1,218 @@
+//! The driver's own account of one tenant: each [`Customer`], [`Contact`] and [`Text`].
+//!
+//! Routing is the server's choice, so a contact's queue, status and agent are copied from it. Everything else follows from what the
+//! users did, by the rules in the manual.
+
+use super::site::{DAY_MS, FOLLOW_UP_MS, Policy, RETENTION_DAYS};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Nothing this young has expired, so it is checked in full.
+pub(crate) const HORIZON_MS: u64 = (RETENTION_DAYS - 1) * DAY_MS;
+
+/// The values are the accounts' numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Channel {
+    Chat = 1,
+    LiveChat = 2,
+    Mail = 3,
+    Provider = 4,
+    Task = 5,
+}
+
+impl Channel {
+    pub(crate) const ALL: [Self; 5] = [Self::Chat, Self::LiveChat, Self::Mail, Self::Provider, Self::Task];
+
+    /// A customer's number decides their channel.
+    pub(crate) fn of(customer: u32) -> Self {
+        Self::ALL[customer as usize % Self::ALL.len()]
+    }
+
+    pub(crate) fn is_web(self) -> bool {
+        matches!(self, Self::Chat | Self::LiveChat)
+    }
+
+    fn queue(self) -> &'static str {
+        match self {
+            Self::Chat | Self::Provider => "chat",
+            Self::LiveChat => "live",
+            Self::Mail => "mail",
+            Self::Task => "office",
+        }
+    }
+}
+
+/// A customer's address or id. Both tenants have the same ones. It has no digits, which a search would also find in others.
+pub(crate) fn name_of(customer: u32) -> String {
+    let domain = if Channel::of(customer) == Channel::Mail { "@customer.example" } else { "" };
+    let letters: String = customer.to_string().bytes().map(|digit| char::from(digit - b'0' + b'a')).collect();
+    format!("buyer{letters}x{domain}")
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Customer {
+    /// Where their next message belongs.
+    pub conversation: Option<String>,
+    /// Their page's token, or the message that their next e-mail answers.
+    pub key: String,
+    /// The conversation and the message of the last forward to the supplier.
+    pub forward: Option<(String, String)>,
+    /// The customer whom they are merged into.
+    pub merged_into: Option<u32>,
+    pub is_blocked: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Direction {
+    #[default]
+    Inbound,
+    Outbound,
+    Internal,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Contact {
+    pub id: usize,
+    pub conversation: String,
+    pub customer: u32,
+    pub direction: Direction,
+    pub began_ms: u64,
+    pub accepted_ms: Option<u64>,
+    pub first_reply_ms: Option<u64>,
+    pub ended_ms: Option<u64>,
+    pub outcome: Option<&'static str>,
+    pub transfers: u64,
+    pub is_owed: bool,
+    pub is_follow_up: bool,
+    pub has_written: bool,
+    pub has_reply: bool,
+    /// Whether an agent has kept it without a claim.
+    pub was_kept: bool,
+    pub has_entered_queue: bool,
+    pub queue: String,
+    pub status: String,
+    /// The agent who has it, or had it last.
+    pub seat: u32,
+}
+
+impl Contact {
+    pub(crate) fn is_pending(&self) -> bool {
+        ["pending", "snoozed"].contains(&&*self.status)
+    }
+
+    pub(crate) fn reply(&mut self, now_ms: u64) {
+        (self.is_owed, self.has_reply) = (false, true);
+        self.first_reply_ms.get_or_insert(now_ms);
+    }
+
+    pub(crate) fn end(&mut self, outcome: &'static str, now_ms: u64) {
+        (self.outcome, self.ended_ms) = (Some(outcome), Some(now_ms));
+    }
+
+    /// Ends it while an agent has it. Unless it is a follow-up, a customer who wrote and got no reply was missed.
+    pub(crate) fn end_with_agent(&mut self, outcome: &'static str, now_ms: u64) {
+        let is_missed = self.has_written && !self.has_reply && !self.is_follow_up;
+        self.end(if is_missed { "missed" } else { outcome }, now_ms);
+    }
+}
+
+/// Something that somebody wrote. A party is an address, a customer's id, or a conversation for those who read its transcript.
+pub(crate) struct Text {
+    pub word: String,
+    pub conversation: String,
+    pub customer: u32,
+    pub at_ms: u64,
+    pub is_from_customer: bool,
+    pub must_reach: BTreeSet<String>,
+    /// Who may have it in a quote.
+    pub may_reach: BTreeSet<String>,
+    pub is_erased: bool,
+}
+
+#[derive(Default)]
+pub(crate) struct Ledger {
+    pub policy: Policy,
+    pub customers: BTreeMap<u32, Customer>,
+    /// By id, from 1.
+    pub contacts: Vec<Contact>,
+    pub texts: Vec<Text>,
+}
+
+impl Ledger {
+    pub(crate) fn customer(&mut self, number: u32) -> &mut Customer {
+        self.customers.entry(number).or_default()
+    }
+
+    /// A customer and all who are merged with them; the one whom the others are merged into is first.
+    pub(crate) fn group(&self, number: u32) -> Vec<u32> {
+        let root = self.customers.get(&number).and_then(|customer| customer.merged_into).unwrap_or(number);
+        let merged = self.customers.iter().filter(|(_, customer)| customer.merged_into == Some(root));
+        std::iter::once(root).chain(merged.map(|(number, _)| *number)).collect()
+    }
+
+    pub(crate) fn is_blocked(&self, number: u32) -> bool {
+        self.group(number).iter().any(|one| self.customers.get(one).is_some_and(|customer| customer.is_blocked))
+    }
+
+    pub(crate) fn contact(&mut self, id: usize) -> &mut Contact {
+        &mut self.contacts[id - 1]
+    }
+
+    pub(crate) fn open(&self) -> impl Iterator<Item = &Contact> {
+        self.contacts.iter().filter(|contact| contact.outcome.is_none())
+    }
+
+    pub(crate) fn open_in(&self, conversation: &str) -> Option<usize> {
+        self.open().find(|contact| contact.conversation == conversation).map(|contact| contact.id)
+    }
+
+    pub(crate) fn last_in(&self, conversation: &str) -> Option<&Contact> {
+        self.contacts.iter().rfind(|contact| contact.conversation == conversation)
+    }
+
+    pub(crate) fn begin(&mut self, conversation: &str, customer: u32, direction: Direction, now_ms: u64) -> &mut Contact {
+        let (id, conversation) = (self.contacts.len() + 1, conversation.to_owned());
+        self.contacts.push(Contact { id, conversation, customer, direction, began_ms: now_ms, ..Contact::default() });
+        self.contact(id)
+    }
+
+    /// A customer's message or task joins the open contact, or begins one.
+    pub(crate) fn customer_wrote(&mut self, conversation: &str, customer: u32, now_ms: u64) {
+        let channel = Channel::of(customer);
+        let id = self.open_in(conversation).unwrap_or_else(|| {
+            let is_recent = |last: &Contact| last.ended_ms.is_some_and(|at| now_ms < at + FOLLOW_UP_MS);
+            let is_follow_up = self
+                .last_in(conversation)
+                .is_some_and(|last| last.outcome == Some("served") && is_recent(last) && !Policy::refuses(&last.queue, now_ms));
+            let contact = self.begin(conversation, customer, Direction::Inbound, now_ms);
+            contact.is_follow_up = is_follow_up;
+            if !is_follow_up && Policy::refuses(channel.queue(), now_ms) {
+                contact.end("refused", now_ms);
+            }
+            contact.id
+        });
+        let contact = self.contact(id);
+        (contact.is_owed, contact.has_written) = (true, channel != Channel::Task);
+    }
+
+    /// Records a text, which so far must reach only its conversation.
+    pub(crate) fn add_text(&mut self, word: String, conversation: &str, customer: u32, at_ms: u64) -> &mut Text {
+        self.texts.push(Text {
+            word,
+            conversation: conversation.to_owned(),
+            customer,
+            at_ms,
+            is_from_customer: false,
+            must_reach: BTreeSet::from([conversation.to_owned()]),
+            may_reach: BTreeSet::new(),
+            is_erased: false,
+        });
+        self.texts.last_mut().expect("it was just added")
+    }
+
+    /// In asynchronous queues, an agent keeps their conversations when they sign out.
+    pub(crate) fn sign_out(&mut self, seat: u32) {
+        for contact in self.contacts.iter_mut().filter(|contact| contact.seat == seat && contact.status == "active") {
+            contact.was_kept |= self.policy.is_async(&contact.queue);
+        }
+    }
+}

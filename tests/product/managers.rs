@@ -1,0 +1,110 @@
+//! What supervisors and administrators do. Each action returns whether it had an effect.
+
+use super::checks;
+use super::failure::Checked;
+use super::ledger::{Channel, Customer, name_of};
+use super::site::Policy;
+use super::tenant::{Tenant, choose};
+use serde_json::{Value, json};
+
+/// The id by which the directory finds a customer who has a text that is not erased.
+fn directory_id(tenant: &Tenant, who: u32) -> Option<String> {
+    let texts = &tenant.ledger.texts;
+    let text = texts.iter().rfind(|text| text.customer == who && !text.is_erased && !text.conversation.is_empty())?;
+    Some(if matches!(Channel::of(who), Channel::Mail | Channel::Task) { name_of(who) } else { text.conversation.clone() })
+}
+
+/// Gives an agent a contact that nobody is serving.
+pub(crate) fn assign(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<bool> {
+    let unserved = tenant.ledger.open().filter(|contact| contact.status != "active");
+    let Some(conversation) = choose(unserved.map(|contact| contact.conversation.clone()), choice) else { return Ok(false) };
+    let is_done =
+        tenant.try_admin("POST", &format!("seats/{seat}/commands"), json!({ "act": "assign", "conversation": conversation }))?;
+    if is_done {
+        tenant.entrust(seat, &conversation);
+    }
+    Ok(is_done)
+}
+
+/// Cancels a waiting task.
+pub(crate) fn cancel(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> {
+    let tasks =
+        tenant.ledger.open().filter(|contact| Channel::of(contact.customer) == Channel::Task && contact.status == "waiting");
+    let Some(id) = choose(tasks.map(|contact| contact.id), choice) else { return Ok(false) };
+    tenant.admin("POST", &format!("contacts/{id}/cancel"), json!({ "reason": "withdrawn" }))?;
+    tenant.ledger.contact(id).end("cancelled", tenant.site.now_ms());
+    Ok(true)
+}
+
+/// Removes an agent, and gives the seat to somebody else.
+pub(crate) fn replace_agent(tenant: &mut Tenant, seat: u32, _: u32) -> Checked<bool> {
+    tenant.ledger.sign_out(seat);
+    tenant.admin("DELETE", &format!("agents/{seat}"), Value::Null)?;
+    let token = tenant.token(seat).to_owned();
+    tenant.removed.push((seat, token));
+    tenant.observe(false)?;
+    tenant.hire(seat)?;
+    checks::agents_see_only_their_own(tenant).map(|()| true)
+}
+
+pub(crate) fn change_policy(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> {
+    tenant.ledger.policy = Policy(choice);
+    tenant.admin("PUT", "policy", json!({ "text": Policy(choice).text() })).map(|_| true)
+}
+
+/// Merges a customer into another, together with all who are merged with them.
+pub(crate) fn merge(tenant: &mut Tenant, who: u32, choice: u32) -> Checked<bool> {
+    let group = tenant.ledger.group(who);
+    let others = tenant.ledger.customers.keys().filter(|other| !group.contains(other));
+    let target = choose(others.filter_map(|other| Some((*other, directory_id(tenant, *other)?))), choice);
+    let Some((id, (other, into))) = directory_id(tenant, who).zip(target) else { return Ok(false) };
+    let is_done = tenant.try_admin("PUT", &format!("customers/{id}/merge"), json!({ "into": into }))?;
+    if is_done {
+        let root = tenant.ledger.group(other)[0];
+        group.into_iter().for_each(|one| tenant.ledger.customer(one).merged_into = Some(root));
+    }
+    Ok(is_done)
+}
+
+fn set_blocked(tenant: &mut Tenant, who: u32, is_blocked: bool) -> Checked<bool> {
+    let Some(id) = directory_id(tenant, who) else { return Ok(false) };
+    let is_done = tenant.try_admin(if is_blocked { "PUT" } else { "DELETE" }, &format!("customers/{id}/block"), Value::Null)?;
+    if is_done {
+        tenant.ledger.group(who).into_iter().for_each(|one| tenant.ledger.customer(one).is_blocked = is_blocked);
+    }
+    Ok(is_done)
+}
+
+pub(crate) fn block(tenant: &mut Tenant, who: u32, _: u32) -> Checked<bool> {
+    set_blocked(tenant, who, true)
+}
+
+pub(crate) fn unblock(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> {
+    let blocked = tenant.ledger.customers.keys().copied().filter(|who| tenant.ledger.is_blocked(*who));
+    let Some(who) = choose(blocked, choice) else { return Ok(false) };
+    set_blocked(tenant, who, false)
+}
+
+/// Erases a customer and all who are merged with them. A block stays, and the others may come back.
+pub(crate) fn erase(tenant: &mut Tenant, who: u32, _: u32) -> Checked<bool> {
+    let Some(id) = directory_id(tenant, who) else { return Ok(false) };
+    // Retention may have erased them already.
+    if !tenant.try_admin("POST", &format!("customers/{id}/erase"), json!({ "cancel_contacts": true }))? {
+        return checks::is_forgotten(tenant, who).map(|()| false);
+    }
+    let (group, is_blocked, now_ms) = (tenant.ledger.group(who), tenant.ledger.is_blocked(who), tenant.now_ms());
+    for text in tenant.ledger.texts.iter_mut().filter(|text| group.contains(&text.customer)) {
+        text.is_erased = true;
+    }
+    for contact in
+        tenant.ledger.contacts.iter_mut().filter(|contact| contact.outcome.is_none() && group.contains(&contact.customer))
+    {
+        contact.end("cancelled", now_ms);
+    }
+    for one in group.iter().copied() {
+        let customer = tenant.ledger.customer(one);
+        *customer = Customer { is_blocked, merged_into: None, forward: None, ..customer.clone() };
+        customer.conversation.take_if(|_| Channel::of(one) == Channel::Mail);
+    }
+    checks::erased_are_nowhere(tenant, &group).map(|()| true)
+}

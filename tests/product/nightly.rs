@@ -1,0 +1,36 @@
+//! The long tier: many weeks, a year, and the shrinking of real failures.
+
+use super::faults::Fault;
+use super::script::{parse, print, run, week, year};
+use super::{assert_found, assert_passes, shrunk};
+
+/// `TIDEGATE_SEEDS=1..500` runs another range.
+#[test]
+fn two_hundred_weeks() {
+    let range = std::env::var("TIDEGATE_SEEDS").unwrap_or_else(|_| "1..201".into());
+    let (from, to) = range.split_once("..").expect("FROM..TO");
+    for seed in from.parse::<u64>().expect("a number")..to.parse().expect("a number") {
+        assert_passes(&format!("seed {seed}"), &week(seed));
+    }
+}
+
+#[test]
+fn in_a_year_nothing_grows_and_nothing_expires_in_use() {
+    // A run takes too long to be shrunk.
+    let script = year();
+    if let Err((count, failure)) = run(&script, None) {
+        panic!("step {count}, `{}`: {failure:?}", print(&script[count.saturating_sub(1)..count]));
+    }
+}
+
+#[test]
+fn each_planted_fault_shrinks_to_a_few_steps_that_replay() {
+    use Fault::{ErasureIsDropped, NoteIsSent, PageTokenExpires, SnoozeCloses, SpamIsAnOrdinaryEnd};
+    for fault in [NoteIsSent, SnoozeCloses, SpamIsAnOrdinaryEnd, ErasureIsDropped, PageTokenExpires] {
+        let printed = print(&shrunk(&assert_found(fault), fault.check(), Some(fault)));
+        let script = parse(&printed);
+        assert!(script.len() <= 10, "{fault:?}: {printed}");
+        assert!(run(&script, Some(fault)).is_err_and(|(_, failure)| failure.check == fault.check()), "{fault:?}: {printed}");
+        assert!(run(&script, None).is_ok(), "{printed} fails without the fault");
+    }
+}

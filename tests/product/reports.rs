@@ -1,0 +1,128 @@
+//! Compares the reports with the ledger: each contact's row in the export, the sums, and the overdue list.
+
+use super::failure::{Check, Checked};
+use super::ledger::{Channel, Contact, Direction, HORIZON_MS};
+use super::site::{ADMIN, DAY_MS, QUEUES, list, text};
+use super::tenant::{Tenant, id_of};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// The acceptable wait.
+const WITHIN_S: u64 = 600;
+
+/// A column, and what one contact adds to it.
+type Column = (&'static str, fn(&Contact) -> u64);
+
+const SUMS: [Column; 11] = [
+    ("open", |c| c.outcome.is_none().into()),
+    ("contacts", |c| c.outcome.is_some().into()),
+    ("offered", |c| is_offered(c).into()),
+    ("answered", |c| is_answered(c).into()),
+    ("answered_within", |c| (is_answered(c) && wait_ms(c) <= Some(WITHIN_S * 1_000)).into()),
+    ("abandoned", |c| (is_offered(c) && c.outcome == Some("abandoned_waiting")).into()),
+    ("missed", |c| (is_offered(c) && c.outcome == Some("missed")).into()),
+    ("cancelled", |c| (c.outcome == Some("cancelled")).into()),
+    ("outbound", |c| (c.outcome.is_some() && c.direction == Direction::Outbound).into()),
+    ("internal", |c| (c.outcome.is_some() && c.direction == Direction::Internal).into()),
+    ("transfers", |c| c.outcome.map_or(0, |_| c.transfers)),
+];
+const RESPONSES: [Column; 3] = [
+    ("contacts", |_| 1),
+    ("first_response_count", |c| (first_response_ms(c).is_some() && c.outcome != Some("cancelled")).into()),
+    ("awaiting", |c| (has_asked(c) && c.outcome.is_none() && c.first_reply_ms.is_none()).into()),
+];
+const STAYS: [Column; 1] = [("transferred_out", |c| c.transfers)];
+const AGENTS: [Column; 1] = [("transfers", |c| c.transfers)];
+
+fn has_asked(contact: &Contact) -> bool {
+    contact.direction == Direction::Inbound && contact.outcome != Some("refused")
+}
+
+fn is_offered(contact: &Contact) -> bool {
+    has_asked(contact) && contact.outcome.is_some_and(|outcome| outcome != "cancelled")
+}
+
+fn is_answered(contact: &Contact) -> bool {
+    is_offered(contact) && matches!(contact.outcome, Some("served" | "customer_left"))
+}
+
+fn wait_ms(contact: &Contact) -> Option<u64> {
+    contact.accepted_ms.or(contact.ended_ms).filter(|_| has_asked(contact)).map(|at| at - contact.began_ms)
+}
+
+fn first_response_ms(contact: &Contact) -> Option<u64> {
+    contact.first_reply_ms.filter(|_| has_asked(contact)).map(|at| at - contact.began_ms)
+}
+
+fn expected_row(contact: &Contact) -> Value {
+    json!({
+        "contact": contact.id, "conversation": contact.conversation, "direction": format!("{:?}", contact.direction).to_lowercase(),
+        "began": contact.began_ms, "ended": contact.ended_ms, "outcome": contact.outcome, "transfers": contact.transfers,
+        "wait": wait_ms(contact), "first_response": first_response_ms(contact),
+    })
+}
+
+fn exported_row(row: &Value) -> Value {
+    let time = |key: &str| text(&row[key]).parse::<jiff::Timestamp>().ok().map(jiff::Timestamp::as_millisecond);
+    let duration = |key: &str| row[key].as_f64().map(|seconds| (seconds * 1e3).round() as u64);
+    json!({
+        "contact": id_of(&row["contact"]), "conversation": row["conversation"], "direction": row["direction"],
+        "began": time("began"), "ended": time("ended"), "outcome": row["outcome"], "transfers": row["transfers"],
+        "wait": duration("wait_s"), "first_response": duration("first_response_s"),
+    })
+}
+
+/// A row in which nothing happened is left out.
+fn compare(
+    what: &str,
+    row: Option<&Value>,
+    columns: &[Column],
+    contacts: &[&Contact],
+    counts: impl Fn(&Contact) -> bool,
+) -> Checked {
+    columns.iter().try_for_each(|(name, add)| {
+        let expected: u64 = contacts.iter().copied().filter(|contact| counts(contact)).map(add).sum();
+        let found = row.map_or(Some(0), |row| row[*name].as_u64());
+        Check::Reports.require(found == Some(expected), || format!("{what}: `{name}` is {found:?}, and {expected} in the ledger"))
+    })
+}
+
+pub(crate) fn equal_the_ledger(tenant: &Tenant) -> Checked {
+    let (from_ms, to_ms) = (tenant.now_ms() - HORIZON_MS, tenant.now_ms() + DAY_MS);
+    let [from, to] = [from_ms, to_ms].map(|ms| jiff::Timestamp::from_millisecond(ms.cast_signed()).expect("a time"));
+    let report =
+        |name: &str, more: &str| tenant.site.get_current(ADMIN, &tenant.path(&format!("reports/{name}?from={from}&to={to}{more}")));
+    let contacts: Vec<_> = tenant.ledger.contacts.iter().filter(|contact| contact.began_ms >= from_ms).collect();
+
+    let export = report("contacts", "")?;
+    let rows = list(&export["rows"]);
+    for place in 0..rows.len().max(contacts.len()) {
+        let (found, expected) = (rows.get(place).map(exported_row), contacts.get(place).copied().map(expected_row));
+        Check::Reports
+            .require(found == expected, || format!("the export has {}, and the ledger {}", json!(found), json!(expected)))?;
+    }
+
+    let within = format!("&within_s={WITHIN_S}");
+    let (queues, channels) = (report("queues", &within)?, report("channels", &within)?);
+    compare("all queues", Some(&queues["total"]), &SUMS, &contacts, |_| true)?;
+    for queue in QUEUES {
+        let row = list(&queues["rows"]).iter().find(|row| row["queue"] == queue);
+        // A thread that an agent starts is in no queue until it wakes or ends.
+        compare(queue, row, &SUMS, &contacts, |one| one.queue == queue && (one.has_entered_queue || one.outcome.is_some()))?;
+    }
+    for channel in Channel::ALL {
+        let row = list(&channels["rows"]).iter().find(|row| id_of(&row["account"]) == channel as usize);
+        compare(&format!("{channel:?}"), row, &SUMS, &contacts, |contact| Channel::of(contact.customer) == channel)?;
+    }
+    compare("responses", Some(&report("responses", "")?["total"]), &RESPONSES, &contacts, |_| true)?;
+    // These two count by the time of the stay or the offer, which is in the range only if no contact is older.
+    if contacts.len() == tenant.ledger.contacts.len() {
+        compare("stays", Some(&report("stays", "")?["total"]), &STAYS, &contacts, |_| true)?;
+        compare("agents", Some(&report("agents", "")?["total"]), &AGENTS, &contacts, |_| true)?;
+    }
+
+    let overdue = tenant.site.get_current(ADMIN, &tenant.path("reports/overdue?within_s=0"))?;
+    let listed: BTreeSet<_> = list(&overdue["rows"]).iter().map(|row| id_of(&row["contact"])).collect();
+    let owed: BTreeSet<_> = tenant.ledger.open().filter(|contact| contact.is_owed).map(|contact| contact.id).collect();
+    Check::Reports.require(listed == owed, || format!("the overdue list has {listed:?}, and the ledger {owed:?}"))
+}

@@ -1,0 +1,332 @@
+//! The real server in this process: its files, its clock, and requests to it.
+//!
+//! Log time stands still unless [`Site::set_time`] moves it, so a script gives the same result on a fast and on a loaded machine.
+
+use super::failure::{Check, Checked};
+use super::faults::{Fault, Proxy};
+use super::peers::Peers;
+use serde_json::Value;
+use std::cell::{Cell, RefCell};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+use tidegate_core::Tenant as Machine;
+use tidegate_harness::http::Request;
+use tidegate_model::input::{Input, SeatAct, SeatInput};
+use tidegate_model::output::Effect;
+use tidegate_model::{CommandId, SeatId, TenantId};
+use tidegate_router::cell::CellHandle;
+use tidegate_router::http::{Rate, RateLimits};
+use tidegate_router::log_time::{ClockLimits, ClockSource};
+use tidegate_server::Server;
+use tokio::runtime::Runtime;
+
+pub(crate) const MINUTE_MS: u64 = 60_000;
+pub(crate) const HOUR_MS: u64 = 60 * MINUTE_MS;
+pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
+/// Monday, 1 January 2035, 09:00 UTC.
+pub(crate) const START_MS: u64 = 2_051_222_400_000 + 9 * HOUR_MS;
+pub(crate) const TENANTS: [u32; 2] = [1, 2];
+pub(crate) const SEATS: u32 = 3;
+pub(crate) const QUEUES: [&str; 4] = ["chat", "live", "mail", "office"];
+pub(crate) const RETENTION_DAYS: u64 = 30;
+pub(crate) const FOLLOW_UP_MS: u64 = 3 * DAY_MS;
+/// The administrator's token, and the secret of the mailboxes and the provider.
+pub(crate) const ADMIN: &str = "0123456789abcdef0123456789abcdef";
+/// A guard against hangs.
+const PATIENCE: Duration = Duration::from_secs(90);
+
+const PROFILE: &str = "name = 'parcels'
+title = 'Parcels'
+secrets = ['key']
+checks = ['query.key == {secret.key}']
+settings = { api = '' }
+event = [{ when = ['json.user'], id = ['{json.id}'], customer = ['{json.user}'], text = ['{json.text}'] }]
+send = { url = '{setting.api}', json = { user = '{customer}', text = '{text}' }, per_second = 1000, text_bytes = 4096 }
+";
+
+/// One of eight policies.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Policy(pub u32);
+
+impl Policy {
+    pub(crate) fn is_async(self, queue: &str) -> bool {
+        queue == "mail" || (queue == "chat" && self.0 & 1 == 0)
+    }
+
+    /// Whether a queue refuses new contacts. Only `live` does, outside its hours.
+    pub(crate) fn refuses(queue: &str, at_ms: u64) -> bool {
+        let is_sunday = (at_ms / DAY_MS + 4).is_multiple_of(7);
+        queue == "live" && (is_sunday || !(6..22).contains(&(at_ms % DAY_MS / HOUR_MS)))
+    }
+
+    pub(crate) fn text(self) -> String {
+        let quiet = if self.0 & 2 == 0 { "quiet_after = '30min'" } else { "" };
+        let wrap_up = if self.0 & 4 == 0 { "2min" } else { "0s" };
+        let queue = |name: &str| {
+            let own = match name {
+                "chat" => quiet,
+                "live" => "hours = 'shop'\nclosed = 'refuse'",
+                "mail" => "hours = 'shop'\nclosed = 'wait'",
+                _ => "",
+            };
+            format!(
+                "[[queue]]\nname = '{name}'\nasync = {}\noffer_timeout = '5min'\nwrap_up = '{wrap_up}'\nfollow_up_within = '{}s'\n{own}\n",
+                self.is_async(name),
+                FOLLOW_UP_MS / 1_000
+            )
+        };
+        let head = "name = 'shop'\ndefault_queue = 'chat'\ndefault_class = 'all'\nclass = [{ name = 'all' }]\n\
+                    hours = [{ name = 'shop', zone = 'UTC', open = { mon-sat = '06:00-22:00' } }]\n";
+        head.to_owned() + &QUEUES.map(queue).concat()
+    }
+}
+
+/// Tokens and leases run on the system's clock, so they are made to outlast a run.
+fn configuration(peers: &Peers) -> String {
+    let Peers { smtp, provider, .. } = peers;
+    let tenant = |id: u32| {
+        format!(
+            "[[tenant]]
+            id = {id}
+            policy = 'policy.toml'
+            retention.records_days = {RETENTION_DAYS}
+            inbox = [
+                {{ name = 'chat{id}', account = 1, queue = 'chat' }},
+                {{ name = 'live{id}', account = 2, queue = 'live' }},
+                {{ name = 'tasks{id}', account = 5, queue = 'office' }},
+            ]
+            [[tenant.email]]
+            name = 'mail{id}'
+            account = 3
+            address = 'support{id}@shop.example'
+            queue = 'mail'
+            post_token_file = 'admin.token'
+            verify.trusted_header = 'mx.shop.example'
+            send = {{ server = 'smtp+plain://{smtp}', username = '', per_minute = 65535 }}
+            [[tenant.channel]]
+            name = 'provider{id}'
+            account = 4
+            queue = 'chat'
+            profile = 'parcels.toml'
+            settings = {{ api = 'http://{provider}/{id}' }}
+            secret_files = {{ key = 'admin.token' }}
+            "
+        )
+    };
+    let head = "listen = '127.0.0.1:0'
+        data_dir = 'data'
+        segment_mib = 1
+        admission.min_per_second = 1000000
+        web = { session_life_s = 604800, frames_per_second = 100000, frames_burst = 100000 }
+        desk.lease_s = 3600
+        admin = [{ name = 'ops', scope = 'admin', token_file = 'admin.token' }]
+        ";
+    head.to_owned() + &TENANTS.map(tenant).concat()
+}
+
+/// Milliseconds since the Unix epoch.
+struct Clock(AtomicU64);
+
+impl ClockSource for Clock {
+    fn monotonic_ns(&self) -> u64 {
+        (self.wall_ms() - START_MS) * 1_000_000
+    }
+
+    fn wall_ms(&self) -> u64 {
+        self.0.load(Ordering::SeqCst)
+    }
+}
+
+/// Asks until there is an answer.
+pub(crate) fn wait_for<T>(what: &str, mut ask: impl FnMut() -> Checked<Option<T>>) -> Checked<T> {
+    let began = Instant::now();
+    while began.elapsed() < PATIENCE {
+        match ask()? {
+            Some(answer) => return Ok(answer),
+            None => std::thread::park_timeout(Duration::from_millis(1) + began.elapsed() / 8),
+        }
+    }
+    Err(Check::Server.failed(format!("waited in vain for {what}")))
+}
+
+pub(crate) fn text(value: &Value) -> String {
+    value.as_str().unwrap_or_default().to_owned()
+}
+
+pub(crate) fn list(value: &Value) -> &[Value] {
+    value.as_array().map(Vec::as_slice).unwrap_or_default()
+}
+
+pub(crate) struct Site {
+    /// The server has a runtime of its own, whose end closes all its files.
+    running: RefCell<Option<(Server, Runtime)>>,
+    pub peers: Peers,
+    directory: tempfile::TempDir,
+    clock: Arc<Clock>,
+    proxy: RefCell<Proxy>,
+    last_number: Cell<u64>,
+}
+
+impl Site {
+    pub(crate) fn open(fault: Option<Fault>) -> Checked<Self> {
+        let site = Self {
+            running: RefCell::new(None),
+            peers: Peers::start(),
+            directory: tempfile::tempdir().expect("a temporary directory"),
+            clock: Arc::new(Clock(AtomicU64::new(START_MS))),
+            proxy: RefCell::new(Proxy::new(fault)),
+            last_number: Cell::new(0),
+        };
+        let (config, policy) = (configuration(&site.peers), Policy::default().text());
+        let files = [("tidegate.toml", &*config), ("policy.toml", &*policy), ("parcels.toml", PROFILE), ("admin.token", ADMIN)];
+        for (name, content) in files {
+            std::fs::write(site.path(name), content).expect("written");
+        }
+        site.start().map(|()| site)
+    }
+
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.directory.path().join(name)
+    }
+
+    fn start(&self) -> Checked {
+        let unlimited = Rate { per_second: 1_000_000, burst: 1_000_000 };
+        let rates = RateLimits { token: unlimited, address: unlimited, failures: unlimited };
+        let builder = Server::builder().config_file(self.path("tidegate.toml")).rates(rates).clock(self.clock.clone());
+        let runtime = Runtime::new().expect("a runtime");
+        let started = runtime.block_on(runtime.spawn(builder.start())).expect("no panic");
+        let server = started.map_err(|error| Check::Server.failed(format!("the start failed: {error:?}")))?;
+        self.running.replace(Some((server, runtime)));
+        Ok(())
+    }
+
+    fn stop(&self) -> Checked {
+        let Some((server, runtime)) = self.running.take() else { return Ok(()) };
+        let drained = runtime.block_on(async { tokio::time::timeout(PATIENCE, server.drain()).await });
+        runtime.shutdown_background();
+        Check::Server.require(matches!(drained, Ok(Ok(()))), || format!("the drain failed: {drained:?}"))
+    }
+
+    pub(crate) fn restart(&self, downtime_ms: u64) -> Checked {
+        self.stop()?;
+        wait_for("the data directory to be free", || Ok(tidegate_journal::RealDisk::open(self.path("data/keys")).ok().map(drop)))?;
+        self.clock.0.fetch_add(downtime_ms, Ordering::SeqCst);
+        self.start()
+    }
+
+    fn with_cell<T>(&self, use_it: impl FnOnce(&CellHandle, &Runtime) -> T) -> T {
+        let running = self.running.borrow();
+        let (server, runtime) = running.as_ref().expect("it runs");
+        use_it(server.cells.first().cell(), runtime)
+    }
+
+    /// Looks inside, for timing and sizes only. What users see is read over HTTP.
+    pub(crate) fn inspect<T: Send + 'static>(&self, tenant: u32, read: impl FnOnce(&Machine) -> T + Send + 'static) -> Checked<T> {
+        self.with_cell(|cell, _| cell.query_wait(TenantId(tenant), read))
+            .map_err(|error| Check::Server.failed(format!("{error:?}")))
+    }
+
+    pub(crate) fn now_ms(&self) -> u64 {
+        self.clock.wall_ms()
+    }
+
+    /// Log time advances by a limited step between two readings, so it is read after each.
+    pub(crate) fn set_time(&self, to_ms: u64) {
+        self.with_cell(|cell, _| {
+            while self.now_ms() < to_ms {
+                self.clock.0.store(to_ms.min(self.now_ms() + ClockLimits::default().step_max.0), Ordering::SeqCst);
+                assert_eq!(cell.log_time().0, self.now_ms());
+            }
+        });
+    }
+
+    pub(crate) fn next_deadline_ms(&self, tenant: u32) -> Checked<u64> {
+        self.inspect(tenant, |machine| machine.next_deadline().map_or(u64::MAX, |at| at.0))
+    }
+
+    /// Logs an entry that is refused, and waits for it. The tenant has then decided all earlier ones, and seen the time.
+    pub(crate) fn flush(&self, tenant: u32) -> Checked {
+        let input = Input::Seat(SeatInput { seat: SeatId(u64::from(SEATS) + 1), command: CommandId(1), act: SeatAct::Ready });
+        let outcome = self.with_cell(|cell, runtime| runtime.block_on(cell.submit(TenantId(tenant), &input)));
+        outcome.map(drop).map_err(|error| Check::Server.failed(format!("{error:?}")))
+    }
+
+    /// Waits until no timer is due and every message has left.
+    pub(crate) fn settle(&self, tenant: u32) -> Checked {
+        let is_sending = |machine: &Machine| machine.open_effects().iter().any(|row| matches!(row.2, Effect::Deliver { .. }));
+        wait_for("timers and deliveries", || {
+            if self.next_deadline_ms(tenant)? <= self.now_ms() {
+                self.flush(tenant)?;
+            }
+            Ok((!self.inspect(tenant, is_sending)? && self.next_deadline_ms(tenant)? > self.now_ms()).then_some(()))
+        })
+    }
+
+    /// A word that occurs nowhere else. It has no digits, because mail that differs only in digits counts as automatic.
+    pub(crate) fn new_word(&self) -> String {
+        let number = self.last_number.replace(self.last_number.get() + 1);
+        let letter = |place: u32| char::from(b"bcdfghjklmnprtvw"[(number >> (4 * place)) as usize % 16]);
+        "zq".chars().chain((0..6).rev().map(letter)).collect()
+    }
+
+    /// A body that is a string is an e-mail.
+    pub(crate) fn request(&self, token: &str, method: &str, path: &str, mut body: Value) -> Checked<(u16, Value)> {
+        if let Some(status) = self.proxy.borrow_mut().intercept(path, token, &mut body, self.now_ms()) {
+            return Ok((status, Value::Null));
+        }
+        let base = self.running.borrow().as_ref().expect("it runs").0.base();
+        let address = base.trim_start_matches("http://");
+        let mut request = Request::new(address, method, path).close().timeout(PATIENCE);
+        if !token.is_empty() {
+            request = request.bearer(token);
+        }
+        if method == "POST" {
+            request = request.header("idempotency-key", &self.new_word());
+        }
+        request = match &body {
+            Value::Null => request.body(""),
+            Value::String(mail) => request.header("content-type", "message/rfc822").body(mail),
+            json => request.header("content-type", "application/json").body(json.to_string()),
+        };
+        let response = request.send(address).map_err(|error| Check::Server.failed(format!("{method} {path}: {error}")))?;
+        if std::env::var_os("TIDEGATE_TRACE").is_some() {
+            eprintln!("{} ms: {method} {path} {body}: {} {}", self.now_ms() - START_MS, response.status, response.body);
+        }
+        Ok((response.status, serde_json::from_str(&response.body).unwrap_or_default()))
+    }
+
+    /// A request that must succeed.
+    pub(crate) fn demand(&self, token: &str, method: &str, path: &str, body: Value) -> Checked<Value> {
+        self.expect_or(&[], token, method, path, body).map(Option::unwrap_or_default)
+    }
+
+    /// A request that may also be refused with one of these statuses.
+    pub(crate) fn expect_or(&self, refusals: &[u16], token: &str, method: &str, path: &str, body: Value) -> Checked<Option<Value>> {
+        match self.request(token, method, path, body.clone())? {
+            (200..300, answer) => Ok(Some(answer)),
+            (status, _) if refusals.contains(&status) => Ok(None),
+            (status, answer) => {
+                let check = if [401, 404, 410].contains(&status) { Check::Lifetime } else { Check::Server };
+                Err(check.failed(format!("{method} {path} {body}: {status} {answer}")))
+            }
+        }
+    }
+
+    pub(crate) fn get(&self, token: &str, path: &str) -> Checked<Value> {
+        self.demand(token, "GET", path, Value::Null)
+    }
+
+    /// A page of the history, once that has caught up.
+    pub(crate) fn get_current(&self, token: &str, path: &str) -> Checked<Value> {
+        wait_for(path, || Ok(self.expect_or(&[503], token, "GET", path, Value::Null)?.filter(|page| page["current"] != false)))
+    }
+}
+
+impl Drop for Site {
+    fn drop(&mut self) {
+        // Ends the server's threads, since one process may make hundreds of runs.
+        drop(self.stop());
+    }
+}
