@@ -7,6 +7,7 @@ use crate::backfill::{self, Gap};
 use crate::change::{Change, Queue, What};
 use crate::fold::{Changed, Open};
 use crate::inbox::Inbox;
+use crate::rows::{CONTACT, Contact};
 use crate::sql::{Db, params};
 use crate::{Database, Error, PeerCopy, Shared, store};
 use std::collections::hash_map::Entry;
@@ -15,7 +16,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 use tidegate_cell::cell::{CellHandle, Machines, Reread, Step};
-use tidegate_model::{CellId, Seq, TenantId, Timestamp};
+use tidegate_model::{CellId, ContactId, Seq, TenantId, Timestamp};
 
 /// The time between two transactions, unless somebody waits for one.
 const ROUND: Duration = Duration::from_millis(500);
@@ -219,6 +220,9 @@ impl Projector {
                 Entry::Vacant(place) => place.insert(store::load(db, change.tenant, self.cell)?),
             };
             open.apply(change, by_tenant.entry(change.tenant).or_default());
+            if let What::Progress(id, _) = change.what {
+                inherit(db, change.tenant, open, id)?;
+            }
         }
         for (tenant, changed) in by_tenant {
             let Some(mut open) = self.tenants.remove(&tenant) else { continue };
@@ -293,4 +297,20 @@ impl Reread for Reader<'_> {
         }
         self.done.is_ok() && step.seq < projector.backlog.after
     }
+}
+
+/// An entry that reopens a contact may name no account and no customer, so they are those of the contact before.
+fn inherit(db: &mut Db, tenant: TenantId, open: &mut Open, id: ContactId) -> Result<(), Error> {
+    let unnamed = open.contacts.get(&id).filter(|(contact, _)| contact.account.is_none());
+    let Some(reopens) = unnamed.map(|(contact, _)| contact.reopens) else { return Ok(()) };
+    let mut earlier = open.contacts.get(&reopens).map(|(contact, _)| (contact.account, contact.customer));
+    if earlier.is_none() {
+        let sql = format!("SELECT {} FROM contact WHERE tenant = ?1 AND id = ?2", *CONTACT);
+        earlier =
+            db.all(&sql, params![tenant.0, reopens.0], Contact::read)?.pop().map(|contact| (contact.account, contact.customer));
+    }
+    if let Some(((contact, _), earlier)) = open.contacts.get_mut(&id).zip(earlier) {
+        (contact.account, contact.customer) = earlier;
+    }
+    Ok(())
 }
