@@ -9,7 +9,7 @@ use tidegate_answers::signals::{Language, Signals};
 use tidegate_model::hours::{CLOSED, Closure, QUEUE_FULL};
 use tidegate_model::input::InboundAct;
 use tidegate_model::name::symbol;
-use tidegate_model::output::{About, Item};
+use tidegate_model::output::{About, Item, Wake};
 use tidegate_model::policy::{Closed, Policy};
 use tidegate_model::record::Exit;
 use tidegate_model::{ConversationId, Millis, Timestamp};
@@ -87,6 +87,9 @@ pub(super) async fn send(ear: &Ear, conversation: ConversationId, at: Timestamp,
     }
     let items = ear.transcript(conversation, view.n.saturating_sub(LOOK_BACK), LOOK_BACK).await;
     let Some(last) = items.iter().rfind(|item| matches!(item.item, Item::FromCustomer | Item::FileFromCustomer)) else { return };
+    if items.iter().any(|item| item.n > last.n && is_unprompted(item.item)) {
+        return;
+    }
     let [english, chinese] = notice.texts();
     let recent = items.iter().filter(|item| matches!(item.item, Item::Explained { .. }) && at.since(item.at) < REPEAT_AFTER);
     if recent.map(|item| String::from_utf8_lossy(&item.body)).any(|sent| sent.contains(&english) || sent.contains(&chinese)) {
@@ -101,6 +104,14 @@ pub(super) async fn send(ear: &Ear, conversation: ConversationId, at: Timestamp,
         _ => format!("{chinese}\n\n{english}"),
     };
     ear.note(&view, id, InboundAct::Explain { of: last.n, about: About::Wait, body: text.as_bytes() }).await;
+}
+
+/// Whether this item queues a contact although its customer has sent nothing new to acknowledge.
+const fn is_unprompted(item: Item) -> bool {
+    match item {
+        Item::Woken { why, .. } => !matches!(why, Wake::Reply | Wake::SignedOut),
+        other => matches!(other, Item::FromThirdParty),
+    }
 }
 
 impl Notice {
