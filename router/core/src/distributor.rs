@@ -11,6 +11,7 @@
 //! [`Distributor::holds_back`] before each offer, and work off [`Distributor::next_look`] after each act.
 //! When a contact finds no seat, ask [`Distributor::skips_step`].
 
+mod assignees;
 mod callbacks;
 mod routing;
 
@@ -611,7 +612,8 @@ impl Distributor {
     fn move_ticket(&mut self, ticket: TicketSlot, standing: Standing, now: Timestamp) {
         let lane = self.kinds[standing.kind as usize].lanes[usize::from(standing.wait.step)][usize::from(standing.wait.overdue)];
         self.standing[ticket.0 as usize] = standing;
-        self.market.ticket_move(ticket, LaneId(lane), None);
+        let reserved = if standing.wait.reserved_until == Timestamp::NEVER { None } else { self.market.ticket_reserved(ticket) };
+        self.market.ticket_move(ticket, LaneId(lane), reserved);
         self.settle_audience(ticket);
         self.review(ticket, now);
         self.recheck_holds(ticket);

@@ -20,11 +20,15 @@ pub enum Annotation {
     Profile,
     /// One tag on each line; see [`tags`].
     Tags,
+    /// What the e-mail channel notes about a thread, such as a merge: a key, a tab and a value.
+    Mail,
+    /// An anonymous visitor has signed in. The body is the site's verified id of them. From here on the conversation is theirs alone.
+    SignIn,
 }
 
 impl Annotation {
     /// The place is the number in entries and indexes.
-    pub const ALL: &[Self] = &[Self::Profile, Self::Tags];
+    pub const ALL: &[Self] = &[Self::Profile, Self::Tags, Self::Mail, Self::SignIn];
 
     /// The first version of the deciding code that takes this kind. Older nodes cannot read it, so check before logging one.
     pub const fn since(self) -> u32 {

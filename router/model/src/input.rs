@@ -451,6 +451,9 @@ pub enum Closing {
     Cancelled(ReasonName),
     /// For one of [`NOT_CONNECTED`](crate::record::NOT_CONNECTED). Only for an outbound contact.
     NotConnected(ReasonName),
+    /// The customer fell silent, and none of the agent's messages was an answer. The contact is missed if the customer wrote, and
+    /// otherwise timed out.
+    Unanswered,
 }
 
 /// Target of a transfer.

@@ -81,6 +81,13 @@ pub trait Ingress: Send + Sync + 'static {
         Ok(())
     }
 
+    /// Whether the customer or the conversation is blocked; either may be `NONE`. True counts as one refusal. [`Self::accept`] and
+    /// [`Self::commit`] check this themselves, so a channel calls it only to refuse before it answers a call or stores a file.
+    fn is_blocked(&self, tenant: TenantId, conversation: ConversationId, customer: crate::CustomerId) -> bool {
+        let _ = (tenant, conversation, customer);
+        false
+    }
+
     /// Transcript items after number `after`, at most `max`, oldest first, with bodies.
     fn transcript(
         &self,
@@ -128,6 +135,13 @@ pub trait Ingress: Send + Sync + 'static {
     ) -> BoxFuture<Result<Option<crate::hours::Closure>, PortError>> {
         let _ = (tenant, account, queue);
         Box::pin(core::future::ready(Ok(None)))
+    }
+
+    /// Whether a ready agent, busy or not, serves a queue, or the overflow that takes its contacts now. Without a name, the account's
+    /// own queue. It asks the deciding thread, so callers cache the answer.
+    fn is_staffed(&self, tenant: TenantId, account: AccountId, queue: QueueName) -> BoxFuture<Result<bool, PortError>> {
+        let _ = (tenant, account, queue);
+        Box::pin(core::future::ready(Ok(true)))
     }
 
     /// The customer is writing. Goes on to the desk that serves the conversation, if any; too many are dropped. Must not
@@ -231,6 +245,25 @@ pub trait SeatPort: Send + Sync + 'static {
         Box::pin(core::future::ready(Ok(SeatStatus::default())))
     }
 
+    /// Whether the agent is the assignee of the conversation's open contact, or else of its last one. An assignee may read the
+    /// conversation without a claim, and resume or reopen it.
+    fn is_assignee(&self, tenant: TenantId, seat: SeatId, conversation: ConversationId) -> BoxFuture<Result<bool, PortError>> {
+        let _ = (tenant, seat, conversation);
+        Box::pin(core::future::ready(Ok(false)))
+    }
+
+    /// A number for each of the agent's lists, "mine" and "unassigned", that changes when the list does.
+    fn list_versions(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<[u64; 2], PortError>> {
+        let _ = (tenant, seat);
+        Box::pin(core::future::ready(Ok([0; 2])))
+    }
+
+    /// The log time now, and the milliseconds to add to it for the real time. [`PortError::Unknown`] from a port without a clock.
+    fn clock(&self, tenant: TenantId) -> BoxFuture<Result<(Timestamp, i64), PortError>> {
+        let _ = tenant;
+        Box::pin(core::future::ready(Err(PortError::Unknown)))
+    }
+
     /// What a desk shows beside an offer; nothing when it is not known. Waits a few milliseconds at most for a view that
     /// has not caught up with the offer yet.
     fn context(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Option<OfferContext>> {
@@ -282,12 +315,22 @@ pub struct SeatStatus {
     pub generation: u32,
     /// Whether the seat counts as connected, through any gateway or over HTTP.
     pub linked: bool,
+    /// How many agents were removed from this seat. It tells the present agent from earlier ones.
+    pub removals: u32,
+    /// Whether the agent is away, so that their conversations wake for anyone.
+    pub is_away: bool,
 }
 
 impl SeatStatus {
     /// A status.
     pub const fn new(generation: u32, linked: bool) -> Self {
-        Self { generation, linked }
+        Self { generation, linked, removals: 0, is_away: false }
+    }
+
+    /// The same, away or not.
+    #[must_use]
+    pub const fn with_away(self, is_away: bool) -> Self {
+        Self { is_away, ..self }
     }
 }
 

@@ -95,7 +95,7 @@ proptest! {
     }
 
     #[test]
-    fn seat_acts_round_trip(tenant: u32, seat: u64, command: u128, a: u64, b: u64, kind in 0..20_u8, body: Vec<u8>, facts in facts()) {
+    fn seat_acts_round_trip(tenant: u32, seat: u64, command: u128, a: u64, b: u64, kind in 0..27_u8, body: Vec<u8>, facts in facts()) {
         let act = match kind {
             0 => SeatAct::SignIn,
             1 => SeatAct::SignOut,
@@ -119,6 +119,12 @@ proptest! {
                 SeatAct::HandOver { claim: ClaimId(a), queue: QueueName(b), why }
             }
             15 => SeatAct::Pick { conversation: ConversationId(u128::from(a) << 64 | u128::from(b)) },
+            19 => SeatAct::Snooze { claim: ClaimId(a), until: (b % 2 == 0).then_some(Timestamp(b)) },
+            20 => SeatAct::Take { conversation: ConversationId(u128::from(b) << 64 | 1), contact: tidegate_model::ContactId(a) },
+            21 => SeatAct::Close { claim: ClaimId(a), exit: Closing::Cancelled(ReasonName(b)) },
+            22 => SeatAct::Close { claim: ClaimId(a), exit: Closing::NotConnected(ReasonName(b)) },
+            23 => SeatAct::Close { claim: ClaimId(a), exit: Closing::Unanswered },
+            24 | 25 => SeatAct::Away { is_away: kind == 24 },
             _ => SeatAct::LeaseEnd,
         };
         check(tenant, &Input::Seat(SeatInput { seat: SeatId(seat), command: CommandId(command), act }));

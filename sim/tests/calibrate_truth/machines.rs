@@ -128,7 +128,9 @@ impl Desk {
         let offer = self.offers.remove(&seat).expect("an offer");
         self.seat(seat, SeatAct::Accept { offer });
         self.until(self.now + (lasts_s * 1_000.0) as u64);
-        self.claims.remove(&seat).expect("a claim")
+        let claim = self.claims.remove(&seat).expect("a claim");
+        self.seat(seat, SeatAct::Send { claim, body: b"!" });
+        claim
     }
 }
 

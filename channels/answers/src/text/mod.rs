@@ -16,7 +16,6 @@ use std::sync::OnceLock;
 /// Characters of a text that are looked at.
 pub const CHARS_MAX: usize = 2_000;
 
-const VARIANTS: &str = include_str!("../../lexicon/variants.txt");
 const HAN_FIRST: u32 = 0x4e00;
 const HAN_LAST: u32 = 0x9fff;
 
@@ -25,12 +24,8 @@ fn simplified() -> &'static [u16] {
     static TABLE: OnceLock<Vec<u16>> = OnceLock::new();
     TABLE.get_or_init(|| {
         let mut table: Vec<u16> = (HAN_FIRST..=HAN_LAST).map(|code| code as u16).collect();
-        let pairs = VARIANTS.lines().filter(|line| !line.starts_with('#')).flat_map(str::split_whitespace);
-        for pair in pairs {
-            let mut pair = pair.chars();
-            if let (Some(from), Some(to)) = (pair.next(), pair.next())
-                && let Some(slot) = u32::from(from).checked_sub(HAN_FIRST).and_then(|place| table.get_mut(place as usize))
-            {
+        for (from, to) in tidegate_model::internal::chinese_variants() {
+            if let Some(slot) = u32::from(from).checked_sub(HAN_FIRST).and_then(|place| table.get_mut(place as usize)) {
                 *slot = u32::from(to) as u16;
             }
         }

@@ -1,8 +1,9 @@
 //! What may be read of a contact's dialogue and assignee: [`ContactStatus`].
 
 use super::Tenant;
-use super::state::Owner;
+use super::state::{NOWHERE, Owner};
 use alloc::vec::Vec;
+use tidegate_matcher::market::{LaneId, SeatSlot};
 use tidegate_model::record::Direction;
 use tidegate_model::{AccountId, ContactId, ConversationId, QueueName, SeatId, Timestamp};
 
@@ -132,6 +133,37 @@ impl Tenant {
     /// The open contacts whose assignee this agent is, with or without a claim. O(their number).
     pub fn assigned_to(&self, seat: SeatId) -> Vec<ContactStatus> {
         self.assignments.open_of(seat).into_iter().filter_map(|slot| self.status_at(slot)).collect()
+    }
+
+    /// Whether this agent is the assignee of the conversation's open contact, or else of its last one. O(log conversations).
+    pub fn is_assignee(&self, seat: SeatId, conversation: ConversationId) -> bool {
+        self.conversation_slot(conversation).and_then(|slot| self.assignee(slot)) == Some(seat)
+    }
+
+    /// Up to `max` written contacts that are next in line in asynchronous queues, and that this signed-in agent has the skills for.
+    /// Each comes with the start of its wait, the earliest first. O(lanes × `max`).
+    pub fn unassigned_for(&self, seat: SeatId, max: usize) -> Vec<(Timestamp, ContactStatus)> {
+        let agent = self.seat_slot(seat).and_then(|slot| self.seats.get(slot)).filter(|agent| agent.market != NOWHERE);
+        let (Some(agent), Some(plan)) = (agent, &self.plan) else { return Vec::new() };
+        let is_async = |queue| plan.queue(queue).is_some_and(|queue| plan.queues[usize::from(queue)].asynchronous.is_some());
+        let lanes = (0..self.market.lane_count()).map(|lane| LaneId(lane as u16)).filter(|lane| {
+            self.market.lane_waiting(*lane) > 0
+                && self.market.lane_spec(*lane).is_some_and(|spec| is_async(spec.queue))
+                && self.market.seat_qualifies(SeatSlot(agent.market), *lane, None)
+        });
+        let tickets = lanes.flat_map(|lane| self.market.lane_tickets(lane).take(max));
+        let mut found: Vec<_> = tickets
+            .map(|ticket| self.ticket_owner[ticket.0 as usize])
+            .filter(|slot| !self.is_call(*slot) && !self.is_order(*slot))
+            .filter_map(|slot| self.conversations.get(slot).map(|c| (c.requested_at, c.contact, slot)))
+            .collect();
+        found.sort_unstable();
+        found.into_iter().take(max).filter_map(|(since, _, slot)| Some((since, self.status_at(slot)?))).collect()
+    }
+
+    /// Whether a contact waits for its assignee alone, and that is not this agent.
+    pub(super) fn is_reserved_for_another(&self, conversation: ConversationId, seat: SeatId) -> bool {
+        self.contact_status(conversation).is_some_and(|of| of.state == ContactState::Reserved && of.assignee != Some(seat))
     }
 
     /// Whether an agent is away.

@@ -219,6 +219,10 @@ pub(super) fn command_content(act: &SeatAct<'_>) -> u32 {
             chain.word(claim.0);
             chain.word(reason.0);
         }
+        SeatAct::Close { claim, exit: Closing::Unanswered } => {
+            chain.word(31);
+            chain.word(claim.0);
+        }
         SeatAct::Away { is_away } => chain.word(29 + u64::from(is_away)),
         _ => chain.word(11),
     }

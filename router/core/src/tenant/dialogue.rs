@@ -171,8 +171,9 @@ impl Tenant {
     }
 
     pub(super) fn begin_internal(&mut self, slot: u32, start: Start, asked: &Asked) {
+        let may_return = !self.was_served_live(slot, asked.preferred);
         self.open_contact(slot, start);
-        if !self.return_to_assignee(slot, asked) {
+        if !(may_return && self.return_to_assignee(slot, asked)) {
             self.route_new(slot, FirstOwner::Queue, asked);
         }
     }
@@ -183,6 +184,7 @@ impl Tenant {
         match closing {
             Closing::Cancelled(reason) => Ok(Exit::Cancelled(reason)),
             Closing::NotConnected(reason) if c.dialogue.direction == Direction::Outbound => Ok(Exit::NotConnected(reason)),
+            Closing::Unanswered => Ok(if c.dialogue.has_written { Exit::Missed } else { Exit::TimedOut }),
             _ => Err(Refusal::Unfit),
         }
     }

@@ -41,6 +41,11 @@ impl Tenant {
         slot.map_or(c.seat, |slot| self.assignee(slot).unwrap_or_default())
     }
 
+    /// Whether this seat had the last contact without being its assignee. Another person may have the seat by now.
+    pub(super) fn was_served_live(&self, slot: u32, seat: SeatId) -> bool {
+        !self.assignments.all.contains_key(&slot) && self.conversations.get(slot).is_some_and(|c| c.seat == seat)
+    }
+
     /// Routes by `usual` unless the message is a follow-up, and also if the earlier queue is now gone, closed or full.
     pub(super) fn plan_opening(
         &self,
@@ -64,12 +69,13 @@ impl Tenant {
     }
 
     pub(super) fn commit_opening(&mut self, slot: u32, Opening { asked, is_follow_up }: Opening) {
+        let may_return = is_follow_up && !self.was_served_live(slot, asked.preferred);
         self.open_contact(slot, if is_follow_up { Start::FollowUp } else { Start::Inbound });
         if let (true, Some(plan), Some(c)) = (is_follow_up, &self.plan, self.conversations.get(slot)) {
             let class = plan.classes[usize::from(asked.class)].name;
             self.report(slot, Progress::FollowUp { account: c.account, class, seat: asked.preferred });
         }
-        if !(is_follow_up && self.return_to_assignee(slot, &asked)) {
+        if !(may_return && self.return_to_assignee(slot, &asked)) {
             self.route_new(slot, FirstOwner::Queue, &asked);
         }
     }

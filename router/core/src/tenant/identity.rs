@@ -316,11 +316,12 @@ impl Tenant {
         identities.together([conversation]).into_iter().filter(|of| *of != conversation).filter_map(view).collect()
     }
 
-    /// As [`Self::linked`], for whoever serves the conversation at this moment; `None` for everybody else: the right to read a
+    /// As [`Self::linked`], for whoever serves or keeps the conversation now; `None` for everybody else: the right to read a
     /// customer's history comes and goes with his contact.
     pub fn linked_for(&self, seat: SeatId, conversation: ConversationId) -> Option<Vec<LinkedView>> {
         let seat = self.seats.get(self.seat_slot(seat)?)?;
         let mut engaged = seat.engaged.iter().filter_map(|slot| self.engagements.get(*slot));
-        engaged.any(|e| e.conversation_id == conversation && e.stage.in_service()).then(|| self.linked(conversation))
+        let is_kept = self.contact_status(conversation).is_some_and(|status| status.assignee() == Some(seat.id));
+        (is_kept || engaged.any(|e| e.conversation_id == conversation && e.stage.in_service())).then(|| self.linked(conversation))
     }
 }

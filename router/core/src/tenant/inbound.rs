@@ -535,7 +535,7 @@ impl Tenant {
         let kept = self.conversations.get(slot).and_then(|c| match c.owner {
             Owner::Pending => Some(self.pending_deadline(plan, slot, c)),
             Owner::Aside => self.absent_assignee_until(slot),
-            Owner::Nobody => self.follow_up_until(c),
+            Owner::Nobody if order.is_none() => self.follow_up_until(c),
             _ => None,
         });
         let Some(c) = self.conversations.get_mut(slot) else { return };

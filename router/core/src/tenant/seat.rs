@@ -350,6 +350,7 @@ impl Tenant {
         let (ticket, market) = (TicketSlot(c.ticket), SeatSlot(seat.market));
         let choice = match face {
             Face::Assigned => self.market.hand_out(ticket, market, self.at),
+            _ if self.is_reserved_for_another(conversation, seat.id) => None,
             _ => self.market.pair(ticket, market, self.at),
         };
         choice.ok_or(Refusal::Unfit)
@@ -428,11 +429,8 @@ impl Tenant {
         for engagement in engaged {
             match self.engagements.get(engagement).map(|e| e.stage) {
                 Some(Stage::Offered) => self.return_offer(engagement, Rescind::SeatGone),
-                Some(Stage::Active | Stage::Interrupted | Stage::Quiet) => {
-                    if !self.keep_over_sign_out(engagement) {
-                        self.give_back(engagement, SeatId::NONE);
-                    }
-                }
+                Some(stage) if stage.in_service() && self.keep_over_sign_out(engagement) => {}
+                Some(Stage::Active | Stage::Interrupted | Stage::Quiet) => self.give_back(engagement, SeatId::NONE),
                 Some(Stage::WrapUp) => self.release(engagement),
                 None => {}
             }

@@ -1,11 +1,13 @@
 //! Properties of the tenant machine, one file each; they share one driver and one seeded population (feature `rig`).
 
+mod help_desk;
 mod room;
 mod routing;
 mod scenario;
 mod support;
 
 mod answerable;
+mod assignees;
 mod burst;
 mod callbacks;
 
@@ -32,6 +34,7 @@ mod names;
 mod offers;
 mod order;
 mod orders;
+mod outcomes;
 mod peak_plans;
 mod poison;
 mod policy_size;
@@ -44,3 +47,4 @@ mod stranded;
 mod swap;
 mod tasks;
 mod versions;
+mod weeks;

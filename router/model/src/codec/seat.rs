@@ -42,6 +42,7 @@ pub(super) fn encode(w: &mut Writer<'_>, tenant: TenantId, s: &SeatInput<'_>) {
         SeatAct::Take { contact, .. } => (kind::TAKE, contact.0),
         SeatAct::Close { claim, exit: Closing::Cancelled(_) } => (kind::CANCEL, claim.0),
         SeatAct::Close { claim, exit: Closing::NotConnected(_) } => (kind::NOT_CONNECTED, claim.0),
+        SeatAct::Close { claim, exit: Closing::Unanswered } => (kind::UNANSWERED, claim.0),
         SeatAct::Away { is_away } => (kind::AWAY, is_away.into()),
     };
     w.head(tenant, kind, 0, u128::from(s.seat.0), s.command.0, argument);
@@ -122,6 +123,7 @@ pub(super) fn decode<'a>(r: &mut Reader<'a>, kind: u8, key: u128, id: u128, argu
         kind::TAKE => SeatAct::Take { conversation: ConversationId(r.u128()?), contact: ContactId(argument) },
         kind::CANCEL => SeatAct::Close { claim, exit: Closing::Cancelled(ReasonName(r.u64()?)) },
         kind::NOT_CONNECTED => SeatAct::Close { claim, exit: Closing::NotConnected(ReasonName(r.u64()?)) },
+        kind::UNANSWERED => SeatAct::Close { claim, exit: Closing::Unanswered },
         kind::AWAY if argument > 1 => return Err(CodecError::Field { offset: 56 }),
         kind::AWAY => SeatAct::Away { is_away: argument == 1 },
         kind::TIME_OUT => SeatAct::TimeOut { claim },

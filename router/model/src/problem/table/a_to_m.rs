@@ -241,6 +241,16 @@ pub(super) const ROWS: &[ProblemType] = &[
         ["Retry after Retry-After to get its response.", "请按 Retry-After 等待后重试以取得响应。"],
     ),
     row(
+        "identity-in-use",
+        409,
+        ["Another customer has this identity", "该身份已属于另一位客户"],
+        [
+            "A phone number, e-mail address, id or conversation can belong to only one customer.",
+            "一个电话号码、邮箱地址、ID 或对话只能属于一位客户。",
+        ],
+        ["Merge the two customers, or remove it from the other one first.", "请合并这两位客户，或先从另一位客户处移除。"],
+    ),
+    row(
         "internal",
         500,
         ["Internal error", "内部错误"],
