@@ -18,6 +18,7 @@ mod misleading_input;
 mod plan;
 mod plan_cases;
 mod planning_options;
+mod product;
 mod reading;
 mod report;
 mod security;

@@ -88,6 +88,8 @@ async fn surplus_connections_are_refused_and_the_log_goes_on() {
     let home = tempfile::tempdir().expect("a temporary directory");
     let node = limited(home.path(), 64, 256).start();
     let mut pages = customers(&node).await;
+    // A count during the burst below would take some connections for files, and give too low a limit.
+    let limit = metric(&node, "tidegate_http_connections_limit");
     let mut held = Vec::new();
     let refusal = loop {
         assert!(held.len() < 256, "more connections than descriptors");
@@ -105,7 +107,6 @@ async fn surplus_connections_are_refused_and_the_log_goes_on() {
     assert!(metric(&node, "tidegate_http_connections") >= (pages.len() + held.len()) as u64, "WebSockets count too");
 
     // A flood of silent clients, more than there are descriptors left.
-    let limit = metric(&node, "tidegate_http_connections_limit");
     let flood: Vec<_> = (0..200).map(|_| send(&node, "")).collect();
     fill_segments(&mut pages, home.path()).await;
     flood.into_iter().for_each(|connection| drop(until_closed(connection)));

@@ -12,20 +12,28 @@ mod change;
 mod erasure;
 mod fold;
 #[cfg(test)]
+mod fold_tests;
+#[cfg(test)]
 mod growth_tests;
 mod inbox;
+mod index;
+#[doc(hidden)]
+pub mod internal;
 mod people;
 mod periods;
 mod projector;
 mod read;
 mod report;
+mod responses;
 mod retention;
 mod rollback;
 mod rows;
 mod schema;
 mod search;
 mod sql;
+mod stays;
 mod store;
+mod timeline;
 mod trial;
 mod words;
 
@@ -177,6 +185,12 @@ pub trait Host: Send + Sync + 'static {
 
     /// A body as it was written; [`ERASED`](tidegate_model::port::ERASED) if its key is destroyed.
     fn decrypt(&self, tenant: TenantId, conversation: ConversationId, item: &Item, body: Arc<[u8]>) -> Arc<[u8]>;
+
+    /// What is searched of the stored e-mail that an [`Item::Mail`] names; none if it cannot be read just now.
+    fn mail_text(&self, tenant: TenantId, item: &tidegate_model::port::TranscriptItem) -> Option<String> {
+        let _ = (tenant, item);
+        Some(String::new())
+    }
 
     /// Fetches into `to` the database of a node whose cursor for `cell` has reached `seq` and lacks nothing since `since`.
     fn fetch_copy(&self, cell: CellId, seq: Seq, since: Timestamp, to: &Path) -> PeerCopy;

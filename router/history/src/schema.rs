@@ -4,8 +4,12 @@ use crate::Error;
 use crate::sql::{Access, Db, Dialect, params};
 
 /// In order; the version of a schema is the number of those that it has.
-const MIGRATIONS: [&str; 3] =
-    [include_str!("migrations/001.sql"), include_str!("migrations/002.sql"), include_str!("migrations/003.sql")];
+const MIGRATIONS: [&str; 4] = [
+    include_str!("migrations/001.sql"),
+    include_str!("migrations/002.sql"),
+    include_str!("migrations/003.sql"),
+    include_str!("migrations/004.sql"),
+];
 
 /// Each mark in a migration, with its text for SQLite and for PostgreSQL.
 const MARKS: [(&str, &str, &str); 7] = [

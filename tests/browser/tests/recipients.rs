@@ -237,6 +237,8 @@ async fn a_woken_conversation_takes_neither_the_focus_nor_the_draft() {
     browser.until(&shows(1)).await;
     browser.keys(FIELD, &format!("Which order?{ENTER}")).await;
     press(&browser, "Resume now").await;
+    browser.until(&button("Send")).await;
+    browser.keys(FIELD, &format!("Or the date?{ENTER}")).await;
     browser.until("document.querySelectorAll('[data-kind=pending]').length === 2").await;
     waits(&node).await;
     press(&browser, "Accept").await;
@@ -247,6 +249,6 @@ async fn a_woken_conversation_takes_neither_the_focus_nor_the_draft() {
     browser.until("[...document.querySelectorAll('.row .last')].some((one) => one.textContent.includes('4711'))").await;
     browser.type_keys(&format!("lo{ENTER}")).await;
     browser.until("document.querySelector('[data-kind=agent][data-n]')").await;
-    assert_eq!([sent_to(&node, 1).await, sent_to(&node, 2).await], [vec!["Which order?", "4711"], vec!["Hello"]]);
+    assert_eq!([sent_to(&node, 1).await, sent_to(&node, 2).await], [vec!["Which order?", "Or the date?", "4711"], vec!["Hello"]]);
     browser.end().await;
 }

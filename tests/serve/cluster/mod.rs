@@ -5,6 +5,7 @@ mod ai;
 mod any_node;
 mod cells;
 mod clocks;
+mod conversations;
 mod crowd;
 mod disks;
 mod erased;

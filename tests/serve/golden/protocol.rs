@@ -12,8 +12,8 @@ use tidegate_model::codec::{self, CodecError};
 use tidegate_model::file::{FileHash, FileRef};
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::input::{
-    Admin, ContactRequest, EffectOutcome, EffectResult, EffectResults, FirstOwner, Inbound, InboundAct, Input, MoveAct, SeatAct,
-    SeatInput, TransferTo,
+    Admin, Closing, ContactRequest, EffectOutcome, EffectResult, EffectResults, FirstOwner, Inbound, InboundAct, Input, MoveAct,
+    SeatAct, SeatInput, TransferTo,
 };
 use tidegate_model::limits::Limits;
 use tidegate_model::mail::{Mail, Origin};
@@ -166,7 +166,7 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
         A::Disprove { identity },
     ];
     actions.extend(Question::ALL.map(|asked| A::Answer { contact: ContactId(45), word: Word::new(asked, 1).expect("in range") }));
-    let origins = [Origin::Person, Origin::Program, Origin::Notice, Origin::Agent];
+    let origins = [Origin::Person, Origin::Program, Origin::Notice, Origin::Agent, Origin::ThirdParty, Origin::Bounce];
     actions.extend(origins.map(|origin| A::Mail { mail: mail(), origin, request, retry_minutes: 51 }));
     actions.extend(CallEvent::ALL.iter().map(|event| A::Call(Call::new(*event, tidegate_model::NodeId(52), SeatId(53), BODY))));
     actions.extend([false, true].map(|is_voicemail| A::Recording { file: FILE, is_voicemail }));
@@ -215,7 +215,15 @@ fn agent_actions() -> Vec<SeatAct<'static>> {
         A::Order { claim, kind: reason, urgent: true, note: BODY },
         A::TimeOut { claim },
         A::SendMail { claim, mail: mail() },
+        A::ForwardMail { claim, mail: mail() },
+        A::Snooze { claim, until: None },
+        A::Snooze { claim, until: Some(Timestamp(28)) },
+        A::Take { conversation, contact: ContactId(29) },
+        A::Away { is_away: true },
     ];
+    actions.extend(
+        [Closing::Cancelled(reason), Closing::NotConnected(reason), Closing::Unanswered].map(|exit| A::Close { claim, exit }),
+    );
     actions.extend(Role::ALL.map(|role| A::Invite { claim, seat, role }));
     actions.extend(HandOver::ALL.map(|why| A::HandOver { claim, queue, why }));
     actions

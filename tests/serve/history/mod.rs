@@ -19,6 +19,7 @@ macro_rules! on_both {
 
 mod cluster;
 mod commands;
+mod customers;
 mod golden;
 mod golden_postgres;
 mod nightly;
@@ -27,6 +28,7 @@ mod reports;
 mod retention;
 mod search;
 mod server;
+mod stays;
 mod survival;
 
 use super::configured::Site;

@@ -23,7 +23,6 @@ use caller::Stage;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::ids;
 use tidegate_http::Problem;
 use tidegate_media::webrtc::Browser;
 use tidegate_media::{Event, LegId, Link, Port, Room};
@@ -158,9 +157,7 @@ impl Actor for CallActor {
         let mut log = Log::new(&slot.exchange, tenant, line.account.account, conversation);
         match &origin {
             Origin::Web(_, grant) => (log.account, log.customer) = (grant.account, grant.customer),
-            // Anybody can claim a caller ID, so it must never name a customer who has signed in.
-            _ if !number.is_empty() => log.customer = ids::customer(tenant, &format!("tel:{number}")),
-            _ => {}
+            _ => log.customer = line.config.settings.customer(tenant, &number),
         }
         let is_web = matches!(origin, Origin::Web(..));
         me.cast(Msg::Begin(Box::new(origin), name, reply))?;

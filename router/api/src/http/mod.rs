@@ -9,11 +9,13 @@
 
 mod access;
 mod agents;
+mod assignments;
 pub(crate) mod audit;
 mod checks;
 mod conditions;
 mod conversations;
 mod customers;
+mod directory;
 mod document;
 mod edge;
 mod erase;

@@ -45,6 +45,8 @@ pub(super) fn all() -> Vec<Op> {
     ops.extend(contacts());
     ops.extend(super::tasks::operations());
     ops.extend(super::agents::operations());
+    ops.extend(super::assignments::operations());
+    ops.extend(super::directory::operations::operations());
     ops.extend(people());
     ops.extend(policies());
     ops.extend(super::peak_plans::operations());
@@ -369,7 +371,10 @@ fn contacts() -> Vec<Op> {
             ]),
         erasing(post("/v1/tenants/{tenant}/conversations/{conversation}/erase", erase::conversation).audited("conversation.erase"))
             .named("messages", "eraseConversation", "Erase the customer of a conversation")
-            .reads("EraseConversation", shape::object(&[("linked", false, shape::switch())]))
+            .reads(
+                "EraseConversation",
+                shape::object(&[("linked", false, shape::switch()), ("cancel_contacts", false, shape::switch())]),
+            )
             .says(
                 "Like `eraseCustomer`: erases all conversations of a known customer, or only this conversation if the customer \
                  is anonymous.",
@@ -380,6 +385,7 @@ fn contacts() -> Vec<Op> {
                 "EraseCustomer",
                 shape::object(&[
                     ("linked", false, shape::switch()),
+                    ("cancel_contacts", false, shape::switch()),
                     (super::customers::FORM, false, shape::words(&super::customers::FORMS.map(|(word, _)| word))),
                 ]),
             )
@@ -388,7 +394,9 @@ fn contacts() -> Vec<Op> {
                 "Destroys the encryption keys of the customer's conversations and removes their files, so the content is \
                  unreadable in every copy of the log. Transcript items remain, marked `erased` and without text. This cannot \
                  be undone. Conversations on other channels that are linked by a verified identity are listed in the response \
-                 and left alone, unless `linked` is set.",
+                 and left alone, unless `linked` is set. A customer who is saved in the directory is erased with all their \
+                 identities and records. Open contacts are cancelled if `cancel_contacts` is true, which is the default for a \
+                 saved customer.",
             ),
         post("/v1/tenants/{tenant}/conversations/{conversation}/request-agent", conversations::request_agent)
             .unaudited(CUSTOMER)
@@ -511,7 +519,9 @@ fn people() -> Vec<Op> {
                 "The agent desk's commands, for integrations without WebSocket. `sign_in` starts paused; follow it with \
                  `ready`. `pick` takes a waiting contact out of turn. `leaves_at` sets when the agent's shift ends (0 clears \
                  it). The outcomes of a seat's last sixteen commands are remembered by idempotency key. An agent's own API or \
-                 desk token works on its own seat, except for `assign` and `join`.",
+                 desk token works on its own seat, except for `assign` and `join`. In an asynchronous queue, `snooze` keeps a \
+                 conversation without a claim, `for_ms` or `until` an RFC 3339 time; `take` resumes or reopens one; `assign` also \
+                 moves a pending one; and while an agent is `away`, theirs wake for anyone. `close` ends a contact that needs no reply.",
             )
             .needs(Permission::ActAtAnySeat)
             .keyed(true)
@@ -524,6 +534,9 @@ fn people() -> Vec<Op> {
                 "offer-gone",
                 "claim-gone",
                 "not-open",
+                "already-open",
+                "answer-owed",
+                "not-async",
                 "unfit",
                 "no-policy",
                 "limit-reached",

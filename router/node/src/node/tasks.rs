@@ -142,6 +142,7 @@ impl NodeHandle {
             Fact::ContactQueued { n, .. } | Fact::ContactTransferred { n, .. } | Fact::ContactHandedOver { n, .. } => {
                 Some(Which::AtItem(n))
             }
+            Fact::ContactPending { n, .. } | Fact::ContactWoken { n, .. } => Some(Which::AtItem(n)),
             _ => data["contact"].as_str().and_then(|id| id.parse().ok()).map(|id| Which::Contact(ContactId(id))),
         };
         let (Some(which), Some(conversation)) = (which, event.fact.conversation()) else { return rendered };
