@@ -197,6 +197,10 @@ export class Seat {
       case "item":
         // A customer who returns during the wrap-up has two chats.
         for (const chat of this.chats.values()) if (chat.conversation === said.conversation) this.item(chat, said);
+        // A claim's last items can follow its release.
+        if (![...this.chats.values()].some((chat) => chat.conversation === said.conversation)) {
+          for (const chat of this.ended) if (chat.conversation === said.conversation && said.n === chat.n + 1) this.item(chat, said);
+        }
         break;
       case "hint":
         for (const chat of this.chats.values()) if (chat.conversation === said.conversation) chat.hint = said;
