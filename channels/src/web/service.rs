@@ -26,11 +26,14 @@ use tokio::sync::OnceCell;
 const STAFFED_FOR: Millis = Millis(1_000);
 const STAFFED_WAIT: Duration = Duration::from_millis(250);
 
+/// One answer for all who ask at once; none if the node cannot tell.
+type IsStaffed = Arc<OnceCell<Option<bool>>>;
+
 /// Whether each queue that was asked about is staffed.
 #[derive(Default)]
 struct Staffing {
     until: Timestamp,
-    queues: HashMap<(TenantId, AccountId, QueueName), Arc<OnceCell<Option<bool>>>>,
+    queues: HashMap<(TenantId, AccountId, QueueName), IsStaffed>,
 }
 
 /// Web chat on one node.

@@ -1,4 +1,4 @@
-//! Conversations of several turns, on days that can be worked out by hand. `parity` compares them with the tenant.
+//! Conversations of several turns, on days whose results follow from arithmetic. `parity` compares them with the tenant.
 
 use crate::floor::kit::{policy, run, setup};
 use tidegate_sim::floor::{Happened, Setup};
