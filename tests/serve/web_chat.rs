@@ -70,6 +70,8 @@ async fn a_visitor_who_signs_in_keeps_the_chat_and_nobody_else_gets_it() {
     }
     ask(&node, &old_token, "POST", "web/messages", json!({ "client_msg_id": "late", "text": "me too" }))
         .problem(401, "unauthorised");
+    ask(&node, &old_token, "POST", "web/files?name=note.txt", json!("text")).problem(401, "unauthorised");
+    ask(&node, &old_token, "GET", &format!("web/files/{}", "0".repeat(64)), Value::Null).problem(401, "unauthorised");
 
     // All of it holds after a restart, and Anna needs nothing from the first browser.
     assert!(node.terminate().0.success());

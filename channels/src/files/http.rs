@@ -47,6 +47,7 @@ pub(crate) async fn web_upload(State(files): State<Arc<FileService>>, RawQuery(r
         if !may_write {
             return Err(Problem::of("verified-only", "this inbox requires a signed identity"));
         }
+        files.sign_ins.check(shared, &grant).await?;
         let query = query(raw.as_deref(), false)?;
         let inbox = shared.inbox_of(grant.tenant, grant.account).map(|inbox| inbox.name.as_str()).unwrap_or_default();
         let kinds = shared.config.files.by_inbox.get(inbox).unwrap_or(&shared.config.files.kinds);
@@ -65,6 +66,7 @@ pub(crate) async fn web_download(State(files): State<Arc<FileService>>, Path(fil
         let Admission { grant, .. } = admit(shared, &headers, None)?;
         let held = files.place(&files.downloads)?;
         shared.rates.take(&grant, shared.now()).inspect_err(|_| bump(&shared.counters.frames_limited))?;
+        files.sign_ins.check(shared, &grant).await?;
         download(&files, grant.tenant, &[grant.conversation], &file, &headers, held).await
     };
     answer(shared, result.await)

@@ -6,6 +6,7 @@ use crate::drain::{Drain, RETRY_AFTER};
 use crate::gauges::{Gauge, Level, Slot};
 use crate::problem::Problem;
 use crate::shared::Shared;
+use crate::web::sign_in::SignIns;
 use axum::routing::{get, post};
 use std::sync::Arc;
 use tidegate_model::Millis;
@@ -17,13 +18,14 @@ pub struct FileService {
     pub(crate) drain: Drain,
     pub(super) uploads: Arc<Level>,
     pub(super) downloads: Arc<Level>,
+    pub(super) sign_ins: SignIns,
 }
 
 impl FileService {
     /// A service without transfers.
     pub fn new(shared: Arc<Shared>) -> Arc<Self> {
         let (uploads, downloads) = (Level::new(shared.config.files.uploads), Level::new(shared.config.files.downloads));
-        Arc::new(Self { shared, drain: Drain::default(), uploads, downloads })
+        Arc::new(Self { shared, drain: Drain::default(), uploads, downloads, sign_ins: SignIns::default() })
     }
 
     /// A place among the uploads or the downloads.

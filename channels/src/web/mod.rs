@@ -11,7 +11,7 @@ pub mod machine;
 pub(crate) mod profile;
 pub mod rim;
 pub(crate) mod service;
-mod sign_in;
+pub(crate) mod sign_in;
 
 pub use frame::{ClientFrame, CustomerAct, ServerFrame, Submission};
 pub use machine::{Act, Admission, Machine};

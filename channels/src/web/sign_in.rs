@@ -42,7 +42,7 @@ pub(super) enum Choice {
 }
 
 #[derive(Default)]
-pub(super) struct SignIns {
+pub(crate) struct SignIns {
     summaries: Mutex<HashMap<(TenantId, ConversationId), Summary>>,
 }
 
@@ -97,7 +97,7 @@ impl SignIns {
     }
 
     /// Refuses such a grant. Call it before a write, and after a read, so that it has seen all that was read.
-    pub(super) async fn check(&self, shared: &Shared, grant: &CustomerGrant) -> Result<(), Problem> {
+    pub(crate) async fn check(&self, shared: &Shared, grant: &CustomerGrant) -> Result<(), Problem> {
         if self.is_superseded(shared, grant).await.map_err(|error| Problem::port(&error))? { Err(superseded()) } else { Ok(()) }
     }
 
