@@ -2,9 +2,11 @@
 
 A key names one write: schemathesis sends the same one with many bodies, which a node rightly refuses (422). Each case gets a
 fresh key instead, where it has a good one. A long poll waits for as long as it was asked to, so a good wait is cut to one
-second. If-Match and If-None-Match exclude each other; where a good case has both, one goes.
+second. If-Match and If-None-Match exclude each other; where a good case has both, one goes. So do a snooze's `for_ms` and
+`until`, which must be a time to come. A thread is merged into another, not into itself.
 """
 
+import datetime
 import re
 import uuid
 
@@ -18,6 +20,12 @@ def before_call(context, case, kwargs):
     wait = str((case.query or {}).get("wait_s", ""))
     if wait.isdigit() and 1 < int(wait) <= 25:
         case.query["wait_s"] = 1
+    if case.meta and case.meta.generation.mode.is_positive and isinstance(case.body, dict):
+        if case.body.get("act") == "snooze" and "until" in case.body:
+            case.body.pop("for_ms", None)
+            case.body["until"] = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)).isoformat()
+        if case.path.endswith("/threads/{conversation}/merge") and case.body.get("into") == case.path_parameters["conversation"]:
+            case.body["into"] = uuid.uuid4().hex
     headers = case.headers
     if not headers:
         return
