@@ -124,12 +124,12 @@ fn write_entries(db: &mut Db, entries: &[(u64, Hashes)], replaces: bool) -> Resu
 }
 
 impl Shared {
-    pub fn search_key(&self, tenant: TenantId) -> [u8; 32] {
+    pub(crate) fn search_key(&self, tenant: TenantId) -> [u8; 32] {
         *blake3::keyed_hash(&self.search_key, &tenant.0.to_le_bytes()).as_bytes()
     }
 
     /// The e-mails among a contact's items that are searched in full, newest first. They drop out when messages or files expire.
-    pub fn mails_of<'a>(&self, tenant: TenantId, items: &'a [TranscriptItem]) -> Vec<(&'a TranscriptItem, FileHash)> {
+    pub(crate) fn mails_of<'a>(&self, tenant: TenantId, items: &'a [TranscriptItem]) -> Vec<(&'a TranscriptItem, FileHash)> {
         let is_searched = |item: &&TranscriptItem| {
             matches!(item.item, Item::Mail { .. }) && item.at >= self.expired_before(tenant, &Item::FromCustomer)
         };
@@ -137,7 +137,7 @@ impl Shared {
     }
 
     /// What is searched of an e-mail; none if it cannot be read just now.
-    pub fn mail_text(&self, tenant: TenantId, item: &TranscriptItem) -> Option<String> {
+    pub(crate) fn mail_text(&self, tenant: TenantId, item: &TranscriptItem) -> Option<String> {
         let mut text = self.host.mail_text(tenant, item)?;
         text.truncate(text.floor_char_boundary(MAIL_BYTES_MAX));
         Some(text)
@@ -145,12 +145,12 @@ impl Shared {
 
     /// Brings the entries of these contacts up to what can be read of them now; one with e-mails is queued for that. Returns those
     /// whose bodies are all erased or expired.
-    pub fn index(&self, db: &mut Db, tenant: TenantId, contacts: &[Place]) -> Result<Vec<ContactId>, Error> {
+    pub(crate) fn index(&self, db: &mut Db, tenant: TenantId, contacts: &[Place]) -> Result<Vec<ContactId>, Error> {
         self.index_with(db, tenant, contacts, &[], None)
     }
 
     /// As [`Self::index`], and queues the `open` contacts. With `mails`, it is the queue that is being worked off.
-    pub fn index_with(
+    pub(crate) fn index_with(
         &self,
         db: &mut Db,
         tenant: TenantId,

@@ -60,7 +60,7 @@ pub(crate) struct Query {
 
 impl Term {
     /// A whole reference as one term, which no word can equal.
-    pub fn reference(reference: &str) -> Self {
+    pub(crate) fn reference(reference: &str) -> Self {
         Self::Word(format!("={reference}"))
     }
 
@@ -74,7 +74,7 @@ impl Term {
     }
 
     /// Adds the hashes of its tokens. A search needs single characters only for a run of one.
-    pub fn hash(&self, key: &[u8; 32], with_singles: bool, hashes: &mut Hashes) {
+    pub(crate) fn hash(&self, key: &[u8; 32], with_singles: bool, hashes: &mut Hashes) {
         match self {
             Self::Word(word) => _ = hashes.insert(hash(key, word.as_bytes())),
             Self::Code(code) => hash_codes(key, code, hashes),
@@ -111,7 +111,7 @@ impl Codes {
 }
 
 impl Text {
-    pub fn new(text: &str) -> Self {
+    pub(crate) fn new(text: &str) -> Self {
         let (letters, mut terms) = (normalised(text), Vec::new());
         for (place, word) in words(&letters) {
             let spelled = Term::of(word, false);
@@ -127,7 +127,7 @@ impl Text {
         Self { terms, codes: Codes::of(&letters) }
     }
 
-    pub fn hash(&self, key: &[u8; 32], hashes: &mut Hashes) {
+    pub(crate) fn hash(&self, key: &[u8; 32], hashes: &mut Hashes) {
         self.terms.iter().for_each(|(_, term)| term.hash(key, true, hashes));
         hash_codes(key, &self.codes.squeezed, hashes);
     }
@@ -145,7 +145,7 @@ impl Text {
 }
 
 impl Query {
-    pub fn new(text: &str) -> Self {
+    pub(crate) fn new(text: &str) -> Self {
         let letters = normalised(text);
         let kind = |letter: &char| (letter.is_whitespace(), is_unspaced(*letter));
         let pieces: Vec<&[char]> =
@@ -165,7 +165,7 @@ impl Query {
     }
 
     /// If the texts together meet every clause: the number that came with the one that meets most, and its part around the first match.
-    pub fn best_match(&self, texts: &[(u32, String)]) -> Option<(u32, String)> {
+    pub(crate) fn best_match(&self, texts: &[(u32, String)]) -> Option<(u32, String)> {
         let ready: Vec<Text> = texts.iter().map(|(_, text)| Text::new(text)).collect();
         let mut places = vec![Vec::new(); texts.len()];
         for clause in &self.clauses {

@@ -36,7 +36,7 @@ fn described(kind: Type, description: &str) -> RefOr<Schema> {
 }
 
 impl<T: 'static> Columns<T> {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self(Vec::new())
     }
 
@@ -45,39 +45,39 @@ impl<T: 'static> Columns<T> {
         self
     }
 
-    pub fn count(self, name: &str, description: &str, read: impl Fn(&T) -> u64 + 'static) -> Self {
+    pub(crate) fn count(self, name: &str, description: &str, read: impl Fn(&T) -> u64 + 'static) -> Self {
         self.with(name, described(Type::Integer, description), move |row, _| read(row).into())
     }
 
-    pub fn number(self, name: &str, description: &str, read: impl Fn(&T) -> Option<f64> + 'static) -> Self {
+    pub(crate) fn number(self, name: &str, description: &str, read: impl Fn(&T) -> Option<f64> + 'static) -> Self {
         self.with(name, shape::or_null(described(Type::Number, description)), move |row, _| rounded(read(row)))
     }
 
-    pub fn text(self, name: &str, description: &str, read: impl Fn(&T, &Request) -> Option<String> + 'static) -> Self {
+    pub(crate) fn text(self, name: &str, description: &str, read: impl Fn(&T, &Request) -> Option<String> + 'static) -> Self {
         self.with(name, shape::or_null(described(Type::String, description)), move |row, request| read(row, request).into())
     }
 
-    pub fn names(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
         self.0.iter().map(|(name, ..)| name.as_str())
     }
 
-    pub fn row(&self, of: &T, request: &Request) -> Row {
+    pub(crate) fn row(&self, of: &T, request: &Request) -> Row {
         self.0.iter().map(|(name, _, read)| (name.clone(), read(of, request))).collect()
     }
 
     /// The schema of a row that begins with these text columns.
-    pub fn schema(&self, keys: &[&str]) -> RefOr<Schema> {
+    pub(crate) fn schema(&self, keys: &[&str]) -> RefOr<Schema> {
         let keys = keys.iter().map(|name| (*name, shape::or_null(shape::any_text())));
         shape::open_object(&keys.chain(self.0.iter().map(|(name, schema, _)| (name.as_str(), schema.clone()))).collect::<Vec<_>>())
     }
 
     /// The schema of [`Self::respond`].
-    pub fn report_schema(&self, key: &str) -> RefOr<Schema> {
+    pub(crate) fn report_schema(&self, key: &str) -> RefOr<Schema> {
         envelope(self.schema(&["start", key]), self.schema(&[]))
     }
 
     /// A report with a row for each interval and each value of the column `key`.
-    pub fn respond(
+    pub(crate) fn respond(
         &self,
         request: &Request,
         (report, key): (&str, &str),

@@ -69,7 +69,7 @@ pub(super) fn envelope(row: RefOr<Schema>, total: RefOr<Schema>) -> RefOr<Schema
 
 impl Request {
     /// `known` are the parameters that the route takes; the others have their defaults.
-    pub async fn read(asked: &Asked, tenant: &str, known: &[&str], subject: Subject) -> Result<Self, Problem> {
+    pub(crate) async fn read(asked: &Asked, tenant: &str, known: &[&str], subject: Subject) -> Result<Self, Problem> {
         let (tenant, query) = asked.read_at(tenant, known)?;
         let (api, zone) = (&asked.api, zone(&query)?);
         let format = query.choice("format", &FORMATS.map(|name| (name, name)))?.unwrap_or("json");
@@ -96,23 +96,23 @@ impl Request {
     }
 
     /// The opening hours of the active policy.
-    pub async fn hours(&self, asked: &Asked) -> Result<OpeningHours, Problem> {
+    pub(crate) async fn hours(&self, asked: &Asked) -> Result<OpeningHours, Problem> {
         let hours = asked.api.node(self.tenant).query(self.tenant, |machine| machine.base_policy().map(OpeningHours::of));
         Ok(hours.await.map_err(|error| Problem::of_port(&error))?.unwrap_or_default())
     }
 
     /// A time in the report's zone.
-    pub fn text(&self, at: Timestamp) -> String {
+    pub(crate) fn text(&self, at: Timestamp) -> String {
         zoned(at, &self.zone).strftime("%Y-%m-%dT%H:%M:%S%.f%:z").to_string()
     }
 
     /// The start of an interval.
-    pub fn start(&self, interval: usize) -> String {
+    pub(crate) fn start(&self, interval: usize) -> String {
         self.text(self.wanted.boundaries[interval])
     }
 
     /// `names` are the columns of a spreadsheet, in order. Only JSON has the total.
-    pub fn respond(&self, report: &str, names: &[&str], rows: &[Row], total: Row) -> Result<Response, Problem> {
+    pub(crate) fn respond(&self, report: &str, names: &[&str], rows: &[Row], total: Row) -> Result<Response, Problem> {
         let [from, to] = [self.wanted.boundaries.first(), self.wanted.boundaries.last()].map(|at| at.copied().unwrap_or_default());
         let file = format!("{report}-{}", zoned(from, &self.zone).date());
         match self.format {
