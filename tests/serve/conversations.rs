@@ -70,6 +70,10 @@ fn assert_refused(result: Result<Ack, ClientError>, slug: &str) {
     assert_eq!(result.expect_err("a refusal").slug(), slug);
 }
 
+async fn list_page(desk: &DeskClient, list: &str, after: Option<&str>) -> Value {
+    serde_json::from_str(&soon("a list", desk.list(list, after)).await).expect("JSON")
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn an_agent_who_closes_the_laptop_keeps_the_conversation_over_a_restart() {
     let site = site("assignee_wait = '1h'");
@@ -90,7 +94,7 @@ async fn an_agent_who_closes_the_laptop_keeps_the_conversation_over_a_restart() 
     soon("the page's return", page.resume()).await;
     soon("a reply", page.send_text("4711")).await;
     assert_eq!(has_status(&node, &claim, "reserved").await["answer_owed"], true);
-    assert_eq!(soon("a list", chen.list("unassigned", None)).await["total"], 0);
+    assert_eq!(list_page(&chen, "unassigned", None).await["total"], 0);
 
     // Without a claim, the assignee reads it and nobody else does.
     let path = format!("desk/files/{}?conversation={}", file.file, claim.conversation);
@@ -207,9 +211,9 @@ async fn an_agent_picks_from_the_list_and_a_supervisor_reassigns_over_the_api() 
         pages.push(page);
     }
     sees(&mut lin, DeskEvent::ListChanged("unassigned".into())).await;
-    assert_eq!(soon("a list", wang.list("unassigned", None)).await["total"], 0, "Wang lacks the skill");
+    assert_eq!(list_page(&wang, "unassigned", None).await["total"], 0, "Wang lacks the skill");
     let first = done(&node, ADMIN, "GET", "seats/1/conversations?list=unassigned&max=2", Value::Null).await;
-    let rest = soon("a list", lin.list("unassigned", first["next"].as_str())).await;
+    let rest = list_page(&lin, "unassigned", first["next"].as_str()).await;
     let rows = [&first, &rest].into_iter().flat_map(|page| page["conversations"].as_array().expect("rows"));
     let listed: Vec<_> = rows.map(|row| row["conversation"].as_str().expect("an id")).collect();
     assert_eq!(listed, pages[..3].iter().map(WebClient::conversation).collect::<Vec<_>>(), "a live queue is not listed");
@@ -231,7 +235,7 @@ async fn an_agent_picks_from_the_list_and_a_supervisor_reassigns_over_the_api() 
     assert_eq!(command(2, json!({ "act": "assign", "conversation": claim.conversation })).await, 200);
     let kept = has_status(&node, &claim, "snoozed").await;
     assert_eq!(json!([kept["assignee"], kept["until_ms"]]), json!(["2", tomorrow.as_millisecond()]));
-    assert_eq!(soon("a list", lin.list("mine", None)).await["total"], 0);
+    assert_eq!(list_page(&lin, "mine", None).await["total"], 0);
     assert_eq!(done(&node, ADMIN, "GET", "contacts?agent=2", Value::Null).await["contacts"][0]["conversation"], claim.conversation);
     assert_eq!(command(2, json!({ "act": "away", "away": true })).await, 200);
     assert_eq!(done(&node, ADMIN, "GET", "seats/2", Value::Null).await["away"], true);

@@ -385,13 +385,13 @@ impl DeskClient {
         self.send_raw(&json!({"type": "watch_lists"})).await
     }
 
-    /// A page of the list `mine` or `unassigned`, as the API gives it. `after` is the previous page's `next`.
+    /// A page of the list `mine` or `unassigned`, as the JSON text that the API gives. `after` is the previous page's `next`.
     ///
     /// # Errors
     /// As [`Self::ready`].
-    pub async fn list(&self, list: &str, after: Option<&str>) -> Result<Value, ClientError> {
+    pub async fn list(&self, list: &str, after: Option<&str>) -> Result<String, ClientError> {
         let after = after.map(|after| format!("&after={after}")).unwrap_or_default();
-        self.read(&format!("conversations?list={list}{after}")).await
+        self.read(&format!("conversations?list={list}{after}")).await.map(|page| page.to_string())
     }
 
     /// Up to 100 items after a number, of a conversation whose assignee the agent is.

@@ -317,7 +317,7 @@ fn list_versions(shared: &Shared, grant: &AgentGrant, mut pauses: bool) -> BoxFu
                 sleep(LISTS_EVERY).await;
             }
             if let Ok(versions) = port.list_versions(tenant, seat).await {
-                return versions;
+                return versions.into();
             }
         }
     })

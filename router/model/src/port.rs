@@ -253,9 +253,9 @@ pub trait SeatPort: Send + Sync + 'static {
     }
 
     /// A number for each of the agent's lists, "mine" and "unassigned", that changes when the list does.
-    fn list_versions(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<[u64; 2], PortError>> {
+    fn list_versions(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<(u64, u64), PortError>> {
         let _ = (tenant, seat);
-        Box::pin(core::future::ready(Ok([0; 2])))
+        Box::pin(core::future::ready(Ok((0, 0))))
     }
 
     /// The log time now, and the milliseconds to add to it for the real time. [`PortError::Unknown`] from a port without a clock.

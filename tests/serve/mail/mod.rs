@@ -285,6 +285,9 @@ impl Smtp {
         for command in [format!("MAIL FROM:<{sender}>\r\n"), format!("RCPT TO:<{SUPPORT}>\r\n"), "DATA\r\n".to_owned()] {
             self.say(&command);
         }
+        // The guard against hangs grows with the message: an unoptimised node needs most of a minute for 25 MB.
+        let patience = crate::support::node::PATIENCE * (1 + u32::try_from(raw.len() >> 23).expect("a small number"));
+        self.0.get_ref().set_read_timeout(Some(patience)).expect("a time limit");
         self.say(&format!("{raw}.\r\n"))
     }
 }

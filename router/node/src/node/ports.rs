@@ -217,7 +217,7 @@ impl SeatPort for NodeHandle {
         Box::pin(self.query(tenant, move |machine| machine.is_assignee(seat, conversation)))
     }
 
-    fn list_versions(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<[u64; 2], PortError>> {
+    fn list_versions(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<(u64, u64), PortError>> {
         Box::pin(self.query(tenant, move |machine| super::seat_views::list_versions(machine, seat)))
     }
 

@@ -14,9 +14,9 @@ use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
 const UNASSIGNED_WATCHED: usize = 100;
 
 /// See [`SeatPort::list_versions`](tidegate_model::port::SeatPort::list_versions).
-pub(super) fn list_versions(machine: &Tenant, seat: SeatId) -> [u64; 2] {
+pub(super) fn list_versions(machine: &Tenant, seat: SeatId) -> (u64, u64) {
     let unassigned = machine.unassigned_for(seat, UNASSIGNED_WATCHED).into_iter().map(|(_, status)| status);
-    [version(machine.assigned_to(seat).into_iter()), version(unassigned)]
+    (version(machine.assigned_to(seat).into_iter()), version(unassigned))
 }
 
 fn version(list: impl Iterator<Item = ContactStatus>) -> u64 {
