@@ -22,6 +22,8 @@ pub(super) struct Link {
     /// All that may be tried, when there are several.
     bases: Vec<String>,
     at: usize,
+    /// Whether a greeting was begun at this node, and cancelled.
+    is_greeting: bool,
     pub token: String,
     pub wire: Option<Wire>,
     next_id: u64,
@@ -32,7 +34,7 @@ impl Link {
     /// To one node; nothing is connected yet.
     pub fn to(base: &str, token: &str) -> Self {
         let (base, token) = (base.to_owned(), token.to_owned());
-        Self { base, bases: Vec::new(), at: 0, token, wire: None, next_id: 1, id_prefix: fresh_prefix() }
+        Self { base, bases: Vec::new(), at: 0, is_greeting: false, token, wire: None, next_id: 1, id_prefix: fresh_prefix() }
     }
 
     /// To any of these; the last one is tried last.
@@ -103,8 +105,15 @@ pub(super) trait Linked {
     async fn come_back(&mut self) -> Result<(), ClientError> {
         let until = Instant::now() + PATIENCE;
         loop {
-            self.link().turn();
-            match self.greet().await {
+            // A cancelled greeting may still be taken. At another node, it could then replace the desk that follows it.
+            let link = self.link();
+            link.is_greeting = !link.is_greeting;
+            if link.is_greeting {
+                link.turn();
+            }
+            let greeted = self.greet().await;
+            self.link().is_greeting = false;
+            match greeted {
                 Err(error) if self.link().may_mend(&error) => pause(error, until).await?,
                 done => return done,
             }
