@@ -42,6 +42,10 @@ struct Erasure {
     conversations: Vec<String>,
     /// Left as they are, though a proof links them.
     linked: Vec<String>,
+    /// Other customers' conversations with an e-mail from this one.
+    wrote_in: Vec<String>,
+    /// Only a running node can search for those.
+    wrote_in_complete: bool,
 }
 
 /// `tidegate erase`.
@@ -92,7 +96,8 @@ pub fn run(args: &Erase, lang: Lang) -> Result<(), Failure> {
         }
     };
     if args.json {
-        return print_json(&json!({ "tenant": erased.tenant.0, "conversations": erased.conversations, "linked": erased.linked }));
+        return print_json(&json!({ "tenant": erased.tenant.0, "conversations": erased.conversations, "linked": erased.linked,
+            "wrote_in": erased.wrote_in, "wrote_in_complete": erased.wrote_in_complete }));
     }
     let (count, left) = (erased.conversations.len(), erased.linked.len());
     let mut out = std::io::stdout();
@@ -100,6 +105,20 @@ pub fn run(args: &Erase, lang: Lang) -> Result<(), Failure> {
         Lang::En => writeln!(out, "erased: the messages of {count} conversation(s) are permanently unreadable"),
         Lang::Zh => writeln!(out, "已抹除：{count} 个会话的内容再也无法读取"),
     })?;
+    if !erased.wrote_in.is_empty() {
+        let count = erased.wrote_in.len();
+        heard(match lang {
+            Lang::En => writeln!(out, "not erased: {count} conversation(s) of other customers hold e-mails from this one:"),
+            Lang::Zh => writeln!(out, "保留：其他客户的 {count} 个会话中含有该客户的邮件："),
+        })?;
+        erased.wrote_in.iter().try_for_each(|id| heard(writeln!(out, "  {id}")))?;
+    }
+    if !erased.wrote_in_complete {
+        heard(match lang {
+            Lang::En => writeln!(out, "other customers' conversations were not fully searched for e-mails from this one"),
+            Lang::Zh => writeln!(out, "未能在其他客户的会话中完整查找该客户的邮件"),
+        })?;
+    }
     if left == 0 {
         return Ok(());
     }
@@ -141,7 +160,14 @@ fn on_running(args: &Erase, at: &str) -> Result<Erasure, Failure> {
     let answer = ask(&node, "POST", &format!("/v1/tenants/{}/{whom}/erase", tenant.0), body, 200)?;
     let named =
         |field: &str| answer[field].as_array().into_iter().flatten().filter_map(|id| Some(id.as_str()?.to_owned())).collect();
-    Ok(Erasure { tenant, conversations: named("conversations"), linked: named("linked") })
+    let wrote_in_complete = answer["wrote_in_complete"] == true;
+    Ok(Erasure {
+        tenant,
+        conversations: named("conversations"),
+        linked: named("linked"),
+        wrote_in: named("wrote_in"),
+        wrote_in_complete,
+    })
 }
 
 fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
@@ -188,7 +214,7 @@ fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
     asked.outcome(if done.is_ok() { "done" } else { "failed" }, &[]).context("the audit log")?;
     done?;
     let conversations = threads.iter().map(|id| format!("{:032x}", id.0)).collect();
-    Ok(Erasure { tenant, conversations, linked: Vec::new() })
+    Ok(Erasure { tenant, conversations, linked: Vec::new(), wrote_in: Vec::new(), wrote_in_complete: false })
 }
 
 /// Only a running node erases a record and the customer's other identities.

@@ -94,7 +94,8 @@ async fn nothing_that_was_said_is_in_any_file_and_who_is_erased_is_gone() {
     assert_eq!(soon("a download", page.download(&file.file)).await, SAID[3].as_bytes());
     // Erased: the answer comes once it is done.
     let erased = post(&node, &format!("conversations/{his}/erase"), &json!({}));
-    assert_eq!((erased.status, erased.json()), (200, json!({ "conversations": [his], "linked": [] })), "{}", erased.text);
+    let expected = json!({ "conversations": [his], "linked": [], "wrote_in": [], "wrote_in_complete": true });
+    assert_eq!((erased.status, erased.json()), (200, expected), "{}", erased.text);
     post(&node, &format!("conversations/{his}/erase"), &json!({})).problem(404, "unknown-customer");
     let said = messages(&node, &his);
     assert_eq!(said.len(), 4, "the items stay");
@@ -147,7 +148,7 @@ fn a_stopped_node_erases_by_the_command_line_whoever_the_platform_names() {
     erase("name:zhang").ends(3, &["there is no key"]);
     erase("wang").ends(2, &["name:"]);
     let told: Value = serde_json::from_str(&erase("name:wang").ends(0, &[]).out).expect("JSON");
-    assert_eq!(told, json!({ "tenant": 1, "conversations": [wang], "linked": [] }));
+    assert_eq!(told, json!({ "tenant": 1, "conversations": [wang], "linked": [], "wrote_in": [], "wrote_in_complete": false }));
     erase("name:wang").ends(3, &["there is no key"]);
     tidegate([OsStr::new("audit"), "verify".as_ref(), dir.path().as_ref()]).ends(0, &[]);
     let node = Serve::on(dir.path()).start();

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use tidegate_model::file::FileHash;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
-use tidegate_model::{ContactId, ConversationId, Millis, TenantId, Timestamp};
+use tidegate_model::{ContactId, ConversationId, CustomerId, Millis, TenantId, Timestamp};
 
 /// The contacts of a tenant are numbered below this in the index.
 const CONTACTS_MAX: u64 = 1 << 32;
@@ -31,13 +31,13 @@ const MAIL_BYTES_MAX: usize = 128 << 10;
 /// A contact with so many hashes gets no more from e-mails.
 const HASHES_MAX: usize = 50_000;
 /// The task in `progress` for indexing earlier contacts again; those below its id remain. Rename it when the tokens change.
-const REINDEX: &str = "search 2";
+const REINDEX: &str = "search 3";
 /// Adds a row to `progress`. One that is there keeps its time, and is locked.
 const ENQUEUE: &str = "INSERT INTO progress VALUES (?1, ?2, ?3, ?4) ON CONFLICT (tenant, task) DO UPDATE SET id = excluded.id";
 
 type Place = (ContactId, ConversationId);
-/// The hashes of the e-mails that have been read.
-type Mails = BTreeMap<FileHash, Hashes>;
+/// The hashes of the e-mails that have been read: of each one's text, and of its senders.
+type Mails = BTreeMap<FileHash, (Hashes, Hashes)>;
 
 pub(crate) fn row_id(tenant: TenantId, contact: u64) -> u64 {
     u64::from(tenant.0) << 32 | contact.min(CONTACTS_MAX - 1)
@@ -62,6 +62,13 @@ pub(crate) fn text_of(item: &TranscriptItem) -> Option<String> {
         _ if item.item.is_file() => item.file().map(|file| file.name.to_owned()),
         _ => Some(String::from_utf8_lossy(&item.body).into_owned()),
     }
+}
+
+/// Who sent the customer's first e-mail among a contact's items, unless it is erased or has expired. Blocking.
+pub fn first_sender(history: &History, tenant: TenantId, items: &[TranscriptItem]) -> Option<String> {
+    let is_letter = |pair: &&[TranscriptItem]| matches!(pair[0].item, Item::Mail { .. }) && pair[1].item == Item::FromCustomer;
+    let pair = items.windows(2).find(is_letter).filter(|pair| !pair.iter().any(TranscriptItem::is_erased))?;
+    history.shared.host.mail_sender(tenant, &pair[0])
 }
 
 fn values_of(json: &Json) -> String {
@@ -136,11 +143,11 @@ impl Shared {
         items.iter().rev().filter(is_searched).filter_map(|item| Some((item, item.file()?.hash))).take(MAILS_MAX).collect()
     }
 
-    /// What is searched of an e-mail; none if it cannot be read just now.
-    pub(crate) fn mail_text(&self, tenant: TenantId, item: &TranscriptItem) -> Option<String> {
-        let mut text = self.host.mail_text(tenant, item)?;
+    /// What is searched of an e-mail, and its senders; none if it cannot be read just now.
+    pub(crate) fn mail_text(&self, tenant: TenantId, item: &TranscriptItem) -> Option<(String, Vec<CustomerId>)> {
+        let (mut text, senders) = self.host.mail_text(tenant, item)?;
         text.truncate(text.floor_char_boundary(MAIL_BYTES_MAX));
-        Some(text)
+        Some((text, senders))
     }
 
     /// Brings the entries of these contacts up to what can be read of them now; one with e-mails is queued for that. Returns those
@@ -180,9 +187,10 @@ impl Shared {
             let mut hashes = if starts_anew { Hashes::new() } else { stored.clone() };
             items.iter().filter_map(text_of).for_each(|text| Text::new(&text).hash(&key, &mut hashes));
             items.iter().filter_map(reference_of).for_each(|reference| Term::reference(&reference).hash(&key, true, &mut hashes));
-            for mail in read.into_iter().flatten() {
+            for (text, senders) in read.into_iter().flatten() {
+                hashes.extend(senders);
                 if hashes.len() < HASHES_MAX {
-                    hashes.extend(mail);
+                    hashes.extend(text);
                 }
             }
             if hashes != stored {
@@ -207,9 +215,17 @@ impl History {
     /// # Errors
     /// The database cannot be written.
     pub fn index_due(&self, tenant: TenantId) -> Result<(), Error> {
-        let (now, until) = (self.shared.host.now(tenant), Instant::now() + ROUND);
-        while self.work_off(tenant, now, until)? && self.enqueue_earlier(tenant)? {}
-        Ok(())
+        self.index_until(tenant, self.shared.host.now(tenant), Instant::now() + ROUND).map(drop)
+    }
+
+    /// Indexes the queued contacts that are due by `due`, and those of earlier releases. False if the time ran out.
+    pub(crate) fn index_until(&self, tenant: TenantId, due: Timestamp, until: Instant) -> Result<bool, Error> {
+        while self.work_off(tenant, due, until)? {
+            if !self.enqueue_earlier(tenant)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Queues some of the contacts that were there when this release first ran, newest first. False if none are left.
@@ -245,8 +261,10 @@ impl History {
             let (mut mails, mut taken) = (Mails::new(), 0);
             while taken < contacts.len() && (taken == 0 || Instant::now() < until) {
                 for (item, file) in shared.mails_of(tenant, &items[taken]) {
-                    let Some(text) = shared.mail_text(tenant, item) else { continue };
-                    Text::new(&text).hash(&key, mails.entry(file).or_default());
+                    let Some((text, senders)) = shared.mail_text(tenant, item) else { continue };
+                    let (of_text, of_senders) = mails.entry(file).or_default();
+                    Text::new(&text).hash(&key, of_text);
+                    senders.into_iter().for_each(|sender| Term::sender(sender).hash(&key, true, of_senders));
                 }
                 taken += 1;
             }

@@ -30,6 +30,7 @@ mod rollback;
 mod rows;
 mod schema;
 mod search;
+mod senders;
 mod sql;
 mod stays;
 mod store;
@@ -186,10 +187,21 @@ pub trait Host: Send + Sync + 'static {
     /// A body as it was written; [`ERASED`](tidegate_model::port::ERASED) if its key is destroyed.
     fn decrypt(&self, tenant: TenantId, conversation: ConversationId, item: &Item, body: Arc<[u8]>) -> Arc<[u8]>;
 
-    /// What is searched of the stored e-mail that an [`Item::Mail`] names; none if it cannot be read just now.
-    fn mail_text(&self, tenant: TenantId, item: &tidegate_model::port::TranscriptItem) -> Option<String> {
+    /// The name, or else the address, in `From` of the stored e-mail that an [`Item::Mail`] names.
+    fn mail_sender(&self, tenant: TenantId, item: &tidegate_model::port::TranscriptItem) -> Option<String> {
         let _ = (tenant, item);
-        Some(String::new())
+        None
+    }
+
+    /// What is searched of the stored e-mail that an [`Item::Mail`] names, and the customer ids of its senders; none if it cannot be
+    /// read just now.
+    fn mail_text(
+        &self,
+        tenant: TenantId,
+        item: &tidegate_model::port::TranscriptItem,
+    ) -> Option<(String, Vec<tidegate_model::CustomerId>)> {
+        let _ = (tenant, item);
+        Some((String::new(), Vec::new()))
     }
 
     /// Fetches into `to` the database of a node whose cursor for `cell` has reached `seq` and lacks nothing since `since`.

@@ -160,13 +160,13 @@ impl Shared {
         query.best_match(&texts).or_else(|| {
             let mails = Some(self.mails_of(tenant, items)).filter(|mails| !mails.is_empty())?;
             *checked += MAIL_COST * mails.len();
-            texts.extend(mails.into_iter().rev().filter_map(|(item, _)| Some((item.n, self.mail_text(tenant, item)?))));
+            texts.extend(mails.into_iter().rev().filter_map(|(item, _)| Some((item.n, self.mail_text(tenant, item)?.0))));
             query.best_match(&texts)
         })
     }
 
     /// The newest contacts within `ids` that meet the conditions and may meet the clauses.
-    fn candidates(
+    pub(crate) fn candidates(
         &self,
         db: &mut Db,
         tenant: TenantId,

@@ -10,7 +10,9 @@
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 use rust_stemmers::{Algorithm, Stemmer};
 use std::collections::{BTreeSet, HashMap};
+use std::ops::RangeInclusive;
 use std::sync::LazyLock;
+use tidegate_model::CustomerId;
 
 /// Characters on each side of a match in a snippet.
 const CONTEXT: usize = 60;
@@ -20,6 +22,11 @@ const CODE_MIN: usize = 4;
 const GAP_MAX: usize = 4;
 /// A shorter number is not taken for a telephone's.
 const PHONE_DIGITS_MIN: usize = 9;
+/// The lengths at which a number without a plus sign may begin with a country code.
+const INTERNATIONAL_DIGITS: RangeInclusive<usize> = 11..=15;
+const APOSTROPHES: [char; 2] = ['\'', '\u{2019}'];
+/// What follows the apostrophe of an English contraction: "we'll" is not "well".
+const CONTRACTIONS: [&str; 7] = ["s", "t", "d", "m", "ll", "re", "ve"];
 /// The country calling codes of two digits. 1 and 7 have one digit, and all others three.
 const TWO_DIGIT_COUNTRIES: &str = "20 27 30 31 32 33 34 36 39 40 41 43 44 45 46 47 48 49 51 52 53 54 55 56 57 58 \
                                    60 61 62 63 64 65 66 81 82 84 86 90 91 92 93 94 95 98";
@@ -58,7 +65,36 @@ pub(crate) struct Query {
     pub clauses: Vec<Vec<Vec<Term>>>,
 }
 
+/// Asks for parts of short texts, such as a name and its numbers, without an index.
+pub struct PartQuery {
+    /// Folded. All must occur, in any order.
+    parts: Vec<String>,
+    /// If it is a number: its forms without separators and prefixes. One of them is enough.
+    numbers: Vec<Term>,
+}
+
+impl PartQuery {
+    /// From what was typed.
+    pub fn new(text: &str) -> Self {
+        let letters = normalised(text);
+        let numbers = if is_number(&letters) { codes(&letters).collect() } else { Vec::new() };
+        Self { parts: folded(text).split_whitespace().map(str::to_owned).collect(), numbers }
+    }
+
+    /// Whether these texts together meet it.
+    pub fn matches(&self, texts: impl Iterator<Item = String>) -> bool {
+        let all = folded(&texts.collect::<Vec<_>>().join("\n"));
+        self.parts.iter().all(|part| all.contains(part))
+            || self.numbers.iter().any(|number| matches!(number, Term::Code(digits) if all.contains(digits)))
+    }
+}
+
 impl Term {
+    /// The sender of an e-mail as one term, which no word can equal.
+    pub(crate) fn sender(sender: CustomerId) -> Self {
+        Self::Word(format!("@{:016x}", sender.0))
+    }
+
     /// A whole reference as one term, which no word can equal.
     pub(crate) fn reference(reference: &str) -> Self {
         Self::Word(format!("={reference}"))
@@ -124,6 +160,10 @@ impl Text {
                 terms.push((place, Term::of(&word[..digit], true)));
             }
         }
+        if letters.iter().any(|letter| APOSTROPHES.contains(letter)) {
+            let joined = joined_words(&letters).into_iter().filter(|(place, word)| !letters[*place..].starts_with(word));
+            terms.extend(joined.map(|(place, word)| (place, Term::of(&word, true))));
+        }
         Self { terms, codes: Codes::of(&letters) }
     }
 
@@ -155,8 +195,9 @@ impl Query {
             let terms = |piece: &[char], is_folded| words(piece).map(|(_, word)| Term::of(word, is_folded)).collect::<Vec<_>>();
             let whole = group.join(&' ');
             let apart = group.iter().flat_map(|piece| code(piece).map_or_else(|| terms(piece, true), |code| vec![code])).collect();
-            let mut alternatives = vec![terms(&whole, false), terms(&whole, true), apart];
-            alternatives.extend(code(&whole).map(|code| vec![code]));
+            let joined = joined_words(&whole).iter().map(|(_, word)| Term::of(word, true)).collect();
+            let mut alternatives = vec![terms(&whole, false), terms(&whole, true), apart, joined];
+            alternatives.extend(codes(&whole).map(|code| vec![code]));
             alternatives.sort_unstable();
             alternatives.dedup();
             alternatives
@@ -227,6 +268,27 @@ fn words(letters: &[char]) -> impl Iterator<Item = (usize, &[char])> {
     })
 }
 
+/// As [`words`], but the parts of a name such as O'Brien or Xi'an are one word.
+fn joined_words(letters: &[char]) -> Vec<(usize, Vec<char>)> {
+    let (mut joined, mut end) = (Vec::<(usize, Vec<char>)>::new(), 0);
+    for (place, word) in words(letters) {
+        let is_contraction = || CONTRACTIONS.iter().any(|ending| ending.chars().eq(word.iter().map(char::to_ascii_lowercase)));
+        let continues = place == end + 1 && APOSTROPHES.contains(&letters[end]) && !is_unspaced(word[0]) && !is_contraction();
+        match joined.last_mut().filter(|(_, last)| continues && !is_unspaced(last[0])) {
+            Some((_, last)) => last.extend(word),
+            None => joined.push((place, word.to_vec())),
+        }
+        end = place + word.len();
+    }
+    joined
+}
+
+/// A text in lower case and simplified characters, without accents and apostrophes.
+fn folded(text: &str) -> String {
+    let letters = normalised(text).into_iter().filter(|letter| !APOSTROPHES.contains(letter));
+    without_accents(&letters.flat_map(|letter| SIMPLIFIED.get(&letter).unwrap_or(&letter).to_lowercase()).collect::<String>())
+}
+
 /// `word` is in lower case.
 fn without_accents(word: &str) -> String {
     let mut plain = String::with_capacity(word.len());
@@ -265,6 +327,14 @@ fn code(piece: &[char]) -> Option<Term> {
     let is_ascii = piece.iter().all(|letter| letter.is_ascii() || !letter.is_alphanumeric());
     let is_code = is_ascii && code.len() >= CODE_MIN && !code.contains(' ') && code.bytes().any(|byte| byte.is_ascii_digit());
     is_code.then(|| Term::Code(code.to_owned()))
+}
+
+/// The [`code`] of a piece, and of a long number also what is left if it begins with a country code.
+fn codes(piece: &[char]) -> impl Iterator<Item = Term> {
+    let digits = Codes::of(piece).squeezed;
+    let may_have_country = is_number(piece) && INTERNATIONAL_DIGITS.contains(&digits.len()) && !digits.starts_with('0');
+    let national = may_have_country.then(|| code(&[&['+'][..], piece].concat())).flatten();
+    code(piece).into_iter().chain(national.filter(|term| matches!(term, Term::Code(code) if code.len() >= PHONE_DIGITS_MIN)))
 }
 
 #[cfg(test)]
@@ -307,6 +377,10 @@ mod tests {
             ("00353 86 123 4567", "086-1234567"),
             ("PO77120345", "po 77120345"),
             ("x7k-9q2", "X7K9Q2"),
+            ("14155552671", "(415) 555-2671"),
+            ("447400120111", "07400 120111"),
+            ("O'Brien", "obrien"),
+            ("Xi’an D'Été", "xian dete"),
         ] {
             assert_eq!([finds(one, other), finds(other, one)], [(true, true); 2], "{one} and {other}");
         }
@@ -320,6 +394,25 @@ mod tests {
         }
         for query in ["199", "+1 312 555 0199", "77120346", "0000000199", "xx7712"] {
             assert!(!finds(text, query).1, "{query}");
+        }
+    }
+
+    #[test]
+    fn a_contraction_is_not_joined_and_the_parts_of_a_name_still_count() {
+        let text = "we'll ask 'Ann' O'Brien";
+        assert_eq!(["well", "brien", "ann"].map(|query| finds(text, query).1), [false, true, true]);
+    }
+
+    #[test]
+    fn parts_of_a_record_are_found_in_any_order_and_spelling() {
+        let record = ["Quéntina O'Zarf 張偉", "+447400120111", "q.z@example.com"];
+        let matches = |query| PartQuery::new(query).matches(record.into_iter().map(str::to_owned));
+        for query in ["", "zarf quentina", "QUÉN", "ozarf", "张伟", "07400 120111", "+44 7400 120111", "０１１１", "q.z@ex"]
+        {
+            assert!(matches(query), "{query}");
+        }
+        for query in ["zarf ann", "伟张", "07400 120112", "q@example.com"] {
+            assert!(!matches(query), "{query}");
         }
     }
 

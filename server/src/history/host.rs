@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock, Weak};
 use tidegate_history::{Host, PeerCopy};
 use tidegate_model::output::Item;
 use tidegate_model::port::{Blobs, TranscriptItem};
-use tidegate_model::{CellId, ConversationId, Millis, Seq, TenantId, Timestamp};
+use tidegate_model::{CellId, ConversationId, CustomerId, Millis, Seq, TenantId, Timestamp};
 use tidegate_router::cell::Sealer;
 use tidegate_router::cluster::Transport;
 use tidegate_router::node::Cells;
@@ -75,12 +75,18 @@ impl Host for NodeHost {
         Sealer::open(keys, tenant, item, body)
     }
 
-    fn mail_text(&self, tenant: TenantId, item: &TranscriptItem) -> Option<String> {
+    fn mail_text(&self, tenant: TenantId, item: &TranscriptItem) -> Option<(String, Vec<CustomerId>)> {
         let (blobs, hash) = (self.blobs.get()?.upgrade()?, item.file()?.hash);
         let raw = self.wait(async move { indexing::read_mail(&*blobs, tenant, hash).await })??;
         // The nodes that have a new file may be out of reach for a while.
         let may_come = raw.is_empty() && self.now(tenant) < item.at + MISSING_MAIL_WAIT;
-        (!may_come).then(|| indexing::searchable(&raw, item.item.is_for_customer()))
+        (!may_come).then(|| indexing::searchable(tenant, &raw, item.item.is_for_customer()))
+    }
+
+    fn mail_sender(&self, tenant: TenantId, item: &TranscriptItem) -> Option<String> {
+        let (blobs, hash) = (self.blobs.get()?.upgrade()?, item.file()?.hash);
+        let raw = self.wait(async move { indexing::read_mail(&*blobs, tenant, hash).await })??;
+        tidegate_email::Message::of_header(&raw).from.map(|who| if who.name.is_empty() { who.address } else { who.name })
     }
 
     fn fetch_copy(&self, cell: CellId, seq: Seq, since: Timestamp, to: &Path) -> PeerCopy {

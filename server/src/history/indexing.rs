@@ -1,12 +1,13 @@
 //! Keeps the search index up to date in the background, and reads stored e-mails for it.
 
 use std::time::Duration;
+use tidegate_channels::ids;
 use tidegate_channels::provider::media::whole;
 use tidegate_email::{Message, Person};
 use tidegate_history::{Database, History};
-use tidegate_model::TenantId;
 use tidegate_model::file::FileHash;
 use tidegate_model::port::{BlobError, Blobs};
+use tidegate_model::{CustomerId, TenantId};
 use tidegate_router::node::Cells;
 
 const ROUND: Duration = Duration::from_secs(1);
@@ -34,15 +35,24 @@ pub(super) async fn read_mail(blobs: &dyn Blobs, tenant: TenantId, hash: FileHas
     }
 }
 
-/// The other parties, the subject, the attachments' names and the text. Our own address would match every contact.
-pub(super) fn searchable(raw: &[u8], is_ours: bool) -> String {
+/// The blind copies of an agent's e-mail. They are only in the line that the channel stores before it.
+fn blind_copies(raw: &[u8]) -> Option<Vec<String>> {
+    let stamp = raw.split(|byte| *byte == b'\n').next()?.strip_prefix(b"X-Tidegate: ")?;
+    serde_json::from_value(serde_json::from_slice::<serde_json::Value>(stamp).ok()?.get_mut("bcc")?.take()).ok()
+}
+
+/// The other parties, the subject, the attachments' names and the text; and the customer ids of an incoming e-mail's senders. Our
+/// own address would match every contact.
+pub(super) fn searchable(tenant: TenantId, raw: &[u8], is_ours: bool) -> (String, Vec<CustomerId>) {
     let message = Message::parse(raw).unwrap_or_else(|_| Message::of_header(raw));
     let others: Vec<&Person> =
         if is_ours { message.to.iter().collect() } else { message.from.iter().chain(&message.reply_to).collect() };
+    let senders = others.iter().filter(|_| !is_ours).map(|who| ids::customer(tenant, &who.address.to_lowercase())).collect();
     let mut lines: Vec<String> =
         others.into_iter().chain(&message.cc).map(|who| format!("{} <{}>", who.name, who.address)).collect();
+    lines.extend(blind_copies(raw).into_iter().flatten());
     lines.push(message.subject);
     lines.extend(message.attachments.into_iter().map(|file| file.name));
     lines.push(message.text);
-    lines.join("\n")
+    (lines.join("\n"), senders)
 }

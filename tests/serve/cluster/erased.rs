@@ -36,7 +36,12 @@ async fn nothing_said_is_in_any_file_of_any_node_and_who_is_erased_is_gone_from_
     let token = stand.token_file();
     let ask = [his.as_str(), "--at", &stand.node(second).base(), "--token-file", token.to_str().expect("UTF-8"), "--json"];
     let told: Value = serde_json::from_str(&tidegate(["erase"].into_iter().chain(ask)).ends(0, &[]).out).expect("JSON");
-    assert_eq!(told, json!({ "tenant": 1, "conversations": [his], "linked": [] }));
+    // Whether the history has caught up depends on when the election ended.
+    let is_complete = told["wrote_in_complete"].as_bool().expect("a flag");
+    assert_eq!(
+        told,
+        json!({ "tenant": 1, "conversations": [his], "linked": [], "wrote_in": [], "wrote_in_complete": is_complete })
+    );
     tidegate(["erase"].into_iter().chain(ask)).ends(1, &["404"]);
     stand.restart(leader);
     stand.until(leader, "the killed node to serve", |status| status["ready"] == true);

@@ -1,6 +1,7 @@
 //! The customer directory: records, merges, erasure, roles and tenants.
 
 mod channels;
+mod erasure;
 mod survival;
 
 use super::access::link;
@@ -82,6 +83,10 @@ fn a_record_is_normalised_found_and_edited_and_never_stored_in_clear() {
         "external_id=user-4711",
         "q=zHANG",
         "q=0123",
+        "q=020%207946%200123",
+        "q=%2B44%2020%207946%200123",
+        "q=zh%C3%A1ng%20wei",
+        "q=%E5%BC%B5%E5%81%89",
     ] {
         assert_eq!(listed(&node, query), json!([wei]), "{query}");
     }
@@ -96,12 +101,13 @@ fn a_record_is_normalised_found_and_edited_and_never_stored_in_clear() {
         (json!({ "phones": ["+15550123", "anonymous"] }), "/phones/1"),
         (json!({ "country": "XX" }), "/country"),
         (json!({ "emails": ["wei"] }), "/emails/0"),
+        (json!({ "emails": ["mailto:m@example.com"] }), "/emails/0"),
         (json!({ "attributes": { "age": 7 } }), "/attributes"),
     ] {
         assert_eq!(ask(&node, ADMIN, "POST", "~/customers", body).problem(422, "bad-field")["field"], field);
     }
     ask(&node, ADMIN, "GET", "~/customers?email=a@b&q=a", Value::Null).problem(400, "bad-parameter");
-    let (of_ann, number) = (format!("~/customers/{ann}"), json!({ "phones": ["+442079460123"] }));
+    let (of_ann, number) = (format!("~/customers/{ann}"), json!({ "phones": ["＋４４　２０　７９４６　０１２３"] }));
     assert_eq!(ask(&node, ADMIN, "PATCH", &of_ann, number.clone()).problem(409, "identity-in-use")["customer"], *wei);
 
     let condition = format!("if-match: {}", text(&first["etag"]));
@@ -143,6 +149,11 @@ fn a_merge_joins_histories_and_undoing_it_restores_the_directory() {
     assert_eq!((read(&node, "/shopper"), listed(&node, "")), (merged.clone(), json!([wei])));
     assert_eq!(change(&node, "PUT", "wei/merge", json!({ "into": "shopper" })), merged, "they are one customer already");
     assert_eq!(contacts(&node, "work", "contact"), json!(["5", "4", "2", "1"]));
+    for (customer, expected) in
+        [(&*wei, json!(["5", "4", "2", "1"])), ("work", json!(["5", "4", "2", "1"])), ("other", json!(["3"]))]
+    {
+        assert_eq!(column(&get(&node, ADMIN, &format!("~/history?customer={customer}"))["contacts"], "contact"), expected);
+    }
     let next = text(&read(&node, "/wei/contacts?max=3")["next"]);
     assert_eq!(column(&read(&node, &format!("/wei/contacts?after={next}"))["contacts"], "contact"), json!(["1"]));
 
@@ -186,7 +197,7 @@ fn erasure_cancels_contacts_destroys_every_record_and_keeps_the_block() {
 
     change(&node, "PUT", "wei/block", Value::Null);
     let erased = ok(&node, ADMIN, "POST", &format!("~/conversations/{waiting}/erase"), json!({}));
-    assert_eq!(erased, json!({ "conversations": [served, waiting], "linked": [] }));
+    assert_eq!(erased, json!({ "conversations": [served, waiting], "linked": [], "wrote_in": [], "wrote_in_complete": true }));
     assert_eq!(column(&get(&node, ADMIN, "~/contacts")["contacts"], "conversation"), json!([other]));
     let past = get(&node, ADMIN, "~/history")["contacts"].take();
     assert_eq!(

@@ -145,6 +145,8 @@ async fn numbers_and_names_are_found_as_agents_type_them(centre: Centre) {
         ("call 138 0013 8642", "8642"),
         ("parcel SF9031658827", "3165"),
         ("on 020 7946 0958", "+44 20 7946 0958"),
+        ("ask for O'Brien", "obrien"),
+        ("try (415) 555-2671", "14155552671"),
     ]);
     let node = centre.site.start();
     let mut lin = node.desk("Lin").await;
@@ -174,7 +176,7 @@ async fn numbers_and_names_are_found_as_agents_type_them(centre: Centre) {
     let entries = || centre.query("SELECT rowid, tokens FROM search ORDER BY rowid");
     let before = entries();
     centre.query("DELETE FROM search");
-    centre.query("DELETE FROM progress WHERE task = 'search 2'");
+    centre.query("DELETE FROM progress WHERE task = 'search 3'");
     let _node = centre.site.start();
     until("the index", || (entries() == before).then_some(()));
 }

@@ -4,10 +4,12 @@
 
 use super::checks::{self, Query};
 use super::conversations::CUSTOMER_BYTES_MAX;
+use super::errors::to_problem;
 use super::op::Op;
 use super::{idempotency, shape};
 use tidegate_http::Problem;
 use tidegate_model::{CustomerId, TenantId};
+use tidegate_people::internal::{Customer, Directory, Identity};
 
 /// How an id is to be read.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -47,6 +49,41 @@ pub(super) fn in_query(tenant: TenantId, query: &Query<'_>) -> Result<Option<Vec
     let read =
         |text: &str| if is_id(text) { readings(tenant, text, form) } else { Ok(vec![idempotency::customer_of(tenant, text)]) };
     query.text("customer")?.map(|text| read(&text)).transpose()
+}
+
+/// Every customer of the directory whom an id could mean.
+pub(super) async fn matches(
+    directory: &Directory<'_>,
+    tenant: TenantId,
+    text: &str,
+    form: Option<Form>,
+) -> Result<Vec<Customer>, Problem> {
+    let own = idempotency::customer_of(tenant, text);
+    let readings = readings(tenant, text, form)?.into_iter();
+    let mut identities: Vec<_> = readings.map(|id| if id == own { Identity::own(text) } else { Identity::Derived(id.0) }).collect();
+    identities.extend(checks::hexadecimal(text).filter(|_| text.len() == 32 && form.is_none()).map(Identity::Conversation));
+    let mut found: Vec<Customer> = Vec::new();
+    for identity in identities {
+        let id = |customer: &Customer| directory.id_of(&customer.records()[0]);
+        let customer = directory.find(&identity).await.map_err(to_problem)?;
+        found.extend(customer.filter(|customer| found.iter().all(|other| id(other) != id(customer))));
+    }
+    Ok(found)
+}
+
+/// The saved customer whom the parameter `customer` names, if there is one.
+pub(super) async fn saved_in_query(
+    directory: &Directory<'_>,
+    tenant: TenantId,
+    query: &Query<'_>,
+) -> Result<Option<Customer>, Problem> {
+    let Some(text) = query.text("customer")?.filter(|text| is_id(text)) else { return Ok(None) };
+    let form = query.choice(FORM, &FORMS)?;
+    let mut found = matches(directory, tenant, &text, form).await?;
+    if found.len() > 1 && found.iter().any(Customer::is_saved) {
+        return Err(ambiguous());
+    }
+    Ok(found.pop().filter(Customer::is_saved))
 }
 
 /// The one customer among those that were found.

@@ -13,16 +13,17 @@ use super::errors::to_problem;
 use super::idempotency::Answer;
 use super::json::Fields;
 use super::request::Sent;
-use super::{Api, checks, customers, directory, names};
+use super::{Api, checks, customers, names};
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
+use tidegate_history::internal::conversations_with_mail_from;
 use tidegate_http::Problem;
-use tidegate_model::ids::{ConversationId, TenantId};
+use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
 use tidegate_model::port::Ingress as _;
 use tidegate_node::node::{Erased, NodeHandle};
-use tidegate_people::internal::{Customer, ERASED_REASON, Error, Identity};
+use tidegate_people::internal::{Customer, Directory, ERASED_REASON, Error, Identity};
 use tidegate_store::keys::{EraseError, Whom};
 use utoipa::ToSchema;
 
@@ -30,6 +31,8 @@ use utoipa::ToSchema;
 const BODY_BYTES_MAX: usize = 1_024;
 /// How long the response waits for the search entries to be removed.
 const PURGE_WAIT: std::time::Duration = std::time::Duration::from_secs(10);
+/// How long it waits for the search for the customer's e-mails in other conversations.
+const SEARCH_WAIT: std::time::Duration = std::time::Duration::from_secs(10);
 /// Conversations that the audit's record names.
 const NAMED: usize = 16;
 
@@ -40,6 +43,10 @@ pub(super) struct Erasure {
     conversations: Vec<String>,
     /// Conversations linked by a verified identity that were not erased; empty if `linked` was set.
     linked: Vec<String>,
+    /// Other customers' conversations that hold an e-mail from this one. They are not erased, whatever `linked` says.
+    wrote_in: Vec<String>,
+    /// False if `wrote_in` may lack some, because the history is behind or cannot be read.
+    wrote_in_complete: bool,
 }
 
 /// POST the end of a customer.
@@ -59,8 +66,13 @@ enum Target<'a> {
     Conversation(&'a str),
 }
 
-/// Erases the one of `readings` that is stored.
-async fn erase_one_of(node: &NodeHandle, tenant: TenantId, mut readings: Vec<Whom>, with_linked: bool) -> Result<Erased, Problem> {
+/// Erases the one of `readings` that is stored, if any is.
+async fn erase_one_of(
+    node: &NodeHandle,
+    tenant: TenantId,
+    mut readings: Vec<Whom>,
+    with_linked: bool,
+) -> Result<Option<Erased>, Problem> {
     let mut stored = Vec::new();
     if readings.len() > 1 {
         node.catch_up(tenant).await.map_err(|error| Problem::of_port(&error))?;
@@ -79,34 +91,72 @@ async fn erase_one_of(node: &NodeHandle, tenant: TenantId, mut readings: Vec<Who
     for whom in readings {
         match node.erase(tenant, whom, with_linked).await {
             Err(EraseError::Unknown) => {}
-            erased => return erased.map_err(problem),
+            erased => return erased.map(Some).map_err(problem),
         }
     }
-    Err(problem(EraseError::Unknown))
+    Ok(None)
 }
 
 fn problem(error: EraseError) -> Problem {
     to_problem(Error::Erase(error))
 }
 
+/// Every customer whom a path could mean.
+async fn meant(
+    directory: &Directory<'_>,
+    tenant: TenantId,
+    (target, form): (Target<'_>, Option<customers::Form>),
+) -> Result<Vec<Customer>, Problem> {
+    match target {
+        Target::Customer(text) => customers::matches(directory, tenant, text, form).await,
+        Target::Conversation(text) => {
+            let conversation = Identity::Conversation(checks::conversation(text)?.0);
+            directory.find(&conversation).await.map(Vec::from_iter).map_err(to_problem)
+        }
+    }
+}
+
+/// The ids under which the customer may have sent e-mails; none if they cannot be read. The erasure destroys the way to them.
+async fn sender_ids(
+    api: &Api,
+    tenant: TenantId,
+    path: (Target<'_>, Option<customers::Form>),
+    with_linked: bool,
+) -> Option<Vec<CustomerId>> {
+    let (directory, mut ids) = (api.directory(tenant).ok()?, Vec::new());
+    let found = meant(&directory, tenant, path).await.ok()?;
+    for customer in &found {
+        ids.extend(directory.customer_ids(customer, with_linked).await.ok()?);
+    }
+    // Somebody who has written only in other people's threads is no customer.
+    if let (true, (Target::Customer(text), form)) = (found.is_empty(), path) {
+        ids = customers::readings(tenant, text, form).ok()?;
+    }
+    ids.sort_unstable();
+    ids.dedup();
+    Some(ids)
+}
+
+/// The conversations that still hold an e-mail from these senders, and whether that is all of them.
+async fn wrote_in(api: &Api, tenant: TenantId, senders: Option<Vec<CustomerId>>) -> (Vec<ConversationId>, bool) {
+    let Some(senders) = senders else { return (Vec::new(), false) };
+    let search = api.read_history(tenant, move |history| conversations_with_mail_from(history, tenant, &senders));
+    let found = tokio::time::timeout(SEARCH_WAIT, search).await.ok().and_then(Result::ok);
+    found.map(|(conversations, is_complete)| (Vec::from_iter(conversations), is_complete)).unwrap_or_default()
+}
+
 /// The customer whom a path names, if the directory must erase them: they have a record, or their contacts are to end.
 async fn in_directory(
     api: &Api,
     tenant: TenantId,
-    (target, form): (Target<'_>, Option<customers::Form>),
+    path: (Target<'_>, Option<customers::Form>),
     ends_contacts: bool,
 ) -> Result<Option<Customer>, Problem> {
     let directory = match api.directory(tenant) {
         Err(_) if !ends_contacts => return Ok(None),
         directory => directory?,
     };
-    let mut found = match target {
-        Target::Customer(text) => directory::matches(&directory, tenant, text, form).await?,
-        Target::Conversation(text) => {
-            let conversation = Identity::Conversation(checks::conversation(text)?.0);
-            Vec::from_iter(directory.find(&conversation).await.map_err(to_problem)?)
-        }
-    };
+    let mut found = meant(&directory, tenant, path).await?;
     if !ends_contacts && !found.iter().any(Customer::is_saved) {
         return Ok(None);
     }
@@ -135,23 +185,33 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
     }
     let mut named = Vec::new();
     let act = async {
+        let senders = sender_ids(&ready.api, id, (target, form), with_linked).await;
         let erased = match in_directory(&ready.api, id, (target, form), ends_contacts == Some(true)).await? {
             Some(customer) => {
                 names::keep_reason(&ready.api, id, ERASED_REASON).await?;
                 let directory = ready.api.directory(id)?;
-                directory.erase(&customer, with_linked, ends_contacts != Some(false)).await.map_err(to_problem)?
+                match directory.erase(&customer, with_linked, ends_contacts != Some(false)).await {
+                    Err(Error::Erase(EraseError::Unknown)) => None,
+                    erased => Some(erased.map_err(to_problem)?),
+                }
             }
             None => erase_one_of(node, id, readings, with_linked).await?,
         };
-        if let Some(history) = ready.api.history().cloned() {
+        if let Some(history) = ready.api.history().filter(|_| erased.is_some()).cloned() {
             // If the database is down or slow, the node goes on with it by itself.
             let _later = tokio::time::timeout(PURGE_WAIT, tokio::task::spawn_blocking(move || history.purge_erased())).await;
         }
+        let (mut others, wrote_in_complete) = wrote_in(&ready.api, id, senders).await;
+        if erased.is_none() && others.is_empty() {
+            return Err(problem(EraseError::Unknown));
+        }
+        let erased = erased.unwrap_or_else(|| Erased { conversations: Vec::new(), left: Vec::new() });
+        others.retain(|other| !erased.conversations.contains(other));
         let named_all = |ids: &[ConversationId]| ids.iter().map(|id| format!("{:032x}", id.0)).collect::<Vec<_>>();
         let (conversations, linked) = (named_all(&erased.conversations), named_all(&erased.left));
         named = vec![("count", conversations.len().to_string())];
         named.push(("conversations", conversations.iter().take(NAMED).cloned().collect::<Vec<_>>().join(" ")));
-        Ok(Answer::of(StatusCode::OK, &Erasure { conversations, linked }))
+        Ok(Answer::of(StatusCode::OK, &Erasure { conversations, linked, wrote_in: named_all(&others), wrote_in_complete }))
     };
     let mut response = ready.once(&format!("{tenant}/{path}/erase"), act).await?;
     response.extensions_mut().insert(Details(named));

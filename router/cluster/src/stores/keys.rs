@@ -266,7 +266,8 @@ impl Cluster {
         if !conversation.is_none() {
             names.push(named);
             let found = self.gather(Kind::Keys, term, vec![named]).await?;
-            owner = found.get(&named).map_or(0, |object| object.owner);
+            // An erased conversation must not lead to those that its customer has begun since.
+            owner = found.get(&named).filter(|object| again || !object.version.is_grave).map_or(0, |object| object.owner);
         }
         if owner != 0 {
             names.extend(self.gather_owned(Kind::Keys, term, tenant, owner).await?.into_keys().filter(|name| *name != named));
@@ -289,7 +290,9 @@ impl Cluster {
             return Some(Told::Unknown);
         }
         let living = his.iter().filter(|object| !object.version.is_grave);
-        let graves: Vec<Object> = living.map(|object| Keys::grave(object, term)).collect();
+        let mut graves: Vec<Object> = living.map(|object| Keys::grave(object, term)).collect();
+        // The named conversation goes last, so that an erasure that was cut short can be repeated by it.
+        graves.sort_by_key(|grave| grave.name == named);
         self.write_all(Kind::Keys, term, graves, true).await?;
         Some(Told::Erased(gone))
     }

@@ -50,10 +50,17 @@ fn is_e164(text: &str) -> bool {
     (7..=15).contains(&digits.len()) && !digits.starts_with('0') && digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 
+/// The ASCII character of a full-width one, as Chinese and Japanese keyboards type them.
+fn half_width(c: char) -> char {
+    if matches!(c, '\u{ff01}'..='\u{ff5e}') { char::from((u32::from(c) - 0xfee0) as u8) } else { c }
+}
+
 impl Identity {
     /// A phone number as people write it. One without `+` needs its country.
     pub fn phone(text: &str, country: Option<Country>) -> Result<Self, &'static str> {
-        let bare = text.replace([' ', '-', '.', '(', ')', '/', '\u{a0}'], "");
+        let is_separator =
+            |c: &char| c.is_whitespace() || matches!(c, '-' | '.' | '(' | ')' | '/' | '\u{2010}'..='\u{2015}' | '\u{2212}');
+        let bare: String = text.chars().map(half_width).filter(|c| !is_separator(c)).collect();
         let valid = |country| {
             let number = phonenumber::parse(country, &bare).ok().filter(phonenumber::PhoneNumber::is_valid)?;
             Some(number.format().mode(Mode::E164).to_string())
@@ -73,7 +80,8 @@ impl Identity {
     /// An e-mail address. Dots and plus parts are kept: only its provider knows whether they matter.
     pub fn email(text: &str) -> Result<Self, &'static str> {
         let address = text.trim().to_lowercase();
-        let is_part = |part: &str| !part.is_empty() && !part.contains(|c: char| c.is_whitespace() || "@<>,;".contains(c));
+        let is_special = |c: char| c.is_whitespace() || c.is_control() || "@<>,;:()[]\\\"".contains(c);
+        let is_part = |part: &str| !part.split('.').any(str::is_empty) && !part.contains(is_special);
         let is_valid = address.split_once('@').is_some_and(|(user, domain)| is_part(user) && is_part(domain));
         if is_valid && address.len() <= EMAIL_BYTES_MAX {
             Ok(Self::Email(address))
@@ -120,6 +128,8 @@ mod tests {
             ("+39 06 6988 4857", "GB", Some("+390669884857")),
             ("+7 800 555 35 35", "", Some("+78005553535")),
             ("+15550123", "", Some("+15550123")),
+            ("＋８６\u{3000}１３８－００１３－８０００", "", Some("+8613800138000")),
+            ("（０２０）７９４６–０１２３", "GB", Some("+442079460123")),
             ("020 7946 0123", "", None),
             ("123", "GB", None),
             ("anonymous", "GB", None),
@@ -133,7 +143,18 @@ mod tests {
     #[test]
     fn addresses_keep_dots_and_plus_parts() {
         assert_eq!(Identity::email(" Wei.Li+Shop@Example.COM"), Ok(Identity::Email("wei.li+shop@example.com".into())));
-        for wrong in ["wei", "@example.com", "wei@", "a@b@c", "Wei <wei@example.com>"] {
+        for wrong in [
+            "wei",
+            "@example.com",
+            "wei@",
+            "a@b@c",
+            "Wei <wei@example.com>",
+            "mailto:m@a.b",
+            "a..b@a.b",
+            ".a@a.b",
+            "a@a..b",
+            "a@b.",
+        ] {
             assert!(Identity::email(wrong).is_err(), "{wrong}");
         }
     }

@@ -113,11 +113,10 @@ impl Customer {
         Revision::of(&self.records.iter().map(|record| (record.stored.id, &record.stored.sealed)).collect::<Vec<_>>())
     }
 
-    fn mentions(&self, lower_case: &str) -> bool {
-        self.records.iter().any(|Record { details, .. }| {
-            let mut texts = details.identities.iter().map(Identity::text).chain([details.name.clone()]);
-            texts.any(|text| text.to_lowercase().contains(lower_case))
-        })
+    /// The names and identities of all their records.
+    pub fn texts(&self) -> impl Iterator<Item = String> {
+        let details = self.records.iter().map(Record::details);
+        details.flat_map(|details| details.identities.iter().map(Identity::text).chain([details.name.clone()]))
     }
 }
 
@@ -250,12 +249,12 @@ impl Directory<'_> {
         self.open(self.index.record(id).ok_or(Error::UnknownCustomer)?, None).await
     }
 
-    /// Saved customers with ids below `before`, newest first, and where the next page begins. `text` is part of a name or an identity.
+    /// Saved customers with ids below `before`, newest first, and where the next page begins.
     pub async fn list(
         &self,
         before: u64,
         max: usize,
-        text: Option<&str>,
+        is_wanted: impl Fn(&Customer) -> bool + Send + Sync,
         blocked_only: bool,
     ) -> Result<(Vec<Customer>, Option<u64>), Error> {
         let (documents, tenant) = (Arc::clone(&self.people.store()?.documents), self.tenant);
@@ -263,7 +262,7 @@ impl Directory<'_> {
         let mut all = all.await.map_err(|_| PortError::Closed)?;
         all.retain(|record| record.id < before);
         all.sort_unstable_by_key(|record| std::cmp::Reverse(record.id));
-        let (text, mut found, mut last) = (text.map(str::to_lowercase), Vec::new(), None);
+        let (mut found, mut last) = (Vec::new(), None);
         for (scanned, record) in all.into_iter().enumerate() {
             if found.len() == max || scanned == SCANNED_MAX {
                 return Ok((found, last));
@@ -271,7 +270,7 @@ impl Directory<'_> {
             last = Some(record.id);
             if self.index.parent(&record).is_none() && (!blocked_only || self.index.is_blocked(&self.index.group(record.clone()))) {
                 let customer = self.open(record, None).await?;
-                found.extend(Some(customer).filter(|customer| text.as_ref().is_none_or(|text| customer.mentions(text))));
+                found.extend(Some(customer).filter(&is_wanted));
             }
         }
         Ok((found, None))
@@ -295,5 +294,16 @@ impl Directory<'_> {
         conversations.sort_unstable();
         conversations.dedup();
         Ok((customers, conversations))
+    }
+
+    /// A customer's ids on all channels. `with_linked` adds those of the conversations that a verified identity links to theirs.
+    pub async fn customer_ids(&self, customer: &Customer, with_linked: bool) -> Result<Vec<CustomerId>, Error> {
+        let (mut ids, mut conversations) = self.sources(customer).await?;
+        conversations.retain(|_| with_linked);
+        let linked = self.with_keys(move |keys, tenant| {
+            conversations.into_iter().map(|id| customer_of(keys, tenant, id)).collect::<Result<Vec<_>, _>>()
+        });
+        ids.extend(linked.await?.into_iter().flatten().filter(|id| !id.is_none()));
+        Ok(ids)
     }
 }

@@ -304,7 +304,7 @@ impl Keys {
     /// # Errors
     /// Of the disk.
     pub fn newest_threads_of(&self, tenant: TenantId, customer: CustomerId) -> io::Result<Vec<ConversationId>> {
-        let mut held = self.table.repairing(|| self.table.of_customer(tenant, customer))?;
+        let mut held = self.table.repairing(|| self.live_keys_of(tenant, customer))?;
         held.sort_unstable_by_key(|held| std::cmp::Reverse(held.made_ms));
         Ok(held.iter().map(|held| held.conversation).collect())
     }
@@ -319,15 +319,20 @@ impl Keys {
                 Whom::Customer(customer) => customer,
                 Whom::Conversation(conversation) => {
                     let by = By::Conversation(tenant, conversation);
-                    match self.table.find(by)?.held(by).filter(|_| !conversation.is_none()) {
+                    match self.table.find(by)?.held(by).filter(|(_, held)| !conversation.is_none() && !held.is_grave()) {
                         None => return Ok(Vec::new()),
                         Some((_, held)) if held.customer.is_none() => return Ok(vec![conversation]),
                         Some((_, held)) => held.customer,
                     }
                 }
             };
-            Ok(self.table.of_customer(tenant, customer)?.iter().map(|held| held.conversation).collect())
+            Ok(self.live_keys_of(tenant, customer)?.iter().map(|held| held.conversation).collect())
         })
+    }
+
+    /// A customer's keys, without the tombstones that a cluster keeps of destroyed ones.
+    fn live_keys_of(&self, tenant: TenantId, customer: CustomerId) -> io::Result<Vec<Held>> {
+        Ok(self.table.of_customer(tenant, customer)?.into_iter().filter(|held| !held.is_grave()).collect())
     }
 
     /// Destroys the keys of conversations, and returns those that had one.

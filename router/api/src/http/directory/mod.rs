@@ -10,7 +10,7 @@ use super::audit::Details as Audited;
 use super::checks::{self, Query};
 use super::conditions::{Condition, Etag};
 use super::conversations::CUSTOMER_BYTES_MAX;
-use super::customers::{self, Form};
+use super::customers::matches;
 use super::errors::to_problem;
 use super::idempotency::{self, Answer};
 use super::json::Fields;
@@ -22,6 +22,7 @@ use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::Value;
 use std::collections::BTreeMap;
+use tidegate_history::internal::PartQuery;
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
 use tidegate_people::internal::{Country, Customer, Details, Directory, EMAIL_BYTES_MAX, Error, Identity, Record, RecordState};
@@ -30,7 +31,7 @@ use utoipa::ToSchema;
 const BODY_BYTES_MAX: usize = 32 * 1_024;
 const NAME_BYTES_MAX: usize = 256;
 const NOTE_BYTES_MAX: usize = 4_096;
-const PHONE_BYTES_MAX: usize = 40;
+const PHONE_BYTES_MAX: usize = 120;
 /// Of each kind, in one record.
 const IDENTITIES_MAX: usize = 8;
 const ATTRIBUTES_MAX: usize = 16;
@@ -136,26 +137,6 @@ fn answer(directory: &Directory<'_>, customer: Result<Customer, Error>) -> Resul
     Ok(response)
 }
 
-/// Every customer whom an id in a path could mean.
-pub(super) async fn matches(
-    directory: &Directory<'_>,
-    tenant: TenantId,
-    text: &str,
-    form: Option<Form>,
-) -> Result<Vec<Customer>, Problem> {
-    let own = idempotency::customer_of(tenant, text);
-    let readings = customers::readings(tenant, text, form)?.into_iter();
-    let mut identities: Vec<_> = readings.map(|id| if id == own { Identity::own(text) } else { Identity::Derived(id.0) }).collect();
-    identities.extend(checks::hexadecimal(text).filter(|_| text.len() == 32 && form.is_none()).map(Identity::Conversation));
-    let mut found: Vec<Customer> = Vec::new();
-    for identity in identities {
-        let id = |customer: &Customer| directory.id_of(&customer.records()[0]);
-        let customer = directory.find(&identity).await.map_err(to_problem)?;
-        found.extend(customer.filter(|customer| found.iter().all(|other| id(other) != id(customer))));
-    }
-    Ok(found)
-}
-
 async fn find(directory: &Directory<'_>, tenant: TenantId, text: &str) -> Result<Customer, Problem> {
     let mut found = matches(directory, tenant, text, None).await?;
     if found.len() > 1 {
@@ -238,7 +219,9 @@ async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<CustomerP
         Some(identity) => directory.find(&identity).await.map(|found| (Vec::from_iter(found), None)),
         None => {
             let (before, text) = (Some(query.after()?).filter(|after| *after > 0).unwrap_or(u64::MAX), query.text("q")?);
-            directory.list(before, max, text.as_deref().map(str::trim), query.switch("blocked")?).await
+            let text = text.as_deref().map(PartQuery::new);
+            let is_wanted = |customer: &Customer| text.as_ref().is_none_or(|text| text.matches(customer.texts()));
+            directory.list(before, max, is_wanted, query.switch("blocked")?).await
         }
     };
     let (found, next) = page.map_err(to_problem)?;

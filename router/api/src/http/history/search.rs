@@ -2,6 +2,7 @@
 
 use super::{Context, FILTERS, agent, time, with_filters, zone};
 use crate::http::conversations::id_text;
+use crate::http::errors::to_problem;
 use crate::http::op::{Declare, Op, get};
 use crate::http::request::Asked;
 use crate::http::transcripts::{TranscriptRow, transcript_rows};
@@ -100,6 +101,9 @@ struct PastContact {
     /// With `q`: the message that matches best.
     #[serde(skip_serializing_if = "Option::is_none")]
     snippet: Option<Snippet>,
+    /// Only for a desk: the name or address that the customer's first e-mail came from.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sender: Option<String>,
     /// Its transcript.
     #[serde(skip_serializing_if = "Option::is_none")]
     items: Option<Vec<TranscriptRow>>,
@@ -191,9 +195,16 @@ async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<History
     (wanted.queue, wanted.accounts) = (context.queue(&query)?, context.accounts(&query)?);
     wanted.tenure = context.tenure(&query, &zone)?;
     if let Some(readings) = readings {
-        wanted.customer = Some(customer_among(&asked.api, tenant, readings).await?);
+        // A node without keys has no directory.
+        if let Ok(directory) = asked.api.directory(tenant)
+            && let Some(customer) = customers::saved_in_query(&directory, tenant, &query).await?
+        {
+            wanted.among = Some(directory.sources(&customer).await.map_err(to_problem)?);
+        } else {
+            wanted.customer = Some(customer_among(&asked.api, tenant, readings).await?);
+        }
     }
-    page(&asked.api, tenant, wanted, context, asked.api.shows_attributes(&asked.headers)).await.map(Json)
+    page(&asked.api, tenant, wanted, context, asked.api.shows_attributes(&asked.headers), false).await.map(Json)
 }
 
 /// The reading of a customer's id that the history knows; any of them if it knows none.
@@ -222,7 +233,12 @@ async fn one(Path((tenant, contact)): Path<(String, String)>, asked: Asked) -> R
 /// A page of a search that names no queue and no channel.
 pub(in crate::http) async fn search_page(api: &Api, tenant: TenantId, wanted: Search) -> Result<HistoryPage, Problem> {
     let with_attributes = wanted.with_items;
-    page(api, tenant, wanted, Context::read(api, tenant).await?, with_attributes).await
+    page(api, tenant, wanted, Context::read(api, tenant).await?, with_attributes, false).await
+}
+
+/// As [`search_page`], with the senders of e-mails.
+pub(in crate::http) async fn desk_page(api: &Api, tenant: TenantId, wanted: Search) -> Result<HistoryPage, Problem> {
+    page(api, tenant, wanted, Context::read(api, tenant).await?, true, true).await
 }
 
 async fn page(
@@ -231,13 +247,15 @@ async fn page(
     wanted: Search,
     context: Context,
     with_attributes: bool,
+    with_senders: bool,
 ) -> Result<HistoryPage, Problem> {
     api.read_history(tenant, move |history| {
         let is_indexed = (wanted.text.is_none() && wanted.reference.is_none()) || history.index_all(tenant);
         let (found, next) = history.search(tenant, &wanted)?;
         let row = |found: Found| {
             let items = wanted.with_items.then(|| transcript_rows(Some(history), tenant, found.items.iter(), &context.names));
-            PastContact { items, ..row(found, &context, with_attributes) }
+            let sender = with_senders.then(|| tidegate_history::internal::first_sender(history, tenant, &found.items)).flatten();
+            PastContact { sender, items, ..row(found, &context, with_attributes) }
         };
         let (contacts, next) = (found.into_iter().map(row).collect(), next.map(|next| next.0.to_string()));
         Ok(HistoryPage { contacts, next, current: context.is_current && is_indexed })
@@ -298,6 +316,7 @@ fn row(Found { contact, segments, snippet, data, .. }: Found, context: &Context,
         }),
         segments: segments.into_iter().map(segment).collect(),
         snippet: snippet.map(|(n, text)| Snippet { n, text }),
+        sender: None,
         items: None,
         reference,
         attributes,
