@@ -3,6 +3,7 @@
 use crate::service::Handle;
 use std::sync::Arc;
 
+pub use crate::chat_mail::{ChatNote, Withheld};
 pub use crate::desk::service::DeskService;
 pub use crate::files::service::FileService;
 pub use crate::shared::Shared;

@@ -5,6 +5,7 @@
 //! `erased` in place of its words. Linear in the body.
 
 use crate::attachment::FileFrame;
+use crate::chat_mail::ChatNote;
 use crate::names::NameTable;
 use serde::Serialize;
 use std::borrow::Cow;
@@ -205,6 +206,14 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         Item::Annotated { kind: Annotation::Tags } if conversation.is_some() => {
             (frame.kind, frame.tags) = ("tags", text().map(|text| annotation::tags(&text)));
         }
+        Item::Annotated { kind: Annotation::Mail } if conversation.is_some() => match ChatNote::read(item) {
+            Some(ChatNote::Sending { n, to }) => (frame.kind, frame.of, frame.text) = ("emailing", Some(n), Some(to.into())),
+            Some(ChatNote::Sent { n, to }) => (frame.kind, frame.of, frame.text) = ("emailed", Some(n), Some(to.into())),
+            Some(ChatNote::NotSent { n, why }) => (frame.kind, frame.of, frame.why) = ("not_emailed", Some(n), Some(why.slug())),
+            Some(ChatNote::Answered { .. }) => frame.kind = "email_answered",
+            Some(ChatNote::Stopped) => frame.kind = "email_stopped",
+            _ => {}
+        },
         Item::TaskData { .. } if conversation.is_some() => {
             (frame.kind, frame.task) = ("task", text().and_then(|text| serde_json::from_str(&text).ok()));
         }
@@ -235,6 +244,9 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
             (frame.kind, frame.seat, frame.due) = ("pending", Some(seat.to_string()), until.map(|until| until.0));
         }
         Item::Woken { why, .. } if conversation.is_some() => (frame.kind, frame.why) = ("woken", Some(why.slug())),
+        Item::Merged { unanswered_since } if conversation.is_some() => {
+            (frame.kind, frame.due) = ("merged", unanswered_since.map(|since| since.0));
+        }
         Item::FromThirdParty if conversation.is_some() => (frame.kind, frame.text) = ("from_third_party", text()),
         Item::ToThirdParty { seat } if conversation.is_some() => {
             (frame.kind, frame.seat, frame.text) = ("to_third_party", Some(seat.to_string()), text());

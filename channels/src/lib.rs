@@ -31,6 +31,7 @@ mod assistant;
 mod attachment;
 pub mod auth;
 pub mod channel;
+mod chat_mail;
 #[cfg(feature = "client")]
 pub mod client;
 pub mod config;

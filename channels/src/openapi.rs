@@ -5,7 +5,7 @@
 
 use crate::config::{SHORT_BYTES_MAX, TEXT_BYTES_MAX, VISITOR_BYTES_MIN};
 use crate::web::frame::{CALL_BACK_MAX_MS, CONTACT_MAX};
-use crate::web::profile::{ATTRIBUTES_MAX, EMAIL_BYTES_MAX, VALUE_BYTES_MAX};
+use crate::web::profile::{ATTRIBUTES_MAX, EMAIL_BYTES_MAX, LANGUAGES, VALUE_BYTES_MAX};
 use tidegate_http::operation::Operation;
 use tidegate_http::schema::{
     any_text, extensible, integer, levels, line, list, object, one_of, open_object, or_null, pattern, prose, switch, words,
@@ -100,6 +100,7 @@ fn commands() -> Vec<Operation> {
     let profile = body(vec![
         ("name", false, or_null(line(1, SHORT_BYTES_MAX))),
         ("email", false, or_null(line(1, EMAIL_BYTES_MAX))),
+        ("language", false, or_null(words(&LANGUAGES))),
         ("attributes", false, or_null(attributes.build().into())),
     ]);
     vec![
@@ -156,9 +157,16 @@ fn other_routes() -> Vec<Operation> {
         ("name", false, or_null(line(1, SHORT_BYTES_MAX))),
         ("visitor", false, or_null(pattern(format!("^[A-Za-z0-9_-]{{{VISITOR_BYTES_MIN},{SHORT_BYTES_MAX}}}$")))),
         ("identity", false, or_null(prose(1, crate::auth::TOKEN_BYTES_MAX))),
+        ("conversation", false, or_null(pattern("^(?!0{32}$)[0-9a-fA-F]{32}$"))),
         ("from_visitor", false, or_null(pattern(format!("^[A-Za-z0-9_-]{{{VISITOR_BYTES_MIN},{SHORT_BYTES_MAX}}}$")))),
     ]);
+    let others = || {
+        let (at, reply_n) = (integer(0, u64::MAX), item_number());
+        let other = open_object(&[("conversation", any_text()), ("open", switch()), ("at", at), ("reply_n", reply_n)]);
+        ArrayBuilder::new().items(other).build().into()
+    };
     let opened = extensible(&[
+        ("others", false, others()),
         ("token", true, any_text()),
         ("conversation", true, any_text()),
         ("visitor", false, any_text()),
@@ -175,7 +183,8 @@ fn other_routes() -> Vec<Operation> {
     vec![
         public(Post, "/v1/web/sessions", "openSession", "Open a customer session")
             .says("Anonymous, or verified by the site's signed identity. Keep `visitor`: it gives the same conversation next time. \
-                 When a visitor signs in, send it as `from_visitor` with `identity`: `kept` says whether their open chat goes on.")
+                 When a visitor signs in, send it as `from_visitor` with `identity`: `kept` says whether their open chat goes on. \
+                 `others` lists a verified customer's other conversations; send one as `conversation` to open it.")
             .json_body("OpenSession", session)
             .answer(201, "The session.", Some((JSON, opened)))
             .problems(&["unknown-inbox", "rate-limited", "internal", "verified-only"])
@@ -200,6 +209,10 @@ fn other_routes() -> Vec<Operation> {
             .parameter("inbox", Query, true, short(), "The inbox's name.")
             .answer(200, "The inbox's public settings.", Some((JSON, open_object(&[("inbox", any_text())]))))
             .problems(&["bad-parameter", "unknown-inbox"]),
+        secured(Get, "/v1/web/conversations", "webConversations", "List a verified customer's other conversations")
+            .says("`reply_n` is the number of the last reply, or 0. An anonymous visitor has no others.")
+            .answer(200, "Their other conversations on this inbox.", Some((JSON, extensible(&[("others", true, others())]))))
+            .problems(&["rate-limited", "log-failed", "internal"]),
         secured(Get, "/v1/web/hours", "webHours", "Check whether a queue is open")
             .says("When closed, `opens_at` is the next opening and `takes_messages` says whether a contact waits for it or is refused.")
             .query("queue", any_text(), "The queue's name. By default, the inbox's queue.")
@@ -210,6 +223,11 @@ fn other_routes() -> Vec<Operation> {
             .query("queue", any_text(), "The queue's name. By default, the inbox's queue.")
             .answer(200, "Whether the queue is staffed, up to a second ago.", Some((JSON, extensible(&[("staffed", false, switch())]))))
             .problems(&["rate-limited"]),
+        secured(Post, "/v1/web/seen", "webSeen", "Mark agents' replies as seen")
+            .says("For clients without a WebSocket, in place of its `ack` frame. `n` is the newest `agent` item that the visitor has seen; any other number changes nothing. Seen replies are not sent by e-mail.")
+            .json_body("WebSeen", object(&[("n", true, integer(0, u32::MAX.into()))]))
+            .answer(204, "Noted.", None)
+            .problems(&["rate-limited", "log-failed"]),
         upload("/v1/web/files", "webUpload", "Upload a file as a customer"),
         download("/v1/web/files/{file}", "webDownload", "Download a file as a customer"),
         secured(Get, "/v1/desk/history", "deskHistory", "Read the history of the customer being served")

@@ -33,6 +33,6 @@ export function Details({ kind, fields, known, draft, done }) {
       <input name=${field} type=${field === "email" ? field : "text"} autocomplete=${field} defaultValue=${known[field]} required />
     </label>`)}
     ${kind === "offline" && html`<label>${t("field")}<textarea name="message" rows="3" required ref=${bind}></textarea></label>`}
-    <button>${t(kind === "offline" ? "send" : "form-start")}</button>
+    <button>${t(kind === "pre-chat" ? "form-start" : "send")}</button>
   </form>`;
 }

@@ -6,7 +6,7 @@
 import { Details } from "./chat-embed-form.js";
 import { html } from "./htm-preact.js";
 import { composing, fitting, freshId } from "./text.js";
-import { store, stored, t } from "./words.js";
+import { language, store, stored, t } from "./words.js";
 
 /** @typedef {{ name?: unknown, email?: unknown, identity?: string, attributes?: Record<string, unknown> }} Visitor */
 /** @typedef {{ open: boolean, visitor: Visitor, queue?: string }} SiteState */
@@ -14,7 +14,7 @@ import { store, stored, t } from "./words.js";
 /**
  * @typedef {object} Page
  * @property {{ items: { n: number, kind: string, text?: string }[], n: number, outbox: { failed?: string }[],
- *   closed?: false | { takes_messages: boolean }, token?: string }} state
+ *   closed?: false | { takes_messages: boolean }, token?: string, facts: { email_replies?: boolean } }} state
  * @property {string} mine The prefix of this customer's storage keys.
  * @property {{ state: string, start(): void }} link
  * @property {(path: string) => URL} api
@@ -25,6 +25,7 @@ import { store, stored, t } from "./words.js";
  * @property {(path: string, body: object) => void} say
  * @property {(body: object) => void} tell
  * @property {() => void} hours
+ * @property {typeof import("./chat-identity.js") | null} account
  * @property {() => void} update
  */
 
@@ -157,7 +158,8 @@ let settled = "";
 async function sendProfile(page) {
   const key = `${page.mine}.profile`;
   const began = page.state.items.findLast((item) => item.kind === "began")?.n;
-  const fields = profile(page);
+  const known = profile(page);
+  const fields = known.email && page.state.facts.email_replies ? { ...known, language: language() } : known;
   const text = JSON.stringify(fields);
   const [entry, last] = [JSON.stringify([began, text]), stored(key) ?? "[0]"];
   if (entry === last) settled = entry;
@@ -216,21 +218,42 @@ export function drawn() {
     store(`${mine}.rung`, `${newest}`);
     if (settings.sound !== "off") ring();
   }
+  const elsewhere = page.account?.elsewhere(mine);
+  const count = unread.length + (elsewhere?.unread ?? 0);
   // While this is set, the next page view connects without being opened. It is cleared only once this one has caught up.
-  if (isUnderWay(page) || newest || state.outbox.length) store(`${mine}.active`, `${Math.max(state.n, mark("active"))}`);
+  if (isUnderWay(page) || count || elsewhere?.isOpen || state.outbox.length) store(`${mine}.active`, `${Math.max(state.n, mark("active"))}`);
   else if (link.state === "live" && state.n >= mark("active")) store(`${mine}.active`, null);
   sendProfile(page);
-  report("view", { label: t("title"), unread: unread.length, status: newest ? t("unread", { count: unread.length }) : "" });
+  report("view", { label: t("title"), unread: count, status: count ? t("unread", { count }) : "" });
   report("ready", {});
   if (link.state === "refused" && !wasRefused) post("error", { detail: "session" });
   wasRefused = link.state === "refused";
-  const field = document.querySelector("form :is(input:not([type=file]), textarea)");
+  const field = document.querySelector("main > form :is(input:not([type=file]), textarea)");
   if (wantsFocus && field instanceof HTMLElement) field.focus();
   wantsFocus = false;
 }
 
 export const closeButton = () =>
   html`<button class="plain" id="close" aria-label=${t("close")} onClick=${() => post("close")}>×</button>`;
+
+let seenReply = 0;
+/** Without a WebSocket there is no `ack` to say that the newest reply needs no e-mail. */
+export function seen() {
+  const n = page?.state.items.findLast((item) => item.kind === "agent")?.n ?? 0;
+  if (page && n > seenReply) fetch(page.api("seen"), { method: "POST", headers: page.bearer(), body: `{"n":${(seenReply = n)}}` }).catch(() => {});
+}
+
+/** Where the inbox sends replies by e-mail: says so, and asks for an address if none is known. */
+export function byEmail() {
+  const current = page;
+  if (!current?.state.facts.email_replies || (current.state.closed && !current.state.closed.takes_messages)) return undefined;
+  const { email } = profile(current);
+  /** @param {Record<string, string>} values */
+  const done = async (values) => (store(`${current.mine}.email`, values.email), (wantsFocus = true), current.update());
+  const isAsked = email || form()?.props.fields.includes("email");
+  return html`<span class="by-email">${t("by-email")} <bdi>${email}</bdi></span>
+    ${!isAsked && html`<${Details} kind="address" fields=${["email"]} known=${{}} draft="" done=${done} />`}`;
+}
 
 let shownForm = "";
 /** The offline form or the pre-chat form, if one is due in place of the message field. */

@@ -13,19 +13,11 @@ const inbox = asked.get("inbox") ?? "shop";
 const embed = asked.has("embed") && parent !== window ? await import("./chat-embed.js") : null;
 /** What the site says: through the widget, or a signed identity as `#identity=JWT`. Browsers send a fragment to nobody. */
 const site = embed?.site ?? { identity: new URLSearchParams(location.hash.slice(1)).get("identity") };
+const account = site.identity ? await import("./chat-identity.js") : null;
 // Two customers may share a browser: what one left unsent must not go out as the other's.
-const keyOf = (identity) => (identity ? `chat.${inbox}.as.${subject(identity)}` : `chat.${inbox}`);
-const mine = keyOf(site.identity);
+const keyOf = (identity) => (identity ? `chat.${inbox}.as.${account?.subject(identity)}` : `chat.${inbox}`);
+const mine = keyOf(account && site.identity);
 addEventListener("hashchange", () => location.reload());
-
-/** Whom an identity names, as part of a storage key; the node checks the signature. @param {string} token */
-function subject(token) {
-  try {
-    return encodeURIComponent(JSON.parse(atob(token.split(".")[1].replaceAll("-", "+").replaceAll("_", "/"))).sub);
-  } catch {
-    return "";
-  }
-}
 
 const api = (path) => new URL(`../v1/web/${path}`, location);
 /** Of so many attempts in a row, one takes events and posts. */
@@ -160,14 +152,13 @@ function refuse(id, problem) {
 async function session() {
   const { identity, name } = site;
   const visitor = stored(`${keyOf()}.visitor`) ?? undefined;
-  const body = JSON.stringify(identity ? { inbox, name, identity, from_visitor: visitor } : { inbox, name, visitor });
+  const body = JSON.stringify(account ? { inbox, name, identity, ...account.wanted(page, visitor) } : { inbox, name, visitor });
   const answer = await fetch(api("sessions"), { method: "POST", headers: { "content-type": "application/json" }, body });
   if ([429, 503].includes(answer.status)) throw { state: "busy", after: answer.headers.get("retry-after") * 1000 };
   if (!answer.ok) throw { final: answer.status < 500 };
   const said = await answer.json();
   if (said.visitor) store(`${mine}.visitor`, said.visitor);
-  if (identity) (await import("./chat-embed-sign-in.js")).signedIn(said, mine, keyOf());
-  if (said.kept) recall();
+  account?.signedIn(page, said);
   // The visitor has signed in elsewhere, or has a newer chat: nothing of this one may stay on the page.
   if (state.n && state.conversation !== said.conversation) return location.reload(), new Promise(() => {});
   state.conversation = said.conversation;
@@ -386,8 +377,10 @@ function Item({ said }) {
   if (said.kind === "answer") return null;
   if (said.kind === "survey") return state.forms?.survey(said, state.items, say);
   if (["customer", "agent", "ai"].includes(said.kind)) return html`<${Message} said=${said} own=${said.kind === "customer"} />`;
-  const text = eventText(said);
-  return html`<li class="event" data-n=${said.n} data-kind=${said.kind}>${text}</li>`;
+  // Waking queues a conversation again, which is no news unless somebody else takes it.
+  const last = ["queued", "assigned"].includes(said.kind) && state.items.findLast((one) => one.n < said.n && ["began", "assigned", "transferred"].includes(one.kind));
+  if (last?.kind === "assigned" && !last.ai && (said.kind === "queued" || said.seat === last.seat)) return null;
+  return html`<li class="event" data-n=${said.n} data-kind=${said.kind}>${eventText(said)}</li>`;
 }
 
 function Pending({ entry }) {
@@ -438,12 +431,14 @@ function Page() {
       ${open && html`<button class="plain" id="leave" onClick=${() => ((state.leaving = true), update())}>${t("leave")}</button>`}
       ${embed?.closeButton()}
     </header>
+    ${account?.switcher(page)}
     <div class="link" data-state=${link_state} role="status">${t(`state-${link_state}`)}</div>
     ${closed && at !== "serving" && html`<section class="closed" role="status">
       <strong>${closed.opens_at ? t("closed-until", { time: openingText(closed.opens_at) }) : t("closed")}</strong>
       <span>${t(closed.takes_messages ? "closed-leave-message" : "closed-come-back")}</span>
+      ${embed?.byEmail()}
     </section>`}
-    ${nobody && html`<section class="closed nobody" role="status">${t("nobody")}</section>`}
+    ${nobody && html`<section class="closed nobody" role="status">${t("nobody")}${embed?.byEmail()}</section>`}
     ${at === "waiting" && html`<section class="standing" aria-live="polite">
       <strong>${state.standing ? t("waiting-position", { position: state.standing.position, waiting: state.standing.waiting }) : t("waiting")}</strong>
       <span>${!closed && t(...waitWords(state.standing?.wait_ms))}</span><small>${t("wait-kept")}</small>
@@ -553,9 +548,11 @@ function draw() {
 }
 
 function told() {
-  if (document.hidden || site.hidden || link.state !== "live" || state.polling || state.told === state.n) return;
+  if (document.hidden || site.hidden || link.state !== "live" || state.told === state.n) return;
+  if (!state.polling) link.send({ type: "ack", n: state.n });
+  else embed?.seen();
+  account?.read(page);
   state.told = state.n;
-  link.send({ type: "ack", n: state.n });
 }
 
 async function facts() {
@@ -578,8 +575,9 @@ const link = new Link("../v1/web/ws", {
     if (event.code === 1008) state.token = null;
   },
 });
+const page = { state, mine, link, api, bearer, keyOf, session, stage, say, tell, hours, update, recall, account, get };
 recall();
 await facts();
 await speakNow(firstLanguage(state.facts.languages));
-embed?.attach({ state, mine, link, api, bearer, keyOf, session, stage, say, tell, hours, update });
+embed?.attach(page);
 link.start();

@@ -11,7 +11,7 @@ import { Connected, Handover, Profile, Tags, Task } from "./desk-customer.js";
 import { advises, draft, leftovers } from "./desk-drafts.js";
 import { FileItem } from "./desk-files.js";
 import { History, searchHistory } from "./desk-history.js";
-import { MailItem, withMails } from "./desk-mail.js";
+import { MailItem, withMails, withMerged } from "./desk-mail.js";
 import { written } from "./desk-order.js";
 import { Past } from "./desk-past.js";
 import { Picker, agentName, formerAgent, isOwn, lookUp } from "./desk-people.js";
@@ -96,7 +96,9 @@ function Chats() {
 }
 
 function Row({ chat }) {
-  const last = chat.items.findLast((item) => (item.text || item.file) && !["call", "recording", "voicemail"].includes(item.kind));
+  // Only what the customer and the agents said stands under the customer's name.
+  const isSaid = (item) => (item.isMerged ? !item.isThirdParty : ["customer", "agent", "ai", "whisper"].includes(item.kind));
+  const last = withMerged(chat, chat.items).findLast((item) => (item.text || item.file) && isSaid(item));
   const waited = seat.unanswered(chat);
   const risk = seat.risk(chat);
   const state = chat.ended ? t(leftovers(chat).length ? "unsent" : isKept(chat) ? "item-pending" : "item-ended") : chat.wrapUntil ? t("in-wrap-up") : chat.parked ? t(chat.parked === "quiet" ? "parked-quiet" : "parked-interrupted") : waited ? t("unanswered", { time: span(waited) }) : last ? t("answered") : "";
@@ -140,7 +142,7 @@ const resume = ({ conversation, contact }) => seat.command("take", { conversatio
 
 function Chat({ chat }) {
   if (!chat) return html`<div class="nothing"><span class="mark big"></span><p>${seat.presence === "ready" ? t("chats-none-ready") : t("chats-none-lead")}</p></div>`;
-  const items = withMails(written(chat.items)).slice(-ui.shown);
+  const items = withMerged(chat, withMails(written(chat.items))).slice(-ui.shown);
   const live = serves(chat);
   const customer = nameOf(chat);
   const unsent = live ? chat.unsent : [...chat.unsent, chat.drafts[chat.internal ? "reply" : "note"]].filter(Boolean);
@@ -156,7 +158,7 @@ function Chat({ chat }) {
     <ol class="log" aria-label=${t("transcript")} aria-live="polite" tabindex="0">
       <${Past} chat=${chat} />
       ${chat.items.length > ui.shown && html`<li class="event"><button class="quiet" onClick=${() => ((ui.shown += ITEMS_MORE), update())}>${t("earlier")}</button></li>`}
-      ${items.map((item) => html`<${Item} key=${item.n} item=${item} customer=${customer} />`)}
+      ${items.map((item) => html`<${Item} key=${item.isMerged ? `${item.conversation}/${item.n}` : item.n} item=${item} customer=${customer} />`)}
       ${seat.pending(chat).map((one) => html`<li class="mine pending" key=${one.id}><span class="who">${t("me")} · ${t("pending")}</span><p><bdi>${visible(one.frame.text ?? one.frame.name)}</bdi></p></li>`)}
       ${unsent.map((text) => html`<li class="mine unsent"><span class="who">${t("unsent")}</span><p><bdi>${visible(text)}</bdi></p></li>`)}
       ${seat.isTyping(chat) && html`<li class="event typing">${t("customer")} ${t("typing")}</li>`}
@@ -246,13 +248,17 @@ export function Item({ item, customer = t("customer") }) {
         ? html`<${FileItem} file=${item.file} />`
         : html`<p><bdi>${richText(note ?? spoken(item))}</bdi></p>`}</li>`;
   }
-  if (["other", "profile", "task"].includes(item.kind) || (item.kind === "tags" && !item.tags)) return null;
+  if (["other", "profile", "task", "emailing"].includes(item.kind) || (item.kind === "tags" && !item.tags)) return null;
   if (["assigned", "joined", "gone", "tags"].includes(item.kind)) {
     // Whoever arrives may be new on their seat.
     if (item.seat && !item.ai && !isOwn(item.seat)) lookUp(item.seat, item.at);
     const words = item.tags
       ? t("item-tags", { tags: visibleName(item.tags.join(", ")) || t("kept-none") })
       : t(item.kind === "joined" && advises(item.role) ? "item-advises" : `item-${item.kind}`, { name: item.ai ? t("ai") : agentName(item.seat, item.at) });
+    return html`<li class="event" data-n=${item.n} data-kind=${item.kind}>${words} <time>${clockText(item.at)}</time></li>`;
+  }
+  if (["emailed", "not_emailed", "email_answered", "email_stopped"].includes(item.kind)) {
+    const words = item.why ? t(`not-emailed-${item.why}`) : t(`item-${item.kind}`, { address: visibleName(item.text ?? "") });
     return html`<li class="event" data-n=${item.n} data-kind=${item.kind}>${words} <time>${clockText(item.at)}</time></li>`;
   }
   if (item.kind === "signed_in") {
@@ -267,7 +273,7 @@ export function Item({ item, customer = t("customer") }) {
     const words = t(`item-${item.kind}`, { kind: visibleName(item.reason ?? ""), due: item.due ? dueText(item.due) : "" });
     return html`<li class="event" data-n=${item.n} data-kind=${item.kind}>${words} <time>${clockText(item.at)}</time></li>`;
   }
-  const words = item.kind === "late" ? t("item-late", { time: span(item.late_ms) }) : item.kind === "undelivered" ? t(`undelivered-${item.why}`) : item.kind === "handed_over" ? t(`handed-${item.why}`) : ["began", "queued", "transferred", "peak_offer", "callback_asked", "callback_missed", "ended", "in_doubt", "linked", "unlinked", "pending", "woken"].includes(item.kind) ? t(`item-${item.kind}`) : "";
+  const words = item.kind === "late" ? t("item-late", { time: span(item.late_ms) }) : item.kind === "undelivered" ? t(`undelivered-${item.why}`) : item.kind === "handed_over" ? t(`handed-${item.why}`) : ["began", "queued", "transferred", "peak_offer", "callback_asked", "callback_missed", "ended", "in_doubt", "linked", "unlinked", "pending", "woken", "merged"].includes(item.kind) ? t(`item-${item.kind}`) : "";
   return html`<li class="event" data-n=${item.n} data-kind=${item.kind}>${words} <time>${clockText(item.at)}</time></li>`;
 }
 
@@ -311,7 +317,7 @@ function Context({ chat }) {
     ["context-skills", about.skills && Object.entries(about.skills).map(([name, level]) => `${visibleName(name)} ${level}`).join(", ")],
     ["context-waited", about.waiting_since && span(about.waited_ms ?? about.now - about.waiting_since)],
     ["context-replies", (chat.replies ?? about.replies)?.left],
-    ["context-began", began > 1 ? began - 1 : t("kept-none")],
+    ["context-began", Math.max(0, began - 1) + (chat.past?.length ?? 0) || t("kept-none")],
   ];
   return html`<aside class="context">
     <button class="quiet" id="details-close" onClick=${close}>${t("back")}</button>

@@ -297,7 +297,9 @@ export const serves = (chat) => Boolean(chat) && !chat.wrapUntil && !chat.ended;
 export const undecided = (chat) => chat.internal === undefined && inConsult(chat);
 
 /** @param {import("./desk-drafts.js").Chat | null} chat @returns {boolean} Whether its text field holds an e-mail. */
-export const mails = (chat) => Boolean(chat?.items.some((item) => item.kind === "mail")) && !chat.internal;
+export const mails = (chat) => Boolean(chat?.items.some((item) => item.kind === "mail")) && !chat.internal
+  // A chat whose e-mail bounced holds the report, and is still a chat.
+  && !chat.items.some((item) => item.kind === "emailing");
 
 export const current = () => ui.active;
 export const first = () => [...seat.offers.values()][0];
@@ -643,7 +645,7 @@ function draw() {
   // A link that is refused says why; any other token has ended, and the agent signs in again.
   if (seat.link.state === "refused" && !ui.leaving && (seat.restored || !seat.isLink)) {
     seat = null;
-    return toSignIn();
+    return toSignIn(true);
   }
   // With nothing on screen a chat is shown, but it does not take the focus.
   ui.active ??= seat.ordered()[0] ?? null;

@@ -64,6 +64,7 @@ pub const TARGETS: &[Target] = &[
     target("wechat_envelope", targets::wechat::wechat_envelope, 512),
     target("mail_message", targets::email::mail_message, 4_096),
     target("mail_post", targets::email::mail_post, 1_024),
+    target("mail_html", targets::email::mail_html, 2_048),
     target("sip_message", targets::voice::sip_message, 2_048),
     target("sdp_offer", targets::voice::sdp_offer, 1_024),
     target("rtp_packet", targets::voice::rtp_packet, 256),

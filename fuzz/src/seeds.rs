@@ -36,6 +36,13 @@ use tidegate_wire::frame::{Answer, Ask, Beat, Done, End, Frame, GiveUp, Hello, I
 use crate::mutate::Random;
 use crate::targets::tenant::POLICIES;
 
+const MAIL_HTML: [&str; 2] = [
+    "<table><tr><td colspan=2 dir=rtl><p>a &amp; b<img src='cid:logo' alt=x width=9><ol start=3><li><a hr\
+     ef='https://a.example/?a&b'>c</a><img src='data:image/png;base64,AA=='></table>",
+    "<script>a('<b>')</script><style>p{}</style><b onclick=a() style='b:url(//t)'><img src=https://t.exam\
+     ple/a onerror=a()><a href=' java&#115;cript:a()'>x</a><svg><!--<i>-->&#13;<pre>",
+];
+
 const MAIL: &[u8] = b"From: =?gb2312?B?zfU=?= <a@b.example>\r\nSubject: =?utf-8?Q?=E4=BD?=\r\n =?utf-8?B?oA==?= \xc4\xe3\r\n\
     References: <1@b> <2@b>\r\nAuthentication-Results: mx; spf=pass (a) x=\"b\"\r\nContent-Type: multipart/mixed; boundary=m\r\n\r\n\
     --m\r\nContent-Type: text/plain; charset=hz\r\n\r\n~{Dc:C~}\r\n-- \r\nA\r\nOn 2026-12-01, b wrote:\r\n> c\r\n\
@@ -66,6 +73,7 @@ pub fn seeds(target: &str) -> Vec<(String, Vec<u8>)> {
             ("mu-law".into(), tidegate_media::wav::mu_law(b"audio")),
         ],
         "mail_message" => vec![("mixed".into(), MAIL.into())],
+        "mail_html" => vec![("allowed".into(), MAIL_HTML[0].into()), ("active".into(), MAIL_HTML[1].into())],
         "mail_post" => vec![
             ("form".into(), b"--x\r\nContent-Disposition: form-data; name=\"email\"\r\n\r\nTo: a\r\n--x--".into()),
             ("encoded".into(), b"a=1&body-mime=To%3A+a".into()),

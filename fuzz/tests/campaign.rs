@@ -122,6 +122,7 @@ campaigns!(
     wechat_envelope,
     mail_message,
     mail_post,
+    mail_html,
     sip_message,
     sdp_offer,
     rtp_packet,

@@ -50,7 +50,7 @@ pub struct Quote {
 impl Quote {
     /// None for a message without text.
     pub fn of(earlier: &Message, settings: &Settings) -> Option<Self> {
-        let author = settings.customer(earlier).or(earlier.from.as_ref()).map(|who| who.address.clone()).unwrap_or_default();
+        let author = settings.writer(earlier).or(earlier.from.as_ref()).map(|who| who.address.clone()).unwrap_or_default();
         let text = earlier.text[..earlier.text.floor_char_boundary(QUOTED_BYTES_MAX)].replace('\r', "");
         (!text.is_empty()).then_some(Self { author, text })
     }
@@ -109,7 +109,7 @@ pub fn reply_recipients(message: &Message, settings: &Settings, is_ours: bool) -
         });
         addresses
     };
-    let to = if is_ours { pick(&mut message.to.iter()) } else { pick(&mut settings.customer(message).into_iter()) };
+    let to = if is_ours { pick(&mut message.to.iter()) } else { pick(&mut settings.reply_address(message).into_iter()) };
     (to, pick(&mut message.to.iter().chain(&message.cc)))
 }
 

@@ -26,16 +26,29 @@ pub(crate) enum Role {
     ThirdParty,
 }
 
+/// Whether an address has a name that web forms and notifications send from.
+fn has_shared_name(address: &str) -> bool {
+    let user = address.split('@').next().unwrap_or_default().to_lowercase().replace(['-', '_', '.'], "");
+    FORM_USERS.contains(&user.as_str())
+        || ["noreply", "donotreply"].iter().any(|word| user.starts_with(word) || user.ends_with(word))
+}
+
 impl Settings {
-    /// The one customer behind a message. None if it names only this mailbox and addresses that many people's mail comes from.
-    pub(crate) fn customer<'a>(&self, message: &'a Message) -> Option<&'a Person> {
-        let is_shared = |address: &str| {
-            let user = address.split('@').next().unwrap_or_default().to_lowercase().replace(['-', '_', '.'], "");
-            self.shared_senders.iter().any(|shared| shared.eq_ignore_ascii_case(address))
-                || FORM_USERS.contains(&user.as_str())
-                || ["noreply", "donotreply"].iter().any(|word| user.starts_with(word) || user.ends_with(word))
-        };
-        message.authors().find(|who| !self.owns(&who.address) && !is_shared(&who.address))
+    /// Neither this mailbox nor an address that many people's mail comes from.
+    fn is_personal(&self, address: &str) -> bool {
+        !self.owns(address)
+            && !has_shared_name(address)
+            && !self.shared_senders.iter().any(|shared| shared.eq_ignore_ascii_case(address))
+    }
+
+    /// Who wrote a message: `From`, or behind a shared sender, whom it names.
+    pub(crate) fn writer<'a>(&self, message: &'a Message) -> Option<&'a Person> {
+        message.senders().find(|who| self.is_personal(&who.address))
+    }
+
+    /// Where a reply to a message goes. It decides nothing about who wrote it.
+    pub(crate) fn reply_address<'a>(&self, message: &'a Message) -> Option<&'a Person> {
+        message.authors().find(|who| self.is_personal(&who.address))
     }
 }
 
@@ -57,11 +70,43 @@ fn letters(items: &[TranscriptItem]) -> impl DoubleEndedIterator<Item = &Transcr
 }
 
 impl Mailbox {
+    /// The one person behind a message, by whom identity, blocks and erasure go. The tenant's own mailboxes are nobody.
+    pub(crate) fn author<'a>(&self, message: &'a Message) -> Option<&'a Person> {
+        self.settings.writer(message).filter(|who| !self.is_ours(&who.address))
+    }
+
+    /// The customer of the thread from which one of the tenant's mailboxes sent this message, in lower case.
+    pub(crate) async fn customer_of_copy(&self, message: &Message) -> Result<Option<String>, BlobError> {
+        let Some((sender, token)) = self.sent_by_sibling(message) else { return Ok(None) };
+        let items = self.host.transcript(self.account.tenant, token.conversation, 0).await;
+        sender.customer(&items.map_err(|_| BlobError::Busy { retry_after: tidegate_model::Millis(1_000) })?).await
+    }
+
+    /// Whether a message that carries a thread's token is from somebody else than the customer of its `opening`.
+    pub(crate) fn is_from_other(&self, opening: Option<&Letter<'_>>, items: &[TranscriptItem], message: &Message) -> bool {
+        let address = |who: &Person| who.address.to_lowercase();
+        // The customer may answer from the address that they gave for replies.
+        let named =
+            opening.filter(|own| !own.item.item.is_for_customer()).and_then(|own| self.settings.reply_address(&own.message));
+        let is_named = named.is_some() && named.map(address) == self.author(message).map(address);
+        // A supplier's `noreply` does not speak for whomever it names in `Reply-To`.
+        let is_stranger = |from: &Person| {
+            has_shared_name(&from.address)
+                && opening.is_some_and(|own| own.message.from.as_ref().map(address) != Some(address(from)))
+        };
+        message.from.as_ref().is_some_and(is_stranger)
+            || !is_named && self.is_third_party(opening.and_then(|own| own.party.as_deref()), items, message)
+    }
+
     /// None if it has been erased or has expired.
     async fn letter<'a>(&self, item: &'a TranscriptItem) -> Result<Option<Letter<'a>>, BlobError> {
         let Some(stored) = Stored::read_kept(&self.host, self.account.tenant, item).await? else { return Ok(None) };
         let message = stored.parse().await;
-        let party = if item.item.is_for_customer() { message.to.first() } else { self.settings.customer(&message) };
+        let party = if item.item.is_for_customer() {
+            message.to.iter().find(|who| !self.is_ours(&who.address))
+        } else {
+            self.author(&message)
+        };
         Ok(Some(Letter { item, party: party.map(|who| who.address.to_lowercase()), message }))
     }
 
@@ -83,7 +128,7 @@ impl Mailbox {
     /// Whether an incoming message is from somebody else than `customer`, who is that of the thread with these `items`.
     pub fn is_third_party(&self, customer: Option<&str>, items: &[TranscriptItem], message: &Message) -> bool {
         match customer {
-            Some(customer) => self.settings.customer(message).is_none_or(|who| who.address.to_lowercase() != customer),
+            Some(customer) => self.author(message).is_none_or(|who| who.address.to_lowercase() != customer),
             // Whoever answers a forward does not become the customer that a web form failed to name.
             None => items.iter().any(|item| matches!(item.item, Item::ToThirdParty { .. })),
         }
@@ -110,7 +155,7 @@ impl Mailbox {
                 continue;
             }
             let is_customer = |who: &Person| customer.as_ref() == Some(&who.address.to_lowercase());
-            let (author, named) = (self.settings.customer(&header), Vec::from_iter(header.to.iter().chain(&header.cc).cloned()));
+            let (author, named) = (self.author(&header), Vec::from_iter(header.to.iter().chain(&header.cc).cloned()));
             let is_shared =
                 if item.item.is_for_customer() { named.iter().any(is_customer) } else { author.is_some_and(is_customer) };
             let others = author.cloned().into_iter().chain(stored.stamp.bcc.iter().map(unnamed)).map(|who| (Role::ThirdParty, who));

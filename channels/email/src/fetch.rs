@@ -122,7 +122,7 @@ impl<'a> Fetcher<'a> {
         let mut by_customer = BTreeMap::<_, Vec<_>>::new();
         for (uid, incoming) in fetched.iter().filter_map(|(uid, incoming)| Some((*uid, incoming.as_ref()?))) {
             by_customer
-                .entry(self.leader.mailbox.settings.customer(&incoming.message).map(|who| who.address.to_lowercase()))
+                .entry(self.leader.mailbox.author(&incoming.message).map(|who| who.address.to_lowercase()))
                 .or_default()
                 .push((uid, incoming));
         }

@@ -153,7 +153,7 @@ impl Mailbox {
     async fn try_store(&self, incoming: &Incoming, envelope: &Envelope) -> Result<bool, Deferred> {
         let Incoming { raw, message, unreadable, key, released_key } = incoming;
         // One of our own replies has come back, as a copy to this mailbox.
-        if message.id.as_ref().is_some_and(|id| self.signer.find(id).is_some())
+        if message.id.as_ref().is_some_and(|id| self.signer.find(id).or_else(|| self.chat_signer.find(id)).is_some())
             && message.from.as_ref().is_some_and(|who| self.settings.owns(&who.address))
         {
             return Ok(false);
@@ -164,13 +164,18 @@ impl Mailbox {
         } else {
             self.verifier.check(raw, message, envelope.client.as_ref()).await
         };
-        let address = self.settings.customer(message).map(|who| who.address.to_lowercase());
+        let address = self.author(message).map(|who| who.address.to_lowercase());
         // A forged sender must not join the real one's threads, and nor must one unknown customer join another's.
         let customer = address.unwrap_or_else(|| format!("unknown {key:x}"));
         let customer = if results.is_forged() { format!("forged {customer}") } else { customer };
         let named = message.to.iter().chain(&message.cc).map(|who| &who.address);
         let recipients: Vec<_> =
             named.chain(&envelope.recipients).chain(&message.delivered_to).map(|to| to.to_lowercase()).collect();
+        if unreadable.is_none()
+            && let Some(is_new) = self.store_in_chat(message, *key, envelope, &recipients, results.is_forged()).await?
+        {
+            return Ok(is_new);
+        }
         let own = message.id.clone().unwrap_or_else(|| format!("{key:x}"));
         let (tenant, thread) = (self.account.tenant, self.thread(message, &own, &customer, &recipients).await?);
         let original = self.original(message, &thread).await.map_err(Deferred::Files)?;
@@ -203,7 +208,7 @@ impl Mailbox {
     async fn append(&self, arrival: &Arrival<'_>, mut thread: Thread) -> Result<bool, Deferred> {
         let &Arrival { incoming, envelope, results, ref customer, ref recipients, ref original, has_parties } = arrival;
         let Incoming { raw, message, unreadable, key, .. } = incoming;
-        let author = self.settings.customer(message);
+        let author = self.author(message);
         let address = author.map(|who| who.address.to_lowercase());
         // A blocked sender's mail is taken and dropped: a refusal would hold up the folder.
         let sender = address.as_deref().map_or(CustomerId::NONE, |address| ids::customer(self.account.tenant, address));
@@ -233,8 +238,7 @@ impl Mailbox {
         let text = incoming.text(&new_text, is_first);
         // Whoever joins by a token may be a colleague in Cc.
         let opening = if thread.token.is_some() { self.opening(&thread.items).await.map_err(Deferred::Files)? } else { None };
-        let party = opening.as_ref().and_then(|own| own.party.as_deref());
-        let is_third_party = thread.token.is_some() && self.is_third_party(party, &thread.items, message);
+        let is_third_party = thread.token.is_some() && self.is_from_other(opening.as_ref(), &thread.items, message);
         let origin = match self.origin(incoming, &new_text, envelope, &thread, customer) {
             Origin::Notice if has_parties => original.as_ref().and_then(Original::origin).unwrap_or(Origin::Notice),
             Origin::Person | Origin::Program if is_third_party && has_parties => Origin::ThirdParty,
@@ -262,7 +266,11 @@ impl Mailbox {
             let name = one_line(if who.name.is_empty() { &who.address } else { &who.name }, NAME_BYTES_MAX);
             self.host.ports.ingress.introduce(self.account.tenant, conversation, &name);
         }
-        let log = |request| self.log(conversation, known, *key, self.act(Mail::new(&file, text.as_bytes()), origin, request));
+        // A forward or a copy from another of our mailboxes holds a customer's words, so it is erased with them.
+        let copied = if is_first { self.customer_of_copy(message).await.map_err(Deferred::Files)? } else { None };
+        let log = |request| {
+            self.log(conversation, known.or(copied.as_deref()), *key, self.act(Mail::new(&file, text.as_bytes()), origin, request))
+        };
         let outcome = match tokio::join!(link, log(request)).1? {
             // The policy has changed since the rules were checked.
             Outcome::Refused(Refusal::UnknownQueue | Refusal::UnknownClass) => {
@@ -291,7 +299,7 @@ impl Mailbox {
         let message = &first.message;
         let named = message.to.iter().chain(&message.cc).map(|who| &who.address);
         let recipients: Vec<_> = named.chain(&message.delivered_to).map(|to| to.to_lowercase()).collect();
-        route::request(&self.settings.route, message, self.settings.customer(message), &summary(&message.text), &recipients)
+        route::request(&self.settings.route, message, self.author(message), &summary(&message.text), &recipients)
     }
 
     fn origin(&self, incoming: &Incoming, new_text: &str, envelope: &Envelope, thread: &Thread, customer: &str) -> Origin {
@@ -301,7 +309,7 @@ impl Mailbox {
         let words = self.conversation(customer, &format!("text {}", new_text.replace(char::is_numeric, "")));
         let repeats = self.memory.lock().texts.get(&words, REPEAT_WITHIN).is_some_and(|key| key != incoming.key);
         self.memory.lock().texts.put(words, incoming.key);
-        let is_unanswerable = incoming.unreadable.is_some() || self.settings.customer(message).is_none();
+        let is_unanswerable = incoming.unreadable.is_some() || self.author(message).is_none();
         match automatic {
             Some(Automatic::Reply | Automatic::Report) if !thread.items.is_empty() => Origin::Notice,
             None if !repeats && !is_unanswerable => Origin::Person,

@@ -62,7 +62,7 @@ struct Attempts {
 type Settled = Arc<Mutex<HashMap<String, Option<NotSent>>>>;
 
 /// Why a reply has not left.
-enum Held {
+pub(crate) enum Held {
     /// A rate is used up for so long.
     Rate(Duration),
     /// Sending it could keep two programs answering each other.
@@ -156,14 +156,9 @@ impl Leader {
                 count("suppressed");
                 return PushAnswer::Refused(Undelivered::Recipient);
             }
-            Ok(Ok(Err(Held::Failed(NotSent { failure, permanent })))) => {
-                match (permanent, failure.step) {
-                    (Some(Undelivered::Account), _) | (_, Step::Login | Step::Token) => health.broken(Operation::Send, &failure),
-                    (Some(_), _) => health.note(&failure),
-                    (None, _) => health.stumbled(Operation::Send, &failure),
-                }
-                count(if permanent.is_some() { "refused" } else { "later" });
-                if let Some(why) = permanent {
+            Ok(Ok(Err(Held::Failed(not_sent)))) => {
+                self.count_failure(&not_sent);
+                if let Some(why) = not_sent.permanent {
                     return PushAnswer::Refused(why);
                 }
                 own.failures += 1;
@@ -198,11 +193,7 @@ impl Leader {
             Ok(refused) => refused,
             Err(error) => recipients.iter().map(|address| (address.clone(), error.clone())).collect(),
         };
-        if self.mailbox.settings.send.per_day.is_some() && refused.len() < recipients.len() {
-            let (quarter, count) = (self.mailbox.now_s() / QUARTER_S, (recipients.len() - refused.len()) as u32);
-            // It has left, so a failure to count it must not send it again.
-            drop(self.state.change(|saved| *saved.sent.entry(quarter).or_default() += count).await);
-        }
+        self.count_recipients(recipients.len() - refused.len()).await;
         let unreached = settle(&mut settled.lock(), (&header, &stamp), recipients, refused, failures);
         let has_it = |address: &String| unreached.is_err() && matches!(settled.lock().get(address), Some(None));
         self.note_reached(name, all().enumerate().filter(|(_, address)| has_it(address)).map(|(at, _)| at).collect()).await;
@@ -228,6 +219,40 @@ impl Leader {
             memory.answers.put(customer, answers + 1);
         }
         Ok(())
+    }
+
+    /// One attempt at a message with one recipient, within the mailbox's rates.
+    pub(crate) async fn send_single(&self, name: &str, to: &str, raw: &[u8]) -> Result<(), Held> {
+        let _connection = self.connections.acquire().await;
+        self.admit().await?;
+        let refused = submit(&self.mailbox.settings, &self.login, &self.state, name, &[to.to_owned()], raw).await;
+        if let Some(not_sent) = refused.map_or_else(Some, |mut refused| refused.pop().map(|(_, why)| why)) {
+            self.count_failure(&not_sent);
+            return Err(not_sent.into());
+        }
+        self.count_recipients(1).await;
+        self.mailbox.health.worked(Operation::Send);
+        self.mailbox.count_reply("sent");
+        Ok(())
+    }
+
+    fn count_failure(&self, NotSent { failure, permanent }: &NotSent) {
+        let health = &self.mailbox.health;
+        match (permanent, failure.step) {
+            (Some(Undelivered::Account), _) | (_, Step::Login | Step::Token) => health.broken(Operation::Send, failure),
+            (Some(_), _) => health.note(failure),
+            (None, _) => health.stumbled(Operation::Send, failure),
+        }
+        self.mailbox.count_reply(if permanent.is_some() { "refused" } else { "later" });
+    }
+
+    /// Counts them against `send.per_day`.
+    async fn count_recipients(&self, count: usize) {
+        if self.mailbox.settings.send.per_day.is_some() && count > 0 {
+            let quarter = self.mailbox.now_s() / QUARTER_S;
+            // It has left, so a failure to count it must not send it again.
+            drop(self.state.change(|saved| *saved.sent.entry(quarter).or_default() += count as u32).await);
+        }
     }
 
     /// Keeps who has a reply that others still wait for, so that a restart does not send it to them again.
@@ -284,8 +309,10 @@ impl Leader {
         }
         let items = host.transcript(tenant, delivery.conversation, 0).await.map_err(|error| Step::Store.failed(of_port(&error)))?;
         let before = &items[..items.partition_point(|item| item.n <= own.n)];
+        let threads = crate::thread::Thread::of(delivery.conversation, before).with_merged(host, tenant).await;
+        let threads = threads.map_err(|error| Step::Store.failed(of_port(&error)))?;
         let Letter { item: answered, message: earlier, .. } =
-            mailbox.answered(before).await.map_err(unreadable)?.ok_or_else(no_recipient)?;
+            mailbox.last_letter(&threads).await.map_err(unreadable)?.ok_or_else(no_recipient)?;
         let (to, _) = compose::reply_recipients(&earlier, &mailbox.settings, answered.item.is_for_customer());
         let customer = mailbox.conversation(&to.first().ok_or_else(no_recipient)?.to_lowercase(), "automatic");
         let signature = match own.item {

@@ -13,6 +13,10 @@
 
 mod access;
 mod charset;
+mod chat;
+mod chat_answer;
+mod chat_letter;
+mod chat_send;
 pub mod check;
 mod compose;
 mod config;
@@ -23,6 +27,8 @@ mod header;
 mod html;
 mod imap;
 mod intake;
+#[doc(hidden)]
+pub mod internal;
 mod leader;
 mod login;
 mod mailbox;
@@ -68,6 +74,7 @@ use tokio::task::AbortHandle;
 #[derive(Default)]
 pub struct Email {
     mailboxes: mailbox::Registry,
+    chats: chat::Chats,
 }
 
 impl Email {
@@ -78,7 +85,9 @@ impl Email {
             let tenant = account.tenant;
             let siblings = accounts.iter().filter(|(other, _)| other.tenant == tenant).map(|(_, settings)| settings.clone());
             let place = known.entry(account.name.clone()).or_default();
-            let new = || Mailbox::new(account, settings, siblings.collect(), Arc::clone(&self.mailboxes), host.clone());
+            let inboxes = self.chats.inboxes.iter().filter(|inbox| inbox.tenant == tenant && inbox.mailbox == account.name);
+            let inboxes = inboxes.cloned().collect();
+            let new = || Mailbox::new(account, settings, siblings.collect(), inboxes, Arc::clone(&self.mailboxes), host.clone());
             let mailbox = place.upgrade().unwrap_or_else(|| Arc::new(new()));
             *place = Arc::downgrade(&mailbox);
             mailbox
@@ -127,7 +136,10 @@ impl Email {
                 fetch::Fetcher::run(&leader, imap).await;
             }
         };
-        let tasks = leaders.iter().map(|leader| tokio::spawn(fetch(Arc::clone(leader))).abort_handle()).collect();
+        let mut tasks: Vec<_> = leaders.iter().map(|leader| tokio::spawn(fetch(Arc::clone(leader))).abort_handle()).collect();
+        for (leader, feed) in leaders.iter().filter_map(|leader| Some((Arc::clone(leader), self.chats.feed.clone()?))) {
+            tasks.push(tokio::spawn(async move { leader.mail_chats(&*feed).await }).abort_handle());
+        }
         Ok(Box::new(Leading { leaders, tasks }))
     }
 

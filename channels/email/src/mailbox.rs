@@ -1,11 +1,12 @@
 //! One mailbox on this node: what its listener, its fetcher, its sender and the desk's routes share.
 
+use crate::chat::ChatInbox;
 use crate::message::Message;
 use crate::quotes::Quoting;
 use crate::settings::Settings;
 use crate::stored::STAMP_BYTES_MAX;
 use crate::thread::{Recent, is_forward};
-use crate::token::Signer;
+use crate::token::{Signer, Token};
 use crate::verify::Verifier;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap};
@@ -32,6 +33,9 @@ pub struct Mailbox {
     registry: Registry,
     pub host: Host,
     pub signer: Signer,
+    /// The web inboxes whose unseen replies it sends, and the signer of those e-mails' tokens.
+    pub inboxes: Vec<ChatInbox>,
+    pub chat_signer: Signer,
     pub verifier: Verifier,
     pub health: Health,
     pub memory: Mutex<Memory>,
@@ -57,11 +61,20 @@ pub struct Memory {
 }
 
 impl Mailbox {
-    pub fn new(account: Account, settings: Settings, siblings: Vec<Settings>, registry: Registry, host: Host) -> Self {
+    pub fn new(
+        account: Account,
+        settings: Settings,
+        siblings: Vec<Settings>,
+        inboxes: Vec<ChatInbox>,
+        registry: Registry,
+        host: Host,
+    ) -> Self {
         let inbound = ["stored", "duplicate", "set_aside", "refused", "deferred", "bounced"].map(|name| (name, 0)).into();
         let replies = ["sent", "later", "refused", "suppressed"].map(|name| (name, 0)).into();
         Self {
             signer: Signer::new(&host.signing_key, &account),
+            chat_signer: Signer::new(&blake3::derive_key("tidegate chat mail tokens 1", &host.signing_key), &account),
+            inboxes,
             verifier: Verifier::new(settings.verify.clone()),
             health: Health::new(&account.name, &host.ports.clock, false),
             memory: Mutex::new(Memory { inbound, replies, ..Memory::default() }),
@@ -87,6 +100,14 @@ impl Mailbox {
     /// A mailbox of the same tenant.
     pub fn sibling(&self, name: &str) -> Option<Arc<Self>> {
         self.registry.lock().get(name)?.upgrade().filter(|other| other.account.tenant == self.account.tenant)
+    }
+
+    /// The mailbox of the same tenant that sent a message, and the message's token.
+    pub(crate) fn sent_by_sibling(&self, message: &Message) -> Option<(Arc<Self>, Token)> {
+        let sender = self.siblings.iter().find(|own| message.from.as_ref().is_some_and(|who| own.owns(&who.address)))?;
+        let sender = self.sibling(&sender.name)?;
+        let token = sender.signer.find(message.id.as_ref()?)?;
+        Some((sender, token))
     }
 
     /// Whether another mailbox of the tenant acknowledges letters too.

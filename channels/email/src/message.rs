@@ -198,6 +198,11 @@ impl Message {
         named.filter(|who| !self.list.contains(&who.address.to_lowercase()))
     }
 
+    /// The same people for who it is from: `Reply-To` is the sender's free choice, so `From` goes first.
+    pub(crate) fn senders(&self) -> impl Iterator<Item = &Person> {
+        self.authors().filter(|who| self.from.as_ref() == Some(*who)).chain(self.authors())
+    }
+
     /// `field` gives a header's value in lower case.
     fn automation(&self, field: impl Fn(&str) -> Option<String>) -> Option<Automatic> {
         let starts = |name: &str, values: &[&str]| field(name).is_some_and(|own| values.iter().any(|value| own.starts_with(value)));

@@ -36,7 +36,7 @@ impl Original {
 }
 
 /// The failures in a delivery report, each with its recipient in lower case if it names one. A delay or a receipt has none.
-fn failures(report: &Message) -> Vec<(Option<String>, Undelivered)> {
+pub(crate) fn failures(report: &Message) -> Vec<(Option<String>, Undelivered)> {
     if report.automatic != Some(Automatic::Report) {
         return Vec::new();
     }

@@ -132,6 +132,9 @@ impl Writer<'_> {
                 '<' => self.out.html.push_str("&lt;"),
                 '>' => self.out.html.push_str("&gt;"),
                 '"' => self.out.html.push_str("&quot;"),
+                // A parser would turn the first into a line feed, and may drop the second.
+                '\r' => self.out.html.push_str("&#13;"),
+                '\u{feff}' => self.out.html.push_str("&#65279;"),
                 c => self.out.html.push(c),
             }
         }

@@ -58,6 +58,8 @@ struct Answers {
     conversation: String,
     /// By default the customer's last letter.
     n: Option<u32>,
+    /// The merged thread in which `n` counts.
+    merged: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -114,6 +116,8 @@ impl Written {
         require(self.text.len() <= TEXT_BYTES_MAX, "/text", "at most 256 KiB")?;
         require(self.html.as_ref().is_none_or(|html| html.len() <= TEXT_BYTES_MAX), "/html", "at most 256 KiB")?;
         require(self.signature.as_ref().is_none_or(|own| own.len() <= SIGNATURE_BYTES_MAX), "/signature", "at most 2000 bytes")?;
+        let is_named = |answers: &Answers| answers.merged.is_none() || answers.n.is_some();
+        require(self.answers.as_ref().is_none_or(is_named), "/answers/n", "name the message of the merged thread")?;
         require(!self.forward || self.answers.is_some(), "/answers", "name the message to forward")?;
         require(!self.forward || self.quote != Some(false), "/quote", "a forward always includes the message")?;
         require(self.forward || self.forward_attachments.is_none(), "/forward_attachments", "only with forward")?;
@@ -179,17 +183,16 @@ impl Earlier {
 }
 
 /// The message that `answers` names in `thread`.
-async fn earlier(mailbox: &Mailbox, thread: &Thread, n: Option<u32>) -> Result<Earlier, Problem> {
-    let n = match n {
-        Some(n) => n,
-        None => mailbox
-            .answered(&thread.items)
-            .await
-            .map_err(files)?
-            .map(|letter| letter.item.n)
-            .ok_or_else(|| Problem::field("/answers", "the thread has no customer's letter; name a message with n"))?,
+async fn earlier(mailbox: &Mailbox, thread: &Thread, answers: &Answers) -> Result<Earlier, Problem> {
+    let threads =
+        Thread::of(thread.conversation, &thread.items).with_merged(&mailbox.host, mailbox.account.tenant).await.map_err(port)?;
+    let item = if let Some(n) = answers.n {
+        let holder = threads.iter().find(|own| answers.merged.as_ref().is_none_or(|id| *id == hex(own.conversation)));
+        holder.and_then(|own| own.items.iter().find(|item| item.n == n && key_of(item).is_some())).ok_or_else(unknown)?
+    } else {
+        let letter = mailbox.last_letter(&threads).await.map_err(files)?;
+        letter.ok_or_else(|| Problem::field("/answers", "the thread has no customer's letter; name a message with n"))?.item
     };
-    let item = thread.items.iter().find(|item| item.n == n && key_of(item).is_some()).ok_or_else(unknown)?;
     let stored = Stored::read(&mailbox.host, mailbox.account.tenant, item).await.map_err(files)?;
     Ok(Earlier { stamp: stored.stamp.clone(), message: stored.parse().await, is_ours: item.item.is_for_customer() })
 }
@@ -228,7 +231,13 @@ fn compose(mut written: Written, setting: Setting, mailbox: &Mailbox) -> Result<
         draft.quote = Quote::of(&earlier.message, &mailbox.settings).filter(|_| written.quote.unwrap_or(may_quote));
         draft.answers = Some(&earlier.message);
     }
-    let customer = customer.or_else(|| recipients.first().cloned().filter(|_| !written.forward));
+    let address = |who: &crate::message::Person| who.address.to_lowercase();
+    // The customer is also reached at the address that their letter gives for replies.
+    let theirs =
+        earlier.as_ref().filter(|own| !own.is_ours && customer.is_some() && mailbox.author(&own.message).map(address) == customer);
+    let named =
+        theirs.and_then(|own| mailbox.settings.reply_address(&own.message)).map(address).filter(|own| recipients.contains(own));
+    let customer = named.or(customer).or_else(|| recipients.first().cloned().filter(|_| !written.forward));
     let customer = customer.filter(|customer| has_parties && recipients.contains(customer));
     let attached = draft.attachments.iter().chain(draft.pictures.iter().map(|(_, file)| file));
     let names: String = attached.map(|file| format!("\n[附件 attachment] {}", file.name)).collect();
@@ -276,12 +285,8 @@ pub(crate) async fn send(State(desk): State<Desk>, Path(name): Path<String>, req
     if let Some(answers) = &written.answers {
         let own = claims.iter().find(|own| own.conversation == conversation);
         claim = Some(own.ok_or_else(|| Problem::of("claim-gone", "this agent does not serve the conversation now"))?.claim);
-        let answered = earlier(mailbox, &named, answers.n).await?;
-        let is_own = if successors.is_empty() {
-            answered.stamp.mailbox == name
-        } else {
-            desk.mailbox_of(&agent, thread).await?.account == mailbox.account
-        };
+        let answered = earlier(mailbox, if answers.n.is_some() { &named } else { thread }, answers).await?;
+        let is_own = desk.mailbox_of(&agent, thread).await?.account == mailbox.account;
         setting.earlier = Some(Some(answered).filter(|_| is_own).ok_or_else(unknown)?);
         setting.customer = mailbox.customer(&thread.items).await.map_err(files)?;
     }
@@ -296,6 +301,7 @@ pub(crate) async fn send(State(desk): State<Desk>, Path(name): Path<String>, req
         let act = if stamp.is_to_others { SeatAct::ForwardMail { claim, mail } } else { SeatAct::SendMail { claim, mail } };
         host.seats.command(tenant, SeatInput { seat, command: CommandId(key), act }).await
     } else {
+        let first = first.filter(|address| !mailbox.is_ours(address));
         mailbox.link(conversation, first.as_deref()).await;
         let act = mailbox.act(mail, Origin::Agent, ContactRequest { preferred: seat, ..ContactRequest::default() });
         mailbox.log(conversation, first.as_deref(), key, act).await

@@ -21,6 +21,26 @@ pub struct Saved {
     /// Of replies that some recipients still wait for, oldest first: the reply's name, and the places in To, Cc and Bcc of the others.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub reached: Vec<(String, Vec<usize>)>,
+    #[serde(skip_serializing_if = "ChatProgress::is_empty")]
+    pub chats: ChatProgress,
+}
+
+/// How far the unseen replies of web chats have been dealt with.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ChatProgress {
+    /// In the feed of replies.
+    pub position: String,
+    /// The conversations before that position which are still to be looked at, in hexadecimal.
+    pub waiting: Vec<String>,
+    /// By an inbox's account: a day since the Unix epoch, and its e-mails.
+    pub counts: BTreeMap<u32, (u64, u32)>,
+}
+
+impl ChatProgress {
+    fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
 }
 
 /// A position in an IMAP folder.

@@ -6,7 +6,7 @@
 use crate::mailbox::Mailbox;
 use crate::message::{Automatic, Message};
 use crate::stored::Stored;
-use crate::token::Token;
+use crate::token::{Signer, Token};
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::time::{Duration, Instant};
@@ -118,7 +118,7 @@ impl Mailbox {
                     Err(_) => return Err(PortError::Busy { retry_after: Millis(1_000) }),
                 };
                 let letter = stored.parse().await;
-                if self.settings.customer(&letter).is_some_and(|who| who.address.to_lowercase() == customer) && is_wanted(&letter) {
+                if self.author(&letter).is_some_and(|who| who.address.to_lowercase() == customer) && is_wanted(&letter) {
                     return Ok(Some(Thread { conversation, items, token: None }));
                 }
             }
@@ -128,20 +128,24 @@ impl Mailbox {
 
     /// The token by which a message names one of ours.
     pub fn token(&self, message: &Message, recipients: &[String]) -> Option<Token> {
-        self.returned(message).or_else(|| message.references.iter().rev().chain(recipients).find_map(|text| self.signer.find(text)))
+        signed_token(&self.signer, message, recipients)
     }
+}
 
-    /// The token of the message that a delivery report returns. A relay may have replaced its id, but ours is the last reference.
-    fn returned(&self, report: &Message) -> Option<Token> {
-        let attached = report.attachments.iter().map(|file| &file.bytes[..]);
-        let mut parts = attached.chain([report.text.as_bytes()]).filter(|_| report.automatic == Some(Automatic::Report));
-        parts.find_map(|part| {
-            let text = String::from_utf8_lossy(&part[..part.len().min(64 << 10)]);
-            let by_id =
-                text.lines().filter(|line| line.to_lowercase().contains("message-id:")).find_map(|line| self.signer.find(line));
-            by_id.or_else(|| text.split_whitespace().rev().find_map(|word| self.signer.find(word)))
-        })
-    }
+/// The token of this signer in a message.
+pub(crate) fn signed_token(signer: &Signer, message: &Message, recipients: &[String]) -> Option<Token> {
+    returned(signer, message).or_else(|| message.references.iter().rev().chain(recipients).find_map(|text| signer.find(text)))
+}
+
+/// The token of the message that a delivery report returns. A relay may have replaced its id, but ours is the last reference.
+fn returned(signer: &Signer, report: &Message) -> Option<Token> {
+    let attached = report.attachments.iter().map(|file| &file.bytes[..]);
+    let mut parts = attached.chain([report.text.as_bytes()]).filter(|_| report.automatic == Some(Automatic::Report));
+    parts.find_map(|part| {
+        let text = String::from_utf8_lossy(&part[..part.len().min(64 << 10)]);
+        let by_id = text.lines().filter(|line| line.to_lowercase().contains("message-id:")).find_map(|line| signer.find(line));
+        by_id.or_else(|| text.split_whitespace().rev().find_map(|word| signer.find(word)))
+    })
 }
 
 /// Whether a subject has the prefix of a forwarded message.

@@ -19,7 +19,7 @@ use crate::web::frame::{Kind, StandingFrame, Submission, answer, submission};
 use crate::web::machine::{Admission, Machine, standing_interval};
 use crate::web::rim::{self, Bell};
 use crate::web::service::{WebService, accept};
-use crate::web::sign_in::Choice;
+use crate::web::sign_in::{Choice, Other};
 use axum::body::{Body, to_bytes};
 use axum::extract::{RawQuery, Request, State};
 use axum::http::{HeaderMap, StatusCode};
@@ -35,7 +35,7 @@ use std::time::Duration;
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::port::{CustomerGrant, Egress, PortError, Standing, TranscriptItem};
-use tidegate_model::{CustomerId, Millis, QueueName};
+use tidegate_model::{ConversationId, CustomerId, Millis, QueueName};
 use tokio::time::{sleep_until, timeout_at};
 
 pub(super) async fn body(request: Request) -> Result<axum::body::Bytes, Problem> {
@@ -57,6 +57,8 @@ struct SessionMade<'a> {
     kept: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     staffed: Option<bool>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    others: Vec<Other>,
 }
 
 /// `POST /v1/web/sessions`.
@@ -71,6 +73,7 @@ pub(crate) async fn open_session(State(web): State<Arc<WebService>>, headers: He
     let visitor = object.opt_text("visitor", SHORT_BYTES_MAX)?;
     let identity = object.opt_text("identity", crate::auth::TOKEN_BYTES_MAX)?;
     let from_visitor = object.opt_text("from_visitor", SHORT_BYTES_MAX)?;
+    let wanted = object.opt_text("conversation", SHORT_BYTES_MAX)?;
     let called = object.opt_text("name", SHORT_BYTES_MAX)?;
     object.finish()?;
     if called.as_ref().is_some_and(|called| called.chars().any(char::is_control)) {
@@ -80,6 +83,7 @@ pub(crate) async fn open_session(State(web): State<Arc<WebService>>, headers: He
     if from_visitor.as_deref().is_some_and(|visitor| identity.is_none() || anonymous(Some(visitor)).is_err()) {
         return Err(Problem::field("from_visitor", "from_visitor must be the visitor of an earlier session, sent with identity"));
     }
+    let wanted = wanted.map(|text| wanted_conversation(&text, identity.is_some())).transpose()?;
     let is_returning = visitor.is_some();
     let (mut visitor, customer, verified) = match identity {
         Some(token) => {
@@ -100,7 +104,7 @@ pub(crate) async fn open_session(State(web): State<Arc<WebService>>, headers: He
     };
     let (usual, port) = (ids::conversation(inbox.account, &visitor, verified), |error: PortError| Problem::port(&error));
     let choice = if verified {
-        web.sign_ins.choose(shared, inbox, &visitor, from_visitor.as_deref()).await.map_err(port)?
+        web.sign_ins.choose(shared, inbox, &visitor, from_visitor.as_deref(), wanted).await.map_err(port)?
     } else {
         Choice::Own(usual)
     };
@@ -126,6 +130,7 @@ pub(crate) async fn open_session(State(web): State<Arc<WebService>>, headers: He
         shared.ingress.introduce(grant.tenant, conversation, called.trim());
     }
     let made = SessionMade {
+        others: web.sign_ins.others(shared, &grant, Some(&visitor)).await.map_err(port)?,
         token: &token,
         conversation: item::conversation_text(conversation),
         visitor: (!verified).then_some(&visitor),
@@ -135,6 +140,23 @@ pub(crate) async fn open_session(State(web): State<Arc<WebService>>, headers: He
         staffed: web.is_staffed(&grant, QueueName::NONE).await,
     };
     Ok(json(StatusCode::CREATED, &made))
+}
+
+fn wanted_conversation(text: &str, has_identity: bool) -> Result<ConversationId, Problem> {
+    let is_id = text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let id = u128::from_str_radix(text, 16).ok().filter(|id| is_id && has_identity && *id != 0);
+    let wrong = || Problem::field("conversation", "conversation must be 32 hexadecimal digits, sent with identity");
+    id.map(ConversationId).ok_or_else(wrong)
+}
+
+/// `GET /v1/web/conversations`.
+pub(crate) async fn conversations(State(web): State<Arc<WebService>>, headers: HeaderMap) -> Reply {
+    let shared = &*web.shared;
+    let Admission { grant, .. } = admit(shared, &headers, None)?;
+    let _slot = web.place()?;
+    shared.rates.take(&grant, shared.now())?;
+    let others = web.sign_ins.others(shared, &grant, None).await.map_err(|error| Problem::port(&error))?;
+    Ok(json(StatusCode::OK, &serde_json::json!({ "others": others })))
 }
 
 /// The inbox of this name, if a page of this origin may use it.
@@ -240,7 +262,8 @@ pub(crate) async fn inbox(State(web): State<Arc<WebService>>, headers: HeaderMap
     let name = unescape(name).filter(|name| name.len() <= SHORT_BYTES_MAX).ok_or_else(missing)?;
     let inbox = find_inbox(shared, &name, origin)?;
     let (verified_only, file_bytes_max) = (inbox.verified_only, shared.file_bytes_max());
-    let made = InboxMade { inbox: &inbox.name, verified_only, face: &inbox.face, file_bytes_max };
+    let email_replies = web.mails_replies(inbox.tenant, inbox.account);
+    let made = InboxMade { inbox: &inbox.name, verified_only, face: &inbox.face, file_bytes_max, email_replies };
     let headers = [("content-type", "application/json"), ("cache-control", "max-age=60"), ("vary", "origin")];
     Ok((StatusCode::OK, headers, to_json(&made)).into_response())
 }
@@ -252,6 +275,8 @@ struct InboxMade<'a> {
     #[serde(flatten)]
     face: &'a Face,
     file_bytes_max: u64,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    email_replies: bool,
 }
 
 /// The text of one query value: percent signs and plus signs undone; nothing when it is none.

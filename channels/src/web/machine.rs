@@ -10,6 +10,7 @@
 //! because somebody else moved: ten thousand who wait cost ten thousand look-ups in that span, spread over it, whatever happens.
 
 use crate::bucket::Bucket;
+use crate::chat_mail::ChatNote;
 use crate::config::WebLimits;
 use crate::connection::connection_methods;
 use crate::item;
@@ -135,6 +136,10 @@ pub struct Machine {
     sent_n: u32,
     known_n: u32,
     shown_n: u32,
+    /// The first and the last item that may be a reply which the log does not know to be seen.
+    unseen: Option<(u32, u32)>,
+    /// An `ack` has come since [`Self::take_seen`].
+    is_acknowledged: bool,
     standing: StandingWatch,
     typed_at: Option<Timestamp>,
     told_typing_at: Option<Timestamp>,
@@ -177,6 +182,8 @@ impl Machine {
             sent_n: 0,
             known_n: 0,
             shown_n: 0,
+            unseen: None,
+            is_acknowledged: false,
             standing: StandingWatch::default(),
             typed_at: None,
             told_typing_at: None,
@@ -192,6 +199,23 @@ impl Machine {
     /// Newest number sent, and newest number that the client says it showed.
     pub fn progress(&self) -> (u32, u32) {
         (self.sent_n, self.shown_n)
+    }
+
+    /// The number up to which the visitor has seen the agents' replies, each time that an `ack` raises it.
+    pub(crate) fn take_seen(&mut self) -> Option<(CustomerGrant, u32)> {
+        let Phase::Open { admission } = &self.phase else { return None };
+        let is_acknowledged = std::mem::take(&mut self.is_acknowledged);
+        let (_, last) = self.unseen.filter(|(first, _)| is_acknowledged && *first <= self.shown_n)?;
+        self.unseen = (last > self.shown_n).then(|| (self.shown_n + 1, last));
+        Some((admission.grant.clone(), last.min(self.shown_n)))
+    }
+
+    fn note_reply(&mut self, item: &TranscriptItem) {
+        if matches!(item.item, Item::FromSeat { .. } | Item::FileFromSeat { .. }) {
+            self.unseen = Some((self.unseen.map_or(item.n, |(first, _)| first), item.n));
+        } else if let Some(ChatNote::Seen { n }) = ChatNote::read(item) {
+            self.unseen = self.unseen.filter(|(_, last)| *last > n);
+        }
     }
 
     fn take(&mut self, now: Timestamp, frame: ClientFrame) -> bool {
@@ -226,6 +250,7 @@ impl Machine {
                     return self
                         .refuse(None, &Problem::field("n", format!("n is {n}, but {} is the newest item sent", self.sent_n)));
                 }
+                self.is_acknowledged = n >= self.shown_n;
                 self.shown_n = self.shown_n.max(n);
                 true
             }
@@ -290,6 +315,8 @@ impl Machine {
         self.phase = Phase::Open { admission };
         self.sent_n = after;
         self.shown_n = after;
+        // An earlier connection may have brought replies while the chat was hidden.
+        self.unseen = (after > 0).then_some((after, after));
         self.standing.wanted = true;
         self.dirty = true;
     }
@@ -457,6 +484,7 @@ impl Machine {
             self.sent_n = item.n;
             let act = Act::SendItem(item::frame(tenant, &item, None, &self.names));
             self.note_standing(item.item);
+            self.note_reply(&item);
             return Some(act);
         }
         let Phase::Open { admission } = &self.phase else { return None };

@@ -10,6 +10,7 @@ pub mod http;
 pub mod machine;
 pub(crate) mod profile;
 pub mod rim;
+pub(crate) mod seen;
 pub(crate) mod service;
 pub(crate) mod sign_in;
 

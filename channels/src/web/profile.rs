@@ -4,6 +4,7 @@ use super::frame::answer;
 use super::http::body;
 use super::machine::Admission;
 use super::service::WebService;
+use crate::chat_mail::ChatNote;
 use crate::config::SHORT_BYTES_MAX;
 use crate::ids;
 use crate::json::Object;
@@ -18,6 +19,7 @@ use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::port::CustomerGrant;
 
 pub(crate) const EMAIL_BYTES_MAX: usize = 254;
+pub(crate) const LANGUAGES: [&str; 2] = ["en", "zh"];
 pub(crate) const ATTRIBUTES_MAX: usize = 16;
 pub(crate) const VALUE_BYTES_MAX: usize = 128;
 
@@ -26,7 +28,7 @@ pub(crate) async fn profile(State(web): State<Arc<WebService>>, headers: HeaderM
     let Admission { grant, may_write } = admit(shared, &headers, None)?;
     let _slot = web.place()?;
     shared.rates.take(&grant, shared.now())?;
-    let (id, profile) = read(&body(request).await?)?;
+    let (id, profile, language) = read(&body(request).await?)?;
     if !may_write {
         return Err(Problem::of("verified-only", "this inbox requires a signed identity"));
     }
@@ -34,6 +36,10 @@ pub(crate) async fn profile(State(web): State<Arc<WebService>>, headers: HeaderM
     let CustomerGrant { tenant, account, conversation, customer } = grant;
     if shared.ingress.logic_version(tenant).await.map_err(|error| Problem::port(&error))? < ANNOTATIONS_SINCE {
         return Err(Problem::of("contradictory", "profiles need every node of the cluster to be upgraded"));
+    }
+    if !profile.email.is_empty() && web.mails_replies(tenant, account) {
+        let note = ChatNote::Reachable { account: account.0, customer: customer.0, language };
+        note.log(&*shared.ingress, &grant, id.as_bytes()).await.map_err(|error| Problem::port(&error))?;
     }
     let text = profile.text();
     let (event, act) =
@@ -46,7 +52,7 @@ pub(crate) async fn profile(State(web): State<Arc<WebService>>, headers: HeaderM
     Ok(json(StatusCode::OK, &answer(&id, outcome, None)?))
 }
 
-fn read(bytes: &[u8]) -> Result<(String, Profile), Problem> {
+fn read(bytes: &[u8]) -> Result<(String, Profile, Option<String>), Problem> {
     let (mut object, mut profile) = (Object::parse(bytes)?, Profile::default());
     let id = object.text("client_msg_id", SHORT_BYTES_MAX)?.into_owned();
     let line = |field: &'static str, text: &str| {
@@ -60,5 +66,9 @@ fn read(bytes: &[u8]) -> Result<(String, Profile), Problem> {
     for (key, value) in object.text_pairs("attributes", ATTRIBUTES_MAX, (SHORT_BYTES_MAX, VALUE_BYTES_MAX))? {
         profile.attributes.insert(line("attributes", &key)?, line("attributes", &value)?);
     }
-    object.finish().map(|()| (id, profile))
+    let language = object.opt_text("language", SHORT_BYTES_MAX)?.map(String::from);
+    if language.as_deref().is_some_and(|language| !LANGUAGES.contains(&language)) {
+        return Err(Problem::field("language", "language must be en or zh"));
+    }
+    object.finish().map(|()| (id, profile, language))
 }

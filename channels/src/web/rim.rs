@@ -253,6 +253,9 @@ async fn run<P: Pipe>(
                     if !machine.on_frame(shared.now(), text.as_bytes()) {
                         bump(&shared.counters.frames_refused);
                     }
+                    if let Some((grant, n)) = machine.take_seen() {
+                        web.note_seen(grant, n);
+                    }
                 }
                 Heard::Control => machine.on_heard(shared.now()),
                 Heard::Fault { code, reason } => machine.on_fault(code, reason),

@@ -2,18 +2,19 @@
 
 use super::frame::{CustomerAct, Kind, Submission};
 use super::sign_in::SignIns;
-use super::{hours, http, profile};
+use super::{hours, http, profile, seen};
 use crate::allow::AllowList;
 use crate::attachment::resolve;
 use crate::bucket::Bucket;
 use crate::channel::Running;
+use crate::chat_mail::ChatNote;
 use crate::drain::{Drain, RETRY_AFTER};
 use crate::gauges::{Gauge, Level, Slot};
 use crate::problem::Problem;
 use crate::shared::Shared;
 use axum::routing::{get, post};
 use parking_lot::{Mutex, RwLock};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -25,6 +26,10 @@ use tokio::sync::OnceCell;
 /// How long all visitors share one answer to whether a queue is staffed, and how long they wait for it.
 const STAFFED_FOR: Millis = Millis(1_000);
 const STAFFED_WAIT: Duration = Duration::from_millis(250);
+
+/// How often the log is asked to take what a visitor has seen, and the pause between two attempts.
+const SEEN_TRIES: u32 = 60;
+const SEEN_PAUSE: Duration = Duration::from_millis(500);
 
 /// One answer for all who ask at once; none if the node cannot tell.
 type IsStaffed = Arc<OnceCell<Option<bool>>>;
@@ -43,6 +48,8 @@ pub struct WebService {
     connections: Arc<Level>,
     pub(super) pending: Arc<Level>,
     allow_lists: RwLock<BTreeMap<(TenantId, AccountId), AllowList>>,
+    /// The inboxes that send unseen replies by e-mail.
+    mailing: RwLock<BTreeSet<(TenantId, AccountId)>>,
     /// By tenant; `None` is for requests that name no inbox.
     sessions: Mutex<HashMap<Option<TenantId>, Bucket>>,
     sessions_limited: AtomicU64,
@@ -60,6 +67,7 @@ impl WebService {
             connections: Level::new(limits.connections),
             pending: Level::new(limits.connections.saturating_mul(limits.pending + 1)),
             allow_lists: RwLock::default(),
+            mailing: RwLock::default(),
             sessions: Mutex::default(),
             sessions_limited: AtomicU64::new(0),
             staffing: Mutex::default(),
@@ -70,6 +78,31 @@ impl WebService {
     /// Replaces the allow-lists of all inboxes.
     pub fn allow(&self, lists: BTreeMap<(TenantId, AccountId), AllowList>) {
         *self.allow_lists.write() = lists;
+    }
+
+    /// Sets the inboxes that send unseen replies by e-mail.
+    pub fn mail_replies(&self, inboxes: BTreeSet<(TenantId, AccountId)>) {
+        *self.mailing.write() = inboxes;
+    }
+
+    pub(super) fn mails_replies(&self, tenant: TenantId, account: AccountId) -> bool {
+        self.mailing.read().contains(&(tenant, account))
+    }
+
+    /// Logs that a visitor has seen the items up to `n`. It outlasts their connection, and a change of leader.
+    pub(super) fn note_seen(&self, grant: CustomerGrant, n: u32) {
+        if !self.mails_replies(grant.tenant, grant.account) {
+            return;
+        }
+        let ingress = Arc::clone(&self.shared.ingress);
+        tokio::spawn(async move {
+            for _ in 0..SEEN_TRIES {
+                match (ChatNote::Seen { n }).log(&*ingress, &grant, &[]).await {
+                    Err(PortError::Busy { .. } | PortError::AskAgain { .. }) => tokio::time::sleep(SEEN_PAUSE).await,
+                    _ => return,
+                }
+            }
+        });
     }
 
     pub(crate) fn sessions_limited(&self) -> u64 {
@@ -127,8 +160,10 @@ impl Running for Arc<WebService> {
             .route("/v1/web/call_back", http::act(Kind::CallBack))
             .route("/v1/web/answer", http::act(Kind::Answer))
             .route("/v1/web/profile", post(profile::profile))
+            .route("/v1/web/seen", post(seen::seen))
             .route("/v1/web/typing", post(http::typing))
             .route("/v1/web/inbox", get(http::inbox))
+            .route("/v1/web/conversations", get(http::conversations))
             .route("/v1/web/hours", get(hours::hours))
             .route("/v1/web/availability", get(hours::availability))
             .route("/v1/web/transcript", get(http::transcript))

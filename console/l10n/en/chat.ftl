@@ -1,4 +1,3 @@
-# A customer's page.
 title = Chat with us
 greeting = Hello! How can we help?
 human = Talk to a person
@@ -91,7 +90,10 @@ call-ended = Call ended
 call-failed = The call did not start. { $why }
 call-no-microphone = Allow the microphone to make a call.
 close = Close chat
+others = Other chats
+new-reply = New reply
 unread = Unread messages: { $count }
 form-name = Your name
 form-email = Your e-mail
 form-start = Start chat
+by-email = If you leave, we will reply by e-mail.

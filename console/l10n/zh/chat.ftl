@@ -1,4 +1,3 @@
-# 客户页面。
 title = 在线客服
 greeting = 您好！请问有什么可以帮您？
 human = 转人工
@@ -91,7 +90,10 @@ call-ended = 通话结束
 call-failed = 未能发起通话。{ $why }
 call-no-microphone = 请允许使用麦克风后再发起通话。
 close = 收起会话
+others = 其他会话
+new-reply = 新回复
 unread = { $count } 条未读消息
 form-name = 您的姓名
 form-email = 您的邮箱
 form-start = 开始会话
+by-email = 您离开后，我们会回复到您的邮箱。

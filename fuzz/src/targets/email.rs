@@ -1,5 +1,6 @@
 //! E-mail: the readers that we wrote around the libraries.
 
+use tidegate_email::internal::sanitised;
 use tidegate_email::{Message, Quoting, read_authentication_results, unwrap_post};
 
 /// Any bytes as a message: parts, headers, charsets, HTML and quotes.
@@ -28,4 +29,33 @@ pub fn mail_post(data: &[u8]) {
     for kind in ["multipart/form-data; boundary=x", "application/json", "application/x-www-form-urlencoded"] {
         assert!(unwrap_post(kind, data.to_vec()).is_none_or(|raw| raw.len() <= data.len()));
     }
+}
+
+/// Any text as an e-mail's HTML. The result is read here without the sanitiser's own lists or tokeniser.
+///
+/// # Panics
+/// When a script, a handler, a style or a remote source survives, or a second pass changes the result.
+pub fn mail_html(data: &[u8]) {
+    const INERT: &str = "a b blockquote br caption code dd del div dl dt em h1 h2 h3 h4 h5 h6 hr i img ins li ol p pre s small span \
+                         strong sub sup table tbody td tfoot th thead tr u ul";
+    let Some(html) = sanitised(&String::from_utf8_lossy(data)) else { return };
+    for after in html.split('<').skip(1) {
+        let (tag, text) = after.split_once('>').unwrap_or_else(|| panic!("a tag is not closed: {html:?}"));
+        let (name, mut attributes) = tag.split_at(tag.find(' ').unwrap_or(tag.len()));
+        assert!(INERT.split(' ').any(|inert| inert == name.trim_start_matches('/')) && !text.contains('>'), "{html:?}");
+        while !attributes.is_empty() {
+            let read = attributes.split_once("=\"").and_then(|(key, rest)| Some((key, rest.split_once('"')?)));
+            let (key, (value, rest)) = read.unwrap_or_else(|| panic!("an attribute is not quoted: {html:?}"));
+            let starts = |starts: &[&str]| starts.iter().any(|start| value.to_ascii_lowercase().starts_with(start));
+            let is_inert = match (name, key) {
+                ("a", " href") => starts(&["https://", "http://", "mailto:", "tel:"]),
+                ("img", " src") => starts(&["cid:", "data:image/png;", "data:image/jpeg;", "data:image/gif;", "data:image/webp;"]),
+                (_, " colspan" | " rowspan" | " start" | " width" | " height") => value.parse::<u16>().is_ok(),
+                (_, key) => [" alt", " dir", " rel"].contains(&key),
+            };
+            assert!(is_inert, "{key} of {name}: {html:?}");
+            attributes = rest;
+        }
+    }
+    assert_eq!(sanitised(&html).as_ref(), Some(&html), "a second pass");
 }

@@ -374,8 +374,10 @@ fn read_tenant(
 ) -> Option<TenantConfig> {
     let (id, policy) = (TenantId(tenant.id), read_policy(base, tenant, tenant_at, faults));
     let mut profiles = Vec::new();
-    for table in tables {
-        let check = accounts.check(id, table, base, policy.as_ref().map(|(policy, _)| policy));
+    let checks: Vec<_> =
+        tables.iter().map(|table| accounts.check(id, table, base, policy.as_ref().map(|(policy, _)| policy))).collect();
+    for (table, mut check) in tables.iter().zip(checks) {
+        crate::channels::web::check_mailbox(accounts, &mut check);
         faults.add_table(tenant_at, table, &check);
         profiles.push((check.account.account, check.profile));
     }

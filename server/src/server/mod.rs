@@ -206,7 +206,8 @@ impl Server {
             desk.apply(config);
         });
         let sockets = sockets.context("[[tenant.inbox]] did not start")?;
-        let (routes, channels) = Channels::start(parts.registry, &sockets, parts.accounts, &cells, host).await?;
+        let registry = channels::chat_mail::connect(parts.registry, &parts.accounts, &cells);
+        let (routes, channels) = Channels::start(registry, &sockets, parts.accounts, &cells, host).await?;
         let sockets = Arc::new(sockets.handle().context("the web channel did not start")?);
         for cell in cells.all() {
             let desks = Arc::downgrade(&sockets);

@@ -1,7 +1,7 @@
 //! E-mail and three nodes: the leader fetches, every node listens, and nothing is lost or doubled when one of them dies.
 
 use super::stand::Stand;
-use crate::serve::mail::{Smtp, WEI, letter, threads};
+use crate::serve::mail::{Smtp, WEI, chat, letter, threads};
 use crate::serve::talk::{soon, take};
 use crate::support::mail::{MailServers, eventually};
 
@@ -90,4 +90,27 @@ async fn a_follower_takes_mail_and_the_next_leader_sends_the_reply() {
     servers.start_postfix();
     assert_eq!(servers.read(WEI, 1)["headers"]["in-reply-to"], "<a@customer.example>");
     assert_eq!(threads(|path| stand.get(second, path)), [["Order\n\nHello"]]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_next_leader_mails_what_a_visitor_on_a_follower_has_not_seen() {
+    let mut servers = MailServers::start();
+    servers.stop_postfix();
+    let mut stand = Stand::with(&(chat::inbox("delay_s = 2") + &servers.mailbox("")), &[]);
+    let leader = stand.leader();
+    let (second, third) = ((leader + 1) % 3, (leader + 2) % 3);
+    stand.until(second, "the newest routing logic", |status| status["tenants"][0]["version"] == tidegate_core::SEM_VERSION);
+    let page = chat::visitor(stand.node(second), serde_json::json!({ "email": WEI })).await;
+    let mut desk = stand.node(third).desk("Chen").await;
+    let claim = take(&mut desk).await;
+    let seen = format!("{{\"n\":{}}}", soon("a reply", desk.send_text(&claim.claim, "Let me look.")).await.n);
+    assert_eq!(stand.node(second).admin_request("POST", "/v1/web/seen", page.token(), "application/json", &seen).status, 204);
+    soon("a reply", desk.send_text(&claim.claim, "It ships today.")).await;
+    stand.kill(leader);
+    servers.start_postfix();
+    let got = servers.read(WEI, 1);
+    assert!(got["text"].as_str().is_some_and(|text| text.replace('\r', "").starts_with("Chen:\nIt ships today.\n\n--")), "{got}");
+    servers.send(&serde_json::json!({ "answers": got["file"], "text": "Thanks" }));
+    let all = eventually("the answer", || Some(threads(|path| stand.get(second, path))).filter(|all| all.concat().len() > 1));
+    assert_eq!((all, servers.received(WEI).len()), (vec![vec!["Visit spam.example".to_owned(), "Thanks".to_owned()]], 1));
 }

@@ -1,6 +1,7 @@
 //! E-mail on the real binary, with Postfix, Dovecot, swaks and dkimpy as peers.
 
 mod bounces;
+pub(super) mod chat;
 mod formatting;
 mod golden;
 mod golden_imap;
@@ -10,6 +11,7 @@ mod kept;
 mod operation;
 mod parties;
 mod replies;
+mod senders;
 mod situations;
 mod threads;
 

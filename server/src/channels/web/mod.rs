@@ -4,7 +4,7 @@ pub mod settings;
 
 use super::sockets::Sockets;
 use crate::suggest::unknown;
-use settings::{Allow, WebSettings};
+use settings::{Allow, InboxEmail, WebSettings};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,13 +35,14 @@ pub struct WebInbox {
     /// Secrets by key id.
     identity_keys: Vec<(String, tidegate_channels::provider::Secret)>,
     pub(super) media_types: Option<Vec<MediaType>>,
+    pub(super) email: Option<InboxEmail>,
 }
 
 impl WebInbox {
     /// An inbox with default settings.
     pub fn named(name: &str) -> Self {
         let (origins, identity_keys) = (Vec::new(), Vec::new());
-        Self { origins, allow: None, face: Face::named(name), verified_only: false, identity_keys, media_types: None }
+        Self { origins, allow: None, face: Face::named(name), verified_only: false, identity_keys, media_types: None, email: None }
     }
 
     fn key_ring(&self) -> Option<Result<KeyRing, impl std::error::Error + use<>>> {
@@ -59,6 +60,20 @@ impl WebInbox {
 /// The allow-lists of the inboxes that have one.
 pub fn allow_lists(inboxes: &[(Account, WebInbox)]) -> BTreeMap<(TenantId, AccountId), AllowList> {
     inboxes.iter().filter_map(|(id, inbox)| Some(((id.tenant, id.account), inbox.allow.clone()?))).collect()
+}
+
+/// Checks the mailbox that an inbox names, once all of its tenant's accounts are known.
+pub(crate) fn check_mailbox(accounts: &super::Accounts, check: &mut Check<'_>) {
+    let inbox = accounts.of::<Web>().into_iter().find(|(account, _)| *account == check.account);
+    let Some(InboxEmail { mailbox, .. }) = inbox.and_then(|(_, inbox)| inbox.email) else { return };
+    let own =
+        accounts.0.iter().filter(|one| one.section == tidegate_email::Email::SECTION && one.account.tenant == check.account.tenant);
+    let known: Vec<_> = own.map(|one| one.account.name.as_str()).collect();
+    if known.is_empty() {
+        check.error("email.mailbox", "this tenant has no mailbox; add a [[tenant.email]] with this name");
+    } else if !known.contains(&mailbox.as_str()) {
+        check.error("email.mailbox", unknown(&mailbox, &known));
+    }
 }
 
 impl Channel for Web {
@@ -80,9 +95,23 @@ impl Channel for Web {
             identity_keys.extend(lines.first().map(|secret| (id.clone(), tidegate_channels::provider::Secret::new(secret))));
         }
         check_names(inbox, check);
+        if let Some(email) = &inbox.email {
+            for (key, found, most) in [("email.delay_s", email.delay_s, 3_600), ("email.per_day", email.per_day, 1_000_000)] {
+                if !(1..=most).contains(&found) {
+                    check.error(key, format!("must be 1 to {most}, found {found}"));
+                }
+            }
+        }
         let (origins, verified_only, media_types) = (inbox.origins.clone(), inbox.verified_only, media_types(inbox, check));
-        let checked =
-            WebInbox { origins, allow: allow_list(inbox), face: face(inbox, check), verified_only, identity_keys, media_types };
+        let checked = WebInbox {
+            origins,
+            allow: allow_list(inbox),
+            face: face(inbox, check),
+            verified_only,
+            identity_keys,
+            media_types,
+            email: inbox.email.clone(),
+        };
         if let Some(Err(error)) = checked.key_ring() {
             check.error("identity_key_files", error);
         }
@@ -98,6 +127,7 @@ impl Channel for Web {
                 !is_same_list || differ(|a, b| a.origins != b.origins),
             ),
             ("an inbox's face", differ(|a, b| a.face != b.face)),
+            ("an inbox's email", differ(|a, b| a.email != b.email)),
             ("an inbox's media_types", differ(|a, b| a.media_types != b.media_types)),
             (
                 "an inbox's verified_only or identity keys",
@@ -111,6 +141,9 @@ impl Channel for Web {
         let sockets = self.0.as_ref().ok_or("web chat starts only as part of a server")?;
         let service = sockets.web.get_or_init(|| WebService::new(Arc::clone(&sockets.shared)));
         service.allow(allow_lists(&accounts));
+        service.mail_replies(
+            accounts.iter().filter(|(_, inbox)| inbox.email.is_some()).map(|(id, _)| (id.tenant, id.account)).collect(),
+        );
         Ok(Box::new(Arc::clone(service)))
     }
 }

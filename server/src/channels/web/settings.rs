@@ -68,6 +68,29 @@ pub struct Inbox {
     /// Whether only customers with a signed identity may open a session.
     #[serde(default)]
     pub verified_only: bool,
+    /// Send the replies that a visitor has not seen to their e-mail address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) email: Option<InboxEmail>,
+}
+
+/// How an inbox reaches visitors who have left.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct InboxEmail {
+    /// The name of the tenant's `[[tenant.email]]` that sends the replies and receives the answers.
+    pub mailbox: String,
+    /// Seconds for which a reply stays unseen before it is sent.
+    #[serde(default = "number::<120>")]
+    #[schemars(range(min = 1, max = 3_600))]
+    pub delay_s: u32,
+    /// Most e-mails of this inbox in a day (UTC).
+    #[serde(default = "number::<1_000>")]
+    #[schemars(range(min = 1, max = 1_000_000))]
+    pub per_day: u32,
+}
+
+const fn number<const N: u32>() -> u32 {
+    N
 }
 
 /// What the visitors of an inbox may ask for. Anything not listed is refused; `"*"` allows every name.

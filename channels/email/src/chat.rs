@@ -1,0 +1,141 @@
+//! Web chats whose unseen replies go by e-mail: their inboxes, the feed of replies, and a [`Chat`] as its transcript describes it.
+
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_channels::channel::Host;
+use tidegate_channels::config::Face;
+use tidegate_channels::internal::ChatNote;
+use tidegate_model::annotation::{Annotation, Profile};
+use tidegate_model::output::Item;
+use tidegate_model::port::{BoxFuture, CustomerGrant, PortError, TranscriptItem};
+use tidegate_model::{AccountId, ConversationId, CustomerId, QueueName, SeatId, TenantId};
+
+/// A web inbox that names a mailbox.
+#[derive(Clone, Debug)]
+pub struct ChatInbox {
+    pub(crate) tenant: TenantId,
+    pub(crate) account: AccountId,
+    pub(crate) face: Face,
+    pub(crate) mailbox: String,
+    pub(crate) delay: Duration,
+    pub(crate) per_day: u32,
+}
+
+impl ChatInbox {
+    /// Replies go out through `mailbox` once they have been unseen for `delay`, in at most `per_day` e-mails.
+    pub fn new(tenant: TenantId, account: AccountId, face: Face, mailbox: String, delay: Duration, per_day: u32) -> Self {
+        Self { tenant, account, face, mailbox, delay, per_day }
+    }
+}
+
+/// Tells the leader where agents have replied.
+pub trait ReplyFeed: Send + Sync + 'static {
+    /// The next conversations with a reply, at most 256, and the position after them; none if it cannot tell just now. It may name
+    /// some twice, and some of other accounts. `position` is one that it gave earlier, on any node, or empty.
+    fn read(
+        &self,
+        tenant: TenantId,
+        accounts: Vec<AccountId>,
+        position: String,
+    ) -> BoxFuture<Option<(Vec<ConversationId>, String)>>;
+}
+
+/// What the channel needs for chats.
+#[derive(Clone, Default)]
+pub(crate) struct Chats {
+    pub inboxes: Vec<ChatInbox>,
+    pub feed: Option<Arc<dyn ReplyFeed>>,
+}
+
+/// A chat whose visitor has given an address.
+pub(crate) struct Chat<'a> {
+    pub inbox: &'a ChatInbox,
+    pub grant: CustomerGrant,
+    pub items: Vec<TranscriptItem>,
+    /// Each with its own item's number.
+    pub notes: Vec<(u32, ChatNote)>,
+    pub is_chinese: bool,
+    host: &'a Host,
+}
+
+impl<'a> Chat<'a> {
+    /// None for a conversation of another kind or inbox, and for an erased one.
+    pub(crate) async fn read(
+        host: &'a Host,
+        inboxes: &'a [ChatInbox],
+        conversation: ConversationId,
+    ) -> Result<Option<Self>, PortError> {
+        let Some(tenant) = inboxes.first().map(|inbox| inbox.tenant) else { return Ok(None) };
+        host.ports.ingress.catch_up(tenant).await?;
+        let items = host.transcript(tenant, conversation, 0).await?;
+        let notes: Vec<_> = items.iter().filter_map(|item| Some((item.n, ChatNote::read(item)?))).collect();
+        let newest = notes.iter().rev().find_map(|(_, note)| match note {
+            ChatNote::Reachable { account, customer, language } => {
+                Some((inboxes.iter().find(|inbox| inbox.account.0 == *account)?, CustomerId(*customer), language.clone()))
+            }
+            _ => None,
+        });
+        let Some((inbox, customer, language)) = newest else { return Ok(None) };
+        let writes_chinese = || {
+            let mut written = items.iter().filter(|item| item.item == Item::FromCustomer);
+            written.any(|item| String::from_utf8_lossy(&item.body).chars().any(|c| ('\u{4e00}'..='\u{9fff}').contains(&c)))
+        };
+        let is_chinese = language.map_or_else(writes_chinese, |language| language == "zh");
+        let grant = CustomerGrant { tenant, account: inbox.account, conversation, customer };
+        Ok(Some(Self { inbox, grant, items, notes, is_chinese, host }))
+    }
+
+    pub(crate) async fn note(&self, note: ChatNote) -> Result<(), PortError> {
+        note.log(&*self.host.ports.ingress, &self.grant, &[]).await
+    }
+
+    /// The visitor's address now, in lower case. One that was typed before a sign-in does not count.
+    pub(crate) fn address(&self) -> Option<String> {
+        let is_about_visitor =
+            |item: &&TranscriptItem| matches!(item.item, Item::Annotated { kind: Annotation::Profile | Annotation::SignIn });
+        let item =
+            self.items.iter().rfind(is_about_visitor).filter(|item| item.item == Item::Annotated { kind: Annotation::Profile })?;
+        Some(Profile::read(std::str::from_utf8(&item.body).ok()?).email.to_lowercase()).filter(|address| !address.is_empty())
+    }
+
+    /// What people have written to the visitor, each with its author. An AI agent could be made to write anything to a stranger.
+    pub(crate) fn replies(&self) -> impl DoubleEndedIterator<Item = (SeatId, &TranscriptItem)> {
+        self.items.iter().filter_map(|item| match item.item {
+            Item::FromSeat { seat } | Item::FileFromSeat { seat } if !self.host.ai_seats.contains(&(self.grant.tenant, seat)) => {
+                Some((seat, item)).filter(|_| !item.body.is_empty() && !item.is_erased())
+            }
+            _ => None,
+        })
+    }
+
+    /// The replies that are neither seen nor dealt with, and were written after the visitor first gave an address.
+    pub(crate) fn unsent(&self) -> Vec<(SeatId, &TranscriptItem)> {
+        let first = self.notes.iter().find(|(_, note)| matches!(note, ChatNote::Reachable { .. })).map_or(0, |(at, _)| *at);
+        let settled = self.notes.iter().filter_map(|(_, note)| match note {
+            ChatNote::Seen { n } | ChatNote::Sent { n, .. } | ChatNote::NotSent { n, .. } => Some(*n),
+            _ => None,
+        });
+        let after = settled.fold(first, u32::max);
+        self.replies().filter(|(_, item)| item.n > after).collect()
+    }
+
+    pub(crate) fn has_seen(&self, reply: u32) -> bool {
+        self.notes.iter().any(|(_, note)| matches!(note, ChatNote::Seen { n } if *n >= reply))
+    }
+
+    pub(crate) fn is_open(&self) -> bool {
+        is_open(&self.items)
+    }
+
+    /// The queue in which it last waited.
+    pub(crate) fn queue(&self) -> QueueName {
+        let queue = |item: &TranscriptItem| if let Item::Queued { queue } = item.item { Some(queue) } else { None };
+        self.items.iter().rev().find_map(queue).unwrap_or(QueueName::NONE)
+    }
+}
+
+/// Whether a transcript ends in an open contact.
+pub(crate) fn is_open(items: &[TranscriptItem]) -> bool {
+    let last = items.iter().rfind(|item| matches!(item.item, Item::Began { .. } | Item::Ended { .. }));
+    last.is_some_and(|item| matches!(item.item, Item::Began { .. }))
+}

@@ -1,0 +1,206 @@
+//! What comes back for an e-mail with a chat's replies: the visitor's answer, a request to stop, a bounce or an absence notice.
+//!
+//! An answer joins the chat only with that e-mail's token and from the address that it went to. It links no identity. Whatever cannot
+//! join whole is left to the mailbox, where it is an ordinary e-mail.
+
+use crate::chat::{Chat, is_open};
+use crate::compose::TEXT_BYTES_MAX;
+use crate::intake::{Deferred, Envelope};
+use crate::mailbox::Mailbox;
+use crate::message::{Automatic, Message};
+use crate::report::failures;
+use crate::stored::{Stamp, Stored, hash, summary};
+use crate::thread::signed_token;
+use mail_builder::MessageBuilder;
+use tidegate_channels::ids;
+use tidegate_channels::internal::ChatNote;
+use tidegate_channels::provider::media::{CopyError, copy};
+use tidegate_model::annotation::Annotation;
+use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
+use tidegate_model::limits::BODY_BYTES_MAX;
+use tidegate_model::mail::{Mail, Origin};
+use tidegate_model::output::{Item, Outcome, Refusal};
+use tidegate_model::port::{BlobError, CustomerGrant, FileOwner, PortError, TranscriptItem, Undelivered, Uploader};
+use tidegate_model::record::Exit;
+use tidegate_model::{ConversationId, CustomerId, EventId};
+
+const STOP_WORDS: [&str; 4] = ["stop", "unsubscribe", "退订", "退訂"];
+/// The most attachments of an answer that joins a chat.
+const ATTACHMENTS_MAX: usize = 20;
+
+impl Mailbox {
+    /// Whether the message was new; none if it is no matter of a chat.
+    pub(crate) async fn store_in_chat(
+        &self,
+        message: &Message,
+        key: u128,
+        envelope: &Envelope,
+        recipients: &[String],
+        is_forged: bool,
+    ) -> Result<Option<bool>, Deferred> {
+        let token = signed_token(&self.chat_signer, message, recipients).filter(|_| self.token(message, recipients).is_none());
+        let Some(token) = token else { return Ok(None) };
+        let is_automatic = matches!(message.automatic, Some(Automatic::Reply | Automatic::Report)) || envelope.has_null_sender;
+        let Some(chat) = Chat::read(&self.host, &self.inboxes, token.conversation).await? else {
+            // A report would bring back the words of an erased chat.
+            return Ok(is_automatic.then_some(false));
+        };
+        if let Some((_, why)) = failures(message).first() {
+            let is_new = self.chat_failed(&chat, token.message, *why, &message.text).await?;
+            if is_new {
+                self.count_inbound("bounced");
+            }
+            return Ok(Some(is_new));
+        }
+        if is_automatic {
+            return Ok(Some(false));
+        }
+        let from = message.from.as_ref().map(|who| who.address.to_lowercase()).unwrap_or_default();
+        let letter = ChatNote::Sending { n: token.message, to: from.clone() };
+        let sent_at = chat.notes.iter().find(|(_, note)| *note == letter).map(|(at, _)| *at);
+        let Some(sent_at) = sent_at.filter(|_| !is_forged && message.automatic.is_none()) else { return Ok(None) };
+        let answered = ChatNote::Answered { key: format!("{key:x}") };
+        if chat.notes.iter().any(|(_, note)| *note == answered) {
+            return Ok(Some(false));
+        }
+        let text = self.chat_answer_text(&chat, token.message, message).await;
+        let first_line = text.lines().next().unwrap_or_default().trim_matches(|c: char| !c.is_alphanumeric()).to_lowercase();
+        if STOP_WORDS.contains(&first_line.as_str()) {
+            self.note_address(&from, ChatNote::Stopped, key).await?;
+            ChatNote::Stopped.log(&*self.host.ports.ingress, &chat.grant, &key.to_le_bytes()).await?;
+            if text.lines().count() == 1 {
+                return Ok(Some(true));
+            }
+        } else if self.has_stopped(&from).await? {
+            self.note_address(&from, ChatNote::Resumed, key).await?;
+        }
+        let is_blocked = |conversation, customer| self.host.ports.ingress.is_blocked(self.account.tenant, conversation, customer);
+        if is_blocked(token.conversation, chat.grant.customer)
+            || is_blocked(ConversationId::NONE, ids::customer(self.account.tenant, &from))
+        {
+            return Ok(Some(false));
+        }
+        // The chat has become the property of whoever signed in.
+        let has_new_owner =
+            chat.items.iter().any(|item| item.n > sent_at && item.item == Item::Annotated { kind: Annotation::SignIn });
+        if has_new_owner && chat.address() != Some(from) || !self.join_chat(&chat, message, &text, key).await? {
+            return Ok(None);
+        }
+        chat.note(answered).await?;
+        Ok(Some(true))
+    }
+
+    /// What the visitor wrote, without the quote of the e-mail that ended with reply `n`.
+    async fn chat_answer_text(&self, chat: &Chat<'_>, n: u32, message: &Message) -> String {
+        let replies: Vec<_> = chat.replies().filter(|(_, item)| item.n <= n).collect();
+        // Our own lines between the replies must not pass for answers that were typed into the quote.
+        let body = self.chat_text(chat, &replies).await.into_bytes().into();
+        let mut earlier: Vec<_> = replies.iter().map(|(_, item)| (*item).clone()).collect();
+        earlier.push(TranscriptItem { n, at: tidegate_model::Timestamp(0), item: Item::FromCustomer, body });
+        let parts = self.quoting(message).after(&earlier).fold(&message.text[..message.text.floor_char_boundary(TEXT_BYTES_MAX)]);
+        let own = parts.into_iter().filter(|(kind, _)| *kind == crate::quotes::Kind::Text).map(|(_, part)| part.trim());
+        own.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n\n")
+    }
+
+    /// Adds an answer as the visitor's own messages. False if the chat cannot take all of it, or no agent would get it.
+    async fn join_chat(&self, chat: &Chat<'_>, message: &Message, text: &str, key: u128) -> Result<bool, Deferred> {
+        let CustomerGrant { tenant, conversation, .. } = chat.grant;
+        let attached: Vec<_> = message.attachments.iter().filter(|file| !file.bytes.is_empty()).collect();
+        if text.len() > BODY_BYTES_MAX || attached.len() > ATTACHMENTS_MAX || text.is_empty() && attached.is_empty() {
+            return Ok(false);
+        }
+        let mut files = Vec::new();
+        for file in attached {
+            match copy(&self.host.ports, tenant, conversation, &file.name, axum::body::Body::from(file.bytes.clone())).await {
+                Ok(facts) => files.push(facts),
+                Err(CopyError::Store(error @ (BlobError::Busy { .. } | BlobError::Closed))) => return Err(Deferred::Files(error)),
+                Err(_) => return Ok(false),
+            }
+        }
+        if !chat.is_open() {
+            let preferred = chat.replies().next_back().map(|(seat, _)| seat).unwrap_or_default();
+            let begin = |queue| {
+                let request = ContactRequest { queue, preferred, ..ContactRequest::default() };
+                self.log_in_chat(chat, key, "begin", InboundAct::Begin { with: FirstOwner::Queue, request })
+            };
+            let outcome = match begin(chat.queue()).await? {
+                Outcome::Refused(Refusal::UnknownQueue) => begin(tidegate_model::QueueName::NONE).await?,
+                outcome => outcome,
+            };
+            if outcome != Outcome::Refused(Refusal::AlreadyOpen) {
+                taken(outcome)?;
+                self.host.ports.ingress.catch_up(tenant).await?;
+                // The queue is closed or full.
+                if !is_open(&self.host.transcript(tenant, conversation, 0).await?) {
+                    return Ok(false);
+                }
+            }
+        }
+        if !text.is_empty() {
+            taken(self.log_in_chat(chat, key, "text", InboundAct::Message { body: text.as_bytes() }).await?)?;
+        }
+        for (at, facts) in files.iter().enumerate() {
+            taken(self.log_in_chat(chat, key, &format!("file {at}"), InboundAct::File { file: facts.as_ref(), late_s: 0 }).await?)?;
+        }
+        Ok(true)
+    }
+
+    /// Logs that the e-mail which ended with reply `n` will not arrive. Whether that is news, and matters.
+    pub(crate) async fn chat_failed(&self, chat: &Chat<'_>, n: u32, why: Undelivered, cause: &str) -> Result<bool, Deferred> {
+        if chat.has_seen(n) || chat.items.iter().any(|item| matches!(item.item, Item::Undelivered { n: own, .. } if own == n)) {
+            return Ok(false);
+        }
+        let CustomerGrant { tenant, conversation, .. } = chat.grant;
+        let ended = chat.items.iter().rev().find_map(|item| if let Item::Ended { exit } = item.item { Some(exit) } else { None });
+        let sender = chat.replies().next_back().filter(|(_, last)| last.n == n).map(|(seat, _)| seat);
+        // Routing reopens an ended conversation for a delivery report, so the failure is stored as one.
+        if let Some(preferred) = sender.filter(|_| !chat.is_open() && !matches!(ended, Some(Exit::Cancelled(_)))) {
+            let (text, mut raw) = (summary(cause), Vec::new());
+            let report =
+                MessageBuilder::new().from(format!("mailer-daemon@{}", self.settings.domain())).to(&*self.settings.address);
+            let report =
+                report.subject("邮件未送达 E-mail not delivered").date(self.now_s()).message_id(format!("{n}@tidegate.invalid"));
+            drop(report.text_body(&*text).write_to(&mut raw));
+            // The stamp names no mailbox, so the desk's routes do not take the chat for an e-mail thread.
+            let owner = FileOwner { tenant, conversation, by: Uploader::Customer };
+            let file = Stored::write(&self.host, owner, n.into(), &Stamp::default(), &raw).await.map_err(Deferred::Files)?;
+            let request = ContactRequest { preferred, ..ContactRequest::default() };
+            let act =
+                InboundAct::Mail { mail: Mail::new(&file, text.as_bytes()), origin: Origin::Bounce, request, retry_minutes: 1 };
+            taken(self.log_in_chat(chat, n.into(), "report", act).await?)?;
+        }
+        taken(self.log_in_chat(chat, n.into(), "undelivered", InboundAct::Undelivered { n, why }).await?)?;
+        Ok(true)
+    }
+
+    /// Logs an act under the chat's own account, once for each `key` and `part`.
+    async fn log_in_chat(&self, chat: &Chat<'_>, key: u128, part: &str, act: InboundAct<'_>) -> Result<Outcome, PortError> {
+        let CustomerGrant { tenant, account, conversation, customer } = chat.grant;
+        let event = EventId(hash([&conversation.0.to_le_bytes()[..], &key.to_le_bytes(), part.as_bytes()]));
+        self.host.ports.ingress.accept(tenant, Inbound { account, conversation, event, customer, known_n: 0, act }).await
+    }
+
+    /// A wish to stop holds for every chat of the tenant, so it stands in a conversation of the address's own.
+    fn wishes_of(&self, address: &str) -> ConversationId {
+        ConversationId(hash([&b"chat mail wishes"[..], &self.host.signing_key, address.as_bytes()]))
+    }
+
+    async fn note_address(&self, address: &str, note: ChatNote, key: u128) -> Result<(), PortError> {
+        let (tenant, account) = (self.account.tenant, self.account.account);
+        let place = CustomerGrant { tenant, account, conversation: self.wishes_of(address), customer: CustomerId::NONE };
+        note.log(&*self.host.ports.ingress, &place, &key.to_le_bytes()).await
+    }
+
+    /// A note whose text has expired counts as a wish to stop.
+    pub(crate) async fn has_stopped(&self, address: &str) -> Result<bool, PortError> {
+        let items = self.host.transcript(self.account.tenant, self.wishes_of(address), 0).await?;
+        Ok(items.last().is_some_and(|item| ChatNote::read(item) != Some(ChatNote::Resumed)))
+    }
+}
+
+fn taken(outcome: Outcome) -> Result<(), Deferred> {
+    match outcome {
+        Outcome::Done { .. } | Outcome::Duplicate { .. } | Outcome::Conflict => Ok(()),
+        outcome => Err(Deferred::Refused(outcome)),
+    }
+}

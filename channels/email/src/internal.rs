@@ -1,0 +1,19 @@
+//! What `tidegate-server` and the fuzz targets need beside the channel. It may change in any release.
+
+use crate::Email;
+use crate::chat::Chats;
+use crate::sanitise::{Picture, sanitise};
+use std::sync::Arc;
+
+pub use crate::chat::{ChatInbox, ReplyFeed};
+
+/// The channel, which also sends the unseen replies of these inboxes.
+pub fn with_chats(inboxes: Vec<ChatInbox>, feed: Arc<dyn ReplyFeed>) -> Email {
+    Email { chats: Chats { inboxes, feed: Some(feed) }, ..Email::default() }
+}
+
+/// HTML as a reply would carry it, with one picture of its own that has the id `logo`. None if it would cost too much to read.
+pub fn sanitised(html: &str) -> Option<String> {
+    let logo = Picture { content_id: "logo".into(), attribute: "src=\"cid:logo\"".into() };
+    sanitise(html, &[Some(logo)]).map(|clean| clean.html)
+}
