@@ -3,11 +3,14 @@
 use crate::serve::talk::{desk_items, page_items, soon, take};
 use crate::support::node::{Node, Serve};
 use crate::support::run::tidegate;
-use serde_json::Value;
+use crate::support::sip::until;
+use serde_json::{Value, json};
 use std::ffi::OsStr;
+use std::io::BufRead;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tidegate_channels::client::{Begin, DeskClient, DeskEvent, HintSeen, ItemSeen, WebClient, WebEvent};
+use tidegate_harness::http::Request;
 use tidegate_model_client::standin::{Play, Standin};
 
 /// What the AI agent says next to a page; other items are passed over.
@@ -108,6 +111,39 @@ fn handed_over(node: &Node, page: &WebClient) -> Vec<String> {
     let items = items["items"].as_array().expect("items").clone();
     let why = items.iter().filter(|item| item["item"] == "handed_over").map(|item| item["why"].as_str().expect("why").to_owned());
     why.collect()
+}
+
+#[tokio::test]
+async fn an_idle_chat_counts_as_answered_only_if_the_ai_agent_had_an_answer() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let config = example(dir.path(), |_, text| text.replace("name = \"regular\"", "name = 'regular'\nidle_close_after = '6s'"));
+    let node = Serve::on(&dir.path().join("data")).arg("--config").arg(&config).start();
+    let mut pages = Vec::new();
+    for (question, exit) in [("How do I track my order?", "timed_out"), ("Who won the match?", "missed")] {
+        let mut page = served(&node).await;
+        soon("a question", page.send_text(question)).await;
+        pages.push((page, exit));
+    }
+    for (page, _) in &mut pages {
+        soon("the end", page.wait_ended()).await;
+    }
+    let report = |name: &str| {
+        let path = format!("/v1/tenants/1/reports/{name}?from=2020-01-01&to=2099-12-31");
+        until(name, || Some(node.get(&path).json()).filter(|report| report["current"] == true))
+    };
+    let (contacts, queues, responses) = (report("contacts"), report("queues"), report("responses"));
+    pages.iter().enumerate().for_each(|(place, (_, exit))| assert_eq!(contacts["rows"][place]["outcome"], *exit));
+    let figures = ["offered", "answered", "missed", "ai_contained"].map(|name| &queues["total"][name]);
+    assert_eq!(json!(figures), json!([2, 1, 1, 1]));
+    let figures = ["unanswered", "ai_first_response_count", "ai_resolution_count"].map(|name| &responses["total"][name]);
+    assert_eq!(json!(figures), json!([1, 1, 1]));
+    let row = until("the wall", || {
+        let stream = Request::new("a", "GET", "/v1/wall/events").bearer(&node.admin()).open(&node.address()).expect("sent");
+        let frame = stream.lines().find_map(|line| line.expect("text").strip_prefix("data:").map(str::to_owned));
+        let frame: Value = serde_json::from_str(&frame.expect("a frame")).expect("JSON");
+        frame["queues"].as_array()?.iter().find(|row| row["service_level"]["offered"] == 2).cloned()
+    });
+    assert_eq!([&row["served"], &row["service_level"]["served_within"]], [1, 1]);
 }
 
 /// A policy that forgot to keep them from the machine: they meet it, and it passes them on without a word of its own.

@@ -17,6 +17,8 @@
 
 pub mod explain;
 pub mod gate;
+#[doc(hidden)]
+pub mod internal;
 mod letter;
 pub mod machine;
 pub mod mind;

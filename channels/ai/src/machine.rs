@@ -150,6 +150,10 @@ impl Machine {
         self.talks.get(&conversation).is_some_and(Talk::is_unanswered)
     }
 
+    pub(crate) fn set_idle_limit(&mut self, conversation: ConversationId, limit: Option<Millis>) {
+        self.talks.entry(conversation).and_modify(|talk| talk.idle_limit = limit);
+    }
+
     /// The next thing to do; presence comes first.
     pub fn poll(&mut self, now: Timestamp) -> Option<Act> {
         let room = usize::from(self.gate.room(now));
@@ -170,13 +174,13 @@ impl Machine {
 
     /// When [`Self::poll`] has something to do although nothing came in.
     pub fn next_deadline(&self, now: Timestamp) -> Option<Timestamp> {
-        let silent = self.talks.values().map(|talk| talk.heard_at + self.agent.silence).min();
+        let silent = self.talks.values().map(|talk| talk.silent_at(self.agent.silence)).min();
         [self.gate.next_deadline(now), self.opens, silent].into_iter().flatten().min()
     }
 
     fn end_silent(&mut self, now: Timestamp) {
         let silence = self.agent.silence;
-        let silent = self.talks.iter_mut().filter(|(_, talk)| talk.heard_at + silence <= now);
+        let silent = self.talks.iter_mut().filter(|(_, talk)| talk.silent_at(silence) <= now);
         let silent: Vec<ConversationId> = silent
             .map(|(conversation, talk)| {
                 talk.heard_at = now;

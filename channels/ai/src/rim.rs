@@ -119,12 +119,16 @@ impl SeatSink for PostBox {
     }
 }
 
+/// Looks up how long the router lets a contact of a class be idle.
+type IdleLimit = Arc<dyn Fn(ClassName) -> BoxFuture<Option<Millis>> + Send + Sync>;
+
 /// What has come of something that was on its way.
 enum Came {
     Command(Option<ConversationId>, Command, Result<Outcome, PortError>),
     Page(ConversationId, Result<Vec<TranscriptItem>, PortError>),
     Answer(ConversationId, u32, Result<Reply, Fault>),
-    Class(ConversationId, Option<ClassName>),
+    /// With the class's idle limit.
+    Class(ConversationId, Option<ClassName>, Option<Millis>),
     Rested(ConversationId),
 }
 
@@ -133,6 +137,16 @@ enum Came {
 /// # Errors
 /// [`AiError`]; a busy router is none, and neither is a mind that fails.
 pub async fn serve(ports: Ports, agent: AiAgent, mind: Arc<dyn Mind>, until: impl Future<Output = ()>) -> Result<(), AiError> {
+    run(ports, agent, mind, None, until).await
+}
+
+pub(crate) async fn run(
+    ports: Ports,
+    agent: AiAgent,
+    mind: Arc<dyn Mind>,
+    idle_limit: Option<IdleLimit>,
+    until: impl Future<Output = ()>,
+) -> Result<(), AiError> {
     let mail = Arc::new(PostBox::default());
     let _watch = ports.seats.watch(ports.tenant, ports.seat, Arc::clone(&mail) as Arc<dyn SeatSink>);
     match ports.act(0, SeatAct::SignIn).await.map_err(AiError::Closed)? {
@@ -153,7 +167,7 @@ pub async fn serve(ports: Ports, agent: AiAgent, mind: Arc<dyn Mind>, until: imp
                 Act::Command(Some(conversation), Command::TimeOut(claim)) if machine.is_unanswered(conversation) => {
                     Box::pin(end_unanswered(ports.clone(), number, conversation, claim))
                 }
-                act => begin(&ports, &mind, number, act),
+                act => begin(&ports, &mind, idle_limit.as_ref(), number, act),
             });
         }
         let deadline = machine.next_deadline(now()).map(|at| started + Duration::from_millis(at.0));
@@ -168,7 +182,10 @@ pub async fn serve(ports: Ports, agent: AiAgent, mind: Arc<dyn Mind>, until: imp
                 Came::Page(conversation, Ok(items)) => machine.page(now(), conversation, Ok(&items)),
                 Came::Page(conversation, Err(_)) => machine.page(now(), conversation, Err(PAUSE)),
                 Came::Answer(conversation, number, came) => machine.answered(now(), conversation, number, came),
-                Came::Class(conversation, class) => machine.class(now(), conversation, class),
+                Came::Class(conversation, class, limit) => {
+                    machine.set_idle_limit(conversation, limit);
+                    machine.class(now(), conversation, class);
+                }
                 Came::Rested(conversation) => machine.rested(now(), conversation),
             },
             () = mail.bell.notified() => {
@@ -197,7 +214,7 @@ async fn end_unanswered(ports: Ports, number: u64, conversation: ConversationId,
     Came::Command(Some(conversation), Command::TimeOut(claim), ports.act(number, act).await)
 }
 
-fn begin(ports: &Ports, mind: &Arc<dyn Mind>, number: u64, act: Act) -> BoxFuture<Came> {
+fn begin(ports: &Ports, mind: &Arc<dyn Mind>, idle_limit: Option<&IdleLimit>, number: u64, act: Act) -> BoxFuture<Came> {
     match act {
         Act::Command(conversation, command) => {
             let taken = ports.command(number, command.clone());
@@ -208,8 +225,13 @@ fn begin(ports: &Ports, mind: &Arc<dyn Mind>, number: u64, act: Act) -> BoxFutur
             Box::pin(async move { Came::Page(conversation, page.await) })
         }
         Act::Class(conversation) => {
-            let context = ports.seats.context(ports.tenant, conversation);
-            Box::pin(async move { Came::Class(conversation, context.await.map(|context| context.class)) })
+            let (context, idle_limit) = (ports.seats.context(ports.tenant, conversation), idle_limit.cloned());
+            Box::pin(async move {
+                let class = context.await.map(|context| context.class);
+                let Some((known, look_up)) = class.zip(idle_limit) else { return Came::Class(conversation, class, None) };
+                let limit = look_up(known);
+                Came::Class(conversation, class, limit.await)
+            })
         }
         Act::Ask(conversation, question_number, question) => {
             let (answer, limit) = (mind.ask(question), mind.timeout());

@@ -14,7 +14,10 @@ use tidegate_answers::signals::{Language, Signals};
 use tidegate_model::call::CallEvent;
 use tidegate_model::output::{HandOver, Item, Wake};
 use tidegate_model::port::TranscriptItem;
-use tidegate_model::{ClaimId, SeatId, Timestamp};
+use tidegate_model::{ClaimId, Millis, SeatId, Timestamp};
+
+/// How long before its idle limit an unanswered chat is ended.
+const IDLE_MARGIN: Millis = Millis(5_000);
 
 /// Begins the lines at the end of a provider's message that repeat an earlier one.
 const QUOTE: &str = "\n[引用 quote] ";
@@ -109,6 +112,8 @@ pub(crate) struct Talk {
     pub is_parked: bool,
     /// When something was said last.
     pub heard_at: Timestamp,
+    /// How long the router lets the contact be idle, if known.
+    pub idle_limit: Option<Millis>,
 }
 
 impl Talk {
@@ -144,6 +149,7 @@ impl Talk {
             busy: false,
             is_parked: false,
             heard_at: now,
+            idle_limit: None,
         }
     }
 
@@ -155,6 +161,12 @@ impl Talk {
     /// Whether the customer has heard nothing but that their questions were not understood.
     pub(crate) const fn is_unanswered(&self) -> bool {
         self.has_missed && !self.has_helped
+    }
+
+    /// When the customer has been silent for too long. An unanswered chat must end before the router takes it for an answered one.
+    pub(crate) fn silent_at(&self, silence: Millis) -> Timestamp {
+        let limit = self.idle_limit.filter(|_| self.is_unanswered());
+        self.heard_at + limit.map_or(silence, |limit| silence.min(Millis(limit.0 - (limit.0 / 2).min(IDLE_MARGIN.0))))
     }
 
     /// There are items up to `n`.

@@ -93,9 +93,11 @@ pub(crate) fn changes_of(step: &Step<'_>, mut take: impl FnMut(Change)) {
             }
             Output::Seat { notice: SeatNotice::Heard { .. }, .. } => continue,
             Output::Seat { seat, notice } => What::Seat(seat, notice),
-            Output::Progress { contact, progress: progress @ (Progress::Opened { .. } | Progress::ClosedByTimer), .. } => {
-                What::Progress(contact, progress)
-            }
+            Output::Progress {
+                contact,
+                progress: progress @ (Progress::Opened { .. } | Progress::ClosedByTimer | Progress::NoReplyNeeded),
+                ..
+            } => What::Progress(contact, progress),
             Output::Contact(record) => What::Ended(Box::new(record)),
             Output::Moved(Moved::Left) => What::Left,
             Output::Moved(Moved::Came) => What::Came,

@@ -173,6 +173,7 @@ impl Open {
                         (contact.direction, contact.reopens, contact.is_call) = (direction, reopens, is_call);
                     }
                     Progress::ClosedByTimer => contact.is_closed_by_timer = true,
+                    Progress::NoReplyNeeded => contact.needed_no_reply = true,
                     _ => {}
                 }
                 changed.contacts.insert(*id);
@@ -181,12 +182,14 @@ impl Open {
                 let mut record = **record;
                 let optional = [&mut record.requested_at, &mut record.offered_at, &mut record.assigned_at];
                 shift([&mut record.began_at, &mut record.ended_at], optional, self.clock_offset_ms);
-                self.contacts.entry(record.contact).or_default().0.end(&record);
+                let (contact, _) = self.contacts.entry(record.contact).or_default();
+                contact.end(&record);
+                let exit = contact.counted_exit().unwrap_or(record.exit);
                 self.by_conversation.remove(&record.conversation);
                 changed.contacts.insert(record.contact);
                 changed.ended.insert(record.contact);
                 let hour = hour_of(record.ended_at);
-                *changed.hourly.entry((hour, record.exit.slug(), record.queue.0, reason_of(Some(record.exit)))).or_default() += 1;
+                *changed.hourly.entry((hour, exit.slug(), record.queue.0, reason_of(Some(exit)))).or_default() += 1;
             }
             What::Disposition(claim, code) => {
                 self.segment(claim.0, at, changed, |segment, contact| {

@@ -3,7 +3,7 @@
 use crate::change::{Change, What};
 use crate::fold::Changed;
 use crate::growth_tests::Node;
-use crate::internal::stay_report;
+use crate::internal::{OpeningHours, ResponseMetrics, open_stories, response_report, stay_report};
 use crate::rows::Contact;
 use crate::sql::params;
 use crate::{History, ReportQuery, Settings, Subject, store};
@@ -17,6 +17,7 @@ use tidegate_model::{
 
 const TENANT: TenantId = TenantId(1);
 const AGENT: SeatId = SeatId(1);
+const REPLY: Item = Item::FromSeat { seat: AGENT };
 const SALES: QueueName = QueueName::of("sales");
 const SUPPORT: QueueName = QueueName::of("support");
 
@@ -57,9 +58,23 @@ impl Script {
     }
 
     fn begin(&mut self, at: u64, direction: Direction, is_call: bool) -> &mut Self {
+        self.open(at, direction, is_call, ContactId::NONE)
+    }
+
+    /// An agent undoes the end of the last contact.
+    fn reopen(&mut self, at: u64) -> &mut Self {
+        self.open(at, Direction::Internal, false, self.contact.id).queue(at, &[], SALES).accept(at)
+    }
+
+    /// The customer writes, and the agent accepts at once.
+    fn chat(&mut self, at: u64, reopens: ContactId) -> &mut Self {
+        self.open(at, Direction::Inbound, false, reopens).queue(at, &[Item::FromCustomer], SALES).accept(at)
+    }
+
+    fn open(&mut self, at: u64, direction: Direction, is_call: bool, reopens: ContactId) -> &mut Self {
         let (id, conversation, account) = (ContactId(self.contact.id.0 + 1), ConversationId(1), AccountId(1));
         self.contact = Contact { id, conversation, account, began_at: Timestamp(at), direction, ..Contact::default() };
-        let opened = Progress::Opened { direction, reopens: ContactId::NONE, is_call };
+        let opened = Progress::Opened { direction, reopens, is_call };
         let began = What::Began { conversation, contact: id, account, customer: CustomerId::NONE };
         self.store(at, vec![began, What::Progress(id, opened)]).items(at, &[Item::Began { contact: id }])
     }
@@ -90,6 +105,20 @@ impl Script {
         self.items(at, &[Item::Ended { exit }]).store(at, vec![What::Ended(Box::new(record))]).release(at)
     }
 
+    fn responses(&self) -> ResponseMetrics {
+        response_report(&self.history, TENANT, &always(), false, &OpeningHours::default()).expect("read").1
+    }
+
+    /// Of each open contact whose customer waits: since when, whether for the first response, and its agent.
+    fn waits(&self) -> Vec<(u64, bool, SeatId)> {
+        let mut all = Vec::new();
+        let read = open_stories(&self.history, TENANT, &always(), |story| {
+            all.extend(story.timeline.waits_since().map(|at| (at.0, story.timeline.awaits_first_response(), story.contact.agent)));
+        });
+        read.expect("read");
+        all
+    }
+
     fn lines(&self, sql: &str) -> Vec<String> {
         self.history.read(|db| db.all(sql, params![], |row| row.text(0).to_owned())).expect("read")
     }
@@ -112,7 +141,7 @@ fn dialled_calls_and_menus_change_no_rate_of_the_callers() {
     let total = script.history.report(TENANT, &always(), Timestamp(1_000)).expect("read").total;
     assert_eq!((total.counts.contacts, total.counts.offered, total.counts.served_within), (6, 1, 0));
     assert_eq!((total.outbound, total.dialled, total.connected, total.not_connected), (4, 4, 1, [(busy, 3)].into()));
-    assert_eq!((total.handled, total.outbound_handled, total.outbound_handle_time), (0, 4, Millis(40)));
+    assert_eq!((total.handled, total.outbound_handled, total.outbound_handle_time), (0, 1, Millis(10)));
     assert_eq!((total.abandoned_in_menu, total.judged.containment.had), (1, 0));
     let (_, stays) = stay_report(&script.history, TENANT, &always()).expect("read");
     assert_eq!((stays.causes["outbound"], stays.offered, stays.abandoned, stays.handled), (4, 1, 1, 0));
@@ -144,4 +173,82 @@ fn each_entry_into_a_queue_is_one_stay_and_their_handle_times_add_up() {
     assert_eq!([SALES, SUPPORT].map(figures), [(1, 1, 5), (2, 2, 66)]);
     let contacts = script.history.report(TENANT, &always(), Timestamp(1_000)).expect("read").total;
     assert_eq!((total.handle_time, contacts.talk), (Millis(37), Millis(37)));
+}
+
+#[test]
+fn an_agents_dialling_is_no_offer_and_its_handle_time_is_apart() {
+    let (mut script, busy) = (Script::new(), ReasonName::of("busy"));
+    script.chat(0, ContactId::NONE).items(1, &[REPLY]).end(50, Exit::Served);
+    script.begin(100, Direction::Outbound, true).queue(100, &[], SALES).accept(100).end(101, Exit::NotConnected(busy));
+    script.begin(200, Direction::Outbound, true).queue(200, &[], SALES).accept(200);
+    script.queue(230, &[Item::Transferred], SUPPORT).release(230).accept(240).end(250, Exit::Served);
+    let query = ReportQuery::new(Subject::Agents, always().boundaries);
+    let total = script.history.report(TENANT, &query, Timestamp(1_000)).expect("read").total;
+    assert_eq!((total.offers, total.handled, total.talk), ([2, 2, 0, 0], 1, Millis(50)), "the chat and the transfer were offers");
+    assert_eq!((total.dialled, total.connected, total.not_connected), (2, 1, [(busy, 1)].into()));
+    assert_eq!((total.outbound_handled, total.outbound_handle_time), (2, Millis(40)));
+}
+
+#[test]
+fn a_time_out_with_an_agent_was_answered_and_one_in_a_queue_was_not() {
+    let mut script = Script::new();
+    script.chat(0, ContactId::NONE).items(1, &[REPLY]).end(50, Exit::TimedOut);
+    script.chat(100, ContactId::NONE).items(101, &[REPLY]).queue(102, &[Item::Transferred], SUPPORT).end(150, Exit::TimedOut);
+    script.begin(200, Direction::Inbound, false).queue(200, &[], SUPPORT).end(250, Exit::TimedOut);
+    let counts = script.history.report(TENANT, &always(), Timestamp(1_000)).expect("read").total.counts;
+    assert_eq!((counts.offered, counts.served, counts.served_within), (3, 1, 1));
+    let (_, stays) = stay_report(&script.history, TENANT, &always()).expect("read");
+    assert_eq!((stays.offered, stays.answered), (4, 2));
+    assert_eq!((script.responses().resolution.count(), script.responses().unanswered), (1, 1));
+    assert_eq!(script.lines("SELECT outcome FROM contacts"), ["timed_out"; 3]);
+    // The wall starts from these, whether they ended in the last hour or earlier.
+    for now in [1_000, 86_400_000] {
+        let ended = script.history.totals(TENANT, Timestamp(now)).expect("read").ended;
+        assert_eq!(ended.iter().filter(|(_, _, exit, _)| exit.was_served()).map(|(.., count)| count).sum::<u64>(), 1);
+    }
+}
+
+#[test]
+fn undoing_an_end_goes_on_with_the_wait_which_counts_once() {
+    for (exit, unanswered) in [(Exit::Missed, 1), (Exit::Cancelled(ReasonName::of("spam")), 0)] {
+        let mut script = Script::new();
+        script.chat(10, ContactId::NONE).end(20, exit).reopen(30).end(40, Exit::Missed).reopen(50);
+        assert_eq!(script.waits(), [(10, true, AGENT)]);
+        script.items(60, &[REPLY]).end(70, Exit::Served);
+        let found = script.responses();
+        assert_eq!((found.unanswered, found.next_unanswered), (unanswered, 0));
+        assert_eq!([found.next_response, found.resolution].map(|all| all.percentile(50, false)), [50, 60].map(Millis).map(Some));
+        assert_eq!(script.reopen(80).waits(), []);
+    }
+}
+
+#[test]
+fn an_ignored_follow_up_is_unanswered_unless_it_needed_no_reply() {
+    for (exit, expected) in [(Exit::Served, (1, 0)), (Exit::Cancelled(ReasonName::of("no_reply_needed")), (0, 1))] {
+        let mut script = Script::new();
+        script.chat(0, ContactId::NONE).items(1, &[REPLY]).end(2, Exit::Served).chat(10, ContactId(1)).end(20, exit);
+        assert_eq!((script.responses().unanswered, script.responses().resolution.count()), expected);
+    }
+}
+
+#[test]
+fn a_last_message_that_needed_no_reply_is_not_unanswered() {
+    for (progress, unanswered) in [(None, 1), (Some(Progress::NoReplyNeeded), 0)] {
+        let mut script = Script::new();
+        script.chat(0, ContactId::NONE).items(1, &[REPLY]).items(2, &[Item::FromCustomer]);
+        script.store(3, progress.into_iter().map(|progress| What::Progress(ContactId(1), progress)).collect()).end(3, Exit::Served);
+        let found = script.responses();
+        assert_eq!((found.next_unanswered, found.first_response.count(), found.resolution.count()), (unanswered, 1, 1));
+    }
+}
+
+#[test]
+fn a_transferred_customer_waits_for_the_next_agent_and_never_for_a_removed_one() {
+    for is_call in [false, true] {
+        let mut script = Script::new();
+        script.begin(0, Direction::Inbound, is_call).queue(0, &[], SALES).accept(5).items(6, &[REPLY]);
+        assert_eq!(script.queue(10, &[Item::Transferred], SUPPORT).release(10).waits(), [(10, false, AGENT)]);
+        assert_eq!(script.store(20, vec![What::Removed(AGENT, 0)]).waits(), [(10, false, SeatId::NONE)]);
+        assert_eq!(script.accept(30).waits(), []);
+    }
 }

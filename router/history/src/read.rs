@@ -49,7 +49,8 @@ impl Labels {
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Totals {
-    /// Ended contacts, with about when the first of them ended.
+    /// Ended contacts, with about when the first of them ended. Here and in `recent`, a time-out with an agent is
+    /// [`Exit::CustomerLeft`], because it counts as answered.
     pub ended: Vec<(Timestamp, QueueName, Exit, u64)>,
     /// Wrap-ups by code; a code may be listed twice.
     pub dispositions: Vec<(ReasonName, u64)>,
@@ -238,7 +239,10 @@ impl History {
                 None => totals.dispositions.push((ReasonName(row.int(1)), row.int(4))),
             })?;
             let sql = format!("SELECT {} FROM contact WHERE tenant = ?1 AND ended_ms BETWEEN ?2 AND ?3", *CONTACT);
-            db.scan(&sql, range.clone(), |row| totals.recent.extend(Contact::read(row).record()))?;
+            db.scan(&sql, range.clone(), |row| {
+let contact = Contact::read(row);
+totals.recent.extend(contact.record().zip(contact.counted_exit()).map(|(record, exit)| ContactRecord { exit, ..record }));
+})?;
             totals.ended.extend(totals.recent.iter().map(|record| (record.ended_at, record.queue, record.exit, 1)));
             let sql = "SELECT disposition, count(*) FROM segment
                        WHERE tenant = ?1 AND released_ms BETWEEN ?2 AND ?3 AND disposition <> 0 GROUP BY disposition";

@@ -11,6 +11,7 @@ use std::ops::Range;
 use tidegate_model::policy::Target;
 use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{AccountId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
+use tidegate_outcomes::internal::{counted_exit, record_as};
 use tidegate_outcomes::{Counts, Judged, Known, Passage};
 
 /// Contacts that one report may cover.
@@ -120,7 +121,7 @@ pub struct Metrics {
     pub connected: u64,
     /// Calls that did not connect, by reason.
     pub not_connected: BTreeMap<ReasonName, u64>,
-    /// Outbound contacts whose agents are done. They are not in `handled`.
+    /// Outbound contacts whose agents are done, without calls that reached nobody. They are not in `handled`.
     pub outbound_handled: u64,
     /// Their talk and wrap-up time.
     pub outbound_handle_time: Millis,
@@ -151,6 +152,21 @@ impl Metrics {
     pub fn occupancy(&self) -> Option<f64> {
         let [available, handling, wrap_up, ..] = self.states.map(|time| time.0 as f64);
         (available + handling + wrap_up > 0.0).then(|| (handling + wrap_up) / (available + handling + wrap_up))
+    }
+
+    fn add_dial(&mut self, exit: Exit) {
+        self.dialled += 1;
+        self.connected += u64::from(exit.was_served());
+        if let Exit::NotConnected(reason) = exit {
+            *self.not_connected.entry(reason).or_default() += 1;
+        }
+    }
+
+    fn add_outbound_handling(&mut self, exit: Option<Exit>, time: Millis) {
+        if !matches!(exit, Some(Exit::NotConnected(_))) {
+            self.outbound_handled += 1;
+            self.outbound_handle_time.0 += time.0;
+        }
     }
 
     fn add_disposition(&mut self, code: ReasonName) {
@@ -242,7 +258,7 @@ impl Builder<'_> {
         };
         let sql = format!(
             "SELECT {subject}, began_ms, ticket_due_ms, ended_ms, outcome, requested_ms, assigned_ms, queue, automation, returned_ms,
-                    solved, satisfied, recommends, talk_ms, wrap_up_ms, transfers, disposition, reason, direction, is_call
+                    solved, satisfied, recommends, talk_ms, wrap_up_ms, transfers, disposition, reason, direction, is_call, is_waiting
              FROM contact WHERE {}",
             wanted.sql
         );
@@ -265,16 +281,15 @@ impl Builder<'_> {
         let [talk, wrap_up, transfers, disposition] = [13, 14, 15, 16].map(|column| row.int(column));
         let (direction, is_cancelled) = (direction_of(row.text(18)), matches!(exit, Exit::Cancelled(_)));
         let is_dialled = direction == Direction::Outbound && row.int(19) > 0 && !is_cancelled;
+        let counted = counted_exit(exit, row.optional(6).is_some() && row.int(20) == 0);
         self.add(began, subject, |metrics| {
-            metrics.counts.record(&passage, within);
+            record_as(&mut metrics.counts, &passage, counted, within);
             metrics.cancelled += u64::from(is_cancelled);
             metrics.missed += u64::from(exit == Exit::Missed && passage.asked_ms.is_some());
             metrics.abandoned_in_menu += u64::from(exit == Exit::AbandonedInMenu);
             metrics.internal += u64::from(direction == Direction::Internal);
-            metrics.dialled += u64::from(is_dialled);
-            metrics.connected += u64::from(is_dialled && exit.was_served());
-            if let Exit::NotConnected(reason) = exit {
-                *metrics.not_connected.entry(reason).or_default() += 1;
+            if is_dialled || matches!(exit, Exit::NotConnected(_)) {
+                metrics.add_dial(counted);
             }
             if direction == Direction::Inbound {
                 metrics.judged.record(&known, automation);
@@ -282,8 +297,9 @@ impl Builder<'_> {
             metrics.judged.surveys.score(answers.into_iter().flatten());
             if direction == Direction::Outbound {
                 metrics.outbound += 1;
-                metrics.outbound_handled += u64::from(talk + wrap_up > 0);
-                metrics.outbound_handle_time.0 += talk + wrap_up;
+                if talk + wrap_up > 0 {
+                    metrics.add_outbound_handling(Some(exit), Millis(talk + wrap_up));
+                }
             } else {
                 metrics.handled += u64::from(talk + wrap_up > 0);
                 metrics.talk.0 += talk;
@@ -297,15 +313,35 @@ impl Builder<'_> {
     fn segments(&mut self, db: &mut Db, from: Timestamp, to: Timestamp) -> Result<(), Error> {
         let mut wanted = self.query.filtered(self.tenant, "offered_ms");
         wanted.and("offered_ms >= {}", Some(from)).and("offered_ms < {}", Some(to));
-        db.scan(&format!("SELECT {SEGMENT} FROM segment WHERE {} AND role = ''", wanted.sql), wanted.params, |row| {
+        // The first segment of an outbound call is the dialling, which is no offer.
+        let sql = format!(
+            "SELECT {SEGMENT}, outbound, ending, ending_reason,
+                    CASE WHEN is_call = 1 THEN (SELECT min(s.id) FROM segment s WHERE s.tenant = ?1 AND s.contact = segment.contact) END
+             FROM segment LEFT JOIN (SELECT id AS outbound, outcome AS ending, reason AS ending_reason, is_call FROM contact
+                                     WHERE tenant = ?1 AND direction = 'outbound') c ON outbound = segment.contact
+             WHERE {} AND role = ''",
+            wanted.sql
+        );
+        db.scan(&sql, wanted.params, |row| {
             let segment = Segment::read(row);
-            let is_accepted = segment.accepted_at.is_some();
+            let (is_accepted, is_outbound) = (segment.accepted_at.is_some(), row.optional(14).is_some());
+            let exit = is_outbound.then(|| exit_of(row.text(15), row.int(16))).flatten();
+            let is_dial = row.optional(17) == Some(segment.id);
             self.add(segment.offered_at, segment.agent.0, |metrics| {
-                let holds = [true, is_accepted, segment.outcome == "declined", segment.outcome == "missed"];
-                metrics.offers.iter_mut().zip(holds).for_each(|(count, holds)| *count += u64::from(holds));
+                if !is_dial {
+                    let holds = [true, is_accepted, segment.outcome == "declined", segment.outcome == "missed"];
+                    metrics.offers.iter_mut().zip(holds).for_each(|(count, holds)| *count += u64::from(holds));
+                } else if let Some(exit) = exit.filter(|exit| !matches!(exit, Exit::Cancelled(_))) {
+                    metrics.add_dial(exit);
+                }
                 metrics.transfers += u64::from(segment.outcome == "transferred");
                 metrics.add_disposition(segment.disposition);
-                if is_accepted && segment.released_at.is_some() {
+                if !is_accepted || segment.released_at.is_none() {
+                    return;
+                }
+                if is_outbound {
+                    metrics.add_outbound_handling(exit, Millis(segment.talk.0 + segment.wrap_up().0));
+                } else {
                     metrics.handled += 1;
                     metrics.talk.0 += segment.talk.0;
                     metrics.wrap_up.0 += segment.wrap_up().0;

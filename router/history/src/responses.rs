@@ -17,7 +17,7 @@ use tidegate_model::output::Item;
 use tidegate_model::policy::Policy;
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::record::{Direction, Exit};
-use tidegate_model::{Millis, QueueName, TenantId, Timestamp};
+use tidegate_model::{Millis, QueueName, SeatId, TenantId, Timestamp};
 
 /// Contacts that one report may cover.
 const CONTACTS_MAX: usize = 1_000_000;
@@ -138,6 +138,21 @@ fn chains(db: &mut Db, tenant: TenantId, contacts: Vec<Contact>) -> Result<Vec<V
     Ok(chains)
 }
 
+/// The contacts, oldest first, from which a reopened one may have taken over an unanswered message.
+fn earlier(db: &mut Db, tenant: TenantId, contact: &Contact) -> Result<Vec<Link>, Error> {
+    let reopened = |contact: &Contact| Some(contact.reopens).filter(|id| contact.direction == Direction::Internal && !id.is_none());
+    let (mut links, mut next) = (Vec::new(), reopened(contact));
+    while let Some(id) = next {
+        let sql = format!("SELECT {} FROM contact WHERE tenant = ?1 AND id = ?2", *CONTACT);
+        let found = db.all(&sql, params![tenant.0, id.0], Contact::read)?;
+        let Some((contact, items)) = with_items(db, tenant, found)?.pop() else { break };
+        next = reopened(&contact).filter(|_| !items.iter().any(|item| matches!(item.item, Item::FromSeat { .. })));
+        links.push((contact, items));
+    }
+    links.reverse();
+    Ok(links)
+}
+
 fn is_cancelled(contact: &Contact) -> bool {
     matches!(contact.exit, Some(Exit::Cancelled(_)))
 }
@@ -147,9 +162,13 @@ fn resolution(chain: &[Link], lines: &[Timeline]) -> Option<Resolution> {
     let (first, requested_at) = (&chain[0].0, lines[0].requested_at?);
     let length = chain.iter().rposition(|(contact, _)| !is_cancelled(contact))? + 1;
     let (chain, lines, last) = (&chain[..length], &lines[..length], &chain[length - 1].0);
-    let was_served = |contact: &Contact| contact.exit.is_some_and(Exit::was_served);
-    let was_answered = (was_served(first) && !lines[0].lacks_first_response)
-        || lines.iter().any(|line| line.has_reply || line.ai_response.is_some());
+    let was_served = |contact: &Contact| contact.counted_exit().is_some_and(Exit::was_served);
+    let has_answer = |line: &Timeline| line.has_reply || line.ai_response.is_some();
+    // A contact without a first response leaves the matter open until a later one has a reply.
+    let was_answered = match lines.iter().rposition(|line| line.lacks_first_response) {
+        Some(ignored) => lines[ignored + 1..].iter().any(has_answer),
+        None => was_served(first) || lines.iter().any(has_answer),
+    };
     let ended_at = last.ended_at.filter(|_| first.reopens.is_none() && was_served(last) && was_answered)?;
     Some(Resolution {
         period: requested_at..ended_at,
@@ -160,12 +179,17 @@ fn resolution(chain: &[Link], lines: &[Timeline]) -> Option<Resolution> {
 }
 
 impl History {
-    fn story(&self, tenant: TenantId, labels: &Labels, mut chain: Vec<Link>) -> Story {
+    fn story(&self, db: &mut Db, tenant: TenantId, labels: &Labels, chain: Vec<Link>) -> Result<Story, Error> {
         let is_ai = |seat, at| labels.agent_at(seat, at).is_some_and(|(_, is_ai)| is_ai);
-        let line = |(place, (contact, items)): (usize, &Link)| {
-            Timeline::of(contact, items, chain.get(place + 1).map(|next| next.1.as_slice()).unwrap_or_default(), is_ai)
-        };
-        let mut lines: Vec<_> = chain.iter().enumerate().map(line).collect();
+        let (mut all, mut lines) = (earlier(db, tenant, &chain[0].0)?, Vec::new());
+        let own = all.len();
+        all.extend(chain);
+        for (place, (contact, items)) in all.iter().enumerate() {
+            let later = all.get(place + 1).map(|next| next.1.as_slice()).unwrap_or_default();
+            let line = Timeline::of(contact, items, lines.last(), later, is_ai);
+            lines.push(line);
+        }
+        let (mut chain, mut lines) = (all.split_off(own), lines.split_off(own));
         let resolution = resolution(&chain, &lines);
         let (contact, items) = chain.swap_remove(0);
         let last_turn = items.iter().rfind(|item| matches!(item.item, Item::Assigned { .. } | Item::Pending { .. }));
@@ -178,7 +202,7 @@ impl History {
             Some(item) if item.is_erased() => Tags::Removed,
             item => Tags::Known(item.iter().flat_map(|item| annotation::tags(&String::from_utf8_lossy(&item.body))).collect()),
         };
-        Story { contact, agent_since, timeline: lines.swap_remove(0), tags, resolution }
+        Ok(Story { contact, agent_since, timeline: lines.swap_remove(0), tags, resolution })
     }
 }
 
@@ -210,12 +234,15 @@ pub fn contact_stories(
             let Some(next) = contacts.last().map(|last| last.id.0 + 1) else { return Ok(()) };
             wanted.params.pop();
             wanted.params.push(next.into());
-            chains(db, tenant, contacts)?.into_iter().for_each(|chain| take(history.story(tenant, &labels, chain)));
+            for chain in chains(db, tenant, contacts)? {
+                take(history.story(db, tenant, &labels, chain)?);
+            }
         }
     })
 }
 
-/// Gives `take` the open contacts that meet the query's filters, whenever they began, without tickets. Blocking.
+/// Gives `take` the open contacts that meet the query's filters, whenever they began, without tickets. One whose last agent was
+/// removed has no agent. Blocking.
 ///
 /// # Errors
 /// The database cannot be read.
@@ -225,9 +252,13 @@ pub fn open_stories(history: &History, tenant: TenantId, query: &ReportQuery, mu
         let wanted = query.filtered(tenant, ACCEPTED);
         let sql = format!("SELECT {} FROM contact WHERE {} AND ended_ms IS NULL AND ticket_due_ms IS NULL", *CONTACT, wanted.sql);
         for contacts in db.all(&sql, wanted.params, Contact::read)?.chunks(BATCH) {
-            with_items(db, tenant, contacts.to_vec())?
-                .into_iter()
-                .for_each(|link| take(history.story(tenant, &labels, vec![link])));
+            for link in with_items(db, tenant, contacts.to_vec())? {
+                let mut story = history.story(db, tenant, &labels, vec![link])?;
+                if labels.former.at(story.contact.agent, story.agent_since).is_some() {
+                    story.contact.agent = SeatId::NONE;
+                }
+                take(story);
+            }
         }
         Ok(())
     })
@@ -291,17 +322,18 @@ impl ResponseMetrics {
     fn add(&mut self, Story { contact, timeline, tags, resolution, .. }: &Story, hours: &OpeningHours) {
         self.contacts += 1;
         self.tags_removed += u64::from(*tags == Tags::Removed);
-        if is_cancelled(contact) {
-            return;
-        }
         let measure = |period: &Range<Timestamp>| hours.measure(contact.queue, [period]);
-        let is_owed_again = timeline.unanswered_since.is_some() && (timeline.has_reply || contact.direction != Direction::Inbound);
-        self.unanswered += u64::from(timeline.lacks_first_response && contact.ended_at.is_some());
-        self.awaiting += u64::from(timeline.lacks_first_response && contact.ended_at.is_none());
-        self.next_unanswered += u64::from(is_owed_again);
-        self.first_response.extend(timeline.first_response.iter().map(measure));
-        self.ai_first_response.extend(timeline.ai_response.iter().map(measure));
-        self.next_response.extend(timeline.next_responses.iter().map(measure));
+        if !is_cancelled(contact) {
+            // A wait that a reopening took over is counted for the contact in which it began.
+            let is_owed =
+                timeline.unanswered_since.is_some_and(|since| Some(since) != timeline.carried_since) && !contact.needed_no_reply;
+            self.unanswered += u64::from(timeline.lacks_first_response && contact.ended_at.is_some());
+            self.awaiting += u64::from(timeline.lacks_first_response && contact.ended_at.is_none());
+            self.next_unanswered += u64::from(is_owed && (timeline.has_reply || contact.direction != Direction::Inbound));
+            self.first_response.extend(timeline.first_response.iter().map(measure));
+            self.ai_first_response.extend(timeline.ai_response.iter().map(measure));
+            self.next_response.extend(timeline.next_responses.iter().map(measure));
+        }
         let Some(resolution) = resolution else { return };
         self.reopened += u64::from(resolution.reopenings > 0);
         if resolution.by_human {

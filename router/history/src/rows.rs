@@ -9,6 +9,7 @@ use tidegate_model::{
     AccountId, ClassName, ContactId, ConversationId, CustomerId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp,
 };
 use tidegate_outcomes::Automation;
+use tidegate_outcomes::internal::counted_exit;
 
 pub(crate) const HOUR_MS: u64 = 3_600_000;
 
@@ -133,13 +134,16 @@ pub struct Contact {
     pub is_call: bool,
     /// Whether it ended because its customer was answered and wrote no more.
     pub is_closed_by_timer: bool,
+    /// Whether its agent said that the last messages needed no reply.
+    pub(crate) needed_no_reply: bool,
     pub(crate) is_waiting: bool,
     pub(crate) last_segment: u64,
 }
 
 const CONTACT_COLUMNS: &str = "id, conversation, customer, account, queue, class, began_ms, requested_ms, offered_ms, assigned_ms, \
      ended_ms, outcome, reason, agent, offers, segments, transfers, talk_ms, wrap_up_ms, disposition, by_ai, by_human, is_waiting, \
-     last_segment, automation, ticket_kind, ticket_due_ms, ticket_from, direction, reopens, is_call, closed_by_timer";
+     last_segment, automation, ticket_kind, ticket_due_ms, ticket_from, direction, reopens, is_call, closed_by_timer, \
+     no_reply_needed";
 /// What [`Contact::read`] reads. Answers and returns come after the end, and are written by statements of their own.
 pub(crate) static CONTACT: LazyLock<String> =
     LazyLock::new(|| format!("{CONTACT_COLUMNS}, solved, satisfied, recommends, returned_ms"));
@@ -191,6 +195,11 @@ impl Contact {
         self.is_waiting
     }
 
+    /// The exit by which it counts towards rates.
+    pub(crate) fn counted_exit(&self) -> Option<Exit> {
+        Some(counted_exit(self.exit?, self.assigned_at.is_some() && !self.is_waiting))
+    }
+
     pub(crate) fn end(&mut self, record: &ContactRecord) {
         (self.id, self.conversation, self.account, self.customer) =
             (record.contact, record.conversation, record.account, record.customer);
@@ -239,6 +248,7 @@ impl Contact {
             self.reopens.0,
             self.is_call,
             self.is_closed_by_timer,
+            self.needed_no_reply,
         ]
     }
 
@@ -272,8 +282,9 @@ impl Contact {
             reopens: ContactId(row.int(29)),
             is_call: row.int(30) > 0,
             is_closed_by_timer: row.int(31) > 0,
-            answers: answers_of(row, 32),
-            returned_at: row.time(35),
+            needed_no_reply: row.int(32) > 0,
+            answers: answers_of(row, 33),
+            returned_at: row.time(36),
         }
     }
 }

@@ -7,6 +7,7 @@ use crate::{Error, History};
 use std::collections::BTreeMap;
 use tidegate_model::record::Exit;
 use tidegate_model::{Millis, QueueName, TenantId};
+use tidegate_outcomes::internal::counted_exit;
 
 /// The counts of one row. All but `open` are of ended stays.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -51,7 +52,7 @@ impl StayMetrics {
             self.handled += 1;
             self.handle_time.0 += time.0;
         }
-        let exit = exit_of(&stay.result, 0);
+        let exit = exit_of(&stay.result, 0).map(|exit| counted_exit(exit, stay.accepted_at.is_some()));
         // An empty result was in a part of the log that is lost.
         let is_left_out = [Stay::MOVED, ""].contains(&stay.result.as_str()) || matches!(exit, Some(Exit::Cancelled(_)));
         if is_left_out || !matches!(stay.cause, Cause::New | Cause::Transfer | Cause::Reply) {

@@ -8,6 +8,7 @@
 
 use crate::figures::{Explained, Figures, HandOvers, Judged, OfClass, Orders, Report};
 use crate::intents::{Days, Had, Machines};
+use crate::internal::counted_exit;
 use crate::judge::{Automation, Known, WEEK, is_inbound};
 use crate::metrics::Passage;
 use crate::tally::Tally;
@@ -247,6 +248,7 @@ impl Book {
             }
             Item::HandedOver { why } => self.threads.entry(conversation).or_default().why = Some(why),
             Item::Pending { .. } => self.threads.entry(conversation).or_default().until(at),
+            Item::Woken { .. } => self.threads.entry(conversation).or_default().waits = true,
             Item::Queued { .. } | Item::CallbackMissed { .. } => {
                 let thread = self.threads.entry(conversation).or_default();
                 // A bot has no seat: whoever leaves it for a queue has asked for that himself.
@@ -363,7 +365,7 @@ impl Book {
             return;
         }
         let sums = self.classes.entry(record.class).or_insert_with(|| Sums::new(self.within));
-        sums.tally.record(&Passage::of(record));
+        sums.tally.record_as(&Passage::of(record), counted_exit(record.exit, record.assigned_at.is_some() && !thread.waits));
         sums.judged.explained.add(&thread.explained);
         if !is_inbound(record, thread.waits) {
             return;

@@ -16,6 +16,8 @@ mod book;
 mod figures;
 mod gaps;
 mod intents;
+#[doc(hidden)]
+pub mod internal;
 mod judge;
 mod metrics;
 mod tally;

@@ -70,23 +70,23 @@ impl Counts {
 
     /// Counts one contact, with service level at `within_ms`.
     pub fn record(&mut self, passage: &Passage, within_ms: u64) {
-        self.add(passage, within_ms);
+        self.add(passage, passage.exit, within_ms);
     }
 
     #[inline]
-    fn add(&mut self, passage: &Passage, within_ms: u64) -> Option<(Waited, u64)> {
+    pub(crate) fn add(&mut self, passage: &Passage, counted: Exit, within_ms: u64) -> Option<(Waited, u64)> {
         self.contacts += 1;
         self.exits[exit_place(passage.exit)] += 1;
         let waited = passage.waited_ms().filter(|_| !matches!(passage.exit, Exit::Cancelled(_)))?;
         let mut level = LevelCounts::default();
-        level.take(passage.exit, Some(Millis(waited)), Millis(within_ms));
+        level.take(counted, Some(Millis(waited)), Millis(within_ms));
         self.offered += level.offered;
         self.served += level.served;
         self.served_within += level.served_within;
         self.left_within += level.left_within;
         self.wait_ms += waited;
         Some((
-            match passage.exit {
+            match counted {
                 exit if exit.was_served() => {
                     self.wait_of_served_ms += waited;
                     Waited::Served
@@ -105,7 +105,7 @@ impl Counts {
 
 /// How a wait ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Waited {
+pub(crate) enum Waited {
     Served,
     Abandoned,
     Otherwise,
@@ -192,8 +192,14 @@ impl Tally {
     /// Counts one passage. O(1), no allocation after the first of its kind.
     #[inline]
     pub fn record(&mut self, passage: &Passage) {
+        self.record_as(passage, passage.exit);
+    }
+
+    /// The same, with the rates following `counted` instead of the passage's exit.
+    #[inline]
+    pub(crate) fn record_as(&mut self, passage: &Passage, counted: Exit) {
         self.newer.count(passage.exit);
-        if let Some((kind, waited)) = self.counts.add(passage, self.within_ms) {
+        if let Some((kind, waited)) = self.counts.add(passage, counted, self.within_ms) {
             self.waits[kind as usize].record(waited, 1);
         }
     }

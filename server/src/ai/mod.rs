@@ -19,16 +19,17 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_ai::internal::serve_within;
 use tidegate_ai::mind::{BEFORE_MAX, Line, Question, Speaker};
 use tidegate_ai::rim::give_back;
-use tidegate_ai::{AiAgent, AiError, Learnt as LearntModes, Mind, Modes, Ports, serve};
+use tidegate_ai::{AiAgent, AiError, Learnt as LearntModes, Mind, Modes, Ports};
 use tidegate_answers::dialogue::{Found, LABELS, Mode};
 use tidegate_answers::faq::{Faq, FaqError, Finding, Format};
 use tidegate_answers::signals::{Mood, Signals};
 use tidegate_channels::desk::{Assistant, Draft, Hint, Judged, Said};
 use tidegate_model::policy::AgentProfile;
 use tidegate_model::port::BoxFuture;
-use tidegate_model::{SeatId, TenantId};
+use tidegate_model::{ClassName, Millis, SeatId, TenantId};
 use tidegate_router::documents::Documents;
 use tidegate_router::node::Cells;
 use tokio::sync::watch;
@@ -216,7 +217,7 @@ impl AiSeats {
         let trusted = learnt.iter().map(of).collect();
         let seated = |Learnt { config: AiConfig { tenant, seat, agent, .. }, mind }| {
             let ports = Ports { tenant, seat, run: 0, seats: Arc::new(cells.clone()), ingress: Arc::new(cells.clone()) };
-            Seated { ports, agent, mind }
+            Seated { ports, agent, mind, cells: cells.clone() }
         };
         let serve = |seated: Seated| match cells.of(seated.ports.tenant).cluster() {
             None => tokio::spawn(keep(seated, stopped.clone())),
@@ -258,6 +259,17 @@ struct Seated {
     ports: Ports,
     agent: AiAgent,
     mind: Arc<dyn Mind>,
+    cells: Cells,
+}
+
+/// A class's `idle_close_after` in the active policy.
+fn idle_limit(cells: &Cells, tenant: TenantId, name: ClassName) -> BoxFuture<Option<Millis>> {
+    let limit = cells.of(tenant).query(tenant, move |machine| {
+        let policy = machine.base_policy()?;
+        let class = policy.classes.iter().find(|class| ClassName::of(&class.name) == name);
+        Some(class.and_then(|class| class.idle_close_after).unwrap_or(policy.idle_close_after))
+    });
+    Box::pin(async move { limit.await.ok().flatten() })
 }
 
 /// Serves on a seat for as long as this node leads the cell that decides for it.
@@ -294,7 +306,7 @@ async fn follow(cells: Cells, seated: Seated, stopped: watch::Receiver<bool>) {
 }
 
 /// Serves on a seat until it is told to stop, over faults and panics.
-async fn keep(Seated { mut ports, agent, mind }: Seated, mut stopped: watch::Receiver<bool>) {
+async fn keep(Seated { mut ports, agent, mind, cells }: Seated, mut stopped: watch::Receiver<bool>) {
     let run = || random().map(|bytes| u128::from_be_bytes(std::array::from_fn(|at| bytes[at]))).unwrap_or_default();
     while !*stopped.borrow_and_update() {
         ports.run = run();
@@ -304,7 +316,9 @@ async fn keep(Seated { mut ports, agent, mind }: Seated, mut stopped: watch::Rec
         };
         // A task of its own for its panics, which ends with this one.
         let mut run_of_seat = JoinSet::new();
-        run_of_seat.spawn(serve(ports.clone(), agent.clone(), Arc::clone(&mind), until));
+        let (cells, tenant) = (cells.clone(), ports.tenant);
+        let limit = move |class| idle_limit(&cells, tenant, class);
+        run_of_seat.spawn(serve_within(ports.clone(), agent.clone(), Arc::clone(&mind), limit, until));
         let Some(served) = run_of_seat.join_next().await else { return };
         match served {
             Ok(Ok(())) | Ok(Err(AiError::Closed(_))) => return,

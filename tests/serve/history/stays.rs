@@ -10,7 +10,11 @@ use std::path::Path;
 use tidegate_channels::client::{Begin, ClaimSeen, DeskClient, DeskEvent, WebClient};
 use tidegate_model::{SeatId, TenantId};
 
-on_both!(a_transferred_contact_counts_for_both_queues, a_conversation_of_three_days_is_timed_in_clock_and_opening_hours);
+on_both!(
+    a_transferred_contact_counts_for_both_queues,
+    a_conversation_of_three_days_is_timed_in_clock_and_opening_hours,
+    an_undone_end_is_overdue_again_and_only_an_ignored_follow_up_is_unanswered
+);
 
 const HOUR_MS: u64 = 3_600_000;
 
@@ -179,6 +183,7 @@ async fn a_conversation_of_three_days_is_timed_in_clock_and_opening_hours(centre
     assert_eq!((rows, &by_tag["total"]["contacts"]), (json!([[null, 1, 0], ["=late", 1, 1], ["退款", 1, 1]]), &json!(2)));
     let export = get(base, &format!("reports/contacts?{ALWAYS}"));
     assert_eq!([&export["rows"][0]["first_response_s"], &export["rows"][0]["resolution_s"]].map(ms), [first, resolution]);
+    assert_eq!(export["rows"][0]["pending_s"], total["pending_p50_s"]);
     assert_eq!(fields(&export["rows"][1], ["contact", "reopens", "outcome", "resolution_s"]), json!(["2", "1", "served", null]));
     let csv = ask(base, Site::ADMIN, &format!("reports/contacts?{ALWAYS}&format=csv")).text;
     assert!(
@@ -186,5 +191,35 @@ async fn a_conversation_of_three_days_is_timed_in_clock_and_opening_hours(centre
         "{csv}"
     );
     ask(base, Site::ADMIN, "reports/overdue?from=2026-11-03").problem(400, "unknown-parameter");
+    server.drain().await.expect("drained");
+}
+
+async fn an_undone_end_is_overdue_again_and_only_an_ignored_follow_up_is_unanswered(centre: Centre) {
+    centre.site.edit("policy.toml", "[[queue]]\nname = \"sales\"", "[[queue]]\nname = 'sales'\nasync = true");
+    let server = centre.start_at("2026-11-03T10:00:00Z").await;
+    let (base, mut desk, mut page) = (&server.base(), lin(&server).await, customer(&server.base()).await);
+    let overdue = || fields(&get(base, "reports/overdue?within_s=0")["rows"][0], ["awaits", "unanswered_since"]);
+    let counts = ["unanswered", "next_unanswered", "resolution_count"];
+    let responses = || fields(&get(base, &format!("reports/responses?{ALWAYS}"))["total"], counts);
+    let claim = meet(&mut page, &mut desk).await;
+    soon("a message", page.send_text("Where is my order?")).await;
+    let before = overdue();
+    soon("end", desk.end(&claim.claim)).await;
+    soon("wrap-up", desk.wrap_up(&claim.claim, "no-sale")).await;
+    soon("undo", desk.take(page.conversation(), 1)).await;
+    let claim = returned(&mut desk).await;
+    assert_eq!((&before[0], &overdue()), (&json!("first_response"), &before));
+
+    soon("a reply", desk.send_text(&claim.claim, "It is on its way")).await;
+    soon("a message", page.send_text("Thanks")).await;
+    soon("close", desk.close_as(&claim.claim, "no_reply_needed")).await;
+    soon("wrap-up", desk.wrap_up(&claim.claim, "sold")).await;
+    assert_eq!(responses(), json!([1, 0, 1]));
+
+    soon("a follow-up", page.send_text("And the invoice?")).await;
+    let claim = returned(&mut desk).await;
+    soon("end", desk.end(&claim.claim)).await;
+    assert_eq!(responses(), json!([2, 0, 0]));
+    assert_eq!(fields(&get(base, &format!("reports/agents?{ALWAYS}"))["total"], ["answered", "dialled"]), json!([3, 0]));
     server.drain().await.expect("drained");
 }

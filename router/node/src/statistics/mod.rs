@@ -33,7 +33,7 @@ use tidegate_model::name::ReasonName;
 use tidegate_model::output::{Gravity, Item, Moved, Output};
 use tidegate_model::policy::Desk;
 use tidegate_model::port::BoxFuture;
-use tidegate_model::record::ContactRecord;
+use tidegate_model::record::{ContactRecord, Exit};
 use tidegate_model::time::Timestamp;
 use tokio::sync::mpsc;
 
@@ -92,13 +92,13 @@ impl Feed {
     pub(crate) fn outputs(&mut self, tenant: TenantId, outputs: &[Output]) {
         // Notices to seats carry no time. They get that of the next transcript item, so the outputs are read backwards.
         let (first, mut time) = (self.pending.len(), None);
-        for output in outputs.iter().rev() {
+        for (place, output) in outputs.iter().enumerate().rev() {
             if let Output::Transcript { at, .. } = output {
                 time = Some(*at);
             }
             self.pending.extend(Change::of(output).map(|change| Event::Recent(change, time)));
             self.pending.extend(match output {
-                Output::Contact(record) => Some(Event::Left(*record)),
+                Output::Contact(record) => Some(Event::Left(counted(record, &outputs[..place]))),
                 Output::PolicyActive { .. } | Output::Moved(Moved::Came) => Some(Event::Policy),
                 Output::Transcript { item: Item::Flagged { rule, gravity, .. }, at, .. } => {
                     Some(Event::Flagged(*rule, *gravity, *at))
@@ -117,6 +117,18 @@ impl Feed {
             self.inner.missed.fetch_add(events, Ordering::Relaxed);
         }
     }
+}
+
+/// A customer who falls silent with an agent counts like one who leaves. The contact's last item names that agent.
+fn counted(record: &ContactRecord, before: &[Output]) -> ContactRecord {
+    let agent = |output: &Output| match *output {
+        Output::Transcript { conversation, seat, item: Item::Ended { .. }, .. } if conversation == record.conversation => {
+            Some(seat)
+        }
+        _ => None,
+    };
+    let fell_silent = record.exit == Exit::TimedOut && before.iter().rev().find_map(agent).is_some_and(|seat| !seat.is_none());
+    ContactRecord { exit: if fell_silent { Exit::CustomerLeft } else { record.exit }, ..*record }
 }
 
 #[doc(hidden)]

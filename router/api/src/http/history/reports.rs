@@ -57,7 +57,7 @@ const OF_CONTACTS: [Column; 10] = [
 ];
 
 const OF_OFFERS: [Column; 4] = [
-    ("offered", "Offers made to the agent in the interval.", Count(|m| m.offers[0])),
+    ("offered", "Offers made to the agent in the interval. A call that they dial is no offer.", Count(|m| m.offers[0])),
     ("answered", "Offers accepted.", Count(|m| m.offers[1])),
     ("declined", "Offers declined.", Count(|m| m.offers[2])),
     ("missed", "Offers that expired.", Count(|m| m.offers[3])),
@@ -66,7 +66,7 @@ const OF_OFFERS: [Column; 4] = [
 const OF_HANDLING: [Column; 7] = [
     (
         "handled",
-        "Contacts that human agents have finished, without outbound ones; for an agent, accepted offers that are finished.",
+        "Contacts that human agents have finished; for an agent, accepted offers that are finished. Outbound ones are left out.",
         Count(|m| m.handled),
     ),
     ("aht_s", "Mean talk and wrap-up time of the handled, in seconds.", Number(|m| mean_s(m.talk.0 + m.wrap_up.0, m.handled))),
@@ -98,17 +98,25 @@ const OF_OUTCOMES: [Column; 6] = [
     ),
 ];
 
-const OF_DIRECTIONS: [Column; 9] = [
+const OF_DIRECTIONS: [Column; 4] = [
     ("missed", "Offered contacts whose customer wrote and got no reply from their agent.", Count(|m| m.missed)),
     ("abandoned_in_menu", "Calls abandoned in a keypad menu. They count towards no rate.", Count(|m| m.abandoned_in_menu)),
     ("internal", "Contacts that a bounce, a third party or a reopening began. They are not offered.", Count(|m| m.internal)),
     ("outbound", "Contacts that agents began. They are not offered.", Count(|m| m.outbound)),
+];
+
+const OF_OUTBOUND: [Column; 6] = [
+    (
+        "outbound_handled",
+        "Finished outbound contacts, or an agent's parts in them, without calls that reached nobody.",
+        Count(|m| m.outbound_handled),
+    ),
     (
         "outbound_aht_s",
         "Their mean talk and wrap-up time, in seconds.",
         Number(|m| mean_s(m.outbound_handle_time.0, m.outbound_handled)),
     ),
-    ("dialled", "Outbound calls, without cancelled ones.", Count(|m| m.dialled)),
+    ("dialled", "Ended outbound calls, without cancelled ones.", Count(|m| m.dialled)),
     ("connected", "Of those, the ones that the customer answered.", Count(|m| m.connected)),
     ("connect_rate", "`connected` / `dialled`.", Number(|m| ratio(m.connected, m.dialled))),
     (
@@ -140,9 +148,9 @@ const DISPOSITIONS: [Column; 1] = [(
 
 fn columns(subject: Subject) -> Vec<Column> {
     match subject {
-        Subject::Agents => [&OF_OFFERS[..], &OF_HANDLING, &OF_STATES, &DISPOSITIONS].concat(),
+        Subject::Agents => [&OF_OFFERS[..], &OF_HANDLING, &OF_STATES, &DISPOSITIONS, &OF_OUTBOUND].concat(),
         Subject::Queues | Subject::Channels => {
-            [&OF_CONTACTS[..], &OF_HANDLING, &OF_OUTCOMES, &OF_DIRECTIONS, &DISPOSITIONS].concat()
+            [&OF_CONTACTS[..], &OF_HANDLING, &OF_OUTCOMES, &OF_DIRECTIONS, &OF_OUTBOUND, &DISPOSITIONS].concat()
         }
     }
 }

@@ -89,7 +89,9 @@ fn export_columns(hours: &Arc<OpeningHours>, with_tags: bool) -> Columns<Story> 
     let columns = with_duration(columns, hours, first, |s| Some(vec![s.timeline.first_response.clone()?]));
     let resolution = ("resolution", "For the first contact of a resolved matter: from its request to the last end");
     let columns = with_duration(columns, hours, resolution, |s| Some(vec![s.resolution.as_ref()?.period.clone()]));
-    with_duration(columns, hours, ("pending", "Its finished pending time"), |s| Some(s.timeline.pending.clone()))
+    let pending = ("pending", "The pending time within that resolution time, over all of the matter's contacts");
+    let columns = with_duration(columns, hours, pending, |s| Some(s.resolution.as_ref()?.pending.clone()));
+    with_duration(columns, hours, ("own_pending", "This contact's finished pending time"), |s| Some(s.timeline.pending.clone()))
 }
 
 fn overdue_columns(hours: &Arc<OpeningHours>, now: Timestamp) -> Columns<Story> {
@@ -99,16 +101,16 @@ fn overdue_columns(hours: &Arc<OpeningHours>, now: Timestamp) -> Columns<Story> 
             Some(if s.timeline.is_pending { "snoozed" } else { unsnoozed }.into())
         })
         .text("awaits", "`first_response` or `next_response`.", |s, _| {
-            Some(if s.timeline.lacks_first_response { "first_response" } else { "next_response" }.into())
+            Some(if s.timeline.awaits_first_response() { "first_response" } else { "next_response" }.into())
         })
-        .text("unanswered_since", "Its request, or its oldest unanswered message.", |s, r| {
-            Some(r.text(s.timeline.unanswered_since?))
+        .text("unanswered_since", "Its request, its oldest unanswered message, or its return to a queue.", |s, r| {
+            Some(r.text(s.timeline.waits_since()?))
         });
     with_duration(columns, hours, ("unanswered", "The time since then"), move |s| Some(Vec::from_iter(owed(s, now))))
 }
 
 fn owed(story: &Story, now: Timestamp) -> Option<Range<Timestamp>> {
-    story.timeline.unanswered_since.map(|since| since..now)
+    story.timeline.waits_since().map(|since| since..now)
 }
 
 fn schema(columns: &Columns<Story>) -> RefOr<Schema> {
@@ -172,7 +174,7 @@ async fn overdue(Path(tenant): Path<String>, asked: Asked) -> Result<Response, P
                 late.push(story);
             }
         })?;
-        late.sort_by_key(|story| (story.timeline.unanswered_since, story.contact.id));
+        late.sort_by_key(|story| (story.timeline.waits_since(), story.contact.id));
         let columns = overdue_columns(&hours, now);
         let rows: Vec<_> = late.iter().take(OVERDUE_MAX).map(|story| columns.row(story, &request)).collect();
         Ok(respond(&request, "overdue", &columns, &rows, late.len()))

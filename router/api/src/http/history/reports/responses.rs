@@ -26,7 +26,7 @@ const MEASURES: [Measure; 6] = [
 fn columns(by_tag: bool) -> Columns<ResponseMetrics> {
     let mut columns = Columns::<ResponseMetrics>::new()
         .count("contacts", "Contacts that began in the interval, open ones included, without tickets.", |m| m.contacts)
-        .count("unanswered", "Contacts that ended without a first response.", |m| m.unanswered)
+        .count("unanswered", "Contacts that ended without a first response, follow-ups included.", |m| m.unanswered)
         .count("awaiting", "Open contacts that wait for their first response.", |m| m.awaiting)
         .count("next_unanswered", "Contacts in which a later message has had no reply.", |m| m.next_unanswered)
         .count("reopened", "Resolved matters that took more than one contact.", |m| m.reopened);
