@@ -166,6 +166,7 @@ mod kind {
     pub const NOT_CONNECTED: u8 = 100;
     pub const AWAY: u8 = 101;
     pub const UNANSWERED: u8 = 102;
+    pub const MERGE: u8 = 103;
 }
 
 /// How an entry ranks in the proposer: agents' acts before customers', before effects and receipts.
@@ -534,7 +535,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
     let argument = r.u64()?;
     let input = match kind {
         kind::BEGIN..=kind::FLAG | kind::CALL..=kind::TASK => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
-        kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL | kind::FORWARD_MAIL..=kind::UNANSWERED => {
+        kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL | kind::FORWARD_MAIL..=kind::MERGE => {
             Input::Seat(seat::decode(&mut r, kind, key, id, argument)?)
         }
         kind::EFFECTS => Input::Effects(EffectResults { packed: r.rest() }),

@@ -454,6 +454,8 @@ pub enum Closing {
     /// The customer fell silent, and none of the agent's messages was an answer. The contact is missed if the customer wrote, and
     /// otherwise timed out.
     Unanswered,
+    /// It is cancelled as `merged`. An answer that it owes is owed by the contact of this other claim of the same agent.
+    MergedInto(ClaimId),
 }
 
 /// Target of a transfer.

@@ -109,6 +109,8 @@ impl Tenant {
     pub(super) fn commit_access(&mut self, id: SeatId, change: AccessChange) {
         let Some(slot) = self.seat_slot(id) else { return };
         let mut access = self.seat_access(id);
+        let left_behind =
+            if matches!(change, AccessChange::Disable | AccessChange::Remove) { self.assignments.open_of(id) } else { Vec::new() };
         match change {
             AccessChange::Enable if access.disabled => access.disabled = false,
             AccessChange::Disable if !access.disabled => {
@@ -133,6 +135,7 @@ impl Tenant {
         self.dirty_seats.mark(slot);
         self.access.0.insert(id, access);
         self.review_assignments(id);
+        left_behind.into_iter().for_each(|slot| self.end_snooze_if_owed(slot));
     }
 }
 

@@ -144,6 +144,8 @@ impl Tenant {
     #[inline]
     pub(super) fn assign_on_accept(&mut self, slot: u32, seat: SeatId) {
         if self.is_keepable(slot) {
+            // An assignee keeps the promise of a later reply.
+            self.beside.callbacks.remove(&slot);
             self.assign(slot, seat);
         } else {
             self.unassign(slot);
@@ -194,6 +196,7 @@ impl Tenant {
             return ContactId::NONE;
         };
         let seat = self.conversations.get(slot).map_or(SeatId::NONE, |c| c.seat);
+        self.set_needs_agent(slot, false);
         self.make_pending(slot, seat, until);
         self.release(engagement);
         contact
@@ -220,7 +223,7 @@ impl Tenant {
             self.engagements.get(engagement).filter(|_| self.guest_role(engagement).is_none()).map_or(NOWHERE, |e| e.conversation);
         let can = self.is_keepable(slot)
             && self.has_pending_room()
-            && self.conversations.get(slot).is_some_and(|c| c.dialogue.is_answered);
+            && self.conversations.get(slot).is_some_and(|c| c.dialogue.waits_for_customer());
         if can {
             self.snooze(engagement, None);
         }
@@ -232,7 +235,7 @@ impl Tenant {
         let slot =
             self.engagements.get(engagement).filter(|_| self.guest_role(engagement).is_none()).map_or(NOWHERE, |e| e.conversation);
         let Some(c) = self.conversations.get(slot).filter(|_| self.is_keepable(slot)) else { return false };
-        if c.dialogue.is_answered {
+        if c.dialogue.waits_for_customer() {
             return self.try_pending(engagement);
         }
         self.assign(slot, c.seat);
@@ -279,11 +282,21 @@ impl Tenant {
         }
     }
 
+    /// Its assignee has left, so a snooze would keep an unanswered customer out of everybody's sight.
+    pub(super) fn end_snooze_if_owed(&mut self, slot: u32) {
+        if self.conversations.get(slot).is_some_and(|c| !c.dialogue.is_answered) {
+            self.wake_if_pending(slot, Wake::Snooze);
+        }
+    }
+
     fn wake(&mut self, slot: u32, why: Wake) {
         let (Some(c), Some(of)) = (self.conversations.get_mut(slot), self.assignments.all.get(&slot)) else { return };
         let since = if c.dialogue.is_answered { self.at } else { of.unanswered_since };
         let (seat, queue) = (of.seat, c.queue);
         (c.requested_at, c.dialogue.has_woken) = (since, true);
+        if why == Wake::Snooze {
+            self.set_needs_agent(slot, true);
+        }
         self.item(slot, Item::Woken { why, since });
         self.reserve_for_assignee(slot, queue);
         if self.market.tickets_free() == 0 {
@@ -404,7 +417,11 @@ impl Tenant {
         let id = self.seats.get(seat).map_or(SeatId::NONE, |seat| seat.id);
         let slot = match take {
             Take::Reopen { conversation, asked } => {
+                let before = self.assignments.all.get(&conversation).map(|of| of.unanswered_since);
                 self.begin_for(conversation, Start::Reopened, id, &asked);
+                if let Some((of, since)) = self.assignments.all.get_mut(&conversation).zip(before) {
+                    of.unanswered_since = since;
+                }
                 conversation
             }
             Take::Resume { conversation } => {

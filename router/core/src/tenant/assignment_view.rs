@@ -108,7 +108,7 @@ impl ContactStatus {
         self.is_answer_owed
     }
 
-    /// Since when the answer is owed; known only for a contact that has had an assignee.
+    /// Since when the answer is owed; known for a first message, and for a contact that has had an assignee.
     pub const fn unanswered_since(&self) -> Option<Timestamp> {
         self.unanswered_since
     }
@@ -199,7 +199,11 @@ impl Tenant {
             assignee,
             until,
             is_answer_owed: !c.dialogue.is_answered,
-            unanswered_since: of.filter(|_| !c.dialogue.is_answered).map(|of| of.unanswered_since),
+            unanswered_since: match of {
+                _ if c.dialogue.is_answered => None,
+                Some(of) => Some(of.unanswered_since),
+                None => Some(c.requested_at).filter(|at| *at != Timestamp::NEVER && c.dialogue.awaits_first_reply()),
+            },
             last_event_at: c.last_event_at,
             can_snooze: self.is_keepable(slot),
         })

@@ -50,7 +50,9 @@ impl Change {
 impl Tenant {
     /// Whether the conversation is a call in progress or a callback.
     pub(super) fn is_call(&self, slot: u32) -> bool {
-        self.is_called_back(slot) || self.conversations.get(slot).is_some_and(|c| self.calls.has(c.id))
+        self.conversations
+            .get(slot)
+            .is_some_and(|c| self.calls.has(c.id) || (self.is_called_back(slot) && !c.dialogue.is_written()))
     }
 
     /// Whether a person has a call, from its offer until its wrap-up. They are offered nothing else meanwhile. O(their claims).

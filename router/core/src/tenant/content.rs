@@ -223,6 +223,11 @@ pub(super) fn command_content(act: &SeatAct<'_>) -> u32 {
             chain.word(31);
             chain.word(claim.0);
         }
+        SeatAct::Close { claim, exit: Closing::MergedInto(into) } => {
+            chain.word(32);
+            chain.word(claim.0);
+            chain.word(into.0);
+        }
         SeatAct::Away { is_away } => chain.word(29 + u64::from(is_away)),
         _ => chain.word(11),
     }

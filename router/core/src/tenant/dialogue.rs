@@ -4,18 +4,20 @@
 
 use super::Tenant;
 use super::inbound::Asked;
-use super::state::{Conversation, Owner};
+use super::state::{Conversation, NOWHERE, Owner};
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_model::input::{Closing, ContactRequest, FirstOwner};
 use tidegate_model::internal::since;
-use tidegate_model::output::{Chain, Progress, Refusal, Wake};
+use tidegate_model::output::{Chain, Item, Progress, Refusal, Wake};
 use tidegate_model::provider::Undelivered;
 use tidegate_model::record::{Direction, Exit};
-use tidegate_model::{ContactId, ReasonName, SeatId};
+use tidegate_model::{ContactId, ReasonName, SeatId, Timestamp};
 
 /// An outbound call that ends without a reason from its channel was given up while it rang.
 const NO_ANSWER: ReasonName = ReasonName::of("no_answer");
+const NO_REPLY_NEEDED: ReasonName = ReasonName::of("no_reply_needed");
+const MERGED: ReasonName = ReasonName::of("merged");
 
 /// What is known of a conversation's open contact, or else of its last one. The default is that of a contact from before version 10.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -33,6 +35,8 @@ pub(crate) struct Dialogue {
     /// Whether the customer is owed nothing.
     pub(super) is_answered: bool,
     pub(super) has_woken: bool,
+    /// Whether an agent has yet to act on the end of a snooze, a third party's e-mail or a transfer.
+    needs_agent: bool,
 }
 
 /// How a contact begins.
@@ -50,10 +54,27 @@ impl Dialogue {
     pub(super) fn fold(&self, chain: &mut Chain) {
         if *self != Self::default() {
             let flags = [self.began_as_call, self.is_follow_up, self.has_written, self.is_answered, self.has_woken];
-            let flags = flags.into_iter().fold(self.direction as u64, |bits, flag| bits << 1 | u64::from(flag));
+            let flags = flags
+                .into_iter()
+                .fold(u64::from(self.needs_agent) << 3 | self.direction as u64, |bits, flag| bits << 1 | u64::from(flag));
             chain.word(self.contact.0);
             chain.word(u64::from(self.last_reply) << 32 | u64::from(self.replies) << 16 | flags);
         }
+    }
+
+    /// Whether only the customer can move the contact on.
+    pub(super) const fn waits_for_customer(&self) -> bool {
+        self.is_answered && !self.needs_agent
+    }
+
+    /// Whether the customer came in writing, so that a callback is a written reply and no call.
+    pub(super) const fn is_written(&self) -> bool {
+        self.has_written && !self.began_as_call
+    }
+
+    /// Whether the customer has written and had no reply at all.
+    pub(super) const fn awaits_first_reply(&self) -> bool {
+        self.has_written && self.replies == 0
     }
 
     /// What an exit really was. `owner` has the contact as it ends.
@@ -92,7 +113,8 @@ impl Tenant {
             Start::ThirdParty => Dialogue { direction: Direction::Internal, is_answered: true, ..new },
             // Reopening answers nobody.
             Start::Reopened => {
-                Dialogue { contact: c.contact, direction: Direction::Internal, began_as_call: is_call, has_woken: false, ..before }
+                let (contact, direction) = (c.contact, Direction::Internal);
+                Dialogue { contact, direction, began_as_call: is_call, has_woken: false, needs_agent: false, ..before }
             }
         };
         let direction = c.dialogue.direction;
@@ -115,6 +137,13 @@ impl Tenant {
         dialogue.has_written = !dialogue.contact.is_none();
         self.owe_answer(slot);
         self.wake_if_pending(slot, Wake::Reply);
+    }
+
+    /// While an agent is needed, neither silence nor a sign-out makes the contact pending or closes it.
+    pub(super) fn set_needs_agent(&mut self, slot: u32, needs_agent: bool) {
+        if let Some(dialogue) = self.dialogue(slot) {
+            dialogue.needs_agent = needs_agent;
+        }
     }
 
     fn owe_answer(&mut self, slot: u32) {
@@ -187,6 +216,45 @@ impl Tenant {
             Closing::Unanswered => Ok(if c.dialogue.has_written { Exit::Missed } else { Exit::TimedOut }),
             _ => Err(Refusal::Unfit),
         }
+    }
+
+    /// Ends a claim's contact by the agent's choice. A last "thanks" that needs no reply does not cancel the service before it.
+    pub(super) fn close(&mut self, engagement: u32, exit: Exit) -> ContactId {
+        let slot = self.engagements.get(engagement).map_or(NOWHERE, |e| e.conversation);
+        if exit == Exit::Cancelled(NO_REPLY_NEEDED) && self.conversations.get(slot).is_some_and(|c| c.dialogue.replies > 0) {
+            self.report(slot, Progress::NoReplyNeeded);
+            return self.end(engagement, Exit::Served);
+        }
+        self.end(engagement, exit)
+    }
+
+    /// Since when a contact in service owes an answer. Without an assignee, the time of a later message is not kept.
+    fn owed_since(&self, slot: u32) -> Option<Timestamp> {
+        let c = self.conversations.get(slot).filter(|c| !c.dialogue.is_answered)?;
+        let estimate = if c.dialogue.replies == 0 { c.requested_at } else { c.last_event_at };
+        Some(self.assignments.all.get(&slot).map_or(estimate, |of| of.unanswered_since).min(self.at))
+    }
+
+    /// Cancels the contact of one claim. That of the other takes over the answer that it owes.
+    pub(super) fn merge(&mut self, engagement: u32, into: u32) -> ContactId {
+        let [from, slot] = [engagement, into].map(|own| self.engagements.get(own).map_or(NOWHERE, |e| e.conversation));
+        let (unanswered_since, own) = (self.owed_since(from), self.owed_since(slot));
+        self.item(slot, Item::Merged { unanswered_since });
+        if let Some(c) = self.conversations.get_mut(slot) {
+            c.last_event_at = self.at;
+        }
+        if let Some(since) = unanswered_since {
+            self.customer_wrote(slot);
+            if let Some(of) = self.assignments.all.get_mut(&slot) {
+                of.unanswered_since = own.map_or(since, |own| own.min(since));
+            }
+        }
+        self.dirty_conversations.mark(slot);
+        self.rearm(slot);
+        if unanswered_since.is_some() {
+            self.customer_speaks(slot);
+        }
+        self.end(engagement, Exit::Cancelled(MERGED))
     }
 
     /// The exit of a contact that is about to end by `exit`, given who has spoken in it.

@@ -70,7 +70,10 @@ impl Tenant {
         match origin {
             Origin::Person | Origin::Program => self.customer_wrote(slot),
             Origin::Agent => self.customer_answered(slot, n),
-            Origin::ThirdParty => self.wake_if_pending(slot, Wake::ThirdParty),
+            Origin::ThirdParty => {
+                self.set_needs_agent(slot, true);
+                self.wake_if_pending(slot, Wake::ThirdParty);
+            }
             Origin::Bounce => self.reply_bounced(slot),
             _ => {}
         }

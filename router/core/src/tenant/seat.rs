@@ -63,6 +63,7 @@ enum Act {
     Take(Take),
     Reassign { conversation: u32, to: SeatId },
     Close { engagement: u32, exit: Exit },
+    Merge { engagement: u32, into: u32 },
     Away(bool),
 }
 
@@ -193,6 +194,9 @@ impl Tenant {
                 Act::Snooze { engagement, until }
             }
             SeatAct::Take { conversation, contact } => Act::Take(self.plan_take(slot, conversation, contact)?),
+            SeatAct::Close { claim, exit: tidegate_model::input::Closing::MergedInto(into) } if into != claim => {
+                Act::Merge { engagement: self.own(slot, claim)?, into: self.own(slot, into)? }
+            }
             SeatAct::Close { claim, exit } => {
                 let engagement = self.own(slot, claim)?;
                 Act::Close { engagement, exit: self.plan_closing(engagement, exit)? }
@@ -316,7 +320,8 @@ impl Tenant {
             Act::Snooze { engagement, until } => contact = self.snooze(engagement, until),
             Act::Take(take) => contact = self.commit_take(slot, take),
             Act::Reassign { conversation, to } => contact = self.reassign(conversation, to),
-            Act::Close { engagement, exit } => contact = self.end(engagement, exit),
+            Act::Close { engagement, exit } => contact = self.close(engagement, exit),
+            Act::Merge { engagement, into } => contact = self.merge(engagement, into),
             Act::Away(is_away) => self.set_away(slot, is_away),
         }
         let outcome = Outcome::Done { contact, n };
@@ -471,6 +476,9 @@ impl Tenant {
         self.notify(seat_id, SeatNotice::Assigned { claim: id.claim(), contact, conversation: conversation_id });
         self.item(conversation, Item::Assigned { seat: seat_id });
         self.assign_on_accept(conversation, seat_id);
+        if self.is_keepable(conversation) && self.conversations.get(conversation).is_some_and(|c| c.dialogue.waits_for_customer()) {
+            self.expect_customer(slot);
+        }
         // A call that an agent dials has yet to be answered.
         if direction != Direction::Outbound && self.is_call(conversation) {
             self.customer_answered(conversation, 0);
@@ -558,6 +566,7 @@ impl Tenant {
             }
         }
         self.rearm(conversation);
+        self.set_needs_agent(conversation, false);
         if !matches!(content, Content::Forward) {
             self.customer_answered(conversation, if is_ai { 0 } else { n });
             self.expect_customer(slot);
@@ -574,7 +583,7 @@ impl Tenant {
         (contact, self.conversations.get(conversation).map_or(0, |c| c.n))
     }
 
-    fn end(&mut self, slot: u32, exit: Exit) -> ContactId {
+    pub(super) fn end(&mut self, slot: u32, exit: Exit) -> ContactId {
         let Some(engagement) = self.engagements.get(slot) else { return ContactId::NONE };
         let (contact, conversation) = (engagement.contact, engagement.conversation);
         self.exit(conversation, exit);
@@ -631,6 +640,7 @@ impl Tenant {
         }
         self.item(conversation, Item::Transferred);
         self.unassign(conversation);
+        self.set_needs_agent(conversation, true);
         if why.is_some() || from.is_some_and(|from| self.is_ai(from)) {
             self.forget_replies(conversation);
         }

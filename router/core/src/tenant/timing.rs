@@ -69,7 +69,9 @@ impl Tenant {
             Owner::Pending if self.wakes_at(slot).is_some() => Change::SnoozeOver { conversation },
             Owner::Pending => Change::CloseByTimer { conversation },
             // In an asynchronous queue, silence never ends a contact that is owed an answer.
-            Owner::Seat if idle && self.is_keepable(slot) && c.dialogue.is_answered => Change::CloseByTimer { conversation },
+            Owner::Seat if idle && self.is_keepable(slot) && c.dialogue.waits_for_customer() => {
+                Change::CloseByTimer { conversation }
+            }
             Owner::Seat if idle && self.is_keepable(slot) => Change::Requeue { engagement: c.engagement },
             Owner::Bot if idle => Change::Exit { conversation, exit: Exit::TimedOut },
             Owner::Manual if idle => Change::Exit { conversation, exit: Exit::Failed },

@@ -7,12 +7,12 @@ use tidegate_core::Tenant;
 use tidegate_core::policy::WholePolicy;
 use tidegate_core::tenant::AccessChange;
 use tidegate_core::tenant::ContactState::{Active, Pending, Reserved, Snoozed, Waiting};
-use tidegate_model::input::{Admin, Input, SeatAct, TransferTo};
+use tidegate_model::input::{Admin, Closing, InboundAct, Input, SeatAct, TransferTo};
 use tidegate_model::limits::Limits;
 use tidegate_model::mail::Origin;
 use tidegate_model::output::{Item, LimitKind, Progress, Refusal, Wake};
 use tidegate_model::record::{Direction, Exit};
-use tidegate_model::{ContactId, ConversationId, Millis, QueueName, SeatId};
+use tidegate_model::{ContactId, ConversationId, Millis, QueueName, ReasonName, SeatId};
 
 const FIRST: ConversationId = ConversationId(1);
 
@@ -116,6 +116,100 @@ fn nobody_waits_for_an_assignee_who_is_away_disabled_or_replaced() {
         floor.write(1);
         assert_eq!(floor.open_offers(2).len(), 1);
     }
+}
+
+#[test]
+fn a_reminder_a_third_party_or_a_transfer_is_not_lost_to_silence_or_a_sign_out() {
+    let causes: [fn(&mut Floor); 3] = [
+        |floor| {
+            floor.seat(1, SeatAct::Snooze { claim: floor.claim(1), until: Some(floor.now() + Millis(1_000)) });
+            floor.pass(1_000);
+        },
+        |floor| _ = floor.mail(1, Origin::ThirdParty, 0),
+        |floor| {
+            floor.seat(1, SeatAct::Transfer { claim: floor.claim(1), to: TransferTo::Queue(QueueName::of("second")) });
+            floor.pass(HOUR);
+            floor.come_back(1);
+            floor.accept(1);
+        },
+    ];
+    for cause in causes {
+        let policy = format!("{POLICY}quiet_after = '1min'\n[[queue]]\nname = 'second'\nasync = true\noffer_timeout = '2h'\n");
+        let mut floor = Floor::help_desk(&policy, 1);
+        floor.mail(1, Origin::Person, 0);
+        let claim = floor.accept(1);
+        floor.reply(1, claim);
+        cause(&mut floor);
+        floor.pass(2 * MINUTE);
+        assert_eq!(floor.state(1), (Active, 1));
+        floor.restart();
+        floor.seat(1, SeatAct::SignOut);
+        assert_eq!(floor.state(1), (Reserved, 1));
+        floor.come_back(1);
+        floor.reply(1, floor.claim(1));
+        floor.seat(1, SeatAct::SignOut);
+        assert_eq!(floor.state(1), (Pending, 1));
+    }
+}
+
+#[test]
+fn a_resumed_conversation_falls_quiet_again() {
+    let mut floor = Floor::help_desk(&format!("{POLICY}quiet_after = '1min'"), 1);
+    let contact = floor.pending_for(1, 1);
+    floor.seat(1, SeatAct::Take { conversation: FIRST, contact });
+    assert_eq!(floor.state(1), (Active, 1));
+    floor.pass(MINUTE);
+    assert_eq!(floor.state(1), (Pending, 1));
+}
+
+#[test]
+fn undoing_an_end_keeps_the_time_since_which_an_answer_is_owed() {
+    let mut floor = Floor::help_desk(POLICY, 1);
+    let (since, contact) = (floor.now(), floor.write(1));
+    let owed = |floor: &Floor| floor.tenant.contact_status(FIRST).and_then(|status| status.unanswered_since());
+    assert_eq!(owed(&floor), Some(since));
+    let claim = floor.accept(1);
+    floor.pass(MINUTE);
+    floor.seat(1, SeatAct::End { claim });
+    floor.seat(1, SeatAct::Take { conversation: FIRST, contact });
+    assert_eq!(owed(&floor), Some(since));
+}
+
+#[test]
+fn a_chat_that_asked_for_a_later_reply_is_no_call() {
+    let mut floor = Floor::help_desk(POLICY, 1);
+    floor.agent(1, &[], 2);
+    floor.write(1);
+    floor.customer(crate::scenario::WEB, 1, InboundAct::CallBack { after: Millis(0) });
+    let claim = floor.accept(1);
+    assert_eq!(floor.state(1), (Active, 1));
+    floor.write(2);
+    assert_eq!(floor.open_offers(1).len(), 1);
+    floor.seat(1, SeatAct::End { claim });
+    assert_eq!(floor.ended(), [Exit::Missed]);
+}
+
+#[test]
+fn thanks_that_need_no_reply_do_not_cancel_the_service() {
+    let mut floor = Floor::help_desk(POLICY, 1);
+    floor.pending_for(1, 1);
+    floor.write(1);
+    let exit = Closing::Cancelled(ReasonName::of("no_reply_needed"));
+    floor.seat(1, SeatAct::Close { claim: floor.claim(1), exit });
+    assert_eq!((floor.ended(), floor.progress()), (vec![Exit::Served], vec![Progress::NoReplyNeeded]));
+}
+
+#[test]
+fn a_leavers_snooze_ends_if_the_customer_is_owed_an_answer() {
+    let mut floor = Floor::help_desk(POLICY, 1);
+    floor.pending_for(1, 1);
+    floor.write(2);
+    let claim = floor.accept(1);
+    floor.seat(1, SeatAct::Snooze { claim, until: Some(floor.now() + Millis(DAY)) });
+    floor.seat(1, SeatAct::SignOut);
+    assert_eq!(floor.state(2), (Snoozed, 1));
+    floor.change_access(1, AccessChange::Disable);
+    assert_eq!([floor.state(1).0, floor.state(2).0], [Pending, Waiting]);
 }
 
 #[test]

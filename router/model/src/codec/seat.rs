@@ -43,6 +43,7 @@ pub(super) fn encode(w: &mut Writer<'_>, tenant: TenantId, s: &SeatInput<'_>) {
         SeatAct::Close { claim, exit: Closing::Cancelled(_) } => (kind::CANCEL, claim.0),
         SeatAct::Close { claim, exit: Closing::NotConnected(_) } => (kind::NOT_CONNECTED, claim.0),
         SeatAct::Close { claim, exit: Closing::Unanswered } => (kind::UNANSWERED, claim.0),
+        SeatAct::Close { claim, exit: Closing::MergedInto(_) } => (kind::MERGE, claim.0),
         SeatAct::Away { is_away } => (kind::AWAY, is_away.into()),
     };
     w.head(tenant, kind, 0, u128::from(s.seat.0), s.command.0, argument);
@@ -63,6 +64,7 @@ pub(super) fn encode(w: &mut Writer<'_>, tenant: TenantId, s: &SeatInput<'_>) {
         SeatAct::SendMail { mail, .. } | SeatAct::ForwardMail { mail, .. } => mail.encode(w.out),
         SeatAct::Snooze { until, .. } => w.u64(until.unwrap_or(Timestamp::NEVER).0),
         SeatAct::Close { exit: Closing::Cancelled(reason) | Closing::NotConnected(reason), .. } => w.u64(reason.0),
+        SeatAct::Close { exit: Closing::MergedInto(into), .. } => w.u64(into.0),
         SeatAct::HandOver { queue, why, .. } => {
             w.u64(queue.0);
             w.out.push(*why as u8);
@@ -124,6 +126,7 @@ pub(super) fn decode<'a>(r: &mut Reader<'a>, kind: u8, key: u128, id: u128, argu
         kind::CANCEL => SeatAct::Close { claim, exit: Closing::Cancelled(ReasonName(r.u64()?)) },
         kind::NOT_CONNECTED => SeatAct::Close { claim, exit: Closing::NotConnected(ReasonName(r.u64()?)) },
         kind::UNANSWERED => SeatAct::Close { claim, exit: Closing::Unanswered },
+        kind::MERGE => SeatAct::Close { claim, exit: Closing::MergedInto(ClaimId(r.u64()?)) },
         kind::AWAY if argument > 1 => return Err(CodecError::Field { offset: 56 }),
         kind::AWAY => SeatAct::Away { is_away: argument == 1 },
         kind::TIME_OUT => SeatAct::TimeOut { claim },

@@ -231,6 +231,11 @@ pub enum Item {
         /// The agent who sent it.
         seat: SeatId,
     },
+    /// Another conversation was merged into this one: for agents alone.
+    Merged {
+        /// Since when its customer has waited for an answer, which this contact now owes.
+        unanswered_since: Option<Timestamp>,
+    },
 }
 
 impl Item {
@@ -340,6 +345,10 @@ impl Item {
             Self::Woken { why, since } => {
                 chain.word(45 | (why as u64) << 8);
                 chain.word(since.0);
+            }
+            Self::Merged { unanswered_since } => {
+                chain.word(48);
+                chain.word(unanswered_since.unwrap_or(Timestamp::NEVER).0);
             }
             Self::FromThirdParty => chain.word(46),
             Self::ToThirdParty { seat } => {

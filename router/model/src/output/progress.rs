@@ -75,6 +75,8 @@ pub enum Progress {
     },
     /// The customer was answered and wrote no more, so it is about to end as served. From version 10 of the deciding code.
     ClosedByTimer,
+    /// The agent says that the customer's last messages need no reply, so it is about to end as served. From version 10.
+    NoReplyNeeded,
 }
 
 impl Progress {
@@ -88,6 +90,7 @@ impl Progress {
             Self::OfferTaken { seat, offer } => [6, seat.0, offer.0, 0],
             Self::Opened { direction, reopens, is_call } => [7, direction as u64, reopens.0, is_call.into()],
             Self::ClosedByTimer => [8, 0, 0, 0],
+            Self::NoReplyNeeded => [9, 0, 0, 0],
         };
         words.into_iter().for_each(|word| chain.word(word));
         if let Self::Updated { skills, .. } = self {
