@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tidegate_model::name::symbol;
 use tidegate_model::output::{Outcome, Refusal};
-use tidegate_model::{SeatId, TenantId};
+use tidegate_model::{ReasonName, SeatId, TenantId};
 
 /// Names that the table holds at most, beside those that it was made with.
 pub const NAMES_MAX: usize = 4_096;
@@ -82,7 +82,11 @@ impl NameTable {
 
     /// The name of the rule that refused, if one did.
     pub(crate) fn rule_of(&self, outcome: Outcome) -> Option<Arc<str>> {
-        if let Outcome::Refused(Refusal::Rule(reason)) = outcome { self.text(reason.0) } else { None }
+        match outcome {
+            Outcome::Refused(Refusal::Rule(reason)) if reason == ReasonName::of("blocked") => Some(Arc::from("blocked")),
+            Outcome::Refused(Refusal::Rule(reason)) => self.text(reason.0),
+            _ => None,
+        }
     }
 
     /// A seat is an AI agent's.

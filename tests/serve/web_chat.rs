@@ -39,6 +39,9 @@ async fn page(node: &Node, session: &Value) -> WebClient {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_visitor_who_signs_in_keeps_the_chat_and_nobody_else_gets_it() {
     let site = site();
+    let config =
+        std::fs::read_to_string(site.path("tidegate.toml")).expect("read") + &crate::voice::line("click_to_call = ['shop']", "");
+    std::fs::write(site.path("tidegate.toml"), config).expect("written");
     let node = site.start();
     let (before, mut lin) = (anonymous(&node, &Value::Null), node.desk("Lin").await);
     let (visitor, conversation, old_token) = (&before["visitor"], &before["conversation"], text(&before["token"]));
@@ -72,6 +75,8 @@ async fn a_visitor_who_signs_in_keeps_the_chat_and_nobody_else_gets_it() {
         .problem(401, "unauthorised");
     ask(&node, &old_token, "POST", "web/files?name=note.txt", json!("text")).problem(401, "unauthorised");
     ask(&node, &old_token, "GET", &format!("web/files/{}", "0".repeat(64)), Value::Null).problem(401, "unauthorised");
+    ask(&node, &old_token, "POST", "web/call", json!({ "sdp": "" })).problem(401, "unauthorised");
+    ask(&node, &old_token, "DELETE", "web/call", Value::Null).problem(401, "unauthorised");
 
     // All of it holds after a restart, and Anna needs nothing from the first browser.
     assert!(node.terminate().0.success());
@@ -91,6 +96,41 @@ async fn a_visitor_who_signs_in_keeps_the_chat_and_nobody_else_gets_it() {
     crate::serve::access::done(&node, Site::ADMIN, "POST", "customers/anna/erase", json!({})).await;
     let rows = get(&node, Site::ADMIN, &transcript).to_string();
     assert!(!rows.contains("my order") && !rows.contains("anna"), "{rows}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_verified_customer_reaches_all_their_conversations_and_nobody_elses() {
+    let site = site();
+    let node = site.start();
+    let (first, mut lin) = (signed_in(&node, "anna", &Value::Null), node.desk("Lin").await);
+    let mut first_page = page(&node, &first).await;
+    let claim = meet(&mut first_page, &mut lin).await;
+    let before = anonymous(&node, &Value::Null);
+    soon("a message", page(&node, &before).await.send_text("Another question")).await;
+    let second = signed_in(&node, "anna", &before["visitor"]);
+    assert_eq!([&second["conversation"], &second["others"][0]["conversation"]], [&before["conversation"], &first["conversation"]]);
+
+    let n = soon("a reply", lin.send_text(&claim.claim, "Refund approved")).await.n;
+    soon("the end", lin.end(&claim.claim)).await;
+    soon("the end", first_page.wait_ended()).await;
+    let others = |session: &Value| get(&node, &text(&session["token"]), "web/conversations")["others"].take();
+    let listed = others(&second);
+    assert_eq!(
+        json!([listed[0]["conversation"], listed[0]["reply_n"], listed[0]["open"]]),
+        json!([first["conversation"], n, false])
+    );
+    assert_eq!(others(&first)[0]["conversation"], second["conversation"]);
+    assert_eq!(others(&anonymous(&node, &Value::Null)), json!([]));
+
+    let body = |user: &str, wanted: &Value| json!({ "inbox": "shop", "identity": identity(user), "conversation": wanted });
+    for wanted in [&first["conversation"], &second["conversation"]] {
+        assert_eq!(ok(&node, "", "POST", "web/sessions", body("anna", wanted))["conversation"], *wanted);
+        let ben = ok(&node, "", "POST", "web/sessions", body("ben", wanted));
+        assert!(ben["conversation"] != *wanted && ben["others"].is_null(), "{ben}");
+    }
+    for wrong in [body("anna", &json!("7")), json!({ "inbox": "shop", "conversation": first["conversation"] })] {
+        ask(&node, "", "POST", "web/sessions", wrong).problem(422, "bad-field");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -198,7 +198,7 @@ struct Offer {
 }
 
 async fn start_web_call(State(exchange): Shared, request: Request) -> Answer {
-    let customer = exchange.host.customer(request.headers())?;
+    let customer = exchange.host.current_customer(request.headers()).await?;
     let (line, Offer { sdp }) = (line_of(&exchange, &customer).ok_or_else(unknown)?, body(request).await?);
     if exchange.holds((customer.tenant, customer.conversation)) {
         return Err(Problem::of("already-open", "this conversation has a call"));
@@ -211,7 +211,7 @@ async fn start_web_call(State(exchange): Shared, request: Request) -> Answer {
 }
 
 async fn end_web_call(State(exchange): Shared, headers: HeaderMap) -> Result<StatusCode, Problem> {
-    let CustomerGrant { tenant, conversation, .. } = exchange.host.customer(&headers)?;
+    let CustomerGrant { tenant, conversation, .. } = exchange.host.current_customer(&headers).await?;
     deliver(&exchange, Command { tenant, conversation, seat: SeatId::NONE, action: Action::HangUp {} }).await?;
     Ok(StatusCode::NO_CONTENT)
 }

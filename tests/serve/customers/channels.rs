@@ -84,7 +84,7 @@ async fn a_visitor_and_a_wechat_user_are_blocked_by_their_conversations() {
     // A block covers whoever is merged with the customer, for as long as they are.
     change(&node, "PUT", &format!("{visitor}/merge"), json!({ "into": wang }));
     let error = page.send_text("two").await.expect_err("a refusal").to_string();
-    assert!(error.contains("refused-by-rule"), "{error}");
+    assert!(error.contains("refused-by-rule") && error.contains("blocked"), "{error}");
     change(&node, "DELETE", &format!("{visitor}/merge"), Value::Null);
     soon("a message", page.send_text("three")).await;
     for (conversation, expected) in [(wang, json!(["one"])), (visitor, json!(["one", "three"]))] {
