@@ -142,7 +142,9 @@ impl Problem {
             Refusal::Limit(kind) => format!("the tenant's limit of {kind:?} is reached").into(),
             Refusal::Malformed => "the request contradicts itself".into(),
             Refusal::Rule(_) => format!("refused by rule: {}", reason.unwrap_or("unnamed")).into(),
-            _ => "the request could not be processed".into(),
+            // The table says what the others mean, and what to do.
+            _ => table::find(table::of_refusal(refusal))
+                .map_or("the request could not be processed".into(), |row| format!("{} {}", row.means.en, row.remedy.en).into()),
         };
         Self::of(table::of_refusal(refusal), detail)
     }

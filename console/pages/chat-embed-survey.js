@@ -19,9 +19,10 @@ export function survey({ n, contact, asks }, items, say) {
     const last = items.findLast((one) => one.kind === "answer" && one.contact === contact && one.question === question)?.value;
     /** @param {number} value */
     const choice = (value) => html`<button class="plain" data-value=${value} aria-pressed=${last === value}
+      style=${last === value ? { fontWeight: 700, textDecoration: "underline" } : {}}
       onClick=${() => say("answer", { contact, question, value })}>
       ${question === "solved" ? t(value ? "solved-yes" : "solved-no") : value}</button>`;
-    return html`<fieldset data-question=${question}>
+    return html`<fieldset style=${{ border: 0, margin: "0 0 .5rem", padding: 0 }} data-question=${question}>
       <legend>${t(`survey-${question}`)}</legend>${VALUES[question].map(choice)}</fieldset>`;
   };
   return html`<li class="survey" data-n=${n} data-kind="survey">${asks.filter((question) => VALUES[question]).map(ask)}</li>`;

@@ -4,7 +4,7 @@ import { api, may, query } from "./console-api.js";
 import { count, duration, percent, UNKNOWN, word } from "./console-format.js";
 import { agentName, agentNames, channelName, queueName, readLive } from "./console-names.js";
 import { Pager, Problem, Table, useAction, useFields, useLoad } from "./console-ui.js";
-import { Watch } from "./console-watch.js";
+import { agentOf, KEPT, stageOf, Watch } from "./console-watch.js";
 import { html, useRef, useState } from "./htm-preact.js";
 import { t } from "./words.js";
 
@@ -22,7 +22,7 @@ const ROWS = 20;
 /** A filtered page may come back short; this bounds the requests that fill one. */
 const REQUESTS_MAX = 8;
 const AGENT_STATES = ["ready", "busy", "wrap_up", "paused", "not_responding", "signed_out"];
-const CONTACT_STATES = ["in_service", "waiting", "offered", "bot", "callback", "manual", "unanswerable"];
+const CONTACT_STATES = ["in_service", "waiting", "offered", ...KEPT, "bot", "callback", "manual", "unanswerable"];
 
 /** @param {{view: View}} props */
 function Totals({ view }) {
@@ -33,6 +33,7 @@ function Totals({ view }) {
     ["waiting", count(view.queues.reduce((sum, queue) => sum + queue.waiting, 0))],
     ["longest-wait", waits.length ? duration(Math.max(...waits)) : UNKNOWN],
     ["in-service", count(view.channels.reduce((sum, channel) => sum + channel.in_service, 0))],
+    ["pending", count(view.channels.reduce((sum, channel) => sum + channel.pending, 0))],
     ["agents-ready", count(view.states.ready)],
     ["level-hour", level("offered") ? percent(level("served_within") / level("offered")) : UNKNOWN],
   ];
@@ -57,7 +58,8 @@ function Queues({ view }) {
     { label: t("longest-wait"), number: true, cell: (queue) => duration(queue.oldest_wait_ms) },
     { label: t("agents-free"), number: true, cell: (queue) => `${count(queue.free)} / ${count(queue.ready)}` },
     { label: t("metric-service_level"), number: true, cell: serviceLevel },
-    { label: t("metric-answered"), number: true, cell: (queue) => count(queue.served) },
+    { label: t("answered-hour"), number: true, cell: (queue) => count(queue.service_level?.served) },
+    { label: t("completed"), number: true, cell: (queue) => count(queue.served) },
     { label: t("metric-abandoned"), number: true, cell: (queue) => count(queue.abandoned) },
   ];
   /** @param {Queue} queue */
@@ -74,6 +76,7 @@ function Channels({ view }) {
     { label: t("kind"), cell: ({ kind }) => word(`kind-${kind}`, kind) },
     { label: t("waiting"), number: true, cell: (channel) => count(channel.waiting) },
     { label: t("in-service"), number: true, cell: (channel) => count(channel.in_service) },
+    { label: t("pending"), number: true, cell: (channel) => count(channel.pending) },
     { label: t("other-open"), number: true, cell: (channel) => count(channel.other) },
   ];
   return html`<section class="card"><${Table} id="channels" caption=${t("channels")} columns=${columns} rows=${view.channels} />
@@ -133,9 +136,11 @@ function Agents({ view, bind, offset, turn, show }) {
  */
 async function pageOfContacts(state, after) {
   const contacts = [];
+  // The API counts kept contacts as in service or waiting; their `status` tells them apart.
+  const filter = KEPT.includes(state) ? { status: state } : { state, status: { in_service: "active", waiting: "waiting" }[state] ?? "" };
   let next = after;
   for (let asked = 0; asked < REQUESTS_MAX && contacts.length < ROWS; asked++) {
-    const page = await api("GET", `~/contacts?${query({ state, after: next, max: ROWS - contacts.length })}`);
+    const page = await api("GET", `~/contacts?${query({ ...filter, after: next, max: ROWS - contacts.length })}`);
     contacts.push(...page.contacts);
     next = page.next;
     if (!next) break;
@@ -160,24 +165,26 @@ function Contacts({ view, agent, showAll, watch }) {
   const after = cursors[cursors.length - 1];
   const { data, error } = useLoad(async () => {
     const page = await (agent ? contactsOf(agent.seat) : pageOfContacts(state, after));
-    return { ...page, names: await agentNames(page.contacts.map((contact) => contact.seat)) };
+    return { ...page, names: await agentNames(page.contacts.map(agentOf)) };
   }, [state, after, agent?.seat], CONTACTS_POLL_MS);
   /** @param {Contact} contact */
   const button = (contact) => html`<button data-watch=${contact.contact} onClick=${() => watch(contact)}>${t("watch")}</button>`;
   /** @param {Contact} contact */
   const since = (contact) => (contact.state === "in_service" ? contact.assigned_at_ms : contact.waiting_since_ms);
+  /** @param {string|undefined} seat */
+  const name = (seat) => (seat ? html`<bdi>${agentName(data?.names[seat], seat)}</bdi>` : UNKNOWN);
   /** @type {import("./console-ui.js").Column<Contact>[]} */
   const columns = [
     { label: t("contact"), cell: ({ contact, account }) => html`${contact} <bdi class="hint">${channelName(view, account)}</bdi>` },
     { label: t("queue"), cell: (contact) => html`<bdi>${queueName(view, contact.queue)}</bdi>` },
-    { label: t("state"), cell: ({ state, overdue }) => html`${word(`stage-${state}`, state)}
-      ${overdue && html` <span class="late">${t("overdue")}</span>`}` },
-    { label: t("agent"), cell: ({ seat }) => (seat ? html`<bdi>${agentName(data?.names[seat], seat)}</bdi>` : UNKNOWN) },
+    { label: t("state"), cell: (contact) => html`${word(`stage-${stageOf(contact)}`, contact.state)}
+      ${contact.overdue && html` <span class="late">${t("overdue")}</span>`}` },
+    { label: t("agent"), cell: (contact) => name(agentOf(contact)) },
     { label: t("elapsed"), number: true, cell: (contact) => duration(view.at_ms - (since(contact) ?? contact.began_at_ms)) },
     ...(may("read_transcripts") ? [{ label: t("actions"), cell: button }] : []),
   ];
   /** @param {Contact} contact */
-  const attributes = (contact) => ({ key: contact.contact, "data-state": contact.state });
+  const attributes = (contact) => ({ key: contact.contact, "data-state": stageOf(contact) });
   const next = data?.next;
   const filter = agent
     ? html`<span class="grow">${t("contacts-of", { name: agentName(agent.name, agent.seat) })}</span>

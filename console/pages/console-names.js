@@ -8,10 +8,11 @@ import { visibleName } from "./text.js";
 import { language, t } from "./words.js";
 
 /**
- * @typedef {{within_ms: number, target_percent: number, offered: number, served_within: number}} ServiceLevel
+ * @typedef {{within_ms: number, target_percent: number, offered: number, served: number, served_within: number}} ServiceLevel
  * @typedef {{name: string, en?: string, zh?: string, waiting: number, oldest_wait_ms?: number, served?: number, abandoned?: number,
  *   service_level?: ServiceLevel, offered: number, ready: number, free: number}} Queue
- * @typedef {{account: number, name: string|null, kind: string, waiting: number, in_service: number, other: number}} Channel
+ * @typedef {{account: number, name: string|null, kind: string, waiting: number, in_service: number, pending: number,
+ *   other: number}} Channel
  * @typedef {{seat: string, name: string, state: string, reason: string|null, used: number, units: number, ai: boolean}} Agent
  * @typedef {{at_ms: number, queues: Queue[], channels: Channel[], states: Record<string, number>, of: number,
  *   agents: Agent[]}} View

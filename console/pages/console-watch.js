@@ -4,7 +4,7 @@
 
 import { api, beforeSignOut, may, session } from "./console-api.js";
 import { Explanation } from "./console-explain.js";
-import { word } from "./console-format.js";
+import { duration, word } from "./console-format.js";
 import { AgentField, agentName, agentNames, QueueField, queueName } from "./console-names.js";
 import { Customer, Transcript } from "./console-transcript.js";
 import { Problem, submitted, useAction, useFields, useLoad } from "./console-ui.js";
@@ -13,7 +13,8 @@ import { t } from "./words.js";
 
 /**
  * @typedef {{contact: string, conversation: string, account: number, state: string, queue?: string, seat?: string, offer?: string,
- *   overdue: boolean, began_at_ms: number, waiting_since_ms?: number, assigned_at_ms?: number}} Contact
+ *   overdue: boolean, began_at_ms: number, waiting_since_ms?: number, assigned_at_ms?: number,
+ *   assignment?: {status: string, assignee?: string, until_ms?: number}}} Contact
  * @typedef {{claim: string, conversation: string, role: string|null}} Claim
  * @typedef {import("./console-names.js").View} View
  * @typedef {import("./console-transcript.js").Item} Item
@@ -21,6 +22,15 @@ import { t } from "./words.js";
 
 const POLL_MS = 400;
 const ITEMS_PER_REQUEST = 500;
+
+/** The states in which an assignee keeps a contact without a claim. */
+export const KEPT = ["reserved", "pending", "snoozed"];
+
+/** @param {Contact} contact */
+export const stageOf = ({ state, assignment }) => (assignment && KEPT.includes(assignment.status) ? assignment.status : state);
+
+/** Who serves or keeps a contact. @param {Contact|undefined} contact */
+export const agentOf = (contact) => (contact && KEPT.includes(stageOf(contact)) ? contact.assignment?.assignee : contact?.seat);
 
 /** The user's own seat in one conversation. */
 class Guest {
@@ -111,7 +121,9 @@ function Speak({ guest, reload }) {
 function Reassign({ view, contact, reload }) {
   const [{ agent, queue }, bind, set] = useFields({ agent: "", queue: "" });
   const action = useAction();
-  const isServed = contact.state === "in_service";
+  const stage = stageOf(contact);
+  const isServed = stage === "in_service";
+  const isAsleep = stage === "pending" || stage === "snoozed";
   const reassign = () => action.run(async () => {
     const transfer = { act: "transfer", claim: contact.offer, to: agent ? { seat: agent } : { queue } };
     if (isServed) await api("POST", `~/seats/${contact.seat}/commands`, transfer);
@@ -120,13 +132,13 @@ function Reassign({ view, contact, reload }) {
     await reload();
   });
   /** @param {import("./console-names.js").Agent} one */
-  const usable = (one) => one.state !== "signed_out" && one.seat !== contact.seat;
+  const usable = (one) => one.seat !== agentOf(contact) && !(one.ai && KEPT.includes(stage)) && (isAsleep || one.state !== "signed_out");
   const toQueue = isServed && !agent;
   return html`<form id="reassign" onSubmit=${submitted(reassign)}><h3>${t("reassign")}</h3><div class="row">
       <${AgentField} field=${bind("agent")} empty=${t("choose")} usable=${usable} />
       ${toQueue && html`<${QueueField} view=${view} field=${bind("queue")} empty=${t("choose")} />`}
       <button disabled=${action.busy || !(agent || (toQueue && queue))}>${t("reassign")}</button>
-    </div><${Problem} error=${action.error} /></form>`;
+    </div>${isAsleep && html`<p class="hint">${t("reassign-kept")}</p>`}<${Problem} error=${action.error} /></form>`;
 }
 
 /** @param {{view: View, watched: Contact, close: () => void}} props */
@@ -146,11 +158,11 @@ export function Watch({ view, watched, close }) {
       /** @type {{items: Item[]}} */
       const { items } = await api("GET", `${path}/messages?after=${newest()}&max=${ITEMS_PER_REQUEST}`);
       if (items.length === 0) break;
-      if (hasSeat && items.some(({ item }) => ["joined", "left", "transferred", "ended"].includes(item))) await guest.refresh();
+      if (hasSeat && items.some(({ item }) => ["joined", "left", "transferred", "pending", "ended"].includes(item))) await guest.refresh();
       read.current = [...read.current, ...items.filter((item) => item.n > newest())];
     }
     const items = read.current;
-    return { contact, items, names: await agentNames([contact?.seat]) };
+    return { contact, items, names: await agentNames([agentOf(contact)]) };
   }, [], POLL_MS);
   useEffect(() => {
     panel.current?.focus();
@@ -164,25 +176,26 @@ export function Watch({ view, watched, close }) {
     };
   }, []);
   const contact = data ? data.contact : watched;
+  const [stage, seat, until] = [contact ? stageOf(contact) : "ended", agentOf(contact), contact?.assignment?.until_ms];
   const status = contact
-    ? [word(`stage-${contact.state}`, contact.state), contact.queue && queueName(view, contact.queue),
-      contact.seat && data && agentName(data.names[contact.seat], contact.seat)]
+    ? [word(`stage-${stage}`, stage), contact.queue && queueName(view, contact.queue), seat && data && agentName(data.names[seat], seat),
+      until && t("time-left", { time: duration(Math.max(0, until - view.at_ms)) })]
     : [t("contact-ended")];
   const id = contact?.contact ?? watched.contact;
   const speak = hasSeat
     ? html`<${Speak} guest=${guest} reload=${reload} />`
     : html`<p class="hint" id="no-seat">${t("no-seat")}</p>`;
-  const isMovable = contact?.state === "in_service" || contact?.state === "waiting";
+  const isMovable = ["in_service", "waiting", ...KEPT].includes(stage);
   return html`<aside class="card" id="watch" tabindex="-1" ref=${panel} aria-label=${t("watch")}
-    data-state=${contact?.state ?? "ended"}>
+    data-state=${stage}>
     <div class="row head"><h2 class="grow">${t("contact-numbered", { id })}</h2>
       <button id="close" onClick=${close}>${t("close")}</button></div>
     <p class="hint" id="status">${status.filter(Boolean).map((part, at) => html`${at > 0 && " · "}<bdi>${part}</bdi>`)}</p>
     <${Problem} error=${error} />
     ${data && html`<${Customer} items=${data.items} />
       <${Transcript} view=${view} conversation=${watched.conversation} items=${data.items} follows />`}
-    ${mayAct && contact?.state === "in_service" && speak}
-    ${mayAct && isMovable && html`<${Reassign} view=${view} contact=${contact} reload=${reload} />`}
+    ${mayAct && stage === "in_service" && speak}
+    ${mayAct && isMovable && html`<${Reassign} key=${stage} view=${view} contact=${contact} reload=${reload} />`}
     <${Explanation} key=${id} view=${view} contact=${id} />
   </aside>`;
 }

@@ -6,8 +6,18 @@
 /** Words that were overtaken by no more than this go to their place. */
 const WINDOW_MS = 2000;
 
-/** Items as they were written. The same list where nothing was overtaken. */
-export function written(items) {
+/** Waking has an item of its own, so the queueing that follows it is left out. */
+function withoutRequeueing(items) {
+  let isWoken = false;
+  return items.filter(({ kind }) => {
+    if (["woken", "began", "assigned", "transferred"].includes(kind)) isWoken = kind === "woken";
+    return !(isWoken && kind === "queued");
+  });
+}
+
+/** The items to show, as they were written. */
+export function written(all) {
+  const items = withoutRequeueing(all);
   const isNear = (item) => item.kind === "late" && item.late_ms <= WINDOW_MS;
   if (!items.some(isNear)) return items;
   const shown = [];

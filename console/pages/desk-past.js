@@ -9,7 +9,7 @@ import { withMails } from "./desk-mail.js";
 import { written } from "./desk-order.js";
 import { Item } from "./desk-view.js";
 import { visibleName } from "./text.js";
-import { dayText, t } from "./words.js";
+import { clockText, dayText, t } from "./words.js";
 
 /** Items that the node gives at once. */
 const PAGE = 100;
@@ -56,7 +56,7 @@ export function Past({ chat }) {
   }
   return chat.past.map(
     (one) => html`<li class="past" key=${one.conversation} data-past=${one.conversation} data-channel=${one.channel}>
-      <h3><bdi>${visibleName(one.channel ?? "")}</bdi> <small>${one.by.map((by) => t(`known-${by}`)).join(", ")}</small></h3>
+      <h3><bdi>${visibleName(one.channel ?? "")}</bdi> ${one.at && html`<time>${dayText(one.at)} ${clockText(one.at)}</time> `}<small>${one.by.map((by) => t(`known-${by}`)).join(", ")}</small></h3>
       ${(one.from ?? one.n) > 0 && html`<button class="quiet" onClick=${() => further(chat, one)}>${one.items ? t("earlier") : t("past-read", { count: one.n })}</button>`}
       ${one.items && html`<ol>${withMails(written(one.items)).map((item, at, all) => [newDay(all[at - 1], item), html`<${Item} key=${item.n} item=${item} />`])}</ol>`}
     </li>`,

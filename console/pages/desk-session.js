@@ -75,10 +75,10 @@ export function firstToken() {
 
 export const signInAddress = () => `../sign-in/${location.search}`;
 
-/** Drafts stay in the tab, for when the same agent signs in again. */
-export function toSignIn() {
+/** Drafts stay in the tab, for when the same agent signs in again. @param {boolean} [wasRefused] The page then says so. */
+export function toSignIn(wasRefused = false) {
   sessionStorage.removeItem(TOKEN);
-  location.replace(signInAddress());
+  location.replace(signInAddress() + (wasRefused ? "#ended" : ""));
 }
 
 /** Forgets all that the tab holds of the agent, and ends a password session at the node. */

@@ -41,6 +41,7 @@ function readAddress() {
   const [invitation, token] = [given.get("invitation"), given.get("token")];
   if (invitation) remember({ mode: given.get("first") === "1" ? "first" : "invitation", invitation });
   else remember((!location.hash && history.state) || { mode: given.has("change") ? "change" : "password" });
+  if (given.has("ended")) state.failure = { id: "error-ended" };
   if (token) returnFromProvider(token);
 }
 

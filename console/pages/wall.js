@@ -117,7 +117,8 @@ function Wall() {
   const refused = Object.entries(view.refused ?? {}).filter(([, count]) => count > 0);
   const wraps = (view.wrap_ups ?? []).slice(0, WRAPS_SHOWN);
   const classes = [...(view.classes ?? [])].sort((a, b) => b.n - a.n).slice(0, WRAPS_SHOWN);
-  const queues = [...view.queues].sort((a, b) => b.waiting - a.waiting).slice(0, QUEUES_SHOWN);
+  const queues = [...view.queues].sort((a, b) => b.waiting - a.waiting);
+  const rest = queues.splice(QUEUES_SHOWN);
   return html`<main data-link=${link} data-mood=${mood}>
     <header><h1>${t("title")}</h1><span class="mood">${t(mood)}</span><span class="grow"></span>
       ${view.speed > 1 && html`<span class="soft">${t("speed", { speed: view.speed })}</span>`}
@@ -138,6 +139,7 @@ function Wall() {
     <section class="queues"><table><thead><tr><th>${t("queue")}</th>${columns.map(([words]) => html`<th>${words}</th>`)}</tr></thead>
       <tbody>${queues.map((queue) => html`<tr key=${queue.name} data-queue=${queue.name}><td><bdi>${called(queue)}</bdi></td>
         ${columns.map(([, value, graded]) => html`<td data-grade=${graded ? grade(share(queue.service_level), queue.service_level?.target_percent) : ""}>${known(value(queue)) ? value(queue) : UNKNOWN}</td>`)}</tr>`)}</tbody></table>
+      ${rest.length > 0 && html`<p class="soft" id="more">${t("more-queues", { count: rest.length, waiting: rest.reduce((total, queue) => total + queue.waiting, 0) })}</p>`}
       ${refused.length > 0 && html`<p class="refused" data-grade="warn">${refused.map(([why, count]) => html`<span key=${why}>${t(`refused-${why}`)} <b data-figure=${why}>${count}</b></span>`)}</p>`}
       ${view.counted_since && html`<p class="soft">${t("counted", { since: clockText(view.counted_since), minutes: 60 })}</p>`}</section>
     <section class="agents"><h2>${t("agents")}</h2><div class="bars">${there.map((one) => html`<i class=${one} key=${one} style=${{ flexGrow: (view.agents[one] ?? 0) / all }}></i>`)}</div>

@@ -76,9 +76,9 @@ pub const FILES: &[File] = files! {
     Page "wall.html" "pages/wall.html";
     Module "chat-call.js" "pages/chat-call.js";
     Module "chat-embed-form.js" "pages/chat-embed-form.js";
-    Module "chat-embed-sign-in.js" "pages/chat-embed-sign-in.js";
     Module "chat-embed-survey.js" "pages/chat-embed-survey.js";
     Module "chat-embed.js" "pages/chat-embed.js";
+    Module "chat-identity.js" "pages/chat-identity.js";
     Module "chat.js" "pages/chat.js";
     Module "console-api.js" "pages/console-api.js";
     Module "console-chart.js" "pages/console-chart.js";

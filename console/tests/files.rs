@@ -112,12 +112,15 @@ fn pages_stay_within_their_budget() {
     let embedded = loaded("chat").into_iter().filter(|name| name.starts_with("chat-embed"));
     let embed: usize = embedded.map(|name| packed(&file(&name).served())).sum();
     assert!(embed <= 6 * 1_024 && !text("chat.js").contains("from \"./chat-embed"), "embedding loads {embed} bytes");
+    // And this only with a signed identity.
+    let identity = packed(&file("chat-identity.js").served());
+    assert!(identity <= 1_536 && !text("chat.js").contains("from \"./chat-identity"), "signing in loads {identity} bytes");
     let (widget, console) = (packed(&file("widget.js").served()), weight("console") + weight("settings"));
     println!("widget: {widget} bytes packed; console: at most {console}");
     assert!(widget <= WIDGET_BYTES_MAX && console <= CONSOLE_BYTES_MAX, "the widget has {widget} bytes, the console {console}");
     let small = ["wall", "start", "sign-in"].map(|page| (page, WALL_BYTES_MAX));
     for (page, most) in [("chat", CHAT_BYTES_MAX), ("desk", DESK_BYTES_MAX)].into_iter().chain(small) {
-        let bytes = weight(page) - if page == "chat" { call + embed } else { 0 };
+        let bytes = weight(page) - if page == "chat" { call + embed + identity } else { 0 };
         println!("{page}: {bytes} bytes packed, both languages; {:?}", loaded(page));
         assert!(bytes <= most, "{page} weighs {bytes} bytes packed with all that it loads; at most {most}");
     }

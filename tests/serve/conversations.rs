@@ -67,7 +67,9 @@ async fn exits(node: &Node, claim: &ClaimSeen) -> Value {
 
 #[track_caller]
 fn assert_refused(result: Result<Ack, ClientError>, slug: &str) {
-    assert_eq!(result.expect_err("a refusal").slug(), slug);
+    let refusal = result.expect_err("a refusal");
+    assert_eq!(refusal.slug(), slug);
+    assert!(!format!("{refusal:?}").contains("could not be processed"), "{refusal:?}");
 }
 
 async fn list_page(desk: &DeskClient, list: &str, after: Option<&str>) -> Value {
@@ -153,7 +155,14 @@ async fn an_agent_resumes_and_reopens_only_their_own_and_passes_replies_on_while
     soon("snooze", lin.snooze(&first.claim, Some(Duration::from_secs(3_600)))).await;
     sees(&mut lin, DeskEvent::Assignment { conversation: conversation.clone() }).await;
     assert!(has_status(&node, &first, "snoozed").await["until_ms"].is_u64());
-    assert_refused(chen.take(conversation, first.contact).await, "unfit");
+    until(&node, ADMIN, "live", "/channels/0/pending", 1).await;
+    assert_eq!(get(&node, ADMIN, "~/live")["channels"][0]["in_service"], 0);
+    for (status, count) in [("snoozed", 1), ("pending", 0), ("active", 0)] {
+        assert_eq!(get(&node, ADMIN, &format!("~/contacts?status={status}"))["contacts"].as_array().map(Vec::len), Some(count));
+    }
+    ask(&node, ADMIN, "GET", "~/contacts?status=asleep", Value::Null).problem(400, "bad-parameter");
+    let refusal = format!("{:?}", chen.take(conversation, first.contact).await);
+    assert!(refusal.contains("unfit") && refusal.contains("only its assignee"), "{refusal}");
     soon("resume", lin.take(conversation, first.contact)).await;
     let resumed = returned(&mut lin).await;
     soon("end", lin.end(&resumed.claim)).await;

@@ -50,6 +50,8 @@ fn calls_that_do_not_connect_have_their_reason_and_do_not_raise_the_service_leve
         let items = || centre.items(dialled["conversation"].as_str().expect("an id"));
         let end = until("the contact's end", || items().into_iter().find(|item| item["item"] == "ended"));
         assert_eq!(json!([end["exit"], end["reason"]]), json!(["not_connected", reason]), "{:?}", story(&items()));
+        let cause = format!("ended {}", if reason == "failed" { "refused" } else { reason });
+        assert!(story(&items()).contains(&cause), "{:?}", story(&items()));
         centre.is_clean();
     }
     sipp_hangs_up(&centre);
@@ -84,6 +86,12 @@ fn the_desk_has_the_earlier_calls_of_a_number_and_none_of_a_withheld_one() {
         let others = history(&query).json()["others"].take();
         let listed: Vec<_> = others.as_array().expect("a list").iter().map(|other| other["conversation"].as_str()).collect();
         assert_eq!(listed, if is_known { vec![Some(earlier[0].as_str())] } else { Vec::new() });
+        assert!(others.as_array().expect("a list").iter().all(|other| other["at"].is_u64()), "{others}");
+        until("the caller's contacts", || {
+            let page = centre.node.admin_request("GET", &format!("/v1/desk/contacts?{query}"), centre.token(1), "", "").json();
+            let older = page["contacts"].as_array()?.split_first()?.1.iter().map(|contact| contact["conversation"].as_str());
+            (page["current"] == true && older.eq(listed.iter().copied())).then_some(())
+        });
         let statuses = earlier.each_ref().map(|of| history(&format!("{query}&of={of}")).status);
         assert_eq!(statuses, [if is_known { 200 } else { 403 }, 403]);
         caller.hangs_up();

@@ -204,6 +204,15 @@ pub enum SnoozeEnd {
 }
 
 impl DeskAct {
+    /// What the refusal `unfit` means for this command, where its general text does not say.
+    pub(crate) const fn why_unfit(&self) -> Option<&'static str> {
+        match self {
+            Self::Take { .. } => Some("only its assignee can take a conversation, and not while it is being served or offered"),
+            Self::Pick { .. } => Some("pick needs a contact that waits and is not reserved, its skills, and free capacity"),
+            _ => None,
+        }
+    }
+
     /// The act as the router takes it; for a file, with what was found of it. A snooze with an end needs [`Self::act_at`].
     pub fn act<'a>(&'a self, found: &'a FileFacts) -> SeatAct<'a> {
         self.act_at(found, (Timestamp(0), 0))

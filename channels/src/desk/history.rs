@@ -16,7 +16,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 use std::sync::Arc;
 use tidegate_model::ConversationId;
-use tidegate_model::port::{AgentGrant, HistoryPage, OtherConversation, PortError};
+use tidegate_model::port::{AgentGrant, HistoryPage, PortError};
 
 /// Items of one page.
 const PAGE: usize = 100;
@@ -34,6 +34,9 @@ struct Other<'a> {
     channel: Option<&'a str>,
     by: Vec<&'static str>,
     n: u32,
+    /// The time of its last item.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    at: Option<u64>,
 }
 
 #[derive(Serialize)]
@@ -54,14 +57,18 @@ pub(crate) async fn history(State(desk): State<Arc<DeskService>>, RawQuery(raw):
         error => Problem::port(&error),
     };
     let Some(of) = of else {
-        let others = shared.desk_port.history(tenant, seat, conversation).await.map_err(foreign)?;
-        let other = |other: &OtherConversation| Other {
-            conversation: conversation_text(other.conversation),
-            channel: shared.channel_name(tenant, other.account),
-            by: other.by.iter().map(|by| by.slug()).collect(),
-            n: other.n,
-        };
-        let others = others.iter().map(other).collect();
+        let mut others = Vec::new();
+        for other in shared.desk_port.history(tenant, seat, conversation).await.map_err(foreign)? {
+            let last =
+                shared.ingress.transcript(tenant, other.conversation, other.n.saturating_sub(1), 1).await.unwrap_or_default();
+            others.push(Other {
+                conversation: conversation_text(other.conversation),
+                channel: shared.channel_name(tenant, other.account),
+                by: other.by.iter().map(|by| by.slug()).collect(),
+                n: other.n,
+                at: last.first().map(|item| item.at.0),
+            });
+        }
         return Ok(json(StatusCode::OK, &Others { conversation: conversation_text(conversation), others }));
     };
     let page = HistoryPage { of, after, max: PAGE };

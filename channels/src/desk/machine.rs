@@ -158,7 +158,7 @@ pub struct Machine {
     bucket: Bucket,
     strikes: u32,
     pending: VecDeque<Command>,
-    in_flight: Option<(String, bool)>,
+    in_flight: Option<(String, bool, Option<&'static str>)>,
     /// What the command in flight makes of a draft.
     judging: Option<Judged>,
     /// Where somebody helps.
@@ -339,7 +339,7 @@ impl Machine {
             DeskAct::SendDrafted { claim, text, draft } => self.judged(*claim, *draft, Some(text)),
             _ => None,
         };
-        self.in_flight = Some((command.command_id.clone(), command.act == DeskAct::SignOut));
+        self.in_flight = Some((command.command_id.clone(), command.act == DeskAct::SignOut, command.act.why_unfit()));
         self.out.push_back(Act::Submit { grant, command });
     }
 
@@ -547,7 +547,7 @@ impl Machine {
 
     /// The router answered the command in flight.
     pub fn on_outcome(&mut self, result: Result<Outcome, PortError>) {
-        let Some((id, signs_out)) = self.in_flight.take() else { return };
+        let Some((id, signs_out, why_unfit)) = self.in_flight.take() else { return };
         if let (Some(judged), Ok(Outcome::Done { n, .. })) = (self.judging.take(), &result) {
             self.out.push_back(Act::Judged(Box::new(Judged { sent: Some(*n), ..judged })));
         }
@@ -560,7 +560,10 @@ impl Machine {
                         self.close(close::NORMAL, "signed out");
                     }
                 }
-                Err(problem) => drop(self.refuse(Some(&id), &problem)),
+                Err(problem) => {
+                    let why = why_unfit.filter(|_| problem.slug == "unfit");
+                    self.refuse(Some(&id), &why.map_or(problem, |why| Problem::of("unfit", why)));
+                }
             },
             Err(error) => self.not_taken(&id, &error),
         }

@@ -6,21 +6,23 @@
 
 use crate::config::Inbox;
 use crate::ids;
+use crate::item::conversation_text;
 use crate::problem::Problem;
 use crate::shared::Shared;
 use parking_lot::Mutex;
+use serde::Serialize;
 use std::collections::HashMap;
 use std::sync::Arc;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::output::{Item, Outcome};
-use tidegate_model::port::{CustomerGrant, ERASED, PortError};
-use tidegate_model::{ConversationId, EventId, Millis, TenantId, Timestamp};
+use tidegate_model::port::{CustomerGrant, ERASED, Ingress, PortError};
+use tidegate_model::{ConversationId, CustomerId, EventId, Millis, TenantId, Timestamp};
 
 /// Conversations whose summaries a node keeps.
 const REMEMBERED_MAX: usize = 65_536;
-/// A customer's newest conversations, among which a session looks for the one that they signed in to.
-const LOOKED_AT_MAX: usize = 8;
+/// A customer's newest conversations, among which a session looks for those that they signed in to.
+const LOOKED_AT_MAX: usize = 32;
 const PAGE: usize = 256;
 
 /// What a transcript says, up to item `n`.
@@ -28,9 +30,21 @@ const PAGE: usize = 256;
 struct Summary {
     n: u32,
     at: Timestamp,
+    has_begun: bool,
     is_open: bool,
+    /// The number of the last reply.
+    reply_n: u32,
     /// The body of its first sign-in.
     owner: Option<Arc<[u8]>>,
+}
+
+/// Another conversation of a verified customer on the same inbox.
+#[derive(Serialize)]
+pub(super) struct Other {
+    conversation: String,
+    open: bool,
+    at: u64,
+    reply_n: u32,
 }
 
 /// The conversation of a verified session.
@@ -50,14 +64,21 @@ fn body(inbox: &Inbox, subject: &str) -> String {
     format!("{}\t{subject}", inbox.name)
 }
 
+impl Summary {
+    /// The verified id of whoever signed in to it on this inbox.
+    fn subject(&self, inbox: &Inbox) -> Option<&str> {
+        std::str::from_utf8(self.owner.as_deref()?).ok()?.strip_prefix(inbox.name.as_str())?.strip_prefix('\t')
+    }
+}
+
 impl SignIns {
     /// Reads what is new in a transcript.
-    async fn summary(&self, shared: &Shared, tenant: TenantId, conversation: ConversationId) -> Result<Summary, PortError> {
+    async fn summary(&self, ingress: &dyn Ingress, tenant: TenantId, conversation: ConversationId) -> Result<Summary, PortError> {
         let mut summary = self.summaries.lock().get(&(tenant, conversation)).cloned().unwrap_or_default();
         let mut is_whole = true;
         loop {
             // The last known item is read again, because a forgotten conversation's numbers begin anew.
-            let items = match shared.ingress.transcript(tenant, conversation, summary.n.saturating_sub(1), PAGE).await {
+            let items = match ingress.transcript(tenant, conversation, summary.n.saturating_sub(1), PAGE).await {
                 Err(PortError::Unknown) => Vec::new(),
                 read => read?,
             };
@@ -70,8 +91,9 @@ impl SignIns {
                 is_whole &= item.n == summary.n + 1;
                 (summary.n, summary.at) = (item.n, item.at);
                 match item.item {
-                    Item::Began { .. } => summary.is_open = true,
+                    Item::Began { .. } => (summary.has_begun, summary.is_open) = (true, true),
                     Item::Ended { .. } => summary.is_open = false,
+                    Item::FromSeat { .. } | Item::FileFromSeat { .. } => summary.reply_n = item.n,
                     Item::Annotated { kind: Annotation::SignIn } => _ = summary.owner.get_or_insert_with(|| Arc::clone(&item.body)),
                     _ => {}
                 }
@@ -93,7 +115,9 @@ impl SignIns {
     /// Whether the grant is an anonymous one for a conversation in which somebody has signed in.
     pub(super) async fn is_superseded(&self, shared: &Shared, grant: &CustomerGrant) -> Result<bool, PortError> {
         let has_sign_in = shared.inbox_of(grant.tenant, grant.account).is_some_and(|inbox| inbox.site_keys.is_some());
-        Ok(has_sign_in && grant.customer.is_none() && self.summary(shared, grant.tenant, grant.conversation).await?.owner.is_some())
+        Ok(has_sign_in
+            && grant.customer.is_none()
+            && self.summary(&*shared.ingress, grant.tenant, grant.conversation).await?.owner.is_some())
     }
 
     /// Refuses such a grant. Call it before a write, and after a read, so that it has seen all that was read.
@@ -101,20 +125,80 @@ impl SignIns {
         if self.is_superseded(shared, grant).await.map_err(|error| Problem::port(&error))? { Err(superseded()) } else { Ok(()) }
     }
 
-    /// The conversation for a verified customer: the open chat of the `visitor` that they were until now, if there is one. Otherwise,
-    /// of their own on this inbox, one with an open contact goes first, and then the one that was active last.
+    /// The conversations that a customer signed in to on this inbox.
+    async fn signed_in_to(
+        &self,
+        shared: &Shared,
+        inbox: &Inbox,
+        customer: CustomerId,
+    ) -> Result<Vec<(ConversationId, Summary)>, PortError> {
+        let mut found = Vec::new();
+        for conversation in shared.ingress.conversations_of(inbox.tenant, customer).await?.into_iter().take(LOOKED_AT_MAX) {
+            let summary = self.summary(&*shared.ingress, inbox.tenant, conversation).await?;
+            let is_theirs = summary.subject(inbox).is_some_and(|subject| ids::customer(inbox.tenant, subject) == customer);
+            // Retention may have removed the body. The conversation's key still names this customer.
+            if is_theirs || summary.owner.as_deref() == Some(ERASED) {
+                found.push((conversation, summary));
+            }
+        }
+        Ok(found)
+    }
+
+    /// A customer's conversations on this inbox: those with an open contact first, and then the one that was active last.
+    /// Without `subject`, their sign-ins say who they are.
+    async fn own(
+        &self,
+        shared: &Shared,
+        inbox: &Inbox,
+        customer: CustomerId,
+        subject: Option<&str>,
+    ) -> Result<Vec<(ConversationId, Summary)>, PortError> {
+        let mut own = self.signed_in_to(shared, inbox, customer).await?;
+        let subject = subject.or_else(|| own.iter().find_map(|(_, summary)| summary.subject(inbox)));
+        if let Some(usual) = subject.map(|subject| ids::conversation(inbox.account, subject, true)) {
+            own.retain(|(conversation, _)| *conversation != usual);
+            own.push((usual, self.summary(&*shared.ingress, inbox.tenant, usual).await?));
+        }
+        own.sort_by_key(|(_, summary)| std::cmp::Reverse((summary.is_open, summary.at)));
+        Ok(own)
+    }
+
+    /// The customer's conversations beside that of the grant; none for an anonymous visitor.
+    pub(super) async fn others(
+        &self,
+        shared: &Shared,
+        grant: &CustomerGrant,
+        subject: Option<&str>,
+    ) -> Result<Vec<Other>, PortError> {
+        let Some(inbox) = shared.inbox_of(grant.tenant, grant.account).filter(|_| !grant.customer.is_none()) else {
+            return Ok(Vec::new());
+        };
+        let mut own = self.own(shared, inbox, grant.customer, subject).await?;
+        own.retain(|(conversation, summary)| *conversation != grant.conversation && summary.has_begun);
+        let other = |(conversation, summary): (ConversationId, Summary)| Other {
+            conversation: conversation_text(conversation),
+            open: summary.is_open,
+            at: summary.at.0,
+            reply_n: summary.reply_n,
+        };
+        Ok(own.into_iter().map(other).collect())
+    }
+
+    /// The conversation for a verified customer: the open chat of the `visitor` that they were until now, if there is one. Otherwise
+    /// `wanted`, if it is theirs, or else the first of [`Self::own`].
     pub(super) async fn choose(
         &self,
         shared: &Shared,
         inbox: &Inbox,
         subject: &str,
         visitor: Option<&str>,
+        wanted: Option<ConversationId>,
     ) -> Result<Choice, PortError> {
-        let (tenant, usual, owner) = (inbox.tenant, ids::conversation(inbox.account, subject, true), body(inbox, subject));
+        let (tenant, usual) = (inbox.tenant, ids::conversation(inbox.account, subject, true));
         if let Some(visitor) = visitor.filter(|_| !subject.contains(char::is_control)) {
             let anonymous = ids::conversation(inbox.account, visitor, false);
-            let summary = self.summary(shared, tenant, anonymous).await?;
-            if summary.is_open && summary.owner.as_deref() == Some(owner.as_bytes()) {
+            let summary = self.summary(&*shared.ingress, tenant, anonymous).await?;
+            if summary.is_open && summary.subject(inbox) == Some(subject) {
                 return Ok(Choice::Own(anonymous));
             }
             if summary.is_open
@@ -124,18 +208,9 @@ impl SignIns {
                 return Ok(Choice::Anonymous(anonymous));
             }
         }
-        let known = shared.ingress.conversations_of(tenant, ids::customer(tenant, subject)).await?;
-        let mut best = None;
-        for conversation in known.into_iter().filter(|conversation| *conversation != usual).take(LOOKED_AT_MAX) {
-            let summary = self.summary(shared, tenant, conversation).await?;
-            // Retention may have removed the body. The conversation's key still names this customer.
-            if summary.owner.is_some_and(|found| *found == *owner.as_bytes() || *found == *ERASED) {
-                best = best.max(Some(((summary.is_open, summary.at), conversation)));
-            }
-        }
-        let Some((rank, conversation)) = best else { return Ok(Choice::Own(usual)) };
-        let summary = self.summary(shared, tenant, usual).await?;
-        Ok(Choice::Own(if rank >= (summary.is_open, summary.at) { conversation } else { usual }))
+        let own = self.own(shared, inbox, ids::customer(tenant, subject), Some(subject)).await?;
+        let chosen = own.iter().find(|(conversation, _)| Some(*conversation) == wanted).or(own.first());
+        Ok(Choice::Own(chosen.map_or(usual, |(conversation, _)| *conversation)))
     }
 
     /// Logs the sign-in, and says whether the conversation is now this customer's. Of two at once, only the first is logged.
@@ -155,11 +230,20 @@ impl SignIns {
             return Ok(false);
         }
         shared.ingress.catch_up(tenant).await?;
-        match self.summary(shared, tenant, conversation).await?.owner {
+        match self.summary(&*shared.ingress, tenant, conversation).await?.owner {
             Some(found) => Ok(*found == *owner.as_bytes()),
             None => Err(PortError::Busy { retry_after: Millis(200) }),
         }
     }
+}
+
+/// As [`SignIns::check`], for a rare request: it reads the whole transcript.
+pub(crate) async fn check_once(ingress: &dyn Ingress, grant: &CustomerGrant) -> Result<(), Problem> {
+    if !grant.customer.is_none() {
+        return Ok(());
+    }
+    let summary = SignIns::default().summary(ingress, grant.tenant, grant.conversation).await;
+    summary.map_err(|error| Problem::port(&error))?.owner.map_or(Ok(()), |_| Err(superseded()))
 }
 
 pub(super) fn superseded() -> Problem {

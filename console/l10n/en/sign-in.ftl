@@ -41,6 +41,7 @@ error-taken = This login is taken. Choose another.
 error-short = The new password is too short. Use at least 10 characters.
 error-long = The new password is too long. The limit is 128 bytes.
 error-differs = The two new passwords differ.
+error-ended = You were signed out: your session has ended, or an administrator has disabled your account.
 error-refused = The login or the password is wrong.
 error-forbidden = This account has no access. Ask an administrator.
 error-invitation = This link has expired or was already used. Ask an administrator for a new one.

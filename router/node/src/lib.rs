@@ -25,4 +25,11 @@ pub use tidegate_webhook as webhook;
 pub mod internal {
     pub use crate::node::blocking::block_with;
     pub use crate::node::builder::NodeBuilder;
+    use std::collections::BTreeMap;
+    use tidegate_model::{AccountId, TenantId};
+
+    /// How many of each account's contacts in service are pending or snoozed.
+    pub fn pending_by_account(live: &crate::actors::Live, tenant: TenantId) -> BTreeMap<AccountId, u32> {
+        live.pending_by_account(tenant)
+    }
 }

@@ -15,6 +15,7 @@ mod controls;
 mod desk_tools;
 mod face;
 mod floor;
+mod kept;
 mod keys;
 mod mail;
 mod past;

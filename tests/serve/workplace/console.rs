@@ -19,7 +19,7 @@ async fn the_live_view_counts_queues_channels_and_agents_and_a_file_is_its_conve
     let file = text(&node.admin_request("POST", "/v1/web/files?name=a.txt", &token, "text/plain", "an invoice").json()["file"]);
     ok(&node, &token, "POST", "web/messages", json!({ "client_msg_id": "1", "file": file }));
 
-    let channel = json!({ "account": 1, "name": "shop", "kind": "web", "waiting": 1, "in_service": 1, "other": 0 });
+    let channel = json!({ "account": 1, "name": "shop", "kind": "web", "waiting": 1, "in_service": 1, "pending": 0, "other": 0 });
     let live =
         until("the channel's counts", || Some(get(&node, Site::ADMIN, "~/live")).filter(|live| live["channels"][0] == channel));
     assert_eq!([&live["queues"][0]["waiting"], &live["states"]["paused"], &live["states"]["signed_out"]], [1, 1, 2]);

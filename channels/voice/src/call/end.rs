@@ -76,6 +76,8 @@ impl Call {
             recording::store(&self.log, &audio, false).await.unwrap_or_else(|error| self.line.health.note(error));
         }
         let was_ringing = matches!(self.stage, Stage::Dialling(Dialling::Ringing | Dialling::EarlyMedia));
+        // These two reasons say more than the cause does.
+        let said = if matches!(unconnected, "rejected" | "invalid") { unconnected } else { cause.slug() };
         match (cause, owner.filter(|agent| !agent.is_ai)) {
             (Cause::Shutdown | Cause::Failed, _) if !self.is_web => {
                 sweep::rescue(&self.log, Some(&self.line), &self.log.view(0).await?).await?
@@ -85,7 +87,7 @@ impl Call {
             }
             (_, Some(agent)) if was_ringing && self.is_outbound_contact().await => {
                 // The cause first: the desk reads no further than the contact's end.
-                self.log.event(CallEvent::Ended, SeatId::NONE, cause.slug()).await?;
+                self.log.event(CallEvent::Ended, SeatId::NONE, said).await?;
                 let exit = Closing::NotConnected(ReasonName::of(unconnected));
                 return self.log.command(agent.seat, SeatAct::Close { claim: agent.offer.claim(), exit }).await.map(drop);
             }
@@ -106,6 +108,6 @@ impl Call {
                 self.log.inbound(InboundAct::Leave).await?;
             }
         }
-        self.log.event(CallEvent::Ended, SeatId::NONE, cause.slug()).await.map(drop)
+        self.log.event(CallEvent::Ended, SeatId::NONE, said).await.map(drop)
     }
 }

@@ -22,7 +22,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use std::collections::{BTreeMap, HashMap};
-use tidegate_core::{ContactView, ConversationView, OwnerRole};
+use tidegate_core::{ContactView, ConversationView, OwnerRole, Tenant};
 use tidegate_http::Problem;
 use tidegate_model::ids::{ContactId, ConversationId, SeatId, TenantId};
 use tidegate_model::input::InboundAct;
@@ -292,6 +292,13 @@ pub(super) const OPEN_STATES: [&str; 8] = ["open", "bot", "waiting", "offered", 
 pub(super) const STATES: [&str; 9] =
     ["open", "idle", "bot", "waiting", "offered", "in_service", "manual", "callback", "unanswerable"];
 
+/// Words of the parameter `status`.
+pub(super) const STATUSES: [&str; 6] = ["automated", "waiting", "reserved", "active", "pending", "snoozed"];
+
+fn has_status(machine: &Tenant, view: &ConversationView, status: Option<&str>) -> bool {
+    status.is_none_or(|status| machine.contact_status(view.conversation).is_some_and(|of| of.state().slug() == status))
+}
+
 impl Filter {
     fn read(word: Option<&str>, default: Self, only_open: bool) -> Result<Self, Problem> {
         Ok(match word {
@@ -322,7 +329,7 @@ impl Filter {
 pub(super) async fn each(api: &Api, tenant: TenantId, mut f: impl FnMut(&ConversationView)) -> Result<(), Problem> {
     let mut from = Some(0);
     while let Some(at) = from {
-        let (views, next) = page(api, tenant, at, usize::MAX, |_| true).await?;
+        let (views, next) = page(api, tenant, at, usize::MAX, None, |_| true).await?;
         views.iter().for_each(&mut f);
         from = next;
     }
@@ -335,12 +342,13 @@ async fn page(
     tenant: TenantId,
     from: u32,
     max: usize,
+    status: Option<&'static str>,
     wanted: impl Fn(&ConversationView) -> bool + Send + 'static,
 ) -> Result<(Vec<ConversationView>, Option<u32>), Problem> {
     let question = api.node(tenant).query(tenant, move |machine| {
         let mut views = Vec::new();
         let next = machine.browse(from, PLACES, |view| {
-            if wanted(&view) {
+            if wanted(&view) && has_status(machine, &view, status) {
                 views.push(view);
             }
             views.len() < max
@@ -357,9 +365,10 @@ async fn listed(
     only_open: bool,
 ) -> Result<(TenantId, Vec<Conversation>, Option<String>), Problem> {
     let (tenant, query) =
-        asked.read_at(tenant, &["state", "queue", "agent", "customer", customers::FORM, "reference", "after", "max"])?;
+        asked.read_at(tenant, &["state", "status", "queue", "agent", "customer", customers::FORM, "reference", "after", "max"])?;
     let api = &asked.api;
     let filter = Filter::read(query.value("state"), default, only_open)?;
+    let status = query.choice("status", &STATUSES.map(|status| (status, status)))?;
     let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
     let mut from = match query.value("after") {
         None => 0,
@@ -384,7 +393,14 @@ async fn listed(
             && engaged.as_ref().is_none_or(|engaged| view.contact.is_some_and(|open| engaged.contains(&open.contact)))
     };
     let candidates = match &reference {
-        Some(reference) => Some(references::candidates(api, tenant, reference).await?),
+        Some(reference) => {
+            let mut found = references::candidates(api, tenant, reference).await?;
+            let question = api.node(tenant).query(tenant, move |machine| {
+                found.retain(|(_, view)| has_status(machine, view, status));
+                found
+            });
+            Some(question.await.map_err(|error| Problem::of_port(&error))?)
+        }
         None => None,
     };
     let (mut found, mut next, mut customers) = (Vec::new(), None, Vec::new());
@@ -396,7 +412,7 @@ async fn listed(
                 let mut rest = candidates.iter().filter(|(place, view)| *place >= from && wanted(view));
                 (rest.by_ref().take(room).map(|(_, view)| *view).collect(), rest.next().map(|(place, _)| *place))
             }
-            None => page(api, tenant, from, room, wanted.clone()).await?,
+            None => page(api, tenant, from, room, status, wanted.clone()).await?,
         };
         customers.extend(views.iter().map(|view| view.customer).filter(|_| is_of_customer));
         found.extend(rows(asked, tenant, views, reference.as_deref()).await?);

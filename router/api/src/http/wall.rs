@@ -150,7 +150,7 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
         since = [since, counted.flatten()].into_iter().flatten().min();
         queues.append(&mut rows);
         offered += ledger.offered;
-        waiting += ledger.waiting;
+        waiting += ledger.waiting + ledger.in_offer;
         in_service += ledger.in_service - own_pending;
         pending += own_pending;
         // As a queue's: who had an agent, and who left waiting for one.

@@ -294,6 +294,10 @@ impl Live {
         self.inner.standings.by_account(tenant)
     }
 
+    pub(crate) fn pending_by_account(&self, tenant: TenantId) -> std::collections::BTreeMap<tidegate_model::AccountId, u32> {
+        self.inner.standings.pending_by_account(tenant)
+    }
+
     /// Registers a customer's connection.
     pub fn watch(&self, tenant: TenantId, conversation: ConversationId, egress: Arc<dyn Egress>) -> Box<dyn Watch> {
         self.inner.tree.conversations.watch(ConversationKey { tenant, conversation }, egress)

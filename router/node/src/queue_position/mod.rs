@@ -30,6 +30,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_cell::cell::CellHandle;
 use tidegate_cell::gauge::Gauges;
+use tidegate_core::tenant::ContactState;
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::input::Inbound;
 use tidegate_model::name::QueueName;
@@ -165,6 +166,11 @@ impl Standings {
         self.inner.view(tenant).map(|view| view.lock().by_account()).unwrap_or_default()
     }
 
+    /// How many of those in service are pending or snoozed.
+    pub(crate) fn pending_by_account(&self, tenant: TenantId) -> std::collections::BTreeMap<tidegate_model::AccountId, u32> {
+        self.inner.view(tenant).map(|view| view.lock().pending_by_account()).unwrap_or_default()
+    }
+
     /// Whether a conversation has an open contact.
     pub(crate) fn has_contact(&self, tenant: TenantId, conversation: ConversationId) -> bool {
         self.inner.view(tenant).is_some_and(|view| view.lock().asked(conversation).is_some())
@@ -282,9 +288,17 @@ impl Inner {
         }
         let mut from = Some(0);
         while let Some(slot) = from {
-            let Some((rows, next)) = self.ask(tenant, move |machine| machine.open_contacts(slot, SLOTS_A_QUESTION)).await else {
-                return;
-            };
+            let question = self.ask(tenant, move |machine| {
+                let (rows, next) = machine.open_contacts(slot, SLOTS_A_QUESTION);
+                let is_pending = |id: &ConversationId| {
+                    machine
+                        .contact_status(*id)
+                        .is_some_and(|of| matches!(of.state(), ContactState::Pending | ContactState::Snoozed))
+                };
+                let pending: Vec<_> = rows.iter().map(|row| row.conversation).filter(is_pending).collect();
+                (rows, pending, next)
+            });
+            let Some((rows, pending, next)) = question.await else { return };
             for rows in rows.chunks(64) {
                 let mut view = view.lock();
                 let before = view.len();
@@ -294,6 +308,7 @@ impl Inner {
                 }
                 self.count(before, view.len());
             }
+            pending.into_iter().for_each(|conversation| view.lock().set_pending(conversation));
             from = next;
         }
     }

@@ -115,6 +115,8 @@ struct Contact {
     waits_from: Timestamp,
     n: u32,
     stage: Stage,
+    /// It is pending or snoozed.
+    is_pending: bool,
     /// It has waited for a seat, and not only for the acceptance of one that was free.
     backlogged: bool,
     /// Its newest offer, and all that are out.
@@ -198,6 +200,23 @@ impl View {
         counts
     }
 
+    /// How many of those in service are pending or snoozed.
+    pub(crate) fn pending_by_account(&self) -> BTreeMap<AccountId, u32> {
+        let mut counts = BTreeMap::new();
+        self.contacts
+            .values()
+            .filter(|contact| contact.is_pending)
+            .for_each(|contact| *counts.entry(contact.account).or_default() += 1);
+        counts
+    }
+
+    /// Notes that a contact which was just rebuilt is pending or snoozed.
+    pub(crate) fn set_pending(&mut self, conversation: ConversationId) {
+        if let Some(contact) = self.contacts.get_mut(&conversation) {
+            contact.is_pending = true;
+        }
+    }
+
     /// The seat that serves a conversation.
     pub(crate) fn served_by(&self, conversation: ConversationId) -> Option<SeatId> {
         match self.contacts.get(&conversation)?.stage {
@@ -258,7 +277,7 @@ impl View {
         if n <= contact.n {
             return;
         }
-        contact.n = n;
+        (contact.n, contact.is_pending) = (n, matches!(item, Item::Pending { .. }));
         match item {
             Item::Began { contact: id } => {
                 (contact.contact, contact.seniority, contact.stage) = (id, None, Stage::Apart);

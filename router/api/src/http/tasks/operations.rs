@@ -48,6 +48,7 @@ pub(in crate::http) fn creation_fields(needs_customer: bool) -> Vec<Field> {
 pub(in crate::http) fn with_filters(op: Op) -> Op {
     customers::with_filter(op)
         .query("queue", shape::any_text(), "Only contacts of this queue.")
+        .query("status", shape::words(&crate::http::conversations::STATUSES), "Only contacts with this `assignment.status`.")
         .query("agent", id(), "Only contacts that this agent is offered, is serving or keeps.")
         .query("reference", shape::any_text(), "Only contacts with this reference.")
 }

@@ -55,6 +55,8 @@ struct LiveChannel {
     kind: &'static str,
     waiting: u32,
     in_service: u32,
+    /// Pending or snoozed; not counted as in service.
+    pending: u32,
     /// With a bot, or due for a callback.
     other: u32,
 }
@@ -208,10 +210,11 @@ async fn live(Path(tenant): Path<String>, asked: Asked) -> Result<Json<LiveView>
         ai: person.is_ai,
     };
     let agents = people.iter().skip(offset as usize).take(max as usize).map(agent).collect();
-    let open = node.live().by_account(tenant);
+    let (open, pending) = (node.live().by_account(tenant), tidegate_node::internal::pending_by_account(node.live(), tenant));
     let channel = |ChannelRow { account, name, kind, .. }| {
         let [waiting, in_service, other] = open.get(&AccountId(account)).copied().unwrap_or_default();
-        LiveChannel { account, name, kind, waiting, in_service, other }
+        let pending = pending.get(&AccountId(account)).copied().unwrap_or_default();
+        LiveChannel { account, name, kind, waiting, in_service: in_service.saturating_sub(pending), pending, other }
     };
     let channels = accounts(api, tenant).await?.into_iter().map(channel).collect();
     let queues = queues(api, tenant).await?;
