@@ -5,7 +5,7 @@
 /// <reference path="../types.d.ts" />
 import { html } from "./htm-preact.js";
 import { close, seat, toast, update } from "./desk.js";
-import { deliveryText, forgetMails, mailOf, request, session } from "./desk-mail.js";
+import { deliveryText, forgetMails, mailOf, request, session, threadOf, withMerged } from "./desk-mail.js";
 import { bytesText, freshId, visible, visibleName } from "./text.js";
 import { clockText, dayText, t, whyText } from "./words.js";
 
@@ -16,6 +16,7 @@ import { clockText, dayText, t, whyText } from "./words.js";
  * @typedef {object} Draft
  * @property {string} id Stays the same over retries, so that the message is sent once.
  * @property {number} [n] The letter that it answers.
+ * @property {string} [merged] The merged thread that holds that letter.
  * @property {boolean} [quote] Whether that letter is quoted.
  * @property {boolean} [isChanged] Whether the agent has changed anything but the text.
  * @property {string} mailbox
@@ -61,15 +62,25 @@ function keep() {
 const size = (draft) => draft.files.reduce((sum, file) => sum + file.base64.length, 0);
 
 /** @param {Chat} chat @returns {Item[]} What a reply can answer: our e-mail, if it began the thread, and those that people sent us. */
-function letters({ items }) {
+function letters(chat) {
+  const { items } = chat;
   const first = items.find((item) => item.kind === "mail");
-  return items.filter((item, at) => item === first || (item.kind === "mail" && !item.seat && ["customer", "from_third_party"].includes(items[at + 1]?.kind)));
+  const own = items.filter((item, at) => item === first || (item.kind === "mail" && !item.seat && ["customer", "from_third_party"].includes(items[at + 1]?.kind)));
+  return withMerged(chat, own).filter((item) => !item.isMerged || (item.kind === "mail" && !item.seat));
 }
 
-/** @param {Item | undefined} item @returns {Omit<Draft, "id" | "files"> | undefined} The reply to a letter, once that has loaded. */
-function replyTo(item) {
+/** @param {{ n?: number, merged?: string }} letter @returns {string} Its value under Answers. */
+const choiceOf = ({ n, merged }) => (merged ? `${merged}/${n}` : `${n}`);
+
+/** @param {Item} item */
+const placeOf = (item) => ({ n: item.n, merged: item.isMerged ? item.conversation : undefined });
+
+/** @param {Chat} chat @param {Item | undefined} item @returns {Omit<Draft, "id" | "files"> | undefined} The reply to a letter, once that has loaded. */
+function replyTo(chat, item) {
   const mail = item && mailOf(item).mail;
-  return mail?.reply ? { n: item?.n, quote: true, mailbox: mail.mailbox, to: mail.reply.to.join(", "), cc: "", subject: mail.reply.subject } : undefined;
+  if (!item || !mail?.reply) return undefined;
+  const mailbox = threadOf(chat)?.thread?.mailbox ?? mail.mailbox;
+  return { ...placeOf(item), quote: true, mailbox, to: mail.reply.to.join(", "), cc: "", subject: mail.reply.subject };
 }
 
 /** @param {Chat | null} chat None for a new thread. @returns {Draft | undefined} Undefined until the answered message has loaded. */
@@ -78,7 +89,12 @@ function draftOf(chat) {
   if (!chat) return (drafts[NEW] ??= { id: freshId(), mailbox: mailboxes[0]?.name, to: "", cc: "", subject: "", text: "", files: [] });
   const kept = drafts[chat.conversation];
   if (kept?.n && (kept.isChanged || chat.drafts.reply)) return kept;
-  const reply = replyTo(letters(chat).findLast((item) => !item.erased && !mailOf(item).mail?.is_third_party));
+  // The customer's last letter may be in a merged thread.
+  if (threadOf(chat) && !threadOf(chat)?.thread) return undefined;
+  /** @param {Item} item */
+  const fits = (item) => !item.erased && !mailOf(item).mail?.is_third_party;
+  const all = letters(chat);
+  const reply = replyTo(chat, all.findLast((item) => !item.seat && fits(item)) ?? all.findLast(fits));
   const plain = reply && { id: freshId(), files: [], ...reply };
   // From the first word on, no new letter changes the recipients.
   if (plain && chat.drafts.reply) {
@@ -120,7 +136,7 @@ export async function sendMail(chat) {
   const draft = state.drafts[key];
   const text = chat ? chat.drafts.reply : (draft?.text ?? "");
   if (!draft || state.busy.has(key) || (!text.trim() && !draft.files.length)) return;
-  const answers = chat ? { conversation: chat.conversation, n: draft.n } : undefined;
+  const answers = chat ? { conversation: chat.conversation, n: draft.n, merged: draft.merged } : undefined;
   const body = JSON.stringify({ id: draft.id, answers, quote: draft.quote, to: addresses(draft.to), cc: addresses(draft.cc), subject: draft.subject, text, attachments: draft.files });
   const { busy, drafts, sent } = state;
   busy.add(key);
@@ -186,10 +202,12 @@ export function Envelope({ chat }) {
   const draft = draftOf(chat);
   if (!draft) return html`<div class="envelope soft">${t("mail-not-loaded")}</div>`;
   const choices = chat ? letters(chat).filter((item) => mailOf(item).mail?.reply) : [];
-  const item = choices.find((one) => one.n === draft.n);
+  /** @param {string} value */
+  const chosen = (value) => choices.find((one) => choiceOf(placeOf(one)) === value);
+  const item = chosen(choiceOf(draft));
   const reply = item && mailOf(item).mail?.reply;
   /** @param {Item} letter */
-  const option = (letter) => html`<option value=${letter.n}>${visibleName(mailOf(letter).mail?.from?.address ?? "")} · ${dayText(letter.at)} ${clockText(letter.at)}</option>`;
+  const option = (letter) => html`<option value=${choiceOf(placeOf(letter))}>${visibleName(mailOf(letter).mail?.from?.address ?? "")} · ${dayText(letter.at)} ${clockText(letter.at)}</option>`;
   const mailbox = own().mailboxes.find((one) => one.name === draft.mailbox);
   /** @param {"to" | "cc" | "subject"} name */
   const field = (name) => html`<label><span>${t(`mail-${name}`)}</span><input id=${chat ? `mail-${name}` : `new-${name}`} value=${draft[name]} maxlength=${name === "subject" ? 160 : 4000} autocomplete="off"
@@ -199,8 +217,8 @@ export function Envelope({ chat }) {
       <button type="button" class="quiet" id="mail-reply" aria-pressed=${!draft.cc} onClick=${() => change(chat, { to: reply.to.join(", "), cc: "" })}>${t("mail-reply")}</button>
       <button type="button" class="quiet" id="mail-reply-all" aria-pressed=${Boolean(draft.cc)} disabled=${!reply.cc.length} onClick=${() => change(chat, { to: reply.to.join(", "), cc: reply.cc.join(", ") })}>${t("mail-reply-all")}</button>
       <span class="soft">${mailbox?.signature && t("mail-signed")}</span></div>`}
-    ${choices.length > 1 && html`<label><span>${t("mail-answers")}</span>
-      <select value=${draft.n} onChange=${(/** @type {{ target: HTMLSelectElement }} */ event) => change(chat, replyTo(choices.find((one) => one.n === Number(event.target.value))) ?? {})}>
+    ${chat && choices.length > 1 && html`<label><span>${t("mail-answers")}</span>
+      <select value=${choiceOf(draft)} onChange=${(/** @type {{ target: HTMLSelectElement }} */ event) => change(chat, replyTo(chat, chosen(event.target.value)) ?? {})}>
         ${choices.map(option)}</select></label>`}
     ${field("to")}${field("cc")}${field("subject")}
     ${reply?.quote && html`<div class="quoting">

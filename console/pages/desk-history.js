@@ -17,6 +17,7 @@ import { clockText, dayText, t } from "./words.js";
  * @property {string | null} queue
  * @property {string | null} channel
  * @property {string | null} agent_name
+ * @property {string} [sender]
  * @property {{ n: number, text: string }} [snippet]
  * @property {Row[]} [items]
  */
@@ -34,7 +35,7 @@ const KINDS = new Map([
   ["answered", "answer"],
 ]);
 const SAME = ["began", "assigned", "transferred", "handed_over", "joined", "ended", "undelivered", "order_made", "tags", "call",
-  "from_third_party", "to_third_party"];
+  "from_third_party", "to_third_party", "merged"];
 
 /** @param {string} conversation Empty for the agent's own contacts. */
 const blank = (conversation) => ({
@@ -68,7 +69,7 @@ async function load(into, after) {
 
 /** @param {Contact} contact */
 function customerOf(contact) {
-  const name = contact.items?.findLast((row) => row.item === "profile")?.profile?.name;
+  const name = contact.items?.findLast((row) => row.item === "profile")?.profile?.name || contact.sender;
   return name ? visibleName(name) : t("customer-n", { contact: contact.contact });
 }
 

@@ -11,7 +11,10 @@ import { clockText, dayText, t } from "./words.js";
 
 /**
  * @typedef {{ name: string, address: string }} Person
- * @typedef {{ kind: string, n: number, at: number, conversation: string, seat?: string, erased?: boolean, of?: number, why?: string }} Item
+ * @typedef {{ kind: string, n: number, at: number, conversation: string, seat?: string, erased?: boolean, of?: number, why?: string, isMerged?: boolean }} Item
+ * @typedef {{ conversation: string, claim?: string, items: Item[] }} Chat
+ * @typedef {{ conversation: string, n: number, at: number, seat: string | null, mail: number | null, kind: string, text: string | null }} Listed
+ * @typedef {{ mail?: Mail, thread?: { mailbox: string, messages: Listed[] }, failed?: boolean }} Entry
  * @typedef {object} Mail
  * @property {string} mailbox
  * @property {string} subject
@@ -19,6 +22,7 @@ import { clockText, dayText, t } from "./words.js";
  * @property {Person | null} reply_to
  * @property {Person[]} to
  * @property {Person[]} cc
+ * @property {string[]} bcc
  * @property {string | null} automatic
  * @property {Record<string, string> | null} checks
  * @property {boolean} is_unreadable
@@ -37,7 +41,7 @@ const RETRY_MS = 5_000;
 const IMAGE_BYTES_MAX = 4 << 20;
 const IMAGES_MAX = 10;
 
-/** @type {Map<string, { mail?: Mail, failed?: boolean }>} */
+/** @type {Map<string, Entry>} */
 const loaded = new Map();
 
 /** @returns {{ seat?: string, token?: string, save?: () => void }} The agent's session; empty after signing out. */
@@ -53,11 +57,9 @@ export async function request(path, options = {}) {
   return response;
 }
 
-/** @param {Item} item @returns {{ mail?: Mail, failed?: boolean }} Its message, which is fetched when it is first asked for. */
-export function mailOf(item) {
-  const path = `mail/${item.conversation}/${item.n}`;
-  // What became of a reply may differ by recipient.
-  const key = item.seat ? `${path} ${item.why}` : path;
+/** @param {string} path @param {unknown} version It is fetched again when this changes. @param {"mail" | "thread"} field @returns {Entry} */
+function fetched(path, version, field) {
+  const key = `${path} ${version}`;
   const entry = loaded.get(key) ?? {};
   if (loaded.has(key)) return entry;
   if (loaded.size >= KEPT_MAX) loaded.delete([...loaded.keys()][0]);
@@ -66,8 +68,34 @@ export function mailOf(item) {
     entry.failed = true;
     setTimeout(() => loaded.delete(key), RETRY_MS);
   };
-  request(path).then(async (response) => (entry.mail = await response.json())).catch(failed).finally(update);
+  request(path).then(async (response) => (entry[field] = await response.json())).catch(failed).finally(update);
   return entry;
+}
+
+/** @param {Item} item @returns {Entry} Its message, which is fetched when it is first asked for, and again when its delivery changes. */
+export const mailOf = (item) => fetched(`mail/${item.conversation}/${item.n}`, item.seat && item.why, "mail");
+
+/** @param {Chat} chat @returns {Entry | undefined} The whole thread, if others were merged into it. */
+export function threadOf(chat) {
+  const merge = chat.items.findLast((item) => item.kind === "merged");
+  return merge && fetched(`threads/${chat.conversation}`, `${chat.claim} ${merge.n}`, "thread");
+}
+
+/**
+ * Puts the messages of merged threads among a chat's items, by their time.
+ * @param {Chat} chat
+ * @param {Item[]} items
+ * @returns {(Item & { text?: string, isThirdParty?: boolean })[]}
+ */
+export function withMerged(chat, items) {
+  const others = threadOf(chat)?.thread?.messages.filter((one) => one.conversation !== chat.conversation);
+  if (!others) return items;
+  /** @param {Listed} one */
+  const item = ({ conversation, n, at, seat, mail, kind, text }) => ({
+    conversation, at, n: mail ?? n, kind: mail ? "mail" : seat ? "agent" : "customer", seat: seat ?? undefined, text: text ?? "",
+    erased: text === null, isMerged: true, isThirdParty: kind.endsWith("third_party"),
+  });
+  return [...items, ...others.map(item)].sort((a, b) => a.at - b.at);
 }
 
 /**
@@ -128,10 +156,12 @@ async function draw(canvas, item, part) {
 export function MailItem({ item }) {
   const { mail, failed } = item.erased ? {} : mailOf(item);
   const summary = html`<div class="text"><bdi>${richText(item.text)}</bdi></div>`;
+  const delivery = item.why ?? mail?.delivery;
   const unreached = mail?.recipients.filter((one) => !["sent", "waiting"].includes(one.delivery)) ?? [];
-  return html`<li class=${item.seat ? "mail out" : "mail"} data-n=${item.n} data-kind="mail" data-delivery=${item.seat && item.why}>
+  return html`<li class=${item.seat ? "mail out" : "mail"} data-n=${item.n} data-kind="mail" data-delivery=${item.seat && delivery}>
     <span class="who"><time>${dayText(item.at)} ${clockText(item.at)}</time>
-      ${item.seat && html`<span class="delivery" role="status">${deliveryText(item.why ?? "waiting")}</span>`}</span>
+      ${item.isMerged && html`<span class="tag merged">${t("mail-merged")}</span>`}
+      ${item.seat && delivery && html`<span class="delivery" role="status">${deliveryText(delivery)}</span>`}</span>
     ${item.erased ? html`<div class="text erased">${t("erased")}</div>` : mail ? html`<${Content} item=${item} mail=${mail} summary=${summary} />` : summary}
     ${unreached.map((one) => html`<small class="tag warm"><bdi>${visibleName(one.address)}</bdi>: ${deliveryText(one.delivery)}</small>`)}
     ${failed && html`<small class="soft">${t("mail-not-loaded")}</small>`}
@@ -140,7 +170,8 @@ export function MailItem({ item }) {
 
 /** @param {{ item: Item, mail: Mail, summary: unknown }} props */
 function Content({ item, mail, summary }) {
-  const fields = [["mail-from", people([mail.from])], ["mail-reply-to", people([mail.reply_to])], ["mail-to", people(mail.to)], ["mail-cc", people(mail.cc)]];
+  const fields = [["mail-from", people([mail.from])], ["mail-reply-to", people([mail.reply_to])], ["mail-to", people(mail.to)], ["mail-cc", people(mail.cc)],
+    ["mail-bcc", visibleName(mail.bcc.join(", "))]];
   const hasText = mail.parts.some((part) => part.kind === "text" && part.text.trim());
   /** @param {Mail["parts"][0]} part */
   const stretch = (part) => {

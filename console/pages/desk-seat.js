@@ -334,8 +334,9 @@ export class Seat {
     if (chat.wrapUntil || chat.ended) return 0;
     // A message of an earlier contact is not owed an answer any more.
     const answered = chat.items.findLastIndex((item) => item.kind === "agent" || item.kind === "began");
-    const oldest = chat.items.slice(answered + 1).find((item) => item.kind === "customer");
-    return oldest ? Math.max(0, this.now() - oldest.at) : 0;
+    const since = (item) => (item.kind === "customer" ? item.at : item.kind === "merged" ? item.due : undefined) ?? Infinity;
+    const oldest = chat.items.slice(answered + 1).reduce((oldest, item) => Math.min(oldest, since(item)), Infinity);
+    return Math.max(0, this.now() - oldest);
   }
 
   risk(chat) {

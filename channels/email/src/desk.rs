@@ -84,8 +84,8 @@ async fn view(
         Some(mailbox) if is_ours => (stamp.is_to_others, mailbox.unreached(items).await),
         Some(_) if items.get(1).is_some_and(|text| text.item == Item::FromThirdParty) => (true, Vec::new()),
         Some(mailbox) => {
-            let customer = mailbox.customer(before).await.map_err(files)?;
-            (customer.is_some() && mailbox.is_third_party(customer.as_deref(), before, &message), Vec::new())
+            let opening = mailbox.opening(before).await.map_err(files)?;
+            (opening.is_some() && mailbox.is_from_other(opening.as_ref(), before, &message), Vec::new())
         }
         None => (false, Vec::new()),
     };

@@ -1,12 +1,14 @@
 //! Merged threads. Each keeps its own transcript; a note in both says where later letters go.
 
+use crate::customer::Letter;
 use crate::mailbox::Mailbox;
+use crate::stored::Stored;
 use crate::thread::Thread;
 use tidegate_channels::channel::Host;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::input::InboundAct;
 use tidegate_model::output::{Item, Outcome};
-use tidegate_model::port::{PortError, TranscriptItem};
+use tidegate_model::port::{BlobError, PortError, TranscriptItem};
 use tidegate_model::{ConversationId, TenantId};
 
 /// Most threads that are merged into one, itself included.
@@ -25,6 +27,11 @@ fn noted<'a>(items: &'a [TranscriptItem], key: &'a str) -> impl Iterator<Item = 
 impl Thread {
     pub(crate) async fn read(host: &Host, tenant: TenantId, conversation: ConversationId) -> Result<Self, PortError> {
         Ok(Self { conversation, items: host.transcript(tenant, conversation, 0).await?, token: None })
+    }
+
+    /// A thread of which these items have been read.
+    pub(crate) fn of(conversation: ConversationId, items: &[TranscriptItem]) -> Self {
+        Self { conversation, items: items.to_vec(), token: None }
     }
 
     /// The thread that this one was last merged into.
@@ -73,6 +80,25 @@ impl Thread {
 }
 
 impl Mailbox {
+    /// What a plain reply answers in the first of `threads`: the customer's newest letter in any of them, or else ours to them.
+    pub(crate) async fn last_letter<'a>(&self, threads: &'a [Thread]) -> Result<Option<Letter<'a>>, BlobError> {
+        let Some((own, merged)) = threads.split_first() else { return Ok(None) };
+        let Some(mut last) = self.answered(&own.items).await? else { return Ok(None) };
+        let rank = |letter: &Letter<'_>| (!letter.item.item.is_for_customer(), letter.item.at);
+        // A reply that is tried again answers the same letter.
+        let until = own.items.last().map(|item| item.at);
+        for thread in merged {
+            let items = &thread.items[..thread.items.partition_point(|item| Some(item.at) <= until)];
+            let name = Stored::mailbox_of(&self.host, self.account.tenant, items).await?;
+            let mailbox = name.and_then(|name| self.sibling(&name));
+            let letter = mailbox.as_deref().unwrap_or(self).answered(items).await?;
+            if let Some(letter) = letter.filter(|letter| letter.party == last.party && rank(letter) > rank(&last)) {
+                last = letter;
+            }
+        }
+        Ok(Some(last))
+    }
+
     /// Notes in one thread of this mailbox that it has taken in another. It counts once the other has its own note.
     pub(crate) async fn note_merged_from(
         &self,

@@ -32,7 +32,15 @@ pub fn describe(document: &mut OpenApi) {
     ]);
     let message = object(&[
         ("id", true, prose(1, 64)),
-        ("answers", false, object(&[("conversation", true, pattern("^[0-9a-f]{32}$")), ("n", false, integer(1, u32::MAX.into()))])),
+        (
+            "answers",
+            false,
+            object(&[
+                ("conversation", true, pattern("^[0-9a-f]{32}$")),
+                ("n", false, integer(1, u32::MAX.into())),
+                ("merged", false, pattern("^[0-9a-f]{32}$")),
+            ]),
+        ),
         ("quote", false, switch()),
         ("forward", false, switch()),
         ("forward_attachments", false, list(integer(1, 1_000), 1_000)),
@@ -87,6 +95,9 @@ pub fn describe(document: &mut OpenApi) {
     ]);
     let listed = [
         ("conversation", any_text()),
+        ("n", integer(1, u32::MAX.into())),
+        ("at", integer(0, u64::MAX)),
+        ("seat", or_null(any_text())),
         ("mail", or_null(integer(1, u32::MAX.into()))),
         ("kind", any_text()),
         ("text", or_null(any_text())),
@@ -118,7 +129,7 @@ pub fn describe(document: &mut OpenApi) {
             Some((JSON, open_object(&[("mailboxes", list(texts(&["name", "address", "signature"]), 1_024)), ("bytes_max", integer(0, u64::MAX))]))),
         ),
         route(HttpMethod::Post, "/v1/desk/mailboxes/{mailbox}/messages", "deskSendMail", "Send an e-mail as an agent")
-            .says("With `answers` it is a reply in a conversation that the agent serves; by default it answers the customer's last letter and goes to its author. Without, it starts a thread and needs `to` and `subject`. The answered message is quoted only to people who were on it; `forward: true` passes it on to anybody, with its attachments. `html` is sanitised, and shows an attachment in place as `cid:CONTENT_ID`. Reuse `id` when you retry.")
+            .says("With `answers` it is a reply in a conversation that the agent serves; by default it answers the customer's last letter and goes to its author. `answers.merged` names the merged thread in which `n` counts. Without, it starts a thread and needs `to` and `subject`. The answered message is quoted only to people who were on it; `forward: true` passes it on to anybody, with its attachments. `html` is sanitised, and shows an attachment in place as `cid:CONTENT_ID`. Reuse `id` when you retry.")
             .json_body("DeskMail", message)
             .answer(200, "The message is durable and will be sent.", Some((JSON, stored)))
             .problems(&["claim-gone", "unfit", "not-signed-in", "unknown-seat", "conflict", "limit-reached", "no-room", "damaged-file"]),
@@ -133,7 +144,7 @@ pub fn describe(document: &mut OpenApi) {
             .says("A party's `role` is `customer`, `copied` or `third_party`. `messages` has the newest 500 of this thread and of those `merged` into it, oldest first. Their `kind` is `from_customer`, `to_customer`, `from_third_party` or `to_third_party`, and `mail` is the number by which to read the whole e-mail.")
             .answer(200, "The thread.", Some((JSON, thread))),
         route(HttpMethod::Post, "/v1/desk/threads/{conversation}/merge", "deskMergeThread", "Merge an e-mail thread into another")
-            .says("The agent must serve both, and they must have the same customer. This thread's contact is cancelled as `merged`, and later letters to it arrive in the other. A retry is safe.")
+            .says("The agent must serve this thread, and serve or keep the other, which then wakes. They must have the same customer. This thread's contact is cancelled as `merged`, the other owes any answer that it owed, and later letters to it arrive in the other. A retry is safe.")
             .json_body("DeskMailMerge", object(&[("into", true, pattern("^[0-9a-f]{32}$"))]))
             .answer(204, "The threads are merged.", None)
             .problems(&["claim-gone", "unfit", "not-signed-in", "unknown-seat", "conflict", "limit-reached"]),

@@ -15,25 +15,30 @@ use serde_json::{Value, json};
 use tidegate_http::Problem;
 use tidegate_model::input::{Closing, SeatAct, SeatInput};
 use tidegate_model::output::Item;
-use tidegate_model::{CommandId, ReasonName, Timestamp};
+use tidegate_model::port::AgentGrant;
+use tidegate_model::{ClaimId, CommandId, ContactId, ConversationId, Timestamp};
 
 /// The newest messages that are listed.
 const MESSAGES_MAX: usize = 500;
 
 fn messages(thread: &Thread) -> impl Iterator<Item = (Timestamp, Value)> + '_ {
     thread.items.iter().enumerate().filter_map(|(at, item)| {
-        let kind = match item.item {
-            Item::FromCustomer => "from_customer",
-            Item::FromSeat { .. } => "to_customer",
-            Item::FromThirdParty => "from_third_party",
-            Item::ToThirdParty { .. } => "to_third_party",
+        let (kind, seat) = match item.item {
+            Item::FromCustomer => ("from_customer", None),
+            Item::FromSeat { seat } => ("to_customer", Some(seat.to_string())),
+            Item::FromThirdParty => ("from_third_party", None),
+            Item::ToThirdParty { seat } => ("to_third_party", Some(seat.to_string())),
             _ => return None,
         };
         // A notice is the one e-mail without a text after it, and a plain reply may follow one.
         let is_own = |mail: Item| matches!(mail, Item::Mail { seat, .. } if seat.is_none() != kind.starts_with("to_"));
         let mail = thread.items[..at].last().filter(|before| is_own(before.item)).map(|mail| mail.n);
         let text = (!item.is_erased() && !item.body.is_empty()).then(|| String::from_utf8_lossy(&item.body));
-        Some((item.at, json!({ "conversation": hex(thread.conversation), "mail": mail, "kind": kind, "text": text })))
+        let message = json!({
+            "conversation": hex(thread.conversation), "n": item.n, "at": item.at.0, "seat": seat,
+            "mail": mail, "kind": kind, "text": text,
+        });
+        Some((item.at, message))
     })
 }
 
@@ -65,6 +70,22 @@ struct Merge {
     into: String,
 }
 
+fn not_served() -> Problem {
+    Problem::of("claim-gone", "this agent must serve the conversation, and serve or keep the open one that it is merged into")
+}
+
+/// The agent's claim on a conversation, unless they only take part in it.
+async fn claim_in(desk: &Desk, agent: &AgentGrant, id: ConversationId) -> Result<Option<ClaimId>, Problem> {
+    Ok(desk.claims(agent).await?.iter().find(|own| own.conversation == id && own.role.is_none()).map(|own| own.claim))
+}
+
+/// The thread's open contact, if the agent is its assignee.
+async fn kept_contact(desk: &Desk, agent: &AgentGrant, thread: &Thread) -> Result<Option<ContactId>, Problem> {
+    let last = thread.items.iter().rfind(|item| matches!(item.item, Item::Began { .. } | Item::Ended { .. }));
+    let Some(Item::Began { contact }) = last.map(|item| item.item) else { return Ok(None) };
+    Ok(desk.host.seats.is_assignee(agent.tenant, agent.seat, thread.conversation).await.map_err(port)?.then_some(contact))
+}
+
 pub(crate) async fn merge(State(desk): State<Desk>, Path(id): Path<String>, request: Request) -> Result<StatusCode, Problem> {
     let (host, agent) = (&desk.host, desk.host.agent(request.headers()).await?);
     let (body, _held) = body(request, 1_024).await?;
@@ -74,13 +95,14 @@ pub(crate) async fn merge(State(desk): State<Desk>, Path(id): Path<String>, requ
     if from == into {
         return Err(Problem::field("/into", "expected another conversation"));
     }
-    let claims = desk.claims(&agent).await?;
-    let claim_in = |id| claims.iter().find(|own| own.conversation == id && own.role.is_none()).map(|own| own.claim);
+    let served = claim_in(&desk, &agent, into).await?;
+    let kept = if served.is_some() { None } else { kept_contact(&desk, &agent, &target).await? };
     // With both in hand, an unanswered letter cannot vanish into a thread that nobody looks at.
-    let claim = match (claim_in(from), claim_in(into)) {
-        (Some(claim), Some(_)) => claim,
-        (None, Some(_)) if source.merged_into() == Some(into) => return Ok(StatusCode::NO_CONTENT),
-        _ => return Err(Problem::of("claim-gone", "this agent must serve both conversations")),
+    let claim = match claim_in(&desk, &agent, from).await? {
+        _ if served.is_none() && kept.is_none() => return Err(not_served()),
+        Some(claim) => claim,
+        None if source.merged_into() == Some(into) => return Ok(StatusCode::NO_CONTENT),
+        None => return Err(not_served()),
     };
     let (own, other) = (desk.mailbox_of(&agent, &source).await?, desk.mailbox_of(&agent, &target).await?);
     if !own.has_parties().await.map_err(port)? {
@@ -93,16 +115,22 @@ pub(crate) async fn merge(State(desk): State<Desk>, Path(id): Path<String>, requ
     if target.merged_into().is_some() {
         return Err(Problem::field("/into", "that thread has itself been merged into another"));
     }
+    let known = target.items.len() as u64;
     let mut all = source.with_merged(host, agent.tenant).await.map_err(port)?;
     all.extend(target.with_merged(host, agent.tenant).await.map_err(port)?);
     if all.iter().map(|thread| thread.conversation).collect::<std::collections::BTreeSet<_>>().len() > THREADS_MAX {
-        return Err(Problem::field("/into", "at most 32 threads can be merged into one"));
+        return Err(Problem::field("/into", "at most 31 threads can be merged into another"));
     }
     // Each step counts once, so a retry finishes an interrupted merge.
     let key = hash([&b"merge"[..], &claim.0.to_le_bytes(), &from.0.to_le_bytes(), &into.0.to_le_bytes()]);
+    let command = |key, act| host.seats.command(agent.tenant, SeatInput { seat: agent.seat, command: CommandId(key), act });
+    if let Some(contact) = kept {
+        let resume = hash([&key.to_le_bytes()[..], &known.to_le_bytes()]);
+        done(command(resume, SeatAct::Take { conversation: into, contact }).await)?;
+    }
+    let surviving = claim_in(&desk, &agent, into).await?.ok_or_else(not_served)?;
     done(other.note_merged_from(into, from, key).await)?;
     done(own.note_merged_into(from, into, key).await)?;
-    let act = SeatAct::Close { claim, exit: Closing::Cancelled(ReasonName::of("merged")) };
-    done(host.seats.command(agent.tenant, SeatInput { seat: agent.seat, command: CommandId(key), act }).await)?;
+    done(command(key, SeatAct::Close { claim, exit: Closing::MergedInto(surviving) }).await)?;
     Ok(StatusCode::NO_CONTENT)
 }

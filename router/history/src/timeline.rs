@@ -6,6 +6,7 @@ use std::ops::Range;
 use tidegate_model::call::CallEvent;
 use tidegate_model::output::{Item, Wake};
 use tidegate_model::port::TranscriptItem;
+use tidegate_model::provider::Undelivered;
 use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{SeatId, Timestamp};
 
@@ -30,6 +31,12 @@ pub struct Timeline {
     pub lacks_first_response: bool,
     /// Whether a person's reply reached the customer.
     pub has_reply: bool,
+    /// The start of the wait that it took over from the contact that it reopens.
+    pub(crate) carried_since: Option<Timestamp>,
+    /// Whether that wait is for the first response.
+    carries_first: bool,
+    /// Since when it is back in a queue after a transfer, or after losing its agent.
+    requeued_at: Option<Timestamp>,
 }
 
 /// The numbers of the replies among `items` that did not arrive. The notice may be among `later`, those of the next contact.
@@ -50,10 +57,22 @@ fn bounced(items: &[TranscriptItem], later: &[TranscriptItem]) -> BTreeSet<u32> 
 }
 
 impl Timeline {
-    /// `later` are the items of the contact that reopens it, if any. `is_ai` tells who had a seat at some time.
+    /// Since when the customer has waited for a reply or for their next agent.
+    pub fn waits_since(&self) -> Option<Timestamp> {
+        self.unanswered_since.into_iter().chain(self.requeued_at).min()
+    }
+
+    /// Whether no reply has reached the customer yet, neither here nor before it was reopened.
+    pub fn awaits_first_response(&self) -> bool {
+        self.lacks_first_response || (self.carries_first && self.unanswered_since == self.carried_since)
+    }
+
+    /// `earlier` is of the contact that it reopens, and `later` are the items of the one that reopens it.
+    /// `is_ai` tells who had a seat at some time.
     pub(crate) fn of(
         contact: &Contact,
         items: &[TranscriptItem],
+        earlier: Option<&Self>,
         later: &[TranscriptItem],
         is_ai: impl Fn(SeatId, Timestamp) -> bool,
     ) -> Self {
@@ -61,7 +80,26 @@ impl Timeline {
         let (mut is_call, mut has_written, mut is_with_ai, mut pending_since) = (contact.is_call, false, false, None);
         let is_inbound = contact.direction == Direction::Inbound;
         let began_at = items.first().map(|item| item.at);
+        let mut has_last_reply_bounced = false;
+        // An agent who undoes an end has answered nobody. A bounce or a third party begins a contact for a reason of its own.
+        let is_reason =
+            |item: Item| matches!(item, Item::FromThirdParty | Item::Undelivered { .. } | Item::Mail { automatic: true, .. });
+        let has_reason = items.iter().any(|item| Some(item.at) == began_at && is_reason(item.item));
+        if let Some(earlier) = earlier.filter(|_| contact.direction == Direction::Internal && !has_reason) {
+            (line.unanswered_since, line.carried_since) = (earlier.unanswered_since, earlier.unanswered_since);
+            line.carries_first = earlier.awaits_first_response();
+        }
+        let mut has_agent = false;
         for &TranscriptItem { n, at, item, .. } in items {
+            match item {
+                Item::Assigned { .. } => (has_agent, line.requeued_at) = (true, None),
+                Item::Pending { .. } => (has_agent, line.requeued_at) = (false, None),
+                Item::Queued { .. } if has_agent => (has_agent, line.requeued_at) = (false, Some(at)),
+                _ => {}
+            }
+            if let Item::FromSeat { seat } | Item::FileFromSeat { seat } = item {
+                has_last_reply_bounced = bounced.contains(&n) && !is_ai(seat, at);
+            }
             match item {
                 Item::Queued { .. } if is_inbound && line.requested_at.is_none() => {
                     (line.requested_at, line.unanswered_since) = (Some(at), Some(at));
@@ -79,6 +117,12 @@ impl Timeline {
                 {
                     line.unanswered_since.get_or_insert(at);
                 }
+                // The answer is owed again, unless the provider takes no more.
+                Item::Undelivered { why, .. }
+                    if has_last_reply_bounced && !matches!(why, Undelivered::Spent | Undelivered::TooLate) =>
+                {
+                    line.unanswered_since.get_or_insert(at);
+                }
                 Item::FromSeat { seat } | Item::FileFromSeat { seat } if !bounced.contains(&n) => line.reply(at, is_ai(seat, at)),
                 Item::Assigned { seat } => {
                     is_with_ai = is_ai(seat, at);
@@ -91,6 +135,14 @@ impl Timeline {
                 Item::Call { event: CallEvent::Ended, .. } => is_call = false,
                 // An AI agent that hands over has not answered.
                 Item::Transferred if is_with_ai => _ = line.unanswered_since.get_or_insert(at),
+                // The wait that began in the merged conversation goes on here.
+                Item::Merged { unanswered_since: Some(since) } => {
+                    has_written = true;
+                    line.unanswered_since = Some(line.unanswered_since.map_or(since, |own| own.min(since)));
+                    if line.first_response.is_none() {
+                        line.requested_at = line.requested_at.map(|own| own.min(since));
+                    }
+                }
                 Item::Pending { .. } => _ = pending_since.get_or_insert(at),
                 Item::Woken { why, .. } => {
                     line.pending.extend(pending_since.take().map(|since| since..at));
@@ -104,11 +156,10 @@ impl Timeline {
             }
         }
         line.is_pending = pending_since.is_some();
-        // A task has no messages, and a follow-up may only say thanks.
-        let needs_reply =
-            !contact.exit.is_some_and(Exit::was_served) || (has_written && contact.reopens.is_none() && line.ai_response.is_none());
-        line.lacks_first_response =
-            line.requested_at.is_some() && line.first_response.is_none() && line.unanswered_since.is_some() && needs_reply;
+        // A task has no messages. An AI agent that missed a contact may have said that it has no answer.
+        let needs_reply = !contact.counted_exit().is_some_and(Exit::was_served) || (has_written && line.ai_response.is_none());
+        let is_owed = (line.unanswered_since.is_some() && needs_reply) || contact.exit == Some(Exit::Missed);
+        line.lacks_first_response = line.requested_at.is_some() && line.first_response.is_none() && is_owed;
         line.ai_response.take_if(|_| contact.by_human || line.lacks_first_response);
         line
     }
@@ -132,7 +183,6 @@ impl Timeline {
 mod tests {
     use super::*;
     use tidegate_model::QueueName;
-    use tidegate_model::provider::Undelivered;
 
     const PERSON: SeatId = SeatId(1);
     const AI: SeatId = SeatId(9);
@@ -146,11 +196,21 @@ mod tests {
     }
 
     fn line(contact: &Contact, items: &[(u64, Item)], later: &[(u64, Item)]) -> Timeline {
-        Timeline::of(contact, &numbered(1, items), &numbered(100, later), |seat, _| seat == AI)
+        Timeline::of(contact, &numbered(1, items), None, &numbered(100, later), |seat, _| seat == AI)
     }
 
     fn between(from: u64, to: u64) -> Range<Timestamp> {
         Timestamp(from)..Timestamp(to)
+    }
+
+    #[test]
+    fn the_wait_of_a_merged_conversation_goes_on() {
+        let merged = |since: Option<u64>| Item::Merged { unanswered_since: since.map(Timestamp) };
+        let of = |items: &[(u64, Item)]| line(&Contact::default(), &[&[(10, QUEUED)], items].concat(), &[]);
+        assert_eq!(of(&[(20, REPLY), (50, merged(None))]).unanswered_since, None);
+        assert_eq!(of(&[(20, REPLY), (50, merged(Some(30))), (60, REPLY)]).next_responses, [between(30, 60)]);
+        assert_eq!(of(&[(50, merged(Some(30)))]).unanswered_since, Some(Timestamp(10)));
+        assert_eq!(of(&[(50, merged(Some(4))), (60, REPLY)]).first_response, Some(between(4, 60)));
     }
 
     #[test]

@@ -210,6 +210,7 @@ async fn a_suppliers_letter_changes_neither_the_recipient_nor_the_quote() {
     browser.until(&labelled("Answers")).await;
     let quote = "document.querySelector('form [aria-label=\"Quoted text\"]')?.textContent";
     assert_eq!(browser.ask(&format!("[{to}, {quote}.includes('my lamp')]")).await, json!(["wei@customer.example", true]));
+    assert_eq!(browser.ask("document.querySelector('.row .last').textContent").await, "We are asking.");
     pictures(&browser, "desk-mail-supplier").await;
     let second = reply(2).await;
     assert!(second.contains("To: <wei@") && second.contains("my lamp") && !second.contains("4 pounds"), "{second}");
@@ -223,6 +224,55 @@ async fn a_suppliers_letter_changes_neither_the_recipient_nor_the_quote() {
     let third = reply(3).await;
     assert!(third.contains("To: <sales@") && !third.contains("4 pounds"), "{third}");
     assert_eq!(browser.ask(&to).await, Value::from("wei@customer.example"));
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_merged_letter_is_shown_in_its_place_and_is_the_one_answered() {
+    let outbox = tempfile::tempdir().expect("a directory");
+    let mailbox = format!(
+        "\n[[tenant.email]]\nname = 'support'\naccount = 25\naddress = 'support@shop.example'\npost_token_file = 'post.token'\nsend.directory = {:?}\n",
+        outbox.path()
+    );
+    let node = Node::with("127.0.0.1:0", &format!("{CONFIG}{mailbox}"), &patient(), &[("post.token", POST_TOKEN)]).await;
+    let browser = Browser::start(1440, 900, AWAKE).await;
+    let bearer = format!("Bearer {}", node.agent(0));
+    let call = async |path: String, body: Value| {
+        let headers = [("authorization", bearer.as_str()), ("content-type", "application/json")];
+        let answer = send(node.base(), "POST", &format!("/v1/desk/{path}"), &headers, body.to_string().into_bytes()).await;
+        assert!(answer.map_or(204, |(status, _)| status) < 300, "{path}");
+    };
+    let serve = async |contact: u32, text: &str| {
+        post(&node, "Wei Zhang <wei@customer.example>", &format!("Message-ID: <{contact}@customer.example>\r\n"), text).await;
+        press(&browser, "Accept").await;
+        browser.until(&format!("document.querySelector('main').dataset.chats === '{contact}'")).await;
+        node.ask(&format!("/v1/tenants/1/contacts/{contact}")).await["conversation"].as_str().expect("an id").to_owned()
+    };
+    desk(&browser, node.base(), node.agent(0)).await;
+    press(&browser, "Go ready").await;
+    let into = serve(1, "Where is my lamp?").await;
+    let reply = json!({ "id": "1", "answers": { "conversation": into }, "text": "On its way.", "bcc": ["boss@shop.example"] });
+    call("mailboxes/support/messages".into(), reply).await;
+    let from = serve(2, "Cancel my order.").await;
+    call(format!("threads/{from}/merge"), json!({ "into": into })).await;
+    let row = format!(".row[data-conversation='{into}']");
+    browser.until(&says(&format!("{row} .last"), "Cancel my order.")).await;
+    browser.ask(&format!("document.querySelector({row:?}).click()")).await;
+    let quote = "document.querySelector('form [aria-label=\"Quoted text\"]')?.textContent";
+    browser.until(&format!("document.querySelector('.mail .merged') && {quote}?.includes('Cancel my order.')")).await;
+    browser.until(&format!("{} && {}", says(".mail.out dl", "boss@shop.example"), says("[data-kind=merged]", "was merged"))).await;
+    let order = "[...document.querySelectorAll('.log > .mail')].map((one) => Boolean(one.querySelector('.merged')))";
+    assert_eq!(browser.ask(order).await, json!([false, false, true]));
+    assert_eq!(browser.ask(&format!("{}.options.length", labelled("Answers"))).await, 2);
+    assert_ne!(browser.ask(&format!("document.querySelector(\"{row} .when\").textContent")).await, "Replied");
+    browser.keys(FIELD, &format!("It is cancelled.{CTRL}{ENTER}")).await;
+    browser.until("document.querySelectorAll('[data-delivery=sent]').length === 2").await;
+    let mut sent =
+        std::fs::read_dir(outbox.path()).expect("the outbox").flatten().flat_map(|file| std::fs::read_to_string(file.path()));
+    assert!(sent.any(|raw| raw.contains("It is cancelled.") && raw.contains("In-Reply-To: <2@customer.example>")));
+    browser.until(&says(&format!("{row} .when"), "Replied")).await;
+    press(&browser, "History").await;
+    browser.until(&says(".choices [data-contact]", "Wei Zhang")).await;
     browser.end().await;
 }
 

@@ -222,7 +222,8 @@ fn agent_actions() -> Vec<SeatAct<'static>> {
         A::Away { is_away: true },
     ];
     actions.extend(
-        [Closing::Cancelled(reason), Closing::NotConnected(reason), Closing::Unanswered].map(|exit| A::Close { claim, exit }),
+        [Closing::Cancelled(reason), Closing::NotConnected(reason), Closing::Unanswered, Closing::MergedInto(claim)]
+            .map(|exit| A::Close { claim, exit }),
     );
     actions.extend(Role::ALL.map(|role| A::Invite { claim, seat, role }));
     actions.extend(HandOver::ALL.map(|why| A::HandOver { claim, queue, why }));

@@ -2,7 +2,7 @@
 
 use super::{Agent, POST_TOKEN, Shop, WEI, field, letter, local, text};
 use crate::serve::talk::{soon, take};
-use crate::support::mail::MailServers;
+use crate::support::mail::{MailServers, eventually};
 use serde_json::{Value, json};
 use tidegate_email::Message;
 
@@ -156,4 +156,83 @@ async fn later_letters_to_a_merged_thread_arrive_in_the_other_even_in_another_ma
     let answer = json!({ "id": "1", "answers": { "conversation": from, "n": n }, "text": "It comes too." });
     assert_eq!(shop.desk("Wang", "POST", "mailboxes/support/messages", &answer).json()["conversation"], **into);
     assert!(Message::parse(shop.sent(1)[0].as_bytes()).expect("readable").text.contains("> And the shade?"));
+}
+
+fn merge_as_chen(shop: &Shop, from: &str, into: &str) -> u16 {
+    shop.desk("Chen", "POST", &format!("threads/{from}/merge"), &json!({ "into": into })).status
+}
+
+fn assignment(shop: &Shop, conversation: &str) -> Value {
+    shop.get(&format!("/v1/tenants/1/conversations/{conversation}"))["contact"]["assignment"].take()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pending_thread_wakes_owes_and_answers_the_letter_that_is_merged_into_it() {
+    let shop = Shop::asynchronous(&(local("") + &second_mailbox("")));
+    shop.post(&letter(WEI, "a", &[], "Where is my lamp?"));
+    let mut agent = shop.serve().await;
+    let (into, first) = (agent.claim.conversation.clone(), shop.last_mail(&agent.claim.conversation));
+    shop.reply(&agent, &json!({}));
+    let mut seen = shop.sent(1);
+    soon("the snooze", agent.desk.act(json!({ "type": "snooze", "claim": agent.claim.claim }))).await;
+    post_to_second(&shop, &letter(WEI, "b", &["Subject: Stop"], "Cancel my order."));
+    let from = take(&mut agent.desk).await.conversation;
+    let since = assignment(&shop, &from)["unanswered_since_ms"].clone();
+    assert!(since.is_u64());
+    assert_eq!([merge_as_chen(&shop, &from, &into), merge_as_chen(&shop, &from, &into)], [204, 204]);
+    agent.resume().await;
+    let kept = assignment(&shop, &into);
+    assert_eq!((&kept["answer_owed"], &kept["unanswered_since_ms"]), (&json!(true), &since));
+    let notices: Vec<_> =
+        shop.items(&into).into_iter().filter(|item| item["item"] == "merged").map(|item| item["due_ms"].clone()).collect();
+    assert_eq!(notices, [since]);
+    let snooze = json!({ "type": "snooze", "claim": agent.claim.claim });
+    agent.desk.act(snooze.clone()).await.expect_err("an answer is owed");
+    let overdue = || shop.get("/v1/tenants/1/reports/overdue?within_s=1").to_string();
+    eventually("only the surviving thread to be overdue", || {
+        Some(overdue()).filter(|all| all.contains(&into) && !all.contains(&from))
+    });
+
+    let mut next = || {
+        let new = shop.sent(seen.len() as u64 + 1).into_iter().find(|raw| !seen.contains(raw)).expect("another reply");
+        seen.push(new.clone());
+        field(&new, "In-Reply-To").to_owned()
+    };
+    soon("a plain reply", agent.desk.send_text(&agent.claim.claim, "It is cancelled.")).await;
+    assert_eq!(next(), "<b@customer.example>");
+    let answer = |id: &str, answers: Value| {
+        shop.desk("Chen", "POST", "mailboxes/support/messages", &json!({ "id": id, "answers": answers, "text": "Done." })).status
+    };
+    for (id, answers, letter) in [
+        ("x", json!({ "conversation": into }), "<b@customer.example>"),
+        ("y", json!({ "conversation": into, "n": first }), "<a@customer.example>"),
+        ("z", json!({ "conversation": into, "merged": from, "n": shop.last_mail(&from) }), "<b@customer.example>"),
+    ] {
+        assert_eq!((answer(id, answers), next().as_str()), (200, letter));
+    }
+    assert_eq!(answer("other", json!({ "conversation": into, "merged": "0".repeat(32), "n": first })), 404);
+    shop.post(&letter(WEI, "c", &["References: <a@customer.example>"], "Thank you."));
+    assert_eq!((answer("later", json!({ "conversation": into })), next().as_str()), (200, "<c@customer.example>"));
+    soon("the snooze", agent.desk.act(snooze)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_answered_thread_brings_no_debt_and_an_ended_one_takes_nothing_in() {
+    let shop = Shop::asynchronous(&local(""));
+    shop.post(&letter(WEI, "a", &[], "Where is my lamp?"));
+    let mut agent = shop.serve().await;
+    let into = agent.claim.conversation.clone();
+    shop.reply(&agent, &json!({}));
+    shop.post(&letter(WEI, "b", &["Subject: Shade"], "And the shade?"));
+    let from = take(&mut agent.desk).await.conversation;
+    assert_eq!(shop.write(Some(&from), &json!({})).status, 200);
+    assert_eq!(merge_as_chen(&shop, &from, &into), 204);
+    assert_eq!(assignment(&shop, &into)["answer_owed"], false);
+
+    shop.post(&letter(WEI, "c", &["Subject: Bulb"], "And a bulb?"));
+    let third = take(&mut agent.desk).await.conversation;
+    soon("the end", agent.desk.end(&agent.claim.claim)).await;
+    let refusal = shop.desk("Chen", "POST", &format!("threads/{third}/merge"), &json!({ "into": into })).json();
+    assert!(text(&refusal["type"]).ends_with("claim-gone"), "{refusal}");
+    assert_eq!(assignment(&shop, &third)["answer_owed"], true);
 }

@@ -62,7 +62,7 @@ pub(super) struct TranscriptRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
     /// With `callback_asked` and `callback_missed`: not before this log time, in milliseconds. With tickets: the deadline. With
-    /// `pending`: the end of the snooze.
+    /// `pending`: the end of the snooze. `merged`: since when the merged thread has waited for an answer, if it does.
     #[serde(skip_serializing_if = "Option::is_none")]
     due_ms: Option<u64>,
     /// With `joined` and `left`: `consult`, `conference`, `monitor`, `whisper` or `barge`.
@@ -213,6 +213,8 @@ pub(super) enum RowKind {
     Pending,
     /// The contact needs an agent again; see `why`. Not for customers.
     Woken,
+    /// Another e-mail thread was merged into this one; see `due_ms`. Not for customers.
+    Merged,
     /// The text of an e-mail from somebody other than the customer. Not for customers.
     FromThirdParty,
     /// The text of an e-mail that an agent sent to third parties only. Not for customers.
@@ -356,6 +358,7 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
             TranscriptRow { seat: seat(keeper), due_ms: until.map(|until| until.0), ..row(RowKind::Pending) }
         }
         Item::Woken { why, .. } => TranscriptRow { why: Some(why.slug()), ..row(RowKind::Woken) },
+        Item::Merged { unanswered_since } => TranscriptRow { due_ms: unanswered_since.map(|at| at.0), ..row(RowKind::Merged) },
         Item::FromThirdParty => TranscriptRow { text: text(), ..row(RowKind::FromThirdParty) },
         Item::ToThirdParty { seat: by } => TranscriptRow { seat: seat(by), text: text(), ..row(RowKind::ToThirdParty) },
         Item::CallbackAsked { due } => TranscriptRow { due_ms: Some(due.0), ..row(RowKind::CallbackAsked) },

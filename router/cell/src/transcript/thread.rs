@@ -90,6 +90,7 @@ const TO_THIRD_PARTY: u8 = 48;
 const MISSED: u8 = 49;
 const NOT_CONNECTED: u8 = 50;
 const ABANDONED_IN_MENU: u8 = 51;
+const MERGED: u8 = 52;
 
 /// Exits by their number in the index; a refusal's reason follows.
 const EXITS: [Exit; 8] = [
@@ -240,6 +241,7 @@ impl Thread {
                 self.tagged(PENDING, seat.0);
                 varint(&mut self.items, until.map_or(0, |until| until.0));
             }
+            Item::Merged { unanswered_since } => self.tagged(MERGED, unanswered_since.map_or(0, |since| since.0)),
             Item::Woken { why, since } => {
                 self.tagged(WOKEN, since.0);
                 self.items.push(why as u8);
@@ -451,6 +453,7 @@ impl Walk<'_> {
             PENDING => {
                 Item::Pending { seat: SeatId(self.varint()?), until: Some(self.varint()?).filter(|at| *at > 0).map(Timestamp) }
             }
+            MERGED => Item::Merged { unanswered_since: Some(self.varint()?).filter(|at| *at > 0).map(Timestamp) },
             WOKEN => {
                 let since = Timestamp(self.varint()?);
                 Item::Woken { why: *Wake::ALL.get(usize::from(self.byte()?))?, since }
@@ -563,6 +566,7 @@ mod tests {
             Just(Item::FileFromCustomer),
             Just(Item::Address),
             Just(Item::FromThirdParty),
+            proptest::option::of(1_u64..).prop_map(|at| Item::Merged { unanswered_since: at.map(Timestamp) }),
             any::<u64>().prop_map(|s| Item::ToThirdParty { seat: SeatId(s) }),
             (any::<u64>(), proptest::option::of(1_u64..))
                 .prop_map(|(s, at)| Item::Pending { seat: SeatId(s), until: at.map(Timestamp) }),

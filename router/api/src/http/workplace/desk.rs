@@ -1,13 +1,13 @@
 //! What a desk asks over HTTP beside its socket: colleagues, canned replies, tags, the customer's presence and past contacts.
 //!
-//! These routes take a desk token. An agent reads only contacts that they handled, and those of a conversation that they serve.
+//! These routes take a desk token. An agent reads only contacts that they handled, and those of a customer whom they serve.
 
 use super::library::{self, CannedReplyList};
 use super::live::{self, Person};
 use super::{BODY_BYTES_MAX, port};
 use crate::http::assignments::{self, AgentList};
 use crate::http::checks::{self, Query};
-use crate::http::history::search::{HistoryPage, search_page};
+use crate::http::history::search::{HistoryPage, desk_page};
 use crate::http::json::Fields;
 use crate::http::op::{Declare, Op, get, put};
 use crate::http::seats::PresenceWord;
@@ -25,7 +25,7 @@ use tidegate_model::annotation::{self, ANNOTATIONS_SINCE, Annotation};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::output::{Outcome, Presence};
-use tidegate_model::port::{AgentGrant, Ingress};
+use tidegate_model::port::{AgentGrant, Ingress, PortError, SeatPort};
 use tidegate_model::{AccountId, ConversationId, CustomerId, EventId, SeatId, TenantId};
 use tidegate_people::internal::actor;
 use utoipa::ToSchema;
@@ -110,7 +110,7 @@ pub(super) fn operations() -> Vec<Op> {
             .problems(&["contradictory", "log-failed"]),
         get("/v1/desk/contacts", contacts)
             .named("desk", "deskSearch", "Search the past contacts that the agent may read")
-            .says("These are the contacts that the agent handled, or all those of a `conversation` that the agent serves.")
+            .says("The contacts that the agent handled, or those of a `conversation` that they serve and of its linked conversations.")
             .query("q", shape::any_text(), "Words and numbers that all occur in a contact.")
             .query("conversation", shape::path_parameter("conversation").0, "A conversation that the agent serves.")
             .query("after", shape::pattern(shape::decimal(u64::MAX)), "`next` of the previous page.")
@@ -248,7 +248,15 @@ async fn contacts(desk: Desk) -> Result<Json<HistoryPage>, Problem> {
     (wanted.text, wanted.with_items, wanted.max) = (query.text("q")?.filter(|text| !text.trim().is_empty()), true, CONTACTS_PAGE);
     wanted.ids = Some(query.after()?).filter(|after| *after > 0).map(|after| 0..after);
     match query.value("conversation") {
-        Some(text) => wanted.conversation = Some(desk.served(text).await?.0),
+        Some(text) => {
+            let conversation = desk.served(text).await?.0;
+            let others = match SeatPort::history(desk.api.node(desk.tenant), desk.tenant, desk.seat, conversation).await {
+                // The links close when the contact ends, but its wrap-up may go on.
+                Err(PortError::Unknown) => Vec::new(),
+                others => others.map_err(port)?,
+            };
+            wanted.among = Some((Vec::new(), others.iter().map(|other| other.conversation).chain([conversation]).collect()));
+        }
         None => {
             let Desk { tenant, seat, .. } = desk;
             let (access, _) = desk.api.seat_access(tenant, seat).await?;
@@ -262,5 +270,5 @@ async fn contacts(desk: Desk) -> Result<Json<HistoryPage>, Problem> {
     if !matches!(noted, Ok(Ok(()))) {
         return Err(audit::unrecorded("history.search"));
     }
-    search_page(&desk.api, tenant, wanted).await.map(Json)
+    desk_page(&desk.api, tenant, wanted).await.map(Json)
 }
