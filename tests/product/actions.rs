@@ -3,8 +3,8 @@
 use super::failure::Checked;
 use super::tenant::Tenant;
 use super::world::World;
-use super::{agents, customers, managers};
-use Run::{Agent, Customer, Global};
+use super::{agents, calls, customers, managers};
+use Run::{Agent, Call, Customer, Global};
 
 /// An action's function. It gets a free `choice`, which it reduces to one of the things that are there.
 #[derive(Clone, Copy)]
@@ -13,6 +13,8 @@ pub(crate) enum Run {
     Customer(fn(&mut Tenant, u32, u32) -> Checked<bool>),
     /// The same with a seat.
     Agent(fn(&mut Tenant, u32, u32) -> Checked<bool>),
+    /// The same, with the place of the tenant before it. Time passes during a call.
+    Call(fn(&mut World, usize, u32, u32) -> Checked<bool>),
     /// Its choice is in minutes, if it takes time.
     Global(fn(&mut World, u32) -> Checked),
 }
@@ -29,17 +31,25 @@ const fn action(name: &'static str, weight: u32, run: Run) -> Action {
 }
 
 pub(crate) static ACTIONS: &[Action] = &[
-    action("write", 56, Customer(customers::write)),
+    action("write", 72, Customer(customers::write)),
     action("leave", 4, Customer(customers::leave)),
     action("supplier_writes", 4, Customer(customers::supplier_writes)),
+    action("bounce", 5, Customer(customers::bounce)),
+    action("sign_in_to_site", 3, Customer(customers::sign_in_to_site)),
+    action("hang_up_in_menu", 2, Call(calls::hang_up_in_menu)),
+    action("abandon_call", 3, Call(calls::abandon_call)),
+    action("answer_call", 5, Call(calls::answer_call)),
+    action("dial", 5, Call(calls::dial)),
     action("accept", 4, Agent(agents::accept)),
     action("decline", 3, Agent(agents::decline)),
     action("reply", 20, Agent(agents::reply)),
     action("reply_in_vain", 3, Agent(agents::reply_in_vain)),
+    action("reply_past_limit", 2, Agent(agents::reply_past_limit)),
     action("note", 7, Agent(agents::note)),
     action("reply_with_copies", 4, Agent(agents::reply_with_copies)),
     action("forward", 5, Agent(agents::forward)),
     action("start_thread", 2, Agent(agents::start_thread)),
+    action("merge_threads", 3, Agent(agents::merge_threads)),
     action("end", 9, Agent(agents::end)),
     action("close", 4, Agent(agents::close)),
     action("snooze", 10, Agent(agents::snooze)),
@@ -57,6 +67,7 @@ pub(crate) static ACTIONS: &[Action] = &[
     action("replace_agent", 2, Agent(managers::replace_agent)),
     action("change_policy", 3, Customer(managers::change_policy)),
     action("merge", 2, Customer(managers::merge)),
+    action("unmerge", 2, Customer(managers::unmerge)),
     action("block", 2, Customer(managers::block)),
     action("unblock", 3, Customer(managers::unblock)),
     action("erase", 3, Customer(managers::erase)),

@@ -1,6 +1,6 @@
 //! What agents do. An action first brings its agent to the desk if it needs them there, and returns whether it had an effect.
 
-use super::customers::SUPPLIER;
+use super::customers::{self, SUPPLIER};
 use super::failure::Checked;
 use super::ledger::{Channel, Contact, Direction, HORIZON_MS, Text, name_of};
 use super::site::{DAY_MS, HOUR_MS, MINUTE_MS, QUEUES, SEATS, list, text};
@@ -9,6 +9,8 @@ use serde_json::{Value, json};
 use std::sync::atomic::Ordering;
 
 pub(crate) const SNOOZE_MAX_MS: u64 = 3 * DAY_MS;
+/// The replies that WeChat takes after a customer's message.
+const WECHAT_REPLIES: u32 = 5;
 const COPIED: &str = "friend@customer.example";
 const BLIND_COPIED: &str = "archive@office.example";
 
@@ -26,7 +28,7 @@ fn any_claim(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<Option<Clai
 fn last_letter(tenant: &Tenant, contact: &Contact) -> Option<usize> {
     let texts = &tenant.ledger.texts;
     let place = texts.iter().rposition(|text| text.is_from_customer && text.conversation == contact.conversation)?;
-    let is_kept = !texts[place].is_erased && tenant.now_ms() < texts[place].at_ms + HORIZON_MS;
+    let is_kept = texts[place].erased_ms.is_none() && tenant.now_ms() < texts[place].at_ms + HORIZON_MS;
     (is_kept && Channel::of(contact.customer) == Channel::Mail).then_some(place)
 }
 
@@ -49,9 +51,12 @@ fn record_reply(tenant: &mut Tenant, contact: usize, word: String) -> Checked<&m
     tenant.ledger.contact(contact).reply(tenant.site.now_ms());
     let Contact { conversation, customer: who, .. } = tenant.ledger.contact(contact).clone();
     let (name, channel, customer) = (name_of(who), Channel::of(who), tenant.ledger.customer(who));
+    let message_id = if channel == Channel::Mail { tenant.site.peers.message_id(&name, &word) } else { None };
+    customer.replies += 1;
     if channel == Channel::Mail && customer.conversation == Some(conversation) {
-        customer.key = tenant.site.peers.message_id(&name, &word).unwrap_or_default();
+        customer.key = message_id.clone().unwrap_or_default();
     }
+    tenant.ledger.contact(contact).last_mail = Some(tenant.site.now_ms()).zip(message_id);
     let text = record(tenant, contact, word);
     text.must_reach.extend((channel != Channel::Task).then_some(name));
     Ok(text)
@@ -97,11 +102,13 @@ pub(crate) fn decline(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<bo
 }
 
 pub(crate) fn reply(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<bool> {
-    // The customer's address expires with their last letter.
-    let has_address = |tenant: &Tenant, contact: &Contact| {
-        Channel::of(contact.customer) != Channel::Mail || contact.direction == Direction::Outbound || has_letter(tenant, contact)
+    let can_be_reached = |tenant: &Tenant, contact: &Contact| match Channel::of(contact.customer) {
+        // The customer's address expires with their last letter.
+        Channel::Mail => contact.direction == Direction::Outbound || has_letter(tenant, contact),
+        Channel::WeChat => tenant.ledger.customers[&contact.customer].replies + 1 < WECHAT_REPLIES,
+        _ => true,
     };
-    let Some(claim) = claim_where(tenant, seat, choice, has_address)? else { return Ok(false) };
+    let Some(claim) = claim_where(tenant, seat, choice, can_be_reached)? else { return Ok(false) };
     answer(tenant, &claim).map(|()| true)
 }
 
@@ -114,7 +121,54 @@ pub(crate) fn reply_in_vain(tenant: &mut Tenant, seat: u32, choice: u32) -> Chec
     tenant.command(seat, json!({ "act": "send", "claim": claim.id, "text": word }))?;
     tenant.site.settle(tenant.id)?;
     tenant.site.peers.refuses_mail.store(false, Ordering::SeqCst);
+    tenant.ledger.contact(claim.contact).last_mail = None;
     record(tenant, claim.contact, word);
+    Ok(true)
+}
+
+/// A WeChat customer writes, and gets all the replies that are allowed but not one more. Then they write again.
+pub(crate) fn reply_past_limit(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<bool> {
+    let fits = |tenant: &Tenant, contact: &Contact| {
+        Channel::of(contact.customer) == Channel::WeChat && !tenant.ledger.is_blocked(contact.customer)
+    };
+    let Some(claim) = claim_where(tenant, seat, choice, fits)? else { return Ok(false) };
+    let who = tenant.ledger.contact(claim.contact).customer;
+    customers::write(tenant, who, 0)?;
+    (0..WECHAT_REPLIES).try_for_each(|_| answer(tenant, &claim))?;
+    let word = tenant.site.new_word();
+    tenant.command(seat, json!({ "act": "send", "claim": claim.id, "text": word }))?;
+    tenant.site.settle(tenant.id)?;
+    record(tenant, claim.contact, word);
+    customers::write(tenant, who, 0)
+}
+
+/// A customer whom the agent serves starts a second thread. If the agent gets that too, they merge one into the other.
+pub(crate) fn merge_threads(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<bool> {
+    let fits = |tenant: &Tenant, contact: &Contact| {
+        let ledger = &tenant.ledger;
+        has_letter(tenant, contact)
+            && !ledger.is_blocked(contact.customer)
+            && !ledger.merged_threads.contains_key(&contact.conversation)
+    };
+    let Some(claim) = claim_where(tenant, seat, choice, fits)? else { return Ok(false) };
+    let who = tenant.ledger.contact(claim.contact).customer;
+    customers::write(tenant, who, customers::NEW_THREAD)?;
+    tenant.observe(false)?;
+    let new = tenant.ledger.contacts.len();
+    if tenant.work(seat)?.iter().all(|claim| claim.contact != new) {
+        return Ok(false);
+    }
+    let pair = if choice.is_multiple_of(2) { [new, claim.contact] } else { [claim.contact, new] };
+    if pair[1] == new {
+        answer(tenant, &claim)?;
+    }
+    let [from, into] = pair.map(|id| tenant.ledger.contact(id).conversation.clone());
+    tenant.site.demand(tenant.token(seat), "POST", &format!("/v1/desk/threads/{from}/merge"), json!({ "into": into }))?;
+    // The new letter is unanswered, whichever thread stays.
+    let kept = tenant.ledger.contact(pair[1]);
+    (kept.is_owed, kept.has_written) = (true, true);
+    tenant.ledger.contact(pair[0]).end("cancelled", tenant.site.now_ms());
+    tenant.ledger.merged_threads.insert(from, (into, tenant.site.now_ms()));
     Ok(true)
 }
 
@@ -134,7 +188,11 @@ pub(crate) fn reply_with_copies(tenant: &mut Tenant, seat: u32, choice: u32) -> 
 
 /// Forwards the customer's last letter to the supplier, which does not answer the customer.
 pub(crate) fn forward(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<bool> {
-    let Some(claim) = claim_where(tenant, seat, choice, has_letter)? else { return Ok(false) };
+    // After a merge, the last letter may be another thread's.
+    let fits = |tenant: &Tenant, contact: &Contact| {
+        has_letter(tenant, contact) && tenant.ledger.merged_threads.values().all(|(into, _)| *into != contact.conversation)
+    };
+    let Some(claim) = claim_where(tenant, seat, choice, fits)? else { return Ok(false) };
     let (word, contact) = (tenant.site.new_word(), tenant.ledger.contact(claim.contact).clone());
     send_mail(
         tenant,
@@ -173,8 +231,11 @@ pub(crate) fn end(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<bool> 
 
 pub(crate) fn close(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<bool> {
     let Some(claim) = any_claim(tenant, seat, choice)? else { return Ok(false) };
-    tenant.command(seat, json!({ "act": "close", "claim": claim.id, "reason": choose(["spam", "no_reply_needed"], choice) }))?;
-    tenant.ledger.contact(claim.contact).end("cancelled", tenant.site.now_ms());
+    let reason = choose(["spam", "no_reply_needed"], choice);
+    tenant.command(seat, json!({ "act": "close", "claim": claim.id, "reason": reason }))?;
+    let contact = tenant.ledger.contact(claim.contact);
+    let was_served = reason == Some("no_reply_needed") && contact.replies > 0;
+    contact.end(if was_served { "served" } else { "cancelled" }, tenant.site.now_ms());
     Ok(true)
 }
 
@@ -203,13 +264,15 @@ pub(crate) fn reopen(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<boo
     let recent = ledger.contacts.iter().filter(|one| one.seat == seat && one.ended_ms.is_some_and(|at| now_ms < at + DAY_MS));
     let newest = recent.filter(|one| ledger.last_in(&one.conversation).is_some_and(|last| last.id == one.id));
     // What an erased thread leaves has no address to answer.
-    let readable = newest.filter(|one| ledger.texts.iter().any(|text| text.conversation == one.conversation && !text.is_erased));
+    let readable =
+        newest.filter(|one| ledger.texts.iter().any(|text| text.conversation == one.conversation && text.erased_ms.is_none()));
     let Some(ended) = choose(readable, choice).cloned() else { return Ok(false) };
     let is_done =
         tenant.try_command(seat, json!({ "act": "take", "conversation": ended.conversation, "contact": ended.id.to_string() }))?;
     if is_done {
         let new = tenant.ledger.begin(&ended.conversation, ended.customer, Direction::Internal, now_ms);
-        (new.has_written, new.has_reply, new.is_follow_up) = (ended.has_written, ended.has_reply, ended.is_follow_up);
+        (new.has_written, new.replies, new.is_follow_up) = (ended.has_written, ended.replies, ended.is_follow_up);
+        new.is_owed = ended.is_owed;
     }
     Ok(is_done)
 }
@@ -217,7 +280,7 @@ pub(crate) fn reopen(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<boo
 /// Picks from the waiting list, without being ready for offers.
 pub(crate) fn pick(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<bool> {
     if tenant.desk(seat)?["presence"] == "signed_out" {
-        tenant.command(seat, json!({ "act": "sign_in" }))?;
+        tenant.sign_in(seat)?;
     }
     let Some(row) = choose(tenant.listed(seat, "unassigned")?, choice) else { return Ok(false) };
     let is_done = tenant.try_command(seat, json!({ "act": "pick", "conversation": row["conversation"] }))?;

@@ -5,26 +5,10 @@ use super::customers::page;
 use super::failure::{Check, Checked};
 use super::ledger::{Channel, HORIZON_MS, name_of};
 use super::peers::Delivery;
-use super::site::{ADMIN, SEATS, list, text};
+use super::site::{ADMIN, SEATS, list, text, words};
 use super::tenant::{Tenant, id_of};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// The words of [`Site::new_word`](super::site::Site::new_word) in a text.
-fn words(text: &str) -> impl Iterator<Item = &str> {
-    text.match_indices("zq").filter_map(|(at, _)| text.get(at..at + 8))
-}
-
-fn transcript(tenant: &Tenant, conversation: &str) -> Checked<String> {
-    let (mut all, mut after) = (String::new(), Value::from(0));
-    while !after.is_null() {
-        let mut part =
-            tenant.admin("GET", &format!("conversations/{conversation}/messages?max=1000&after={after}"), Value::Null)?;
-        all += &part["items"].to_string();
-        after = part["next"].take();
-    }
-    Ok(all)
-}
 
 /// The recent transcripts and the pages of the customers who `count`.
 fn stored(tenant: &Tenant, count: impl Fn(u32) -> bool) -> Checked<Vec<Delivery>> {
@@ -33,7 +17,7 @@ fn stored(tenant: &Tenant, count: impl Fn(u32) -> bool) -> Checked<Vec<Delivery>
     let threads: BTreeSet<_> = recent.map(|text| (&text.conversation, text.customer)).collect();
     let mut found = Vec::new();
     for (conversation, who) in threads.into_iter().filter(|(conversation, _)| !conversation.is_empty()) {
-        found.push(Delivery { tenant: tenant.id, to: conversation.clone(), text: transcript(tenant, conversation)? });
+        found.push(Delivery { tenant: tenant.id, to: conversation.clone(), text: tenant.transcript(conversation)? });
         if Channel::of(who).is_web() {
             found.push(Delivery { tenant: tenant.id, to: name_of(who), text: page(tenant, &ledger.customers[&who].key)? });
         }
@@ -42,7 +26,7 @@ fn stored(tenant: &Tenant, count: impl Fn(u32) -> bool) -> Checked<Vec<Delivery>
 }
 
 fn holds_nothing_erased(tenant: &Tenant, stored: &[Delivery]) -> Checked {
-    let erased: BTreeSet<_> = tenant.ledger.texts.iter().filter(|text| text.is_erased).map(|text| &*text.word).collect();
+    let erased: BTreeSet<_> = tenant.ledger.texts.iter().filter(|text| text.erased_ms.is_some()).map(|text| &*text.word).collect();
     stored.iter().try_for_each(|place| {
         let left = words(&place.text).find(|word| erased.contains(word));
         Check::Removal.require(left.is_none(), || format!("{} still shows the erased {left:?}", place.to))
@@ -65,7 +49,7 @@ pub(crate) fn texts_reach_their_parties(tenants: &[Tenant]) -> Checked {
         let holders = holders.remove(&*text.word).unwrap_or_default();
         let is_chosen =
             |(id, to): &(u32, &str)| *id == tenant.id && (text.must_reach.contains(*to) || text.may_reach.contains(*to));
-        let may_be_gone = text.is_erased || tenant.now_ms() >= text.at_ms + HORIZON_MS;
+        let may_be_gone = text.erased_ms.is_some() || tenant.now_ms() >= text.at_ms + HORIZON_MS;
         let has_arrived = may_be_gone || text.must_reach.iter().all(|to| holders.contains(&(tenant.id, to.as_str())));
         Check::Delivery.require(has_arrived && holders.iter().all(is_chosen), || {
             format!("{} of tenant {} is for {:?}, and is with {holders:?}", text.word, tenant.id, text.must_reach)
@@ -129,7 +113,8 @@ pub(crate) fn erased_are_nowhere(tenant: &Tenant, customers: &[u32]) -> Checked 
 
 /// The server may say that it does not know a customer only if all their texts are old.
 pub(crate) fn is_forgotten(tenant: &Tenant, who: u32) -> Checked {
-    let mut kept = tenant.ledger.texts.iter().filter(|text| text.customer == who && !text.is_erased && !text.must_reach.is_empty());
+    let mut kept =
+        tenant.ledger.texts.iter().filter(|text| text.customer == who && text.erased_ms.is_none() && !text.must_reach.is_empty());
     Check::Removal
         .require(kept.all(|text| tenant.now_ms() >= text.at_ms + HORIZON_MS), || format!("customer {who} cannot be erased"))
 }

@@ -1,12 +1,19 @@
 //! What customers and their suppliers do. Each action returns whether it had an effect.
 
+use super::assistant::Turn;
 use super::failure::{Check, Checked};
-use super::ledger::{Channel, Direction, name_of};
-use super::site::{ADMIN, text};
+use super::ledger::{Channel, Contact, Direction, LATE_MS, name_of};
+use super::site::{ADMIN, WECHAT_KEY, text};
+use super::sockets::Owner;
 use super::tenant::{Tenant, choose};
 use serde_json::{Value, json};
+use tidegate_channels::auth::{sign_identity, system_clock};
+use tidegate_channels::wechat::crypto;
+use tidegate_channels::{Key, KeyRing};
 
 pub(crate) const SUPPLIER: &str = "supplier@partner.example";
+/// The choice with which an e-mail starts a new thread.
+pub(crate) const NEW_THREAD: u32 = 3;
 
 fn post_mail(tenant: &Tenant, from: &str, answers: Option<&str>, word: &str) -> Checked<String> {
     let (id, message_id) = (tenant.id, format!("<{}@customer.example>", word.replace("zq", "id")));
@@ -16,16 +23,31 @@ fn post_mail(tenant: &Tenant, from: &str, answers: Option<&str>, word: &str) -> 
     tenant.site.demand(ADMIN, "POST", &format!("/v1/mail/mail{id}"), mail.into()).map(|_| message_id)
 }
 
-/// Sends a word by the customer's channel. Returns its conversation, if the channel or the ledger knows it.
+/// WeChat calls back, in safe mode. Each message is of a later second, which renews the replies that are allowed.
+fn post_wechat(tenant: &Tenant, who: u32, mut fields: Value) -> Checked {
+    let (id, now_s) = (tenant.id, system_clock()());
+    (fields["FromUserName"], fields["CreateTime"]) = (json!(name_of(who)), json!(now_s + tenant.site.new_number()));
+    let key = crypto::Key::new(ADMIN, WECHAT_KEY, &format!("wx{id}")).expect("a key");
+    let sealed = key.seal([0; 16], &now_s.to_string(), "1", fields.to_string().as_bytes());
+    let path = format!("/v1/callbacks/wechat{id}?timestamp={now_s}&nonce=1&encrypt_type=aes&msg_signature={}", sealed.signature);
+    tenant.site.demand("", "POST", &path, json!({ "Encrypt": sealed.encrypt }))?;
+    tenant.site.flush(id)
+}
+
+fn inbox(tenant: &Tenant, who: u32) -> String {
+    format!("{}{}", Channel::of(who).queue(), tenant.id)
+}
+
+/// Sends a text by the customer's channel. Returns its conversation, if the channel or the ledger knows it.
 fn send(tenant: &mut Tenant, who: u32, word: &str) -> Checked<Option<String>> {
     let (site, id, name) = (tenant.site.clone(), tenant.id, name_of(who));
     let refusals: &[u16] = if tenant.ledger.is_blocked(who) { &[403] } else { &[] };
     let mut customer = tenant.ledger.customer(who).clone();
     match Channel::of(who) {
-        channel @ (Channel::Chat | Channel::LiveChat) => {
+        Channel::Chat | Channel::LiveChat | Channel::Assistant => {
             if customer.conversation.is_none() {
-                let inbox = if channel == Channel::Chat { "chat" } else { "live" };
-                let session = site.demand("", "POST", "/v1/web/sessions", json!({ "inbox": format!("{inbox}{id}") }))?;
+                let session = site.demand("", "POST", "/v1/web/sessions", json!({ "inbox": inbox(tenant, who) }))?;
+                customer.visitor = Some(text(&session["visitor"]));
                 (customer.key, customer.conversation) = (text(&session["token"]), Some(text(&session["conversation"])));
             }
             let body = json!({ "client_msg_id": site.new_word(), "text": word });
@@ -38,6 +60,8 @@ fn send(tenant: &mut Tenant, who: u32, word: &str) -> Checked<Option<String>> {
             site.demand("", "POST", &format!("/v1/callbacks/provider{id}?key={ADMIN}"), body)?;
             site.flush(id)?;
         }
+        Channel::WeChat => post_wechat(tenant, who, json!({ "MsgType": "text", "MsgId": site.new_number(), "Content": word }))?,
+        Channel::Phone => unreachable!("callers do not write"),
         Channel::Task => {
             let body = json!({ "account": Channel::Task as u32, "customer": name, "attributes": { "note": word } });
             let task = site.expect_or(refusals, ADMIN, "POST", &tenant.path("contacts"), body)?;
@@ -52,45 +76,110 @@ fn send(tenant: &mut Tenant, who: u32, word: &str) -> Checked<Option<String>> {
 /// Writes a message, or creates a task. One e-mail in four starts a new thread.
 pub(crate) fn write(tenant: &mut Tenant, who: u32, choice: u32) -> Checked<bool> {
     let (word, now_ms, channel) = (tenant.site.new_word(), tenant.now_ms(), Channel::of(who));
-    if channel == Channel::Mail && choice % 4 == 3 {
+    if channel == Channel::Phone {
+        return Ok(false);
+    }
+    let earlier = tenant.ledger.customer(who).conversation.clone();
+    let thread = earlier.and_then(|conversation| tenant.ledger.thread_for(&conversation, now_ms));
+    if channel == Channel::Mail && (choice % 4 == NEW_THREAD || thread.is_none()) {
         tenant.ledger.customer(who).conversation = None;
     }
-    let known = send(tenant, who, &word)?;
+    let turn = (channel == Channel::Assistant).then(|| Turn::next(tenant, thread.as_deref(), choice));
+    let message = turn.map_or_else(|| word.clone(), |turn| turn.text(&word));
+    let known = send(tenant, who, &message)?;
     if tenant.ledger.is_blocked(who) {
         tenant.ledger.add_text(word, "", who, now_ms).must_reach.clear();
         return Ok(true);
     }
-    let conversation = match known {
-        Some(conversation) => conversation,
-        None => {
-            let new = tenant.open_contacts()?.remove(&(tenant.ledger.contacts.len() + 1));
-            text(
-                &new.ok_or_else(|| Check::Visibility.failed(format!("{} wrote, and no contact began", name_of(who))))?["conversation"],
-            )
-        }
-    };
+    let own = known.map_or_else(|| tenant.new_conversation(who), Ok)?;
+    let conversation = tenant.ledger.thread_for(&own, now_ms).unwrap_or_default();
+    tenant.ledger.customer(who).conversation = Some(own);
     tenant.ledger.customer_wrote(&conversation, who, now_ms);
+    if channel.is_web() && !tenant.sockets.contains_key(&Owner::Visitor(who)) {
+        tenant.connect(Owner::Visitor(who))?;
+    }
+    if let Some(turn) = turn {
+        turn.complete(tenant, &conversation, &word)?;
+    }
+    if !message.contains(&word) {
+        return Ok(true);
+    }
     let text = tenant.ledger.add_text(word, &conversation, who, now_ms);
     text.is_from_customer = true;
     // A page shows the customer's own messages, and an e-mail may quote them.
     let parties = if channel.is_web() { &mut text.must_reach } else { &mut text.may_reach };
     parties.insert(name_of(who));
-    tenant.ledger.customer(who).conversation = Some(conversation);
     Ok(true)
 }
 
-/// A customer in a chat leaves it.
+/// A visitor signs in to the site during a chat, and keeps it. Their anonymous token and page get nothing more.
+pub(crate) fn sign_in_to_site(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> {
+    let ledger = &tenant.ledger;
+    let chatting = ledger.open().map(|contact| contact.customer).filter(|who| !ledger.is_blocked(*who));
+    let anonymous = chatting.filter_map(|who| Some((who, ledger.customers[&who].visitor.clone()?)));
+    let Some((who, visitor)) = choose(anonymous, choice) else { return Ok(false) };
+    let (keys, inbox) = (KeyRing::new(vec![Key::new("k1", ADMIN)]).expect("a key"), inbox(tenant, who));
+    let identity = sign_identity(&keys, &inbox, &name_of(who), system_clock()() + 3_000).expect("signed");
+    let body = json!({ "inbox": inbox, "identity": identity, "from_visitor": visitor });
+    let (session, customer) = (tenant.site.demand("", "POST", "/v1/web/sessions", body)?, tenant.ledger.customer(who));
+    let is_kept = session["kept"] == true && session["conversation"].as_str() == customer.conversation.as_deref();
+    Check::Visibility.require(is_kept, || format!("customer {who} signed in and lost the chat: {session}"))?;
+    let old_token = std::mem::replace(&mut customer.key, text(&session["token"]));
+    customer.visitor = None;
+    let (status, answer) = tenant.site.request(&old_token, "GET", "/v1/web/transcript?wait_s=0", Value::Null)?;
+    Check::Removal.require(status == 401, || format!("the anonymous token of customer {who} reads {answer}"))?;
+    tenant.await_dismissal(Owner::Visitor(who))?;
+    tenant.connect(Owner::Visitor(who)).map(|()| true)
+}
+
+/// A delivery report says that the last reply in a thread did not arrive. That was no answer, and the thread wakes or reopens.
+pub(crate) fn bounce(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> {
+    let (ledger, now_ms) = (&tenant.ledger, tenant.now_ms());
+    let is_recent = |contact: &&Contact| {
+        let mut texts = ledger.texts.iter().filter(|text| text.conversation == contact.conversation);
+        let letter = texts.clone().rfind(|text| text.is_from_customer).or_else(|| texts.next());
+        letter.is_some_and(|text| text.erased_ms.is_none() && now_ms < text.at_ms + LATE_MS)
+    };
+    let sent = ledger.contacts.iter().filter(|contact| contact.last_mail.as_ref().is_some_and(|(at, _)| now_ms < at + LATE_MS));
+    let newest = sent.filter(|contact| ledger.last_in(&contact.conversation).is_some_and(|last| last.id == contact.id));
+    let reachable = newest.filter(is_recent).filter(|contact| !ledger.is_blocked(contact.customer));
+    let Some(Contact { id, conversation, customer: who, .. }) = choose(reachable, choice).cloned() else { return Ok(false) };
+    let contact = tenant.ledger.contact(id);
+    let (sent_ms, message_id) = contact.last_mail.take().unwrap_or_default();
+    contact.first_reply_ms.take_if(|at| *at == sent_ms);
+    if contact.outcome.is_none() {
+        (contact.replies, contact.is_owed) = (contact.replies - 1, true);
+    } else {
+        tenant.ledger.begin(&conversation, who, Direction::Internal, now_ms).is_owed = true;
+    }
+    let (id, number, to) = (tenant.id, tenant.site.new_number(), name_of(who));
+    let report = format!(
+        "From: MAILER-DAEMON@customer.example\nTo: support{id}@shop.example\nMessage-ID: <report{number}@customer.example>\n\
+         Subject: Undelivered\nContent-Type: multipart/report; boundary=b\n\n--b\n\nNot delivered.\n\
+         --b\nContent-Type: message/delivery-status\n\nReporting-MTA: dns; mx.customer.example\n\n\
+         Final-Recipient: rfc822; {to}\nAction: failed\nStatus: 5.1.1\n\
+         --b\nContent-Type: text/rfc822-headers\n\nMessage-ID: {message_id}\n--b--\n"
+    );
+    tenant.site.demand(ADMIN, "POST", &format!("/v1/mail/mail{id}"), report.replace('\n', "\r\n").into()).map(|_| true)
+}
+
+/// A customer in a chat leaves it, or unsubscribes on WeChat.
 pub(crate) fn leave(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> {
     let ledger = &tenant.ledger;
-    let chats = ledger.open().filter(|contact| Channel::of(contact.customer).is_web() && !ledger.is_blocked(contact.customer));
+    let can_leave = |channel: Channel| channel.is_web() || channel == Channel::WeChat;
+    let chats = ledger.open().filter(|contact| can_leave(Channel::of(contact.customer)) && !ledger.is_blocked(contact.customer));
     let Some((id, who)) = choose(chats.map(|contact| (contact.id, contact.customer)), choice) else { return Ok(false) };
-    let body = json!({ "client_msg_id": tenant.site.new_word() });
-    tenant.site.demand(&ledger.customers[&who].key, "POST", "/v1/web/leave", body)?;
+    if Channel::of(who) == Channel::WeChat {
+        post_wechat(tenant, who, json!({ "MsgType": "event", "Event": "unsubscribe" }))?;
+    } else {
+        let body = json!({ "client_msg_id": tenant.site.new_word() });
+        tenant.site.demand(&ledger.customers[&who].key, "POST", "/v1/web/leave", body)?;
+    }
     let (now_ms, contact) = (tenant.site.now_ms(), tenant.ledger.contact(id));
     if contact.status == "active" || contact.is_pending() {
         contact.end_with_agent("customer_left", now_ms);
     } else {
-        contact.end(if contact.was_kept && contact.has_reply { "customer_left" } else { "abandoned_waiting" }, now_ms);
+        contact.end(if contact.was_kept && contact.replies > 0 { "customer_left" } else { "abandoned_waiting" }, now_ms);
     }
     Ok(true)
 }
@@ -101,6 +190,7 @@ pub(crate) fn supplier_writes(tenant: &mut Tenant, _: u32, choice: u32) -> Check
     let forwards = unblocked.filter_map(|(who, customer)| Some((*who, customer.forward.clone()?)));
     let Some((who, (conversation, message_id))) = choose(forwards, choice) else { return Ok(false) };
     let (word, now_ms) = (tenant.site.new_word(), tenant.now_ms());
+    let Some(conversation) = tenant.ledger.thread_for(&conversation, now_ms) else { return Ok(false) };
     post_mail(tenant, SUPPLIER, Some(&message_id), &word)?;
     if tenant.ledger.open_in(&conversation).is_none() {
         tenant.ledger.begin(&conversation, who, Direction::Internal, now_ms);

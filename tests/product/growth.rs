@@ -1,7 +1,8 @@
 //! Measures the server's tables and memory, and finds what grows under a steady load.
 
 use super::failure::{Check, Checked};
-use super::site::{DAY_MS, RETENTION_DAYS, Site, TENANTS, wait_for};
+use super::site::{DAY_MS, RETENTION_DAYS, Site, TENANTS};
+use super::wait::wait_for;
 use std::collections::BTreeMap;
 
 /// Sizes by name.
@@ -9,14 +10,8 @@ pub(crate) type Sample = BTreeMap<String, u64>;
 
 /// Below this, a size is noise.
 const SLACK: u64 = 16;
-/// Sizes that are limited by a count and not by age. A year of this load does not reach their limits.
-const EXEMPT: [&str; 3] = [
-    // The tenant's limit of customers holds for these two.
-    "customers",
-    "identified_conversations",
-    // One name for each removed agent.
-    "rows of former_agent",
-];
+/// Retention does not remove the names of removed agents: this table has one row for each, for ever.
+const EXEMPT: [&str; 1] = ["rows of former_agent"];
 
 /// Waits for retention first, which runs once a second of real time.
 pub(crate) fn measure(site: &Site) -> Checked<Sample> {
@@ -37,13 +32,22 @@ pub(crate) fn measure(site: &Site) -> Checked<Sample> {
         let sizes = site.inspect(tenant, |machine| {
             let used = machine.pressure().into_iter().map(|(name, used, _)| (name.to_owned(), used));
             let room = machine.room().into_iter().map(|(name, room)| (format!("room for {name}"), room as u64));
-            used.chain(room).collect::<Vec<_>>()
+            let mut snapshot = Vec::new();
+            machine.snapshot(&mut snapshot);
+            used.chain(room).chain([("bytes of the tenants' snapshots".to_owned(), snapshot.len() as u64)]).collect::<Vec<_>>()
         })?;
         sizes.into_iter().for_each(|(name, size)| *sample.entry(name).or_default() += size);
     }
+    let files = std::fs::read_dir(site.path("data")).expect("the data directory").flatten();
+    let segments = files.filter(|file| file.file_name().to_string_lossy().starts_with("wal-"));
+    sample.insert("bytes of the log".into(), segments.filter_map(|file| file.metadata().ok()).map(|file| file.len()).sum());
+    site.request_snapshot();
     let statm = std::fs::read_to_string("/proc/self/statm").expect("the process's sizes");
     sample.insert("resident pages".into(), statm.split(' ').nth(1).and_then(|pages| pages.parse().ok()).expect("a number"));
     sample.insert("open files".into(), std::fs::read_dir("/proc/self/fd").expect("the process's files").count() as u64);
+    if std::env::var_os("TIDEGATE_TRACE").is_some() {
+        eprintln!("sizes: {sample:?}");
+    }
     Ok(sample)
 }
 

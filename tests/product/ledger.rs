@@ -3,11 +3,14 @@
 //! Routing is the server's choice, so a contact's queue, status and agent are copied from it. Everything else follows from what the
 //! users did, by the rules in the manual.
 
-use super::site::{DAY_MS, FOLLOW_UP_MS, Policy, RETENTION_DAYS};
+use super::site::{AI_QUEUE, DAY_MS, FOLLOW_UP_MS, PHONE_QUEUE, Policy, RETENTION_DAYS};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Nothing this young has expired, so it is checked in full.
 pub(crate) const HORIZON_MS: u64 = (RETENTION_DAYS - 1) * DAY_MS;
+
+/// A bounce, or a letter to a merged thread, comes no later than this. Retention may have removed what a later one refers to.
+pub(crate) const LATE_MS: u64 = 14 * DAY_MS;
 
 /// The values are the accounts' numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,32 +20,57 @@ pub(crate) enum Channel {
     Mail = 3,
     Provider = 4,
     Task = 5,
+    /// A web chat that begins with the AI agent.
+    Assistant = 6,
+    WeChat = 7,
+    Phone = 8,
 }
 
 impl Channel {
-    pub(crate) const ALL: [Self; 5] = [Self::Chat, Self::LiveChat, Self::Mail, Self::Provider, Self::Task];
+    /// E-mail has the most actions, and so twice the customers.
+    pub(crate) const OF_CUSTOMERS: [Self; 9] = [
+        Self::Chat,
+        Self::LiveChat,
+        Self::Mail,
+        Self::Provider,
+        Self::Task,
+        Self::Assistant,
+        Self::WeChat,
+        Self::Mail,
+        Self::Phone,
+    ];
 
     /// A customer's number decides their channel.
     pub(crate) fn of(customer: u32) -> Self {
-        Self::ALL[customer as usize % Self::ALL.len()]
+        Self::OF_CUSTOMERS[customer as usize % Self::OF_CUSTOMERS.len()]
+    }
+
+    /// The number of one of its customers.
+    pub(crate) fn customer(self, choice: u32) -> u32 {
+        (0..).filter(|number| Self::of(*number) == self).nth(choice as usize).expect("a customer")
     }
 
     pub(crate) fn is_web(self) -> bool {
-        matches!(self, Self::Chat | Self::LiveChat)
+        matches!(self, Self::Chat | Self::LiveChat | Self::Assistant)
     }
 
-    fn queue(self) -> &'static str {
+    pub(crate) fn queue(self) -> &'static str {
         match self {
-            Self::Chat | Self::Provider => "chat",
+            Self::Chat | Self::Provider | Self::WeChat => "chat",
             Self::LiveChat => "live",
             Self::Mail => "mail",
             Self::Task => "office",
+            Self::Assistant => AI_QUEUE,
+            Self::Phone => PHONE_QUEUE,
         }
     }
 }
 
-/// A customer's address or id. Both tenants have the same ones. It has no digits, which a search would also find in others.
+/// A customer's number, address or id. Both tenants have the same ones. The last two have no digits, which a search would also find in others.
 pub(crate) fn name_of(customer: u32) -> String {
+    if Channel::of(customer) == Channel::Phone {
+        return format!("+1555123{customer:04}");
+    }
     let domain = if Channel::of(customer) == Channel::Mail { "@customer.example" } else { "" };
     let letters: String = customer.to_string().bytes().map(|digit| char::from(digit - b'0' + b'a')).collect();
     format!("buyer{letters}x{domain}")
@@ -58,7 +86,13 @@ pub(crate) struct Customer {
     pub forward: Option<(String, String)>,
     /// The customer whom they are merged into.
     pub merged_into: Option<u32>,
+    /// Whether they were merged alone, and not again since.
+    pub can_be_unmerged: bool,
     pub is_blocked: bool,
+    /// An anonymous visitor's secret id, until they sign in.
+    pub visitor: Option<String>,
+    /// Replies since their last message.
+    pub replies: u32,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -76,15 +110,25 @@ pub(crate) struct Contact {
     pub customer: u32,
     pub direction: Direction,
     pub began_ms: u64,
+    /// A caller's time in the keypad menu, which is no wait.
+    pub menu_ms: u64,
     pub accepted_ms: Option<u64>,
     pub first_reply_ms: Option<u64>,
     pub ended_ms: Option<u64>,
     pub outcome: Option<&'static str>,
     pub transfers: u64,
     pub is_owed: bool,
+    /// Whether it went from an agent straight back to a queue, and still waits there.
+    pub is_requeued: bool,
     pub is_follow_up: bool,
     pub has_written: bool,
-    pub has_reply: bool,
+    /// Those that have not bounced.
+    pub replies: u32,
+    pub ai_answers: u32,
+    /// The time and the id of the last reply, if it is an e-mail that can still bounce.
+    pub last_mail: Option<(u64, String)>,
+    /// Why a dialled call reached nobody.
+    pub not_connected: Option<&'static str>,
     /// Whether an agent has kept it without a claim.
     pub was_kept: bool,
     pub has_entered_queue: bool,
@@ -100,7 +144,7 @@ impl Contact {
     }
 
     pub(crate) fn reply(&mut self, now_ms: u64) {
-        (self.is_owed, self.has_reply) = (false, true);
+        (self.is_owed, self.replies) = (false, self.replies + 1);
         self.first_reply_ms.get_or_insert(now_ms);
     }
 
@@ -110,7 +154,7 @@ impl Contact {
 
     /// Ends it while an agent has it. Unless it is a follow-up, a customer who wrote and got no reply was missed.
     pub(crate) fn end_with_agent(&mut self, outcome: &'static str, now_ms: u64) {
-        let is_missed = self.has_written && !self.has_reply && !self.is_follow_up;
+        let is_missed = self.has_written && self.replies == 0 && !self.is_follow_up;
         self.end(if is_missed { "missed" } else { outcome }, now_ms);
     }
 }
@@ -125,7 +169,7 @@ pub(crate) struct Text {
     pub must_reach: BTreeSet<String>,
     /// Who may have it in a quote.
     pub may_reach: BTreeSet<String>,
-    pub is_erased: bool,
+    pub erased_ms: Option<u64>,
 }
 
 #[derive(Default)]
@@ -134,7 +178,10 @@ pub(crate) struct Ledger {
     pub customers: BTreeMap<u32, Customer>,
     /// By id, from 1.
     pub contacts: Vec<Contact>,
+    /// In the order of their words.
     pub texts: Vec<Text>,
+    /// The thread that an e-mail thread was merged into, and when.
+    pub merged_threads: BTreeMap<String, (String, u64)>,
 }
 
 impl Ledger {
@@ -169,6 +216,18 @@ impl Ledger {
         self.contacts.iter().rfind(|contact| contact.conversation == conversation)
     }
 
+    pub(crate) fn text(&self, word: &str) -> Option<&Text> {
+        self.texts.binary_search_by(|text| text.word.as_str().cmp(word)).ok().map(|place| &self.texts[place])
+    }
+
+    /// Where a letter to a thread arrives, unless its merge is too old. A merged thread keeps its letters while it is reopened.
+    pub(crate) fn thread_for(&self, conversation: &str, now_ms: u64) -> Option<String> {
+        match self.merged_threads.get(conversation).filter(|_| self.open_in(conversation).is_none()) {
+            Some((into, at_ms)) => self.thread_for(into, now_ms).filter(|_| now_ms < at_ms + LATE_MS),
+            None => Some(conversation.to_owned()),
+        }
+    }
+
     pub(crate) fn begin(&mut self, conversation: &str, customer: u32, direction: Direction, now_ms: u64) -> &mut Contact {
         let (id, conversation) = (self.contacts.len() + 1, conversation.to_owned());
         self.contacts.push(Contact { id, conversation, customer, direction, began_ms: now_ms, ..Contact::default() });
@@ -190,6 +249,7 @@ impl Ledger {
             }
             contact.id
         });
+        self.customer(customer).replies = 0;
         let contact = self.contact(id);
         (contact.is_owed, contact.has_written) = (true, channel != Channel::Task);
     }
@@ -204,7 +264,7 @@ impl Ledger {
             is_from_customer: false,
             must_reach: BTreeSet::from([conversation.to_owned()]),
             may_reach: BTreeSet::new(),
-            is_erased: false,
+            erased_ms: None,
         });
         self.texts.last_mut().expect("it was just added")
     }

@@ -4,13 +4,17 @@ use super::checks;
 use super::failure::Checked;
 use super::ledger::{Channel, Customer, name_of};
 use super::site::Policy;
+use super::sockets::Owner;
 use super::tenant::{Tenant, choose};
 use serde_json::{Value, json};
 
-/// The id by which the directory finds a customer who has a text that is not erased.
+/// The id by which the directory finds a customer who has called, or has a text that is not erased.
 fn directory_id(tenant: &Tenant, who: u32) -> Option<String> {
+    if Channel::of(who) == Channel::Phone {
+        return tenant.ledger.customers.contains_key(&who).then(|| format!("tel:{}", name_of(who)));
+    }
     let texts = &tenant.ledger.texts;
-    let text = texts.iter().rfind(|text| text.customer == who && !text.is_erased && !text.conversation.is_empty())?;
+    let text = texts.iter().rfind(|text| text.customer == who && text.erased_ms.is_none() && !text.conversation.is_empty())?;
     Some(if matches!(Channel::of(who), Channel::Mail | Channel::Task) { name_of(who) } else { text.conversation.clone() })
 }
 
@@ -42,6 +46,7 @@ pub(crate) fn replace_agent(tenant: &mut Tenant, seat: u32, _: u32) -> Checked<b
     tenant.admin("DELETE", &format!("agents/{seat}"), Value::Null)?;
     let token = tenant.token(seat).to_owned();
     tenant.removed.push((seat, token));
+    tenant.await_dismissal(Owner::Desk(seat))?;
     tenant.observe(false)?;
     tenant.hire(seat)?;
     checks::agents_see_only_their_own(tenant).map(|()| true)
@@ -61,9 +66,21 @@ pub(crate) fn merge(tenant: &mut Tenant, who: u32, choice: u32) -> Checked<bool>
     let is_done = tenant.try_admin("PUT", &format!("customers/{id}/merge"), json!({ "into": into }))?;
     if is_done {
         let root = tenant.ledger.group(other)[0];
-        group.into_iter().for_each(|one| tenant.ledger.customer(one).merged_into = Some(root));
+        for one in &group {
+            let customer = tenant.ledger.customer(*one);
+            (customer.merged_into, customer.can_be_unmerged) = (Some(root), group.len() == 1);
+        }
     }
     Ok(is_done)
+}
+
+pub(crate) fn unmerge(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> {
+    let merged = tenant.ledger.customers.iter().filter(|(_, customer)| customer.merged_into.is_some() && customer.can_be_unmerged);
+    let known = merged.filter_map(|(who, _)| Some((*who, directory_id(tenant, *who)?)));
+    let Some((who, id)) = choose(known, choice) else { return Ok(false) };
+    tenant.admin("DELETE", &format!("customers/{id}/merge"), Value::Null)?;
+    tenant.ledger.customer(who).merged_into = None;
+    Ok(true)
 }
 
 fn set_blocked(tenant: &mut Tenant, who: u32, is_blocked: bool) -> Checked<bool> {
@@ -94,7 +111,7 @@ pub(crate) fn erase(tenant: &mut Tenant, who: u32, _: u32) -> Checked<bool> {
     }
     let (group, is_blocked, now_ms) = (tenant.ledger.group(who), tenant.ledger.is_blocked(who), tenant.now_ms());
     for text in tenant.ledger.texts.iter_mut().filter(|text| group.contains(&text.customer)) {
-        text.is_erased = true;
+        text.erased_ms.get_or_insert(now_ms);
     }
     for contact in
         tenant.ledger.contacts.iter_mut().filter(|contact| contact.outcome.is_none() && group.contains(&contact.customer))
@@ -105,6 +122,10 @@ pub(crate) fn erase(tenant: &mut Tenant, who: u32, _: u32) -> Checked<bool> {
         let customer = tenant.ledger.customer(one);
         *customer = Customer { is_blocked, merged_into: None, forward: None, ..customer.clone() };
         customer.conversation.take_if(|_| Channel::of(one) == Channel::Mail);
+        // A page that is loaded again must show nothing of it.
+        if tenant.sockets.contains_key(&Owner::Visitor(one)) {
+            tenant.connect(Owner::Visitor(one))?;
+        }
     }
     checks::erased_are_nowhere(tenant, &group).map(|()| true)
 }

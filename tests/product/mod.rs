@@ -4,6 +4,8 @@
 
 mod actions;
 mod agents;
+mod assistant;
+mod calls;
 mod checks;
 mod customers;
 mod failure;
@@ -13,11 +15,15 @@ mod ledger;
 mod managers;
 mod nightly;
 mod peers;
+mod pushes;
 mod reports;
 mod script;
 mod shrink;
 mod site;
+mod sockets;
+mod switchboard;
 mod tenant;
+mod wait;
 mod world;
 
 use failure::Check;
@@ -75,11 +81,31 @@ fn every_action_has_an_effect() {
         "write 1 0; pick; reply; note; consult; snooze; take; end; reopen; sign_out; assign 1 2; away 1 2; pause 1 2; finish 1 2
          write 1 2; decline 1 2; sign_out 1 2; accept; reply_in_vain; forward; supplier_writes; reply_with_copies; transfer 1 1 3
          start_thread; restart 1 0 5; write 1 1; leave; finish; write 1 3; close; write 1 4; cancel; replace_agent
-         change_policy 1 0 7; merge 1 2; block 1 2; write 1 0; unblock; audit; erase 1 2; write 1 2; wait 1 0 90; audit",
+         change_policy 1 0 7; merge 1 2; block 1 2; write 1 0; unblock; audit; erase 1 2; write 1 2; wait 1 0 90; audit
+         finish; finish 1 2; finish 1 3; hang_up_in_menu; abandon_call; answer_call; dial; dial 1 1 1; sign_out 1 2; sign_out 1 3
+         finish; finish; write 1 6; reply_past_limit; finish; write 1 7; merge_threads; finish; bounce; write 1 1; sign_in_to_site
+         merge 1 6; unmerge; audit",
     );
     let effective = assert_passes("the tour", &script);
     let idle = actions::ACTIONS.iter().filter(|action| action.weight > 0 && !effective.contains(action.name));
     assert_eq!(idle.map(|action| action.name).collect::<Vec<_>>(), [""; 0]);
+}
+
+#[test]
+fn the_ai_agent_answers_ends_and_hands_over() {
+    let script =
+        "write 1 5; write 1 5 2; write 1 5 1; write 1 14; restart; write 1 14; audit; finish; write 1 5; audit; rest; audit";
+    assert_passes("the talks", &parse(script));
+}
+
+#[test]
+fn a_conversation_whose_last_reply_bounced_is_overdue() {
+    assert_passes("the bounce", &parse("write 1 2; reply; reply; bounce; audit"));
+}
+
+#[test]
+fn a_reply_that_bounces_days_after_the_end_is_no_response() {
+    assert_passes("the bounce", &parse("write 1 2; finish; wait 1 0 5000; bounce; audit"));
 }
 
 #[test]

@@ -1,6 +1,8 @@
-//! The SMTP server and the messaging provider that the server sends to. They keep every [`Delivery`].
+//! The SMTP server and the messaging providers that the server sends to. They keep every [`Delivery`].
 
+use super::switchboard::Switchboard;
 use axum::extract::Path;
+use axum::routing::post;
 use serde_json::Value;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -25,8 +27,9 @@ pub(crate) struct Peers {
     pub provider: SocketAddr,
     /// While it is set, the SMTP server refuses every recipient for good.
     pub refuses_mail: Arc<AtomicBool>,
+    pub switchboard: Switchboard,
+    pub runtime: Runtime,
     deliveries: Deliveries,
-    _runtime: Runtime,
 }
 
 impl Peers {
@@ -44,13 +47,16 @@ impl Peers {
             }
         });
         let receive = move |Path(tenant): Path<u32>, axum::Json(body): axum::Json<Value>| {
-            let to = body["user"].as_str().unwrap_or_default().to_owned();
+            let to = body["user"].as_str().or(body["touser"].as_str()).unwrap_or_default().to_owned();
             by_provider.lock().expect("no panic").push(Delivery { tenant, to, text: body["text"].to_string() });
-            std::future::ready("{}")
+            std::future::ready(r#"{"errcode":0}"#)
         };
-        let routes = axum::Router::new().route("/{tenant}", axum::routing::post(receive));
+        let routes = axum::Router::new()
+            .route("/{tenant}", post(receive.clone()))
+            .route("/{tenant}/cgi-bin/message/custom/send", post(receive))
+            .route("/{tenant}/cgi-bin/stable_token", post(async || r#"{"access_token":"token","expires_in":7200}"#));
         runtime.spawn(async move { axum::serve(http, routes).await });
-        Self { smtp, provider, refuses_mail, deliveries, _runtime: runtime }
+        Self { smtp, provider, refuses_mail, switchboard: Switchboard::start(), runtime, deliveries }
     }
 
     pub(crate) fn deliveries(&self) -> Vec<Delivery> {

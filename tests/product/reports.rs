@@ -1,8 +1,8 @@
-//! Compares the reports with the ledger: each contact's row in the export, the sums, and the overdue list.
+//! Compares the reports with the ledger: each contact's row in the export, the sums and their rates, and the overdue list.
 
 use super::failure::{Check, Checked};
 use super::ledger::{Channel, Contact, Direction, HORIZON_MS};
-use super::site::{ADMIN, DAY_MS, QUEUES, list, text};
+use super::site::{ADMIN, AI_QUEUE, DAY_MS, PHONE_QUEUE, QUEUES, list, text};
 use super::tenant::{Tenant, id_of};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -13,7 +13,7 @@ const WITHIN_S: u64 = 600;
 /// A column, and what one contact adds to it.
 type Column = (&'static str, fn(&Contact) -> u64);
 
-const SUMS: [Column; 11] = [
+const SUMS: [Column; 16] = [
     ("open", |c| c.outcome.is_none().into()),
     ("contacts", |c| c.outcome.is_some().into()),
     ("offered", |c| is_offered(c).into()),
@@ -25,17 +25,33 @@ const SUMS: [Column; 11] = [
     ("outbound", |c| (c.outcome.is_some() && c.direction == Direction::Outbound).into()),
     ("internal", |c| (c.outcome.is_some() && c.direction == Direction::Internal).into()),
     ("transfers", |c| c.outcome.map_or(0, |_| c.transfers)),
+    ("abandoned_in_menu", |c| (c.outcome == Some("abandoned_in_menu")).into()),
+    ("dialled", |c| is_dialled(c).into()),
+    ("connected", |c| (is_dialled(c) && c.not_connected.is_none()).into()),
+    ("ai_handled", |c| (c.outcome.is_some() && c.ai_answers > 0).into()),
+    ("ai_contained", |c| (is_offered(c) && c.ai_answers > 0 && c.transfers == 0).into()),
+];
+/// Each rate with its numerator and denominator.
+const RATES: [[&str; 3]; 4] = [
+    ["service_level", "answered_within", "offered"],
+    ["abandonment", "abandoned", "offered"],
+    ["ai_containment", "ai_contained", "ai_handled"],
+    ["connect_rate", "connected", "dialled"],
 ];
 const RESPONSES: [Column; 3] = [
     ("contacts", |_| 1),
     ("first_response_count", |c| (first_response_ms(c).is_some() && c.outcome != Some("cancelled")).into()),
-    ("awaiting", |c| (has_asked(c) && c.outcome.is_none() && c.first_reply_ms.is_none()).into()),
+    ("awaiting", |c| (has_asked(c) && c.outcome.is_none() && c.is_owed && c.first_reply_ms.is_none()).into()),
 ];
 const STAYS: [Column; 1] = [("transferred_out", |c| c.transfers)];
 const AGENTS: [Column; 1] = [("transfers", |c| c.transfers)];
 
 fn has_asked(contact: &Contact) -> bool {
-    contact.direction == Direction::Inbound && contact.outcome != Some("refused")
+    contact.direction == Direction::Inbound && !matches!(contact.outcome, Some("refused" | "abandoned_in_menu"))
+}
+
+fn is_dialled(contact: &Contact) -> bool {
+    contact.direction == Direction::Outbound && Channel::of(contact.customer) == Channel::Phone
 }
 
 fn is_offered(contact: &Contact) -> bool {
@@ -43,15 +59,15 @@ fn is_offered(contact: &Contact) -> bool {
 }
 
 fn is_answered(contact: &Contact) -> bool {
-    is_offered(contact) && matches!(contact.outcome, Some("served" | "customer_left"))
+    is_offered(contact) && matches!(contact.outcome, Some("served" | "customer_left" | "timed_out"))
 }
 
 fn wait_ms(contact: &Contact) -> Option<u64> {
-    contact.accepted_ms.or(contact.ended_ms).filter(|_| has_asked(contact)).map(|at| at - contact.began_ms)
+    contact.accepted_ms.or(contact.ended_ms).filter(|_| has_asked(contact)).map(|at| at - contact.began_ms - contact.menu_ms)
 }
 
 fn first_response_ms(contact: &Contact) -> Option<u64> {
-    contact.first_reply_ms.filter(|_| has_asked(contact)).map(|at| at - contact.began_ms)
+    contact.first_reply_ms.filter(|_| has_asked(contact)).map(|at| at - contact.began_ms - contact.menu_ms)
 }
 
 fn expected_row(contact: &Contact) -> Value {
@@ -80,10 +96,20 @@ fn compare(
     contacts: &[&Contact],
     counts: impl Fn(&Contact) -> bool,
 ) -> Checked {
-    columns.iter().try_for_each(|(name, add)| {
-        let expected: u64 = contacts.iter().copied().filter(|contact| counts(contact)).map(add).sum();
+    let sum = |name: &str| {
+        let (_, add) = columns.iter().find(|column| column.0 == name)?;
+        Some(contacts.iter().copied().filter(|contact| counts(contact)).map(add).sum::<u64>())
+    };
+    columns.iter().try_for_each(|(name, _)| {
+        let expected = sum(name).unwrap_or_default();
         let found = row.map_or(Some(0), |row| row[*name].as_u64());
         Check::Reports.require(found == Some(expected), || format!("{what}: `{name}` is {found:?}, and {expected} in the ledger"))
+    })?;
+    RATES.iter().try_for_each(|[name, part, whole]| {
+        let Some((part, whole)) = sum(part).zip(sum(whole)) else { return Ok(()) };
+        let found = row.and_then(|row| row[*name].as_f64());
+        let is_equal = found.map_or(whole == 0, |found| (found - part as f64 / whole as f64).abs() < 1e-4);
+        Check::Reports.require(is_equal, || format!("{what}: `{name}` is {found:?}, and {part} of {whole} in the ledger"))
     })
 }
 
@@ -105,12 +131,18 @@ pub(crate) fn equal_the_ledger(tenant: &Tenant) -> Checked {
     let within = format!("&within_s={WITHIN_S}");
     let (queues, channels) = (report("queues", &within)?, report("channels", &within)?);
     compare("all queues", Some(&queues["total"]), &SUMS, &contacts, |_| true)?;
-    for queue in QUEUES {
+    let mut reasons = json!({});
+    for reason in contacts.iter().filter_map(|contact| contact.not_connected) {
+        reasons[reason] = json!(reasons[reason].as_u64().unwrap_or(0) + 1);
+    }
+    let found = &queues["total"]["not_connected"];
+    Check::Reports.require(*found == reasons, || format!("`not_connected` is {found}, and {reasons} in the ledger"))?;
+    for queue in QUEUES.into_iter().chain([AI_QUEUE, PHONE_QUEUE]) {
         let row = list(&queues["rows"]).iter().find(|row| row["queue"] == queue);
         // A thread that an agent starts is in no queue until it wakes or ends.
         compare(queue, row, &SUMS, &contacts, |one| one.queue == queue && (one.has_entered_queue || one.outcome.is_some()))?;
     }
-    for channel in Channel::ALL {
+    for channel in Channel::OF_CUSTOMERS {
         let row = list(&channels["rows"]).iter().find(|row| id_of(&row["account"]) == channel as usize);
         compare(&format!("{channel:?}"), row, &SUMS, &contacts, |contact| Channel::of(contact.customer) == channel)?;
     }
@@ -123,6 +155,6 @@ pub(crate) fn equal_the_ledger(tenant: &Tenant) -> Checked {
 
     let overdue = tenant.site.get_current(ADMIN, &tenant.path("reports/overdue?within_s=0"))?;
     let listed: BTreeSet<_> = list(&overdue["rows"]).iter().map(|row| id_of(&row["contact"])).collect();
-    let owed: BTreeSet<_> = tenant.ledger.open().filter(|contact| contact.is_owed).map(|contact| contact.id).collect();
+    let owed: BTreeSet<_> = tenant.ledger.open().filter(|one| one.is_owed || one.is_requeued).map(|contact| contact.id).collect();
     Check::Reports.require(listed == owed, || format!("the overdue list has {listed:?}, and the ledger {owed:?}"))
 }

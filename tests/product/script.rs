@@ -5,6 +5,7 @@
 use super::actions::{ACTIONS, Action, Run};
 use super::failure::{Checked, Failure};
 use super::faults::Fault;
+use super::ledger::Channel;
 use super::site::SEATS;
 use super::world::World;
 use std::collections::BTreeSet;
@@ -12,8 +13,7 @@ use std::fmt;
 
 const WEEK_MINUTES: u32 = 7 * 24 * 60;
 const WAIT_MINUTES: [u32; 8] = [1, 2, 10, 45, 180, 600, 1_000, 3_000];
-/// Two for each channel.
-const CUSTOMERS: u32 = 10;
+const CUSTOMERS: u32 = 2 * Channel::OF_CUSTOMERS.len() as u32;
 
 #[derive(Clone, Copy)]
 pub(crate) struct Step {
@@ -33,15 +33,14 @@ impl Step {
     /// Whether it had an effect. Each step takes a second, so that no two have the same time.
     fn perform(self, world: &mut World) -> Checked<bool> {
         world.pass(1_000)?;
-        match self.action.run {
-            Run::Global(run) => run(world, self.choice).map(|()| true),
-            Run::Customer(run) | Run::Agent(run) => {
-                let tenant = &mut world.tenants[self.tenant as usize - 1];
-                let had_effect = run(tenant, self.who, self.choice)?;
-                // A new policy can make a timer due at once.
-                tenant.observe(self.action.name == "change_policy").map(|()| had_effect)
-            }
-        }
+        let place = self.tenant as usize - 1;
+        let had_effect = match self.action.run {
+            Run::Global(run) => return run(world, self.choice).map(|()| true),
+            Run::Customer(run) | Run::Agent(run) => run(&mut world.tenants[place], self.who, self.choice)?,
+            Run::Call(run) => run(world, place, self.who, self.choice)?,
+        };
+        // A new policy can make a timer due at once.
+        world.tenants[place].observe(self.action.name == "change_policy").map(|()| had_effect)
     }
 }
 
@@ -83,7 +82,7 @@ fn seven_days(seed: u64, cohort: u32) -> Vec<Step> {
         // One tenant is busy, and the other quiet.
         let (tenant, choice) = (1 + random.below(5) / 4, random.below(24));
         let (who, choice) = match action.run {
-            Run::Agent(_) => (1 + random.below(SEATS), choice),
+            Run::Agent(_) | Run::Call(_) => (1 + random.below(SEATS), choice),
             Run::Customer(_) => {
                 let number = random.below(CUSTOMERS);
                 (if number < CUSTOMERS / 2 { number } else { number + cohort * CUSTOMERS / 2 }, choice)

@@ -5,21 +5,25 @@
 use super::failure::{Check, Checked};
 use super::faults::{Fault, Proxy};
 use super::peers::Peers;
+use super::wait::{PATIENCE, wait_for};
+use crate::support::sip::wav;
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
 use tidegate_core::Tenant as Machine;
 use tidegate_harness::http::Request;
 use tidegate_model::input::{Input, SeatAct, SeatInput};
 use tidegate_model::output::Effect;
 use tidegate_model::{CommandId, SeatId, TenantId};
-use tidegate_router::cell::CellHandle;
+use tidegate_router::cell::{CellHandle, Retain};
 use tidegate_router::http::{Rate, RateLimits};
 use tidegate_router::log_time::{ClockLimits, ClockSource};
 use tidegate_server::Server;
+use tidegate_server::channels::Registry;
+use tidegate_server::config::{self, Environment};
 use tokio::runtime::Runtime;
 
 pub(crate) const MINUTE_MS: u64 = 60_000;
@@ -29,13 +33,20 @@ pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
 pub(crate) const START_MS: u64 = 2_051_222_400_000 + 9 * HOUR_MS;
 pub(crate) const TENANTS: [u32; 2] = [1, 2];
 pub(crate) const SEATS: u32 = 3;
+pub(crate) const AI_SEAT: u32 = 9;
+pub(crate) const AI_QUEUE: &str = "assistant";
+pub(crate) const PHONE_QUEUE: &str = "phone";
+/// The queues that agents transfer to.
 pub(crate) const QUEUES: [&str; 4] = ["chat", "live", "mail", "office"];
 pub(crate) const RETENTION_DAYS: u64 = 30;
 pub(crate) const FOLLOW_UP_MS: u64 = 3 * DAY_MS;
-/// The administrator's token, and the secret of the mailboxes and the provider.
+/// The administrator's token, and the secret of the mailboxes, the providers and the site.
 pub(crate) const ADMIN: &str = "0123456789abcdef0123456789abcdef";
-/// A guard against hangs.
-const PATIENCE: Duration = Duration::from_secs(90);
+pub(crate) const WECHAT_KEY: &str = "abcdefghijklmnopqrstuvwxyz0123456789ABCDEFG";
+
+/// The FAQ's questions and answers.
+pub(crate) const FAQ: [(&str, &str); 2] =
+    [("Where is my refund?", "It takes three working days."), ("When will my order ship?", "It leaves within two days.")];
 
 const PROFILE: &str = "name = 'parcels'
 title = 'Parcels'
@@ -46,7 +57,7 @@ event = [{ when = ['json.user'], id = ['{json.id}'], customer = ['{json.user}'],
 send = { url = '{setting.api}', json = { user = '{customer}', text = '{text}' }, per_second = 1000, text_bytes = 4096 }
 ";
 
-/// One of eight policies.
+/// One of sixteen policies.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Policy(pub u32);
 
@@ -69,34 +80,41 @@ impl Policy {
                 "chat" => quiet,
                 "live" => "hours = 'shop'\nclosed = 'refuse'",
                 "mail" => "hours = 'shop'\nclosed = 'wait'",
+                PHONE_QUEUE if self.0 & 8 != 0 => "exclusive = true",
                 _ => "",
             };
+            let (who, wrap_up) = if name == AI_QUEUE { ("ai", "0s") } else { ("not ai", wrap_up) };
             format!(
-                "[[queue]]\nname = '{name}'\nasync = {}\noffer_timeout = '5min'\nwrap_up = '{wrap_up}'\nfollow_up_within = '{}s'\n{own}\n",
+                "[[queue]]\nname = '{name}'\nasync = {}\noffer_timeout = '5min'\nwrap_up = '{wrap_up}'\nfollow_up_within = '{}s'\n{own}\n\
+                 step = [{{ name = 'all', who = '{who}' }}]\n",
                 self.is_async(name),
                 FOLLOW_UP_MS / 1_000
             )
         };
-        let head = "name = 'shop'\ndefault_queue = 'chat'\ndefault_class = 'all'\nclass = [{ name = 'all' }]\n\
+        let head = "name = 'shop'\ndefault_queue = 'chat'\ndefault_class = 'all'\nclass = [{ name = 'all' }]\nskills = ['ai']\n\
                     hours = [{ name = 'shop', zone = 'UTC', open = { mon-sat = '06:00-22:00' } }]\n";
-        head.to_owned() + &QUEUES.map(queue).concat()
+        head.to_owned() + &QUEUES.map(queue).concat() + &[AI_QUEUE, PHONE_QUEUE].map(queue).concat()
     }
 }
 
-/// Tokens and leases run on the system's clock, so they are made to outlast a run.
+/// Tokens, leases, WeChat's reply window and the timers of calls and of the AI agent run on the system's clock, so they are made to outlast a run.
 fn configuration(peers: &Peers) -> String {
-    let Peers { smtp, provider, .. } = peers;
+    let (Peers { smtp, provider, .. }, switchboard) = (peers, peers.switchboard.address);
     let tenant = |id: u32| {
+        let phone = |seat: u32| format!("{{ seat = {seat}, address = 'sip:seat{id}{seat}@{switchboard}' }}");
+        let phones = Vec::from_iter((1..=SEATS).map(phone)).join(", ");
         format!(
             "[[tenant]]
             id = {id}
             policy = 'policy.toml'
             retention.records_days = {RETENTION_DAYS}
             inbox = [
-                {{ name = 'chat{id}', account = 1, queue = 'chat' }},
-                {{ name = 'live{id}', account = 2, queue = 'live' }},
+                {{ name = 'chat{id}', account = 1, queue = 'chat', identity_key_files = {{ k1 = 'admin.token' }} }},
+                {{ name = 'live{id}', account = 2, queue = 'live', identity_key_files = {{ k1 = 'admin.token' }} }},
                 {{ name = 'tasks{id}', account = 5, queue = 'office' }},
+                {{ name = 'assistant{id}', account = 6, queue = '{AI_QUEUE}', identity_key_files = {{ k1 = 'admin.token' }} }},
             ]
+            ai = [{{ seat = {AI_SEAT}, name = 'Assistant', faq = ['faq.toml'], people = 'chat', silence_minutes = 1440 }}]
             [[tenant.email]]
             name = 'mail{id}'
             account = 3
@@ -112,6 +130,27 @@ fn configuration(peers: &Peers) -> String {
             profile = 'parcels.toml'
             settings = {{ api = 'http://{provider}/{id}' }}
             secret_files = {{ key = 'admin.token' }}
+            [[tenant.wechat]]
+            name = 'wechat{id}'
+            account = 7
+            queue = 'chat'
+            app_id = 'wx{id}'
+            app_secret_file = 'admin.token'
+            callback_keys_file = 'wechat.keys'
+            api = 'http://{provider}/{id}'
+            answer_hours = 720
+            per_second = 10000
+            [[tenant.voice]]
+            name = 'line{id}'
+            account = 8
+            queue = '{PHONE_QUEUE}'
+            numbers = ['+1555010{id}']
+            dial = ['+1555*']
+            connect_s = 120
+            sip = {{ listen = '127.0.0.1:0', media_timeout_s = 600, drain_s = 0 }}
+            trunk = [{{ addresses = ['127.0.0.1'], server = 'sip:{switchboard}' }}]
+            phone = [{phones}]
+            menu.main = {{ prompt = 'menu.wav', timeout_s = 60, keys.1.queue = '{PHONE_QUEUE}' }}
             "
         )
     };
@@ -124,6 +163,13 @@ fn configuration(peers: &Peers) -> String {
         admin = [{ name = 'ops', scope = 'admin', token_file = 'admin.token' }]
         ";
     head.to_owned() + &TENANTS.map(tenant).concat()
+}
+
+fn faq() -> String {
+    let entry = |(question, answer): (&str, &str)| {
+        format!("[[entry]]\nid = 'faq{}'\nquestions = ['{question}']\nanswer = '{answer}'\n", question.len())
+    };
+    FAQ.map(entry).concat()
 }
 
 /// Milliseconds since the Unix epoch.
@@ -139,16 +185,9 @@ impl ClockSource for Clock {
     }
 }
 
-/// Asks until there is an answer.
-pub(crate) fn wait_for<T>(what: &str, mut ask: impl FnMut() -> Checked<Option<T>>) -> Checked<T> {
-    let began = Instant::now();
-    while began.elapsed() < PATIENCE {
-        match ask()? {
-            Some(answer) => return Ok(answer),
-            None => std::thread::park_timeout(Duration::from_millis(1) + began.elapsed() / 8),
-        }
-    }
-    Err(Check::Server.failed(format!("waited in vain for {what}")))
+/// The words of [`Site::new_word`] in a text.
+pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.match_indices("zq").filter_map(|(at, _)| text.get(at..at + 8))
 }
 
 pub(crate) fn text(value: &Value) -> String {
@@ -184,6 +223,10 @@ impl Site {
         for (name, content) in files {
             std::fs::write(site.path(name), content).expect("written");
         }
+        let more = [("faq.toml", faq().into()), ("wechat.keys", format!("{ADMIN} {WECHAT_KEY}").into())];
+        for (name, content) in more.into_iter().chain([("menu.wav", wav(&[0; 8_000]))]) {
+            std::fs::write::<_, Vec<u8>>(site.path(name), content).expect("written");
+        }
         site.start().map(|()| site)
     }
 
@@ -194,7 +237,12 @@ impl Site {
     fn start(&self) -> Checked {
         let unlimited = Rate { per_second: 1_000_000, burst: 1_000_000 };
         let rates = RateLimits { token: unlimited, address: unlimited, failures: unlimited };
-        let builder = Server::builder().config_file(self.path("tidegate.toml")).rates(rates).clock(self.clock.clone());
+        let checked = config::read_for(&self.path("tidegate.toml"), &Environment::default(), &Registry::default());
+        let mut checked = checked.map_err(|error| Check::Server.failed(format!("{error:#}")))?;
+        // What is limited by size and not by age gets limits that a few weeks reach.
+        checked.retain = Retain::Bytes(2 << 20);
+        checked.tenants.iter_mut().for_each(|tenant| (tenant.limits.customers, tenant.limits.dedup_events) = (32, 1_024));
+        let builder = Server::builder().checked(checked).rates(rates).clock(self.clock.clone());
         let runtime = Runtime::new().expect("a runtime");
         let started = runtime.block_on(runtime.spawn(builder.start())).expect("no panic");
         let server = started.map_err(|error| Check::Server.failed(format!("the start failed: {error:?}")))?;
@@ -214,6 +262,19 @@ impl Site {
         wait_for("the data directory to be free", || Ok(tidegate_journal::RealDisk::open(self.path("data/keys")).ok().map(drop)))?;
         self.clock.0.fetch_add(downtime_ms, Ordering::SeqCst);
         self.start()
+    }
+
+    pub(crate) fn address(&self) -> String {
+        self.running.borrow().as_ref().expect("it runs").0.base().replace("http://", "")
+    }
+
+    pub(crate) fn sip(&self) -> SocketAddr {
+        self.running.borrow().as_ref().and_then(|(server, _)| server.listener("sip")).expect("a SIP listener")
+    }
+
+    /// A server would make one after so many bytes of log. It lets the old log go.
+    pub(crate) fn request_snapshot(&self) {
+        self.with_cell(|cell, _| cell.request_snapshot());
     }
 
     fn with_cell<T>(&self, use_it: impl FnOnce(&CellHandle, &Runtime) -> T) -> T {
@@ -264,9 +325,14 @@ impl Site {
         })
     }
 
+    /// It is larger each time.
+    pub(crate) fn new_number(&self) -> u64 {
+        self.last_number.replace(self.last_number.get() + 1)
+    }
+
     /// A word that occurs nowhere else. It has no digits, because mail that differs only in digits counts as automatic.
     pub(crate) fn new_word(&self) -> String {
-        let number = self.last_number.replace(self.last_number.get() + 1);
+        let number = self.new_number();
         let letter = |place: u32| char::from(b"bcdfghjklmnprtvw"[(number >> (4 * place)) as usize % 16]);
         "zq".chars().chain((0..6).rev().map(letter)).collect()
     }
@@ -276,8 +342,7 @@ impl Site {
         if let Some(status) = self.proxy.borrow_mut().intercept(path, token, &mut body, self.now_ms()) {
             return Ok((status, Value::Null));
         }
-        let base = self.running.borrow().as_ref().expect("it runs").0.base();
-        let address = base.trim_start_matches("http://");
+        let address = &*self.address();
         let mut request = Request::new(address, method, path).close().timeout(PATIENCE);
         if !token.is_empty() {
             request = request.bearer(token);

@@ -1,8 +1,9 @@
 //! One [`Tenant`]'s users and ledger, and what all their actions share.
 
 use super::failure::{Check, Checked};
-use super::ledger::Ledger;
+use super::ledger::{Ledger, name_of};
 use super::site::{ADMIN, SEATS, Site, list, text};
+use super::sockets::{Owner, Socket};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -31,6 +32,7 @@ pub(crate) struct Tenant {
     pub agents: BTreeMap<u32, Agent>,
     /// The seats and tokens of removed agents.
     pub removed: Vec<(u32, String)>,
+    pub sockets: BTreeMap<Owner, Socket>,
 }
 
 /// A decimal id in a string.
@@ -45,7 +47,8 @@ pub(crate) fn choose<T>(all: impl IntoIterator<Item = T>, choice: u32) -> Option
 
 impl Tenant {
     pub(crate) fn new(id: u32, site: Rc<Site>) -> Checked<Self> {
-        let mut tenant = Self { id, site, ledger: Ledger::default(), agents: BTreeMap::new(), removed: Vec::new() };
+        let mut tenant =
+            Self { id, site, ledger: Ledger::default(), agents: BTreeMap::new(), removed: Vec::new(), sockets: BTreeMap::new() };
         (1..=SEATS).try_for_each(|seat| tenant.hire(seat))?;
         Ok(tenant)
     }
@@ -108,15 +111,22 @@ impl Tenant {
         Ok(list(&page["conversations"]).to_vec())
     }
 
+    /// The last seat has no WebSocket, like an integration that uses the API alone.
+    pub(crate) fn sign_in(&mut self, seat: u32) -> Checked {
+        if seat == SEATS { self.command(seat, json!({ "act": "sign_in" })) } else { self.connect(Owner::Desk(seat)) }
+    }
+
     /// Brings an agent to their desk, ready. Returns the desk.
     pub(crate) fn arrive(&mut self, seat: u32) -> Checked<Value> {
         let desk = self.desk(seat)?;
+        let is_absent = desk["presence"] == "signed_out" || desk["linked"] == false;
         let needed = [
-            (desk["presence"] == "signed_out" || desk["linked"] == false, json!({ "act": "sign_in" })),
             (desk["away"] == true, json!({ "act": "away", "away": false })),
             (desk["presence"] != "ready", json!({ "act": "ready" })),
         ];
-        if needed.iter().all(|(is_needed, _)| !is_needed) {
+        if is_absent {
+            self.sign_in(seat)?;
+        } else if needed.iter().all(|(is_needed, _)| !is_needed) {
             return Ok(desk);
         }
         needed.into_iter().filter(|(is_needed, _)| *is_needed).try_for_each(|(_, body)| self.command(seat, body))?;
@@ -149,6 +159,25 @@ impl Tenant {
         Ok(list(&page["contacts"]).iter().map(|row| (id_of(&row["contact"]), row.clone())).collect())
     }
 
+    /// All its items, as JSON.
+    pub(crate) fn transcript(&self, conversation: &str) -> Checked<String> {
+        let (mut all, mut after) = (String::new(), Value::from(0));
+        while !after.is_null() {
+            let mut part =
+                self.admin("GET", &format!("conversations/{conversation}/messages?max=1000&after={after}"), Value::Null)?;
+            all += &part["items"].to_string();
+            after = part["next"].take();
+        }
+        Ok(all)
+    }
+
+    /// The conversation of the contact that a customer has just begun.
+    pub(crate) fn new_conversation(&self, who: u32) -> Checked<String> {
+        let new = self.open_contacts()?.remove(&(self.ledger.contacts.len() + 1));
+        new.map(|row| text(&row["conversation"]))
+            .ok_or_else(|| Check::Visibility.failed(format!("{} began no contact", name_of(who))))
+    }
+
     /// Copies the routing of the open contacts, and checks that they are the ledger's. Only a timer may end one by itself.
     pub(crate) fn observe(&mut self, has_time_passed: bool) -> Checked {
         let (mut rows, now_ms, policy) = (self.open_contacts()?, self.now_ms(), self.ledger.policy);
@@ -162,7 +191,9 @@ impl Tenant {
                 contact.end_with_agent(if is_live { "timed_out" } else { "served" }, now_ms);
                 continue;
             };
+            let had_agent = contact.is_requeued || contact.status == "active";
             (contact.queue, contact.status) = (text(&row["queue"]), text(&row["assignment"]["status"]));
+            contact.is_requeued = had_agent && contact.status != "active" && !contact.is_pending();
             contact.was_kept |= contact.is_pending();
             contact.has_entered_queue |= !contact.is_pending();
             if contact.status == "active" {

@@ -3,9 +3,10 @@
 use super::failure::{Check, Checked};
 use super::faults::Fault;
 use super::growth::{self, Sample};
-use super::site::{DAY_MS, HOUR_MS, MINUTE_MS, SEATS, Site, TENANTS};
+use super::ledger::Contact;
+use super::site::{AI_QUEUE, DAY_MS, HOUR_MS, MINUTE_MS, SEATS, Site, TENANTS};
 use super::tenant::Tenant;
-use super::{agents, checks, reports};
+use super::{agents, assistant, checks, reports};
 use std::rc::Rc;
 
 /// What a tenant holds only for open and recent conversations.
@@ -21,7 +22,8 @@ impl World {
     pub(crate) fn new(fault: Option<Fault>) -> Checked<Self> {
         let site = Rc::new(Site::open(fault)?);
         let tenants = TENANTS.into_iter().map(|id| Tenant::new(id, Rc::clone(&site))).collect::<Checked<_>>()?;
-        Ok(Self { site, tenants, samples: Vec::new() })
+        let world = Self { site, tenants, samples: Vec::new() };
+        world.tenants.iter().try_for_each(assistant::await_ready).map(|()| world)
     }
 
     /// Stops at every deadline, so that the ledger sees each timer's effect at its exact time.
@@ -44,7 +46,9 @@ impl World {
     }
 
     pub(crate) fn restart(&mut self, minutes_down: u32) -> Checked {
+        self.tenants.iter_mut().try_for_each(Tenant::disconnect_all)?;
         self.site.restart(u64::from(minutes_down) * MINUTE_MS)?;
+        self.tenants.iter().try_for_each(assistant::await_ready)?;
         self.tenants.iter_mut().try_for_each(|tenant| tenant.site.flush(tenant.id).and_then(|()| tenant.observe(true)))
     }
 
@@ -53,7 +57,8 @@ impl World {
         // For its first 30 seconds, a contact may wait for a preferred agent and be in no list.
         self.pass(MINUTE_MS)?;
         checks::texts_reach_their_parties(&self.tenants)?;
-        self.tenants.iter().try_for_each(|tenant| {
+        self.tenants.iter_mut().try_for_each(|tenant| {
+            tenant.audit_sockets()?;
             checks::unanswered_are_listed(tenant)?;
             checks::agents_see_only_their_own(tenant)?;
             reports::equal_the_ledger(tenant)
@@ -62,7 +67,8 @@ impl World {
 
     /// All agents work until every open contact waits for its customer. Offers alone must bring them everything.
     pub(crate) fn catch_up(&mut self, _: u32) -> Checked {
-        let has_work = |tenant: &Tenant| tenant.ledger.open().any(|contact| contact.status != "pending" || contact.is_owed);
+        let is_work = |contact: &Contact| contact.is_owed || (contact.status != "pending" && contact.queue != AI_QUEUE);
+        let has_work = |tenant: &Tenant| tenant.ledger.open().any(is_work);
         let limit_ms = self.site.now_ms() + agents::SNOOZE_MAX_MS + 2 * DAY_MS;
         while let Some(tenant) = self.tenants.iter_mut().find(|tenant| has_work(tenant)) {
             let mut has_progressed = false;

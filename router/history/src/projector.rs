@@ -7,7 +7,7 @@ use crate::backfill::{self, Gap};
 use crate::change::{Change, Queue, What};
 use crate::fold::{Changed, Open};
 use crate::inbox::Inbox;
-use crate::rows::{CONTACT, Contact};
+use crate::rows::{CONTACT, Contact, conversation_text};
 use crate::sql::{Db, params};
 use crate::{Database, Error, PeerCopy, Shared, store};
 use std::collections::hash_map::Entry;
@@ -16,6 +16,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 use tidegate_cell::cell::{CellHandle, Machines, Reread, Step};
+use tidegate_model::record::Direction;
 use tidegate_model::{CellId, ContactId, Seq, TenantId, Timestamp};
 
 /// The time between two transactions, unless somebody waits for one.
@@ -221,6 +222,7 @@ impl Projector {
             };
             open.apply(change, by_tenant.entry(change.tenant).or_default());
             if let What::Progress(id, _) = change.what {
+                find_reopened(db, change.tenant, open, id)?;
                 inherit(db, change.tenant, open, id)?;
             }
         }
@@ -297,6 +299,21 @@ impl Reread for Reader<'_> {
         }
         self.done.is_ok() && step.seq < projector.backlog.after
     }
+}
+
+/// Routing forgets an idle conversation, so it cannot say which contact a late bounce or a third party's letter reopens.
+fn find_reopened(db: &mut Db, tenant: TenantId, open: &mut Open, id: ContactId) -> Result<(), Error> {
+    let unlinked =
+        open.contacts.get(&id).filter(|(contact, _)| contact.direction == Direction::Internal && contact.reopens.is_none());
+    let Some(conversation) = unlinked.map(|(contact, _)| contact.conversation) else { return Ok(()) };
+    let sql = "SELECT max(id) FROM contact WHERE tenant = ?1 AND conversation = ?2 AND id < ?3";
+    let stored = db.int(sql, params![tenant.0, conversation_text(conversation), id.0])?.map(ContactId);
+    let unstored = open.contacts.iter().filter(|(other, (contact, _))| **other < id && contact.conversation == conversation);
+    let earlier = unstored.map(|(other, _)| *other).chain(stored).max();
+    if let Some(((contact, _), earlier)) = open.contacts.get_mut(&id).zip(earlier) {
+        contact.reopens = earlier;
+    }
+    Ok(())
 }
 
 /// An entry that reopens a contact may name no account and no customer, so they are those of the contact before.

@@ -1,0 +1,86 @@
+//! Opens and closes a tenant's sockets, and compares what is pushed to them with the ledger.
+
+use super::failure::{Check, Checked};
+use super::ledger::{HORIZON_MS, Text, name_of};
+use super::sockets::{Owner, Socket};
+use super::tenant::Tenant;
+use super::wait::wait_for;
+use serde_json::{Value, json};
+
+impl Tenant {
+    /// Opens a socket, which signs an agent in. The owner's earlier one is closed after that, so that the seat's link never drops.
+    pub(crate) fn connect(&mut self, owner: Owner) -> Checked {
+        let socket = match owner {
+            Owner::Desk(seat) => Socket::open(&self.site, "/v1/desk/ws", &json!({ "type": "sign_in", "token": self.token(seat) })),
+            Owner::Visitor(who) => {
+                Socket::open(&self.site, "/v1/web/ws", &json!({ "type": "hello", "token": self.ledger.customers[&who].key }))
+            }
+        }?;
+        self.disconnect(owner)?;
+        self.sockets.insert(owner, socket);
+        Ok(())
+    }
+
+    pub(crate) fn disconnect(&mut self, owner: Owner) -> Checked {
+        self.sockets.remove(&owner).map_or(Ok(()), |socket| self.holds_only_its_own(owner, &socket))
+    }
+
+    /// Its token is no longer valid, so the server must close the socket.
+    pub(crate) fn await_dismissal(&mut self, owner: Owner) -> Checked {
+        let Some(socket) = self.sockets.get(&owner) else { return Ok(()) };
+        let is_closed = wait_for("a close", || Ok(socket.is_closed().then_some(()))).is_ok();
+        Check::Removal.require(is_closed, || format!("{owner:?} stays connected"))?;
+        self.disconnect(owner)
+    }
+
+    /// Everybody closes their page. The server has noticed when this returns.
+    pub(crate) fn disconnect_all(&mut self) -> Checked {
+        while let Some(&owner) = self.sockets.keys().next() {
+            self.disconnect(owner)?;
+            if let Owner::Desk(seat) = owner {
+                let is_gone = |desk: Value| (desk["linked"] == false || desk["presence"] == "signed_out").then_some(());
+                wait_for("a desk's link to drop", || self.desk(seat).map(is_gone))?;
+            }
+        }
+        self.observe(false)
+    }
+
+    /// Each socket gets all that is meant for it, and nothing else. Visitors without an open contact then close their pages.
+    pub(crate) fn audit_sockets(&mut self) -> Checked {
+        for (&owner, socket) in &self.sockets {
+            let kept = self.ledger.texts.iter().rev().take_while(|text| self.now_ms() < text.at_ms + HORIZON_MS);
+            for text in kept.filter(|text| text.erased_ms.is_none() && self.must_show(owner, text)) {
+                let has_it = || socket.received().words.iter().any(|(word, _)| *word == text.word);
+                wait_for("a frame", || Ok((socket.is_closed() || has_it()).then_some(()))).unwrap_or(());
+                Check::Delivery.require(has_it(), || format!("{} was not pushed to {owner:?}", text.word))?;
+            }
+            self.holds_only_its_own(owner, socket)?;
+        }
+        let ledger = &self.ledger;
+        self.sockets.retain(|owner, _| !matches!(owner, Owner::Visitor(who) if ledger.open().all(|one| one.customer != *who)));
+        Ok(())
+    }
+
+    fn must_show(&self, owner: Owner, text: &Text) -> bool {
+        match owner {
+            Owner::Visitor(who) => text.customer == who && text.must_reach.contains(&name_of(who)),
+            Owner::Desk(seat) => {
+                let mut served = self.ledger.open().filter(|contact| contact.seat == seat && contact.status == "active");
+                text.must_reach.contains(&text.conversation) && served.any(|contact| contact.conversation == text.conversation)
+            }
+        }
+    }
+
+    fn holds_only_its_own(&self, owner: Owner, socket: &Socket) -> Checked {
+        socket.received().words.iter().try_for_each(|(word, conversation)| {
+            let is_meant = |text: &&Text| match owner {
+                Owner::Visitor(_) => self.must_show(owner, text),
+                Owner::Desk(seat) => text.conversation == *conversation && self.agents[&seat].conversations.contains(conversation),
+            };
+            let text = self.ledger.text(word).filter(is_meant);
+            let text = text.ok_or_else(|| Check::Delivery.failed(format!("{word} was pushed to {owner:?} in {conversation:?}")))?;
+            let was_erased = text.erased_ms.is_some_and(|at| at <= socket.opened_ms);
+            Check::Removal.require(!was_erased, || format!("the erased {word} was pushed to {owner:?}"))
+        })
+    }
+}
