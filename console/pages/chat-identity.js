@@ -63,7 +63,8 @@ export function signedIn(page, session) {
   const prefix = `tidegate.${anonymous}.`;
   for (const key of Object.keys(localStorage).filter((one) => one.startsWith(prefix)).map((one) => one.slice(prefix.length))) {
     if (key.includes(".") && !key.startsWith("out.")) continue;
-    if (key !== "visitor") store(`${mine}.${key}`, stored(`${anonymous}.${key}`));
+    // Anybody may have typed that address, so the user gives their own, and the profile is sent again.
+    if (!["visitor", "email", "profile"].includes(key)) store(`${mine}.${key}`, stored(`${anonymous}.${key}`));
     store(`${anonymous}.${key}`, null);
   }
   const field = document.getElementById("field");

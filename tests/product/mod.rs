@@ -109,6 +109,11 @@ fn a_reply_that_bounces_days_after_the_end_is_no_response() {
 }
 
 #[test]
+fn a_customer_who_writes_to_an_expired_thread_with_a_forward_is_still_its_customer() {
+    assert_passes("the letter", &parse("write 1 2; forward; finish; wait 1 0 50000; measure; write 1 2; audit"));
+}
+
+#[test]
 fn a_note_that_reaches_the_customer_is_found() {
     assert_found(Fault::NoteIsSent);
 }

@@ -1,7 +1,7 @@
 //! What comes back for an e-mail with a chat's replies: the visitor's answer, a request to stop, a bounce or an absence notice.
 //!
-//! An answer joins the chat only with that e-mail's token and from the address that it went to. It links no identity. Whatever cannot
-//! join whole is left to the mailbox, where it is an ordinary e-mail.
+//! An answer joins the chat only with that e-mail's token and from the address that it went to, while that is still the chat's. It
+//! links no identity. Whatever cannot join whole is left to the mailbox, where it is an ordinary e-mail.
 
 use crate::chat::{Chat, is_open};
 use crate::compose::TEXT_BYTES_MAX;
@@ -15,7 +15,6 @@ use mail_builder::MessageBuilder;
 use tidegate_channels::ids;
 use tidegate_channels::internal::ChatNote;
 use tidegate_channels::provider::media::{CopyError, copy};
-use tidegate_model::annotation::Annotation;
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
 use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::mail::{Mail, Origin};
@@ -57,17 +56,22 @@ impl Mailbox {
         }
         let from = message.from.as_ref().map(|who| who.address.to_lowercase()).unwrap_or_default();
         let letter = ChatNote::Sending { n: token.message, to: from.clone() };
-        let sent_at = chat.notes.iter().find(|(_, note)| *note == letter).map(|(at, _)| *at);
-        let Some(sent_at) = sent_at.filter(|_| !is_forged && message.automatic.is_none()) else { return Ok(None) };
+        if is_forged || message.automatic.is_some() || chat.notes.iter().all(|(_, note)| *note != letter) {
+            return Ok(None);
+        }
         let answered = ChatNote::Answered { key: format!("{key:x}") };
         if chat.notes.iter().any(|(_, note)| *note == answered) {
             return Ok(Some(false));
         }
+        // A stranger may be at an address that was corrected since, or that was typed before the customer signed in.
+        let is_current = chat.address().as_ref() == Some(&from);
         let text = self.chat_answer_text(&chat, token.message, message).await;
         let first_line = text.lines().next().unwrap_or_default().trim_matches(|c: char| !c.is_alphanumeric()).to_lowercase();
         if STOP_WORDS.contains(&first_line.as_str()) {
             self.note_address(&from, ChatNote::Stopped, key).await?;
-            ChatNote::Stopped.log(&*self.host.ports.ingress, &chat.grant, &key.to_le_bytes()).await?;
+            if is_current {
+                ChatNote::Stopped.log(&*self.host.ports.ingress, &chat.grant, &key.to_le_bytes()).await?;
+            }
             if text.lines().count() == 1 {
                 return Ok(Some(true));
             }
@@ -80,10 +84,7 @@ impl Mailbox {
         {
             return Ok(Some(false));
         }
-        // The chat has become the property of whoever signed in.
-        let has_new_owner =
-            chat.items.iter().any(|item| item.n > sent_at && item.item == Item::Annotated { kind: Annotation::SignIn });
-        if has_new_owner && chat.address() != Some(from) || !self.join_chat(&chat, message, &text, key).await? {
+        if !is_current || !self.join_chat(&chat, message, &text, key).await? {
             return Ok(None);
         }
         chat.note(answered).await?;

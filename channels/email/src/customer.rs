@@ -83,19 +83,16 @@ impl Mailbox {
     }
 
     /// Whether a message that carries a thread's token is from somebody else than the customer of its `opening`.
-    pub(crate) fn is_from_other(&self, opening: Option<&Letter<'_>>, items: &[TranscriptItem], message: &Message) -> bool {
+    pub(crate) fn is_from_other(&self, opening: &Letter<'_>, message: &Message) -> bool {
         let address = |who: &Person| who.address.to_lowercase();
         // The customer may answer from the address that they gave for replies.
-        let named =
-            opening.filter(|own| !own.item.item.is_for_customer()).and_then(|own| self.settings.reply_address(&own.message));
-        let is_named = named.is_some() && named.map(address) == self.author(message).map(address);
+        let named = self.settings.reply_address(&opening.message).filter(|_| !opening.item.item.is_for_customer()).map(address);
+        let is_customer =
+            self.author(message).map(address).is_some_and(|who| opening.party.iter().chain(&named).any(|own| *own == who));
         // A supplier's `noreply` does not speak for whomever it names in `Reply-To`.
-        let is_stranger = |from: &Person| {
-            has_shared_name(&from.address)
-                && opening.is_some_and(|own| own.message.from.as_ref().map(address) != Some(address(from)))
-        };
-        message.from.as_ref().is_some_and(is_stranger)
-            || !is_named && self.is_third_party(opening.and_then(|own| own.party.as_deref()), items, message)
+        let is_stranger =
+            |from: &Person| has_shared_name(&from.address) && opening.message.from.as_ref().map(address) != Some(address(from));
+        !is_customer || message.from.as_ref().is_some_and(is_stranger)
     }
 
     /// None if it has been erased or has expired.
@@ -123,15 +120,6 @@ impl Mailbox {
     /// The address of the thread's customer, in lower case.
     pub async fn customer(&self, items: &[TranscriptItem]) -> Result<Option<String>, BlobError> {
         Ok(self.opening(items).await?.and_then(|opening| opening.party))
-    }
-
-    /// Whether an incoming message is from somebody else than `customer`, who is that of the thread with these `items`.
-    pub fn is_third_party(&self, customer: Option<&str>, items: &[TranscriptItem], message: &Message) -> bool {
-        match customer {
-            Some(customer) => self.author(message).is_none_or(|who| who.address.to_lowercase() != customer),
-            // Whoever answers a forward does not become the customer that a web form failed to name.
-            None => items.iter().any(|item| matches!(item.item, Item::ToThirdParty { .. })),
-        }
     }
 
     /// Everybody on the newest letters of a thread, which is the first of `threads`, and of those merged into it.

@@ -85,7 +85,7 @@ async fn view(
         Some(_) if items.get(1).is_some_and(|text| text.item == Item::FromThirdParty) => (true, Vec::new()),
         Some(mailbox) => {
             let opening = mailbox.opening(before).await.map_err(files)?;
-            (opening.is_some() && mailbox.is_from_other(opening.as_ref(), before, &message), Vec::new())
+            (opening.is_some_and(|opening| mailbox.is_from_other(&opening, &message)), Vec::new())
         }
         None => (false, Vec::new()),
     };

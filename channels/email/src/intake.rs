@@ -13,6 +13,7 @@ use crate::route;
 use crate::server::{of_files, of_port};
 use crate::stored::{Stamp, Stored, hash, key_of, summary};
 use crate::thread::Thread;
+use crate::token::Token;
 use crate::verify::{Client, Results};
 use std::sync::Arc;
 use std::time::Duration;
@@ -238,7 +239,11 @@ impl Mailbox {
         let text = incoming.text(&new_text, is_first);
         // Whoever joins by a token may be a colleague in Cc.
         let opening = if thread.token.is_some() { self.opening(&thread.items).await.map_err(Deferred::Files)? } else { None };
-        let is_third_party = thread.token.is_some() && self.is_from_other(opening.as_ref(), &thread.items, message);
+        let is_third_party = match &opening {
+            Some(opening) => self.is_from_other(opening, message),
+            // A web form named no customer, or their letters have expired. Whoever answers a forward does not take their place.
+            None => thread.token.is_some_and(Token::is_to_others),
+        };
         let origin = match self.origin(incoming, &new_text, envelope, &thread, customer) {
             Origin::Notice if has_parties => original.as_ref().and_then(Original::origin).unwrap_or(Origin::Notice),
             Origin::Person | Origin::Program if is_third_party && has_parties => Origin::ThirdParty,

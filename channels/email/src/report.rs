@@ -61,16 +61,16 @@ pub(crate) fn failures(report: &Message) -> Vec<(Option<String>, Undelivered)> {
     failed.map(|block| (recipient(block), why(block))).collect()
 }
 
-/// The number by which a token names one of our messages.
-fn number(item: &TranscriptItem) -> u32 {
-    key_of(item).map_or(item.n, Token::number_of)
+/// Whether a token names this message of ours.
+fn names(token: Token, item: &TranscriptItem) -> bool {
+    key_of(item).map_or(item.n, |key| Token::number_of(key, token.is_to_others())) == token.message
 }
 
 impl Mailbox {
     /// The message that the thread's token names, and what `incoming` says of its delivery.
     pub(crate) async fn original(&self, incoming: &Message, thread: &Thread) -> Result<Option<Original>, BlobError> {
         let (tenant, Some(token)) = (self.account.tenant, thread.token) else { return Ok(None) };
-        let Some(own) = thread.items.iter().find(|item| item.item.is_for_customer() && number(item) == token.message) else {
+        let Some(own) = thread.items.iter().find(|item| item.item.is_for_customer() && names(token, item)) else {
             return Ok(None);
         };
         let stored = if key_of(own).is_some() { Stored::read_kept(&self.host, tenant, own).await? } else { None };
@@ -120,7 +120,7 @@ impl Mailbox {
         for at in (1..items.len()).filter(is_notice).take(NOTICES_MAX) {
             let Ok(stored) = Stored::read(&self.host, self.account.tenant, &items[at]).await else { continue };
             let report = stored.parse().await;
-            if self.token(&report, &[]).is_some_and(|token| token.message == number(&items[0])) {
+            if self.token(&report, &[]).is_some_and(|token| names(token, &items[0])) {
                 unreached.extend(failures(&report).into_iter().filter_map(|(to, why)| Some((to?, why))));
             }
         }

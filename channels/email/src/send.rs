@@ -19,7 +19,8 @@ use tidegate_http::Problem;
 use tidegate_model::file::{FILE_NAME_BYTES_MAX, clean_name, is_media_type};
 use tidegate_model::input::{ContactRequest, SeatAct, SeatInput};
 use tidegate_model::mail::{Mail, Origin};
-use tidegate_model::port::{AgentGrant, FileOwner, Uploader};
+use tidegate_model::output::Item;
+use tidegate_model::port::{AgentGrant, FileOwner, TranscriptItem, Uploader};
 use tidegate_model::{CommandId, ConversationId};
 
 pub(crate) const RECIPIENTS_MAX: usize = 50;
@@ -77,6 +78,8 @@ struct Earlier {
     message: Message,
     stamp: Stamp,
     is_ours: bool,
+    /// It came from a third party, or went to third parties only.
+    is_with_others: bool,
 }
 
 fn require(holds: bool, field: &str, detail: &'static str) -> Result<(), Problem> {
@@ -194,7 +197,9 @@ async fn earlier(mailbox: &Mailbox, thread: &Thread, answers: &Answers) -> Resul
         letter.ok_or_else(|| Problem::field("/answers", "the thread has no customer's letter; name a message with n"))?.item
     };
     let stored = Stored::read(&mailbox.host, mailbox.account.tenant, item).await.map_err(files)?;
-    Ok(Earlier { stamp: stored.stamp.clone(), message: stored.parse().await, is_ours: item.item.is_for_customer() })
+    let is_from_other = |pair: &[TranscriptItem]| pair[1].item == Item::FromThirdParty && key_of(&pair[0]) == key_of(item);
+    let is_with_others = stored.stamp.is_to_others || threads.iter().any(|own| own.items.windows(2).any(is_from_other));
+    Ok(Earlier { stamp: stored.stamp.clone(), message: stored.parse().await, is_ours: item.item.is_for_customer(), is_with_others })
 }
 
 /// A finished message.
@@ -211,12 +216,13 @@ struct Setting {
     /// The thread's customer, in lower case, if it has one yet.
     customer: Option<String>,
     signature: String,
-    token: String,
+    conversation: ConversationId,
+    key: u128,
     has_parties: bool,
 }
 
 fn compose(mut written: Written, setting: Setting, mailbox: &Mailbox) -> Result<Composed, Problem> {
-    let Setting { mut earlier, customer, signature, token, has_parties } = setting;
+    let Setting { mut earlier, customer, signature, conversation, key, has_parties } = setting;
     let mut draft = written.content()?;
     written.address(&mut draft, earlier.as_ref(), mailbox)?;
     draft.signature = Some(written.signature.take().unwrap_or(signature));
@@ -237,17 +243,21 @@ fn compose(mut written: Written, setting: Setting, mailbox: &Mailbox) -> Result<
         earlier.as_ref().filter(|own| !own.is_ours && customer.is_some() && mailbox.author(&own.message).map(address) == customer);
     let named =
         theirs.and_then(|own| mailbox.settings.reply_address(&own.message)).map(address).filter(|own| recipients.contains(own));
-    let customer = named.or(customer).or_else(|| recipients.first().cloned().filter(|_| !written.forward));
+    // A thread without a customer does not get one from a forward, or from an exchange with a third party.
+    let is_aside = written.forward || earlier.as_ref().is_some_and(|own| own.is_with_others);
+    let customer = named.or(customer).or_else(|| recipients.first().cloned().filter(|_| !is_aside));
     let customer = customer.filter(|customer| has_parties && recipients.contains(customer));
     let attached = draft.attachments.iter().chain(draft.pictures.iter().map(|(_, file)| file));
     let names: String = attached.map(|file| format!("\n[附件 attachment] {}", file.name)).collect();
     let Draft { subject, text, .. } = &draft;
     let shown = summary(&if draft.answers.is_some() { format!("{text}{names}") } else { format!("{subject}\n\n{text}{names}") });
+    let is_to_others = has_parties && customer.is_none();
+    let token = mailbox.signer.sign(Token { conversation, message: Token::number_of(key, is_to_others) });
     let raw = compose::write(draft, &mailbox.settings, &token, mailbox.now_s());
     if raw.len() + written.bcc.iter().map(|address| address.len() + 3).sum::<usize>() > mailbox.bytes_max() {
         return Err(too_large(mailbox.bytes_max()));
     }
-    let (mailbox, is_to_others) = (mailbox.account.name.clone(), has_parties && customer.is_none());
+    let mailbox = mailbox.account.name.clone();
     Ok(Composed { raw, stamp: Stamp { mailbox, bcc: written.bcc, customer, is_to_others, ..Stamp::default() }, shown })
 }
 
@@ -279,8 +289,8 @@ pub(crate) async fn send(State(desk): State<Desk>, Path(name): Path<String>, req
         return Err(not_upgraded());
     }
     let (conversation, claims) = (thread.conversation, desk.claims(&agent).await?);
-    let token = mailbox.signer.sign(Token { conversation, message: Token::number_of(key) });
-    let mut setting = Setting { earlier: None, customer: None, signature: mailbox.signature(seat).await, token, has_parties };
+    let mut setting =
+        Setting { earlier: None, customer: None, signature: mailbox.signature(seat).await, conversation, key, has_parties };
     let mut claim = None;
     if let Some(answers) = &written.answers {
         let own = claims.iter().find(|own| own.conversation == conversation);

@@ -20,8 +20,14 @@ pub struct Token {
 }
 
 impl Token {
-    pub const fn number_of(key: u128) -> u32 {
-        key as u32 | 1 << 31
+    /// The top bit is set for a message to the customer, and only the next one for a message to third parties alone.
+    pub const fn number_of(key: u128, is_to_others: bool) -> u32 {
+        if is_to_others { key as u32 >> 2 | 1 << 30 } else { key as u32 | 1 << 31 }
+    }
+
+    /// Whether its message went to third parties only. This is still known when the message has expired.
+    pub(crate) const fn is_to_others(self) -> bool {
+        self.message >> 30 == 1
     }
 }
 

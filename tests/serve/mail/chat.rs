@@ -7,7 +7,9 @@ use crate::support::mail::{MailServers, eventually};
 use crate::support::node::Node;
 use futures_util::SinkExt;
 use serde_json::{Value, json};
+use tidegate_channels::auth::{sign_identity, system_clock};
 use tidegate_channels::client::{DeskEvent, ItemSeen, WebClient};
+use tidegate_channels::{Key, KeyRing};
 
 /// An inbox, which must stand before the mailbox's table.
 pub(crate) fn inbox(email: &str) -> String {
@@ -170,6 +172,63 @@ async fn only_the_recipient_reopens_the_chat_and_stop_holds_for_every_chat() {
         shop.items(&first).into_iter().filter(|item| item["item"] == "from_customer").map(|item| item["text"].clone()).collect();
     assert_eq!(texts, ["Visit spam.example", "Thanks, and the lamp?"]);
     assert_eq!(shop.threads().iter().filter(|thread| thread.first().is_some_and(|first| first.starts_with("Order"))).count(), 3);
+}
+
+fn give_address(shop: &Shop, token: &str, id: &str, email: &str) {
+    let body = json!({ "client_msg_id": id, "email": email }).to_string();
+    assert_eq!(shop.node.admin_request("POST", "/v1/web/profile", token, "application/json", &body).status, 200);
+}
+
+/// What the customer has written in a conversation.
+fn written(shop: &Shop, conversation: &str) -> Vec<Value> {
+    shop.items(conversation).into_iter().filter(|item| item["item"] == "from_customer").map(|item| item["text"].clone()).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_owner_of_a_mistyped_address_cannot_write_into_the_chat() {
+    const STRANGER: &str = "wie@customer.example";
+    let shop = Shop::open(&(inbox("delay_s = 1") + &local("")));
+    let page = visitor(&shop.node, json!({ "email": STRANGER })).await;
+    let mut agent = shop.serve().await;
+    agent.say("It ships today.").await;
+    let first = shop.sent(1).remove(0);
+    give_address(&shop, page.token(), "corrected", WEI);
+    agent.say("It has left.").await;
+    let second = shop.sent(2).into_iter().find(|raw| *raw != first).expect("a second e-mail");
+    for (from, id, sent, words) in
+        [(STRANGER, "a", &first, "Who is this?"), (STRANGER, "b", &first, "Stop"), (WEI, "c", &second, "Thanks.")]
+    {
+        shop.post(&letter(from, id, &[&format!("In-Reply-To: {}", field(sent, "Message-ID"))], words));
+    }
+    assert_eq!(written(&shop, &agent.claim.conversation), ["Visit spam.example", "Thanks."]);
+    assert_eq!(shop.threads().concat(), ["Order\n\nWho is this?", "Visit spam.example", "Thanks."]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_sign_in_an_answer_joins_once_the_user_has_given_that_address() {
+    const SECRET: &str = "a secret of the site, 32 bytes or more";
+    let site = site(&(inbox("delay_s = 1") + "identity_key_files = { k1 = 'site.key' }\n" + &local("")));
+    std::fs::write(site.path("site.key"), SECRET).expect("written");
+    let shop = Shop::of(site);
+    let session =
+        |body: Value| shop.node.admin_request("POST", "/v1/web/sessions", "", "application/json", &body.to_string()).json();
+    let before = session(json!({ "inbox": "help" }));
+    let mut page = soon("a page", WebClient::connect(&shop.node.base(), text(&before["token"]), 0)).await;
+    soon("a question", page.send_text("Where is it?")).await;
+    give_address(&shop, page.token(), "typed", WEI);
+    let mut agent = shop.serve().await;
+    agent.say("It ships today.").await;
+    let answers = format!("In-Reply-To: {}", field(&shop.sent(1)[0], "Message-ID"));
+    let keys = KeyRing::new(vec![Key::new("k1", SECRET)]).expect("a key");
+    let identity = sign_identity(&keys, "help", "wei", system_clock()() + 600).expect("signed");
+    let after = session(json!({ "inbox": "help", "identity": identity, "from_visitor": before["visitor"] }));
+    assert_eq!(after["kept"], true);
+
+    shop.post(&letter(WEI, "a", &[&answers], "Send it elsewhere."));
+    give_address(&shop, text(&after["token"]), "own", WEI);
+    shop.post(&letter(WEI, "b", &[&answers], "Thanks."));
+    assert_eq!(written(&shop, &agent.claim.conversation), ["Where is it?", "Thanks."]);
+    assert_eq!(shop.threads(), [vec!["Order\n\nSend it elsewhere."], vec!["Where is it?", "Thanks."]]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

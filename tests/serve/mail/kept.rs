@@ -1,6 +1,8 @@
 //! Nothing that a customer wrote is hidden or lost, no two customers share a thread, and a passing error is not final.
 
-use super::{POST_TOKEN, Shop, WEI, letter, local};
+use super::{POST_TOKEN, Shop, WEI, field, letter, local};
+use crate::serve::configured::Site;
+use crate::serve::talk::{soon, take};
 use crate::support::mail::{MailServers, eventually};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
@@ -58,6 +60,33 @@ async fn a_plain_reply_goes_to_the_customer_and_reply_all_leaves_our_mailboxes_o
     agent.desk.send_text(&agent.claim.claim, "Tomorrow.").await.expect("sent");
     let second = shop.sent(2).into_iter().find(|raw| *raw != first).expect("a second reply");
     assert!(second.contains(&format!("To: <{WEI}>")) && !second.contains("4 pounds"), "{second}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn once_the_letters_are_gone_a_supplier_stays_a_third_party_and_the_customer_stays_the_customer() {
+    const DEPOT: &str = "depot@supplier.example";
+    let shop = Shop::open(&local(""));
+    shop.post(&letter(WEI, "a", &[], "Where is my lamp?"));
+    let mut agent = shop.serve().await;
+    let id = agent.claim.conversation.clone();
+    shop.reply(&agent, &json!({}));
+    let reply = shop.sent(1).remove(0);
+    shop.reply(&agent, &json!({ "to": [DEPOT], "forward": true }));
+    let forward = shop.sent(2).into_iter().find(|raw| *raw != reply).expect("the forward");
+    soon("the end", agent.desk.end(&agent.claim.claim)).await;
+    soon("wrap-up", agent.desk.wrap_up(&agent.claim.claim, "solved")).await;
+    let erase = format!("/v1/tenants/1/conversations/{id}/erase");
+    assert_eq!(shop.node.admin_request("POST", &erase, Site::ADMIN, "application/json", "{}").status, 200);
+
+    let answers = |sent: &str| format!("In-Reply-To: {}", field(sent, "Message-ID"));
+    shop.post(&letter(DEPOT, "b", &[&answers(&forward)], "It is in stock."));
+    agent.claim = take(&mut agent.desk).await;
+    let thanks = json!({ "id": "thanks", "text": "Thank you.", "answers": { "conversation": id, "n": shop.last_mail(&id) } });
+    assert_eq!(shop.desk("Chen", "POST", "mailboxes/support/messages", &thanks).status, 200);
+    shop.post(&letter(WEI, "c", &[&answers(&reply)], "Any news?"));
+    let items = shop.items(&id);
+    let kind = |words: &str| &items.iter().find(|item| item["text"] == words).expect(words)["item"];
+    assert_eq!(["It is in stock.", "Thank you.", "Any news?"].map(kind), ["from_third_party", "to_third_party", "from_customer"]);
 }
 
 /// A letter with an attachment of so many megabytes, before its text.
