@@ -18,8 +18,8 @@ const ROWS = 100;
 /** Each interval's usual length in minutes. */
 const INTERVALS = new Map([["5m", 5], ["15m", 15], ["30m", 30], ["1h", 60], ["day", 1440], ["week", 10_080], ["month", 43_830]]);
 const OF_CONTACTS = {
-  contacts: count, offered: count, answered: count, abandoned: count, service_level: percent, abandonment: percent, asa_s: seconds,
-  aht_s: seconds, transfers: count, csat: percent, ai_containment: percent, open: count,
+  contacts: count, offered: count, answered: count, abandoned: count, missed: count, cancelled: count, service_level: percent,
+  abandonment: percent, asa_s: seconds, aht_s: seconds, transfers: count, csat: percent, ai_containment: percent, open: count,
 };
 const OF_AGENTS = {
   offered: count, answered: count, declined: count, missed: count, aht_s: seconds, transfers: count, csat: percent,

@@ -10,8 +10,6 @@ pub(crate) type Sample = BTreeMap<String, u64>;
 
 /// Below this, a size is noise.
 const SLACK: u64 = 16;
-/// Retention does not remove the names of removed agents: this table has one row for each, for ever.
-const EXEMPT: [&str; 1] = ["rows of former_agent"];
 
 /// Waits for retention first, which runs once a second of real time.
 pub(crate) fn measure(site: &Site) -> Checked<Sample> {
@@ -55,7 +53,7 @@ pub(crate) fn measure(site: &Site) -> Checked<Sample> {
 pub(crate) fn nothing_grows(samples: &[Sample]) -> Checked {
     let quarter = samples.len() / 4;
     let peak = |name: &str, of: &[Sample]| of.iter().filter_map(|sample| sample.get(name).copied()).max().unwrap_or(0);
-    let names = samples.last().into_iter().flat_map(Sample::keys).filter(|name| quarter > 0 && !EXEMPT.contains(&name.as_str()));
+    let names = samples.last().into_iter().flat_map(Sample::keys).filter(|_| quarter > 0);
     let peaks =
         names.map(|name| (name, peak(name, &samples[quarter..2 * quarter]), peak(name, &samples[samples.len() - quarter..])));
     let growing: Vec<_> = peaks.filter(|(_, before, after)| *after > before + before / 2 + SLACK).collect();

@@ -118,8 +118,6 @@ pub(crate) struct Contact {
     pub outcome: Option<&'static str>,
     pub transfers: u64,
     pub is_owed: bool,
-    /// Whether it went from an agent straight back to a queue, and still waits there.
-    pub is_requeued: bool,
     pub is_follow_up: bool,
     pub has_written: bool,
     /// Those that have not bounced.
@@ -141,6 +139,11 @@ pub(crate) struct Contact {
 impl Contact {
     pub(crate) fn is_pending(&self) -> bool {
         ["pending", "snoozed"].contains(&&*self.status)
+    }
+
+    /// Whether it waits for an agent, even if no reply is owed.
+    pub(crate) fn is_waiting(&self) -> bool {
+        self.status != "active" && !self.is_pending()
     }
 
     pub(crate) fn reply(&mut self, now_ms: u64) {

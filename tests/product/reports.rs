@@ -155,6 +155,6 @@ pub(crate) fn equal_the_ledger(tenant: &Tenant) -> Checked {
 
     let overdue = tenant.site.get_current(ADMIN, &tenant.path("reports/overdue?within_s=0"))?;
     let listed: BTreeSet<_> = list(&overdue["rows"]).iter().map(|row| id_of(&row["contact"])).collect();
-    let owed: BTreeSet<_> = tenant.ledger.open().filter(|one| one.is_owed || one.is_requeued).map(|contact| contact.id).collect();
+    let owed: BTreeSet<_> = tenant.ledger.open().filter(|one| one.is_owed || one.is_waiting()).map(|contact| contact.id).collect();
     Check::Reports.require(listed == owed, || format!("the overdue list has {listed:?}, and the ledger {owed:?}"))
 }

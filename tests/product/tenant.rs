@@ -191,9 +191,7 @@ impl Tenant {
                 contact.end_with_agent(if is_live { "timed_out" } else { "served" }, now_ms);
                 continue;
             };
-            let had_agent = contact.is_requeued || contact.status == "active";
             (contact.queue, contact.status) = (text(&row["queue"]), text(&row["assignment"]["status"]));
-            contact.is_requeued = had_agent && contact.status != "active" && !contact.is_pending();
             contact.was_kept |= contact.is_pending();
             contact.has_entered_queue |= !contact.is_pending();
             if contact.status == "active" {

@@ -285,6 +285,7 @@ metric-abandoned = Abandoned
 metric-handled = Handled
 metric-declined = Declined
 metric-missed = Missed
+metric-cancelled = Cancelled
 metric-open = Still open
 metric-service_level = Service level
 metric-abandonment = Abandonment

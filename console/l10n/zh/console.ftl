@@ -285,6 +285,7 @@ metric-abandoned = 已放弃
 metric-handled = 已处理
 metric-declined = 已拒绝
 metric-missed = 未接起
+metric-cancelled = 已取消
 metric-open = 未结束
 metric-service_level = 服务水平
 metric-abandonment = 放弃率

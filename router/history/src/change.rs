@@ -1,6 +1,6 @@
 //! What the history takes from a decided entry, and the bounded queue in which that waits for the database.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use tidegate_cell::cell::Step;
 use tidegate_cell::transcript::body_of;
 use tidegate_core::payload;
@@ -11,7 +11,7 @@ use tidegate_model::output::{Item, Moved, Outcome, Output, Progress, SeatNotice}
 use tidegate_model::policy::{AI_SKILL, Policy};
 use tidegate_model::record::ContactRecord;
 use tidegate_model::{
-    AccountId, ClaimId, ContactId, ConversationId, CustomerId, ReasonName, SeatId, Seq, TenantId, Timestamp, codec,
+    AccountId, ClaimId, ContactId, ConversationId, CustomerId, QueueName, ReasonName, SeatId, Seq, TenantId, Timestamp, codec,
 };
 
 /// A queue that grows past this is emptied, and the log is read again instead.
@@ -55,6 +55,11 @@ pub(crate) enum What {
     Removed(SeatId, u32),
     Account(AccountId, String),
     Symbols(Vec<String>),
+    /// A new policy moves each open contact to the heir of its queue, or else to the default queue.
+    Queues {
+        heirs: BTreeMap<QueueName, QueueName>,
+        default: QueueName,
+    },
     /// The offset from log time to the real time, from now on.
     Clock(i64),
     /// The tenant moves to another cell.
@@ -68,6 +73,15 @@ pub(crate) fn symbols_of(policy: &Policy) -> What {
     let (queues, classes) = (policy.queues.iter().map(|queue| &queue.name), policy.classes.iter().map(|class| &class.name));
     let (tickets, refusals) = (policy.orders.iter().map(|order| &order.name), policy.refusals.iter().map(|rule| &rule.reason));
     What::Symbols(queues.chain(classes).chain(tickets).chain(refusals).cloned().collect())
+}
+
+/// Each queue is its own heir, and that of those which it replaces.
+fn queues_of(policy: &Policy) -> What {
+    let heirs = policy
+        .queues
+        .iter()
+        .flat_map(|queue| queue.replaces.iter().chain([&queue.name]).map(|name| (QueueName::of(name), QueueName::of(&queue.name))));
+    What::Queues { heirs: heirs.collect(), default: QueueName::of(&policy.default_queue) }
 }
 
 /// Gives `take` the changes of one entry, in order.
@@ -101,9 +115,16 @@ pub(crate) fn changes_of(step: &Step<'_>, mut take: impl FnMut(Change)) {
             Output::Contact(record) => What::Ended(Box::new(record)),
             Output::Moved(Moved::Left) => What::Left,
             Output::Moved(Moved::Came) => What::Came,
-            Output::Reply { seq, outcome: Outcome::Done { .. } } => match input(seq).and_then(accepted) {
-                Some(what) => what,
-                None => continue,
+            Output::Reply { seq, outcome: Outcome::Done { .. } } => match input(seq) {
+                Some(Input::Admin(Admin::Policy { plan, .. })) => {
+                    let Some(policy) = WholePolicy::decode(plan) else { continue };
+                    take(step.at, symbols_of(policy.base()));
+                    queues_of(policy.base())
+                }
+                input => match input.and_then(accepted) {
+                    Some(what) => what,
+                    None => continue,
+                },
             },
             _ => continue,
         };
@@ -129,7 +150,6 @@ fn accepted(input: Input<'_>) -> Option<What> {
             Some(What::Symbols(names.split(|byte| *byte == 0xff).map(|name| String::from_utf8_lossy(name).into()).collect()))
         }
         Input::Admin(Admin::Clock { offset_ms }) => Some(What::Clock(offset_ms)),
-        Input::Admin(Admin::Policy { plan, .. }) => Some(symbols_of(WholePolicy::decode(plan)?.base())),
         _ => None,
     }
 }

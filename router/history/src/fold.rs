@@ -210,9 +210,22 @@ impl Open {
             }
             What::Account(account, name) => drop(changed.labels.insert(("account", account.0.into()), name)),
             What::Symbols(names) => changed.labels.extend(names.iter().map(|name| (("symbol", symbol(name)), name.as_str()))),
+            What::Queues { heirs, default } => self.follow_queues(|queue| *heirs.get(&queue).unwrap_or(default), changed),
             What::Clock(offset_ms) => self.set_clock(*offset_ms, changed),
             What::Left => changed.has_left = true,
             What::Came => {}
+        }
+    }
+
+    /// Open contacts move to the heirs of their queues. Their stays go on there, with the wait so far.
+    fn follow_queues(&mut self, heir_of: impl Fn(QueueName) -> QueueName, changed: &mut Changed<'_>) {
+        for (contact, _) in self.contacts.values_mut() {
+            let heir = heir_of(contact.queue);
+            if contact.ended_at.is_none() && !contact.queue.is_none() && heir != contact.queue {
+                contact.queue = heir;
+                self.stays.entry(contact.id).and_modify(|stay| stay.queue = heir);
+                changed.contacts.insert(contact.id);
+            }
         }
     }
 

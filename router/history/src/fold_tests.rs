@@ -6,8 +6,9 @@ use crate::growth_tests::Node;
 use crate::internal::{OpeningHours, ResponseMetrics, open_stories, response_report, stay_report};
 use crate::rows::Contact;
 use crate::sql::params;
-use crate::{History, ReportQuery, Settings, Subject, store};
+use crate::{History, ReportQuery, Retention, Settings, Subject, store};
 use std::sync::Arc;
+use tidegate_model::call::CallEvent;
 use tidegate_model::output::{Item, Progress, SeatNotice, Wake};
 use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{
@@ -32,8 +33,12 @@ struct Script {
 
 impl Script {
     fn new() -> Self {
+        Self::with(Settings::default())
+    }
+
+    fn with(settings: Settings) -> Self {
         let home = tempfile::tempdir().expect("a temporary directory");
-        let history = History::new(Settings::default(), home.path().into(), 0, b"secret", Arc::new(Node::default()));
+        let history = History::new(settings, home.path().into(), 0, b"secret", Arc::new(Node::default()));
         Self { history, contact: Contact::default(), n: 0, claim: ClaimId(0), _home: home }
     }
 
@@ -251,4 +256,103 @@ fn a_transferred_customer_waits_for_the_next_agent_and_never_for_a_removed_one()
         assert_eq!(script.store(20, vec![What::Removed(AGENT, 0)]).waits(), [(10, false, SeatId::NONE)]);
         assert_eq!(script.accept(30).waits(), []);
     }
+}
+
+const PENDING: Item = Item::Pending { seat: AGENT, until: None };
+
+fn woken(why: Wake, at: u64) -> Item {
+    Item::Woken { why, since: Timestamp(at) }
+}
+
+#[test]
+fn accepting_a_callback_answers_only_a_customer_who_did_not_write() {
+    let asked = Item::CallbackAsked { due: Timestamp(1) };
+    for items in [[Item::FromCustomer, asked], [asked, Item::FromCustomer]] {
+        let mut script = Script::new();
+        script.begin(0, Direction::Inbound, false).queue(0, &[], SALES).items(1, &items).accept(5);
+        assert_eq!(script.waits(), [(0, true, AGENT)]);
+        let found = script.end(9, Exit::Missed).responses();
+        assert_eq!((found.first_response.count(), found.unanswered), (0, 1));
+    }
+    let mut script = Script::new();
+    script.begin(0, Direction::Inbound, false).queue(0, &[], SALES).items(1, &[asked]).accept(5);
+    assert_eq!(script.responses().first_response.percentile(50, false), Some(Millis(5)));
+}
+
+#[test]
+fn a_voicemail_is_answered_when_its_caller_is_reached() {
+    let call = |event| Item::Call { event, seat: AGENT };
+    for (event, expected) in [(CallEvent::Ended, (None, 1)), (CallEvent::Answered, (Some(Millis(8)), 0))] {
+        let mut script = Script::new();
+        // The agent accepts while the caller still hears the goodbye.
+        script.begin(0, Direction::Inbound, true).queue(0, &[Item::Recording { is_voicemail: true }], SALES).accept(1);
+        assert_eq!(script.items(2, &[call(CallEvent::Ended)]).waits(), [(0, true, AGENT)]);
+        let found = script.items(8, &[call(CallEvent::Dialled), call(event)]).end(9, Exit::Served).responses();
+        assert_eq!((found.first_response.percentile(50, false), found.unanswered), expected);
+    }
+}
+
+#[test]
+fn an_answered_contact_is_listed_while_it_waits_for_an_agent() {
+    for why in [Wake::Snooze, Wake::ThirdParty, Wake::SignedOut] {
+        let mut script = Script::new();
+        assert_eq!(script.chat(0, ContactId::NONE).items(1, &[REPLY, PENDING]).release(1).waits(), []);
+        assert_eq!(script.items(10, &[woken(why, 10)]).waits(), [(10, false, AGENT)]);
+        assert_eq!(script.queue(20, &[], SALES).waits(), [(10, false, AGENT)]);
+        assert_eq!(script.accept(30).waits(), []);
+        script.end(40, Exit::Served).open(50, Direction::Internal, false, ContactId(1));
+        assert_eq!(script.queue(50, &[Item::FromThirdParty], SALES).waits(), [(50, false, SeatId::NONE)]);
+    }
+}
+
+#[test]
+fn a_customer_who_gives_up_on_a_later_reply_has_no_resolution() {
+    let (wrote, queued) = (Item::FromCustomer, Item::Queued { queue: SALES });
+    let stories: [(&[Item], _); 4] = [
+        (&[PENDING, wrote, woken(Wake::Reply, 2), queued], (0, 1)),
+        (&[wrote, Item::Pending { seat: AGENT, until: Some(Timestamp(99)) }], (0, 1)),
+        (&[PENDING], (1, 0)),
+        (&[wrote], (1, 1)),
+    ];
+    for (items, expected) in stories {
+        let mut script = Script::new();
+        let found = script.chat(0, ContactId::NONE).items(1, &[REPLY]).items(2, items).end(9, Exit::CustomerLeft).responses();
+        assert_eq!((found.resolution.count(), found.next_unanswered), expected, "{items:?}");
+    }
+}
+
+#[test]
+fn open_contacts_and_their_stays_follow_a_replaced_queue() {
+    let (mut script, default) = (Script::new(), QueueName::of("general"));
+    script.chat(0, ContactId::NONE).end(1, Exit::Missed);
+    script.chat(10, ContactId::NONE).items(11, &[REPLY, PENDING]).release(11);
+    script.begin(20, Direction::Inbound, false).queue(20, &[], SALES);
+    let names = What::Symbols(["sales", "support", "general"].map(String::from).into());
+    script.store(30, vec![names, What::Queues { heirs: [(SALES, SUPPORT), (SUPPORT, SUPPORT)].into(), default }]);
+    assert_eq!(script.lines("SELECT queue FROM contacts ORDER BY contact"), ["sales", "support", "support"]);
+    assert_eq!(script.lines("SELECT queue FROM stays ORDER BY contact"), ["sales", "sales", "support"]);
+    assert_eq!(script.waits(), [(20, true, SeatId::NONE)]);
+    script.store(40, vec![What::Queues { heirs: [(default, default)].into(), default }]);
+    assert_eq!(script.lines("SELECT queue FROM contacts ORDER BY contact"), ["sales", "general", "general"]);
+}
+
+#[test]
+fn former_agents_expire_with_the_last_record_that_may_name_them() {
+    let retention = [(TENANT, Retention { records: Some(Millis(1_000)), ..Retention::default() })].into();
+    let mut script = Script::with(Settings { retention, ..Settings::default() });
+    for (removals, name) in (0..).zip(["Lin", "Mia", "Ned"]) {
+        let at = u64::from(removals) * 10;
+        script.store(at + 1, vec![What::Agent { seat: AGENT, name: name.into(), is_ai: false }]);
+        if name == "Mia" {
+            script.chat(at + 2, ContactId::NONE).release(at + 3);
+        }
+        script.store(at + 5, vec![What::Removed(AGENT, removals)]);
+    }
+    let remaining = |script: &Script| {
+        assert_eq!(script.history.expire(TENANT), Ok(false));
+        script.lines("SELECT name FROM former_agent ORDER BY removals")
+    };
+    assert_eq!(remaining(&script), ["Mia", "Ned"]);
+    assert_eq!(script.lines("SELECT agent_name FROM contacts"), ["Mia"]);
+    assert_eq!(remaining(script.end(50, Exit::Missed)), ["Ned"]);
 }

@@ -169,7 +169,8 @@ fn resolution(chain: &[Link], lines: &[Timeline]) -> Option<Resolution> {
         Some(ignored) => lines[ignored + 1..].iter().any(has_answer),
         None => was_served(first) || lines.iter().any(has_answer),
     };
-    let ended_at = last.ended_at.filter(|_| first.reopens.is_none() && was_served(last) && was_answered)?;
+    let is_settled = was_served(last) && was_answered && !lines[length - 1].has_given_up;
+    let ended_at = last.ended_at.filter(|_| first.reopens.is_none() && is_settled)?;
     Some(Resolution {
         period: requested_at..ended_at,
         pending: lines.iter().flat_map(|line| line.pending.clone()).collect(),

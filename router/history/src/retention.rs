@@ -27,7 +27,7 @@ pub struct Retention {
     pub recordings: Option<Millis>,
     /// A conversation's key, from its last contact on.
     pub keys: Option<Millis>,
-    /// Contacts, stays, segments and agent states.
+    /// Contacts, stays, segments, agent states and former agents.
     pub records: Option<Millis>,
     /// The audit log.
     pub audit: Option<Millis>,
@@ -141,8 +141,19 @@ fn expire_records(db: &mut Db, tenant: TenantId, before: Timestamp) -> Result<bo
     let has_more = found.len() as u64 == BATCH;
     let reached = found.last().filter(|_| has_more).map_or(before, |(at, ..)| *at);
     db.run("DELETE FROM agent_state WHERE tenant = ?1 AND since_ms < ?2 AND until_ms <= ?2", params![tenant.0, reached])?;
+    // An invitation that nobody accepted has no contact.
+    db.run("DELETE FROM segment WHERE tenant = ?1 AND contact = 0 AND released_ms + 0 < ?2", params![tenant.0, reached])?;
+    expire_former_agents(db, tenant, reached)?;
     sum_up_hours(db, tenant, reached)?;
     Ok(has_more)
+}
+
+/// Removes those who left before every remaining record. A seat's latest one stays: it tells when the next agent's time began.
+fn expire_former_agents(db: &mut Db, tenant: TenantId, before: Timestamp) -> Result<(), Error> {
+    let oldest = db.int("SELECT began_ms FROM contact WHERE tenant = ?1 ORDER BY began_ms LIMIT 1", params![tenant.0])?;
+    let sql = "DELETE FROM former_agent WHERE tenant = ?1 AND removed_ms < ?2 AND EXISTS
+               (SELECT 1 FROM former_agent f WHERE f.tenant = ?1 AND f.seat = former_agent.seat AND f.removals > former_agent.removals)";
+    db.run(sql, params![tenant.0, oldest.map_or(before, |at| before.min(Timestamp(at)))])
 }
 
 /// The wall needs only the totals and the first hour of each count, so older hours become one row.

@@ -35,8 +35,10 @@ pub struct Timeline {
     pub(crate) carried_since: Option<Timestamp>,
     /// Whether that wait is for the first response.
     carries_first: bool,
-    /// Since when it is back in a queue after a transfer, or after losing its agent.
-    requeued_at: Option<Timestamp>,
+    /// Since when it waits for an agent, whether or not a reply is owed.
+    queued_at: Option<Timestamp>,
+    /// Whether the customer left without an answer to their last message, while no agent had the contact.
+    pub(crate) has_given_up: bool,
 }
 
 /// The numbers of the replies among `items` that did not arrive. The notice may be among `later`, those of the next contact.
@@ -59,7 +61,7 @@ fn bounced(items: &[TranscriptItem], later: &[TranscriptItem]) -> BTreeSet<u32> 
 impl Timeline {
     /// Since when the customer has waited for a reply or for their next agent.
     pub fn waits_since(&self) -> Option<Timestamp> {
-        self.unanswered_since.into_iter().chain(self.requeued_at).min()
+        self.unanswered_since.into_iter().chain(self.queued_at).min()
     }
 
     /// Whether no reply has reached the customer yet, neither here nor before it was reopened.
@@ -89,12 +91,14 @@ impl Timeline {
             (line.unanswered_since, line.carried_since) = (earlier.unanswered_since, earlier.unanswered_since);
             line.carries_first = earlier.awaits_first_response();
         }
-        let mut has_agent = false;
+        let (mut has_agent, mut is_callback, mut is_voicemail) = (false, false, false);
         for &TranscriptItem { n, at, item, .. } in items {
             match item {
-                Item::Assigned { .. } => (has_agent, line.requeued_at) = (true, None),
-                Item::Pending { .. } => (has_agent, line.requeued_at) = (false, None),
-                Item::Queued { .. } if has_agent => (has_agent, line.requeued_at) = (false, Some(at)),
+                Item::Assigned { .. } => (has_agent, line.queued_at) = (true, None),
+                Item::Pending { .. } => (has_agent, line.queued_at) = (false, None),
+                Item::Queued { .. } | Item::Woken { .. } | Item::CallbackMissed { .. } => {
+                    (has_agent, line.queued_at) = (false, line.queued_at.or(Some(at)));
+                }
                 _ => {}
             }
             if let Item::FromSeat { seat } | Item::FileFromSeat { seat } = item {
@@ -126,13 +130,20 @@ impl Timeline {
                 Item::FromSeat { seat } | Item::FileFromSeat { seat } if !bounced.contains(&n) => line.reply(at, is_ai(seat, at)),
                 Item::Assigned { seat } => {
                     is_with_ai = is_ai(seat, at);
-                    if is_call && contact.direction != Direction::Outbound {
+                    // A customer who came in writing is called back in writing, and listening to a voicemail answers nobody.
+                    let calls_back = is_callback && (contact.is_call || !has_written);
+                    if (is_call || calls_back) && !is_voicemail && contact.direction != Direction::Outbound {
                         line.reply(at, is_with_ai);
                     }
                 }
-                Item::Call { event: CallEvent::Answered, .. } => line.reply(at, is_with_ai),
-                Item::Call { event: CallEvent::Started | CallEvent::Dialled, .. } | Item::CallbackAsked { .. } => is_call = true,
-                Item::Call { event: CallEvent::Ended, .. } => is_call = false,
+                Item::Call { event: CallEvent::Answered, .. } => {
+                    is_voicemail = false;
+                    line.reply(at, is_with_ai);
+                }
+                Item::Call { event: CallEvent::Started | CallEvent::Dialled, .. } => is_call = true,
+                Item::CallbackAsked { .. } => is_callback = true,
+                Item::Recording { is_voicemail: true } => (is_voicemail, has_written) = (true, true),
+                Item::Call { event: CallEvent::Ended, .. } => (is_call, is_callback) = (false, false),
                 // An AI agent that hands over has not answered.
                 Item::Transferred if is_with_ai => _ = line.unanswered_since.get_or_insert(at),
                 // The wait that began in the merged conversation goes on here.
@@ -156,6 +167,7 @@ impl Timeline {
             }
         }
         line.is_pending = pending_since.is_some();
+        line.has_given_up = contact.exit == Some(Exit::CustomerLeft) && !has_agent && line.unanswered_since.is_some();
         // A task has no messages. An AI agent that missed a contact may have said that it has no answer.
         let needs_reply = !contact.counted_exit().is_some_and(Exit::was_served) || (has_written && line.ai_response.is_none());
         let is_owed = (line.unanswered_since.is_some() && needs_reply) || contact.exit == Some(Exit::Missed);

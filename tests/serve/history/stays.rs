@@ -12,6 +12,7 @@ use tidegate_model::{SeatId, TenantId};
 
 on_both!(
     a_transferred_contact_counts_for_both_queues,
+    a_waiting_contact_follows_its_renamed_queue,
     a_conversation_of_three_days_is_timed_in_clock_and_opening_hours,
     an_undone_end_is_overdue_again_and_only_an_ignored_follow_up_is_unanswered
 );
@@ -221,5 +222,26 @@ async fn an_undone_end_is_overdue_again_and_only_an_ignored_follow_up_is_unanswe
     soon("end", desk.end(&claim.claim)).await;
     assert_eq!(responses(), json!([2, 0, 0]));
     assert_eq!(fields(&get(base, &format!("reports/agents?{ALWAYS}"))["total"], ["answered", "dialled"]), json!([3, 0]));
+    server.drain().await.expect("drained");
+}
+
+async fn a_waiting_contact_follows_its_renamed_queue(centre: Centre) {
+    let server = centre.start_at("2026-11-03T10:00:00Z").await;
+    let (base, mut desk) = (&server.base(), lin(&server).await);
+    let with_queue = |queue: &str| {
+        let queue = format!("[[queue]]\n{queue}\nstep = [{{ name = 'experts', requires = {{ support = 10 }} }}]\n[desk]");
+        let policy = include_str!("../../../examples/serve/policy.toml").replacen("\n[desk]", &format!("\n{queue}"), 1);
+        let put =
+            Answer::of(base.trim_start_matches("http://"), "PUT", "/v1/tenants/1/policy", Site::ADMIN, "application/toml", &policy);
+        assert_eq!(put.status, 200, "{}", put.text);
+    };
+    with_queue("name = 'tier2'");
+    let mut page = customer(base).await;
+    let claim = meet(&mut page, &mut desk).await;
+    soon("transfer", desk.transfer_to_queue(&claim.claim, "tier2")).await;
+    with_queue("name = 'level2'\nreplaces = ['tier2']");
+    assert_eq!(get(base, "reports/overdue?within_s=0&queue=level2")["total"]["contacts"], 1);
+    assert_eq!(get(base, &format!("reports/contacts?{ALWAYS}"))["rows"][0]["queue"], "level2");
+    assert_eq!(get(base, &format!("reports/stays?{ALWAYS}&queue=level2"))["total"]["open"], 1);
     server.drain().await.expect("drained");
 }
