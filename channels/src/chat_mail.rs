@@ -48,6 +48,8 @@ pub enum Withheld {
     Address,
     /// The mail server refused it for good.
     Failed,
+    /// The visitor has taken the address back, or has signed in and not given it again.
+    NoAddress,
 }
 
 impl Withheld {
@@ -58,6 +60,7 @@ impl Withheld {
             Self::Limit => "limit",
             Self::Address => "address",
             Self::Failed => "failed",
+            Self::NoAddress => "no_address",
         }
     }
 }

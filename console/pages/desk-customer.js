@@ -22,7 +22,9 @@ const SUGGESTIONS_MAX = 50;
 export function profileOf(chat) {
   const profile = chat.items.findLast((item) => item.kind === "profile")?.profile;
   const name = profile?.name || desk().about(chat).customer || "";
-  return { name, email: profile?.email ?? "", attributes: profile?.attributes ?? {} };
+  // Anybody may be at an address that was typed before a sign-in.
+  const email = chat.items.findLast((item) => item.kind === "profile" || item.kind === "signed_in")?.profile?.email ?? "";
+  return { name, email, attributes: profile?.attributes ?? {} };
 }
 
 /** @param {string[]} row */

@@ -334,7 +334,11 @@ export class Seat {
     if (chat.wrapUntil || chat.ended) return 0;
     // A message of an earlier contact is not owed an answer any more.
     const answered = chat.items.findLastIndex((item) => item.kind === "agent" || item.kind === "began");
-    const since = (item) => (item.kind === "customer" ? item.at : item.kind === "merged" ? item.due : undefined) ?? Infinity;
+    // A last reply that fails is owed again, unless the channel takes no more. An e-mail's text follows the item that fails.
+    const last = chat.items.findLastIndex((item) => item.kind === "agent");
+    const reply = chat.items[chat.items[last - 1]?.kind === "mail" ? last - 1 : last];
+    const owes = (item) => item.kind === "customer" || (item.kind === "undelivered" && item.of === reply?.n && !item.why.startsWith("reply_"));
+    const since = (item) => (owes(item) ? item.at : item.kind === "merged" ? item.due : undefined) ?? Infinity;
     const oldest = chat.items.slice(answered + 1).reduce((oldest, item) => Math.min(oldest, since(item)), Infinity);
     return Math.max(0, this.now() - oldest);
   }

@@ -4,10 +4,11 @@
 //! links no identity. Whatever cannot join whole is left to the mailbox, where it is an ordinary e-mail.
 
 use crate::chat::{Chat, is_open};
-use crate::compose::TEXT_BYTES_MAX;
+use crate::chat_quote::without_quote;
 use crate::intake::{Deferred, Envelope};
 use crate::mailbox::Mailbox;
 use crate::message::{Automatic, Message};
+use crate::quotes::Quoting;
 use crate::report::failures;
 use crate::stored::{Stamp, Stored, hash, summary};
 use crate::thread::signed_token;
@@ -19,7 +20,7 @@ use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
 use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::mail::{Mail, Origin};
 use tidegate_model::output::{Item, Outcome, Refusal};
-use tidegate_model::port::{BlobError, CustomerGrant, FileOwner, PortError, TranscriptItem, Undelivered, Uploader};
+use tidegate_model::port::{BlobError, CustomerGrant, FileOwner, PortError, Undelivered, Uploader};
 use tidegate_model::record::Exit;
 use tidegate_model::{ConversationId, CustomerId, EventId};
 
@@ -65,14 +66,15 @@ impl Mailbox {
         }
         // A stranger may be at an address that was corrected since, or that was typed before the customer signed in.
         let is_current = chat.address().as_ref() == Some(&from);
-        let text = self.chat_answer_text(&chat, token.message, message).await;
-        let first_line = text.lines().next().unwrap_or_default().trim_matches(|c: char| !c.is_alphanumeric()).to_lowercase();
-        if STOP_WORDS.contains(&first_line.as_str()) {
+        let quoting = self.quoting(message);
+        let text = without_quote(&message.text, &self.chat_lines(&chat, token.message).await, &quoting);
+        if is_opt_out(&text, message) {
             self.note_address(&from, ChatNote::Stopped, key).await?;
             if is_current {
                 ChatNote::Stopped.log(&*self.host.ports.ingress, &chat.grant, &key.to_le_bytes()).await?;
             }
-            if text.lines().count() == 1 {
+            // A signature or its picture may hold more than it seems to, so the agent gets those.
+            if message.attachments.is_empty() && text.lines().all(|line| line.trim() != "--") {
                 return Ok(Some(true));
             }
         } else if self.has_stopped(&from).await? {
@@ -89,18 +91,6 @@ impl Mailbox {
         }
         chat.note(answered).await?;
         Ok(Some(true))
-    }
-
-    /// What the visitor wrote, without the quote of the e-mail that ended with reply `n`.
-    async fn chat_answer_text(&self, chat: &Chat<'_>, n: u32, message: &Message) -> String {
-        let replies: Vec<_> = chat.replies().filter(|(_, item)| item.n <= n).collect();
-        // Our own lines between the replies must not pass for answers that were typed into the quote.
-        let body = self.chat_text(chat, &replies).await.into_bytes().into();
-        let mut earlier: Vec<_> = replies.iter().map(|(_, item)| (*item).clone()).collect();
-        earlier.push(TranscriptItem { n, at: tidegate_model::Timestamp(0), item: Item::FromCustomer, body });
-        let parts = self.quoting(message).after(&earlier).fold(&message.text[..message.text.floor_char_boundary(TEXT_BYTES_MAX)]);
-        let own = parts.into_iter().filter(|(kind, _)| *kind == crate::quotes::Kind::Text).map(|(_, part)| part.trim());
-        own.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n\n")
     }
 
     /// Adds an answer as the visitor's own messages. False if the chat cannot take all of it, or no agent would get it.
@@ -197,6 +187,15 @@ impl Mailbox {
         let items = self.host.transcript(self.account.tenant, self.wishes_of(address), 0).await?;
         Ok(items.last().is_some_and(|item| ChatNote::read(item) != Some(ChatNote::Resumed)))
     }
+}
+
+/// Whether an answer says a stop word and nothing else, apart from a signature.
+fn is_opt_out(text: &str, message: &Message) -> bool {
+    let is_word = || {
+        let said = Quoting::new([], false).new_text(text);
+        STOP_WORDS.contains(&said.trim_matches(|c: char| !c.is_alphanumeric()).to_lowercase().as_str())
+    };
+    text.len() <= BODY_BYTES_MAX && message.content_ids.iter().all(Option::is_some) && is_word()
 }
 
 fn taken(outcome: Outcome) -> Result<(), Deferred> {

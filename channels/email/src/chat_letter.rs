@@ -11,10 +11,19 @@ use tidegate_model::port::{BlobError, TranscriptItem};
 
 /// The attachments of one e-mail together. Encoded, they stay below what mail servers usually take.
 const ATTACHED_BYTES_MAX: u64 = 7 << 20;
+/// What is said if files were left out, and what is always said.
+const FOOTER_EN: [&str; 2] = [
+    "Some files could not be attached. Open the chat to download them.",
+    "This address was given in our chat. Reply to this e-mail to continue.\nTo get no more of these e-mails, reply with the word STOP.",
+];
+const FOOTER_ZH: [&str; 2] = [
+    "部分文件无法作为附件发送，请在会话窗口中下载。",
+    "此邮箱地址曾在在线客服中留下。直接回复本邮件即可继续会话。\n如不想再收到此类邮件，请回复“退订”。",
+];
 
 impl Mailbox {
     /// The replies as text, each run of them under its author's name.
-    pub(crate) async fn chat_text(&self, chat: &Chat<'_>, replies: &[(SeatId, &TranscriptItem)]) -> String {
+    async fn chat_text(&self, chat: &Chat<'_>, replies: &[(SeatId, &TranscriptItem)]) -> String {
         let (mut text, mut author) = (String::new(), SeatId::NONE);
         for &(seat, item) in replies {
             if std::mem::replace(&mut author, seat) != seat {
@@ -26,6 +35,13 @@ impl Mailbox {
             text += "\n\n";
         }
         text
+    }
+
+    /// Every line that the e-mail which ended with reply `n` may have held, in order. The visitor's language may have changed since.
+    pub(crate) async fn chat_lines(&self, chat: &Chat<'_>, n: u32) -> String {
+        let replies: Vec<_> = chat.replies().filter(|(_, item)| item.n <= n).collect();
+        let text = self.chat_text(chat, &replies).await;
+        format!("{text}--\n{}\n{}\n{}", FOOTER_EN.join("\n"), FOOTER_ZH.join("\n"), self.settings.signature)
     }
 
     /// The whole message. Its id is the same whenever its last reply is.
@@ -48,18 +64,10 @@ impl Mailbox {
             }
         }
         let name = &chat.inbox.face.name;
-        let (subject, left_out, footer) = if chat.is_chinese {
-            (
-                format!("{}回复了您的留言", name.zh),
-                "部分文件无法作为附件发送，请在会话窗口中下载。",
-                "此邮箱地址曾在在线客服中留下。直接回复本邮件即可继续会话。\n如不想再收到此类邮件，请回复“退订”。",
-            )
+        let (subject, [left_out, footer]) = if chat.is_chinese {
+            (format!("{}回复了您的留言", name.zh), FOOTER_ZH)
         } else {
-            (
-                format!("{} replied to your message", name.en),
-                "Some files could not be attached. Open the chat to download them.",
-                "This address was given in our chat. Reply to this e-mail to continue.\nTo get no more of these e-mails, reply with the word STOP.",
-            )
+            (format!("{} replied to your message", name.en), FOOTER_EN)
         };
         let footer = [if is_whole { "" } else { left_out }, footer, &self.settings.signature].join("\n");
         let text = self.chat_text(chat, replies).await;

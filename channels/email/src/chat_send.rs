@@ -85,9 +85,10 @@ impl Leader {
         let (mailbox, tenant) = (&*self.mailbox, self.mailbox.account.tenant);
         let Some(chat) = Chat::read(&mailbox.host, &mailbox.inboxes, conversation).await.map_err(port)? else { return Ok(None) };
         let mut replies = chat.unsent();
-        let (Some(to), Some(&(_, first)), Some(&(_, last))) = (chat.address(), replies.first(), replies.last()) else {
+        let (Some(&(_, first)), Some(&(_, last))) = (replies.first(), replies.last()) else {
             return Ok(None);
         };
+        let to = chat.address().unwrap_or_default();
         let (now, _) = mailbox.host.seats.clock(tenant).await.map_err(port)?;
         let age = |at: Timestamp| Duration::from_millis(now.since(at).0);
         // An e-mail that may have left already is repeated as it was, without the replies that have come since.
@@ -121,6 +122,9 @@ impl Leader {
         let is_blocked = |conversation, customer| mailbox.host.ports.ingress.is_blocked(grant.tenant, conversation, customer);
         if is_blocked(grant.conversation, grant.customer) || is_blocked(ConversationId::NONE, ids::customer(grant.tenant, to)) {
             return Ok(Some(Withheld::Blocked));
+        }
+        if to.is_empty() {
+            return Ok(Some(Withheld::NoAddress));
         }
         if !is_address(to) || mailbox.is_ours(to) {
             return Ok(Some(Withheld::Address));

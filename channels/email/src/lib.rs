@@ -16,6 +16,7 @@ mod charset;
 mod chat;
 mod chat_answer;
 mod chat_letter;
+mod chat_quote;
 mod chat_send;
 pub mod check;
 mod compose;

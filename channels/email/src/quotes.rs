@@ -53,6 +53,12 @@ impl Quoting {
         self
     }
 
+    /// Whether these words hold an address or a name of ours.
+    pub(crate) fn is_ours(&self, who: &str) -> bool {
+        let who = who.to_lowercase();
+        self.names.iter().any(|name| who.contains(name))
+    }
+
     /// Marks the answers among quoted lines as text.
     fn unfold_answers(&self, lines: &[&str], kinds: &mut [Kind]) {
         let mut is_asked = false;
@@ -77,8 +83,7 @@ impl Quoting {
         while at < lines.len() {
             let (kind, count) = match introduction(&lines[at..]) {
                 Some((count, who)) => {
-                    let who = who.to_lowercase();
-                    folds_marked = self.names.iter().any(|name| who.contains(name));
+                    folds_marked = self.is_ours(&who);
                     if folds_marked { (Kind::Quote, count) } else { (Kind::Text, 1) }
                 }
                 None if lines[at].trim_start().starts_with('>') => (if folds_marked { Kind::Quote } else { Kind::Text }, 1),
@@ -110,7 +115,7 @@ impl Quoting {
 }
 
 /// A text without what quoting and wrapping change.
-fn squeezed(text: &str) -> String {
+pub(crate) fn squeezed(text: &str) -> String {
     text.chars().filter(|sign| !sign.is_whitespace() && *sign != '>').collect()
 }
 
@@ -148,7 +153,7 @@ fn signature(lines: &[&str], is_reply: bool) -> (Kind, usize) {
 
 /// If an earlier message begins here: its lines, and the words that name its author. Lines that start with `>` are not counted,
 /// because answers may stand between them.
-fn introduction(lines: &[&str]) -> Option<(usize, String)> {
+pub(crate) fn introduction(lines: &[&str]) -> Option<(usize, String)> {
     let first = lines[0].trim();
     if first.starts_with('>') {
         return None;

@@ -269,10 +269,20 @@ async fn a_merged_letter_is_shown_in_its_place_and_is_the_one_answered() {
     browser.until("document.querySelectorAll('[data-delivery=sent]').length === 2").await;
     let mut sent =
         std::fs::read_dir(outbox.path()).expect("the outbox").flatten().flat_map(|file| std::fs::read_to_string(file.path()));
-    assert!(sent.any(|raw| raw.contains("It is cancelled.") && raw.contains("In-Reply-To: <2@customer.example>")));
+    let sent = sent.find(|raw| raw.contains("It is cancelled.") && raw.contains("In-Reply-To: <2@customer.example>"));
+    let id = sent.as_ref().and_then(|raw| raw.lines().find(|line| line.starts_with("Message-ID:"))).expect("the reply");
     browser.until(&says(&format!("{row} .when"), "Replied")).await;
     press(&browser, "History").await;
     browser.until(&says(".choices [data-contact]", "Wei Zhang")).await;
+
+    // After a bounce the customer waits again.
+    let report = format!(
+        "--b\n\nNot delivered.\n--b\nContent-Type: message/delivery-status\n\nReporting-MTA: dns; mx.customer.example\n\n\
+         Final-Recipient: rfc822; wei@customer.example\nAction: failed\nStatus: 5.1.1\n\
+         --b\nContent-Type: text/rfc822-headers\n\n{id}\n--b--"
+    );
+    post(&node, "MAILER-DAEMON@customer.example", "Content-Type: multipart/report; boundary=b\r\n", &report).await;
+    browser.until(&format!("/[0-9]/.test(document.querySelector(\"{row} .when\").textContent)")).await;
     browser.end().await;
 }
 

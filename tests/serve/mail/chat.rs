@@ -185,6 +185,29 @@ fn written(shop: &Shop, conversation: &str) -> Vec<Value> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_answer_keeps_its_own_quotes_and_only_a_bare_stop_opts_out() {
+    let shop = Shop::open(&(inbox("delay_s = 1") + &local("")));
+    let _page = visitor(&shop.node, json!({ "email": WEI })).await;
+    let mut agent = shop.serve().await;
+    agent.say("Shall we ship?").await;
+    let answers = format!("In-Reply-To: {}", field(&shop.sent(1)[0], "Message-ID"));
+    let quote = "\n\nOn 7 Dec 2026, Shop <support@shop.example> wrote:\n> Chen:\n> Shall we ship?\n>\n> --\n\
+        > This address was given in our chat. Reply to this e-mail to\n> continue.\n\
+        > To get no more of these e-mails, reply with the word STOP.";
+    let own = ["The error is:\n> card declined 51\n>500 EUR\nwhat now?", "Stop\n\nthe order please", "退订\n订单 12345 我不要了"];
+    for (id, words) in ["a", "b", "c"].into_iter().zip(own) {
+        shop.post(&letter(WEI, id, &[&answers], &format!("{words}{quote}")));
+    }
+    assert_eq!(written(&shop, &agent.claim.conversation)[1..], own);
+    agent.say("Cancelled.").await;
+    assert_eq!(shop.sent(2).len(), 2);
+
+    shop.post(&letter(WEI, "d", &[&answers], &format!("STOP\n\nSent from my iPhone{quote}")));
+    agent.shown("email_stopped").await;
+    assert_eq!(written(&shop, &agent.claim.conversation).len(), 4);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_owner_of_a_mistyped_address_cannot_write_into_the_chat() {
     const STRANGER: &str = "wie@customer.example";
     let shop = Shop::open(&(inbox("delay_s = 1") + &local("")));
@@ -223,6 +246,10 @@ async fn after_a_sign_in_an_answer_joins_once_the_user_has_given_that_address() 
     let identity = sign_identity(&keys, "help", "wei", system_clock()() + 600).expect("signed");
     let after = session(json!({ "inbox": "help", "identity": identity, "from_visitor": before["visitor"] }));
     assert_eq!(after["kept"], true);
+
+    agent.say("For the user only.").await;
+    agent.shown("not_emailed").await;
+    assert_eq!(shop.sent(1).len(), 1);
 
     shop.post(&letter(WEI, "a", &[&answers], "Send it elsewhere."));
     give_address(&shop, text(&after["token"]), "own", WEI);
