@@ -138,7 +138,8 @@ function Reassign({ view, contact, reload }) {
       <${AgentField} field=${bind("agent")} empty=${t("choose")} usable=${usable} />
       ${toQueue && html`<${QueueField} view=${view} field=${bind("queue")} empty=${t("choose")} />`}
       <button disabled=${action.busy || !(agent || (toQueue && queue))}>${t("reassign")}</button>
-    </div>${isAsleep && html`<p class="hint">${t("reassign-kept")}</p>`}<${Problem} error=${action.error} /></form>`;
+    </div>${isAsleep && html`<p class="hint">${t("reassign-kept")}</p>`}
+    ${isServed && agent && html`<p class="hint">${t("reassign-served")}</p>`}<${Problem} error=${action.error} /></form>`;
 }
 
 /** @param {{view: View, watched: Contact, close: () => void}} props */

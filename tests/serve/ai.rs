@@ -1,5 +1,7 @@
 //! An AI agent at its seat, customers at real pages, people at real desks: what is answered, handed over, and never kept from a person.
 
+use crate::serve::access::{call, done};
+use crate::serve::configured::Site;
 use crate::serve::talk::{desk_items, page_items, soon, take};
 use crate::support::node::{Node, Serve};
 use crate::support::run::tidegate;
@@ -103,6 +105,50 @@ pub fn example(dir: &Path, changed: impl Fn(&str, String) -> String) -> PathBuf 
         std::fs::write(to, changed(file, text)).expect("written");
     }
     dir.join("ai/tidegate.toml")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_supervisors_transfer_from_a_queue_without_people_never_strands_the_contact() {
+    let site = Site::new();
+    let policy = "name = 'p'\ndefault_queue = 'bot'\ndefault_class = 'regular'\nskills = ['ai']\n[[class]]\nname = 'regular'\n\
+        [[queue]]\nname = 'bot'\nasync = true\nstep = [{ name = 's', who = 'ai' }]\n\
+        [[queue]]\nname = 'people'\nstep = [{ name = 's', who = 'not ai' }]\n";
+    let node = site.start();
+    let (address, admin) = (node.base().replace("http://", ""), Site::ADMIN);
+    let put = crate::support::node::Answer::of(&address, "PUT", "/v1/tenants/1/policy", admin, "application/toml", policy);
+    assert!(put.status < 300, "{}", put.text);
+    let command = async |seat: u64, body: Value| call(&node, admin, "POST", &format!("seats/{seat}/commands"), body).await;
+    for (seat, skills, units) in [(20, json!({ "ai": 9 }), 9), (21, json!({}), 1), (22, json!({}), 1)] {
+        done(
+            &node,
+            admin,
+            "PUT",
+            &format!("agents/{seat}"),
+            json!({ "name": format!("A{seat}"), "skills": skills, "units": units }),
+        )
+        .await;
+        assert_eq!(command(seat, json!({ "act": "sign_in" })).await.0, 200);
+    }
+    assert_eq!(command(22, json!({ "act": "ready" })).await.0, 200);
+
+    // A paused agent, a ready one, a busy one, and the AI agent's own queue.
+    let cases = [
+        (json!({ "seat": "21" }), 21),
+        (json!({ "seat": "22" }), 22),
+        (json!({ "seat": "21" }), 21),
+        (json!({ "queue": "bot" }), 20),
+    ];
+    for (to, holder) in cases {
+        let mut page = node.customer().await;
+        soon("begin", page.begin(&Begin::default())).await;
+        let path = format!("conversations/{}", page.conversation());
+        let contact = async || done(&node, admin, "GET", &path, Value::Null).await["contact"].take();
+        assert_eq!(command(20, json!({ "act": "assign", "conversation": page.conversation() })).await.0, 200);
+        let (status, answer) = command(20, json!({ "act": "transfer", "claim": contact().await["offer"], "to": to })).await;
+        assert_eq!((status == 200, answer.to_string().contains("unfit")), (holder != 20, holder == 20), "{to}: {answer}");
+        let contact = contact().await;
+        assert_eq!(json!([contact["state"], contact["seat"]]), json!(["in_service", holder.to_string()]), "{to}");
+    }
 }
 
 /// What was handed over, and why, as a program reads it.

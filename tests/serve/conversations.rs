@@ -98,6 +98,16 @@ async fn an_agent_who_closes_the_laptop_keeps_the_conversation_over_a_restart() 
     assert_eq!(has_status(&node, &claim, "reserved").await["answer_owed"], true);
     assert_eq!(list_page(&chen, "unassigned", None).await["total"], 0);
 
+    // It waits outside its queue, and counts there all the same.
+    let queues = done(&node, ADMIN, "GET", "queues", Value::Null).await;
+    let inbox = queues["queues"].as_array().expect("queues").iter().position(|row| row["queue"] == "inbox").expect("the queue");
+    for view in ["queues", "live"] {
+        until(&node, ADMIN, view, &format!("/queues/{inbox}/waiting"), 1).await;
+    }
+    assert!(done(&node, ADMIN, "GET", "queues", Value::Null).await["queues"][inbox]["oldest_waiting_since_ms"].is_u64());
+    let metrics = node.admin_request("GET", "/metrics", ADMIN, "text/plain", "").text;
+    assert!(metrics.contains("tidegate_queue_waiting{tenant=\"1\",queue=\"inbox\"} 1"), "{metrics}");
+
     // Without a claim, the assignee reads it and nobody else does.
     let path = format!("desk/files/{}?conversation={}", file.file, claim.conversation);
     let [own, other] = ["Lin", "Chen"].map(|name| link(&node, name).expect("a link"));

@@ -96,20 +96,14 @@ async fn tenants(node: &NodeHandle, until: Instant) -> Vec<TenantFigures> {
     for id in node.cell().status().tenants {
         let figures = node.glance(id, until, move |machine| {
             let names = machine.base_policy().map(|policy| policy.queues.as_slice()).unwrap_or_default();
-            // Queues stand in the order of the policy's.
-            let queues = machine
-                .queues()
-                .iter()
-                .zip(names)
-                .map(|(view, queue)| (queue.name.clone(), view.waiting, view.length_max))
-                .collect();
-            TenantFigures {
+            let names: Vec<_> = names.iter().map(|queue| queue.name.clone()).collect();
+            let figures = TenantFigures {
                 id,
                 ledger: machine.ledger(),
                 exits: machine.exit_totals(),
                 pending: machine.pending().into(),
                 pressure: machine.pressure(),
-                queues,
+                queues: Vec::new(),
                 conversations: machine.conversations(),
                 seats: machine.seats(),
                 classes: machine
@@ -118,10 +112,15 @@ async fn tenants(node: &NodeHandle, until: Instant) -> Vec<TenantFigures> {
                     .flat_map(|policy| &policy.classes)
                     .map(|class| class.name.clone())
                     .collect(),
-            }
+            };
+            (figures, names, machine.queues())
         });
         // A tenant that cannot be asked now (a busy cell) is missing from this scrape, which its alert sees.
-        tenants.extend(figures.await);
+        let Some((mut figures, names, mut views)) = figures.await else { continue };
+        tidegate_node::internal::add_set_aside(node.live(), id, &figures.ledger, &mut views);
+        // Queues stand in the order of the policy's.
+        figures.queues = names.into_iter().zip(views).map(|(name, view)| (name, view.waiting, view.length_max)).collect();
+        tenants.push(figures);
     }
     tenants
 }

@@ -94,10 +94,14 @@ impl Script {
     }
 
     fn accept(&mut self, at: u64) -> &mut Self {
+        self.accept_by(at, AGENT)
+    }
+
+    fn accept_by(&mut self, at: u64, seat: SeatId) -> &mut Self {
         self.claim.0 += 1;
         self.contact.assigned_at.get_or_insert(Timestamp(at));
         let notice = SeatNotice::Assigned { claim: self.claim, contact: self.contact.id, conversation: self.contact.conversation };
-        self.store(at, vec![What::Seat(AGENT, notice)]).items(at, &[Item::Assigned { seat: AGENT }])
+        self.store(at, vec![What::Seat(seat, notice)]).items(at, &[Item::Assigned { seat }])
     }
 
     fn release(&mut self, at: u64) -> &mut Self {
@@ -186,12 +190,29 @@ fn an_agents_dialling_is_no_offer_and_its_handle_time_is_apart() {
     script.chat(0, ContactId::NONE).items(1, &[REPLY]).end(50, Exit::Served);
     script.begin(100, Direction::Outbound, true).queue(100, &[], SALES).accept(100).end(101, Exit::NotConnected(busy));
     script.begin(200, Direction::Outbound, true).queue(200, &[], SALES).accept(200);
-    script.queue(230, &[Item::Transferred], SUPPORT).release(230).accept(240).end(250, Exit::Served);
+    script.queue(230, &[Item::Transferred], SUPPORT).release(230).accept_by(240, SeatId(2)).end(250, Exit::Served);
     let query = ReportQuery::new(Subject::Agents, always().boundaries);
     let total = script.history.report(TENANT, &query, Timestamp(1_000)).expect("read").total;
     assert_eq!((total.offers, total.handled, total.talk), ([2, 2, 0, 0], 1, Millis(50)), "the chat and the transfer were offers");
     assert_eq!((total.dialled, total.connected, total.not_connected), (2, 1, [(busy, 1)].into()));
     assert_eq!((total.outbound_handled, total.outbound_handle_time), (2, Millis(40)));
+}
+
+#[test]
+fn a_contact_counts_once_for_each_agent_in_the_interval_of_their_first_turn() {
+    let mut script = Script::new();
+    script.chat(0, ContactId::NONE).queue(10, &[Item::Transferred], SUPPORT).release(10).accept_by(20, SeatId(2));
+    script.queue(25, &[Item::Transferred], SALES).release(25).accept(200).end(230, Exit::Served);
+    script.reopen(300).end(307, Exit::Served);
+    let rows = |boundaries: &[u64]| {
+        let query = ReportQuery::new(Subject::Agents, boundaries.iter().copied().map(Timestamp).collect());
+        let rows = script.history.report(TENANT, &query, Timestamp(1_000)).expect("read").rows;
+        let rows = rows.into_iter().filter(|(_, row)| row.handled + row.offers[0] > 0);
+        rows.map(|((_, agent), row)| (agent, row.offers[0], row.offers[1], row.handled, row.talk.0)).collect::<Vec<_>>()
+    };
+    assert_eq!(rows(&[0, 100]), [(1, 1, 1, 1, 40), (2, 1, 1, 1, 5)]);
+    assert_eq!(rows(&[100, 400]), [(1, 0, 0, 1, 7)], "only the undone End, which is no offer");
+    assert_eq!(rows(&[0, 100, 400]), [rows(&[0, 100]), rows(&[100, 400])].concat());
 }
 
 #[test]

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 use tidegate_model::policy::Target;
 use tidegate_model::record::{Direction, Exit};
-use tidegate_model::{AccountId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
+use tidegate_model::{AccountId, ContactId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
 use tidegate_outcomes::internal::{counted_exit, record_as};
 use tidegate_outcomes::{Counts, Judged, Known, Passage};
 
@@ -131,7 +131,7 @@ pub struct Metrics {
     pub tickets: u64,
     /// Offers to an agent: made, accepted, declined and missed.
     pub offers: [u64; 4],
-    /// What the handle time is divided by: contacts whose human agents are done, or an agent's finished segments.
+    /// What the handle time is divided by: contacts whose human agents are done, or those in which an agent has finished a turn.
     pub handled: u64,
     /// Their talk time.
     pub talk: Millis,
@@ -186,6 +186,20 @@ pub struct Report {
     pub former: BTreeMap<(usize, u64, Timestamp), Metrics>,
     /// All rows together.
     pub total: Metrics,
+}
+
+/// All turns of one agent in one contact.
+struct Part {
+    contact: ContactId,
+    /// The seat, and when this agent was removed from it.
+    agent: (SeatId, Option<Timestamp>),
+    /// When the first turn was offered.
+    offered_at: Timestamp,
+    is_outbound: bool,
+    /// How an outbound contact ended.
+    exit: Option<Exit>,
+    /// Talk and wrap-up time of the finished turns, if there are any.
+    times: Option<(Millis, Millis)>,
 }
 
 struct Builder<'a> {
@@ -310,44 +324,80 @@ impl Builder<'_> {
         });
     }
 
+    /// Reads every segment of the contacts that had an offer in the range, because an agent's turns in a contact count together.
     fn segments(&mut self, db: &mut Db, from: Timestamp, to: Timestamp) -> Result<(), Error> {
         let mut wanted = self.query.filtered(self.tenant, "offered_ms");
-        wanted.and("offered_ms >= {}", Some(from)).and("offered_ms < {}", Some(to));
-        // The first segment of an outbound call is the dialling, which is no offer.
+        wanted
+            .and("contact IN (SELECT o.contact FROM segment o WHERE o.tenant = ?1 AND o.offered_ms >= {}", Some(from))
+            .and("o.offered_ms < {})", Some(to));
         let sql = format!(
-            "SELECT {SEGMENT}, outbound, ending, ending_reason,
-                    CASE WHEN is_call = 1 THEN (SELECT min(s.id) FROM segment s WHERE s.tenant = ?1 AND s.contact = segment.contact) END
-             FROM segment LEFT JOIN (SELECT id AS outbound, outcome AS ending, reason AS ending_reason, is_call FROM contact
-                                     WHERE tenant = ?1 AND direction = 'outbound') c ON outbound = segment.contact
-             WHERE {} AND role = ''",
+            "SELECT {SEGMENT}, direction, ending, ending_reason, is_call,
+                    CASE WHEN is_call = 1 OR reopens <> 0
+                         THEN (SELECT min(s.id) FROM segment s WHERE s.tenant = ?1 AND s.contact = segment.contact) END
+             FROM segment LEFT JOIN (SELECT id AS own, direction, outcome AS ending, reason AS ending_reason, is_call, reopens
+                                     FROM contact WHERE tenant = ?1 AND direction <> 'inbound') c ON own = segment.contact
+             WHERE {} AND role = '' ORDER BY contact, id",
             wanted.sql
         );
+        let (range, mut parts) = (from..to, Vec::<Part>::new());
         db.scan(&sql, wanted.params, |row| {
             let segment = Segment::read(row);
-            let (is_accepted, is_outbound) = (segment.accepted_at.is_some(), row.optional(14).is_some());
-            let exit = is_outbound.then(|| exit_of(row.text(15), row.int(16))).flatten();
-            let is_dial = row.optional(17) == Some(segment.id);
+            if parts.first().is_some_and(|part| part.contact != segment.contact) {
+                self.add_parts(&mut parts, &range);
+            }
+            self.segment(&segment, row, &mut parts, &range);
+        })?;
+        self.add_parts(&mut parts, &range);
+        Ok(())
+    }
+
+    /// Counts a segment's offer, and adds its time to its agent's part.
+    fn segment(&mut self, segment: &Segment, row: &dyn Row, parts: &mut Vec<Part>, range: &Range<Timestamp>) {
+        let direction = row.optional(17).map(|_| direction_of(row.text(14)));
+        let (is_accepted, is_outbound) = (segment.accepted_at.is_some(), direction == Some(Direction::Outbound));
+        let exit = is_outbound.then(|| exit_of(row.text(15), row.int(16))).flatten();
+        // Dialling and undoing End each make the first segment of a contact, without an offer.
+        let is_first = row.optional(18) == Some(segment.id);
+        let is_dial = is_first && is_outbound && row.int(17) > 0;
+        let is_undo = is_first && direction == Some(Direction::Internal) && segment.accepted_at == Some(segment.offered_at);
+        let agent = (segment.agent, self.former.at(segment.agent, segment.offered_at).map(|former| former.removed_at));
+        let is_return = is_accepted && parts.iter().any(|part| part.agent == agent);
+        if range.contains(&segment.offered_at) {
             self.add(segment.offered_at, segment.agent.0, |metrics| {
-                if !is_dial {
+                if !is_dial && !is_undo && !is_return {
                     let holds = [true, is_accepted, segment.outcome == "declined", segment.outcome == "missed"];
                     metrics.offers.iter_mut().zip(holds).for_each(|(count, holds)| *count += u64::from(holds));
-                } else if let Some(exit) = exit.filter(|exit| !matches!(exit, Exit::Cancelled(_))) {
+                }
+                if let Some(exit) = exit.filter(|exit| is_dial && !matches!(exit, Exit::Cancelled(_))) {
                     metrics.add_dial(exit);
                 }
                 metrics.transfers += u64::from(segment.outcome == "transferred");
                 metrics.add_disposition(segment.disposition);
-                if !is_accepted || segment.released_at.is_none() {
-                    return;
-                }
-                if is_outbound {
-                    metrics.add_outbound_handling(exit, Millis(segment.talk.0 + segment.wrap_up().0));
+            });
+        }
+        if is_accepted && !is_return {
+            parts.push(Part { contact: segment.contact, agent, offered_at: segment.offered_at, is_outbound, exit, times: None });
+        }
+        if let Some(part) = parts.iter_mut().find(|part| part.agent == agent && is_accepted && segment.released_at.is_some()) {
+            let (talk, wrap_up) = part.times.get_or_insert_default();
+            talk.0 += segment.talk.0;
+            wrap_up.0 += segment.wrap_up().0;
+        }
+    }
+
+    fn add_parts(&mut self, parts: &mut Vec<Part>, range: &Range<Timestamp>) {
+        for part in parts.drain(..).filter(|part| range.contains(&part.offered_at)) {
+            let Some((talk, wrap_up)) = part.times else { continue };
+            self.add(part.offered_at, part.agent.0.0, |metrics| {
+                if part.is_outbound {
+                    metrics.add_outbound_handling(part.exit, Millis(talk.0 + wrap_up.0));
                 } else {
                     metrics.handled += 1;
-                    metrics.talk.0 += segment.talk.0;
-                    metrics.wrap_up.0 += segment.wrap_up().0;
+                    metrics.talk.0 += talk.0;
+                    metrics.wrap_up.0 += wrap_up.0;
                 }
             });
-        })
+        }
     }
 
     fn states(&mut self, db: &mut Db, from: Timestamp, to: Timestamp) -> Result<(), Error> {

@@ -26,7 +26,17 @@ pub mod internal {
     pub use crate::node::blocking::block_with;
     pub use crate::node::builder::NodeBuilder;
     use std::collections::BTreeMap;
+    use tidegate_core::Ledger;
+    use tidegate_core::tenant::QueueView;
     use tidegate_model::{AccountId, TenantId};
+
+    /// Makes the queues' lengths add up to the ledger's waiting contacts. A tenant's own lengths leave out those that are set
+    /// aside, for instance for an assignee who is signed out. O(queues).
+    pub fn add_set_aside(live: &crate::actors::Live, tenant: TenantId, ledger: &Ledger, queues: &mut [QueueView]) {
+        if queues.iter().map(|queue| u64::from(queue.waiting)).sum::<u64>() < ledger.waiting + ledger.in_offer {
+            live.add_set_aside(tenant, queues);
+        }
+    }
 
     /// How many of each account's contacts in service are pending or snoozed.
     pub fn pending_by_account(live: &crate::actors::Live, tenant: TenantId) -> BTreeMap<AccountId, u32> {

@@ -178,6 +178,15 @@ async fn a_conversation_of_three_days_is_timed_in_clock_and_opening_hours(centre
     assert_eq!(centre.query("SELECT cause, result FROM stays ORDER BY contact, n"), "new|pending\nreply|served\nnew|served");
     assert_eq!(centre.query("SELECT direction, reopens FROM contacts WHERE contact = 2"), "inbound|1");
 
+    // Lin had the first contact on two days. It counts once, on the first of them.
+    let handling =
+        |report: &str| fields(&get(base, &format!("reports/{report}?{ALWAYS}"))["total"], ["answered", "handled", "aht_s"]);
+    assert_eq!((handling("agents"), &handling("agents")[1]), (handling("queues"), &json!(2)));
+    for day in ["2026-11-04", "2026-11-05"] {
+        let total = &get(base, &format!("reports/agents?zone=UTC&from={day}&to={day}"))["total"];
+        assert_eq!(fields(total, ["offered", "answered", "handled"]), json!([1, 1, 1]), "{day}");
+    }
+
     let by_tag = get(base, &format!("reports/tags?{ALWAYS}"));
     let rows: Value =
         by_tag["rows"].as_array().expect("rows").iter().map(|row| fields(row, ["tag", "contacts", "resolution_count"])).collect();
@@ -221,7 +230,10 @@ async fn an_undone_end_is_overdue_again_and_only_an_ignored_follow_up_is_unanswe
     let claim = returned(&mut desk).await;
     soon("end", desk.end(&claim.claim)).await;
     assert_eq!(responses(), json!([2, 0, 0]));
-    assert_eq!(fields(&get(base, &format!("reports/agents?{ALWAYS}"))["total"], ["answered", "dialled"]), json!([3, 0]));
+    assert_eq!(
+        fields(&get(base, &format!("reports/agents?{ALWAYS}"))["total"], ["offered", "answered", "dialled"]),
+        json!([2, 2, 0])
+    );
     server.drain().await.expect("drained");
 }
 

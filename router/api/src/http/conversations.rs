@@ -590,7 +590,9 @@ pub(super) async fn answer(Path(path): Path<(String, String)>, sent: Sent) -> Re
 pub(super) async fn oldest(api: &Api, tenant: TenantId) -> Result<HashMap<QueueName, u64>, Problem> {
     let mut oldest = HashMap::new();
     each(api, tenant, |view| {
-        let waits = |contact: &&ContactView| matches!(contact.role, OwnerRole::Waiting | OwnerRole::Offered);
+        let waits = |contact: &&ContactView| {
+            matches!(contact.role, OwnerRole::Waiting | OwnerRole::Offered | OwnerRole::Callback | OwnerRole::Unanswerable)
+        };
         if let Some(contact) = view.contact.as_ref().filter(waits)
             && let Some(since) = contact.requested_at
         {

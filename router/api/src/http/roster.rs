@@ -306,7 +306,7 @@ pub(super) struct Supply {
 pub(super) struct QueueRow {
     /// Its name.
     queue: String,
-    /// Waiting contacts, including those with a pending offer.
+    /// Waiting contacts, including those that are offered, reserved or set aside.
     waiting: u32,
     /// Pending offers.
     offered: u32,
@@ -425,7 +425,8 @@ pub(super) async fn queues(Path(tenant): Path<String>, asked: Asked) -> Result<J
     let api = &asked.api;
     let oldest = super::conversations::oldest(api, tenant).await?;
     let question = api.node(tenant).query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger()));
-    let (views, supply, ledger) = question.await.map_err(|error| Problem::of_port(&error))?;
+    let (mut views, supply, ledger) = question.await.map_err(|error| Problem::of_port(&error))?;
+    tidegate_node::internal::add_set_aside(api.node(tenant).live(), tenant, &ledger, &mut views);
     let now = api.node(tenant).cell().log_time();
     let names = Names::read(api, tenant).await?;
     let mut supply: BTreeMap<QueueName, _> = supply.into_iter().map(|(queue, offered, who)| (queue, (offered, who))).collect();

@@ -7,6 +7,8 @@
 
 use super::Api;
 use super::agents::{Filter, PARAMETERS};
+mod reassign;
+
 use super::checks;
 use super::conversations::{ACT_BYTES_MAX, PAGE_MAX};
 use super::idempotency::{self, Answer};
@@ -531,7 +533,11 @@ pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: 
         };
         let input = SeatInput { seat, command: key.command(), act };
         check_assignment(&ready.api, tenant, input, is_supervisor).await?;
+        let assignment = if is_supervisor { reassign::plan(&ready.api, tenant, input).await? } else { None };
         let outcome = ready.api.node(tenant).command(tenant, input).await.map_err(|error| Problem::of_port(&error))?;
+        if let (Some(assignment), Outcome::Done { .. }) = (assignment, outcome) {
+            assignment.complete(&ready.api, tenant, input).await?;
+        }
         if let (SeatAct::SignIn, Outcome::Done { .. }, Some(cluster)) = (act, outcome, ready.api.node(tenant).cluster()) {
             cluster.hold_without_desk(tenant, seat);
         }

@@ -27,6 +27,7 @@ use tidegate_model::name::{ClassName, QueueName, ReasonName};
 use tidegate_model::output::Presence;
 use tidegate_model::policy::Code;
 use tidegate_model::time::Timestamp;
+use tidegate_node::internal::add_set_aside;
 use tidegate_node::node::Cells;
 use tidegate_node::shares::Shares;
 use tidegate_node::statistics::{ClassWaits, Evenness, REFUSALS, Tally, WINDOW};
@@ -124,16 +125,23 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
             let named = machine.base_policy().into_iter().flat_map(|policy| &policy.classes);
             let named: HashMap<_, _> = named.map(|class| (ClassName::of(&class.name), class.name.clone())).collect();
             let names = super::roster::names(machine);
-            let rows = machine.queues().into_iter();
-            let rows: Vec<_> = rows.map(|view| (names.get(&view.queue).cloned().unwrap_or_default(), view)).collect();
-            (machine.seats(), rows, machine.ledger(), machine.exit_totals(), u64::from(machine.pending()), named)
+            (
+                machine.seats(),
+                (names, machine.queues()),
+                machine.ledger(),
+                machine.exit_totals(),
+                u64::from(machine.pending()),
+                named,
+            )
         });
-        let Ok((seats, rows, ledger, exits, own_pending, named)) = question.await else { continue };
+        let Ok((seats, (names, mut views), ledger, exits, own_pending, named)) = question.await else { continue };
+        add_set_aside(node.live(), *tenant, &ledger, &mut views);
         // Not the tenant's own time, which stands still between inputs.
         let now = node.cell().log_time();
         seats.iter().for_each(|seat| agents[state_of(seat)] += 1);
         let oldest = node.live().oldest(*tenant);
-        let mut rows: Vec<Value> = rows.into_iter().map(|(name, view)| row(*tenant, &name, &view, &oldest, now)).collect();
+        let name = |view: &QueueView| names.get(&view.queue).map_or("", String::as_str);
+        let mut rows: Vec<Value> = views.iter().map(|view| row(*tenant, name(view), view, &oldest, now)).collect();
         let counted = node.live().tallies().read(*tenant, |tally| {
             rows.iter_mut().for_each(|row| count(row, tally, now));
             codes.extend(coded(*tenant, tally));

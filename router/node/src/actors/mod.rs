@@ -294,6 +294,10 @@ impl Live {
         self.inner.standings.by_account(tenant)
     }
 
+    pub(crate) fn add_set_aside(&self, tenant: TenantId, queues: &mut [tidegate_core::tenant::QueueView]) {
+        self.inner.standings.add_set_aside(tenant, queues);
+    }
+
     pub(crate) fn pending_by_account(&self, tenant: TenantId) -> std::collections::BTreeMap<tidegate_model::AccountId, u32> {
         self.inner.standings.pending_by_account(tenant)
     }

@@ -161,6 +161,14 @@ impl Standings {
         self.inner.view(tenant).map(|view| view.lock().oldest()).unwrap_or_default()
     }
 
+    /// Adds the contacts that are set aside to the lengths of their queues.
+    pub(crate) fn add_set_aside(&self, tenant: TenantId, queues: &mut [tidegate_core::tenant::QueueView]) {
+        if let Some(view) = self.inner.view(tenant) {
+            let view = view.lock();
+            queues.iter_mut().for_each(|queue| queue.waiting = queue.waiting.max(view.waiting(queue.queue)));
+        }
+    }
+
     /// Open contacts by channel account: waiting, in service, and others.
     pub(crate) fn by_account(&self, tenant: TenantId) -> std::collections::BTreeMap<tidegate_model::AccountId, [u32; 3]> {
         self.inner.view(tenant).map(|view| view.lock().by_account()).unwrap_or_default()

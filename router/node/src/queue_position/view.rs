@@ -186,6 +186,11 @@ impl View {
         self.queues.iter().filter_map(oldest).collect()
     }
 
+    /// How many contacts wait for a queue, whether they are in it or set aside.
+    pub(crate) fn waiting(&self, queue: QueueName) -> u32 {
+        self.queues.get(&queue).map_or(0, |queue| queue.line.len())
+    }
+
     /// Open contacts by channel account: waiting, in service, and others.
     pub(crate) fn by_account(&self) -> BTreeMap<AccountId, [u32; 3]> {
         let mut counts = BTreeMap::<AccountId, [u32; 3]>::new();

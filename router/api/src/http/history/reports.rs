@@ -57,7 +57,11 @@ const OF_CONTACTS: [Column; 10] = [
 ];
 
 const OF_OFFERS: [Column; 4] = [
-    ("offered", "Offers made to the agent in the interval. A call that they dial is no offer.", Count(|m| m.offers[0])),
+    (
+        "offered",
+        "Offers made to the agent in the interval. Dialling, undoing End and getting a contact back are no offers.",
+        Count(|m| m.offers[0]),
+    ),
     ("answered", "Offers accepted.", Count(|m| m.offers[1])),
     ("declined", "Offers declined.", Count(|m| m.offers[2])),
     ("missed", "Offers that expired.", Count(|m| m.offers[3])),
@@ -66,7 +70,7 @@ const OF_OFFERS: [Column; 4] = [
 const OF_HANDLING: [Column; 7] = [
     (
         "handled",
-        "Contacts that human agents have finished; for an agent, accepted offers that are finished. Outbound ones are left out.",
+        "Contacts that human agents have finished; for an agent, those in which they finished a turn. Outbound ones are left out.",
         Count(|m| m.handled),
     ),
     ("aht_s", "Mean talk and wrap-up time of the handled, in seconds.", Number(|m| mean_s(m.talk.0 + m.wrap_up.0, m.handled))),

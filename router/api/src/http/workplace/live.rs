@@ -142,7 +142,9 @@ pub(super) fn keep_named(people: &mut Vec<Person>, part: Option<String>) {
 /// Each queue's row of the wall, with its pending offers and the agents who could serve it.
 pub(super) async fn queues(api: &Api, tenant: TenantId) -> Result<Vec<Value>, Problem> {
     let node = api.node(tenant);
-    let (views, supply) = node.query(tenant, |machine| (machine.queues(), machine.supply())).await.map_err(port)?;
+    let question = node.query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger()));
+    let (mut views, supply, ledger) = question.await.map_err(port)?;
+    tidegate_node::internal::add_set_aside(node.live(), tenant, &ledger, &mut views);
     let supply: BTreeMap<QueueName, (u32, SupplyView)> =
         supply.into_iter().map(|(queue, offered, who)| (queue, (offered, who))).collect();
     let (names, oldest, now) = (Names::read(api, tenant).await?, node.live().oldest(tenant), node.cell().log_time());
