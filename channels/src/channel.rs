@@ -175,12 +175,15 @@ pub struct Host {
     /// For the voice channel.
     #[doc(hidden)]
     pub node: Option<Arc<dyn crate::node::Node>>,
+    /// The running provider accounts, which remember customers' addresses. Weak, because they hold the node.
+    pub(crate) providers: Arc<parking_lot::Mutex<Vec<std::sync::Weak<dyn crate::provider::Provider>>>>,
 }
 
 impl Host {
     /// A host without AI agents.
     pub fn new(ports: Ports, seats: Arc<dyn SeatPort>, authority: Arc<TokenAuthority>, signing_key: [u8; 32]) -> Self {
-        Self { ports, seats, authority, ai_seats: BTreeSet::new(), signing_key, inboxes: BTreeMap::new(), node: None }
+        let (ai_seats, inboxes, providers) = Default::default();
+        Self { ports, seats, authority, ai_seats, signing_key, inboxes, node: None, providers }
     }
 
     /// The conversation of a customer, by the channel's own address for them.

@@ -108,8 +108,10 @@ pub fn run(args: &Erase, lang: Lang) -> Result<(), Failure> {
     if !erased.wrote_in.is_empty() {
         let count = erased.wrote_in.len();
         heard(match lang {
-            Lang::En => writeln!(out, "not erased: {count} conversation(s) of other customers hold e-mails from this one:"),
-            Lang::Zh => writeln!(out, "保留：其他客户的 {count} 个会话中含有该客户的邮件："),
+            Lang::En => {
+                writeln!(out, "not erased: {count} conversation(s) of other customers or visitors hold e-mail of this one:")
+            }
+            Lang::Zh => writeln!(out, "保留：其他客户或访客的 {count} 个会话中含有该客户的邮件："),
         })?;
         erased.wrote_in.iter().try_for_each(|id| heard(writeln!(out, "  {id}")))?;
     }

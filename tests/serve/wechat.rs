@@ -365,3 +365,39 @@ async fn report(platform: &Platform) -> Value {
 pub async fn reported(platform: &Platform, name: &str) -> u64 {
     report(platform).await[name].as_u64().expect("a count")
 }
+
+#[tokio::test]
+async fn an_erased_customers_address_is_forgotten_until_they_write_again() {
+    let (_dir, platform, node) = started().await;
+    let mut desk = node.desk("Lin").await;
+    assert!(platform.say("wang", "订单到哪了").await);
+    let claim = take(&mut desk).await;
+    let path = format!("/v1/tenants/1/conversations/{}/erase", claim.conversation);
+    assert_eq!(node.admin_request("POST", &path, &node.admin(), "application/json", "{}").status, 200);
+    soon("a reply", desk.send_text(&claim.claim, "无法送达")).await;
+    seen(&mut desk, "undelivered").await;
+
+    assert!(platform.say("wang", "还在吗").await);
+    soon("a reply", desk.send_text(&claim.claim, "在的")).await;
+    platform.shows("wang", "在的").await;
+    assert!(!platform.phone("wang").await.contains(&"无法送达".to_owned()));
+}
+
+#[tokio::test]
+async fn an_erased_customer_who_wrote_again_is_reached_after_a_restart() {
+    let (dir, platform, first) = started().await;
+    assert!(platform.say("wang", "订单到哪了").await);
+    let waiting = first.get("/v1/tenants/1/conversations").json();
+    let id = waiting["conversations"][0]["conversation"].as_str().expect("a conversation");
+    let path = format!("/v1/tenants/1/conversations/{id}/erase");
+    assert_eq!(first.admin_request("POST", &path, &first.admin(), "application/json", "{}").status, 200);
+    assert!(platform.say("wang", "还在吗").await);
+    let address = first.address();
+    first.kill();
+
+    let second = node(dir.path(), &address);
+    let mut desk = second.desk("Lin").await;
+    let claim = take(&mut desk).await;
+    soon("a reply", desk.send_text(&claim.claim, "在的")).await;
+    platform.shows("wang", "在的").await;
+}

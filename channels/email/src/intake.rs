@@ -12,7 +12,7 @@ use crate::report::Original;
 use crate::route;
 use crate::server::{of_files, of_port};
 use crate::stored::{Stamp, Stored, hash, key_of, summary};
-use crate::thread::Thread;
+use crate::thread::{Thread, signed_token};
 use crate::token::Token;
 use crate::verify::{Client, Results};
 use std::sync::Arc;
@@ -216,7 +216,9 @@ impl Mailbox {
         if self.host.ports.ingress.is_blocked(self.account.tenant, thread.conversation, sender) {
             return Ok(false);
         }
-        let stamp = Stamp { mailbox: self.account.name.clone(), results, is_unreadable: unreadable.is_some(), ..Stamp::default() };
+        let chat = signed_token(&self.chat_signer, message, recipients).map(|token| format!("{:x}", token.conversation.0));
+        let stamp =
+            Stamp { mailbox: self.account.name.clone(), results, chat, is_unreadable: unreadable.is_some(), ..Stamp::default() };
         let write = |conversation| {
             Stored::write(
                 &self.host,

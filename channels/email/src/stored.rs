@@ -33,6 +33,9 @@ pub struct Stamp {
     pub is_to_others: bool,
     /// The seat's count of removals when an agent wrote it, which tells them from the seat's later agents.
     pub removals: u32,
+    /// The chat, in hexadecimal, whose e-mail this message answers without having joined it. Erasing the chat lists this thread.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub chat: Option<String>,
 }
 
 impl Stamp {

@@ -137,6 +137,15 @@ impl Peers {
         table.insert(conversation, peer);
     }
 
+    /// Forgets the customers of conversations whose keys are destroyed. The address of one who returns is logged again.
+    pub(crate) fn forget(&self, conversations: &[ConversationId]) {
+        let Table { peers, order } = &mut *self.table.lock();
+        conversations.iter().for_each(|conversation| drop(peers.remove(conversation)));
+        if order.len() > peers.len() {
+            order.retain(|conversation| peers.contains_key(conversation));
+        }
+    }
+
     /// Changes the customer of a conversation, if the table has one.
     fn change<T>(&self, conversation: ConversationId, change: impl FnOnce(&mut Peer) -> T) -> Option<T> {
         self.table.lock().peers.get_mut(&conversation).map(change)

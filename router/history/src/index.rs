@@ -11,6 +11,7 @@ use crate::{Error, History, Shared};
 use serde_json::Value as Json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
+use tidegate_model::annotation::Annotation;
 use tidegate_model::file::FileHash;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
@@ -62,6 +63,11 @@ pub(crate) fn text_of(item: &TranscriptItem) -> Option<String> {
         _ if item.item.is_file() => item.file().map(|file| file.name.to_owned()),
         _ => Some(String::from_utf8_lossy(&item.body).into_owned()),
     }
+}
+
+/// Whether an item is a note of the e-mail channel, which may name an address.
+pub(crate) fn is_mail_note(item: &TranscriptItem) -> bool {
+    item.item == Item::Annotated { kind: Annotation::Mail }
 }
 
 /// Who sent the customer's first e-mail among a contact's items, unless it is erased or has expired. Blocking.
@@ -187,6 +193,8 @@ impl Shared {
             let mut hashes = if starts_anew { Hashes::new() } else { stored.clone() };
             items.iter().filter_map(text_of).for_each(|text| Text::new(&text).hash(&key, &mut hashes));
             items.iter().filter_map(reference_of).for_each(|reference| Term::reference(&reference).hash(&key, true, &mut hashes));
+            let notes = items.iter().filter(|item| is_mail_note(item)).filter_map(|note| self.mail_text(tenant, note));
+            notes.flat_map(|(_, named)| named).for_each(|who| Term::sender(who).hash(&key, true, &mut hashes));
             for (text, senders) in read.into_iter().flatten() {
                 hashes.extend(senders);
                 if hashes.len() < HASHES_MAX {

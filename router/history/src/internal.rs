@@ -5,7 +5,7 @@ pub use crate::responses::{
     Durations, Grouping, OpeningHours, Resolution, ResponseMetrics, Story, Tags, contact_stories, open_stories, response_report,
 };
 pub use crate::rows::ALL_OUTCOMES;
-pub use crate::senders::conversations_with_mail_from;
+pub use crate::senders::{chat_sender, conversations_with_mail_from};
 pub use crate::stays::{StayMetrics, stay_report};
 pub use crate::timeline::Timeline;
 pub use crate::words::PartQuery;

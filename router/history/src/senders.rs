@@ -1,5 +1,6 @@
-//! Finds the conversations in which somebody has written an e-mail, whoever their customer is.
+//! Finds the conversations in which somebody has written an e-mail or was sent a chat's replies, whoever their customer is.
 
+use crate::index::is_mail_note;
 use crate::search::{Search, ids_within};
 use crate::words::Term;
 use crate::{Error, History};
@@ -13,7 +14,14 @@ const STEP_TIME_MAX: Duration = Duration::from_secs(4);
 /// Candidates in one query.
 const BATCH: usize = 64;
 
-/// The conversations that hold a readable e-mail from one of `senders`, and whether everything could be searched. Blocking.
+/// The id that stands for a chat among the senders of an e-mail which answers it.
+pub fn chat_sender(chat: ConversationId) -> CustomerId {
+    let hash = blake3::derive_key("tidegate chat as a sender 1", &chat.0.to_le_bytes());
+    CustomerId(u64::from_le_bytes(std::array::from_fn(|i| hash[i])))
+}
+
+/// The conversations that hold a readable e-mail from one of `senders`, the chats whose replies were e-mailed to one of them, and
+/// whether everything could be searched. Blocking.
 ///
 /// # Errors
 /// The database cannot be read.
@@ -40,7 +48,9 @@ pub fn conversations_with_mail_from(
         for ((contact, conversation), items) in places.iter().zip(items) {
             ids.end = contact.0;
             // A hash may be somebody else's, so the e-mails themselves decide.
-            for item in items.iter().filter(|item| matches!(item.item, Item::Mail { .. }) && item.file().is_some()) {
+            for item in
+                items.iter().filter(|item| is_mail_note(item) || matches!(item.item, Item::Mail { .. }) && item.file().is_some())
+            {
                 if found.contains(conversation) {
                     break;
                 }

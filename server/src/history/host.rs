@@ -11,6 +11,7 @@ use tidegate_model::port::{Blobs, TranscriptItem};
 use tidegate_model::{CellId, ConversationId, CustomerId, Millis, Seq, TenantId, Timestamp};
 use tidegate_router::cell::Sealer;
 use tidegate_router::cluster::Transport;
+use tidegate_router::keys::DestroyHook;
 use tidegate_router::node::Cells;
 use tokio::runtime::Handle;
 
@@ -27,13 +28,21 @@ pub(super) struct NodeHost {
     runtime: Handle,
     /// The node's files, once they are open. Weak, because they hold the node.
     pub blobs: OnceLock<Weak<dyn Blobs>>,
+    /// Makes the channels forget erased customers, once they run.
+    pub erase_in_channels: OnceLock<DestroyHook>,
     /// Nothing expires by a later time.
     pub trusted_ms: AtomicU64,
 }
 
 impl NodeHost {
     pub fn new() -> Self {
-        Self { joined: RwLock::default(), runtime: Handle::current(), blobs: OnceLock::new(), trusted_ms: AtomicU64::new(u64::MAX) }
+        Self {
+            joined: RwLock::default(),
+            runtime: Handle::current(),
+            blobs: OnceLock::new(),
+            erase_in_channels: OnceLock::new(),
+            trusted_ms: AtomicU64::new(u64::MAX),
+        }
     }
 
     pub fn join(&self, joined: Option<Joined>) {
@@ -76,6 +85,9 @@ impl Host for NodeHost {
     }
 
     fn mail_text(&self, tenant: TenantId, item: &TranscriptItem) -> Option<(String, Vec<CustomerId>)> {
+        if matches!(item.item, Item::Annotated { .. }) {
+            return Some((String::new(), Vec::from_iter(indexing::chat_recipient(tenant, item))));
+        }
         let (blobs, hash) = (self.blobs.get()?.upgrade()?, item.file()?.hash);
         let raw = self.wait(async move { indexing::read_mail(&*blobs, tenant, hash).await })??;
         // The nodes that have a new file may be out of reach for a while.

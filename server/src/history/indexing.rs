@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 use tidegate_channels::ids;
+use tidegate_channels::internal::ChatNote;
 use tidegate_channels::provider::media::whole;
 use tidegate_email::{Message, Person};
+use tidegate_history::internal::chat_sender;
 use tidegate_history::{Database, History};
 use tidegate_model::file::FileHash;
-use tidegate_model::port::{BlobError, Blobs};
-use tidegate_model::{CustomerId, TenantId};
+use tidegate_model::port::{BlobError, Blobs, TranscriptItem};
+use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tidegate_router::node::Cells;
 
 const ROUND: Duration = Duration::from_secs(1);
@@ -35,10 +37,26 @@ pub(super) async fn read_mail(blobs: &dyn Blobs, tenant: TenantId, hash: FileHas
     }
 }
 
-/// The blind copies of an agent's e-mail. They are only in the line that the channel stores before it.
-fn blind_copies(raw: &[u8]) -> Option<Vec<String>> {
+/// A field of the line that the channel stores before an e-mail.
+fn stamped(raw: &[u8], field: &str) -> Option<serde_json::Value> {
     let stamp = raw.split(|byte| *byte == b'\n').next()?.strip_prefix(b"X-Tidegate: ")?;
-    serde_json::from_value(serde_json::from_slice::<serde_json::Value>(stamp).ok()?.get_mut("bcc")?.take()).ok()
+    Some(serde_json::from_slice::<serde_json::Value>(stamp).ok()?.get_mut(field)?.take())
+}
+
+/// The blind copies of an agent's e-mail, which are in no header.
+fn blind_copies(raw: &[u8]) -> Option<Vec<String>> {
+    serde_json::from_value(stamped(raw, "bcc")?).ok()
+}
+
+/// The chat whose e-mail a message answers.
+fn answered_chat(raw: &[u8]) -> Option<ConversationId> {
+    u128::from_str_radix(stamped(raw, "chat")?.as_str()?, 16).ok().map(ConversationId)
+}
+
+/// Whom a chat's note says that replies were e-mailed to. No other address can answer into the chat.
+pub(super) fn chat_recipient(tenant: TenantId, item: &TranscriptItem) -> Option<CustomerId> {
+    let ChatNote::Sending { to, .. } = ChatNote::read(item)? else { return None };
+    Some(ids::customer(tenant, &to))
 }
 
 /// The other parties, the subject, the attachments' names and the text; and the customer ids of an incoming e-mail's senders. Our
@@ -47,7 +65,8 @@ pub(super) fn searchable(tenant: TenantId, raw: &[u8], is_ours: bool) -> (String
     let message = Message::parse(raw).unwrap_or_else(|_| Message::of_header(raw));
     let others: Vec<&Person> =
         if is_ours { message.to.iter().collect() } else { message.from.iter().chain(&message.reply_to).collect() };
-    let senders = others.iter().filter(|_| !is_ours).map(|who| ids::customer(tenant, &who.address.to_lowercase())).collect();
+    let senders = others.iter().filter(|_| !is_ours).map(|who| ids::customer(tenant, &who.address.to_lowercase()));
+    let senders = senders.chain(answered_chat(raw).map(chat_sender)).collect();
     let mut lines: Vec<String> =
         others.into_iter().chain(&message.cc).map(|who| format!("{} <{}>", who.name, who.address)).collect();
     lines.extend(blind_copies(raw).into_iter().flatten());

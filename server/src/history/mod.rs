@@ -19,6 +19,7 @@ use tidegate_model::port::Blobs;
 use tidegate_model::wire::ServiceId;
 use tidegate_router::audit::Audit;
 use tidegate_router::cluster::Transport;
+use tidegate_router::keys::DestroyHook;
 use tidegate_router::node::{Archive, Cells};
 use tokio::task::JoinHandle;
 
@@ -86,6 +87,24 @@ impl Running {
     /// Lets the search read stored e-mails from these files.
     pub fn read_mail_from(&self, blobs: &Arc<dyn Blobs>) {
         self.host.blobs.get_or_init(|| Arc::downgrade(blobs));
+    }
+
+    /// What removes the copies that no key protects when keys are destroyed: search entries, and names and addresses in memory.
+    pub(crate) fn on_destroy(&self) -> DestroyHook {
+        let (history, host) = (self.history.clone(), Arc::clone(&self.host));
+        Arc::new(move |tenant, conversations| {
+            // A tenant that has moved has left names in its former cells.
+            for node in host.joined().iter().flat_map(|joined| joined.cells.all()) {
+                conversations.iter().for_each(|conversation| node.live().introduce(tenant, *conversation, ""));
+            }
+            host.erase_in_channels.get().into_iter().for_each(|erase| erase(tenant, conversations));
+            history.note_erasure(tenant, conversations);
+        })
+    }
+
+    /// Has [`Self::on_destroy`] reach the channels of this host.
+    pub(crate) fn erase_in(&self, channels: &tidegate_channels::channel::Host) {
+        self.host.erase_in_channels.get_or_init(|| Arc::new(tidegate_channels::internal::address_eraser(channels)));
     }
 
     /// What is left to do to stop it. It blocks.

@@ -168,7 +168,7 @@ impl Server {
         let key = Key::new("k1", secret.clone());
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
         let mut history = history::Running::new(parts.history, dir, &secret, cells.len());
-        let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history.history).await?;
+        let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history).await?;
         let clocks = clock::follow_corrections(&cells).await;
         let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
         history.start(&cells, transport.clone(), &parts.accounts, guard.1.clone())?;
@@ -194,6 +194,7 @@ impl Server {
         let ports = Ports { ingress: Arc::new(cells.clone()), blobs: Some(blobs), notes, clock: system_clock() };
         let signing_key = blake3::derive_key("tidegate channel signatures 1", &secret);
         let mut host = Host::new(ports, Arc::new(cells.clone()), authority.clone(), signing_key);
+        history.erase_in(&host);
         host.ai_seats.clone_from(&machines);
         host.inboxes =
             parts.accounts.of::<Web>().into_iter().map(|(inbox, _)| ((inbox.tenant, inbox.account), inbox.name)).collect();
@@ -386,18 +387,17 @@ async fn start_cells(
     membership: Option<&Membership>,
     sealed: bool,
     dir: &Path,
-    history: &tidegate_history::History,
+    history: &history::Running,
 ) -> anyhow::Result<(Cells, Option<cluster::Link>)> {
     let mut cells = Vec::new();
-    for ((cell, config), follower) in (1..).map(CellId).zip(configs).zip(history.followers()) {
+    for ((cell, config), follower) in (1..).map(CellId).zip(configs).zip(history.history.followers()) {
         let home = data_dir::of(dir, cell);
         std::fs::create_dir_all(&home).with_context(|| format!("{} cannot be created", home.display()))?;
         let log = cluster::log_directory(&home, membership.is_some())?;
         let disk = RealDisk::open(&log).with_context(|| format!("{} cannot be used for the log", log.display()))?;
         let keys = sealed.then(|| keys::open(&home, membership.is_some())).transpose().context("the node did not start")?;
         if let Some(keys) = &keys {
-            let history = history.clone();
-            keys.on_destroy(Arc::new(move |tenant, conversations| history.note_erasure(tenant, conversations)));
+            keys.on_destroy(history.on_destroy());
         }
         cells.push((config.with_keys(keys).map_cell(|cell| cell.with_follower(follower)), disk));
     }

@@ -5,7 +5,7 @@ use crate::serve::erased::{SAID, assert_nothing_plain};
 use crate::serve::talk::soon;
 use crate::support::run::tidegate;
 use serde_json::{Value, json};
-use tidegate_channels::client::Begin;
+use tidegate_channels::client::{Begin, DeskEvent};
 
 fn said(stand: &Stand, at: usize, conversation: &str) -> Vec<Value> {
     let page = stand.get(at, &format!("/v1/tenants/1/conversations/{conversation}/messages"));
@@ -55,4 +55,37 @@ async fn nothing_said_is_in_any_file_of_any_node_and_who_is_erased_is_gone_from_
     let directory = stand.directory(leader);
     stand.kill(leader);
     tidegate(["erase", &others, "--dir", directory.to_str().expect("UTF-8")]).ends(3, &["erase through any running node"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_node_offers_an_erased_customer_by_name() {
+    let stand = Stand::new();
+    let leader = stand.leader();
+    let mut page = stand.node(leader).customer().await;
+    soon("begin", page.begin(&Begin::default())).await;
+    soon("a message", page.send_text(SAID[0])).await;
+    let profile = json!({ "client_msg_id": "p", "name": "Yan Hidden" }).to_string();
+    crate::support::sip::until("an upgraded cluster", || {
+        let answer = stand.node(leader).admin_request("POST", "/v1/web/profile", page.token(), "application/json", &profile);
+        (answer.status == 200).then_some(())
+    });
+    let mut desk = stand.node(leader).desk("Lin").await;
+    let offer = loop {
+        if let DeskEvent::Offered(offer) = soon("an offer", desk.next_event()).await {
+            break offer;
+        }
+    };
+    assert_eq!(offer.customer, "Yan Hidden");
+    let path = format!("/v1/tenants/1/conversations/{}/erase", page.conversation());
+    assert_eq!(stand.ask((leader + 1) % 3, "POST", &path, &json!({})).status, 200);
+    for at in 0..3 {
+        let mut desk = stand.node(at).desk("Lin").await;
+        let snapshot = loop {
+            if let DeskEvent::Snapshot(snapshot) = soon("a snapshot", desk.next_event()).await {
+                break snapshot;
+            }
+        };
+        let names: Vec<_> = snapshot.offers.iter().map(|offer| offer.customer.as_str()).collect();
+        assert_eq!(names, [""], "node {at}");
+    }
 }

@@ -2,6 +2,7 @@
 
 mod bounces;
 pub(super) mod chat;
+mod erasure;
 mod formatting;
 mod golden;
 mod golden_imap;

@@ -18,7 +18,7 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
-use tidegate_history::internal::conversations_with_mail_from;
+use tidegate_history::internal::{chat_sender, conversations_with_mail_from};
 use tidegate_http::Problem;
 use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
 use tidegate_model::port::Ingress as _;
@@ -43,7 +43,8 @@ pub(super) struct Erasure {
     conversations: Vec<String>,
     /// Conversations linked by a verified identity that were not erased; empty if `linked` was set.
     linked: Vec<String>,
-    /// Other customers' conversations that hold an e-mail from this one. They are not erased, whatever `linked` says.
+    /// Other conversations that hold an e-mail from this customer or an answer to one of the erased chats, and chats whose replies
+    /// were e-mailed to this customer's address. They are not erased, whatever `linked` says.
     wrote_in: Vec<String>,
     /// False if `wrote_in` may lack some, because the history is behind or cannot be read.
     wrote_in_complete: bool,
@@ -137,9 +138,15 @@ async fn sender_ids(
     Some(ids)
 }
 
-/// The conversations that still hold an e-mail from these senders, and whether that is all of them.
-async fn wrote_in(api: &Api, tenant: TenantId, senders: Option<Vec<CustomerId>>) -> (Vec<ConversationId>, bool) {
-    let Some(senders) = senders else { return (Vec::new(), false) };
+/// The conversations that still hold e-mail of these senders or an answer to these chats, and whether that is all of them.
+async fn wrote_in(
+    api: &Api,
+    tenant: TenantId,
+    senders: Option<Vec<CustomerId>>,
+    chats: &[ConversationId],
+) -> (Vec<ConversationId>, bool) {
+    let Some(mut senders) = senders else { return (Vec::new(), false) };
+    senders.extend(chats.iter().copied().map(chat_sender));
     let search = api.read_history(tenant, move |history| conversations_with_mail_from(history, tenant, &senders));
     let found = tokio::time::timeout(SEARCH_WAIT, search).await.ok().and_then(Result::ok);
     found.map(|(conversations, is_complete)| (Vec::from_iter(conversations), is_complete)).unwrap_or_default()
@@ -197,11 +204,17 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
             }
             None => erase_one_of(node, id, readings, with_linked).await?,
         };
+        let mut chats = erased.as_ref().map(|erased| erased.conversations.clone()).unwrap_or_default();
+        // A node that never had the key is not told of its end, but may have the name.
+        chats.iter().for_each(|conversation| node.introduce(id, *conversation, ""));
+        if let (None, Target::Conversation(text)) = (&erased, target) {
+            chats.push(checks::conversation(text)?);
+        }
         if let Some(history) = ready.api.history().filter(|_| erased.is_some()).cloned() {
             // If the database is down or slow, the node goes on with it by itself.
             let _later = tokio::time::timeout(PURGE_WAIT, tokio::task::spawn_blocking(move || history.purge_erased())).await;
         }
-        let (mut others, wrote_in_complete) = wrote_in(&ready.api, id, senders).await;
+        let (mut others, wrote_in_complete) = wrote_in(&ready.api, id, senders, &chats).await;
         if erased.is_none() && others.is_empty() {
             return Err(problem(EraseError::Unknown));
         }

@@ -21,6 +21,7 @@ pub(super) fn start(providers: Vec<Arc<dyn Provider>>, host: &Host) -> Started {
     let sender =
         |one: &Arc<dyn Provider>| (one.account().name.clone(), Arc::new(Outward::new(Arc::clone(one), host.ports.clone())));
     let senders = providers.iter().map(sender).collect();
+    tidegate_channels::internal::register_providers(host, &providers);
     Ok(Box::new(Providers { handle: provider::serve(providers, host.ports.clone()).1, senders }))
 }
 
