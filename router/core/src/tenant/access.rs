@@ -109,8 +109,7 @@ impl Tenant {
     pub(super) fn commit_access(&mut self, id: SeatId, change: AccessChange) {
         let Some(slot) = self.seat_slot(id) else { return };
         let mut access = self.seat_access(id);
-        let left_behind =
-            if matches!(change, AccessChange::Disable | AccessChange::Remove) { self.assignments.open_of(id) } else { Vec::new() };
+        let left_behind = if change == AccessChange::Disable { self.assignments.open_of(id) } else { Vec::new() };
         match change {
             AccessChange::Enable if access.disabled => access.disabled = false,
             AccessChange::Disable if !access.disabled => {

@@ -69,7 +69,9 @@ impl Tenant {
     }
 
     pub(super) fn commit_opening(&mut self, slot: u32, Opening { asked, is_follow_up }: Opening) {
-        let may_return = is_follow_up && !self.was_served_live(slot, asked.preferred);
+        // If the assignee has left, the preference is for somebody else, who has no claim to the conversation.
+        let prefers_last_agent = self.conversations.get(slot).is_some_and(|c| self.last_agent(c) == asked.preferred);
+        let may_return = is_follow_up && prefers_last_agent && !self.was_served_live(slot, asked.preferred);
         self.open_contact(slot, if is_follow_up { Start::FollowUp } else { Start::Inbound });
         if let (true, Some(plan), Some(c)) = (is_follow_up, &self.plan, self.conversations.get(slot)) {
             let class = plan.classes[usize::from(asked.class)].name;

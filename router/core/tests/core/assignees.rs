@@ -7,12 +7,12 @@ use tidegate_core::Tenant;
 use tidegate_core::policy::WholePolicy;
 use tidegate_core::tenant::AccessChange;
 use tidegate_core::tenant::ContactState::{Active, Pending, Reserved, Snoozed, Waiting};
-use tidegate_model::input::{Admin, Closing, InboundAct, Input, SeatAct, TransferTo};
+use tidegate_model::input::{Admin, Closing, Inbound, InboundAct, Input, SeatAct, TransferTo};
 use tidegate_model::limits::Limits;
 use tidegate_model::mail::Origin;
 use tidegate_model::output::{Item, LimitKind, Progress, Refusal, Wake};
 use tidegate_model::record::{Direction, Exit};
-use tidegate_model::{ContactId, ConversationId, Millis, QueueName, ReasonName, SeatId};
+use tidegate_model::{ContactId, ConversationId, CustomerId, EventId, Millis, QueueName, ReasonName, SeatId};
 
 const FIRST: ConversationId = ConversationId(1);
 
@@ -197,6 +197,24 @@ fn thanks_that_need_no_reply_do_not_cancel_the_service() {
     let exit = Closing::Cancelled(ReasonName::of("no_reply_needed"));
     floor.seat(1, SeatAct::Close { claim: floor.claim(1), exit });
     assert_eq!((floor.ended(), floor.progress()), (vec![Exit::Served], vec![Progress::NoReplyNeeded]));
+}
+
+#[test]
+fn a_follow_up_for_a_removed_assignee_is_not_reserved_for_the_seats_next_person() {
+    let mut floor = Floor::help_desk(&format!("last_seat_within = '7d'\n{POLICY}"), 1);
+    let write = |floor: &mut Floor, event| {
+        let (account, customer, act) = (crate::scenario::WEB, CustomerId(7), InboundAct::Message { body: b"Hello" });
+        floor.send(&Input::Inbound(Inbound { account, conversation: FIRST, event: EventId(event), customer, known_n: 0, act }));
+    };
+    write(&mut floor, 9_001);
+    let claim = floor.accept(1);
+    floor.reply(1, claim);
+    floor.seat(1, SeatAct::End { claim });
+    floor.change_access(1, AccessChange::Disable);
+    floor.change_access(1, AccessChange::Remove);
+    floor.agent(1, &[], 1);
+    write(&mut floor, 9_002);
+    assert_eq!(floor.state(1), (Waiting, 0));
 }
 
 #[test]
