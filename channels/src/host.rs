@@ -29,13 +29,6 @@ impl Host {
         self.authority.customer(bearer(headers)).map_err(refused)
     }
 
-    /// As [`Self::customer`], and refuses an anonymous token once its visitor has signed in. Use it before acting for them.
-    pub async fn current_customer(&self, headers: &HeaderMap) -> Result<CustomerGrant, Problem> {
-        let grant = self.customer(headers)?;
-        crate::web::sign_in::check_once(&*self.ports.ingress, &grant).await.map_err(|problem| Problem::from(&problem))?;
-        Ok(grant)
-    }
-
     /// Whether an agent has a claim in a conversation, or in one that is linked to it.
     pub async fn serves(&self, agent: &AgentGrant, conversation: ConversationId) -> Result<bool, PortError> {
         let claims = self.seats.snapshot(agent.tenant, agent.seat).await?.claims;

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use tidegate_channels::ids;
+use tidegate_channels::internal::current_customer;
 use tidegate_http::Problem;
 use tidegate_media::webrtc::Browser;
 use tidegate_model::port::{AgentGrant, BlobError, CustomerGrant, PortError};
@@ -198,7 +199,7 @@ struct Offer {
 }
 
 async fn start_web_call(State(exchange): Shared, request: Request) -> Answer {
-    let customer = exchange.host.current_customer(request.headers()).await?;
+    let customer = current_customer(&exchange.host, request.headers()).await?;
     let (line, Offer { sdp }) = (line_of(&exchange, &customer).ok_or_else(unknown)?, body(request).await?);
     if exchange.holds((customer.tenant, customer.conversation)) {
         return Err(Problem::of("already-open", "this conversation has a call"));
@@ -211,7 +212,7 @@ async fn start_web_call(State(exchange): Shared, request: Request) -> Answer {
 }
 
 async fn end_web_call(State(exchange): Shared, headers: HeaderMap) -> Result<StatusCode, Problem> {
-    let CustomerGrant { tenant, conversation, .. } = exchange.host.current_customer(&headers).await?;
+    let CustomerGrant { tenant, conversation, .. } = current_customer(&exchange.host, &headers).await?;
     deliver(&exchange, Command { tenant, conversation, seat: SeatId::NONE, action: Action::HangUp {} }).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -194,7 +194,7 @@ pub trait Host: Send + Sync + 'static {
     }
 
     /// What is searched of the stored e-mail that an [`Item::Mail`] names, and the customer ids of its senders; none if it cannot be
-    /// read just now.
+    /// read just now. For a note of the e-mail channel, the ids of the addresses that it names.
     fn mail_text(
         &self,
         tenant: TenantId,
