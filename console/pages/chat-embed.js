@@ -250,7 +250,7 @@ export function byEmail() {
   const { email } = profile(current);
   /** @param {Record<string, string>} values */
   const done = async (values) => (store(`${current.mine}.email`, values.email), (wantsFocus = true), current.update());
-  const isAsked = email || form()?.props.fields.includes("email");
+  const isAsked = email || /** @type {{ props: { fields: string[] } } | undefined} */ (form())?.props.fields.includes("email");
   return html`<span class="by-email">${t("by-email")} <bdi>${email}</bdi></span>
     ${!isAsked && html`<${Details} kind="address" fields=${["email"]} known=${{}} draft="" done=${done} />`}`;
 }
