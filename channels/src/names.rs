@@ -1,6 +1,6 @@
 //! Names behind symbols: inputs and transcripts carry queues and reasons as 64-bit symbols, people read text.
 //!
-//! Names from the configuration stay. Others, such as the reasons that desks use, make room for new ones once the table is full, the
+//! Names from the configuration and those that a tenant's policy declares stay. Others, such as the reasons that desks use, make room for new ones once the table is full, the
 //! least recently used first. It refuses to guess:
 //! an unknown symbol is shown as `#` and sixteen hexadecimal digits. It also knows which seats are AI agents', because whoever reads their words
 //! is told so. Lookups are for display only; no decision reads them.
@@ -27,6 +27,9 @@ struct Learned {
 #[derive(Debug, Default)]
 pub struct NameTable {
     configured: HashMap<u64, Arc<str>>,
+    /// Each text, and how many tenants declare it.
+    declared: DashMap<u64, (Arc<str>, usize)>,
+    by_tenant: DashMap<TenantId, Vec<u64>>,
     learned: DashMap<u64, Learned>,
     uses: AtomicU64,
     ai: DashSet<(TenantId, SeatId)>,
@@ -56,6 +59,23 @@ impl NameTable {
         self.learned.insert(symbol(name), Learned { text: Arc::from(name), used: AtomicU64::new(used) });
     }
 
+    /// Keeps these names for as long as the tenant declares them. Those that it declared before become learned ones.
+    pub(crate) fn declare(&self, tenant: TenantId, names: &[String]) {
+        for name in names {
+            self.declared.entry(symbol(name)).or_insert_with(|| (Arc::from(name.as_str()), 0)).1 += 1;
+        }
+        let before = self.by_tenant.insert(tenant, names.iter().map(|name| symbol(name)).collect());
+        for old in before.into_iter().flatten() {
+            let unused = self.declared.remove_if_mut(&old, |_, (_, tenants)| {
+                *tenants -= 1;
+                *tenants == 0
+            });
+            if let Some((_, (text, _))) = unused {
+                self.learn(&text);
+            }
+        }
+    }
+
     /// Forgets the quarter of the learned names that were used longest ago.
     fn make_room(&self) {
         let mut uses: Vec<u64> = self.learned.iter().map(|name| name.used.load(Ordering::Relaxed)).collect();
@@ -65,7 +85,8 @@ impl NameTable {
     }
 
     fn find(&self, symbol: u64) -> Option<Arc<str>> {
-        self.configured.get(&symbol).cloned().or_else(|| {
+        let declared = || self.declared.get(&symbol).map(|name| Arc::clone(&name.0));
+        self.configured.get(&symbol).cloned().or_else(declared).or_else(|| {
             let name = self.learned.get(&symbol)?;
             name.used.store(self.uses.fetch_add(1, Ordering::Relaxed), Ordering::Relaxed);
             Some(Arc::clone(&name.text))
@@ -92,6 +113,10 @@ impl NameTable {
     /// A seat is an AI agent's.
     pub fn mark_ai(&self, tenant: TenantId, seat: SeatId) {
         self.ai.insert((tenant, seat));
+    }
+
+    pub(crate) fn unmark_ai(&self, tenant: TenantId, seat: SeatId) {
+        self.ai.remove(&(tenant, seat));
     }
 
     /// Whether a seat is an AI agent's.
@@ -124,6 +149,20 @@ mod tests {
             table.learn(&format!("n{i}"));
         }
         assert!((NAMES_MAX / 2..=NAMES_MAX + 1).contains(&table.len()));
+    }
+
+    #[test]
+    fn declared_names_outlast_any_number_of_others() {
+        let table = NameTable::default();
+        let flood = || (0..2 * NAMES_MAX).for_each(|i| table.learn(&format!("n{i}")));
+        let knows = |name| table.text(symbol(name)).as_deref() == Some(name);
+        table.declare(TenantId(1), &["shared".into(), "own".into()]);
+        table.declare(TenantId(2), &["shared".into()]);
+        flood();
+        table.declare(TenantId(1), &[]);
+        assert!(knows("shared") && knows("own"));
+        flood();
+        assert!(knows("shared") && !knows("own"));
     }
 
     #[test]

@@ -14,13 +14,13 @@ use std::fmt::Write;
 
 /// The top-level commands: attribute of `headings`, English heading, and names in the order shown.
 const GROUPS: [(&str, &str, &[&str]); 4] = [
-    ("run", "Run a contact centre:", &["demo", "serve", "config", "mail", "answers", "api", "wechat-sim"]),
+    ("run", "Run a contact centre:", &["demo", "init", "serve", "config", "mail", "answers", "api", "wechat-sim"]),
     (
         "operate",
         "Operate and investigate:",
         &[
-            "cluster", "drill", "backup", "restore", "erase", "audit", "journal", "replay", "explain", "report", "review",
-            "outcomes",
+            "cluster", "drill", "backup", "restore", "history", "erase", "audit", "journal", "replay", "explain", "report",
+            "review", "outcomes",
         ],
     ),
     (

@@ -21,12 +21,14 @@ mod explain;
 pub mod forecast;
 mod help;
 mod history;
+mod init;
 pub mod intervals;
 mod journal;
 mod judged;
 pub mod mail;
 mod manuals;
 mod merge;
+mod migrate;
 pub mod outcomes;
 mod plan;
 mod readers;
@@ -71,6 +73,7 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
     match cli.command {
         Command::Demo(args) => demo::command(&args, lang),
         Command::Drill(args) => drill::run(&args, lang),
+        Command::Init(args) => init::run(&args, lang),
         Command::Serve(_) => Ok(()),
         Command::Staff(args) => staff::run(&args, lang),
         Command::Backtest(args) => backtest::run(&args, lang),
@@ -89,6 +92,7 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
         Command::Erase(args) => erase::run(&args, lang),
         Command::Backup(args) => backup::back_up(&args, lang),
         Command::Restore(args) => backup::put_back(&args, lang),
+        Command::History(command) => migrate::run(&command, &environment, lang),
         Command::Report(args) => report::run(&args, lang),
         Command::Review(args) => review::run(&args, lang),
         Command::Outcomes(args) => outcomes::run(&args, &environment, lang),

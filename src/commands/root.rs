@@ -39,6 +39,8 @@ impl Cli {
 pub(crate) enum Command {
     /// Play a day of contact-centre traffic through a live node and verify the result.
     Demo(Demo),
+    /// Create an empty installation, and the link for its first administrator.
+    Init(super::init::Init),
     /// Start a node: router, web chat, agent desk and admin API.
     Serve(Serve),
     /// Rehearse a peak: play a scenario against live nodes on all channels, and check every contact.
@@ -67,6 +69,9 @@ pub(crate) enum Command {
     Backup(super::backup::Backup),
     /// Verify a backup and restore it into a new data directory.
     Restore(super::backup::Restore),
+    /// Move a node's history from SQLite to PostgreSQL.
+    #[command(subcommand)]
+    History(super::migrate::History),
     /// Report on a running node's queues, agents or channels for a range of dates.
     Report(super::report::Report),
     /// Check a node's conversations against quality rules.

@@ -1,8 +1,18 @@
 //! Queues, tenants and agents as resources of the HTTP API.
 
 mod agents;
+mod ai;
 mod cluster;
+mod inboxes;
+mod limits;
+pub(super) mod mail;
+mod mail_sign_in;
+pub(super) mod mechanism;
+mod names;
+mod parts;
+pub(super) mod provider_accounts;
 mod queues;
+mod replication;
 mod tenants;
 
 use super::configured::Site;

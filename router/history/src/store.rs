@@ -54,7 +54,7 @@ pub(crate) fn load(db: &mut Db, tenant: TenantId, cell: CellId) -> Result<Open, 
 }
 
 /// PostgreSQL refuses a zero byte in text, and one such name would stop the projector for good.
-fn storable(name: &str) -> String {
+pub(crate) fn storable(name: &str) -> String {
     name.replace('\0', "\u{fffd}")
 }
 

@@ -4,7 +4,7 @@
 
 use crate::administration::Administration;
 use crate::error::Error;
-use crate::policy_text::{Change, EditedText};
+use crate::policy_text::{Change, EditedText, child};
 use crate::revision::{Precondition, Revision};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
@@ -28,10 +28,32 @@ pub struct QueueDefinition {
 }
 
 /// The active policy.
-struct Active {
+pub(crate) struct Active {
     hash: [u8; 32],
     text: Arc<str>,
-    document: Value,
+    pub(crate) document: Value,
+}
+
+/// What to do to a policy's text.
+#[derive(Default)]
+pub(crate) struct Edit {
+    pub(crate) changes: Vec<Change>,
+    /// After the changes: a list's pointer, the index of one of its elements, and that element's new index.
+    pub(crate) moved: Option<(&'static str, usize, usize)>,
+}
+
+impl Edit {
+    fn of(changes: Vec<Change>) -> Self {
+        Self { changes, moved: None }
+    }
+
+    fn applied_to(&self, text: &str) -> Result<String, Error> {
+        let mut edited = EditedText::new(text, &self.changes)?;
+        if let Some((list, from, to)) = self.moved {
+            edited.move_element(list, from, to).ok_or(Error::Internal("an element of the policy could not be moved"))?;
+        }
+        Ok(edited.text())
+    }
 }
 
 impl QueueDefinition {
@@ -72,12 +94,11 @@ impl Administration {
         let plan = |policy: &Value| {
             let (found, empty) = (find(policy, name), json!({ "name": name }));
             expected.check(found.map(|(_, queue)| Revision::of(queue))).map_err(Error::QueueChanged)?;
-            let undeclared = skills.iter().map(|skill| json!(skill)).filter(|skill| !elements(&policy["skills"]).contains(skill));
-            let mut changes: Vec<Change> = undeclared.map(|skill| ("/skills/-".into(), skill)).collect();
+            let mut changes = declare_skills(policy, skills.iter());
             changes.extend(found.is_none().then(|| ("/queue/-".into(), empty.clone())));
             let (at, old) = found.unwrap_or((elements(&policy["queue"]).len(), &empty));
             differences(&format!("/queue/{at}"), old, table, &mut changes);
-            Ok((changes, found.is_none()))
+            Ok((Edit::of(changes), found.is_none()))
         };
         self.edit_policy(tenant, by, "", plan).await
     }
@@ -92,64 +113,66 @@ impl Administration {
             }
             let mut changes = vec![(format!("/queue/{at}"), Value::Null)];
             changes.extend(find(&policy["desk"], name).map(|(at, _)| (format!("/desk/queue/{at}"), Value::Null)));
-            Ok((changes, queue.clone()))
+            Ok((Edit::of(changes), queue.clone()))
         };
         self.edit_policy(tenant, by, "the policy needs this queue; without it, ", plan).await
     }
 
-    async fn active_policy(&self, tenant: TenantId) -> Result<Active, Error> {
+    pub(crate) async fn active_policy(&self, tenant: TenantId) -> Result<Active, Error> {
         let hash = self.node(tenant).policy_hash(tenant).await?.ok_or(Error::NoPolicy)?;
         let text = self.node(tenant).policy_text(hash).await.ok_or(Error::NoPolicy)?;
         Ok(Active { hash, document: EditedText::new(&text, &[])?.to_json(), text })
     }
 
     /// Activates the changes that `plan` makes to the active policy. `context` begins the message if the result is invalid.
-    async fn edit_policy<T>(
+    pub(crate) async fn edit_policy<T, E: From<Error>>(
         &self,
         tenant: TenantId,
         by: &str,
         context: &'static str,
-        plan: impl Fn(&Value) -> Result<(Vec<Change>, T), Error>,
-    ) -> Result<T, Error> {
+        plan: impl Fn(&Value) -> Result<(Edit, T), E>,
+    ) -> Result<T, E> {
         let until = Instant::now() + PATIENCE;
-        self.cells.catch_up(tenant).await?;
+        self.cells.catch_up(tenant).await.map_err(Error::from)?;
         let _editing = self.editing(tenant).await;
         while Instant::now() < until {
             let active = self.active_policy(tenant).await?;
-            let (changes, result) = plan(&active.document)?;
-            if changes.is_empty() {
+            let (edit, result) = plan(&active.document)?;
+            if edit.changes.is_empty() && edit.moved.is_none() {
                 return Ok(result);
             }
-            let source = PolicyText { file: "policy.toml".into(), text: EditedText::new(&active.text, &changes)?.text() };
+            let source = PolicyText { file: "policy.toml".into(), text: edit.applied_to(&active.text)? };
             match self.node(tenant).activate(tenant, source.clone(), IfActive::Is(active.hash), false).await {
                 Ok(done) => {
                     self.record_activation(tenant, Some(active.hash), &done, by).await;
                     return Ok(result);
                 }
                 Err(ActivateError::Changed { .. } | ActivateError::UnderWay) => sleep(PAUSE).await,
-                Err(ActivateError::Invalid(faults)) => return Err(Error::InvalidEdit { faults, text: source.text, context }),
-                Err(error) => return Err(Error::Activate(error)),
+                Err(ActivateError::Invalid(faults)) => return Err(Error::InvalidEdit { faults, text: source.text, context }.into()),
+                Err(error) => return Err(Error::Activate(error).into()),
             }
         }
-        Err(Error::PolicyBusy)
+        Err(Error::PolicyBusy.into())
     }
 }
 
-fn elements(list: &Value) -> &[Value] {
+/// The changes that add those of `skills` which the policy lacks.
+pub(crate) fn declare_skills<'s>(policy: &Value, skills: impl Iterator<Item = &'s String>) -> Vec<Change> {
+    let undeclared = skills.map(|skill| json!(skill)).filter(|skill| !elements(&policy["skills"]).contains(skill));
+    undeclared.map(|skill| ("/skills/-".into(), skill)).collect()
+}
+
+pub(crate) fn elements(list: &Value) -> &[Value] {
     list.as_array().map_or(&[], Vec::as_slice)
 }
 
-fn keys(object: &Value) -> impl Iterator<Item = &String> {
+pub(crate) fn keys(object: &Value) -> impl Iterator<Item = &String> {
     object.as_object().into_iter().flat_map(Map::keys)
 }
 
 /// The element of `parent.queue` with this name, and its index.
 fn find<'v>(parent: &'v Value, name: &str) -> Option<(usize, &'v Value)> {
     elements(&parent["queue"]).iter().enumerate().find(|(_, queue)| queue["name"] == name)
-}
-
-fn child(pointer: &str, key: &str) -> String {
-    format!("{pointer}/{}", key.replace('~', "~0").replace('/', "~1"))
 }
 
 /// TOML has no null.
@@ -162,7 +185,7 @@ fn refuse_null(value: &Value, pointer: &str) -> Result<(), Error> {
 }
 
 /// Adds the changes that turn `old` into `new`. What is equal is not touched, and so keeps its comments.
-fn differences(pointer: &str, old: &Value, new: &Value, changes: &mut Vec<Change>) {
+pub(crate) fn differences(pointer: &str, old: &Value, new: &Value, changes: &mut Vec<Change>) {
     match (old, new) {
         _ if old == new => {}
         (Value::Object(_), Value::Object(_)) => {
@@ -172,6 +195,13 @@ fn differences(pointer: &str, old: &Value, new: &Value, changes: &mut Vec<Change
         }
         (Value::Array(old), Value::Array(new)) if old.len() == new.len() && new.iter().all(Value::is_object) => {
             (0..old.len()).for_each(|at| differences(&format!("{pointer}/{at}"), &old[at], &new[at], changes));
+        }
+        (Value::Array(old), Value::Array(new)) if !old.is_empty() && new.starts_with(old) => {
+            changes.extend(new[old.len()..].iter().map(|added| (format!("{pointer}/-"), added.clone())));
+        }
+        (Value::Array(old), Value::Array(kept)) if !kept.is_empty() && old.iter().filter(|one| kept.contains(one)).eq(kept) => {
+            let removed = (0..old.len()).rev().filter(|at| !kept.contains(&old[*at]));
+            changes.extend(removed.map(|at| (format!("{pointer}/{at}"), Value::Null)));
         }
         _ => changes.push((pointer.to_owned(), new.clone())),
     }

@@ -75,6 +75,10 @@ tidegate-demo = 在真实节点上演示客服中心一天的流量，并校验�
     .history = 把历史数据写入这个空的 PostgreSQL 数据库，而不是 SQLite
     .verbose = 同时显示技术细节：记录中的缺陷、各阶段延迟和完整指标表
 
+tidegate-init = 创建空白的安装，并生成第一位管理员的链接
+    .dir = 存放配置、策略和数据的目录，不存在时会创建；不会覆盖其中的任何内容
+    .port = 在 127.0.0.1 上监听的端口
+
 tidegate-serve = 启动节点：路由、网页聊天、坐席工作台和管理 API
     .config = 配置文件；不指定时以演示租户启动
     .listen = 监听地址，格式为 HOST:PORT；优先于配置文件
@@ -91,6 +95,9 @@ tidegate-config-check = 检查配置及其策略，列出每处错误的文件�
     .file = 配置文件
 tidegate-config-explain = 显示每项设置的值及其来源：文件、环境变量或默认值
     .file = 配置文件
+tidegate-config-export = 把运行中节点的一个租户写成配置文件，不含密钥
+    .dir = 存放文件的新目录或空目录
+    .tenant = 租户编号
 tidegate-config-schema = 输出配置文件的 JSON Schema
     .scenario = 改为输出仿真场景的 Schema
 tidegate-config-example = 输出带注释的示例配置
@@ -212,6 +219,12 @@ tidegate-erase = 永久抹除某位客户的消息
     .linked = 配合 --at：同时抹除其他渠道上通过已验证身份关联的会话
     .tenant = 租户编号；有多个租户时必须指定
     .json = 以 JSON 输出被抹除的会话
+
+tidegate-history = 把节点的历史数据从 SQLite 迁移到 PostgreSQL
+tidegate-history-migrate = 把已停止节点的 SQLite 历史数据复制到 history.url 指定的空 PostgreSQL 数据库，并校验
+    .config = 配置文件，须已设置 history.url
+    .dir = 数据目录，优先于配置文件
+    .json = 以 JSON 输出摘要
 
 tidegate-audit = 校验或显示管理操作的审计日志
 tidegate-audit-verify = 校验哈希链并指出第一条无效记录；存在无效记录时退出码为 1

@@ -20,8 +20,10 @@ macro_rules! on_both {
 mod cluster;
 mod commands;
 mod customers;
+mod deletion;
 mod golden;
 mod golden_postgres;
+mod migrate;
 mod nightly;
 mod people;
 mod reports;

@@ -59,7 +59,8 @@ impl Names {
         let all = queues
             .chain(policy.classes.iter().map(|class| &class.name))
             .chain(&policy.skills)
-            .chain(policy.orders.iter().map(|order| &order.name));
+            .chain(policy.orders.iter().map(|order| &order.name))
+            .chain(policy.refusals.iter().map(|rule| &rule.reason));
         let steps = |queue: &tidegate_model::policy::Queue| queue.steps.iter().map(|step| step.name.clone()).collect();
         Self {
             texts: all.map(|name| (symbol(name), name.clone())).collect(),

@@ -247,6 +247,10 @@ impl NodeHandle {
         if let Some((since, field)) = parsed.newest_setting() {
             self.await_options(tenant, &source.file, &field, since).await?;
         }
+        // An older node could not read the text, and would apply no routing rule at all.
+        if tidegate_core::policy::routes(&source.text).iter().any(|route| route.name.is_some()) {
+            self.await_options(tenant, &source.file, "route.name", tidegate_model::internal::since::NAMED_ROUTES).await?;
+        }
         let checked = ActivePolicy { hash, name: parsed.base().name.clone(), activated: !dry_run };
         if dry_run {
             return Ok(checked);
