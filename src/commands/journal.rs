@@ -131,6 +131,7 @@ fn kind(input: &Input<'_>) -> &'static str {
         },
         Input::Seat(seat) => match seat.act {
             SeatAct::SignIn => "sign_in",
+            SeatAct::SignInWithoutDesk => "sign_in_without_desk",
             SeatAct::SignOut => "sign_out",
             SeatAct::Ready => "ready",
             SeatAct::Pause { .. } => "pause",

@@ -29,6 +29,7 @@ struct TenantFigures {
     ledger: Ledger,
     exits: ExitTotals,
     pending: u64,
+    scheduled: u64,
     pressure: Vec<(&'static str, u64, u64)>,
     queues: Vec<(String, u32, u32)>,
     conversations: u32,
@@ -102,6 +103,7 @@ async fn tenants(node: &NodeHandle, until: Instant) -> Vec<TenantFigures> {
                 ledger: machine.ledger(),
                 exits: machine.exit_totals(),
                 pending: machine.pending().into(),
+                scheduled: machine.scheduled().into(),
                 pressure: machine.pressure(),
                 queues: Vec::new(),
                 conversations: machine.conversations(),
@@ -436,7 +438,8 @@ fn ledger(figures: &TenantFigures) {
     }
     for (owner, count) in [
         ("bot", ledger.with_bot),
-        ("lane", ledger.waiting),
+        ("lane", ledger.waiting - figures.scheduled),
+        ("scheduled", figures.scheduled),
         ("offer", ledger.in_offer),
         ("seat", ledger.in_service - figures.pending),
         ("pending", figures.pending),

@@ -88,6 +88,7 @@ pub(crate) struct Changed<'a> {
     pub hourly: BTreeMap<(u64, &'static str, u64, u64), u64>,
     pub labels: BTreeMap<(&'static str, u64), &'a str>,
     pub has_left: bool,
+    /// Also when a scheduled task has ended. After either, contacts' ids and start times may differ in order.
     pub has_set_clock: bool,
 }
 
@@ -183,6 +184,7 @@ impl Open {
                 let optional = [&mut record.requested_at, &mut record.offered_at, &mut record.assigned_at];
                 shift([&mut record.began_at, &mut record.ended_at], optional, self.clock_offset_ms);
                 let (contact, _) = self.contacts.entry(record.contact).or_default();
+                changed.has_set_clock |= contact.id == record.contact && contact.began_at < record.began_at;
                 contact.end(&record);
                 let exit = contact.counted_exit().unwrap_or(record.exit);
                 self.by_conversation.remove(&record.conversation);

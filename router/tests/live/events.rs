@@ -190,6 +190,9 @@ async fn the_stream_is_what_the_log_says_and_resumes_where_it_broke() {
             "contact.opened",
             "contact.pending",
             "contact.woken",
+            "contact.scheduled",
+            "contact.requeued",
+            "seat.restored",
         ]
         .contains(*kind)
     }) {

@@ -141,7 +141,9 @@ impl Witness for Recorder {
             }
             Input::Seat(SeatInput { seat, act, .. }) => match act {
                 SeatAct::LinkDown => tenant.change(seat, entry.at, |seat| seat.unlinked = true),
-                SeatAct::LinkUp | SeatAct::SignIn => tenant.change(seat, entry.at, |seat| seat.unlinked = false),
+                SeatAct::LinkUp | SeatAct::SignIn | SeatAct::SignInWithoutDesk => {
+                    tenant.change(seat, entry.at, |seat| seat.unlinked = false)
+                }
                 SeatAct::Transfer { .. } | SeatAct::HandOver { .. } => tenant.recorded.transfers += 1,
                 _ => {}
             },

@@ -82,3 +82,40 @@ async fn a_lease_outlives_its_node_and_spares_an_agent_who_is_back_over_http() {
     done(node, &token, "POST", "seats/1/commands", json!({"act": "ready"})).await;
     until(node, &token, "seats/1", "/offers/0/conversation", page.conversation()).await;
 }
+
+#[tokio::test]
+async fn merges_at_every_node_all_count_and_an_agent_over_http_outlives_the_leader() {
+    let short = |text: String| format!("desk.lease_s = 1\n{text}");
+    let (mut stand, ()) = Stand::prepared(|files, _| {
+        for file in files {
+            std::fs::write(file, short(std::fs::read_to_string(file).expect("read"))).expect("written");
+        }
+    });
+    let token = &admin(&stand);
+    let leader = settled(&stand, token).await;
+    stand.until(leader, "version 10", |status| status["tenants"][0]["version"].as_u64() >= Some(10));
+    let node = stand.node(leader);
+    let (mut page, mut zhao) = (node.customer().await, hire(node, token, 9, "Zhao").await);
+    meet(&mut page, &mut zhao).await;
+    done(node, token, "POST", "seats/2/commands", json!({"act": "sign_in"})).await;
+    let task = done(node, token, "POST", "contacts", json!({"account": 1, "queue": "support"})).await;
+    done(node, token, "POST", "seats/2/commands", json!({"act": "assign", "conversation": task["conversation"]})).await;
+    let merges = async |at: usize| {
+        for turn in 0..5 {
+            done(stand.node(at), token, "PATCH", "contacts/2", json!({"merge_attributes": {format!("{at}-{turn}"): turn}})).await;
+        }
+    };
+    tokio::join!(merges(0), merges(1), merges(2));
+    stand.kill(leader);
+
+    let node = stand.node(stand.leader());
+    assert_eq!(crate::serve::tasks::events::first(node, token, "seat.restored")["seat"], "2");
+    // The new leader has looked for agents without a desk, and their leases are over.
+    until(node, token, "seats/9", "/presence", "signed_out").await;
+    let seat = done(node, token, "GET", "seats/2", Value::Null).await;
+    assert_eq!(
+        (&seat["linked"], seat["claims"][0]["attributes"].as_object().map(|all| all.len())),
+        (&json!(true), Some(15)),
+        "{seat}"
+    );
+}

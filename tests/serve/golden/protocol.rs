@@ -178,6 +178,9 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
         TaskAction::Cancel { contact, reason: ReasonName(57) },
     ];
     actions.extend(tasks.map(|action| A::Task(Task::new(action, 58).with_data(59, BODY))));
+    let [mut timed, mut conditional, _] = tasks.map(|action| Task::new(action, 58).with_data(59, BODY));
+    (timed.starts_at, timed.timeout, conditional.expected_n) = (Some(Timestamp(60)), Some(Millis(61)), Some(62));
+    actions.extend([timed, conditional].map(A::Task));
     actions.extend(Evidence::KNOWN.iter().map(|&by| A::Prove { identity, by, witness: Witness::Channel }));
     actions.extend(Undelivered::ALL.map(|why| A::Undelivered { n: 46, why }));
     actions.extend(About::ALL.map(|about| A::Explain { of: 47, about, body: BODY }));
@@ -191,6 +194,7 @@ fn agent_actions() -> Vec<SeatAct<'static>> {
     let (queue, seat) = (QueueName(25), SeatId(26));
     let mut actions = vec![
         A::SignIn,
+        A::SignInWithoutDesk,
         A::SignOut,
         A::Ready,
         A::Pause { reason },
@@ -243,7 +247,9 @@ fn log_entries() {
     };
     let (account, conversation, event, customer) = (AccountId(11), ConversationId(12), EventId(13), CustomerId(14));
     for act in customer_actions() {
-        add(format!("customer {act:?}"), Input::Inbound(Inbound { account, conversation, event, customer, known_n: 15, act }));
+        // The first tasks were recorded before they had these fields.
+        let name = format!("customer {act:?}").replace(", starts_at: None, timeout: None, expected_n: None", "");
+        add(name, Input::Inbound(Inbound { account, conversation, event, customer, known_n: 15, act }));
     }
     for act in agent_actions() {
         add(format!("agent {act:?}"), Input::Seat(SeatInput { seat: SeatId(16), command: CommandId(17), act }));
@@ -276,6 +282,8 @@ fn log_entries() {
         ("names", Input::Admin(Admin::Names { names: BODY })),
         ("clock", Input::Admin(Admin::Clock { offset_ms: -21 })),
         ("peak plan", Input::Admin(Admin::PeakPlan { name: ReasonName(21), lasts: Millis(22) })),
+        ("delete", Input::Admin(Admin::Delete)),
+        ("close account", Input::Admin(Admin::CloseAccount { account: AccountId(21) })),
         ("tick", Input::Tick),
         ("hash", Input::Hash),
         ("leader started", Input::LeaderStarted { term: Term(21), gap: Millis(22) }),

@@ -1,7 +1,9 @@
 //! Contacts as tasks, over the HTTP API of a real node whose rules are those of the guide.
 
-mod events;
+mod changes;
+pub(super) mod events;
 mod survival;
+mod times;
 
 use super::access::{call, done, until};
 use super::configured::Site;

@@ -1,9 +1,11 @@
 //! Tasks outlast a crash, the expiry of the log, and later releases.
 
 use super::events::first;
-use super::{Site, create, get, ids, offer, patch, pick, post, ready, retried, site, until};
+use super::{Site, command, create, get, ids, offer, patch, pick, post, ready, retried, site, until};
+use crate::serve::access::hire;
 use crate::serve::connections::{customers, fill_segments};
 use crate::serve::expired_log::expire;
+use crate::serve::talk::meet;
 use crate::serve::workplace::golden::tar;
 use crate::support::run::tidegate;
 use serde_json::{Value, json};
@@ -25,6 +27,27 @@ async fn a_retry_after_a_crash_and_a_change_of_rules_is_applied_once() {
     assert_eq!(retried(node, Site::ADMIN, "contacts", &task).await, created);
     assert_eq!(retried(node, Site::ADMIN, "contacts/1/cancel", &reason).await, cancelled);
     assert_eq!(ids(node, "contacts").await, json!([]));
+}
+
+#[tokio::test]
+async fn an_agent_over_http_keeps_tasks_over_a_crash_that_ends_a_desks_lease() {
+    let site = site();
+    let node = site.start();
+    let (mut page, mut zhao) = (node.customer().await, hire(&node, Site::ADMIN, 9, "Zhao").await);
+    meet(&mut page, &mut zhao).await;
+    ready(&node).await;
+    create(&node, "kept", json!({ "type": "repair" })).await;
+    let claim = offer(&node).await["offer"].take();
+    command(&node, json!({ "act": "accept", "offer": claim })).await;
+    node.kill();
+
+    site.edit("tidegate.toml", "data_dir = \"data\"", "data_dir = \"data\"\ndesk.lease_s = 1");
+    let node = &site.start();
+    assert_eq!(first(node, Site::ADMIN, "seat.restored")["seat"], "2");
+    assert_eq!(pick(&first(node, Site::ADMIN, "contact.requeued"), "contact seat why"), json!(["1", "9", "disconnected"]));
+    let seat = get(node, "seats/2").await;
+    assert_eq!((pick(&seat, "presence linked"), &seat["claims"][0]["claim"]), (json!(["ready", true]), &claim));
+    command(node, json!({ "act": "end", "claim": claim })).await;
 }
 
 #[tokio::test]
@@ -59,7 +82,7 @@ step = [
 ]
 [desk]"#;
 
-fn replay(site: &Site) -> Value {
+pub(super) fn replay(site: &Site) -> Value {
     serde_json::from_str(&tidegate([Path::new("replay"), &site.path("data"), Path::new("--json")]).ends(0, &[]).out).expect("JSON")
 }
 

@@ -80,20 +80,25 @@ impl Api {
         need: Permission,
         (tenant, seat): (&str, &str),
     ) -> Result<(AdminGrant, TenantId), Problem> {
-        let grant = match self.who(headers) {
-            Ok(grant) if grant.role.may(Permission::ActAsOwnSeat) => grant,
-            Err(_) if self.inner.workplace.get().is_some() && checks::bearer(headers).is_some() => {
-                let agent = self.desk_agent(headers).await?;
-                let holder = AdminGrant::of_node(format!("seat:{}", agent.seat.0), Role::Agent);
-                AdminGrant { tenant: Some(agent.tenant), seat: Some(agent.seat), ..holder }
-            }
-            _ => return self.allow_at(headers, need, tenant),
-        };
+        let Some(grant) = self.agent_grant(headers).await? else { return self.allow_at(headers, need, tenant) };
         match grant.tenant.zip(grant.seat) {
             Some((own, at)) if checks::decimal(tenant) == Some(own.0.into()) && checks::decimal(seat) == Some(at.0) => {
                 Ok((grant, own))
             }
             _ => Err(checks::forbidden("an agent's token works only on its own seat")),
+        }
+    }
+
+    /// The grant of an agent's API or desk token; none for any other request.
+    pub(super) async fn agent_grant(&self, headers: &HeaderMap) -> Result<Option<AdminGrant>, Problem> {
+        match self.who(headers) {
+            Ok(grant) if grant.role.may(Permission::ActAsOwnSeat) => Ok(Some(grant)),
+            Err(_) if self.inner.workplace.get().is_some() && checks::bearer(headers).is_some() => {
+                let agent = self.desk_agent(headers).await?;
+                let holder = AdminGrant::of_node(format!("seat:{}", agent.seat.0), Role::Agent);
+                Ok(Some(AdminGrant { tenant: Some(agent.tenant), seat: Some(agent.seat), ..holder }))
+            }
+            _ => Ok(None),
         }
     }
 

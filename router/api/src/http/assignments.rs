@@ -25,7 +25,7 @@ pub(super) const PARAMETERS: [&str; 3] = ["list", "after", "max"];
 #[derive(Serialize, ToSchema)]
 pub(super) struct Assignment {
     /// `automated` (with a bot), `waiting` (for any agent), `reserved` (for its assignee), `active`, `pending` (waiting for the
-    /// customer) or `snoozed`.
+    /// customer), `snoozed` or `scheduled`.
     status: &'static str,
     /// The agent who keeps it in an asynchronous queue, as a decimal string.
     assignee: Option<String>,
@@ -35,7 +35,7 @@ pub(super) struct Assignment {
     answer_owed: bool,
     /// Since when the answer is owed; known only once the contact has had an assignee.
     unanswered_since_ms: Option<u64>,
-    /// When its snooze or its reservation ends.
+    /// When its snooze or its reservation ends, or when it starts.
     until_ms: Option<u64>,
     /// Whether the agent who serves it now can snooze it.
     can_snooze: bool,

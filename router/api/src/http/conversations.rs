@@ -22,6 +22,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use std::collections::{BTreeMap, HashMap};
+use tidegate_core::tenant::ContactStatus;
 use tidegate_core::{ContactView, ConversationView, OwnerRole, Tenant};
 use tidegate_http::Problem;
 use tidegate_model::ids::{ContactId, ConversationId, SeatId, TenantId};
@@ -67,6 +68,8 @@ pub(super) enum ContactState {
     Callback,
     /// The provider accepts no more replies until the customer writes again.
     Unanswerable,
+    /// Its start time has not come.
+    Scheduled,
 }
 
 /// An open contact. Times are log time in milliseconds since the Unix epoch.
@@ -95,8 +98,14 @@ pub(super) struct Contact {
     /// Whether the contact has waited longer than its queue's `overdue_after`.
     overdue: bool,
     began_at_ms: u64,
-    /// When the customer began to wait; null with a bot.
+    /// When the customer began to wait; null with a bot, and before a start time.
     waiting_since_ms: Option<u64>,
+    /// When it enters its queue. Present only while it is `scheduled`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    starts_at_ms: Option<u64>,
+    /// When its own timeout ends it, unless an agent accepts it first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    times_out_at_ms: Option<u64>,
     offered_at_ms: Option<u64>,
     assigned_at_ms: Option<u64>,
     /// The seat that has the offer or the contact, as a decimal string.
@@ -189,25 +198,33 @@ pub(super) fn etag(view: &ConversationView, contact: &ContactView, names: &Names
     Etag::of(&(contact.contact.0, contact.queue.0, contact.class.0, names.skills(view.conversation), view.n))
 }
 
+/// Only a task whose start time has not come is among the waiting without having asked for an agent.
+fn is_scheduled(contact: &ContactView) -> bool {
+    contact.role == OwnerRole::Waiting && contact.requested_at.is_none()
+}
+
 fn contact_row(
     view: &ConversationView,
     contact: &ContactView,
     names: &Names,
     data: Shown,
-    assignment: Option<Assignment>,
+    status: Option<&ContactStatus>,
 ) -> Contact {
     let (reference, attributes, attributes_missing) = data;
     Contact {
         reference,
         attributes,
         attributes_missing,
-        assignment,
+        assignment: status.map(Assignment::from),
+        starts_at_ms: status.filter(|_| is_scheduled(contact)).and_then(ContactStatus::until).map(|at| at.0),
+        times_out_at_ms: status.and_then(ContactStatus::times_out_at).map(|at| at.0),
         etag: etag(view, contact, names).text(),
         customer: customer_text(view),
         contact: contact.contact.0.to_string(),
         conversation: id_text(view.conversation),
         account: view.account.0,
         state: match contact.role {
+            _ if is_scheduled(contact) => ContactState::Scheduled,
             OwnerRole::Bot => ContactState::Bot,
             OwnerRole::Waiting => ContactState::Waiting,
             OwnerRole::Offered => ContactState::Offered,
@@ -265,14 +282,13 @@ async fn rows(
         known.map(|status| (status.contact(), status)).collect::<HashMap<_, _>>()
     });
     let statuses = statuses.await.map_err(|error| Problem::of_port(&error))?;
-    let assignment = |contact: &ContactView| statuses.get(&contact.contact).map(Assignment::from);
     let row = |(view, data): (ConversationView, Shown)| Conversation {
         conversation: id_text(view.conversation),
         account: view.account.0,
         customer: customer_text(&view),
         n: view.n,
         last_event_at_ms: view.last_event_at.0,
-        contact: view.contact.as_ref().map(|contact| contact_row(&view, contact, &names, data, assignment(contact))),
+        contact: view.contact.as_ref().map(|contact| contact_row(&view, contact, &names, data, statuses.get(&contact.contact))),
     };
     Ok(kept.into_iter().map(row).collect())
 }
@@ -283,17 +299,19 @@ enum Filter {
     All,
     Open,
     Idle,
+    Scheduled,
     Role(OwnerRole),
 }
 
 /// Words of the parameter `state` of contacts.
-pub(super) const OPEN_STATES: [&str; 8] = ["open", "bot", "waiting", "offered", "in_service", "manual", "callback", "unanswerable"];
+pub(super) const OPEN_STATES: [&str; 9] =
+    ["open", "bot", "waiting", "offered", "in_service", "manual", "callback", "unanswerable", "scheduled"];
 /// Words of the parameter `state` of conversations.
-pub(super) const STATES: [&str; 9] =
-    ["open", "idle", "bot", "waiting", "offered", "in_service", "manual", "callback", "unanswerable"];
+pub(super) const STATES: [&str; 10] =
+    ["open", "idle", "bot", "waiting", "offered", "in_service", "manual", "callback", "unanswerable", "scheduled"];
 
 /// Words of the parameter `status`.
-pub(super) const STATUSES: [&str; 6] = ["automated", "waiting", "reserved", "active", "pending", "snoozed"];
+pub(super) const STATUSES: [&str; 7] = ["automated", "waiting", "reserved", "active", "pending", "snoozed", "scheduled"];
 
 fn has_status(machine: &Tenant, view: &ConversationView, status: Option<&str>) -> bool {
     status.is_none_or(|status| machine.contact_status(view.conversation).is_some_and(|of| of.state().slug() == status))
@@ -305,6 +323,7 @@ impl Filter {
             None => default,
             Some("open") => Self::Open,
             Some("idle") if !only_open => Self::Idle,
+            Some("scheduled") => Self::Scheduled,
             Some("bot") => Self::Role(OwnerRole::Bot),
             Some("waiting") => Self::Role(OwnerRole::Waiting),
             Some("offered") => Self::Role(OwnerRole::Offered),
@@ -319,7 +338,8 @@ impl Filter {
     fn lets(self, view: &ConversationView) -> bool {
         match (self, &view.contact) {
             (Self::All, _) | (Self::Open, Some(_)) | (Self::Idle, None) => true,
-            (Self::Role(role), Some(contact)) => contact.role == role,
+            (Self::Role(role), Some(contact)) => contact.role == role && !is_scheduled(contact),
+            (Self::Scheduled, Some(contact)) => is_scheduled(contact),
             _ => false,
         }
     }

@@ -2,8 +2,8 @@
 //!
 //! A command is the same input that the desk's protocol sends; its id is derived from the Idempotency-Key, and the tenant machine
 //! keeps the outcomes of a seat's last sixteen commands, over restarts too. What a seat is offered is read here or heard from
-//! the event stream. A seat driven over HTTP has no connection that could be cut, so no lease runs while the node does; after a
-//! restart it has one lease to sign in again. It refuses to know who is offered what.
+//! the event stream. A seat driven over HTTP has no connection that could be cut, so it has no lease, and stays signed in
+//! over restarts. Before version 10 of the routing logic, it has one lease after a restart in which to sign in again.
 
 use super::Api;
 use super::agents::{Filter, PARAMETERS};
@@ -16,12 +16,14 @@ use super::json::Fields;
 use super::names::Names;
 use super::request::{Asked, Sent};
 use super::shape;
+use super::tasks::{TIME_BYTES_MAX, read_time};
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
 use tidegate_http::Problem;
+use tidegate_model::Timestamp;
 use tidegate_model::ids::{ClaimId, ContactId, OfferId, SeatId, TenantId};
 use tidegate_model::input::{Closing, SeatAct, SeatInput, TransferTo};
 use tidegate_model::internal::since;
@@ -29,7 +31,6 @@ use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX};
 use tidegate_model::name::{QueueName, ReasonName};
 use tidegate_model::output::{HandOver, Outcome, Parked, Presence, Refusal, Role};
 use tidegate_model::port::{Ingress as _, SeatPort as _};
-use tidegate_model::{Millis, Timestamp};
 use utoipa::ToSchema;
 use utoipa::openapi::{RefOr, Schema};
 
@@ -256,8 +257,6 @@ pub(super) async fn one(Path((tenant, seat)): Path<(String, String)>, asked: Ask
 const TIME_MAX_MS: i64 = 100_000_000_000_000;
 /// A snooze lasts from a second to a year.
 const SNOOZE_MS: std::ops::RangeInclusive<i64> = 1_000..=365 * 86_400_000;
-/// Longest RFC 3339 time.
-const TIME_BYTES_MAX: usize = 64;
 /// Why an agent may close a contact without a reply.
 const CLOSE_REASONS: [&str; 2] = ["spam", "no_reply_needed"];
 
@@ -341,19 +340,6 @@ const WORDS: [(&str, Word); 25] = [
     ("away", Word::Away),
 ];
 
-/// The log time at which a snooze ends, if it names one.
-fn snooze_end(fields: &Fields, (now, offset_ms): (Timestamp, i64)) -> Result<Option<Timestamp>, Problem> {
-    match (fields.has("for_ms"), fields.optional_text("until", 1..=TIME_BYTES_MAX)?) {
-        (false, None) => Ok(None),
-        (true, Some(_)) => Err(Problem::field("/until", "give either for_ms or until, not both")),
-        (true, None) => Ok(Some(now + Millis(fields.integer("for_ms", SNOOZE_MS, None)?.unsigned_abs()))),
-        (false, Some(text)) => match text.parse::<jiff::Timestamp>() {
-            Ok(real) => Ok(Some(Timestamp(real.as_millisecond().max(0).unsigned_abs()).shifted(offset_ms.saturating_neg()))),
-            Err(_) => Err(Problem::field("/until", "expected an RFC 3339 time, such as 2030-01-31T09:00:00+08:00")),
-        },
-    }
-}
-
 /// `clock` is the log time, and the real time's offset from it.
 fn read(fields: &Fields, clock: (Timestamp, i64)) -> Result<Act, Problem> {
     let reason = |field| fields.text(field, 1..=NAME_BYTES_MAX).map(|text| ReasonName::of(&text));
@@ -414,7 +400,7 @@ fn read(fields: &Fields, clock: (Timestamp, i64)) -> Result<Act, Problem> {
             SeatAct::HandOver { claim: claim()?, queue, why }
         }
         Word::TimeOut => SeatAct::TimeOut { claim: claim()? },
-        Word::Snooze => SeatAct::Snooze { claim: claim()?, until: snooze_end(fields, clock)? },
+        Word::Snooze => SeatAct::Snooze { claim: claim()?, until: read_time(fields, ("for_ms", SNOOZE_MS), "until", clock)? },
         Word::Take => SeatAct::Take { conversation: conversation()?, contact: ContactId(fields.id("contact")?) },
         Word::Close => {
             let reason = fields.word("reason", &CLOSE_REASONS.map(|text| (text, ReasonName::of(text))), None)?;
@@ -509,6 +495,12 @@ async fn check_assignment(api: &Api, tenant: TenantId, input: SeatInput<'_>, is_
     Ok(())
 }
 
+/// The sign-in that every node of the cluster can read.
+async fn sign_in(api: &Api, tenant: TenantId) -> Result<SeatAct<'static>, Problem> {
+    let version = api.node(tenant).logic_version(tenant).await.map_err(|error| Problem::of_port(&error))?;
+    Ok(if version < since::DESKLESS_AGENTS { SeatAct::SignIn } else { SeatAct::SignInWithoutDesk })
+}
+
 /// POST a command of a seat.
 pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
     let (grant, tenant) = sent.api.allow_at_seat(&sent.headers, sent.need, (&tenant, &seat)).await?;
@@ -523,6 +515,7 @@ pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: 
             Act::Plain(SeatAct::Assign { .. } | SeatAct::Join { .. }) if !is_supervisor => {
                 return Err(checks::forbidden("assign and join need the permission act_at_any_seat"));
             }
+            Act::Plain(SeatAct::SignIn) => sign_in(&ready.api, tenant).await?,
             Act::Plain(act) => *act,
             Act::Explained(act, text) => super::names::keep_reason(&ready.api, tenant, text).await.map(|()| *act)?,
             Act::Send { claim, text } => SeatAct::Send { claim: *claim, body: text.as_bytes() },

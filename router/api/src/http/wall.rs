@@ -130,11 +130,11 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
                 (names, machine.queues()),
                 machine.ledger(),
                 machine.exit_totals(),
-                u64::from(machine.pending()),
+                (u64::from(machine.pending()), u64::from(machine.scheduled())),
                 named,
             )
         });
-        let Ok((seats, (names, mut views), ledger, exits, own_pending, named)) = question.await else { continue };
+        let Ok((seats, (names, mut views), ledger, exits, (own_pending, scheduled), named)) = question.await else { continue };
         add_set_aside(node.live(), *tenant, &ledger, &mut views);
         // Not the tenant's own time, which stands still between inputs.
         let now = node.cell().log_time();
@@ -158,7 +158,7 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
         since = [since, counted.flatten()].into_iter().flatten().min();
         queues.append(&mut rows);
         offered += ledger.offered;
-        waiting += ledger.waiting + ledger.in_offer;
+        waiting += ledger.waiting - scheduled + ledger.in_offer;
         in_service += ledger.in_service - own_pending;
         pending += own_pending;
         // As a queue's: who had an agent, and who left waiting for one.

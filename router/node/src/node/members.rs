@@ -107,7 +107,8 @@ impl NodeHandle {
         for tenant in self.cell().status().tenants {
             let seats = |machine: &Tenant| {
                 let seats = machine.seats().into_iter().filter(|seat| seat.presence != Presence::SignedOut);
-                seats.map(|seat| (seat.seat, seat.linked)).collect::<Vec<_>>()
+                // An agent without a desk belongs to no node, and needs no lease.
+                seats.filter(|seat| !machine.is_deskless(seat.seat)).map(|seat| (seat.seat, seat.linked)).collect::<Vec<_>>()
             };
             let seats = self.query(tenant, seats).await.unwrap_or_default();
             found.extend(seats.into_iter().map(|(seat, linked)| ((tenant, seat), linked)));

@@ -95,7 +95,7 @@ impl NodeHandle {
         contact: ContactId,
         reference: Option<&str>,
     ) -> TaskData {
-        let data = match self.locate_task(tenant, conversation, Which::Contact(contact), Timestamp::NEVER).await {
+        let data = match self.locate_task(tenant, conversation, Which::Contact(contact), (0, Timestamp::NEVER)).await {
             Ok(Some((_, Some((n, hash))))) if reference.is_none_or(|wanted| TaskData::hash(wanted) == hash) => {
                 self.read_task(tenant, conversation, n).await
             }
@@ -105,6 +105,15 @@ impl NodeHandle {
         match &data {
             TaskData::Present(found, _) if reference.is_some() && found.as_deref() != reference => TaskData::None,
             _ => data,
+        }
+    }
+
+    /// A contact's data, no older than transcript item `n`: what a change may be based on.
+    pub async fn task_data_from(&self, tenant: TenantId, conversation: ConversationId, contact: ContactId, n: u32) -> TaskData {
+        match self.locate_task(tenant, conversation, Which::Contact(contact), (n, Timestamp::NEVER)).await {
+            Ok(Some((_, Some((n, _))))) => self.read_task(tenant, conversation, n).await,
+            Ok(_) => TaskData::None,
+            Err(_) => TaskData::Unavailable,
         }
     }
 
@@ -118,7 +127,7 @@ impl NodeHandle {
         conversation: ConversationId,
         contact: ContactId,
     ) -> Result<Option<u32>, PortError> {
-        let found = self.locate_task(tenant, conversation, Which::Contact(contact), Timestamp::NEVER).await?;
+        let found = self.locate_task(tenant, conversation, Which::Contact(contact), (0, Timestamp::NEVER)).await?;
         Ok(found.and_then(|(_, data)| data).map(|(_, hash)| hash).filter(|hash| *hash != 0))
     }
 
@@ -146,7 +155,7 @@ impl NodeHandle {
             _ => data["contact"].as_str().and_then(|id| id.parse().ok()).map(|id| Which::Contact(ContactId(id))),
         };
         let (Some(which), Some(conversation)) = (which, event.fact.conversation()) else { return rendered };
-        let task = match self.locate_task(tenant, conversation, which, event.at).await {
+        let task = match self.locate_task(tenant, conversation, which, (0, event.at)).await {
             Ok(Some((contact, Some((n, _))))) => {
                 data["contact"] = contact.0.to_string().into();
                 self.read_task(tenant, conversation, n).await
@@ -176,12 +185,13 @@ impl NodeHandle {
         own.chain(&desk.wrap_up).chain(&desk.decline).map(|code| &code.code).find(|code| ReasonName::of(code) == reason).cloned()
     }
 
+    /// Items up to `least_n` must have been seen, and those after `until` are left out.
     async fn locate_task(
         &self,
         tenant: TenantId,
         conversation: ConversationId,
         which: Which,
-        until: Timestamp,
+        (least_n, until): (u32, Timestamp),
     ) -> Result<Option<Located>, PortError> {
         let node = self.at(tenant);
         let index = node.cell().transcripts();
@@ -189,6 +199,10 @@ impl NodeHandle {
             let items = index.outline(tenant, conversation);
             // A contact's first items arrive one by one, and its data may be the next.
             let found = locate(&items, which, until);
+            if found.is_some() && items.last().is_some_and(|(n, ..)| *n < least_n) {
+                tokio::time::sleep(PAUSE).await;
+                continue;
+            }
             if found.is_some() && !matches!(items.last(), Some((.., Item::Began { .. }))) {
                 return Ok(found);
             }
@@ -207,6 +221,7 @@ impl NodeHandle {
             let after = items.last().map_or(0, |(n, ..)| *n);
             match self.patient_transcript(tenant, conversation, after, tidegate_cell::transcript::READ_MAX).await {
                 Ok(page) if !page.is_empty() => items.extend(page.iter().map(|item| (item.n, item.at, item.item))),
+                Ok(_) if (1..least_n).contains(&after) => return Err(PortError::Busy { retry_after: Millis(1_000) }),
                 Ok(_) | Err(PortError::Unknown) => return Ok(locate(&items, which, until)),
                 Err(error) => return Err(error),
             }

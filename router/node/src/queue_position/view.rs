@@ -22,6 +22,8 @@ use tidegate_model::time::{Millis, Timestamp};
 pub(crate) enum Event {
     /// What a contact asked for, heard before its items.
     Asked { conversation: ConversationId, account: AccountId, request: Option<(ClassName, Skills)> },
+    /// A change of what it asks for. During wrap-up, it comes after the contact's end.
+    Updated { conversation: ConversationId, class: ClassName, skills: Skills },
     /// An item that moves its contact.
     Item { conversation: ConversationId, n: u32, at: Timestamp, item: Item },
     /// An offer is out.
@@ -67,8 +69,8 @@ impl Event {
             Output::Seat { notice: SeatNotice::Rescinded { offer, .. }, .. } => Self::Rescinded { offer },
             Output::Conversation { conversation, life: tidegate_model::output::Life::Closed, .. } => Self::Closed { conversation },
             Output::PolicyActive { .. } | Output::Poisoned { .. } | Output::Moved(Moved::Came) => Self::Anew,
-            Output::Progress { conversation, progress: Progress::Updated { account, class, skills, .. }, .. } => {
-                Self::Asked { conversation, account, request: Some((class, skills)) }
+            Output::Progress { conversation, progress: Progress::Updated { class, skills, .. }, .. } => {
+                Self::Updated { conversation, class, skills }
             }
             Output::Progress { conversation, progress: Progress::FollowUp { account, class, .. }, .. } => {
                 Self::Asked { conversation, account, request: Some((class, Skills::default())) }
@@ -246,6 +248,11 @@ impl View {
                 let Some(contact) = self.contact(conversation, room) else { return };
                 contact.account = account;
                 if let Some((class, skills)) = request {
+                    (contact.class, contact.skills) = (class, if_any(skills));
+                }
+            }
+            Event::Updated { conversation, class, skills } => {
+                if let Some(contact) = self.contacts.get_mut(&conversation).filter(|contact| !contact.contact.is_none()) {
                     (contact.class, contact.skills) = (class, if_any(skills));
                 }
             }

@@ -89,6 +89,8 @@ impl Deriver {
                     Progress::Opened { direction, reopens, .. } if direction != Direction::Inbound || !reopens.is_none() => {
                         Fact::ContactOpened { conversation, contact, direction, reopens }
                     }
+                    Progress::Scheduled { queue, starts_at } => Fact::ContactScheduled { conversation, contact, queue, starts_at },
+                    Progress::Requeued { seat, claim, why } => Fact::ContactRequeued { conversation, contact, seat, claim, why },
                     Progress::OfferTaken { offer, .. } => {
                         self.taken = Some(offer);
                         return None;
@@ -109,6 +111,7 @@ impl Deriver {
             }
             Output::Seat { seat, notice } => match notice {
                 SeatNotice::Presence { presence } => Fact::PresenceChanged { seat, presence },
+                SeatNotice::Restored { gap } => Fact::SeatRestored { seat, gap },
                 SeatNotice::Offered { offer, contact, conversation, queue, waiting_since, deadline, .. } => {
                     self.open.insert((tenant, offer.0), (contact, conversation));
                     Fact::ContactOffered { conversation, contact, seat, offer, queue, waiting_since, deadline }

@@ -7,10 +7,11 @@
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
-use tidegate_model::output::{About, Gravity, HandOver, Presence, Rescind, Wake};
+use tidegate_model::output::{About, Gravity, HandOver, Presence, RequeueReason, Rescind, Wake};
 use tidegate_model::record::{ContactRecord, DecisionRecord, Direction};
 use tidegate_model::{
-    AccountId, ClaimId, ClassName, ContactId, ConversationId, OfferId, QueueName, ReasonName, SeatId, Seq, TenantId, Timestamp,
+    AccountId, ClaimId, ClassName, ContactId, ConversationId, Millis, OfferId, QueueName, ReasonName, SeatId, Seq, TenantId,
+    Timestamp,
 };
 
 /// The number of an event. Ordered as the log is.
@@ -374,6 +375,40 @@ pub enum Fact {
         /// From when its wait counts.
         since: Timestamp,
     },
+    /// A task enters its queue later.
+    #[non_exhaustive]
+    ContactScheduled {
+        /// In which conversation.
+        conversation: ConversationId,
+        /// Which contact.
+        contact: ContactId,
+        /// Which queue.
+        queue: QueueName,
+        /// When.
+        starts_at: Timestamp,
+    },
+    /// It was taken from its agent, and returns to its queue.
+    #[non_exhaustive]
+    ContactRequeued {
+        /// In which conversation.
+        conversation: ConversationId,
+        /// Which contact.
+        contact: ContactId,
+        /// Who has lost it.
+        seat: SeatId,
+        /// Their claim.
+        claim: ClaimId,
+        /// Why.
+        why: RequeueReason,
+    },
+    /// The router has restarted or changed its leader, and an agent without a desk is still signed in.
+    #[non_exhaustive]
+    SeatRestored {
+        /// Which seat.
+        seat: SeatId,
+        /// For how long nothing was decided.
+        gap: Millis,
+    },
 }
 
 /// Every type of event, by name, in the order of [`Fact`].
@@ -406,6 +441,9 @@ pub const EVENT_TYPES: &[&str] = &[
     "contact.opened",
     "contact.pending",
     "contact.woken",
+    "contact.scheduled",
+    "contact.requeued",
+    "seat.restored",
 ];
 
 impl Fact {
@@ -445,6 +483,9 @@ impl Fact {
             Self::ContactOpened { .. } => 25,
             Self::ContactPending { .. } => 26,
             Self::ContactWoken { .. } => 27,
+            Self::ContactScheduled { .. } => 28,
+            Self::ContactRequeued { .. } => 29,
+            Self::SeatRestored { .. } => 30,
         }
     }
 
@@ -470,6 +511,8 @@ impl Fact {
             | Self::ContactOpened { conversation, .. }
             | Self::ContactPending { conversation, .. }
             | Self::ContactWoken { conversation, .. }
+            | Self::ContactScheduled { conversation, .. }
+            | Self::ContactRequeued { conversation, .. }
             | Self::OfferTaken { conversation, .. }
             | Self::OfferDeclined { conversation, .. }
             | Self::Disposition { conversation, .. }
@@ -477,6 +520,7 @@ impl Fact {
             | Self::ClaimReleased { conversation, .. } => conversation,
             Self::ContactEnded(record) => record.conversation,
             Self::PresenceChanged { .. }
+            | Self::SeatRestored { .. }
             | Self::PolicyActivated { .. }
             | Self::ContactPoisoned { .. }
             | Self::Decision(_)

@@ -11,6 +11,7 @@ pub const PATTERNS_MAX: usize = 32;
 /// See the module head.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Filter(u32);
+const _: () = assert!(EVENT_TYPES.len() <= u32::BITS as usize, "a filter has one bit for each type");
 
 /// Why a pattern is none.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

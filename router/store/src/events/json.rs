@@ -159,6 +159,13 @@ fn data(event: &Event, names: &Names, body: &Body) -> Value {
         }
         Fact::ContactPending { n, seat, until, .. } => json!({ "n": n, "seat": id(seat.0), "snoozed_until_ms": ms(until) }),
         Fact::ContactWoken { n, why, since, .. } => json!({ "n": n, "why": why.slug(), "waiting_since_ms": since.0 }),
+        Fact::ContactScheduled { contact, queue, starts_at, .. } => {
+            json!({ "contact": id(contact.0), "queue": names.of(queue.0), "starts_at_ms": starts_at.0 })
+        }
+        Fact::ContactRequeued { contact, seat, claim, why, .. } => {
+            json!({ "contact": id(contact.0), "seat": id(seat.0), "claim": id(claim.0), "why": why.slug() })
+        }
+        Fact::SeatRestored { seat, gap } => json!({ "seat": id(seat.0), "outage_ms": gap.0 }),
         Fact::Ping => json!({}),
     };
     if let (Some(conversation), Some(data)) = (event.fact.conversation(), data.as_object_mut()) {
@@ -189,7 +196,7 @@ fn ended(record: &ContactRecord, names: &Names) -> Value {
         "seat": some(record.seat.0), "offers": record.offers, "segments": record.segments,
         "began_ms": record.began_at.0, "requested_ms": ms(record.requested_at), "offered_ms": ms(record.offered_at),
         "assigned_ms": ms(record.assigned_at), "ended_ms": record.ended_at.0,
-        // From the customer's first event, never from the queue: transfers do not start it again.
+        // From the customer's first event or a task's start time, never from the queue: transfers do not start it again.
         "wait_ms": record.assigned_at.unwrap_or(record.ended_at).0.saturating_sub(record.began_at.0),
     })
 }

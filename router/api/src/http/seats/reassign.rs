@@ -1,7 +1,7 @@
 //! A supervisor's transfer of an AI agent's contact.
 //!
-//! An AI agent is never offered a contact again that it has transferred. In a queue that no person serves, a transfer that its
-//! target does not accept would wait for ever. So the target gets it at once, or the transfer is refused.
+//! In a queue that no person serves, a transfer that its target does not accept would only return to an AI agent. So the target
+//! gets it at once, or the transfer is refused.
 
 use crate::http::Api;
 use tidegate_core::{OwnerRole, Tenant};

@@ -2,11 +2,13 @@
 
 mod operations;
 mod rules;
+mod times;
+mod update;
 
 pub(super) use operations::{creation_fields, operations, with_filters};
 pub(super) use rules::Routing;
+pub(super) use times::{TIME_BYTES_MAX, read_time};
 
-use super::conditions::Condition;
 use super::conversations::{self, ACT_BYTES_MAX, Begun, CUSTOMER_BYTES_MAX, id_text};
 use super::idempotency::{self, Answer, Key};
 use super::json::Fields;
@@ -18,15 +20,16 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
-use tidegate_core::{ConversationView, OwnerRole};
+use tidegate_core::ConversationView;
 use tidegate_http::Problem;
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX, REQUEST_TAGS_MAX};
-use tidegate_model::output::{Outcome, Refusal};
-use tidegate_model::port::{Ingress as _, PortError};
-use tidegate_model::task::{PREFERRED_AGENTS_MAX, PREFERRED_SCORE_MAX, PreferredAgents, TASKS_SINCE, Task, TaskAction};
+use tidegate_model::output::{LimitKind, Outcome, Refusal};
+use tidegate_model::port::{Ingress as _, PortError, SeatPort as _};
+use tidegate_model::task::{PREFERRED_AGENTS_MAX, PREFERRED_SCORE_MAX, PreferredAgents, Task, TaskAction};
 use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, Millis, ReasonName, SeatId, TagName, TenantId};
 use tidegate_node::node::TaskData;
+use times::Times;
 use utoipa::ToSchema;
 
 /// Longest reference, in bytes.
@@ -95,16 +98,21 @@ pub(super) fn busy() -> Problem {
     Problem::of_port(&PortError::Busy { retry_after: Millis(1_000) })
 }
 
-fn attributes(fields: &Fields) -> Result<Option<Map<String, Value>>, Problem> {
-    let Ok(value) = fields.any("attributes") else { return Ok(None) };
-    match (value.to_string().len(), value) {
-        (..=ATTRIBUTES_BYTES_MAX, Value::Object(attributes)) => Ok(Some(attributes)),
-        (bytes, Value::Object(_)) => {
-            Err(Problem::of("too-large", format!("{bytes} bytes of attributes; the limit is {ATTRIBUTES_BYTES_MAX}"))
-                .at("/attributes"))
+fn attributes(fields: &Fields, name: &'static str) -> Result<Option<Map<String, Value>>, Problem> {
+    match fields.any(name) {
+        Err(_) => Ok(None),
+        Ok(Value::Object(attributes)) => Ok(Some(attributes)),
+        Ok(Value::String(_)) => Err(Problem::field(format!("/{name}"), "expected an object; do not encode it as a string")),
+        Ok(_) => Err(Problem::field(format!("/{name}"), "expected an object")),
+    }
+}
+
+fn check_size(attributes: Map<String, Value>, pointer: &'static str) -> Result<Map<String, Value>, Problem> {
+    match serde_json::to_vec(&attributes).unwrap_or_default().len() {
+        ..=ATTRIBUTES_BYTES_MAX => Ok(attributes),
+        bytes => {
+            Err(Problem::of("too-large", format!("{bytes} bytes of attributes; the limit is {ATTRIBUTES_BYTES_MAX}")).at(pointer))
         }
-        (_, Value::String(_)) => Err(Problem::field("/attributes", "expected an object; do not encode it as a string")),
-        _ => Err(Problem::field("/attributes", "expected an object")),
     }
 }
 
@@ -136,59 +144,29 @@ pub(super) async fn start(ready: &Ready, tenant: TenantId, key: Key, is_task: bo
     };
     let with = fields.word("with", &[("queue", FirstOwner::Queue), ("bot", FirstOwner::Bot)], Some(FirstOwner::Queue))?;
     let (request, preferred) = (Request::read(&fields)?, preferred_agents(&fields)?);
-    let data = match (fields.optional_text("reference", 1..=REFERENCE_BYTES_MAX)?, attributes(&fields)?) {
+    let times = if Times::are_in(&fields) {
+        let clock = api.node(tenant).clock(tenant).await.map_err(|error| Problem::of_port(&error))?;
+        Times::read(&fields, with, clock)?
+    } else {
+        Times::default()
+    };
+    let data = match (fields.optional_text("reference", 1..=REFERENCE_BYTES_MAX)?, attributes(&fields, "attributes")?) {
         (None, None) if !is_task => TaskData::None,
-        (reference, attributes) => TaskData::Present(reference, attributes.unwrap_or_default()),
+        (reference, attributes) => TaskData::Present(reference, check_size(attributes.unwrap_or_default(), "/attributes")?),
     };
     fields.end()?;
     let (request, warnings) = request.resolve(api, tenant, &data).await?;
     let target = (account, conversation, customer.map_or(CustomerId::NONE, |id| idempotency::customer_of(tenant, &id)));
-    let n = if data == TaskData::None && preferred.is_empty() {
+    let n = if data == TaskData::None && preferred.is_empty() && times == Times::default() {
         submit(api, tenant, key, target, InboundAct::Begin { with, request }).await?
     } else {
         let preferred = PreferredAgents::read(&preferred).unwrap_or_default();
-        submit_task(ready, tenant, key, target, TaskAction::Create { with, request, preferred }, &data).await?
+        let action = TaskAction::Create { with, request, preferred };
+        let outcome = log_task(ready, tenant, key, target, (action, &data), (times, None)).await?;
+        taken(api, tenant, conversation, outcome, true).await?
     };
     let contact = conversations::begun(api, tenant, conversation, n).await?.map(|id| id.0.to_string());
     Ok(Answer::of(StatusCode::CREATED, &Begun { conversation: id_text(conversation), contact, n, warnings }))
-}
-
-/// PATCH an open contact.
-async fn update(Path((tenant, contact)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
-    let (tenant, ready) = sent.json_at(&tenant, ACT_BYTES_MAX).await?;
-    let (api, contact) = (&ready.api, ContactId(checks::id("contact", &contact)?));
-    let given = idempotency::key(&ready.headers, &ready.grant.name, &format!("{}/contacts/{}", tenant.0, contact.0))?;
-    let key = given.map_or_else(Key::random, Ok)?;
-    let act = async {
-        let fields = Fields::read(&ready.body)?;
-        let (mut routing, attributes) = (Routing::read(&fields)?, attributes(&fields)?);
-        fields.end()?;
-        let condition = Condition::read(&ready.headers)?;
-        let _editing = if condition.is_given() { Some(api.people().editing(tenant).await) } else { None };
-        let view = open_contact(api, tenant, contact).await?.ok_or_else(conversations::unknown_contact)?;
-        if condition.is_given() {
-            let names = names::Names::read_with_skills(api, tenant, vec![view.conversation]).await?;
-            condition.check(view.contact.map(|open| conversations::etag(&view, &open, &names)))?;
-        }
-        let (mut data, mut warning) = (TaskData::None, None);
-        if let Some(new) = attributes {
-            let (reference, old, _) = match api.node(tenant).task_data(tenant, view.conversation, contact, None).await {
-                TaskData::Unavailable => return Err(busy()),
-                old => shown(old, true),
-            };
-            if view.contact.is_some_and(|open| !matches!(open.role, OwnerRole::Bot | OwnerRole::InService | OwnerRole::Manual)) {
-                let none = Map::new();
-                warning = routing.apply_rules(api, tenant, Some(old.as_ref().unwrap_or(&none)), &new).await?;
-            }
-            data = TaskData::Present(reference, new);
-        }
-        let (skills, mut warnings) = routing.keep_skills(api, tenant).await?;
-        warnings.extend(warning);
-        let action = TaskAction::Update { contact, queue: routing.queue, class: routing.class, skills };
-        submit_task(&ready, tenant, key, (view.account, view.conversation, view.customer), action, &data).await?;
-        Ok(changed(contact, view.conversation, warnings))
-    };
-    ready.once_by(key, act).await
 }
 
 /// POST the cancellation of a contact.
@@ -206,7 +184,9 @@ async fn cancel(Path((tenant, contact)): Path<(String, String)>, sent: Sent) -> 
         };
         names::keep_reason(api, tenant, &reason).await?;
         let action = TaskAction::Cancel { contact, reason: ReasonName::of(&reason) };
-        submit_task(&ready, tenant, key, (account, conversation, CustomerId::NONE), action, &TaskData::None).await?;
+        let target = (account, conversation, CustomerId::NONE);
+        let outcome = log_task(&ready, tenant, key, target, (action, &TaskData::None), (Times::default(), None)).await?;
+        taken(api, tenant, conversation, outcome, true).await?;
         Ok(changed(contact, conversation, Vec::new()))
     };
     // Until the history has the contact, another node could not find it for a retry.
@@ -234,33 +214,48 @@ fn changed(contact: ContactId, conversation: ConversationId, warnings: Vec<Warni
 /// Where an input goes.
 type Target = (AccountId, ConversationId, CustomerId);
 
-async fn submit_task(
+/// Logs a platform's command, unless some node could not read it.
+async fn log_task(
     ready: &Ready,
     tenant: TenantId,
     key: Key,
     target: Target,
-    action: TaskAction<'_>,
-    data: &TaskData,
-) -> Result<u32, Problem> {
-    if ready.api.node(tenant).logic_version(tenant).await.map_err(|error| Problem::of_port(&error))? < TASKS_SINCE {
-        let detail = format!("tasks need version {TASKS_SINCE} of the routing logic: start or upgrade every node of the cluster");
-        return Err(Problem::of("busy", detail).after(Millis(1_000)));
-    }
+    (action, data): (TaskAction<'_>, &TaskData),
+    (times, expected_n): (Times, Option<u32>),
+) -> Result<Outcome, Problem> {
     let (reference, body) = match data {
         TaskData::Present(reference, attributes) => {
             (reference.as_deref().map_or(0, TaskData::hash), TaskData::body(reference.as_deref(), attributes))
         }
         _ => (0, String::new()),
     };
-    let task = Task::new(action, key.fingerprint(&ready.body)).with_data(reference, body.as_bytes());
-    submit(&ready.api, tenant, key, target, InboundAct::Task(task)).await
+    let mut task = Task::new(action, key.fingerprint(&ready.body)).with_data(reference, body.as_bytes());
+    (task.starts_at, task.timeout, task.expected_n) = (times.starts_at, times.timeout, expected_n);
+    let needed = task.since();
+    if ready.api.node(tenant).logic_version(tenant).await.map_err(|error| Problem::of_port(&error))? < needed {
+        let detail =
+            format!("this request needs version {needed} of the routing logic: start or upgrade every node of the cluster");
+        return Err(Problem::of("busy", detail).after(Millis(1_000)));
+    }
+    log(&ready.api, tenant, key, target, InboundAct::Task(task)).await
 }
 
-/// Logs a customer's or a platform's input, and gives the number of the newest transcript item.
+async fn log(api: &Api, tenant: TenantId, key: Key, target: Target, act: InboundAct<'_>) -> Result<Outcome, Problem> {
+    let (account, conversation, customer) = target;
+    let inbound = Inbound { account, conversation, event: key.event(), customer, known_n: 0, act };
+    api.node(tenant).accept(tenant, inbound).await.map_err(|error| Problem::of_port(&error))
+}
+
+/// Logs a customer's input, and gives the number of the newest transcript item.
 pub(super) async fn submit(api: &Api, tenant: TenantId, key: Key, target: Target, act: InboundAct<'_>) -> Result<u32, Problem> {
-    let (node, (account, conversation, customer)) = (api.node(tenant), target);
-    let outcome = node.accept(tenant, Inbound { account, conversation, event: key.event(), customer, known_n: 0, act }).await;
-    match (outcome.map_err(|error| Problem::of_port(&error))?, matches!(act, InboundAct::Task(_))) {
+    let outcome = log(api, tenant, key, target, act).await?;
+    taken(api, tenant, target.1, outcome, false).await
+}
+
+/// The number of the newest transcript item, or why the input was refused.
+async fn taken(api: &Api, tenant: TenantId, conversation: ConversationId, outcome: Outcome, is_task: bool) -> Result<u32, Problem> {
+    let node = api.node(tenant);
+    match (outcome, is_task) {
         (Outcome::Done { n, .. } | Outcome::Duplicate { n }, _) => Ok(n),
         (Outcome::Conflict, _) => Err(idempotency::conflict()),
         (Outcome::Refused(Refusal::AlreadyOpen), _) => {
@@ -276,6 +271,10 @@ pub(super) async fn submit(api: &Api, tenant: TenantId, key: Key, target: Target
         (Outcome::Refused(Refusal::Rule(_)), true) => {
             Err(Problem::of("refused-by-rule", "the new queue is closed or full; nothing was changed"))
         }
+        (Outcome::Refused(Refusal::Limit(LimitKind::Pending)), true) => Err(Problem::of(
+            "limit-reached",
+            "scheduled, pending and snoozed contacts have filled half of the tenant's limit of conversations",
+        )),
         (other, _) => Err(Problem::of_outcome(other).unwrap_or_else(|| Problem::internal("unexpected outcome"))),
     }
 }

@@ -1,5 +1,6 @@
 //! The routes of tasks, and the shapes of their requests.
 
+use super::times::{START_IN_MS, TIME_BYTES_MAX, TIMEOUT_MS};
 use super::{ATTRIBUTES_BYTES_MAX, ContactChanged, REFERENCE_BYTES_MAX};
 use crate::http::conversations::{Begun, CUSTOMER_BYTES_MAX};
 use crate::http::op::{Declare, Op, patch, post};
@@ -39,6 +40,9 @@ pub(in crate::http) fn creation_fields(needs_customer: bool) -> Vec<Field> {
         ("preferred", false, id()),
         ("preferred_agents", false, shape::list(agent, PREFERRED_AGENTS_MAX)),
         ("tags", false, shape::list(name(), REQUEST_TAGS_MAX)),
+        ("start_at", false, shape::line(1, TIME_BYTES_MAX)),
+        ("start_in_ms", false, shape::signed(*START_IN_MS.start(), *START_IN_MS.end())),
+        ("timeout_ms", false, shape::signed(*TIMEOUT_MS.start(), *TIMEOUT_MS.end())),
     ];
     fields.extend(changeable_fields());
     fields
@@ -58,20 +62,23 @@ pub(in crate::http) fn operations() -> Vec<Op> {
         .named("contacts", "createContact", "Create a task")
         .says(format!(
             "The contact gets a conversation of its own, so a customer can have several open. `attributes` is any JSON object of up to \
-             {ATTRIBUTES_BYTES_MAX} bytes. The policy's routing rules choose the queue, class and skills that the request leaves out."
+             {ATTRIBUTES_BYTES_MAX} bytes. The policy's routing rules choose the queue, class and skills that the request leaves out. \
+             With `start_at`, an RFC 3339 time, or `start_in_ms`, it enters its queue only then. `timeout_ms` replaces the queue's \
+             `gives_up_after`."
         ))
         .keyed(true)
         .reads("CreateContact", shape::object(&creation_fields(false)))
         .answers::<Begun>(201, "The contact has started and is durable.")
         .problems(&["unknown-account", "already-open", "unknown-queue", "unknown-class", "refused-by-rule"]);
-    let update = conditions::conditional(patch("/v1/tenants/{tenant}/contacts/{contact}", super::update))
+    let update = conditions::conditional(patch("/v1/tenants/{tenant}/contacts/{contact}", super::update::update))
         .named("contacts", "updateContact", "Change a contact's queue, class, skills or attributes")
         .says(
             "The contact keeps the time that it has waited. `skills` and `attributes` replace the old ones whole. A change of routing \
-             withdraws an open offer. Once an agent has accepted, only `attributes` can change.",
+             withdraws an open offer. `merge_attributes` is a JSON merge patch of the attributes. Once an agent has accepted, only \
+             attributes can change, until wrap-up ends. An agent's own API or desk token may change those of a contact that they hold.",
         )
         .keyed(false)
-        .reads("UpdateContact", shape::object(&changeable_fields()))
+        .reads("UpdateContact", shape::object(&[changeable_fields(), vec![("merge_attributes", false, shape::extensible(&[]))]].concat()))
         .answers::<ContactChanged>(200, "The change is durable.")
         .problems(&["unknown-contact", "not-waiting", "unknown-queue", "unknown-class", "refused-by-rule"]);
     let cancel = post("/v1/tenants/{tenant}/contacts/{contact}/cancel", super::cancel)
