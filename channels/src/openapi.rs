@@ -42,7 +42,13 @@ fn item_number() -> RefOr<Schema> {
 /// A route that takes no token.
 fn public(method: HttpMethod, path: &'static str, id: &'static str, summary: &'static str) -> Operation {
     let op = Operation::new(method, path, (), |_| (any_text(), "The file's id: the hash of its content."));
-    op.named(if path.starts_with("/v1/desk") { "desk" } else { "web" }, id, summary).problems(&["foreign-origin", "busy", "closed"])
+    op.named(if path.starts_with("/v1/desk") { "desk" } else { "web" }, id, summary).problems(&[
+        "foreign-origin",
+        "busy",
+        "closed",
+        "tenant-suspended",
+        "tenant-deleted",
+    ])
 }
 
 fn secured(method: HttpMethod, path: &'static str, id: &'static str, summary: &'static str) -> Operation {

@@ -158,6 +158,8 @@ impl Problem {
             PortError::LogFailed => Self::of("log-failed", "this node cannot write its log; try another node"),
             PortError::Invalid { what } => Self::of("bad-field", what.clone()),
             PortError::Unknown => Self::of("unknown", "no such tenant, conversation or agent"),
+            PortError::Suspended => Self::of("tenant-suspended", "this service is suspended; try again later"),
+            PortError::Deleted => Self::of("tenant-deleted", "this service no longer exists"),
             PortError::UnknownFile => unknown_file(),
             PortError::Files(error) => of_blob(error),
             _ => Self::of("internal", "try again later"),

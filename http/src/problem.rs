@@ -137,6 +137,10 @@ impl Problem {
             }
             PortError::Invalid { what } => Self::of("bad-field", what.clone()),
             PortError::Unknown => Self::of("unknown", "no such tenant, conversation or seat on this node"),
+            PortError::Suspended => {
+                Self::of("tenant-suspended", "this tenant is suspended; the node's administrator can resume it")
+            }
+            PortError::Deleted => Self::of("tenant-deleted", "this tenant was deleted"),
             _ => Self::internal("a port error that this release does not know"),
         }
     }

@@ -37,7 +37,8 @@ pub fn run(dir: &Path) -> Result<(), Failure> {
     for file in files(dir).iter().filter(|file| file.exists()) {
         let shown = file.display();
         let text = std::fs::read_to_string(file).with_context(|| format!("{shown} cannot be read")).map_err(Failure::Input)?;
-        for (at, line) in text.lines().enumerate() {
+        // A deleted tenant leaves blank lines.
+        for (at, line) in text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty()) {
             let row = serde_json::from_str(line).map_err(|error| Failure::Input(anyhow!("{shown}:{}: {error}", at + 1)))?;
             rows.push(row);
         }

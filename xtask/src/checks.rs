@@ -149,6 +149,8 @@ pub fn contract(examples: u32) -> Result<()> {
     // A drain would end the node, and streams and sockets have no end; the Rust tests cover those.
     let mut check = command(programs.join("st"), "--config-file tests/api/schemathesis.toml run docs/api/openapi.json --no-color");
     check.args(["--url", url, "--exclude-path", "/v1/drain", "--exclude-path-regex", "/(events|ws)$", "--continue-on-failure"]);
+    // These would take away the tenant that the other cases need.
+    check.args(["--exclude-operation-id", "deleteTenant", "--exclude-operation-id", "suspendTenant"]);
     check.args(["--max-examples", &env_or("TIDEGATE_CONTRACT_EXAMPLES", &examples.to_string())]);
     check.args(["--seed", &env_or("TIDEGATE_SEED", "618")]);
     check.env("TIDEGATE_CONTRACT_URL", url).env("TIDEGATE_CONTRACT_SESSION", session.trim_end());

@@ -542,7 +542,7 @@ impl Machine {
     /// The agent's token has ended, or could not be checked.
     pub(crate) fn on_denied(&mut self, problem: &Problem) {
         self.refuse(None, problem);
-        self.close(if problem.status == 401 { close::POLICY } else { close::TRY_LATER }, "not signed in");
+        self.close(if [401, 410].contains(&problem.status) { close::POLICY } else { close::TRY_LATER }, "not signed in");
     }
 
     /// The router answered the command in flight.

@@ -16,5 +16,18 @@ pub use tidegate_people::oidc;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
-    pub use tidegate_people::internal::{enforce_blocks, has_record};
+    pub use crate::http::deletion::carry_out_deletions;
+    pub use crate::http::mail_sign_in::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
+    pub use tidegate_people::internal::{Lifecycle, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
+    pub use tidegate_people::internal::{enforce_blocks, first_administrator_code, has_record};
+
+    /// What the server implements for the routes of resources.
+    pub mod resources {
+        pub use crate::http::resources::{Draft, Export, Kind, Resource, ResourceService, Target, TestResult};
+    }
+
+    /// Shows a tenant as marked for drills, or no longer.
+    pub fn allow_drills(api: &crate::http::Api, tenant: tidegate_model::TenantId, is_allowed: bool) {
+        api.allow_drills(tenant, is_allowed);
+    }
 }

@@ -40,13 +40,13 @@ impl Cluster {
         self.place(tenant).deliver(tenant, message, None, CellHandle::submit).await
     }
 
-    /// Has a majority record that a tenant's home is cell 1, so that no configuration can create it again in another cell. It waits
+    /// Has a majority record that a tenant's home is this cell, so that no configuration can create it again in another cell. It waits
     /// for as long as there is no majority.
     pub async fn record_home(&self, tenant: TenantId) -> Result<(), PlacementError> {
         let site = &self.inner.site;
         let Some(register) = site.register.get() else { return Ok(()) };
         let mut cells = vec![Vec::new(); site.lookouts.len()];
-        cells[0].push(tenant);
+        cells[super::place_of(self.cell()).unwrap_or(0)].push(tenant);
         let voting = site.voting(&self.inner.nodes.load());
         register.agree(&super::Placement::of(&cells)?, &*site.transport, self.inner.me, &voting).await
     }
@@ -69,6 +69,7 @@ impl Cluster {
             return not_leader;
         }
         match (condition, &entry.input) {
+            (Condition::NewTenant, _) if cell.is_deleted(tenant) => Ok(Outcome::Conflict),
             (Condition::NewTenant, _) if cell.knows(tenant) || cell.known_tenants().len() >= TENANTS_MAX => Ok(Outcome::Conflict),
             (Condition::NewTenant, Input::Admin(Admin::Limits(limits))) => cell.create_tenant(tenant, *limits).await,
             _ if !self.has(tenant) => Ok(Outcome::Refused(Refusal::Elsewhere)),

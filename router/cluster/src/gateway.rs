@@ -77,6 +77,9 @@ impl Cluster {
             let mut pause = PAUSE_LEAST;
             while answer == Ok(ELSEWHERE) {
                 let mut redrawn = self.atlas().watch();
+                if self.place(tenant).inner.cell.get().is_some_and(|cell| cell.is_deleted(tenant)) {
+                    return Err(PortError::Deleted);
+                }
                 if Instant::now() + pause > until {
                     return Err(BUSY);
                 }
@@ -209,7 +212,7 @@ impl Cluster {
     pub fn command(&self, tenant: TenantId, input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>> {
         let SeatInput { seat, act, .. } = input;
         let key = (tenant, seat);
-        if matches!(act, SeatAct::SignIn | SeatAct::SignOut | SeatAct::LinkUp | SeatAct::LinkDown) {
+        if matches!(act, SeatAct::SignIn | SeatAct::SignInWithoutDesk | SeatAct::SignOut | SeatAct::LinkUp | SeatAct::LinkDown) {
             self.inner.site.deskless.lock().remove(&key);
         }
         match act {
@@ -220,9 +223,13 @@ impl Cluster {
             SeatAct::LinkDown | SeatAct::LeaseEnd if self.inner.lookout.fitness() == Fitness::Back => {
                 Box::pin(std::future::ready(Err(BUSY)))
             }
-            SeatAct::SignIn | SeatAct::LinkUp => {
+            SeatAct::SignIn | SeatAct::SignInWithoutDesk | SeatAct::LinkUp => {
                 self.inner.site.moved.lock().remove(&key);
-                let act = if matches!(act, SeatAct::SignIn) { SeatAct::SignIn } else { SeatAct::LinkUp };
+                let act = match act {
+                    SeatAct::SignIn => SeatAct::SignIn,
+                    SeatAct::SignInWithoutDesk => SeatAct::SignInWithoutDesk,
+                    _ => SeatAct::LinkUp,
+                };
                 let input = Input::Seat(SeatInput { seat, command: input.command, act });
                 let submitted = self.leads().then(|| self.submit(tenant, &input));
                 let cluster = self.clone();

@@ -60,7 +60,8 @@ impl Cluster {
                 continue;
             }
             let mut all = true;
-            for tenant in &tenants {
+            let checked = done.take().filter(|done| done.0 == known).map(|done| done.1).unwrap_or_default();
+            for tenant in tenants.iter().filter(|tenant| checked.binary_search(tenant).is_err()) {
                 // Whoever could not be asked, or was behind, is looked at again.
                 let is_behind = cell.query(*tenant, move |machine| machine.version() < known).await;
                 all &= matches!(is_behind, Ok(false));

@@ -70,6 +70,19 @@ pub(crate) fn is_mail_note(item: &TranscriptItem) -> bool {
     item.item == Item::Annotated { kind: Annotation::Mail }
 }
 
+/// Those of `tenants` for which [`History::index_due`] may have work, found with one query. Blocking.
+///
+/// # Errors
+/// The database cannot be read.
+pub fn tenants_to_index(history: &History, mut tenants: Vec<TenantId>) -> Result<Vec<TenantId>, Error> {
+    let sql = "SELECT p.tenant FROM progress p WHERE p.task = ?1 AND p.id = 0 AND NOT EXISTS
+               (SELECT 1 FROM progress q WHERE q.tenant = p.tenant AND q.task > 'index' AND q.task < ?2)";
+    let mut idle = history.read(|db| db.all(sql, params![REINDEX, task(CONTACTS_MAX)], |row| row.int(0)))?;
+    idle.sort_unstable();
+    tenants.retain(|tenant| idle.binary_search(&tenant.0.into()).is_err());
+    Ok(tenants)
+}
+
 /// Who sent the customer's first e-mail among a contact's items, unless it is erased or has expired. Blocking.
 pub fn first_sender(history: &History, tenant: TenantId, items: &[TranscriptItem]) -> Option<String> {
     let is_letter = |pair: &&[TranscriptItem]| matches!(pair[0].item, Item::Mail { .. }) && pair[1].item == Item::FromCustomer;

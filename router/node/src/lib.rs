@@ -25,10 +25,22 @@ pub use tidegate_webhook as webhook;
 pub mod internal {
     pub use crate::node::blocking::block_with;
     pub use crate::node::builder::NodeBuilder;
+    pub use crate::node::lifecycle::{recheck_connections, refuse_inactive_with};
+    pub use crate::node::removal::{delete_state, remove_stored};
     use std::collections::BTreeMap;
     use tidegate_core::Ledger;
     use tidegate_core::tenant::QueueView;
     use tidegate_model::{AccountId, TenantId};
+
+    /// Gives a tenant a weight and priority accounts. Without a weight it is never refused, unless it was listed at the start.
+    pub fn set_admission_share(
+        admission: &crate::admission::Admission,
+        tenant: TenantId,
+        weight: Option<u32>,
+        priority: &[AccountId],
+    ) {
+        admission.set_share(tenant, weight, priority);
+    }
 
     /// Makes the queues' lengths add up to the ledger's waiting contacts. A tenant's own lengths leave out those that are set
     /// aside, for instance for an assignee who is signed out. O(queues).
@@ -41,5 +53,14 @@ pub mod internal {
     /// How many of each account's contacts in service are pending or snoozed.
     pub fn pending_by_account(live: &crate::actors::Live, tenant: TenantId) -> BTreeMap<AccountId, u32> {
         live.pending_by_account(tenant)
+    }
+
+    /// Creates a tenant in the cell that a configuration names.
+    pub async fn create_tenant_in(
+        cells: &crate::node::Cells,
+        cell: tidegate_model::CellId,
+        config: crate::node::TenantConfig,
+    ) -> Result<bool, crate::node::CreateTenantError> {
+        cells.create_in(config, cells.get(cell)).await
     }
 }

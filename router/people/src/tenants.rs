@@ -2,29 +2,25 @@
 
 use crate::administration::Administration;
 use crate::error::Error;
+use crate::templates::Template;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use tidegate_model::limits::Limits;
 use tidegate_model::policy::{AccountProfile, Delivery};
+use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, TenantId};
 use tidegate_node::node::{NodeHandle, PolicyText, TenantConfig};
 use tidegate_store::auth::AdminGrant;
 use tidegate_store::documents::Document;
 
-const FIRST_POLICY: &str = r#"name = "default"
-default_queue = "default"
-default_class = "normal"
-
-[[class]]
-name = "normal"
-
-[[class]]
-name = "high"
-head_start = "5min"
-
-[[queue]]
-name = "default"
-"#;
+/// Where a new tenant's policy comes from.
+#[derive(Clone, Copy)]
+pub enum FirstPolicy {
+    /// A built-in one.
+    Template(Template),
+    /// The active policy of another tenant.
+    CopyOf(TenantId),
+}
 
 /// What is stored of a tenant beside the log.
 #[derive(Serialize, Deserialize)]
@@ -49,13 +45,29 @@ impl Administration {
         Some(self.documents().ok()?.get::<TenantName>(tenant, "")?.name)
     }
 
-    /// Creates a tenant unless it exists, and names it. Returns whether it is new.
-    pub async fn put_tenant(&self, id: TenantId, name: Option<String>, limits: Option<Limits>) -> Result<bool, Error> {
+    /// Creates a tenant unless it exists, and names it. Returns whether it is new. An existing tenant keeps its policy.
+    pub async fn put_tenant(
+        &self,
+        id: TenantId,
+        name: Option<String>,
+        limits: Option<Limits>,
+        policy: FirstPolicy,
+    ) -> Result<bool, Error> {
+        if self.deletion(id).is_some() {
+            return Err(PortError::Deleted.into());
+        }
+        let text = match policy {
+            FirstPolicy::Template(template) => template.policy.to_owned(),
+            FirstPolicy::CopyOf(other) => {
+                let hash = self.node(other).policy_hash(other).await?.ok_or(Error::NoPolicy)?;
+                self.node(other).policy_text(hash).await.ok_or(Error::NoPolicy)?.to_string()
+            }
+        };
         let config = TenantConfig {
             id,
             limits: limits.unwrap_or(Limits::LARGE),
             accounts: vec![(AccountId(1), AccountProfile::new("api", Delivery::View))],
-            policy: Some(PolicyText { file: "policy.toml".into(), text: FIRST_POLICY.into() }),
+            policy: Some(PolicyText { file: "policy.toml".into(), text }),
             agents: Vec::new(),
         };
         let _editing = self.editing(id).await;

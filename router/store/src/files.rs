@@ -24,6 +24,11 @@ pub trait Directory: Send + Sync + 'static {
     /// Cuts an existing file at `offset` and writes `bytes` there.
     fn write_tail(&self, name: &str, offset: u64, bytes: &[u8]) -> io::Result<()>;
 
+    /// Removes the files whose names `is_unwanted`.
+    fn remove_where(&self, is_unwanted: &dyn Fn(&str) -> bool) -> io::Result<()> {
+        if self.names()?.iter().any(|name| is_unwanted(name)) { Err(ErrorKind::Unsupported.into()) } else { Ok(()) }
+    }
+
     /// A file's bytes; none when it does not exist.
     fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
         let mut bytes = Vec::new();
@@ -59,6 +64,13 @@ impl<D: Disk> Directory for D {
         file.set_len(offset)?;
         file.write_all_at(bytes, offset)?;
         file.sync_data()
+    }
+
+    fn remove_where(&self, is_unwanted: &dyn Fn(&str) -> bool) -> io::Result<()> {
+        for name in self.list()?.iter().filter(|name| is_unwanted(name)) {
+            self.remove(name).or_else(|error| if error.kind() == ErrorKind::NotFound { Ok(()) } else { Err(error) })?;
+        }
+        self.sync_dir()
     }
 }
 

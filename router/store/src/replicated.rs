@@ -10,6 +10,7 @@
 //! what an object holds that of its shelf: keys ([`crate::keys`]), notes of accounts ([`crate::notes`]). It refuses to know both.
 
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::io;
 use tidegate_model::ids::TenantId;
 use tidegate_model::name::mix;
@@ -95,6 +96,14 @@ pub trait Shelf: Send + Sync + 'static {
     /// Of the disk, or that there is no room; some may have been kept then.
     fn keep(&self, objects: &[Object]) -> io::Result<()>;
 
+    /// Removes what it holds of deleted tenants, so that no other node's copy brings it back.
+    ///
+    /// # Errors
+    /// Of the disk, or that this shelf cannot do it.
+    fn remove_tenants(&self, tenants: &BTreeSet<TenantId>) -> io::Result<()> {
+        if tenants.is_empty() { Ok(()) } else { Err(io::ErrorKind::Unsupported.into()) }
+    }
+
     /// A digest of each bucket.
     fn digests(&self) -> Vec<u64>;
 
@@ -124,6 +133,11 @@ pub(crate) fn version_digest(name: &Name, version: &Version) -> u64 {
     let Version { generation, is_grave, term, revision } = *version;
     let which = u64::from(generation) << 32 | u64::from(revision);
     digest(&[name.tenant.0.into(), name.of as u64, (name.of >> 64) as u64, which, term, is_grave.into()])
+}
+
+/// The tenant of a note's or an object's file, whose name begins with its id and a hyphen.
+pub fn tenant_of_file(name: &str) -> Option<TenantId> {
+    name.split_once('-')?.0.parse().ok().map(TenantId)
 }
 
 /// The bucket of a name.

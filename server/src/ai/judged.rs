@@ -7,12 +7,14 @@
 use anyhow::Context;
 use parking_lot::Mutex;
 use serde_json::json;
+use std::collections::BTreeSet;
 use std::fs::{File, OpenOptions};
 use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tidegate_channels::desk::Judged;
+use tidegate_model::TenantId;
 use tokio::sync::Semaphore;
 
 /// Judgements that wait for the disk.
@@ -23,6 +25,27 @@ const FILE_BYTES_MAX: u64 = 64 << 20;
 /// The files of judgements below a data directory, the older one first.
 pub fn files(dir: &Path) -> [PathBuf; 2] {
     ["drafts/judged.1.jsonl", "drafts/judged.jsonl"].map(|file| dir.join(file))
+}
+
+/// Overwrites the lines of deleted tenants with spaces. That does not disturb whoever appends meanwhile. Blocking.
+pub(crate) fn remove_tenants(dir: &Path, tenants: &BTreeSet<TenantId>) -> std::io::Result<()> {
+    #[derive(serde::Deserialize)]
+    struct Line {
+        tenant: u32,
+    }
+    // The newer file first: it may become the older one meanwhile.
+    for path in files(dir).iter().rev().filter(|path| path.exists()) {
+        let (mut file, mut bytes, mut offset) = (OpenOptions::new().read(true).write(true).open(path)?, Vec::new(), 0);
+        std::io::Read::read_to_end(&mut file, &mut bytes)?;
+        for line in bytes.split(|byte| *byte == b'\n') {
+            if serde_json::from_slice::<Line>(line).is_ok_and(|line| tenants.contains(&TenantId(line.tenant))) {
+                file.write_all_at(&vec![b' '; line.len()], offset)?;
+            }
+            offset += line.len() as u64 + 1;
+        }
+        file.sync_data()?;
+    }
+    Ok(())
 }
 
 /// The file of judgements.

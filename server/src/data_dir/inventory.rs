@@ -13,6 +13,8 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use tidegate_router::documents::{self, Documents};
+use tidegate_router::internal::is_file_of_deleted_tenant;
 use tidegate_router::{audit, files};
 use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, spawn_blocking};
@@ -93,11 +95,19 @@ impl Inventory {
 
     /// Logs what is listed here and missing or shorter in `now`.
     fn report_losses(&self, now: &Self, dir: &Path) {
+        let documents = std::cell::LazyCell::new(|| {
+            let path = dir.join(documents::DIRECTORY);
+            path.is_dir().then(|| Documents::open(&path, crate::system::wall_ms).ok()).flatten()
+        });
+        let was_deleted = |path: &str| {
+            let name = path.rsplit('/').next().unwrap_or(path);
+            documents.as_ref().is_some_and(|documents| is_file_of_deleted_tenant(documents, name))
+        };
         for (path, length) in &self.files {
             let problem = match now.files.get(path) {
                 Some(found) if found >= length => continue,
                 Some(_) => "was cut short",
-                None if now.lacks_webhook(path) => continue,
+                None if now.lacks_webhook(path) || was_deleted(path) => continue,
                 None if path.strip_prefix("audit/").is_some_and(|name| audit::has_expired(&dir.join("audit"), name)) => continue,
                 None => "is missing",
             };

@@ -5,7 +5,7 @@ use tidegate_channels::ids;
 use tidegate_channels::internal::ChatNote;
 use tidegate_channels::provider::media::whole;
 use tidegate_email::{Message, Person};
-use tidegate_history::internal::chat_sender;
+use tidegate_history::internal::{chat_sender, tenants_to_index};
 use tidegate_history::{Database, History};
 use tidegate_model::file::FileHash;
 use tidegate_model::port::{BlobError, Blobs, TranscriptItem};
@@ -19,7 +19,9 @@ pub(super) async fn run(history: History, cells: Cells) {
     loop {
         // Nodes that share a database leave this to the leader.
         let nodes = cells.all().iter().filter(|node| node.is_ready() && (is_own || node.cell().leads()));
-        for tenant in nodes.flat_map(|node| node.residents()).collect::<Vec<_>>() {
+        let (all, reader) = (nodes.flat_map(|node| node.residents()).collect::<Vec<_>>(), history.clone());
+        let due = tokio::task::spawn_blocking(move || if all.is_empty() { Ok(all) } else { tenants_to_index(&reader, all) }).await;
+        for tenant in due.ok().and_then(Result::ok).unwrap_or_default() {
             let history = history.clone();
             // A failure is the database's, which the projector reports. The contacts stay queued.
             let _tried_again = tokio::task::spawn_blocking(move || history.index_due(tenant)).await;

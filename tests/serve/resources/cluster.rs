@@ -22,7 +22,7 @@ async fn a_tenant_created_at_a_follower_is_edited_everywhere_moves_and_restarts(
 
     stand.kill(away);
     let created = stand.ask(follower, "PUT", "/v1/tenants/7", &json!({ "name": "Acme" }));
-    assert_eq!(created.status, 201, "{}", created.text);
+    assert_eq!((created.status, &created.json()["cell"]), (201, &json!(2)), "the empty cell: {}", created.text);
     let agent = json!({ "name": "Ann", "login": "ann", "attributes": { "team": "a" } });
     ok(stand.node(leader), &admin, "PUT", "tenants/7/agents/1", agent);
     stand.restart(away);
@@ -39,7 +39,7 @@ async fn a_tenant_created_at_a_follower_is_edited_everywhere_moves_and_restarts(
     let mut desk = soon("sign in", DeskClient::sign_in(&node.base(), &token)).await;
     assert_eq!(stand.get(follower, "/v1/tenants/7/queues")["queues"].as_array().map(Vec::len), Some(13));
     let conversation = begin(node, &admin, "tenants/7", "q3");
-    ok(node, &admin, "PUT", "cells/2/tenants/7", Value::Null);
+    ok(node, &admin, "PUT", "cells/1/tenants/7", Value::Null);
     soon("ready", desk.ready()).await;
     let claim = take(&mut desk).await.claim;
     soon("a message", desk.send_text(&claim, "After the move")).await;
@@ -48,9 +48,10 @@ async fn a_tenant_created_at_a_follower_is_edited_everywhere_moves_and_restarts(
     (0..3).for_each(|at| stand.kill(at));
     stand.restart_all();
     stand.leader();
-    until("its cell", || (stand.get(away, "/v1/tenants")["tenants"][1]["cell"] == 2).then_some(()));
+    until("its cell", || (stand.get(away, "/v1/tenants")["tenants"][1]["cell"] == 1).then_some(()));
     let again = stand.ask(away, "PUT", "/v1/tenants/7", &json!({}));
-    assert_eq!((again.status, again.json()), (200, json!({ "tenant": 7, "name": "Acme", "cell": 2 })));
+    let row = json!({ "tenant": 7, "name": "Acme", "cell": 1, "state": "active", "suspended_since_ms": null });
+    assert_eq!((again.status, again.json()), (200, row));
     ok(stand.node(away), &admin, "DELETE", "tenants/7/queues/q11", Value::Null);
     let messages = stand.get(away, &format!("/v1/tenants/7/conversations/{conversation}/messages"));
     assert!(messages.to_string().contains("After the move"), "{messages}");

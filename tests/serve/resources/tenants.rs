@@ -25,7 +25,10 @@ fn first_contact_event(node: &Node, token: &str) -> String {
 }
 
 fn read_back(node: &Node) {
-    let tenants = json!([{ "tenant": 1, "name": null, "cell": 1 }, { "tenant": 7, "name": "Acme", "cell": 1 }]);
+    let tenants = json!([
+        { "tenant": 1, "name": null, "cell": 1, "state": "active", "suspended_since_ms": null },
+        { "tenant": 7, "name": "Acme", "cell": 1, "state": "active", "suspended_since_ms": null },
+    ]);
     assert_eq!(get(node, ADMIN, "tenants")["tenants"], tenants);
     let agent = get(node, ADMIN, "tenants/7/agents/1");
     assert_eq!(json!([agent["login"], agent["attributes"]]), json!(["ann", { "team": "a" }]));

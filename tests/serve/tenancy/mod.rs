@@ -4,8 +4,9 @@ mod changes;
 mod customers;
 mod golden;
 mod grants;
+pub(crate) mod lifecycle;
 mod limits;
-mod sign_in;
+pub(super) mod sign_in;
 
 use super::configured::Site;
 use super::workplace::{ok, text};

@@ -12,6 +12,7 @@ use axum::response::{IntoResponse, Response};
 use tidegate_http::Problem;
 pub(super) use tidegate_http::fields::decimal;
 use tidegate_model::ids::{ConversationId, TenantId};
+use tidegate_model::port::PortError;
 use tidegate_store::auth::{AdminGrant, Permission};
 
 /// Longest query string, in bytes.
@@ -36,9 +37,10 @@ impl Api {
     pub(super) fn allow_at(&self, headers: &HeaderMap, need: Permission, tenant: &str) -> Result<(AdminGrant, TenantId), Problem> {
         let grant = self.grant(headers, need)?;
         let id = decimal(tenant).and_then(|id| u32::try_from(id).ok()).map(TenantId);
-        let reaches = |id: &TenantId| grant.tenant.is_none_or(|only| only == *id) && self.node(*id).has_tenant(*id);
         // A tenant of somebody else and one that does not exist look the same.
-        match id.filter(reaches) {
+        let id = id.filter(|id| grant.tenant.is_none_or(|only| only == *id));
+        id.map_or(Ok(()), |id| self.check_not_deleted(id))?;
+        match id.filter(|id| self.node(*id).has_tenant(*id)) {
             Some(id) => self.node(id).check_past_start(id).map(|()| (grant, id)).map_err(|_| catching_up()),
             None => {
                 Err(Problem::not_found("unknown-tenant", "the tenant does not exist on this node, or this token cannot access it")
@@ -66,7 +68,21 @@ impl Api {
         if self.admins().check(token).is_none() {
             self.check_knows_grants()?;
         }
-        self.holder(token).ok_or_else(|| unauthorised("unknown token"))
+        let grant = self.holder(token).ok_or_else(|| unauthorised("unknown token"))?;
+        grant.tenant.map_or(Ok(()), |tenant| self.check_active(tenant)).map(|()| grant)
+    }
+
+    /// Refuses the tokens and sessions of a suspended or deleted tenant.
+    pub(super) fn check_active(&self, tenant: TenantId) -> Result<(), Problem> {
+        self.people().lifecycle(tenant).check().map_err(|error| Problem::of_port(&error))
+    }
+
+    /// A node-wide token still reaches a suspended tenant.
+    pub(super) fn check_not_deleted(&self, tenant: TenantId) -> Result<(), Problem> {
+        match self.people().lifecycle(tenant).check() {
+            Err(error @ PortError::Deleted) => Err(Problem::of_port(&error)),
+            _ => Ok(()),
+        }
     }
 
     /// Fails while a node that has just started may still have tokens and users that the cluster has ended.
@@ -249,7 +265,8 @@ pub(super) async fn problems_only(request: Request, next: Next) -> Response {
     let response = next.run(request).await;
     let status = response.status();
     let is_problem = response.headers().get(header::CONTENT_TYPE).is_some_and(|value| value == "application/problem+json");
-    if !(status.is_client_error() || status.is_server_error()) || is_problem {
+    let is_page = response.headers().get(header::CONTENT_TYPE).is_some_and(|value| value.as_bytes().starts_with(b"text/html"));
+    if !(status.is_client_error() || status.is_server_error()) || is_problem || is_page {
         return response;
     }
     let (slug, detail) = match status {

@@ -57,7 +57,7 @@ fn new(method: HttpMethod, name: &'static str, path: &'static str, serve: Method
     let token = |_: &str| (shape::pattern("^[0-9a-f]{12}$"), "The token's public id.");
     Op::new(method, path, route, if path.starts_with("/v1/tokens/") { token } else { shape::path_parameter })
         .problems(&["rate-limited", "timeout"])
-        .problems(if path.contains("{tenant}") { &["unknown-tenant"] } else { &[] })
+        .problems(if path.contains("{tenant}") { &["unknown-tenant", "tenant-deleted"] } else { &[] })
         .problems(if path.matches('{').count() > 1 { &["bad-parameter"] } else { &[] })
 }
 
@@ -80,7 +80,7 @@ impl Declare for Op {
         self.route.need = Some(need);
         let roles: Vec<_> = need.roles().iter().map(|role| format!("`{role}`")).collect();
         let who = format!("Needs the permission `{need}`: {}.", roles.join(", "));
-        self.secured(TOKEN_SCHEME, who).problems(&["unauthorised", "forbidden", "internal"])
+        self.secured(TOKEN_SCHEME, who).problems(&["unauthorised", "forbidden", "tenant-suspended", "tenant-deleted", "internal"])
     }
 
     fn audited(mut self, action: &'static str) -> Self {

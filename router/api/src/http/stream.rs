@@ -80,7 +80,7 @@ pub(super) async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Res
         beat: Instant::now() + HEARTBEAT,
         is_over: false,
         node,
-        grant: HeldGrant::of(asked)?,
+        grant: HeldGrant::of(asked)?.at(tenant),
         _permit: permit,
     };
     let body = futures_util::stream::unfold(stream, |mut stream| async move {

@@ -28,6 +28,9 @@ pub(crate) struct Door {
 /// The stamp of a tenant whose first entry is not applied yet, and may never be.
 const PENDING: u64 = u64::MAX;
 
+/// In the place of the abode, for a tenant that was deleted.
+const DELETED: u64 = 3;
+
 /// The abode in the two lowest bits, none of them for here; above them the count of moves.
 fn stamp(abode: Abode, moves: &[Move]) -> u64 {
     (moves.len() as u64) << 2 | abode as u64
@@ -52,6 +55,11 @@ impl Door {
         self.stamp.load(Ordering::Acquire) == PENDING
     }
 
+    pub fn is_deleted(&self) -> bool {
+        let stamp = self.stamp.load(Ordering::Acquire);
+        stamp != PENDING && stamp & 3 == DELETED
+    }
+
     /// Behind how many moves it is decided here; none when it is not.
     pub fn here_after(&self) -> Option<usize> {
         let stamp = self.stamp.load(Ordering::Acquire);
@@ -64,7 +72,7 @@ impl Door {
 
     /// Notes where a machine is decided; true when that is news.
     pub fn follow(&self, machine: &Tenant) -> bool {
-        let now = stamp(machine.abode(), machine.moves());
+        let now = stamp(machine.abode(), machine.moves()) | if machine.is_deleted() { DELETED } else { 0 };
         let is_news = self.stamp.load(Ordering::Relaxed) != now;
         if is_news {
             *self.stay.lock().unwrap_or_else(PoisonError::into_inner) =

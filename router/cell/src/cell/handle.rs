@@ -338,16 +338,36 @@ impl CellHandle {
         self.shared().front.tenants()
     }
 
-    /// The same with those that have moved away.
+    /// The same with those that have moved away, but without those that were deleted here.
     #[must_use]
     pub fn known_tenants(&self) -> Vec<TenantId> {
-        self.shared().front.each(|tenant, door| (!door.is_pending()).then_some(tenant))
+        self.shared().front.each(|tenant, door| (!door.is_pending() && !door.is_deleted()).then_some(tenant))
     }
 
     /// Whether a tenant is among [`Self::known_tenants`].
     #[must_use]
     pub fn knows(&self, tenant: TenantId) -> bool {
-        self.shared().front.door(tenant).is_some_and(|door| !door.is_pending())
+        self.shared().front.door(tenant).is_some_and(|door| !door.is_pending() && !door.is_deleted())
+    }
+
+    /// Whether a tenant was deleted while this cell decided for it.
+    #[must_use]
+    pub fn is_deleted(&self, tenant: TenantId) -> bool {
+        self.shared().front.door(tenant).is_some_and(|door| door.is_deleted())
+    }
+
+    /// The open contacts of all tenants that the cell decides for. O(tenants).
+    pub fn open_contacts(&self) -> impl Future<Output = Result<u64, PortError>> + Send + use<> {
+        let (sender, receiver) = tokio::sync::oneshot::channel();
+        let pushed = self.push(Query(Box::new(move |machines| {
+            let ledgers =
+                machines.iter().filter(|(_, machine)| machine.abode() == Abode::Here).map(|(_, machine)| machine.ledger());
+            let _gone = sender.send(ledgers.map(|ledger| ledger.offered.saturating_sub(ledger.exited())).sum::<u64>());
+        })));
+        async move {
+            pushed?;
+            receiver.await.map_err(|_| PortError::Closed)
+        }
     }
 
     /// Whether nothing is known here against a tenant's being decided by this cell, behind so many moves.
@@ -512,7 +532,11 @@ impl CellHandle {
 
 fn machine_of(machines: &Machines, tenant: TenantId) -> Result<&Tenant, PortError> {
     let machine = machines.get(tenant).ok_or(PortError::Unknown)?;
-    if machine.abode() == Abode::Away { Err(PortError::AskAgain { leader: None }) } else { Ok(machine) }
+    match machine.abode() {
+        Abode::Away if machine.is_deleted() => Err(PortError::Deleted),
+        Abode::Away => Err(PortError::AskAgain { leader: None }),
+        _ => Ok(machine),
+    }
 }
 
 impl std::fmt::Debug for CellHandle {

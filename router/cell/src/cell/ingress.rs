@@ -281,6 +281,7 @@ impl Front {
                 door
             }
             (Some(door), _) if door.is_pending() => return Err(PortError::Unknown),
+            (Some(door), _) if door.is_deleted() => return Err(PortError::Deleted),
             (Some(_), _) => return Err(PortError::AskAgain { leader: None }),
             (None, Input::Move(MoveAct::Import { .. })) => self.open_door_as(tenant, Abode::Away),
             (None, _) => return Err(PortError::Unknown),

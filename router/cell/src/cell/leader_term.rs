@@ -65,7 +65,8 @@ pub(crate) fn first_entries(seeds: &[TenantSeed], machines: &Machines, term: Ter
         entries.push(bytes);
     };
     let version = Input::Admin(Admin::Version(SEM_VERSION));
-    for (id, tenant) in machines.iter() {
+    // A term begins with at least one entry, so the first tenant counts even if it was deleted.
+    for (_, (id, tenant)) in machines.iter().enumerate().filter(|(place, (_, tenant))| *place == 0 || !tenant.is_deleted()) {
         add(id, &Input::LeaderStarted { term, gap });
         if alone && tenant.version() < SEM_VERSION {
             add(id, &version);

@@ -264,6 +264,7 @@ impl<D: Disk> DiskVault<D> {
         }
         let has_stayed = |tenant| machines.get(tenant).is_some_and(|machine| machine.moves().is_empty());
         transcripts.evict(stored_before, CONVERSATIONS_KEPT, has_stayed);
+        transcripts.remove_tenants(|tenant| machines.get(tenant).is_some_and(|machine| machine.is_deleted()));
         drop(machines);
         transcripts.snapshot(&mut bytes);
         Ok((bytes, passed_over))

@@ -8,6 +8,13 @@ use tidegate_model::{TenantId, Timestamp};
 pub(crate) const CONVERSATIONS_KEPT: usize = 1 << 17;
 
 impl Transcripts {
+    /// Forgets every conversation of deleted tenants. O(conversations).
+    pub fn remove_tenants(&self, is_deleted: impl Fn(TenantId) -> bool) {
+        for shard in &self.shards {
+            shard.write().unwrap_or_else(PoisonError::into_inner).retain(|key, _| !is_deleted(TenantId(key.0)));
+        }
+    }
+
     /// Evicts down to `kept` conversations, among those whose newest item is before `stored_before`.
     ///
     /// A tenant that has moved must not be among those that `may_leave`: another cell could keep an older part of a conversation,

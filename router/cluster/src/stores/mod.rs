@@ -210,6 +210,12 @@ impl Cluster {
         self.inner.runtime.spawn(self.clone().keep_settling());
     }
 
+    /// Removes this node's copies of deleted tenants' account notes and webhooks. Blocking.
+    pub fn remove_notes_and_hooks(&self, tenants: &BTreeSet<TenantId>) -> std::io::Result<()> {
+        let mut shelves = [Kind::Notes, Kind::Hooks].into_iter().filter_map(|kind| self.inner.depot.shelf(kind));
+        shelves.try_for_each(|shelf| shelf.remove_tenants(tenants))
+    }
+
     /// What accounts remember, kept in common.
     pub(crate) fn keep_notes(&self, notes: Arc<dyn Shelf>) {
         let _first = self.inner.depot.notes.set(notes).is_ok();

@@ -103,6 +103,16 @@ impl Conversations {
         self.ring(&slot);
     }
 
+    /// Wakes every connection of a tenant, whether or not there is a new item. O(conversations with a connection).
+    pub(crate) fn wake_tenant(&self, tenant: TenantId) {
+        let slots: Vec<_> =
+            self.slots.iter().filter(|slot| slot.key().tenant == tenant).map(|slot| Arc::clone(slot.value())).collect();
+        for slot in slots {
+            let watchers = slot.watchers.lock().clone();
+            watchers.iter().for_each(|watcher| watcher.egress.wake(slot.key.conversation, slot.newest.load(Ordering::Acquire)));
+        }
+    }
+
     /// Registers a connection; it is woken at once when items exist, and for every later one.
     pub(crate) fn watch(&self, key: ConversationKey, egress: Arc<dyn Egress>) -> Box<dyn Watch> {
         let id = self.next_watcher.fetch_add(1, Ordering::Relaxed);

@@ -277,6 +277,12 @@ impl Live {
         self.inner.tree.seats.desks()
     }
 
+    /// Wakes a tenant's customers' connections and desks, so that they notice that it is no longer active.
+    pub(crate) fn recheck_connections(&self, tenant: TenantId) {
+        self.inner.tree.conversations.wake_tenant(tenant);
+        self.inner.tree.seats.check_access(tenant);
+    }
+
     /// What was counted of contacts and wrap-ups since the start.
     #[doc(hidden)]
     pub fn tallies(&self) -> &Tallies {

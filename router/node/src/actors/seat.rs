@@ -166,6 +166,13 @@ impl Seats {
         true
     }
 
+    /// Has every desk of a tenant check its access. O(seats with a desk).
+    pub(crate) fn check_access(&self, tenant: TenantId) {
+        let own = self.slots.iter().filter(|slot| slot.key().tenant == tenant);
+        let desks: Vec<Desk> = own.filter_map(|slot| slot.desk.lock().clone()).collect();
+        desks.iter().for_each(|desk| desk.sink.check_access());
+    }
+
     /// Another policy is active: every desk of the tenant is told. O(seats with a desk).
     pub(crate) fn policy_changed(&self, tenant: TenantId) {
         let slots: Vec<_> =

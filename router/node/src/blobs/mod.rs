@@ -132,6 +132,10 @@ impl<D: Disk> Files<D> {
                 async move { forgotten.await.unwrap_or_else(|_| Err(io::Error::other("the runtime is shutting down"))).map(drop) },
             )
         }));
+        let weak = Arc::downgrade(files.store());
+        node.remove_files_with(Box::new(move |tenants| {
+            weak.upgrade().map_or(Ok(()), |store| store.remove_tenants(tenants).map(drop))
+        }));
         let is_swept = files.can_sweep();
         if is_swept {
             files.sweep().await;

@@ -72,6 +72,9 @@ pub enum BootstrapError {
 
 pub(super) async fn bootstrap(node: &NodeHandle, config: TenantConfig) -> Result<(), BootstrapError> {
     let tenant = config.id;
+    if node.cell().is_deleted(tenant) {
+        return Ok(());
+    }
     let port = |what: &str, cause| BootstrapError::Port { tenant, what: what.to_owned(), cause };
     let active = known_policy(node, tenant).await.map_err(|cause| port("the query for the active policy", cause))?;
     // An account that was configured later is a new one: nobody can have changed it.

@@ -65,19 +65,26 @@ impl Cells {
         self.parts.get(place_of(cell)?)
     }
 
-    fn index(&self, cell: impl FnOnce(&Atlas) -> Option<CellId>) -> usize {
-        let atlas = self.first().atlas().filter(|_| self.parts.len() > 1);
-        atlas.and_then(|atlas| place_of(cell(atlas)?)).filter(|place| *place < self.parts.len()).unwrap_or(0)
+    fn index(&self, tenant: TenantId, cell: impl FnOnce(&Atlas) -> Option<CellId>) -> usize {
+        let Some(atlas) = self.first().atlas().filter(|_| self.parts.len() > 1) else { return 0 };
+        let listed = cell(atlas).and_then(place_of).filter(|place| *place < self.parts.len());
+        // The routing table learns of a new tenant a moment after its cell does.
+        listed.or_else(|| self.parts.iter().position(|part| part.has_tenant(tenant))).unwrap_or(0)
+    }
+
+    /// Whether a tenant's deletion is in the log of any cell.
+    pub fn is_deleted(&self, tenant: TenantId) -> bool {
+        self.parts.iter().any(|part| part.cell().is_deleted(tenant))
     }
 
     /// Where the cell that decides for a tenant stands in [`Self::all`]. O(1).
     pub fn place_of(&self, tenant: TenantId) -> usize {
-        self.index(|atlas| Some(atlas.place(tenant)?.0))
+        self.index(tenant, |atlas| Some(atlas.place(tenant)?.0))
     }
 
     /// The same of the cell that created it: its keys, files and webhooks stay there when it moves. O(1).
     pub fn home_of(&self, tenant: TenantId) -> usize {
-        self.index(|atlas| atlas.home(tenant))
+        self.index(tenant, |atlas| atlas.home(tenant))
     }
 
     /// The cell that decides for a tenant. O(1).
@@ -131,6 +138,7 @@ macro_rules! by_tenant {
 by_tenant!(Ingress {
     accept(inbound: Inbound<'_>) -> BoxFuture<Result<Outcome, PortError>>;
     commit(inbound: Inbound<'_>) -> BoxFuture<Result<(), PortError>>;
+    check_active() -> Result<(), PortError>;
     admit(account: AccountId, conversation: ConversationId) -> Result<(), Millis>;
     transcript(conversation: ConversationId, after: u32, max: usize) -> BoxFuture<Result<Vec<TranscriptItem>, PortError>>;
     catch_up() -> BoxFuture<Result<(), PortError>>;

@@ -19,10 +19,12 @@ mod cells;
 mod delivery;
 mod erase;
 mod events;
+pub(crate) mod lifecycle;
 mod members;
 mod places;
 mod policy;
 mod ports;
+pub(crate) mod removal;
 mod returning;
 mod seat_views;
 mod tasks;
@@ -157,6 +159,8 @@ struct Inner {
     siblings: OnceLock<Arc<[WeakNode]>>,
     keys: Option<Keys>,
     forget_files: OnceLock<ForgetFiles>,
+    remove_files: OnceLock<removal::RemoveFiles>,
+    check_active: OnceLock<lifecycle::CheckActive>,
     accounts: OnceLock<accounts::Reporter>,
     admission: OnceLock<Arc<Admission>>,
     archive: OnceLock<Arc<dyn Archive>>,
@@ -272,6 +276,8 @@ fn start_with(
             siblings: OnceLock::new(),
             keys,
             forget_files: OnceLock::new(),
+            remove_files: OnceLock::new(),
+            check_active: OnceLock::new(),
             accounts: OnceLock::new(),
             admission: OnceLock::new(),
             archive: OnceLock::new(),
@@ -370,7 +376,7 @@ impl NodeHandle {
         self.inner.started.elapsed()
     }
 
-    /// Whether a tenant lives here, or has lived.
+    /// Whether a tenant lives here, or has moved away from here.
     pub fn has_tenant(&self, tenant: TenantId) -> bool {
         self.inner.cell.knows(tenant)
     }

@@ -62,6 +62,10 @@ impl NodeHandle {
 }
 
 impl Ingress for NodeHandle {
+    fn check_active(&self, tenant: TenantId) -> Result<(), PortError> {
+        self.check_lifecycle(tenant)
+    }
+
     fn admit(&self, tenant: TenantId, account: AccountId, conversation: ConversationId) -> Result<(), Millis> {
         match self.admission() {
             Some(admission) if !self.inner.live.has_contact(tenant, conversation) => admission.admit(tenant, account),
@@ -70,7 +74,7 @@ impl Ingress for NodeHandle {
     }
 
     fn accept(&self, tenant: TenantId, inbound: Inbound<'_>) -> BoxFuture<Result<Outcome, PortError>> {
-        match check_inbound(&inbound) {
+        match check_inbound(&inbound).and_then(|()| self.check_inbound_allowed(tenant, &inbound.act)) {
             Ok(()) if self.blocks_input(tenant, &inbound) => Box::pin(std::future::ready(Ok(super::blocking::BLOCKED))),
             Ok(()) => self.timed(self.submit(tenant, &Input::Inbound(inbound))),
             Err(error) => Box::pin(std::future::ready(Err(error))),
@@ -78,7 +82,7 @@ impl Ingress for NodeHandle {
     }
 
     fn commit(&self, tenant: TenantId, inbound: Inbound<'_>) -> BoxFuture<Result<(), PortError>> {
-        if let Err(error) = check_inbound(&inbound) {
+        if let Err(error) = check_inbound(&inbound).and_then(|()| self.check_inbound_allowed(tenant, &inbound.act)) {
             return Box::pin(std::future::ready(Err(error)));
         }
         if self.blocks_input(tenant, &inbound) {
@@ -182,7 +186,7 @@ impl Ingress for NodeHandle {
 
 impl SeatPort for NodeHandle {
     fn command(&self, tenant: TenantId, input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>> {
-        match check_seat(&input) {
+        match check_seat(&input).and_then(|()| self.check_command_allowed(tenant, &input.act)) {
             Ok(()) => self.timed(match self.cluster() {
                 Some(cluster) => cluster.command(tenant, input),
                 None => self.submit(tenant, &Input::Seat(input)),

@@ -1,6 +1,6 @@
 //! Creates a tenant while the node runs.
 //!
-//! The tenant exists only in the log of cell 1, which is its home, so it needs no configuration after a restart. Every step can be
+//! The tenant exists only in the log of its home, the cell that had the least load, so it needs no configuration after a restart. Every step can be
 //! repeated: a second call finishes a creation that was interrupted.
 
 use super::{ActivateError, BootstrapError, Cells, NodeHandle, TenantConfig, bootstrap};
@@ -15,6 +15,8 @@ use tidegate_model::port::PortError;
 
 /// How long a majority may take to record the tenant's home.
 const RECORD_WITHIN: Duration = Duration::from_secs(8);
+/// So many open contacts weigh as much as one tenant. A coarse measure lets nodes that create one tenant at once agree on its cell.
+const CONTACTS_PER_TENANT: u64 = 100;
 const NO_LEADER: PortError = PortError::AskAgain { leader: None };
 
 /// Why a tenant was not created, or not completely.
@@ -22,7 +24,7 @@ const NO_LEADER: PortError = PortError::AskAgain { leader: None };
 #[non_exhaustive]
 pub enum CreateTenantError {
     /// There is no room.
-    #[error("cell 1 has {TENANTS_MAX} tenants, which is the limit")]
+    #[error("every cell has {TENANTS_MAX} tenants, which is the limit")]
     TooMany,
     /// The process cannot reserve the tenant's tables.
     #[error(
@@ -54,6 +56,11 @@ impl Cells {
     /// # Errors
     /// [`CreateTenantError`]. The tenant may exist without a policy then.
     pub async fn create_tenant(&self, config: TenantConfig) -> Result<bool, CreateTenantError> {
+        self.create_in(config, None).await
+    }
+
+    /// In `home`, or else in the cell with the least load.
+    pub(crate) async fn create_in(&self, config: TenantConfig, home: Option<&NodeHandle>) -> Result<bool, CreateTenantError> {
         let tenant = config.id;
         if let Some(cluster) = self.first().cluster() {
             cluster.catch_up_all().await.map_err(Port)?;
@@ -62,8 +69,11 @@ impl Cells {
                 return Err(Port(NO_LEADER));
             }
         }
+        if self.is_deleted(tenant) {
+            return Err(Port(PortError::Deleted));
+        }
+        let is_new = !self.of(tenant).has_tenant(tenant) && self.place_new_tenant(&config, home).await?;
         let node = self.of(tenant);
-        let is_new = !node.has_tenant(tenant) && node.log_new_tenant(&config).await?;
         if node.policy_hash(tenant).await.map_err(Port)?.is_some() {
             return Ok(is_new);
         }
@@ -78,6 +88,31 @@ impl Cells {
             }
             Err(error) => Err(CreateTenantError::Bootstrap(error)),
         }
+    }
+
+    /// Logs a new tenant in `home` or the cell with the least load, unless an earlier attempt has recorded another home for it.
+    async fn place_new_tenant(&self, config: &TenantConfig, home: Option<&NodeHandle>) -> Result<bool, CreateTenantError> {
+        let home = match home {
+            Some(home) => home,
+            None => self.least_loaded().await.map_err(Port)?,
+        };
+        let mut logged = home.log_new_tenant(config).await;
+        if let Err(CreateTenantError::Placement(PlacementError::Tenant { lives, .. })) = logged {
+            logged = self.get(lives).ok_or(CreateTenantError::Taken)?.log_new_tenant(config).await;
+        }
+        match logged {
+            Err(CreateTenantError::Placement(PlacementError::Tenant { .. })) => Err(CreateTenantError::Taken),
+            logged => logged,
+        }
+    }
+
+    /// Among the cells that have room, if any has.
+    async fn least_loaded(&self) -> Result<&NodeHandle, PortError> {
+        let mut loads = Vec::new();
+        for node in self.all().iter().filter(|node| self.all().len() > 1 && node.cell().known_tenants().len() < TENANTS_MAX) {
+            loads.push((node.cell().tenants().len() as u64 + node.cell().open_contacts().await? / CONTACTS_PER_TENANT, node));
+        }
+        Ok(loads.into_iter().min_by_key(|(load, _)| *load).map_or(self.first(), |(_, node)| node))
     }
 
     /// A version of the routing logic that every node knows, even one that is down now: the newest that any tenant uses.
@@ -131,10 +166,8 @@ impl NodeHandle {
         let Some(cluster) = self.cluster() else {
             return self.cell().create_tenant(config.id, config.limits).await.map(|_| true).map_err(Port);
         };
-        match tokio::time::timeout(RECORD_WITHIN, cluster.record_home(config.id)).await.map_err(|_| Port(NO_LEADER))? {
-            Err(PlacementError::Tenant { .. }) => return Err(CreateTenantError::Taken),
-            recorded => recorded.map_err(CreateTenantError::Placement)?,
-        }
+        let recorded = tokio::time::timeout(RECORD_WITHIN, cluster.record_home(config.id)).await.map_err(|_| Port(NO_LEADER))?;
+        recorded.map_err(CreateTenantError::Placement)?;
         match cluster.submit_if(config.id, Condition::NewTenant, &Input::Admin(Admin::Limits(config.limits))).await {
             Ok(outcome) if self.has_tenant(config.id) => Ok(outcome != Outcome::Conflict),
             // This node is behind, or the last place has just gone.

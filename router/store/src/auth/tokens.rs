@@ -22,7 +22,7 @@ use crate::files::{self, Directory};
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -164,6 +164,8 @@ pub struct Tokens {
     rows: ArcSwap<BTreeMap<String, Arc<Row>>>,
     /// Held through a change and its write: changes are made one after the other.
     writing: Mutex<()>,
+    /// Tenants whose tokens are no longer taken from other nodes.
+    deleted: Mutex<BTreeSet<TenantId>>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -267,7 +269,15 @@ impl Tokens {
             }
         };
         let key = blake3::derive_key("tidegate 2026-11-20 API tokens", secret);
-        Ok(Self { key, path: path.to_owned(), directory, now, rows: ArcSwap::from_pointee(rows), writing: Mutex::new(()) })
+        Ok(Self {
+            key,
+            path: path.to_owned(),
+            directory,
+            now,
+            rows: ArcSwap::from_pointee(rows),
+            writing: Mutex::new(()),
+            deleted: Mutex::default(),
+        })
     }
 
     /// What a token permits; nothing for an unknown, expired or revoked one. O(log tokens) in the id, which is public;

@@ -152,6 +152,12 @@ impl<D: Disk> Store<D> {
         Ok((Arc::new(Self { disk, limits, clock, book, keys, copies, failed, next }), opened))
     }
 
+    pub(crate) fn set_quota(&self, tenant: TenantId, bytes: Option<u64>) {
+        let quotas = &mut self.book.lock().quotas;
+        quotas.remove(&tenant);
+        quotas.extend(bytes.map(|bytes| (tenant, bytes)));
+    }
+
     /// The limits.
     pub fn limits(&self) -> &BlobLimits {
         &self.limits
@@ -387,8 +393,19 @@ impl<D: Disk> Store<D> {
     /// # Errors
     /// What the disk says; what was removed before stays removed.
     pub fn forget(&self, tenant: TenantId, conversations: &[ConversationId]) -> io::Result<Swept> {
+        self.forget_where(&|of, conversation| of == tenant && conversations.contains(&conversation))
+    }
+
+    /// Removes every file of deleted tenants.
+    ///
+    /// # Errors
+    /// As [`Self::forget`].
+    pub fn remove_tenants(&self, tenants: &BTreeSet<TenantId>) -> io::Result<Swept> {
+        self.forget_where(&|tenant, _| tenants.contains(&tenant))
+    }
+
+    fn forget_where(&self, is_his: &dyn Fn(TenantId, ConversationId) -> bool) -> io::Result<Swept> {
         let mut swept = Swept::default();
-        let is_his = |of: TenantId, conversation| of == tenant && conversations.contains(&conversation);
         let mut book = self.book.lock();
         for key in book.unused_since(u64::MAX) {
             if is_his(key.owner.tenant, key.owner.conversation) && book.forget(key, u64::MAX) {

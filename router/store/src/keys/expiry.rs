@@ -2,7 +2,9 @@
 
 use super::index::Kind;
 use super::{EraseError, Keys};
+use crate::replicated::{AT_ONCE, Name, Object, Shelf};
 use std::collections::HashSet;
+use std::io;
 use std::sync::Arc;
 use tidegate_model::ids::{ConversationId, TenantId};
 
@@ -36,6 +38,16 @@ impl Keys {
     /// Up to `max` conversations greater than `after`, in ascending order, whose live key was created before a wall-clock time. Blocking.
     #[must_use]
     pub fn made_before(&self, tenant: TenantId, before_ms: u64, after: ConversationId, max: usize) -> Vec<ConversationId> {
+        self.try_made_before(tenant, before_ms, after, max).unwrap_or_default()
+    }
+
+    fn try_made_before(
+        &self,
+        tenant: TenantId,
+        before_ms: u64,
+        after: ConversationId,
+        max: usize,
+    ) -> io::Result<Vec<ConversationId>> {
         let list = || {
             let (changed, _) = self.table.cache.read().changed_rows();
             let outdated: HashSet<u32> = changed.iter().map(|row| row.slot).collect();
@@ -47,7 +59,24 @@ impl Keys {
             found.truncate(max);
             Ok(found)
         };
-        self.table.repairing(list).unwrap_or_default()
+        self.table.repairing(list)
+    }
+
+    /// Destroys every key of a deleted tenant on this node. In a cluster each leaves a tombstone, as after an erasure.
+    pub(super) fn destroy_tenant(&self, tenant: TenantId) -> io::Result<()> {
+        // The first batch is the key that belongs to no conversation.
+        let mut batch = vec![ConversationId::NONE];
+        while let Some(last) = batch.last().copied() {
+            if self.is_shared() {
+                let names: Vec<_> = batch.iter().map(|conversation| Name { tenant, of: conversation.0 }).collect();
+                let live = self.try_read(&names)?.into_iter().filter(|key| !key.version.is_grave);
+                self.keep(&live.map(|key| Object { owner: 0, ..Self::grave(&key, key.version.term) }).collect::<Vec<_>>())?;
+            } else {
+                self.destroy(tenant, &batch, false)?;
+            }
+            batch = self.try_made_before(tenant, u64::MAX, last, AT_ONCE)?;
+        }
+        Ok(())
     }
 
     /// Destroys the keys of exactly these conversations on a standalone node, except those that are in use. Returns the conversations

@@ -15,7 +15,7 @@ use crate::replicated::{Name, Object, Shelf, Version};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD_NO_PAD;
 use parking_lot::Mutex;
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::io;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -367,6 +367,12 @@ impl Shelf for Keys {
         // Also when all of it was here already: whoever wrote that may have failed.
         self.table.write(&mut writer)?;
         result
+    }
+
+    fn remove_tenants(&self, tenants: &BTreeSet<TenantId>) -> io::Result<()> {
+        tenants.iter().try_for_each(|tenant| self.destroy_tenant(*tenant))?;
+        // The index has the customers' ids.
+        self.table.repairing(|| self.table.update_index(1))
     }
 
     fn digests(&self) -> Vec<u64> {

@@ -126,6 +126,22 @@ fn view(directory: &Directory<'_>, customer: &Customer) -> CustomerView {
     }
 }
 
+/// A page of saved customers for an export, and where the next one begins. A node without keys has none.
+pub(super) async fn exported(api: &Api, tenant: TenantId, before: u64, max: usize) -> Result<(Vec<Value>, Option<u64>), Problem> {
+    let directory = match api.people().directory(tenant, idempotency::customer_of) {
+        Err(Error::NoKeys) => return Ok((Vec::new(), None)),
+        directory => directory.map_err(to_problem)?,
+    };
+    let (customers, next) = directory.list(before, max, |_| true, false).await.map_err(to_problem)?;
+    let mut rows = Vec::new();
+    for customer in &customers {
+        let ids = directory.customer_ids(customer, false).await.map_err(to_problem)?;
+        let ids: Vec<String> = ids.iter().map(|id| format!("{:016x}", id.0)).collect();
+        rows.push(serde_json::json!({ "customer": view(&directory, customer), "customer_ids": ids }));
+    }
+    Ok((rows, next))
+}
+
 /// A response whose record in the audit log names a saved customer.
 fn answer(directory: &Directory<'_>, customer: Result<Customer, Error>) -> Result<Response, Problem> {
     let customer = customer.map_err(to_problem)?;

@@ -1,21 +1,23 @@
-//! The routes that list, create and rename tenants.
+//! The routes that list, create, rename, suspend and delete tenants.
 
 use super::BODY_BYTES_MAX;
 use crate::http::errors::to_problem;
 use crate::http::idempotency::Answer;
 use crate::http::json::Fields;
-use crate::http::op::{Declare, Op, get, put};
+use crate::http::op::{Declare, Op, delete, get, post, put};
 use crate::http::request::{Asked, Sent};
 use crate::http::{Api, checks, shape};
 use axum::Json;
 use axum::extract::Path;
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use serde::Serialize;
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
+use tidegate_model::internal::since;
 use tidegate_model::limits::{Limits, NAME_BYTES_MAX};
-use tidegate_store::auth::Permission;
+use tidegate_people::internal::{FirstPolicy, TEMPLATES};
+use tidegate_store::auth::{AdminGrant, Permission};
 use utoipa::ToSchema;
 
 const SIZES: [(&str, Limits); 2] = [("small", Limits::SMALL), ("large", Limits::LARGE)];
@@ -28,6 +30,37 @@ struct TenantRow {
     name: Option<String>,
     /// The cell that routes for it.
     cell: usize,
+    /// `active`, `suspended`, or `deleting` for a moment after a deletion was asked for.
+    state: &'static str,
+    /// Null unless it is suspended.
+    suspended_since_ms: Option<u64>,
+}
+
+/// How far a tenant's deletion has come.
+#[derive(Serialize, ToSchema)]
+struct TenantDeletion {
+    tenant: u32,
+    /// `deleting`, or `deleted` once every node has removed the tenant's data.
+    state: &'static str,
+    requested_ms: u64,
+    finished_ms: Option<u64>,
+    /// The nodes that have not removed it yet. One that is down does so when it starts.
+    waiting_for: Vec<String>,
+}
+
+/// A policy that a new tenant can start from.
+#[derive(Serialize, ToSchema)]
+struct TenantTemplate {
+    name: &'static str,
+    description: &'static str,
+    /// In TOML.
+    policy: &'static str,
+}
+
+/// The built-in templates.
+#[derive(Serialize, ToSchema)]
+struct TenantTemplateList {
+    templates: Vec<TenantTemplate>,
 }
 
 /// The tenants that the caller may see, by id.
@@ -37,7 +70,19 @@ struct TenantList {
 }
 
 pub(super) fn operations() -> Vec<Op> {
-    let body = [("name", false, shape::line(1, NAME_BYTES_MAX)), ("size", false, shape::words(&SIZES.map(|(word, _)| word)))];
+    let body = [
+        ("name", false, shape::line(1, NAME_BYTES_MAX)),
+        ("size", false, shape::words(&SIZES.map(|(word, _)| word))),
+        ("template", false, shape::words(&TEMPLATES.map(|template| template.name))),
+        ("copy_policy_from", false, shape::integer(1, u32::MAX.into())),
+    ];
+    let switch = |op: Op| {
+        op.needs(Permission::WriteAccounts)
+            .keyed(false)
+            .reads("SwitchTenant", shape::object(&[]))
+            .answers::<TenantRow>(200, "It is in force on every node that answers.")
+            .problems(&["contradictory"])
+    };
     vec![
         get("/v1/tenants", list)
             .named("tenants", "listTenants", "List tenants")
@@ -51,7 +96,8 @@ pub(super) fn operations() -> Vec<Op> {
             .audited("tenant.write")
             .named("tenants", "putTenant", "Create or rename a tenant")
             .says(
-                "A new tenant has the account 1, the queue `default` and the classes `normal` and `high`. `size` cannot change \
+                "A new tenant has the account 1, and the policy of its `template` or a copy of another tenant's; by default, the queue \
+                 `default` and the classes `normal` and `high`. An existing tenant keeps its policy. `size` cannot change \
                  later: `small` has room for 1,024 agents and 8,192 waiting contacts, and `large`, the default, for 128 times as \
                  many. The token must not be limited to one tenant.",
             )
@@ -60,12 +106,42 @@ pub(super) fn operations() -> Vec<Op> {
             .reads("PutTenant", shape::object(&body))
             .answers::<TenantRow>(200, "The tenant existed already.")
             .answers::<TenantRow>(201, "The tenant is created and takes contacts.")
-            .problems(&["limit-reached", "contradictory"]),
+            .problems(&["limit-reached", "contradictory", "unknown-policy"]),
+        get("/v1/tenant-templates", templates)
+            .named("tenants", "listTenantTemplates", "List the policies that a new tenant can start from")
+            .needs(Permission::ReadPolicy)
+            .answers::<TenantTemplateList>(200, "The complete list."),
+        switch(post("/v1/tenants/{tenant}/suspend", suspend).audited("tenant.suspend"))
+            .named("tenants", "suspendTenant", "Suspend a tenant")
+            .says("Its customers, agents and tokens are refused, and its data is kept. The token must not be limited to one tenant."),
+        switch(post("/v1/tenants/{tenant}/resume", resume).audited("tenant.resume"))
+            .named("tenants", "resumeTenant", "Resume a suspended tenant")
+            .says("The token must not be limited to one tenant."),
+        delete("/v1/tenants/{tenant}", remove)
+            .audited("tenant.delete")
+            .named("tenants", "deleteTenant", "Delete a tenant and all of its data")
+            .says("It cannot be undone, and the id is never used again. The token must not be limited to one tenant.")
+            .needs(Permission::EraseCustomers)
+            .answers::<TenantDeletion>(202, "The deletion has begun, by this request or an earlier one.")
+            .problems(&["contradictory", "malformed", "bad-field", "unknown-field", "media-type", "too-large"]),
+        get("/v1/tenants/{tenant}/deletion", deletion)
+            .named("tenants", "readTenantDeletion", "Get the progress of a tenant's deletion")
+            .needs(Permission::ReadFigures)
+            .answers::<TenantDeletion>(200, "The progress.")
+            .problems(&["unknown-item"]),
+        crate::http::export::operation(),
     ]
 }
 
 fn row(api: &Api, tenant: TenantId) -> TenantRow {
-    TenantRow { tenant: tenant.0, name: api.people().tenant_name(tenant), cell: api.cells().place_of(tenant) + 1 }
+    let people = api.people();
+    TenantRow {
+        tenant: tenant.0,
+        name: people.tenant_name(tenant),
+        cell: api.cells().place_of(tenant) + 1,
+        state: people.lifecycle(tenant).word(),
+        suspended_since_ms: people.suspended_since_ms(tenant),
+    }
 }
 
 async fn list(asked: Asked) -> Result<Json<TenantList>, Problem> {
@@ -78,11 +154,23 @@ async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Json<TenantRow
     Ok(Json(row(&asked.api, asked.read_at(&tenant, &[])?.0)))
 }
 
-fn read_body(body: &[u8]) -> Result<(Option<String>, Option<Limits>), Problem> {
+fn read_body(api: &Api, body: &[u8]) -> Result<(Option<String>, Option<Limits>, FirstPolicy), Problem> {
     let fields = Fields::read(body)?;
     let name = fields.optional_text("name", 1..=NAME_BYTES_MAX)?;
     let limits = fields.word("size", &SIZES.map(|(word, limits)| (word, Some(limits))), Some(None))?;
-    fields.end().map(|()| (name, limits))
+    let template = fields.word("template", &TEMPLATES.map(|template| (template.name, Some(template))), Some(None))?;
+    let source = fields.integer("copy_policy_from", 1..=u32::MAX.into(), Some(0))?;
+    let policy = match (template, u32::try_from(source).ok().map(TenantId).filter(|source| !source.is_none())) {
+        (Some(_), Some(_)) => {
+            return Err(Problem::field("/copy_policy_from", "send either template or copy_policy_from, not both"));
+        }
+        (None, Some(source)) if !api.node(source).has_tenant(source) => {
+            return Err(Problem::not_found("unknown-tenant", "there is no such tenant to copy from").at("/copy_policy_from"));
+        }
+        (None, Some(source)) => FirstPolicy::CopyOf(source),
+        (template, None) => FirstPolicy::Template(template.unwrap_or(TEMPLATES[0])),
+    };
+    fields.end().map(|()| (name, limits, policy))
 }
 
 async fn write(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Problem> {
@@ -90,9 +178,92 @@ async fn write(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Probl
     let id = TenantId(checks::id("tenant", &tenant)?);
     let ready = sent.json(grant, BODY_BYTES_MAX).await?;
     let change = async {
-        let (api, (name, limits)) = (&ready.api, read_body(&ready.body)?);
-        let is_new = api.people().put_tenant(id, name, limits).await.map_err(to_problem)?;
+        let (api, (name, limits, policy)) = (&ready.api, read_body(&ready.api, &ready.body)?);
+        let is_new = api.people().put_tenant(id, name, limits, policy).await.map_err(to_problem)?;
         Ok(Answer::of(if is_new { StatusCode::CREATED } else { StatusCode::OK }, &row(api, id)))
     };
     ready.once(&tenant, change).await
+}
+
+async fn templates(asked: Asked) -> Result<Json<TenantTemplateList>, Problem> {
+    asked.api.grant(&asked.headers, asked.need)?;
+    asked.query(&[])?;
+    let shown = TEMPLATES.map(|one| TenantTemplate { name: one.name, description: one.description, policy: one.policy });
+    Ok(Json(TenantTemplateList { templates: shown.into() }))
+}
+
+async fn check_every_node_is_upgraded(api: &Api, tenant: TenantId) -> Result<(), Problem> {
+    if api.people().supports_lifecycle(tenant).await.map_err(to_problem)? {
+        return Ok(());
+    }
+    let version = since::DELETION;
+    Err(Problem::of(
+        "contradictory",
+        format!("suspending and deleting tenants needs routing logic version {version}; upgrade every node"),
+    ))
+}
+
+async fn suspend(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Problem> {
+    set_suspended(&tenant, sent, true).await
+}
+
+async fn resume(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Problem> {
+    set_suspended(&tenant, sent, false).await
+}
+
+async fn set_suspended(tenant: &str, sent: Sent, is_suspended: bool) -> Result<Response, Problem> {
+    sent.api.allow(&sent.headers, sent.need)?;
+    let (id, ready) = sent.json_at(tenant, BODY_BYTES_MAX).await?;
+    let change = async {
+        Fields::read(&ready.body)?.end()?;
+        check_every_node_is_upgraded(&ready.api, id).await?;
+        ready.api.people().set_suspended(id, is_suspended).await.map_err(to_problem)?;
+        Ok(Answer::of(StatusCode::OK, &row(&ready.api, id)))
+    };
+    ready.once(&format!("{tenant}/{}", if is_suspended { "suspend" } else { "resume" }), change).await
+}
+
+fn progress(api: &Api, tenant: TenantId) -> Result<Json<TenantDeletion>, Problem> {
+    let not_asked = || Problem::not_found("unknown-item", "nobody has asked to delete this tenant");
+    let deletion = api.people().deletion(tenant).ok_or_else(not_asked)?;
+    let (state, waiting_for) = match deletion.finished_ms {
+        Some(_) => ("deleted", Vec::new()),
+        None => ("deleting", api.people().nodes_yet_to_delete(tenant)),
+    };
+    let (requested_ms, finished_ms) = (deletion.requested_ms, deletion.finished_ms);
+    Ok(Json(TenantDeletion { tenant: tenant.0, state, requested_ms, finished_ms, waiting_for }))
+}
+
+/// Admits a node-wide token at a tenant that exists or was deleted.
+fn admit_even_if_deleted(
+    api: &Api,
+    headers: &HeaderMap,
+    need: Permission,
+    tenant: &str,
+) -> Result<(AdminGrant, TenantId), Problem> {
+    let grant = api.allow(headers, need)?;
+    match checks::id("tenant", tenant).ok().map(TenantId).filter(|id| api.people().deletion(*id).is_some()) {
+        Some(id) => Ok((grant, id)),
+        None => api.allow_at(headers, need, tenant),
+    }
+}
+
+async fn remove(Path(tenant): Path<String>, sent: Sent) -> Result<(StatusCode, Json<TenantDeletion>), Problem> {
+    let (grant, id) = admit_even_if_deleted(&sent.api, &sent.headers, sent.need, &tenant)?;
+    let ready = sent.json(grant, BODY_BYTES_MAX).await?;
+    // A body suggests that the caller meant to delete less than the whole tenant.
+    if !ready.body.is_empty() {
+        Fields::read(&ready.body)?.end()?;
+    }
+    if ready.api.people().deletion(id).is_none() {
+        check_every_node_is_upgraded(&ready.api, id).await?;
+    }
+    ready.api.people().request_deletion(id).await.map_err(to_problem)?;
+    Ok((StatusCode::ACCEPTED, progress(&ready.api, id)?))
+}
+
+async fn deletion(Path(tenant): Path<String>, asked: Asked) -> Result<Json<TenantDeletion>, Problem> {
+    let (_, id) = admit_even_if_deleted(&asked.api, &asked.headers, asked.need, &tenant)?;
+    asked.query(&[])?;
+    progress(&asked.api, id)
 }

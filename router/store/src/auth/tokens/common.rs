@@ -6,7 +6,7 @@
 
 use super::{Before, DEAD_KEPT_MS, Row, Share, Tokens};
 use crate::replicated::{Digests, Name, Object, Shelf, Version, bucket_of};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -49,6 +49,10 @@ impl Row {
         Some(Object { name: name_of(&self.id)?, owner: 0, version, body })
     }
 
+    fn is_of(&self, tenants: &BTreeSet<TenantId>) -> bool {
+        self.tenant.is_some_and(|tenant| tenants.contains(&TenantId(tenant)))
+    }
+
     /// Ended for so long that no list has it any more.
     fn is_forgotten(&self, now: u64) -> bool {
         now >= self.ended_ms().saturating_add(DEAD_KEPT_MS)
@@ -66,7 +70,7 @@ impl Tokens {
         let (mut news, mut used) = (Vec::new(), HashMap::<_, usize>::new());
         rows.values().for_each(|row| *used.entry(Share::of(&row.name, row.tenant)).or_default() += 1);
         let is_full = |share| used.get(&share).is_some_and(|used| *used >= Share::rows_max(share));
-        for row in theirs {
+        for row in theirs.iter().filter(|row| !row.is_of(&self.deleted.lock())) {
             let next = match rows.get(&row.id) {
                 Some(own) => own.joined(row),
                 None if row.is_forgotten(now) || is_full(Share::of(&row.name, row.tenant)) && !row.is_alive(now) => continue,
@@ -107,6 +111,22 @@ impl Shelf for Tokens {
             Ok(())
         });
         taken.map_err(io::Error::other)
+    }
+
+    fn remove_tenants(&self, tenants: &BTreeSet<TenantId>) -> io::Result<()> {
+        {
+            // A change that is under way ends first, so that its rows are seen below.
+            let _writing = self.writing.lock();
+            self.deleted.lock().extend(tenants);
+        }
+        if !self.rows.load().values().any(|row| row.is_of(tenants)) {
+            return Ok(());
+        }
+        let removed = self.change(|rows, _| {
+            rows.retain(|_, row| !row.is_of(tenants));
+            Ok(())
+        });
+        removed.map_err(io::Error::other)
     }
 
     fn digests(&self) -> Vec<u64> {
@@ -187,6 +207,17 @@ mod tests {
         one.table.rotate(&id, 0).expect("rotated");
         other.hears(&one);
         assert!(texts.iter().all(|text| other.table.check(text).is_none()));
+    }
+
+    #[test]
+    fn a_deleted_tenants_token_does_not_come_back_from_another_node() {
+        let (one, other) = (Node::new(), Node::new());
+        let [gone, kept] = [7, 8].map(|id| one.table.create(&NewToken { tenant: Some(TenantId(id)), ..new("t") }).expect("made"));
+        other.hears(&one);
+        other.table.remove_tenants(&[TenantId(7)].into()).expect("removed");
+        other.hears(&one);
+        assert!(other.table.check(&gone.text).is_none() && other.table.check(&kept.text).is_some());
+        assert_eq!(other.table.list().len(), 1);
     }
 
     #[test]
