@@ -1,6 +1,6 @@
 //! What the desk's routes share: which mailboxes and threads an agent may use.
 
-use crate::mailbox::Mailbox;
+use crate::mailbox::{Mailbox, Mailboxes};
 use crate::merge::THREADS_MAX;
 use crate::post::{busy, too_large};
 use crate::stored::Stored;
@@ -15,7 +15,7 @@ use tidegate_model::port::{AgentGrant, BlobError, OpenClaim, PortError};
 #[derive(Clone)]
 pub(crate) struct Desk {
     pub host: Host,
-    pub mailboxes: Arc<[Arc<Mailbox>]>,
+    pub mailboxes: Arc<Mailboxes>,
 }
 
 pub(crate) fn port(error: PortError) -> Problem {
@@ -56,8 +56,8 @@ pub(crate) fn hex(conversation: ConversationId) -> String {
 }
 
 impl Desk {
-    pub(crate) fn mailbox(&self, agent: &AgentGrant, name: &str) -> Option<&Arc<Mailbox>> {
-        self.mailboxes.iter().find(|mailbox| mailbox.account.tenant == agent.tenant && mailbox.account.name == name)
+    pub(crate) fn mailbox(&self, agent: &AgentGrant, name: &str) -> Option<Arc<Mailbox>> {
+        self.mailboxes.get(agent.tenant, name)
     }
 
     /// The thread with this id, whoever may read it.
@@ -67,7 +67,7 @@ impl Desk {
     }
 
     /// The mailbox that a thread belongs to.
-    pub(crate) async fn mailbox_of(&self, agent: &AgentGrant, thread: &Thread) -> Result<&Arc<Mailbox>, Problem> {
+    pub(crate) async fn mailbox_of(&self, agent: &AgentGrant, thread: &Thread) -> Result<Arc<Mailbox>, Problem> {
         let name = Stored::mailbox_of(&self.host, agent.tenant, &thread.items).await.map_err(files)?;
         name.and_then(|name| self.mailbox(agent, &name)).ok_or_else(unknown)
     }

@@ -1,5 +1,6 @@
 //! Web chats whose unseen replies go by e-mail: their inboxes, the feed of replies, and a [`Chat`] as its transcript describes it.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::channel::Host;
@@ -9,9 +10,10 @@ use tidegate_model::annotation::{Annotation, Profile};
 use tidegate_model::output::Item;
 use tidegate_model::port::{BoxFuture, CustomerGrant, PortError, TranscriptItem};
 use tidegate_model::{AccountId, ConversationId, CustomerId, QueueName, SeatId, TenantId};
+use tokio::sync::watch;
 
 /// A web inbox that names a mailbox.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChatInbox {
     pub(crate) tenant: TenantId,
     pub(crate) account: AccountId,
@@ -40,10 +42,36 @@ pub trait ReplyFeed: Send + Sync + 'static {
     ) -> BoxFuture<Option<(Vec<ConversationId>, String)>>;
 }
 
+/// The inboxes that name a mailbox, by tenant. Clones share them, and do not keep the node alive.
+#[derive(Clone, Default)]
+pub struct ChatInboxes(watch::Sender<HashMap<TenantId, Vec<ChatInbox>>>);
+
+impl ChatInboxes {
+    /// Replaces those of one tenant.
+    pub fn set(&self, tenant: TenantId, inboxes: Vec<ChatInbox>) {
+        self.0.send_if_modified(|all| {
+            let is_changed = all.remove(&tenant).unwrap_or_default() != inboxes;
+            all.extend((!inboxes.is_empty()).then_some((tenant, inboxes)));
+            is_changed
+        });
+    }
+
+    /// Those that name a mailbox.
+    pub(crate) fn of(&self, tenant: TenantId, mailbox: &str) -> Vec<ChatInbox> {
+        self.0.borrow().get(&tenant).into_iter().flatten().filter(|inbox| inbox.mailbox == mailbox).cloned().collect()
+    }
+
+    /// Waits until an inbox names this mailbox.
+    pub(crate) async fn named(&self, tenant: TenantId, mailbox: &str) {
+        let mut changes = self.0.subscribe();
+        while self.of(tenant, mailbox).is_empty() && changes.changed().await.is_ok() {}
+    }
+}
+
 /// What the channel needs for chats.
 #[derive(Clone, Default)]
 pub(crate) struct Chats {
-    pub inboxes: Vec<ChatInbox>,
+    pub inboxes: ChatInboxes,
     pub feed: Option<Arc<dyn ReplyFeed>>,
 }
 
@@ -101,7 +129,7 @@ impl<'a> Chat<'a> {
     /// What people have written to the visitor, each with its author. An AI agent could be made to write anything to a stranger.
     pub(crate) fn replies(&self) -> impl DoubleEndedIterator<Item = (SeatId, &TranscriptItem)> {
         self.items.iter().filter_map(|item| match item.item {
-            Item::FromSeat { seat } | Item::FileFromSeat { seat } if !self.host.ai_seats.contains(&(self.grant.tenant, seat)) => {
+            Item::FromSeat { seat } | Item::FileFromSeat { seat } if !self.host.is_ai(self.grant.tenant, seat) => {
                 Some((seat, item)).filter(|_| !item.body.is_empty() && !item.is_erased())
             }
             _ => None,

@@ -41,7 +41,8 @@ impl Mailbox {
         let token = signed_token(&self.chat_signer, message, recipients).filter(|_| self.token(message, recipients).is_none());
         let Some(token) = token else { return Ok(None) };
         let is_automatic = matches!(message.automatic, Some(Automatic::Reply | Automatic::Report)) || envelope.has_null_sender;
-        let Some(chat) = Chat::read(&self.host, &self.inboxes, token.conversation).await? else {
+        let inboxes = self.inboxes();
+        let Some(chat) = Chat::read(&self.host, &inboxes, token.conversation).await? else {
             // A report would bring back the words of an erased chat.
             return Ok(is_automatic.then_some(false));
         };

@@ -16,6 +16,7 @@ use tidegate_channels::ids;
 use tidegate_channels::internal::{ChatNote, Withheld};
 use tidegate_model::port::{PortError, TranscriptItem, Undelivered};
 use tidegate_model::{ConversationId, SeatId, Timestamp};
+use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
 const POLL: Duration = Duration::from_millis(500);
@@ -33,10 +34,19 @@ fn port(error: PortError) -> Failure {
 }
 
 impl Leader {
-    /// Runs until it is aborted.
-    pub(crate) async fn mail_chats(&self, feed: &dyn ReplyFeed) {
+    /// Runs until it is dropped, which loses nothing unless it holds `busy`.
+    pub(crate) async fn mail_chats(&self, feed: &dyn ReplyFeed, busy: &Mutex<()>) {
+        loop {
+            self.mailbox.named_by_inbox().await;
+            self.follow_chats(feed, busy).await;
+        }
+    }
+
+    /// Returns when no inbox names the mailbox.
+    async fn follow_chats(&self, feed: &dyn ReplyFeed, busy: &Mutex<()>) {
         let (mailbox, tenant) = (&self.mailbox, self.mailbox.account.tenant);
-        let Some(delay) = mailbox.inboxes.iter().map(|inbox| inbox.delay).min() else { return };
+        let shortest_delay = || mailbox.inboxes().iter().map(|inbox| inbox.delay).min();
+        let Some(delay) = shortest_delay() else { return };
         let saved = loop {
             match self.state.read().await {
                 Ok(saved) => break saved.chats,
@@ -47,8 +57,8 @@ impl Leader {
         let restored = saved.waiting.iter().filter_map(|id| u128::from_str_radix(id, 16).ok());
         let mut waiting: BTreeMap<_, _> = restored.map(|id| (ConversationId(id), Instant::now() + delay)).collect();
         let (mut position, mut saved_at, mut has_changed) = (saved.position.clone(), Instant::now(), saved.position.is_empty());
-        loop {
-            let accounts = mailbox.inboxes.iter().map(|inbox| inbox.account).collect();
+        while let Some(delay) = shortest_delay() {
+            let accounts = mailbox.inboxes().iter().map(|inbox| inbox.account).collect();
             let read = if waiting.len() < WAITING_MAX { feed.read(tenant, accounts, position.clone()).await } else { None };
             let is_idle = read.as_ref().is_none_or(|(_, next)| *next == position);
             if let Some((conversations, next)) = read {
@@ -58,8 +68,9 @@ impl Leader {
             }
             let due: Vec<_> = waiting.iter().filter(|(_, at)| **at <= Instant::now()).map(|(id, _)| *id).collect();
             for id in due {
+                let _busy = busy.lock().await;
                 let again = self.mail_chat(id).await.unwrap_or_else(|failure| {
-                    mailbox.health.note(format!("a chat's replies wait: {failure}"));
+                    mailbox.shared.health.note(format!("a chat's replies wait: {failure}"));
                     Some(RETRY)
                 });
                 match again {
@@ -72,6 +83,7 @@ impl Leader {
                     saved.chats.position.clone_from(&position);
                     saved.chats.waiting = waiting.keys().map(|id| format!("{:x}", id.0)).collect();
                 };
+                let _busy = busy.lock().await;
                 // After a failure, the older pair leads to the same chats.
                 drop(self.state.change(save).await);
                 (saved_at, has_changed) = (Instant::now(), false);
@@ -83,7 +95,8 @@ impl Leader {
     /// Does what is due in a chat, and says when to look again.
     async fn mail_chat(&self, conversation: ConversationId) -> Result<Option<Duration>, Failure> {
         let (mailbox, tenant) = (&*self.mailbox, self.mailbox.account.tenant);
-        let Some(chat) = Chat::read(&mailbox.host, &mailbox.inboxes, conversation).await.map_err(port)? else { return Ok(None) };
+        let inboxes = mailbox.inboxes();
+        let Some(chat) = Chat::read(&mailbox.host, &inboxes, conversation).await.map_err(port)? else { return Ok(None) };
         let mut replies = chat.unsent();
         let (Some(&(_, first)), Some(&(_, last))) = (replies.first(), replies.last()) else {
             return Ok(None);

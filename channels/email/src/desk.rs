@@ -2,7 +2,7 @@
 
 use crate::access::{Desk, files, unknown};
 use crate::compose::{self, Quote, TEXT_BYTES_MAX};
-use crate::mailbox::Mailbox;
+use crate::mailbox::Mailboxes;
 use crate::message::{Attachment, Message};
 use crate::quotes::Quoting;
 use crate::sanitise::{Picture, Sanitised, picture_type, sanitise};
@@ -18,7 +18,7 @@ use tidegate_http::Problem;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
 
-pub fn routes(host: Host, mailboxes: Arc<[Arc<Mailbox>]>) -> Router {
+pub(crate) fn routes(host: Host, mailboxes: Arc<Mailboxes>) -> Router {
     Router::new()
         .route("/v1/desk/mailboxes", routing::get(list))
         .route("/v1/desk/mailboxes/{mailbox}/messages", routing::post(send::send))
@@ -42,7 +42,7 @@ async fn formatted(message: &mut Message) -> Option<Sanitised> {
 
 async fn list(State(desk): State<Desk>, headers: HeaderMap) -> Result<Json<Value>, Problem> {
     let agent = desk.host.agent(&headers).await?;
-    let mailboxes: Vec<_> = desk.mailboxes.iter().filter(|mailbox| mailbox.account.tenant == agent.tenant).collect();
+    let mailboxes = desk.mailboxes.of(agent.tenant);
     let (bytes_max, mut own) = (mailboxes.iter().map(|one| one.bytes_max()).min().unwrap_or_default(), Vec::new());
     for one in mailboxes {
         let signature = one.signature(agent.seat).await;
@@ -65,6 +65,7 @@ async fn view(
     let html = formatted(&mut message).await;
     let text = &message.text[..message.text.floor_char_boundary(TEXT_BYTES_MAX)];
     let mailbox = desk.mailbox(&agent, &stamp.mailbox);
+    let mailbox = mailbox.as_ref();
     let quoting = mailbox.map_or_else(|| Quoting::new([], false), |mailbox| mailbox.quoting(&message));
     let quoting = if is_ours { quoting } else { quoting.after(before) };
     let parts: Vec<_> = quoting.fold(text).into_iter().map(|(kind, text)| json!({ "kind": kind, "text": text })).collect();

@@ -4,14 +4,15 @@ use crate::imap::Folder;
 use crate::intake::{Envelope, Incoming};
 use crate::leader::Leader;
 use crate::message::Unreadable;
-use crate::server::{Failure, Step};
+use crate::server::{Failure, Server, Step};
 use crate::settings::{Existing, Imap};
-use crate::state::Cursor;
+use crate::state::{Cursor, Saved};
 use futures_util::future::try_join_all;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tidegate_channels::provider::health::Operation;
+use tokio::sync::Mutex;
 
 /// Messages and bytes that are fetched at once.
 const BATCH: usize = 32;
@@ -25,6 +26,8 @@ const BACKOFF_MAX: Duration = Duration::from_secs(600);
 pub struct Fetcher<'a> {
     leader: &'a Leader,
     imap: &'a Imap,
+    /// Held while messages or the position are stored.
+    busy: &'a Mutex<()>,
     /// Failures since the last success.
     failures: u32,
     /// The first UID of a fetch that failed, and how often it has.
@@ -32,9 +35,9 @@ pub struct Fetcher<'a> {
 }
 
 impl<'a> Fetcher<'a> {
-    /// Runs until it is dropped.
-    pub async fn run(leader: &'a Leader, imap: &'a Imap) {
-        let (mut this, health) = (Self { leader, imap, failures: 0, stuck: (0, 0) }, &leader.mailbox.health);
+    /// Runs until it is dropped, which interrupts nothing unless it holds `busy`.
+    pub async fn run(leader: &'a Leader, imap: &'a Imap, busy: &'a Mutex<()>) {
+        let (mut this, health) = (Self { leader, imap, busy, failures: 0, stuck: (0, 0) }, &leader.mailbox.shared.health);
         loop {
             let Err(failure) = this.follow().await;
             if matches!(failure.step, Step::Token | Step::Login | Step::Folder) {
@@ -51,12 +54,12 @@ impl<'a> Fetcher<'a> {
 
     async fn follow(&mut self) -> Result<std::convert::Infallible, Failure> {
         let Leader { mailbox, state, login, .. } = self.leader;
-        let fetched_s = state.change(|saved| *saved.fetched_s.get_or_insert(mailbox.now_s())).await?;
-        mailbox.fetched_s.fetch_max(fetched_s, Ordering::Relaxed);
+        let fetched_s = self.save(|saved| *saved.fetched_s.get_or_insert(mailbox.now_s())).await?;
+        mailbox.shared.fetched_s.fetch_max(fetched_s, Ordering::Relaxed);
         let secret = login.secret(&mailbox.settings, state).await?.ok_or_else(|| Step::Login.failed("no password"))?;
         let mut folder = Folder::open(&mailbox.settings, self.imap, secret).await?;
         let mut cursor =
-            state.change(|saved| saved.cursor.insert(self.resume(saved.cursor.clone(), &folder, fetched_s)).clone()).await?;
+            self.save(|saved| saved.cursor.insert(self.resume(saved.cursor.clone(), &folder, fetched_s)).clone()).await?;
         loop {
             let (next, (below, key)) = (cursor.next_uid, cursor.backlog.clone());
             let mut uids = if next < below { folder.search(&format!("UID {next}:{} {key}", below - 1)).await? } else { Vec::new() };
@@ -67,25 +70,33 @@ impl<'a> Fetcher<'a> {
             while !rest.is_empty() {
                 let count = self.take(&mut folder, rest, below).await?;
                 (cursor.next_uid, rest) = (rest[count - 1].saturating_add(1), &rest[count..]);
-                state.change(|saved| saved.cursor = Some(cursor.clone())).await?;
+                self.save(|saved| saved.cursor = Some(cursor.clone())).await?;
             }
             cursor.next_uid = cursor.next_uid.max(below);
             let now_s = mailbox.now_s();
-            state.change(|saved| (saved.cursor, saved.fetched_s) = (Some(cursor.clone()), Some(now_s - now_s % 60))).await?;
-            mailbox.fetched_s.store(now_s, Ordering::Relaxed);
-            mailbox.health.worked(Operation::Poll);
+            self.save(|saved| (saved.cursor, saved.fetched_s) = (Some(cursor.clone()), Some(now_s - now_s % 60))).await?;
+            mailbox.shared.fetched_s.store(now_s, Ordering::Relaxed);
+            mailbox.shared.health.worked(Operation::Poll);
             self.failures = 0;
             folder.wait(Duration::from_secs(self.imap.poll_s.into())).await?;
         }
+    }
+
+    async fn save<T>(&self, change: impl FnOnce(&mut Saved) -> T) -> Result<T, Failure> {
+        let _busy = self.busy.lock().await;
+        self.leader.state.change(change).await
     }
 
     /// Where to go on in the folder as it is now.
     fn resume(&self, saved: Option<Cursor>, folder: &Folder, fetched_s: u64) -> Cursor {
         let settings = &self.leader.mailbox.settings;
         let name = format!("{} {}", settings.username.as_ref().unwrap_or(&settings.address), self.imap.folder);
+        let host = Server::parse(&self.imap.server, "imap", settings).ok().map(|server| server.host.to_lowercase());
+        // Many servers give every folder the same UIDVALIDITY.
+        let is_valid = |saved: &Cursor| saved.uid_validity == folder.uid_validity && (saved.host.is_none() || saved.host == host);
         let (next_uid, key) = match (saved.filter(|saved| saved.folder == name), self.imap.existing) {
-            (Some(saved), _) if saved.uid_validity == folder.uid_validity => return saved,
-            // The server has renumbered the folder. What is read twice is recognised.
+            (Some(saved), _) if is_valid(&saved) => return Cursor { host, ..saved },
+            // The folder was renumbered, or has moved to another server. What is read twice is recognised.
             (Some(_), _) => {
                 let date = mail_parser::DateTime::from_timestamp(fetched_s as i64 - 86_400);
                 let month = &"JanFebMarAprMayJunJulAugSepOctNovDec"[usize::from(date.month - 1) * 3..][..3];
@@ -95,7 +106,7 @@ impl<'a> Fetcher<'a> {
             (None, Existing::All) => (1, "ALL".to_owned()),
             (None, Existing::None) => (folder.next_uid, String::new()),
         };
-        Cursor { folder: name, uid_validity: folder.uid_validity, next_uid, backlog: (folder.next_uid, key) }
+        Cursor { folder: name, host, uid_validity: folder.uid_validity, next_uid, backlog: (folder.next_uid, key) }
     }
 
     /// Stores the first few of `uids`, and says how many.
@@ -135,6 +146,7 @@ impl<'a> Fetcher<'a> {
                 Ok(())
             });
         }
+        let _busy = self.busy.lock().await;
         try_join_all(stores).await.map_err(|error: crate::intake::Deferred| Step::Store.failed(error))?;
         Ok(fetched.len())
     }

@@ -2,6 +2,7 @@
 //!
 //! Commands are run here and not through `async-imap`'s helpers, which report a refused search or a lost connection as no messages.
 
+use crate::confined::without_secret;
 use crate::login::Secret;
 use crate::server::{Failure, PATIENCE, Security, Server, Step, Stream};
 use crate::settings::{Imap, Settings};
@@ -9,8 +10,8 @@ use async_imap::imap_proto::{AttributeValue, MailboxDatum, RequestId, Response, 
 use base64::Engine;
 use futures_util::TryFutureExt;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
-use tokio::net::TcpStream;
 
 /// How long one message may take to arrive.
 const FETCH_WITHIN: Duration = Duration::from_secs(180);
@@ -43,7 +44,8 @@ impl Folder {
         let client = Step::Connect.run(PATIENCE, connect(&server, settings)).await?;
         let user = settings.username.as_ref().unwrap_or(&settings.address);
         let login = async {
-            let session = match secret {
+            let (Secret::Password(sent) | Secret::Token(sent)) = &secret;
+            let session = match &secret {
                 Secret::Password(password) => client.login(user, password).await,
                 Secret::Token(token) => {
                     client.authenticate("XOAUTH2", Bearer(format!("user={user}\x01auth=Bearer {token}\x01\x01"))).await
@@ -52,7 +54,9 @@ impl Folder {
             session.map_err(|(error, _)| match error {
                 // Its text would repeat a character of the secret.
                 async_imap::error::Error::Validate(_) => "the login holds a line break".to_owned(),
-                error => said(error),
+                // A parser's error quotes what the server sent, byte by byte.
+                async_imap::error::Error::Io(error) => error.kind().to_string(),
+                error => without_secret(&said(error), sent),
             })
         };
         let mut session = Step::Login.run(PATIENCE, login).await?;
@@ -180,14 +184,10 @@ async fn connect(
 ) -> Result<async_imap::Client<Box<dyn Stream>>, Box<dyn std::error::Error + Send + Sync>> {
     let secure = |stream: Box<dyn Stream>| async {
         let name = server.host.clone().try_into()?;
-        let stream: Box<dyn Stream> = Box::new(
-            tokio_rustls::TlsConnector::from(tidegate_http::tls::client(settings.ca_file.as_deref())?)
-                .connect(name, stream)
-                .await?,
-        );
+        let stream: Box<dyn Stream> = Box::new(tokio_rustls::TlsConnector::from(tls(settings)?).connect(name, stream).await?);
         Ok::<_, Box<dyn std::error::Error + Send + Sync>>(stream)
     };
-    let socket = TcpStream::connect((server.host.as_str(), server.port)).await?;
+    let socket = settings.egress().connect(&server.host, server.port).await?;
     socket.set_nodelay(true)?;
     let socket: Box<dyn Stream> = Box::new(socket);
     let mut client = async_imap::Client::new(if server.security == Security::Tls { secure(socket).await? } else { socket });
@@ -197,6 +197,15 @@ async fn connect(
         client = async_imap::Client::new(secure(client.into_inner()).await?);
     }
     Ok(client)
+}
+
+fn tls(settings: &Settings) -> Result<Arc<rustls::ClientConfig>, String> {
+    let Some(authorities) = settings.authorities()? else { return tidegate_http::tls::client(None) };
+    let mut roots = rustls::RootCertStore::empty();
+    roots.add_parsable_certificates(authorities);
+    let builder = rustls::ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
+    let builder = builder.with_safe_default_protocol_versions().map_err(|error| error.to_string())?;
+    Ok(Arc::new(builder.with_root_certificates(roots).with_no_client_auth()))
 }
 
 /// A folder's name in IMAP's variant of UTF-7.

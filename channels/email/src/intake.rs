@@ -139,12 +139,12 @@ impl Mailbox {
         match (&stored, incoming.unreadable) {
             (Ok(true), Some(why)) => {
                 self.count_inbound("set_aside");
-                self.health.note(format!("a message was set aside: {why}"));
+                self.shared.health.note(format!("a message was set aside: {why}"));
             }
             (Ok(is_new), _) => self.count_inbound(if *is_new { "stored" } else { "duplicate" }),
             (Err(error), _) => {
                 self.count_inbound("deferred");
-                self.health.note(format!("a message was deferred: {error}"));
+                self.shared.health.note(format!("a message was deferred: {error}"));
             }
         }
         stored.map(drop)
@@ -263,8 +263,7 @@ impl Mailbox {
                 Item::Assigned { seat } | Item::FromSeat { seat } => Some(seat),
                 _ => None,
             });
-            request.preferred =
-                agents.into_iter().find(|seat| !self.host.ai_seats.contains(&(self.account.tenant, *seat))).unwrap_or_default();
+            request.preferred = agents.into_iter().find(|seat| !self.host.is_ai(self.account.tenant, *seat)).unwrap_or_default();
         }
         let known = address.as_deref().filter(|_| thread.token.is_none());
         let is_sender = message.from.as_ref().is_some_and(|from| Some(from.address.to_lowercase()) == address);
@@ -314,8 +313,8 @@ impl Mailbox {
         let automatic = message.automatic.or(envelope.has_null_sender.then_some(Automatic::Reply));
         // A responder that does not declare itself repeats its text, except for ticket numbers and dates.
         let words = self.conversation(customer, &format!("text {}", new_text.replace(char::is_numeric, "")));
-        let repeats = self.memory.lock().texts.get(&words, REPEAT_WITHIN).is_some_and(|key| key != incoming.key);
-        self.memory.lock().texts.put(words, incoming.key);
+        let repeats = self.shared.memory.lock().texts.get(&words, REPEAT_WITHIN).is_some_and(|key| key != incoming.key);
+        self.shared.memory.lock().texts.put(words, incoming.key);
         let is_unanswerable = incoming.unreadable.is_some() || self.author(message).is_none();
         match automatic {
             Some(Automatic::Reply | Automatic::Report) if !thread.items.is_empty() => Origin::Notice,
@@ -368,7 +367,7 @@ impl Mailbox {
         if let Err(error) =
             self.log(conversation, None, key, InboundAct::Explain { of, about: About::Wait, body: text.as_bytes() }).await
         {
-            self.health.note(format!("an acknowledgement was not sent: {}", of_port(&error)));
+            self.shared.health.note(format!("an acknowledgement was not sent: {}", of_port(&error)));
         }
     }
 }

@@ -5,10 +5,11 @@ use crate::chat::Chats;
 use crate::sanitise::{Picture, sanitise};
 use std::sync::Arc;
 
-pub use crate::chat::{ChatInbox, ReplyFeed};
+pub use crate::chat::{ChatInbox, ChatInboxes, ReplyFeed};
+pub use crate::oauth::SignIn;
 
 /// The channel, which also sends the unseen replies of these inboxes.
-pub fn with_chats(inboxes: Vec<ChatInbox>, feed: Arc<dyn ReplyFeed>) -> Email {
+pub fn with_chats(inboxes: ChatInboxes, feed: Arc<dyn ReplyFeed>) -> Email {
     Email { chats: Chats { inboxes, feed: Some(feed) }, ..Email::default() }
 }
 

@@ -40,14 +40,16 @@ const COPY_FAILURES_MAX: u32 = 4;
 const PARTLY_SENT_MAX: usize = 200;
 const QUARTER_S: u64 = 900;
 
+/// One version of a mailbox's settings. The other fields are shared by all its versions in a term.
+#[derive(Clone)]
 pub struct Leader {
     pub mailbox: Arc<Mailbox>,
     pub state: State,
     pub login: Login,
-    connections: Semaphore,
+    connections: Arc<Semaphore>,
     /// When the last minute's attempts began.
-    minute: Mutex<VecDeque<Instant>>,
-    attempts: Mutex<HashMap<EffectId, Attempts>>,
+    minute: Arc<Mutex<VecDeque<Instant>>>,
+    attempts: Arc<Mutex<HashMap<EffectId, Attempts>>>,
 }
 
 /// What this node has done about one reply.
@@ -118,10 +120,15 @@ fn settle(
 }
 
 impl Leader {
-    pub fn new(mailbox: Arc<Mailbox>, host: &tidegate_channels::channel::Host) -> Self {
-        let state = State::new(Some((Arc::clone(&host.ports.notes), mailbox.account.clone())));
+    pub fn new(mailbox: Arc<Mailbox>) -> Self {
+        let state = State::new(&mailbox.host, &mailbox.account);
         let (login, minute, attempts) = Default::default();
-        Self { mailbox, state, login, connections: Semaphore::new(CONNECTIONS), minute, attempts }
+        Self { mailbox, state, login, connections: Arc::new(Semaphore::new(CONNECTIONS)), minute, attempts }
+    }
+
+    /// Its successor, which goes on from the same position and rates, and collects the results of the attempts under way.
+    pub fn with(&self, mailbox: Arc<Mailbox>) -> Self {
+        Self { mailbox, ..self.clone() }
     }
 
     /// Ends the attempts under way: another node leads.
@@ -139,7 +146,7 @@ impl Leader {
             .running
             .take()
             .unwrap_or_else(|| tokio::spawn(Arc::clone(&self).attempt(delivery, Arc::clone(&own.settled), own.failures)));
-        let (health, count) = (&self.mailbox.health, |result| self.mailbox.count_reply(result));
+        let (health, count) = (&self.mailbox.shared.health, |result| self.mailbox.count_reply(result));
         let pause = match tokio::time::timeout(ANSWER_WITHIN, &mut task).await {
             Err(_) => {
                 own.running = Some(task);
@@ -211,7 +218,7 @@ impl Leader {
             return Err(failure.map_or_else(no_recipient, |(_, why)| why).into());
         }
         if let Some(customer) = automatic {
-            let mut memory = self.mailbox.memory.lock();
+            let mut memory = self.mailbox.shared.memory.lock();
             if matches!(delivery.item, Item::Explained { .. }) {
                 memory.notices.put(customer, delivery.conversation);
             }
@@ -231,13 +238,13 @@ impl Leader {
             return Err(not_sent.into());
         }
         self.count_recipients(1).await;
-        self.mailbox.health.worked(Operation::Send);
+        self.mailbox.shared.health.worked(Operation::Send);
         self.mailbox.count_reply("sent");
         Ok(())
     }
 
     fn count_failure(&self, NotSent { failure, permanent }: &NotSent) {
-        let health = &self.mailbox.health;
+        let health = &self.mailbox.shared.health;
         match (permanent, failure.step) {
             (Some(Undelivered::Account), _) | (_, Step::Login | Step::Token) => health.broken(Operation::Send, failure),
             (Some(_), _) => health.note(failure),
@@ -278,7 +285,7 @@ impl Leader {
                 saved.sent.values().sum::<u32>()
             };
             if self.state.change(today).await? >= most {
-                self.mailbox.health.note("replies wait: send.per_day is used up");
+                self.mailbox.shared.health.note("replies wait: send.per_day is used up");
                 return Err(Held::Rate(Duration::from_secs(QUARTER_S - now_s % QUARTER_S)));
             }
         }
@@ -316,14 +323,14 @@ impl Leader {
         let (to, _) = compose::reply_recipients(&earlier, &mailbox.settings, answered.item.is_for_customer());
         let customer = mailbox.conversation(&to.first().ok_or_else(no_recipient)?.to_lowercase(), "automatic");
         let signature = match own.item {
-            Item::FromSeat { seat } | Item::FileFromSeat { seat } if !host.ai_seats.contains(&(tenant, seat)) => {
+            Item::FromSeat { seat } | Item::FileFromSeat { seat } if !host.is_ai(tenant, seat) => {
                 Some(mailbox.signature(seat).await)
             }
             _ => None,
         };
         let is_automatic = signature.is_none();
         if is_automatic {
-            let memory = mailbox.memory.lock();
+            let memory = mailbox.shared.memory.lock();
             let has_had_notice = memory.notices.get(&customer, NOTICE_EVERY).is_some_and(|thread| thread != delivery.conversation);
             if matches!(answered.item, Item::Mail { automatic: true, .. })
                 || matches!(own.item, Item::Explained { .. }) && has_had_notice

@@ -21,6 +21,7 @@ mod chat_send;
 pub mod check;
 mod compose;
 mod config;
+mod confined;
 mod customer;
 mod desk;
 mod fetch;
@@ -31,10 +32,13 @@ mod intake;
 #[doc(hidden)]
 pub mod internal;
 mod leader;
+mod leading;
+mod listening;
 mod login;
 mod mailbox;
 mod merge;
 mod message;
+mod oauth;
 mod openapi;
 mod overview;
 mod post;
@@ -59,47 +63,48 @@ pub use server::{Failure, Step};
 #[doc(hidden)]
 pub use {post::unwrap as unwrap_post, quotes::Quoting, verify::read_header as read_authentication_results};
 
-use leader::Leader;
-use mailbox::Mailbox;
+use leading::Leading;
+use listening::Listening;
+use login::Login;
+use mailbox::Mailboxes;
 use settings::Settings;
-use std::net::SocketAddr;
-use std::pin::Pin;
-use std::sync::Arc;
-use std::sync::atomic::Ordering;
-use tidegate_channels::channel::{Channel, Check, Host, Running, RunsOn, Started, Status, Terms};
+use state::State;
+use std::sync::{Arc, Weak};
+use tidegate_channels::channel::{Channel, Check, Host, Running, RunsOn, Started, Terms, TestStep};
 use tidegate_channels::provider::Account;
-use tidegate_model::port::{BoxFuture, Delivery, Promise, PushAnswer};
-use tokio::task::AbortHandle;
+use tidegate_model::port::{BoxFuture, Promise};
 
 /// The channel. Fetching and sending run on the leader, listeners and routes on every node.
 #[derive(Default)]
 pub struct Email {
-    mailboxes: mailbox::Registry,
+    registry: mailbox::Registry,
     chats: chat::Chats,
 }
 
 impl Email {
-    /// The mailboxes that both parts share.
-    fn open(&self, accounts: Vec<(Account, Settings)>, host: &Host) -> Vec<Arc<Mailbox>> {
-        let mut known = self.mailboxes.lock();
-        let open = |(account, settings): (Account, Settings)| {
-            let tenant = account.tenant;
-            let siblings = accounts.iter().filter(|(other, _)| other.tenant == tenant).map(|(_, settings)| settings.clone());
-            let place = known.entry(account.name.clone()).or_default();
-            let inboxes = self.chats.inboxes.iter().filter(|inbox| inbox.tenant == tenant && inbox.mailbox == account.name);
-            let inboxes = inboxes.cloned().collect();
-            let new = || Mailbox::new(account, settings, siblings.collect(), inboxes, Arc::clone(&self.mailboxes), host.clone());
-            let mailbox = place.upgrade().unwrap_or_else(|| Arc::new(new()));
-            *place = Arc::downgrade(&mailbox);
-            mailbox
-        };
-        accounts.iter().cloned().map(open).collect()
+    fn mailboxes(&self) -> Arc<Mailboxes> {
+        Mailboxes::new(&self.registry, &self.chats.inboxes)
+    }
+
+    /// What a test logs in with. A provider may replace the refresh token that it uses, so it shares the running mailbox's where it can.
+    fn session(&self, account: &Account, tested: &Settings, host: &Host) -> (Login, State) {
+        let token = |settings: &Settings| settings.oauth.as_ref()?.refresh_token(settings).ok()?;
+        let shared = self.registry.lock().get(&(account.tenant, account.account)).and_then(Weak::upgrade);
+        if let Some((running, login, state)) = shared.and_then(|shared| shared.session.lock().clone())
+            && token(&running).is_some_and(|own| Some(own) == token(tested))
+        {
+            return (login, state);
+        }
+        let state = State::new(host, account);
+        state.make_read_only();
+        (Login::default(), state)
     }
 }
 
 impl Channel for Email {
     const SECTION: &'static str = "email";
     const RUNS_ON: RunsOn = RunsOn::Leader;
+    const CAN_BE_CONFINED: bool = true;
     type Settings = Settings;
     type Config = Settings;
 
@@ -113,120 +118,26 @@ impl Channel for Email {
         terms
     }
 
-    fn needs_restart(&self, old: &[(Account, Settings)], new: &[(Account, Settings)]) -> Vec<&'static str> {
-        Vec::from_iter((old != new).then_some("a mailbox"))
+    // These are boxed, so that IMAP and SMTP are compiled here and not in the crate that awaits them.
+    #[inline(never)]
+    fn test(&self, account: Account, settings: Settings, host: Host) -> impl Future<Output = Vec<TestStep>> + Send {
+        let (login, state) = self.session(&account, &settings, &host);
+        Box::pin(async move { check::steps(&settings, &login, &state).await }) as BoxFuture<_>
     }
 
-    // Both are boxed, so that IMAP and SMTP are compiled here and not in the crate that awaits them.
     #[inline(never)]
     fn start(&self, accounts: Vec<(Account, Settings)>, host: Host) -> impl Future<Output = Started> + Send {
-        Box::pin(self.start_fetchers(accounts, host)) as Pin<Box<dyn Future<Output = Started> + Send + '_>>
+        let (mailboxes, feed) = (self.mailboxes(), self.chats.feed.clone());
+        Box::pin(async move { Ok(boxed(Leading::start(mailboxes, feed, accounts, &host))) }) as BoxFuture<Started>
     }
 
     #[inline(never)]
     fn listen(&self, accounts: Vec<(Account, Settings)>, host: Host) -> impl Future<Output = Option<Started>> + Send {
-        Box::pin(self.start_listeners(accounts, host)) as Pin<Box<dyn Future<Output = Option<Started>> + Send + '_>>
+        let started = Listening::start(self.mailboxes(), accounts, host);
+        Box::pin(async move { Some(started.await.map(boxed).map_err(Into::into)) }) as BoxFuture<Option<Started>>
     }
 }
 
-impl Email {
-    async fn start_fetchers(&self, accounts: Vec<(Account, Settings)>, host: Host) -> Started {
-        let leaders: Vec<_> = self.open(accounts, &host).into_iter().map(|mailbox| Arc::new(Leader::new(mailbox, &host))).collect();
-        let fetch = |leader: Arc<Leader>| async move {
-            if let Some(imap) = &leader.mailbox.settings.imap {
-                fetch::Fetcher::run(&leader, imap).await;
-            }
-        };
-        let mut tasks: Vec<_> = leaders.iter().map(|leader| tokio::spawn(fetch(Arc::clone(leader))).abort_handle()).collect();
-        for (leader, feed) in leaders.iter().filter_map(|leader| Some((Arc::clone(leader), self.chats.feed.clone()?))) {
-            tasks.push(tokio::spawn(async move { leader.mail_chats(&*feed).await }).abort_handle());
-        }
-        Ok(Box::new(Leading { leaders, tasks }))
-    }
-
-    async fn start_listeners(&self, accounts: Vec<(Account, Settings)>, host: Host) -> Option<Started> {
-        let mailboxes: Arc<[_]> = self.open(accounts, &host).into();
-        let mut endpoints: Vec<smtp::Endpoint> = Vec::new();
-        for (mailbox, settings) in mailboxes.iter().filter_map(|mailbox| Some((mailbox, mailbox.settings.smtp.as_ref()?))) {
-            match endpoints.iter_mut().find(|endpoint| endpoint.settings == *settings) {
-                Some(shared) => shared.mailboxes.push(Arc::clone(mailbox)),
-                None => endpoints.push(smtp::Endpoint { settings: settings.clone(), mailboxes: vec![Arc::clone(mailbox)] }),
-            }
-        }
-        let mut listening = Listening { host, mailboxes, listeners: Vec::new() };
-        for endpoint in endpoints {
-            let address = endpoint.settings.listen;
-            match tokio::net::TcpListener::bind(address).await.and_then(|socket| Ok((socket.local_addr()?, socket))) {
-                Ok((bound, socket)) => {
-                    listening.listeners.push((bound, tokio::spawn(smtp::serve(socket, endpoint)).abort_handle()))
-                }
-                Err(error) => {
-                    listening.stop();
-                    return Some(Err(format!("cannot listen on {address}: {error}").into()));
-                }
-            }
-        }
-        Some(Ok(Box::new(listening)))
-    }
-}
-
-struct Leading {
-    leaders: Vec<Arc<Leader>>,
-    tasks: Vec<AbortHandle>,
-}
-
-impl Leading {
-    fn of(&self, account: &Account) -> Option<&Arc<Leader>> {
-        self.leaders.iter().find(|leader| leader.mailbox.account == *account)
-    }
-}
-
-impl Running for Leading {
-    fn send(&self, account: &Account, delivery: Delivery) -> BoxFuture<PushAnswer> {
-        match self.of(account) {
-            Some(leader) => Box::pin(Arc::clone(leader).deliver(delivery)),
-            None => Box::pin(std::future::ready(PushAnswer::Unknown)),
-        }
-    }
-
-    fn health(&self, account: &Account) -> Option<Status> {
-        self.of(account).map(|leader| leader.mailbox.status())
-    }
-
-    fn stop(&self) {
-        self.tasks.iter().for_each(AbortHandle::abort);
-        for leader in &self.leaders {
-            leader.stop();
-            leader.mailbox.fetched_s.store(0, Ordering::Relaxed);
-        }
-    }
-}
-
-struct Listening {
-    host: Host,
-    mailboxes: Arc<[Arc<Mailbox>]>,
-    listeners: Vec<(SocketAddr, AbortHandle)>,
-}
-
-impl Running for Listening {
-    fn routes(&self) -> axum::Router {
-        let post = axum::Router::new().route("/v1/mail/{mailbox}", axum::routing::post(post::receive));
-        let post = post.route("/v1/mail/{mailbox}/mime", axum::routing::post(post::receive_mime));
-        post.with_state(Arc::clone(&self.mailboxes)).merge(desk::routes(self.host.clone(), Arc::clone(&self.mailboxes)))
-    }
-
-    fn listeners(&self) -> Vec<(&'static str, SocketAddr)> {
-        self.listeners.iter().map(|(address, _)| ("smtp", *address)).collect()
-    }
-
-    fn health(&self, account: &Account) -> Option<Status> {
-        let mut status = self.mailboxes.iter().find(|mailbox| mailbox.account == *account)?.status();
-        // Fetching and sending are another node's now.
-        status.health.is_failing = false;
-        Some(status)
-    }
-
-    fn stop(&self) {
-        self.listeners.iter().for_each(|(_, task)| task.abort());
-    }
+fn boxed(part: impl Running) -> Box<dyn Running> {
+    Box::new(part)
 }

@@ -1,14 +1,20 @@
 //! One mailbox on this node: what its listener, its fetcher, its sender and the desk's routes share.
+//!
+//! A [`Mailbox`] never changes. New settings make a new one, which takes its place in [`Mailboxes`] while work in progress goes on
+//! with the old. What outlasts a change is [`Shared`].
 
-use crate::chat::ChatInbox;
+use crate::chat::{ChatInbox, ChatInboxes};
+use crate::login::Login;
 use crate::message::Message;
 use crate::quotes::Quoting;
+use crate::server::AWAITS_SIGN_IN;
 use crate::settings::Settings;
+use crate::state::State;
 use crate::stored::STAMP_BYTES_MAX;
 use crate::thread::{Recent, is_forward};
 use crate::token::{Signer, Token};
 use crate::verify::Verifier;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, RwLock};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
@@ -17,32 +23,48 @@ use tidegate_channels::provider::{Account, Health};
 use tidegate_model::internal::since;
 use tidegate_model::mail::MAIL_SINCE;
 use tidegate_model::port::PortError;
-use tidegate_model::{ConversationId, SeatId};
+use tidegate_model::{AccountId, ConversationId, SeatId, TenantId};
 
 /// The default limit: 25 MB of attachments once they are encoded.
 const MESSAGE_BYTES_MAX: u64 = 35 << 20;
 
-/// The node's mailboxes by name. Weak, because a mailbox holds the node.
-pub(crate) type Registry = Arc<Mutex<HashMap<String, Weak<Mailbox>>>>;
+/// What the node's mailboxes share between the channel's parts. An entry lives as long as one of them has the mailbox.
+pub(crate) type Registry = Arc<Mutex<HashMap<(TenantId, AccountId), Weak<Shared>>>>;
+
+/// The mailboxes of one part of the channel.
+pub(crate) struct Mailboxes {
+    registry: Registry,
+    inboxes: ChatInboxes,
+    tenants: RwLock<HashMap<TenantId, Vec<Arc<Mailbox>>>>,
+    /// Names are unique on the node.
+    names: RwLock<HashMap<String, TenantId>>,
+}
 
 pub struct Mailbox {
     pub account: Account,
     pub settings: Settings,
-    /// All mailboxes of the tenant, this one too.
-    siblings: Vec<Settings>,
-    registry: Registry,
+    /// Weak, because it holds this mailbox.
+    all: Weak<Mailboxes>,
+    inboxes: ChatInboxes,
     pub host: Host,
     pub signer: Signer,
-    /// The web inboxes whose unseen replies it sends, and the signer of those e-mails' tokens.
-    pub inboxes: Vec<ChatInbox>,
+    /// Signs the tokens of the e-mails that carry a web chat's replies.
     pub chat_signer: Signer,
     pub verifier: Verifier,
+    pub shared: Arc<Shared>,
+    /// The highest version of the routing logic that the tenant was seen to run.
+    logic_version: AtomicU32,
+}
+
+/// What a mailbox keeps on this node over changes of its settings and of the leader.
+pub struct Shared {
+    name: String,
     pub health: Health,
     pub memory: Mutex<Memory>,
     /// When the folder was last read to its end, in Unix seconds; 0 while this node does not fetch.
     pub fetched_s: AtomicU64,
-    /// The highest version of the routing logic that the tenant was seen to run.
-    logic_version: AtomicU32,
+    /// While this node leads: the settings in force, and what they log in with.
+    pub session: Mutex<Option<(Settings, Login, State)>>,
 }
 
 /// What may be forgotten. Keys are hashes, so it holds no address and no text.
@@ -60,32 +82,108 @@ pub struct Memory {
     replies: BTreeMap<&'static str, u64>,
 }
 
-impl Mailbox {
-    pub fn new(
-        account: Account,
-        settings: Settings,
-        siblings: Vec<Settings>,
-        inboxes: Vec<ChatInbox>,
-        registry: Registry,
-        host: Host,
-    ) -> Self {
-        let inbound = ["stored", "duplicate", "set_aside", "refused", "deferred", "bounced"].map(|name| (name, 0)).into();
-        let replies = ["sent", "later", "refused", "suppressed"].map(|name| (name, 0)).into();
-        Self {
+impl Mailboxes {
+    pub(crate) fn new(registry: &Registry, inboxes: &ChatInboxes) -> Arc<Self> {
+        let (tenants, names) = Default::default();
+        Arc::new(Self { registry: Arc::clone(registry), inboxes: inboxes.clone(), tenants, names })
+    }
+
+    /// A mailbox that is ready for [`Self::insert`].
+    pub(crate) fn open(self: &Arc<Self>, account: Account, settings: Settings, host: &Host) -> Arc<Mailbox> {
+        Arc::new(Mailbox {
             signer: Signer::new(&host.signing_key, &account),
             chat_signer: Signer::new(&blake3::derive_key("tidegate chat mail tokens 1", &host.signing_key), &account),
-            inboxes,
+            all: Arc::downgrade(self),
+            inboxes: self.inboxes.clone(),
             verifier: Verifier::new(settings.verify.clone()),
-            health: Health::new(&account.name, &host.ports.clock, false),
-            memory: Mutex::new(Memory { inbound, replies, ..Memory::default() }),
-            fetched_s: AtomicU64::new(0),
+            shared: self.shared(&account, host),
             logic_version: AtomicU32::new(0),
             account,
             settings,
-            siblings,
-            registry,
-            host,
+            host: host.clone(),
+        })
+    }
+
+    fn shared(&self, account: &Account, host: &Host) -> Arc<Shared> {
+        let (mut registry, key) = (self.registry.lock(), (account.tenant, account.account));
+        if let Some(known) = registry.get(&key).and_then(Weak::upgrade).filter(|known| known.name == account.name) {
+            return known;
         }
+        if registry.len().is_power_of_two() {
+            registry.retain(|_, shared| shared.strong_count() > 0);
+        }
+        let inbound = ["stored", "duplicate", "set_aside", "refused", "deferred", "bounced"].map(|name| (name, 0)).into();
+        let replies = ["sent", "later", "refused", "suppressed"].map(|name| (name, 0)).into();
+        let shared = Arc::new(Shared {
+            name: account.name.clone(),
+            health: Health::new(&account.name, &host.ports.clock, false),
+            memory: Mutex::new(Memory { inbound, replies, ..Memory::default() }),
+            fetched_s: AtomicU64::new(0),
+            session: Mutex::default(),
+        });
+        registry.insert(key, Arc::downgrade(&shared));
+        shared
+    }
+
+    /// Adds a mailbox, or replaces the one with its account.
+    pub(crate) fn insert(&self, mailbox: &Arc<Mailbox>) {
+        self.names.write().insert(mailbox.account.name.clone(), mailbox.account.tenant);
+        replace(self.tenants.write().entry(mailbox.account.tenant).or_default(), mailbox);
+    }
+
+    pub(crate) fn remove(&self, account: &Account) {
+        let (mut names, mut tenants) = (self.names.write(), self.tenants.write());
+        if names.get(&account.name) == Some(&account.tenant) {
+            names.remove(&account.name);
+        }
+        let own = tenants.entry(account.tenant).or_default();
+        own.retain(|mailbox| mailbox.account.account != account.account);
+        if own.is_empty() {
+            tenants.remove(&account.tenant);
+        }
+    }
+
+    pub(crate) fn of(&self, tenant: TenantId) -> Vec<Arc<Mailbox>> {
+        self.tenants.read().get(&tenant).cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn get(&self, tenant: TenantId, name: &str) -> Option<Arc<Mailbox>> {
+        self.tenants.read().get(&tenant)?.iter().find(|mailbox| mailbox.account.name == name).cloned()
+    }
+
+    /// The mailbox with this name, whoever has it.
+    pub(crate) fn named(&self, name: &str) -> Option<Arc<Mailbox>> {
+        let tenant = *self.names.read().get(name)?;
+        self.get(tenant, name)
+    }
+}
+
+/// Puts a mailbox in the place of its earlier version, or else at the end.
+pub(crate) fn replace(list: &mut Vec<Arc<Mailbox>>, mailbox: &Arc<Mailbox>) {
+    match list.iter_mut().find(|own| own.has_number_of(&mailbox.account)) {
+        Some(place) => *place = Arc::clone(mailbox),
+        None => list.push(Arc::clone(mailbox)),
+    }
+}
+
+impl Mailbox {
+    pub(crate) fn has_number_of(&self, account: &Account) -> bool {
+        (self.account.tenant, self.account.account) == (account.tenant, account.account)
+    }
+
+    /// The mailboxes that the tenant has now. This one may have been removed.
+    fn siblings(&self) -> Vec<Arc<Self>> {
+        self.all.upgrade().map(|all| all.of(self.account.tenant)).unwrap_or_default()
+    }
+
+    /// The web inboxes whose unseen replies it sends.
+    pub(crate) fn inboxes(&self) -> Vec<ChatInbox> {
+        self.inboxes.of(self.account.tenant, &self.account.name)
+    }
+
+    /// Waits until it has any.
+    pub(crate) async fn named_by_inbox(&self) {
+        self.inboxes.named(self.account.tenant, &self.account.name).await;
     }
 
     pub fn now_s(&self) -> u64 {
@@ -94,25 +192,25 @@ impl Mailbox {
 
     /// Whether mail to `address` reaches any mailbox of the tenant.
     pub fn is_ours(&self, address: &str) -> bool {
-        self.siblings.iter().any(|settings| settings.owns(address))
+        self.settings.owns(address) || self.siblings().iter().any(|other| other.settings.owns(address))
     }
 
     /// A mailbox of the same tenant.
     pub fn sibling(&self, name: &str) -> Option<Arc<Self>> {
-        self.registry.lock().get(name)?.upgrade().filter(|other| other.account.tenant == self.account.tenant)
+        self.all.upgrade()?.get(self.account.tenant, name)
     }
 
     /// The mailbox of the same tenant that sent a message, and the message's token.
     pub(crate) fn sent_by_sibling(&self, message: &Message) -> Option<(Arc<Self>, Token)> {
-        let sender = self.siblings.iter().find(|own| message.from.as_ref().is_some_and(|who| own.owns(&who.address)))?;
-        let sender = self.sibling(&sender.name)?;
+        let from = &message.from.as_ref()?.address;
+        let sender = self.siblings().into_iter().find(|own| own.settings.owns(from))?;
         let token = sender.signer.find(message.id.as_ref()?)?;
         Some((sender, token))
     }
 
     /// Whether another mailbox of the tenant acknowledges letters too.
     pub fn shares_acknowledging(&self) -> bool {
-        self.siblings.iter().filter(|settings| settings.acknowledgement.is_some()).count() > 1
+        self.siblings().iter().filter(|other| other.settings.acknowledgement.is_some()).count() > 1
     }
 
     /// What stands under a letter that this agent writes.
@@ -131,7 +229,9 @@ impl Mailbox {
 
     /// What counts as a quote in a message.
     pub fn quoting(&self, message: &Message) -> Quoting {
-        let own = self.siblings.iter().flat_map(|own| own.aliases.iter().chain([&own.address, &own.display_name]));
+        let siblings = self.siblings();
+        let all = siblings.iter().map(|own| &own.settings).chain(siblings.is_empty().then_some(&self.settings));
+        let own = all.flat_map(|own| own.aliases.iter().chain([&own.address, &own.display_name]));
         let is_from_us = message.from.as_ref().is_some_and(|who| self.settings.owns(&who.address));
         let is_reply = !message.references.is_empty() && !is_forward(&message.subject);
         // Our own replies quote whichever letter they answer, and name its author by address.
@@ -144,11 +244,11 @@ impl Mailbox {
     }
 
     pub fn count_inbound(&self, what: &'static str) {
-        *self.memory.lock().inbound.entry(what).or_default() += 1;
+        *self.shared.memory.lock().inbound.entry(what).or_default() += 1;
     }
 
     pub fn count_reply(&self, result: &'static str) {
-        *self.memory.lock().replies.entry(result).or_default() += 1;
+        *self.shared.memory.lock().replies.entry(result).or_default() += 1;
     }
 
     /// Whether routing knows third parties and bounces. Fails until every node of the cluster can read e-mail in the log.
@@ -163,10 +263,13 @@ impl Mailbox {
     }
 
     pub fn status(&self) -> Status {
-        let (mut status, memory) = (Status::default(), self.memory.lock());
+        let (mut status, memory) = (Status::default(), self.shared.memory.lock());
         (status.inbound, status.replies) = (Vec::from_iter(memory.inbound.clone()), Vec::from_iter(memory.replies.clone()));
-        status.health = self.health.report();
-        let fetched_s = Some(self.fetched_s.load(Ordering::Relaxed)).filter(|at_s| *at_s > 0);
+        status.health = self.shared.health.report();
+        if self.settings.awaits_sign_in() {
+            (status.health.is_failing, status.health.last_error) = (true, Some((AWAITS_SIGN_IN.to_owned(), self.now_s())));
+        }
+        let fetched_s = Some(self.shared.fetched_s.load(Ordering::Relaxed)).filter(|at_s| *at_s > 0);
         status.fetch_age_s = fetched_s.map(|at_s| self.now_s().saturating_sub(at_s));
         status
     }

@@ -48,7 +48,7 @@ pub(crate) async fn view(State(desk): State<Desk>, Path(id): Path<String>, heade
     if !desk.may_read(&agent, &thread).await? {
         return Err(unknown());
     }
-    let (mailbox, merged_into) = (desk.mailbox_of(&agent, &thread).await?, thread.merged_into().map(hex));
+    let (mailbox, merged_into) = (&desk.mailbox_of(&agent, &thread).await?, thread.merged_into().map(hex));
     let threads = thread.with_merged(&desk.host, agent.tenant).await.map_err(port)?;
     let parties = mailbox.parties(&threads).await.map_err(files)?;
     let parties: Vec<_> =
@@ -104,7 +104,7 @@ pub(crate) async fn merge(State(desk): State<Desk>, Path(id): Path<String>, requ
         None if source.merged_into() == Some(into) => return Ok(StatusCode::NO_CONTENT),
         None => return Err(not_served()),
     };
-    let (own, other) = (desk.mailbox_of(&agent, &source).await?, desk.mailbox_of(&agent, &target).await?);
+    let (own, other) = (&desk.mailbox_of(&agent, &source).await?, &desk.mailbox_of(&agent, &target).await?);
     if !own.has_parties().await.map_err(port)? {
         return Err(not_upgraded());
     }

@@ -1,8 +1,7 @@
 //! `POST /v1/mail/NAME`: raw MIME from an inbound-parse service, by itself or inside the service's form or JSON.
 
 use crate::intake::{Envelope, Incoming};
-use crate::mailbox::Mailbox;
-use crate::server::secret;
+use crate::mailbox::{Mailbox, Mailboxes};
 use crate::smtp::BUFFERS;
 use crate::{header, message};
 use axum::extract::{Path, Request, State};
@@ -22,14 +21,14 @@ const FIELDS: [&str; 3] = ["email", "body-mime", "RawEmail"];
 const NO_MESSAGE: &str = "expected a raw message as the body, or in a field email, body-mime or RawEmail; for Mailgun, add /mime \
                           to the URL; for Amazon SES, use the SNS action";
 
-type Mailboxes = State<Arc<[Arc<Mailbox>]>>;
+type All = State<Arc<Mailboxes>>;
 
-pub async fn receive(all: Mailboxes, name: Path<String>, request: Request) -> Response {
+pub(crate) async fn receive(all: All, name: Path<String>, request: Request) -> Response {
     respond(take(all, name, request).await.map(|()| StatusCode::NO_CONTENT))
 }
 
 /// Mailgun sends the raw message only to a URL that ends in `mime`, and repeats it unless the status is 200.
-pub async fn receive_mime(all: Mailboxes, name: Path<String>, request: Request) -> Response {
+pub(crate) async fn receive_mime(all: All, name: Path<String>, request: Request) -> Response {
     respond(take(all, name, request).await.map(|()| StatusCode::OK))
 }
 
@@ -42,12 +41,14 @@ fn respond(result: Result<StatusCode, Problem>) -> Response {
     response
 }
 
-async fn take(State(all): Mailboxes, Path(name): Path<String>, request: Request) -> Result<(), Problem> {
+async fn take(State(all): All, Path(name): Path<String>, request: Request) -> Result<(), Problem> {
     let given = token(request.headers()).map(|token| blake3::hash(token.as_bytes()));
-    let wanted = |mailbox: &Mailbox| secret(mailbox.settings.post_token_file.as_ref()?).ok().filter(|token| !token.is_empty());
+    let wanted = |mailbox: &Mailbox| {
+        mailbox.settings.secret(mailbox.settings.post_token_file.as_ref()?).ok().filter(|token| !token.is_empty())
+    };
     // Hashes compare in constant time.
     let is_allowed = |mailbox: &Mailbox| wanted(mailbox).is_some_and(|token| Some(blake3::hash(token.as_bytes())) == given);
-    let mailbox = all.iter().find(|mailbox| mailbox.account.name == name && is_allowed(mailbox));
+    let mailbox = all.named(&name).filter(|mailbox| is_allowed(mailbox));
     let mailbox = mailbox
         .ok_or_else(|| Problem::of("unauthorised", "send the mailbox's token as a bearer token or as the Basic password"))?;
     let (kind, bytes_max) = (text(request.headers(), CONTENT_TYPE).to_owned(), mailbox.bytes_max());
@@ -55,7 +56,7 @@ async fn take(State(all): Mailboxes, Path(name): Path<String>, request: Request)
         // Forms and JSON are larger than the message in them.
         let (body, held) = body(request, bytes_max * 2).await?;
         if let Some(url) = subscription(&body) {
-            mailbox.health.note(format!("Amazon SNS waits for its subscription to be confirmed; open {url}"));
+            mailbox.shared.health.note(format!("Amazon SNS waits for its subscription to be confirmed; open {url}"));
             return Ok(None);
         }
         let raw = unwrap(&kind, body).filter(|raw| !raw.is_empty()).ok_or_else(|| Problem::malformed(NO_MESSAGE))?;

@@ -89,7 +89,7 @@ impl Mailbox {
             conversation: thread.conversation,
             n: own.n,
             // A plain reply has no stamp, so its sender is known only on a seat that never had another agent.
-            sender: seat.filter(|seat| !self.host.ai_seats.contains(&(tenant, *seat))).map(|seat| (seat, stamp.removals)),
+            sender: seat.filter(|seat| !self.host.is_ai(tenant, *seat)).map(|seat| (seat, stamp.removals)),
             is_to_others: stamp.is_to_others,
             has_bounced: !failures.is_empty(),
             failure: failure.filter(|_| !is_known).map(|(_, why)| *why),
@@ -155,6 +155,10 @@ impl Mailbox {
             self.log(conversation, None, key, act).await.ok()
         };
         let is_stored = logged.await.is_some();
-        self.health.note(if is_stored { "a reply has not reached all its recipients" } else { "a delivery report was not stored" });
+        self.shared.health.note(if is_stored {
+            "a reply has not reached all its recipients"
+        } else {
+            "a delivery report was not stored"
+        });
     }
 }

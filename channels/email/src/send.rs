@@ -263,7 +263,7 @@ fn compose(mut written: Written, setting: Setting, mailbox: &Mailbox) -> Result<
 
 pub(crate) async fn send(State(desk): State<Desk>, Path(name): Path<String>, request: Request) -> Result<Json<Value>, Problem> {
     let (host, agent) = (&desk.host, desk.host.agent(request.headers()).await?);
-    let (AgentGrant { tenant, seat }, mailbox) = (agent.clone(), desk.mailbox(&agent, &name).ok_or_else(unknown)?);
+    let (AgentGrant { tenant, seat }, mailbox) = (agent.clone(), &desk.mailbox(&agent, &name).ok_or_else(unknown)?);
     let (body, _held) = body(request, mailbox.bytes_max() * 2).await?;
     let written: Written = serde_json::from_slice(&body).map_err(|error| Problem::malformed(one_line(&error.to_string(), 200)))?;
     written.check()?;

@@ -2,7 +2,6 @@
 
 use crate::settings::{Listener, Settings};
 use std::fmt::Display;
-use std::path::Path;
 use std::time::Duration;
 use tidegate_http::Problem;
 use tidegate_model::output::Outcome;
@@ -14,6 +13,9 @@ pub const PATIENCE: Duration = Duration::from_secs(30);
 
 /// How the cause of a timeout begins.
 pub const NO_ANSWER: &str = "no answer within";
+
+/// Why a mailbox without its refresh token does not work.
+pub(crate) const AWAITS_SIGN_IN: &str = "the mailbox waits for its sign-in; POST to its /authorize, and open the URL in the answer";
 
 /// A connection, with or without TLS.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Sync + Unpin + std::fmt::Debug {}
@@ -111,7 +113,10 @@ impl Display for Failure {
         let remedy = match self.step {
             Step::Connect if says(&["certificate"]) => "check the host name, or set ca_file for a private CA",
             Step::Connect => "check the host, the port and whether the scheme fits the port",
-            Step::Token if says(&["invalid_grant"]) => "the refresh token has expired or was revoked; write a new one to its file",
+            Step::Token if self.cause == AWAITS_SIGN_IN => return f.write_str(AWAITS_SIGN_IN),
+            Step::Token if says(&["invalid_grant"]) => {
+                "the refresh token has expired or was revoked; write a new one to its file; over the API, sign in again"
+            }
             Step::Token => "check token_url, client_id, the client secret and scope",
             Step::Login if says(&["5.7.139", "basicauth", "basic authentication"]) => {
                 "Microsoft 365 needs oauth, and SMTP AUTH enabled for this mailbox"
@@ -146,12 +151,6 @@ pub fn of_files(error: &BlobError) -> String {
 /// As [`of_port`].
 pub fn of_outcome(outcome: Outcome) -> String {
     Problem::of_outcome(outcome).as_ref().map(words).unwrap_or_default()
-}
-
-/// The first line of a file of secrets.
-pub fn secret(file: &Path) -> Result<String, String> {
-    let text = std::fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()))?;
-    Ok(text.trim_start_matches('\u{feff}').lines().map(str::trim).find(|line| !line.is_empty()).unwrap_or_default().to_owned())
 }
 
 /// None if the listener has no certificate.

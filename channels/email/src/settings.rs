@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use tidegate_channels::channel::{Contents, Egress};
 
 /// A mailbox. Mail comes in by any of `imap`, `smtp` and `post_token_file`. Files are relative to this file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
@@ -69,6 +70,18 @@ pub struct Settings {
     /// Routing rules. The first one that matches applies.
     #[serde(default)]
     pub route: Vec<Route>,
+    /// Set by the check of settings that came over the API.
+    #[serde(skip)]
+    pub(crate) confined: Option<Confined>,
+}
+
+/// What a mailbox from the API has in place of the node's files and network.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Confined {
+    /// By the names that the settings give them.
+    pub secrets: BTreeMap<PathBuf, Contents>,
+    pub ca: Option<Contents>,
+    pub egress: Egress,
 }
 
 /// An OAuth 2 client.
@@ -77,7 +90,17 @@ pub struct Settings {
 #[schemars(rename = "MailOAuth")]
 #[non_exhaustive]
 pub struct OAuth {
+    /// Fills in `token_url`, `authorize_url` and `scope` where they are left out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub provider: Option<Provider>,
+    /// For Microsoft: the id or domain of the directory (tenant); defaults to `common`, which needs a multi-tenant application.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub directory: Option<String>,
+    /// The provider's authorization endpoint, for the sign-in of a mailbox that was created over the API.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub authorize_url: Option<String>,
     /// The provider's token endpoint.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub token_url: String,
     /// The client id.
     pub client_id: String,
@@ -87,6 +110,18 @@ pub struct OAuth {
     pub refresh_token_file: Option<PathBuf>,
     /// Scopes to request, separated by spaces.
     pub scope: Option<String>,
+}
+
+/// A mail provider whose OAuth endpoints and scopes are known.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[schemars(rename = "MailProvider")]
+#[non_exhaustive]
+pub enum Provider {
+    /// Gmail and Google Workspace.
+    Google,
+    /// Microsoft 365 and Outlook.com.
+    Microsoft,
 }
 
 /// An IMAP folder. It is only read: no message is moved, deleted or marked.

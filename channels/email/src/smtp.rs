@@ -5,6 +5,7 @@ use crate::mailbox::Mailbox;
 use crate::server::{Stream, listener_tls};
 use crate::settings::Listener;
 use crate::verify::Client;
+use parking_lot::RwLock;
 use smtp_proto::Request;
 use smtp_proto::request::receiver::{DataReceiver, DummyDataReceiver};
 use std::collections::HashMap;
@@ -34,15 +35,31 @@ const TOO_LARGE: &str = "552 5.3.4 The message is larger than the limit";
 /// Bytes of messages that all listeners and uploads of the process hold at once.
 pub static BUFFERS: Semaphore = Semaphore::const_new(256 << 20);
 
-/// A listener's settings and its mailboxes.
+/// A listener's settings and its mailboxes, which change while it serves.
 pub struct Endpoint {
-    pub settings: Listener,
-    pub mailboxes: Vec<Arc<Mailbox>>,
+    pub settings: RwLock<Listener>,
+    pub mailboxes: RwLock<Vec<Arc<Mailbox>>>,
+}
+
+impl Endpoint {
+    /// The address decides, so that mailboxes can change their common table one at a time. Port 0 names no address.
+    pub fn is_at(&self, wanted: &Listener) -> bool {
+        let own = self.settings.read();
+        *own == *wanted || (own.listen == wanted.listen && wanted.listen.port() != 0)
+    }
+
+    /// Tells the operator. A tenant's mailbox is not told, because the cause names the node's files.
+    fn report(&self, problem: &str) {
+        match self.mailboxes.read().iter().find(|mailbox| mailbox.settings.confined.is_none()) {
+            Some(mailbox) => mailbox.shared.health.note(problem),
+            None => tracing::warn!(problem, "the shared SMTP listener has a problem"),
+        }
+    }
 }
 
 /// Serves until it is dropped. A message that is cut off then was not acknowledged, so its sender tries again.
-pub async fn serve(socket: TcpListener, endpoint: Endpoint) {
-    let (endpoint, mut sessions) = (Arc::new(endpoint), JoinSet::new());
+pub async fn serve(socket: TcpListener, endpoint: Arc<Endpoint>) {
+    let mut sessions = JoinSet::new();
     // Each session holds a clone of its client's entry.
     let mut clients: HashMap<IpAddr, Arc<()>> = HashMap::new();
     loop {
@@ -79,8 +96,8 @@ struct Session {
     is_lmtp: bool,
     is_encrypted: bool,
     sender: Option<String>,
-    /// Each with the place of its mailbox.
-    recipients: Vec<(usize, String)>,
+    /// Each with its mailbox as it was then.
+    recipients: Vec<(Arc<Mailbox>, String)>,
 }
 
 impl Session {
@@ -89,24 +106,35 @@ impl Session {
         Self { stream, endpoint, public, helo: None, is_lmtp: false, is_encrypted: false, sender: None, recipients: Vec::new() }
     }
 
-    fn hostname(&self) -> &str {
-        self.endpoint.settings.hostname.as_deref().unwrap_or_else(|| self.endpoint.mailboxes[0].settings.domain())
+    fn hostname(&self) -> String {
+        let named = self.endpoint.settings.read().hostname.clone();
+        named.unwrap_or_else(|| {
+            self.endpoint.mailboxes.read().first().map_or("localhost", |first| first.settings.domain()).to_owned()
+        })
+    }
+
+    fn mailbox_of(&self, address: &str) -> Option<Arc<Mailbox>> {
+        self.endpoint.mailboxes.read().iter().find(|mailbox| mailbox.settings.owns(address)).cloned()
+    }
+
+    fn tls(&self) -> Result<Option<tokio_rustls::TlsAcceptor>, String> {
+        let settings = self.endpoint.settings.read().clone();
+        listener_tls(&settings)
     }
 
     fn bytes_max(&self) -> usize {
         // Before any recipient is known, the most that a mailbox here takes.
-        let of_recipients = self.recipients.iter().map(|(place, _)| self.endpoint.mailboxes[*place].bytes_max()).min();
-        of_recipients.or_else(|| self.endpoint.mailboxes.iter().map(|mailbox| mailbox.bytes_max()).max()).unwrap_or_default()
+        let of_recipients = self.recipients.iter().map(|(mailbox, _)| mailbox.bytes_max()).min();
+        of_recipients.or_else(|| self.endpoint.mailboxes.read().iter().map(|mailbox| mailbox.bytes_max()).max()).unwrap_or_default()
     }
 
     fn offers_tls(&self) -> bool {
-        !self.is_encrypted && self.endpoint.settings.certificate_file.is_some()
+        !self.is_encrypted && self.endpoint.settings.read().certificate_file.is_some()
     }
 
     /// Asks admission control. The thread is not known before the message is read, so a reply is deferred like a first message.
-    fn admits(&self, place: usize) -> bool {
-        let mailbox = &self.endpoint.mailboxes[place];
-        let is_admitted = self.recipients.iter().any(|(own, _)| *own == place)
+    fn admits(&self, mailbox: &Mailbox) -> bool {
+        let is_admitted = self.recipients.iter().any(|(own, _)| own.account == mailbox.account)
             || mailbox.host.ports.ingress.admit(mailbox.account.tenant, mailbox.account.account, ConversationId::NONE).is_ok();
         if !is_admitted {
             mailbox.count_inbound("deferred");
@@ -137,7 +165,7 @@ impl Session {
             }
             let reply = match Request::parse(&mut line.iter()) {
                 Ok(Request::Quit) => return self.reply("221 2.0.0 Goodbye").await,
-                Ok(Request::StartTls) if self.offers_tls() => match listener_tls(&self.endpoint.settings) {
+                Ok(Request::StartTls) if self.offers_tls() => match self.tls() {
                     Ok(Some(acceptor)) => {
                         self.reply("220 2.0.0 Ready for TLS").await?;
                         // Whatever was sent ahead of the handshake is dropped with the buffer.
@@ -146,7 +174,7 @@ impl Session {
                         continue;
                     }
                     failed => {
-                        self.endpoint.mailboxes[0].health.note(format!("STARTTLS failed: {}", failed.err().unwrap_or_default()));
+                        self.endpoint.report(&format!("STARTTLS failed: {}", failed.err().unwrap_or_default()));
                         "454 4.7.0 TLS is not available now".to_owned()
                     }
                 },
@@ -198,10 +226,10 @@ impl Session {
             }
             Request::Rcpt { .. } if self.sender.is_none() => "503 5.5.1 Send MAIL first",
             Request::Rcpt { .. } if self.recipients.len() >= RECIPIENTS_MAX => "452 4.5.3 Too many recipients",
-            Request::Rcpt { to } => match self.endpoint.mailboxes.iter().position(|mailbox| mailbox.settings.owns(&to.address)) {
-                Some(place) if !self.admits(place) => "451 4.3.2 The server is overloaded; try again later",
-                Some(place) => {
-                    self.recipients.push((place, to.address.to_string()));
+            Request::Rcpt { to } => match self.mailbox_of(&to.address) {
+                Some(mailbox) if !self.admits(&mailbox) => "451 4.3.2 The server is overloaded; try again later",
+                Some(mailbox) => {
+                    self.recipients.push((mailbox, to.address.to_string()));
                     "250 2.1.5 OK"
                 }
                 None => "550 5.1.1 No such mailbox here, and this server does not relay",
@@ -268,22 +296,27 @@ impl Session {
             Err(reply) => Err(reply.to_owned()),
         };
         let client = self.public.map(|ip| Client { ip, helo: self.helo.clone().unwrap_or_default(), sender: sender.clone() });
+        let key = |mailbox: &Mailbox| (mailbox.account.tenant, mailbox.account.account);
         let mut replies = HashMap::new();
-        for (place, mailbox) in self.endpoint.mailboxes.iter().enumerate() {
-            let own: Vec<_> = recipients.iter().filter(|(own, _)| *own == place).map(|(_, address)| address.clone()).collect();
+        for (mailbox, _) in &recipients {
+            if replies.contains_key(&key(mailbox)) {
+                continue;
+            }
+            let own = recipients.iter().filter(|(own, _)| key(own) == key(mailbox)).map(|(_, address)| address.clone()).collect();
+            // A mailbox may have been removed since its RCPT. The sender is refused when it tries again.
+            let is_there = self.endpoint.mailboxes.read().iter().any(|own| own.account == mailbox.account);
             let envelope = Envelope { recipients: own, has_null_sender: sender.is_empty(), client: client.clone(), is_old: false };
             let reply = match &incoming {
-                _ if envelope.recipients.is_empty() => continue,
-                Ok((incoming, _)) if mailbox.store(incoming, &envelope).await.is_ok() => "250 2.0.0 Stored",
+                Ok((incoming, _)) if is_there && mailbox.store(incoming, &envelope).await.is_ok() => "250 2.0.0 Stored",
                 Ok(_) => "451 4.3.0 Not stored; try again later",
                 Err(reply) => {
                     mailbox.count_inbound(if reply.starts_with('5') { "refused" } else { "deferred" });
                     reply
                 }
             };
-            replies.insert(place, reply);
+            replies.insert(key(mailbox), reply);
         }
-        let each = recipients.iter().map(|(place, _)| replies[place]);
+        let each = recipients.iter().map(|(mailbox, _)| replies[&key(mailbox)]);
         if self.is_lmtp { each.collect::<Vec<_>>().join("\r\n") } else { each.max().unwrap_or_default().to_owned() }
     }
 }

@@ -1,11 +1,19 @@
 //! What a mailbox remembers over restarts and changes of leader, in the account's note.
 
 use crate::server::{Failure, Step};
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use tidegate_channels::channel::Host;
 use tidegate_channels::provider::Account;
+use tidegate_cipher::{Secret, TAG};
 use tidegate_model::port::Notes;
+
+/// AES-GCM-SIV allows a fixed nonce: it shows only whether two tokens are equal.
+const NONCE: [u8; 12] = [0; 12];
 
 /// The note, as JSON.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -14,8 +22,11 @@ pub struct Saved {
     pub cursor: Option<Cursor>,
     /// When the folder was last read to its end, or else when fetching first began, in Unix seconds.
     pub fetched_s: Option<u64>,
-    /// The provider's newest refresh token, after the hash of the configured one that it replaces.
-    pub refresh_token: Option<(String, String)>,
+    /// As earlier releases kept `sealed_token`: in plain text, after the hash of the configured one. It is sealed when it is read.
+    refresh_token: Option<(String, String)>,
+    /// The provider's newest refresh token, in base64. Its key depends on the configured one that it replaces.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sealed_token: Option<String>,
     /// Recipients by Unix time in quarters of an hour, for the last day.
     pub sent: BTreeMap<u64, u32>,
     /// Of replies that some recipients still wait for, oldest first: the reply's name, and the places in To, Cc and Bcc of the others.
@@ -48,6 +59,9 @@ impl ChatProgress {
 pub struct Cursor {
     /// The login and the folder that it belongs to.
     pub folder: String,
+    /// The server's host, which earlier releases did not keep.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub host: Option<String>,
     pub uid_validity: u32,
     /// Everything below this UID is stored.
     pub next_uid: u32,
@@ -55,16 +69,45 @@ pub struct Cursor {
     pub backlog: (u32, String),
 }
 
-/// The note of one mailbox, read when it is first needed.
+/// The note of one mailbox, read when it is first needed. Clones share it. The default keeps nothing.
+#[derive(Clone, Default)]
 pub struct State {
-    /// None for a check, which keeps nothing.
     place: Option<(Arc<dyn Notes>, Account)>,
-    saved: tokio::sync::Mutex<Option<Saved>>,
+    key: [u8; 32],
+    saved: Arc<tokio::sync::Mutex<Option<Saved>>>,
+    is_read_only: Arc<AtomicBool>,
 }
 
 impl State {
-    pub fn new(place: Option<(Arc<dyn Notes>, Account)>) -> Self {
-        Self { place, saved: tokio::sync::Mutex::default() }
+    pub fn new(host: &Host, account: &Account) -> Self {
+        let owner = [&host.signing_key[..], &account.tenant.0.to_le_bytes(), &account.account.0.to_le_bytes()].concat();
+        let key = blake3::derive_key("tidegate mail refresh tokens 1", &owner);
+        Self { place: Some((Arc::clone(&host.ports.notes), account.clone())), key, ..Self::default() }
+    }
+
+    /// From now on, changes stay in memory.
+    pub fn make_read_only(&self) {
+        self.is_read_only.store(true, Ordering::Relaxed);
+    }
+
+    fn secret(&self, configured: &str) -> Secret {
+        Secret(blake3::keyed_hash(&self.key, configured.as_bytes()).into())
+    }
+
+    /// The refresh token that the provider has given in place of the configured one, or else that one.
+    pub async fn refresh_token(&self, configured: &str) -> Result<String, Failure> {
+        let newest = |saved: &mut Saved| {
+            let hash = blake3::hash(configured.as_bytes()).to_string();
+            if let Some((_, token)) = saved.refresh_token.take().filter(|(replaces, _)| *replaces == hash) {
+                saved.sealed_token = Some(seal(&self.secret(configured), &token));
+            }
+            unseal(&self.secret(configured), saved.sealed_token.as_ref()?)
+        };
+        Ok(self.change(newest).await?.unwrap_or_else(|| configured.to_owned()))
+    }
+
+    pub async fn replace_refresh_token(&self, configured: &str, newer: &str) -> Result<(), Failure> {
+        self.change(|saved| saved.sealed_token = Some(seal(&self.secret(configured), newer))).await
     }
 
     pub async fn read(&self) -> Result<Saved, Failure> {
@@ -87,9 +130,38 @@ impl State {
         let saved = held.get_or_insert_default();
         let before = saved.clone();
         let result = change(saved);
-        if let Some((notes, own)) = self.place.as_ref().filter(|_| *saved != before) {
+        if let Some((notes, own)) = self.place.as_ref().filter(|_| *saved != before && !self.is_read_only.load(Ordering::Relaxed)) {
             notes.keep(own.tenant, own.account, serde_json::to_vec(saved).unwrap_or_default()).await.map_err(failed)?;
         }
         Ok(result)
+    }
+}
+
+fn seal(secret: &Secret, token: &str) -> String {
+    let mut text = token.as_bytes().to_vec();
+    let tag = secret.lock(NONCE, &[], &mut text);
+    BASE64_STANDARD.encode([&tag[..], &text].concat())
+}
+
+fn unseal(secret: &Secret, sealed: &str) -> Option<String> {
+    let mut bytes = BASE64_STANDARD.decode(sealed).ok()?;
+    let (tag, text) = bytes.split_first_chunk_mut::<TAG>()?;
+    secret.unlock(NONCE, &[], text, *tag).then(|| String::from_utf8_lossy(text).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_released_notes_refresh_token_is_used_and_sealed() {
+        let note = serde_json::json!({ "refresh_token": [blake3::hash(b"configured").to_string(), "rotated"] });
+        let state = State::default();
+        state.change(|saved| *saved = serde_json::from_value(note).expect("a note")).await.expect("kept");
+        assert_eq!(state.refresh_token("configured").await.as_deref(), Ok("rotated"));
+        let kept = serde_json::to_string(&state.read().await.expect("read")).expect("JSON");
+        assert!(!kept.contains("rotated"), "{kept}");
+        assert_eq!(state.refresh_token("configured").await.as_deref(), Ok("rotated"));
+        assert_eq!(state.refresh_token("another").await.as_deref(), Ok("another"));
     }
 }

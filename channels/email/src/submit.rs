@@ -1,9 +1,11 @@
 //! Hands one message to the operator's submission server, signed with DKIM if there is a key.
 
+use crate::confined::without_secret;
 use crate::login::{Login, Secret};
-use crate::server::{self, Failure, NO_ANSWER, PATIENCE, Security, Server, Step};
+use crate::server::{Failure, NO_ANSWER, PATIENCE, Security, Server, Step};
 use crate::settings::Settings;
 use crate::state::State;
+use futures_util::TryFutureExt;
 use lettre::Address;
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, CertificateStore, TlsParameters};
@@ -51,7 +53,7 @@ impl From<Failure> for NotSent {
 /// The DKIM header for a message; empty without a key.
 pub fn sign(settings: &Settings, raw: &[u8]) -> Result<String, String> {
     let Some(dkim) = &settings.dkim else { return Ok(String::new()) };
-    let key = RsaKey::<Sha256>::from_key_der(tidegate_http::tls::private_key(&dkim.key_file)?)
+    let key = RsaKey::<Sha256>::from_key_der(settings.private_key(&dkim.key_file)?)
         .map_err(|_| "expected an RSA key of 2048 to 4096 bits")?;
     // Message-ID is left out because some relays replace it. The body ends in a MIME boundary, which avoids a fault of this
     // version of the library with a last line of spaces.
@@ -66,7 +68,8 @@ pub async fn connect(url: &str, settings: &Settings, login: &Login, state: &Stat
     let hello = ClientId::Domain(if settings.domain().is_ascii() { settings.domain() } else { "localhost" }.to_owned());
     let tls = || tls(&server, settings).map_err(|error| Step::Connect.failed(error));
     let at_once = if server.security == Security::Tls { Some(tls()?) } else { None };
-    let connecting = AsyncSmtpConnection::connect_tokio1((server.host.as_str(), server.port), None, &hello, at_once, None);
+    let addresses = Step::Connect.run(PATIENCE, settings.egress().resolve(&server.host, server.port)).await?;
+    let connecting = AsyncSmtpConnection::connect_tokio1(addresses.as_slice(), None, &hello, at_once, None);
     let mut connection = answer(Step::Connect, PATIENCE, connecting).await?;
     if server.security == Security::StartTls {
         Step::Connect.run(PATIENCE, connection.starttls(tls()?, &hello)).await?;
@@ -74,7 +77,7 @@ pub async fn connect(url: &str, settings: &Settings, login: &Login, state: &Stat
     let user = settings.send.username.as_ref().or(settings.username.as_ref()).unwrap_or(&settings.address);
     let secret = match &settings.send.password_file {
         _ if user.is_empty() => None,
-        Some(file) => Some(Secret::Password(server::secret(file).map_err(|error| Step::Login.failed(error))?)),
+        Some(file) => Some(Secret::Password(settings.secret(file).map_err(|error| Step::Login.failed(error))?)),
         None => login.secret(settings, state).await?,
     };
     let (mechanisms, secret) = match secret {
@@ -83,7 +86,9 @@ pub async fn connect(url: &str, settings: &Settings, login: &Login, state: &Stat
         Some(Secret::Token(token)) => (&[Mechanism::Xoauth2][..], token),
     };
     // A refused login says nothing of the message, which waits while the operator corrects the secret.
-    if let Err(failure) = Step::Login.run(PATIENCE, connection.auth(mechanisms, &Credentials::new(user.clone(), secret))).await {
+    let credentials = Credentials::new(user.clone(), secret.clone());
+    let auth = connection.auth(mechanisms, &credentials).map_err(|error| without_secret(&error.to_string(), &secret));
+    if let Err(failure) = Step::Login.run(PATIENCE, auth).await {
         login.refused().await;
         return Err(failure.into());
     }
@@ -92,7 +97,7 @@ pub async fn connect(url: &str, settings: &Settings, login: &Login, state: &Stat
 
 fn tls(server: &Server, settings: &Settings) -> Result<TlsParameters, String> {
     let mut builder = TlsParameters::builder(server.host.clone());
-    for certificate in settings.ca_file.as_deref().map(tidegate_http::tls::certificates).transpose()?.unwrap_or_default() {
+    for certificate in settings.authorities()?.unwrap_or_default() {
         let certificate = Certificate::from_der(certificate.to_vec()).map_err(|error| error.to_string())?;
         builder = builder.certificate_store(CertificateStore::None).add_root_certificate(certificate);
     }

@@ -79,7 +79,7 @@ impl Mailbox {
         let by_subject = format!("subject {}", subject.to_lowercase());
         let named: Vec<_> = message.references.iter().rev().take(10).map(|id| self.conversation(customer, id)).collect();
         let keys = named.iter().copied().chain(is_orphan.then(|| self.conversation(customer, &by_subject)));
-        let hinted: Vec<_> = keys.filter_map(|key| self.memory.lock().hints.get(&key, HINTS_LAST)).collect();
+        let hinted: Vec<_> = keys.filter_map(|key| self.shared.memory.lock().hints.get(&key, HINTS_LAST)).collect();
         let mut thread = Thread { conversation: root, items: Vec::new(), token };
         for conversation in [root].into_iter().chain(named).chain(hinted) {
             thread.items = read(conversation).await?;
@@ -96,7 +96,7 @@ impl Mailbox {
             thread = self.search(customer, is_answered).await?.unwrap_or(thread);
         }
         for name in [own, &by_subject] {
-            self.memory.lock().hints.put(self.conversation(customer, name), thread.conversation);
+            self.shared.memory.lock().hints.put(self.conversation(customer, name), thread.conversation);
         }
         Ok(thread)
     }

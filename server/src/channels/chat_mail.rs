@@ -2,9 +2,13 @@
 
 use super::web::Web;
 use super::{Accounts, Registry};
+use crate::resources::{Follower, InForce};
+use std::any::Any;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_email::internal::{ChatInbox, ReplyFeed, with_chats};
+use tidegate_email::Email;
+use tidegate_email::internal::{ChatInbox, ChatInboxes, ReplyFeed, with_chats};
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{AccountId, ConversationId, Seq, TenantId};
 use tidegate_router::events::{Cursor, EventNo, Fact};
@@ -15,15 +19,32 @@ const AGAIN_ENTRIES: u64 = 10_000;
 const PAGE_EVENTS: usize = 256;
 const PAGE_BYTES: usize = 256 << 10;
 
-/// The registry, with an e-mail channel that knows these inboxes.
-pub(crate) fn connect(registry: Registry, accounts: &Accounts, cells: &Cells) -> Registry {
-    let inboxes = accounts.of::<Web>().into_iter().filter_map(|(id, inbox)| {
+/// The registry, with an e-mail channel that knows these inboxes, and what tells it of later ones.
+pub(crate) fn connect(registry: Registry, accounts: &Accounts, cells: &Cells) -> (Registry, Arc<dyn Follower>) {
+    let inboxes = ChatInboxes::default();
+    let mut tenants = BTreeMap::<_, Vec<_>>::new();
+    linked(accounts).for_each(|(tenant, inbox)| tenants.entry(tenant).or_default().push(inbox));
+    tenants.into_iter().for_each(|(tenant, own)| inboxes.set(tenant, own));
+    // A program may have put a channel of its own in this section.
+    let is_built_in = registry.0.iter().any(|kind| (&**kind as &dyn Any).is::<Email>());
+    let email = with_chats(inboxes.clone(), Arc::new(Replies(cells.clone())));
+    (if is_built_in { registry.with(email) } else { registry }, Arc::new(inboxes))
+}
+
+impl Follower for ChatInboxes {
+    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> futures_util::future::BoxFuture<'a, ()> {
+        self.set(tenant, linked(&now.accounts).map(|(_, inbox)| inbox).collect());
+        Box::pin(std::future::ready(()))
+    }
+}
+
+/// The inboxes that name a mailbox.
+fn linked(accounts: &Accounts) -> impl Iterator<Item = (TenantId, ChatInbox)> {
+    accounts.of::<Web>().into_iter().filter_map(|(id, inbox)| {
         let email = inbox.email?;
         let delay = Duration::from_secs(email.delay_s.into());
-        Some(ChatInbox::new(id.tenant, id.account, inbox.face, email.mailbox, delay, email.per_day))
-    });
-    let inboxes: Vec<_> = inboxes.collect();
-    if inboxes.is_empty() { registry } else { registry.with(with_chats(inboxes, Arc::new(Replies(cells.clone())))) }
+        Some((id.tenant, ChatInbox::new(id.tenant, id.account, inbox.face, email.mailbox, delay, email.per_day)))
+    })
 }
 
 struct Replies(Cells);

@@ -103,7 +103,7 @@ pub fn threads(get: impl Fn(&str) -> Value) -> Vec<Vec<String>> {
 }
 
 /// Every file below a directory, by name.
-fn files_below(directory: &Path) -> Vec<PathBuf> {
+pub(crate) fn files_below(directory: &Path) -> Vec<PathBuf> {
     let paths = std::fs::read_dir(directory).into_iter().flatten().map(|entry| entry.expect("an entry").path());
     let mut files: Vec<_> = paths.flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect();
     files.sort();
@@ -278,7 +278,7 @@ impl Smtp {
     }
 
     /// The last line of the reply; empty if the connection has ended.
-    fn say(&mut self, bytes: &str) -> String {
+    pub(crate) fn say(&mut self, bytes: &str) -> String {
         drop(self.0.get_mut().write_all(bytes.as_bytes()));
         (&mut self.0).lines().map_while(Result::ok).find(|line| line.get(3..4) != Some("-")).unwrap_or_default()
     }

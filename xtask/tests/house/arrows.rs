@@ -87,7 +87,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("tidegate-answers", &["tidegate-model"]),
     ("tidegate-model-client", &["tidegate-http"]),
     ("tidegate-channels", &["tidegate-http", "tidegate-model"]),
-    ("tidegate-email", &["tidegate-channels", "tidegate-http", "tidegate-model"]),
+    ("tidegate-email", &["tidegate-channels", "tidegate-cipher", "tidegate-http", "tidegate-model"]),
     ("tidegate-media", &[]),
     ("tidegate-voice", &["tidegate-answers", "tidegate-channels", "tidegate-http", "tidegate-media", "tidegate-model"]),
     ("tidegate-sim", &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-outcomes"]),
