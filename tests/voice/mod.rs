@@ -1,6 +1,7 @@
 //! Calls on the real binary, with SIPp, baresip, Kamailio and scripted phones as peers.
 
 mod agents;
+pub(crate) mod changes;
 mod golden;
 mod golden_recording;
 mod outcomes;
@@ -10,6 +11,7 @@ pub mod phone;
 mod signalling;
 mod situations;
 mod speech;
+mod tenants;
 
 use crate::serve::configured::Site;
 use crate::serve::mail::rows;

@@ -2,8 +2,10 @@
 
 use crate::call::{self, Opening, Origin};
 use crate::config::{self, Trunk};
-use crate::exchange::{Exchange, Line};
+use crate::exchange::Exchange;
+use crate::line::{Line, TENANT_PARAMETER};
 use crate::sip::{Invite, Message, Owner, message};
+use std::cmp::Reverse;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, Weak};
 use tidegate_channels::channel::Host;
@@ -16,50 +18,75 @@ pub struct Admission {
 }
 
 impl Admission {
-    fn lines<'a>(&self, exchange: &'a Exchange) -> impl Iterator<Item = &'a Arc<Line>> + use<'a> {
-        let bound = self.bound;
-        exchange.lines.iter().filter(move |line| line.listener.stack.bound == bound)
+    fn has_line(&self, exchange: &Exchange, is_it: impl Fn(&Line) -> bool) -> bool {
+        exchange.has_line(|line| line.listener.stack.bound == self.bound && is_it(line))
     }
-}
 
-/// The line's trunks that a host may be.
-fn trunks(line: &Line, host: IpAddr) -> impl Iterator<Item = &Trunk> {
-    let may_be = move |(at, trunk): &(usize, &Trunk)| {
-        let is_listed = trunk.networks.iter().any(|network| network.contains(&host));
-        is_listed || trunk.challenge && trunk.networks.is_empty() || line.registrars.lock().get(at) == Some(&host)
-    };
-    line.config.trunks.iter().enumerate().filter(may_be).map(|(_, trunk)| trunk)
+    /// The lines that may take a call to these numbers, and whether its request URI names any line.
+    ///
+    /// Tenants may share a carrier, and each writes its own address lists. So the request URI decides whose call it is, before any
+    /// trunk is asked: by the tenant in a registered contact, else by a registered username, else by a number.
+    fn candidates(&self, exchange: &Exchange, invite: &Invite, dialled: &[String; 2]) -> (Vec<Arc<Line>>, bool) {
+        let (uri, host) = (invite.message.uri(), invite.flow.host());
+        let mut lines = exchange.lines_where(|line| line.listener.stack.bound == self.bound);
+        if let Some(tenant) = message::parameter(uri, TENANT_PARAMETER) {
+            lines.retain(|line| tenant.parse() == Ok(line.account.tenant.0));
+        }
+        let user = message::user(uri);
+        let is_registered = |line: &&Arc<Line>| {
+            // Anybody can write a username, so a tenant's counts only where its login was accepted.
+            let counts = |at: &usize| !line.config.is_confined || line.registrations[at].host() == Some(host);
+            let has_user = |at: &usize| line.config.trunks[*at].login.as_ref().is_some_and(|login| login.username == user);
+            line.registrations.keys().any(|at| has_user(at) && counts(at))
+        };
+        let whose = |line: &Arc<Line>| (line.account.tenant, line.config.is_confined);
+        let mut named: Vec<_> = lines.iter().filter(is_registered).map(whose).collect();
+        if named.is_empty() {
+            named.extend(lines.iter().filter(|line| line.config.fit(&dialled[0]).is_some()).map(whose));
+        }
+        lines.retain(|line| {
+            // The operator's own lines are not kept from each other.
+            let is_own =
+                |&(tenant, is_confined): &(_, bool)| tenant == line.account.tenant || !(is_confined || line.config.is_confined);
+            // Otherwise a tenant's trunk would challenge, and count as its own, calls that are meant for others.
+            let is_meant = !line.config.is_confined || dialled.iter().any(|number| line.config.fit(number).is_some());
+            is_meant && (named.is_empty() || named.iter().any(is_own))
+        });
+        (lines, !named.is_empty())
+    }
 }
 
 impl Owner for Admission {
     fn knows(&self, host: IpAddr) -> bool {
-        self.exchange.upgrade().is_some_and(|exchange| self.lines(&exchange).any(|line| trunks(line, host).next().is_some()))
+        self.exchange.upgrade().is_some_and(|exchange| self.has_line(&exchange, |line| line.trunks(host).next().is_some()))
     }
 
-    fn lists(&self, host: IpAddr) -> bool {
-        let is_listed = |line: &Arc<Line>| trunks(line, host).any(|trunk| !trunk.networks.is_empty());
-        self.exchange.upgrade().is_some_and(|exchange| self.lines(&exchange).any(is_listed))
+    fn has_call_with(&self, host: IpAddr) -> bool {
+        self.exchange.upgrade().is_some_and(|exchange| exchange.has_call(|line| line.trunks(host).next().is_some()))
     }
 
     fn is_available(&self) -> bool {
-        let is_ready = |exchange: &Exchange| self.lines(exchange).any(|line| exchange.node.is_ready(line.account.tenant));
+        let is_ready = |exchange: &Exchange| self.has_line(exchange, |line| exchange.node.is_ready(line.account.tenant));
         self.exchange.upgrade().is_some_and(|exchange| !exchange.is_finishing() && is_ready(&exchange))
     }
 
     fn invited(self: Arc<Self>, invite: Invite) {
         let Some(exchange) = self.exchange.upgrade() else { return };
         let (host, now_s) = (invite.flow.host(), (exchange.host.ports.clock)());
+        // A carrier at which we are registered sends to our contact, and names the number in To.
+        let to = invite.message.address("To").map_or("", |to| to.uri);
+        let dialled = [invite.message.uri(), to].map(|uri| config::without_separators(&message::user(uri)));
         let proof = |trunk: &Trunk| match &trunk.login {
             Some(login) if trunk.challenge => exchange.challenger.proves(&invite, login, now_s),
             _ => Some(true),
         };
-        let proofs = |line: &Arc<Line>| trunks(line, host).map(proof).collect::<Vec<_>>();
-        let lines: Vec<_> = self.lines(&exchange).map(|line| (line, proofs(line))).collect();
+        let (candidates, is_named) = self.candidates(&exchange, &invite, &dialled);
+        let lines: Vec<_> = candidates.iter().map(|line| (line, line.trunks(host).map(proof).collect::<Vec<_>>())).collect();
         let allowed = || lines.iter().filter(|(_, proofs)| proofs.contains(&Some(true))).map(|(line, _)| *line);
-        // A carrier at which we are registered sends to our contact, and names the number in To.
-        let to = invite.message.address("To").map_or("", |to| to.uri);
-        let dialled = [invite.message.uri(), to].map(|uri| config::without_separators(&message::user(uri)));
-        let takes = |number: &str| allowed().find(|line| config::is_dialled(&line.config.settings.numbers, number));
+        let takes = |number: &str| {
+            let fitting = allowed().filter_map(|line| Some((line.config.fit(number)?, line)));
+            fitting.max_by_key(|(fit, line)| (*fit, Reverse(line.order))).map(|(_, line)| line)
+        };
         let Some((line, dialled)) = dialled.iter().find_map(|number| Some((takes(number)?, number))) else {
             let with = |proof| lines.iter().find(|(_, proofs)| proofs.contains(&proof));
             return match (with(None), allowed().next(), with(Some(false))) {
@@ -68,6 +95,7 @@ impl Owner for Admission {
                     line.count("refused_login");
                     invite.refuse(403, "");
                 }
+                (_, None, None) if is_named && !lines.is_empty() => invite.refuse(403, ""),
                 _ => invite.refuse(404, ""),
             };
         };

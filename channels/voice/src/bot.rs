@@ -7,17 +7,17 @@ use base64::prelude::BASE64_STANDARD;
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
 use std::time::Duration;
+use tidegate_channels::channel::Egress;
 use tidegate_channels::provider::Secret;
 use tidegate_media::g711::Law;
 use tidegate_media::{LegId, Play, Room};
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tokio_tungstenite::WebSocketStream;
-use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
+use tokio_tungstenite::tungstenite::{Error, Message};
 
 const PATIENCE: Duration = Duration::from_secs(5);
 const MESSAGE_BYTES_MAX: usize = 1 << 20;
@@ -50,6 +50,7 @@ pub enum Outgoing {
 pub struct Stream {
     pub url: String,
     pub token: Option<Secret>,
+    pub egress: Egress,
     /// The conversation and the line, as the format's call and account.
     pub call: String,
     pub line: String,
@@ -71,26 +72,11 @@ impl Stream {
         sender
     }
 
-    async fn connect(&self) -> Result<WebSocketStream<Box<dyn Socket>>, Failure> {
-        let mut request = self.url.as_str().into_client_request()?;
-        if let Some(token) = &self.token {
-            request.headers_mut().insert("authorization", format!("Bearer {}", token.expose()).parse()?);
-        }
-        let (host, is_tls) =
-            (request.uri().host().unwrap_or_default().trim_matches(['[', ']']).to_owned(), self.url.starts_with("wss"));
-        let plain = TcpStream::connect((host.as_str(), request.uri().port_u16().unwrap_or(if is_tls { 443 } else { 80 }))).await?;
-        plain.set_nodelay(true)?;
-        let socket: Box<dyn Socket> = if is_tls {
-            Box::new(tokio_rustls::TlsConnector::from(tidegate_http::tls::client(None)?).connect(host.try_into()?, plain).await?)
-        } else {
-            Box::new(plain)
-        };
-        let limits = WebSocketConfig::default().max_message_size(Some(MESSAGE_BYTES_MAX)).max_frame_size(Some(MESSAGE_BYTES_MAX));
-        Ok(tokio_tungstenite::client_async_with_config(request, socket, Some(limits.read_buffer_size(8 << 10))).await?.0)
-    }
-
     async fn run(&self, mut outgoing: mpsc::Receiver<Outgoing>, events: &(impl Fn(Event) + Sync)) -> Result<Event, Failure> {
-        let (mut socket, id) = (timeout(PATIENCE, self.connect()).await??, format!("MZ{:032x}", crate::log::fresh()));
+        let (mut socket, id) = (
+            timeout(PATIENCE, connect(&self.url, self.token.as_ref(), &self.egress)).await??,
+            format!("MZ{:032x}", crate::log::fresh()),
+        );
         let (mut sequence, mut chunks) = (0_u64, 0_u64);
         let mut frame = |event: &str, content: Value| {
             sequence += 1;
@@ -151,4 +137,31 @@ impl Stream {
         }
         None
     }
+}
+
+async fn connect(url: &str, token: Option<&Secret>, egress: &Egress) -> Result<WebSocketStream<Box<dyn Socket>>, Failure> {
+    let mut request = url.into_client_request()?;
+    if let Some(token) = token {
+        request.headers_mut().insert("authorization", format!("Bearer {}", token.expose()).parse()?);
+    }
+    let (host, is_tls) = (request.uri().host().unwrap_or_default().trim_matches(['[', ']']).to_owned(), url.starts_with("wss"));
+    let plain = egress.connect(&host, request.uri().port_u16().unwrap_or(if is_tls { 443 } else { 80 })).await?;
+    plain.set_nodelay(true)?;
+    let socket: Box<dyn Socket> = if is_tls {
+        Box::new(tokio_rustls::TlsConnector::from(tidegate_http::tls::client(None)?).connect(host.try_into()?, plain).await?)
+    } else {
+        Box::new(plain)
+    };
+    let limits = WebSocketConfig::default().max_message_size(Some(MESSAGE_BYTES_MAX)).max_frame_size(Some(MESSAGE_BYTES_MAX));
+    Ok(tokio_tungstenite::client_async_with_config(request, socket, Some(limits.read_buffer_size(8 << 10))).await?.0)
+}
+
+/// Opens a connection and closes it, without starting a stream.
+pub(crate) async fn probe(url: &str, token: Option<&Secret>, egress: &Egress) -> Result<(), String> {
+    let tried = async { Ok::<_, Failure>(connect(url, token, egress).await?.close(None).await?) };
+    timeout(PATIENCE, tried).await.unwrap_or_else(|late| Err(late.into())).map_err(|error| match error.downcast_ref::<Error>() {
+        Some(Error::Http(response)) if matches!(response.status().as_u16(), 401 | 403) => "the bot refused the token".to_owned(),
+        Some(Error::Http(response)) => format!("the bot answered with {}; check the URL", response.status()),
+        _ => format!("the bot is unreachable: {error}"),
+    })
 }

@@ -2,12 +2,12 @@
 
 use crate::prompts::{self, Prompts};
 use crate::settings::{Choice, Listener, Settings, Trunk as TrunkSettings};
-use crate::sip::{Login, Target};
+use crate::sip::{Authorities, Login, Target};
 use ipnet::IpNet;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
-use std::path::PathBuf;
-use tidegate_channels::channel::Check;
+use std::path::{Path, PathBuf};
+use tidegate_channels::channel::{Check, Egress};
 use tidegate_channels::provider::Secret;
 use tidegate_media::Clip;
 use tidegate_model::input::ContactRequest;
@@ -17,6 +17,11 @@ use tidegate_model::{ClassName, Level, QueueName, SeatId, SkillName, TagName};
 
 pub const MAIN_MENU: &str = "main";
 const KEYS: &str = "0123456789*#";
+const CALLS_MAX: u16 = 15_000;
+/// The most entries of each list in a confined line.
+const TRUNKS_MAX: usize = 16;
+const MENUS_MAX: usize = 100;
+const LIST_MAX: usize = 1_000;
 
 /// A checked line.
 #[derive(Clone, PartialEq)]
@@ -29,6 +34,9 @@ pub struct Config {
     pub(crate) menus: BTreeMap<String, Clip>,
     pub(crate) speech_key: Option<Secret>,
     pub(crate) bot_tokens: BTreeMap<SeatId, Secret>,
+    /// Whether it came over the API.
+    pub(crate) is_confined: bool,
+    pub(crate) egress: Egress,
 }
 
 #[derive(Clone, PartialEq)]
@@ -45,10 +53,15 @@ fn matches(patterns: &[String], number: &str) -> bool {
     patterns.iter().any(|pattern| pattern.strip_suffix('*').map_or(pattern == number, |start| number.starts_with(start)))
 }
 
-/// As [`matches()`], for an incoming call: carriers send a number with or without its `+`.
-pub fn is_dialled(patterns: &[String], number: &str) -> bool {
-    let bare = number.trim_start_matches('+');
-    matches(patterns, bare) || matches(patterns, &format!("+{bare}"))
+/// How closely a pattern fits an incoming call's number, if it does. Carriers send a number with or without its `+`.
+pub(crate) fn fit(pattern: &str, number: &str) -> Option<(bool, usize)> {
+    let (bare, own) = (number.trim_start_matches('+'), pattern.strip_prefix('+').unwrap_or(pattern));
+    let fits = own.strip_suffix('*').map_or(own == bare, |start| bare.starts_with(start));
+    fits.then(|| (!pattern.ends_with('*'), own.len()))
+}
+
+fn is_user(name: &str) -> bool {
+    !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "+-_.".contains(c))
 }
 
 pub fn is_number(text: &str) -> bool {
@@ -89,15 +102,18 @@ impl Config {
         for numbers in [&mut settings.numbers, &mut settings.dial] {
             numbers.iter_mut().for_each(|number| *number = without_separators(number));
         }
-        check_listener(&mut settings.sip, check);
+        choose_listener(&mut settings.sip, check);
         let trunks =
             settings.trunk.iter().enumerate().map(|(at, trunk)| Trunk::check(trunk, &format!("trunk[{at}]"), check)).collect();
-        let mut menus = BTreeMap::new();
-        for (name, file) in settings.menu.iter().filter_map(|(name, menu)| Some((name, menu.prompt.as_ref()?))) {
-            let clip = prompts::read(&check.base.join(file)).map_err(|error| check.error(&format!("menu.{name}.prompt"), error));
-            menus.extend(clip.map(|clip| (name.clone(), clip)));
+        // Menus that name one file share its audio.
+        let (mut menus, mut clips) = (BTreeMap::new(), BTreeMap::new());
+        for (name, path) in settings.menu.iter().filter_map(|(name, menu)| Some((name, menu.prompt.as_ref()?))) {
+            let key = format!("menu.{name}.prompt");
+            let Some(file) = check.file(&key, path) else { continue };
+            let clip = clips.entry(path.clone()).or_insert_with(|| prompts::read(check, path, &file)).clone();
+            menus.extend(clip.map_err(|error| check.error(&key, error)).map(|clip| (name.clone(), clip)));
         }
-        let prompts = settings.prompts.as_ref().map(|directory| Prompts::read(&check.base.join(directory)));
+        let prompts = settings.prompts.as_ref().map(|directory| Prompts::read(check, directory));
         let prompts = prompts.and_then(|read| read.map_err(|error| check.error("prompts", error)).ok()).unwrap_or_default();
         let key_file = settings.speech.as_ref().and_then(|speech| speech.key_file.as_ref());
         let speech_key = secret(check, "speech.key_file", key_file);
@@ -106,7 +122,12 @@ impl Config {
         };
         let bot_tokens = settings.bot.iter().enumerate().filter_map(token).collect();
         let queue = settings.queue.as_deref().map_or(QueueName::NONE, QueueName::of);
-        let config = Self { settings, queue, trunks, prompts, menus, speech_key, bot_tokens };
+        let (is_confined, egress) = (check.is_confined(), check.egress());
+        let config = Self { settings, queue, trunks, prompts, menus, speech_key, bot_tokens, is_confined, egress };
+        if is_confined {
+            config.check_confined(check);
+        }
+        config.claim_numbers(check);
         config.check_values(check);
         config.check_menus(check);
         check.policy.into_iter().for_each(|policy| config.check_names(policy, check));
@@ -118,6 +139,17 @@ impl Config {
         self.trunks.iter().find_map(|trunk| Some((trunk.server.as_ref()?, trunk.login.as_ref())))
     }
 
+    /// The URI, the server and the login with which a SIP URI or a number is called.
+    pub(crate) fn path_to(&self, address: &str) -> Option<(String, Target, Option<Login>)> {
+        let direct = Target::parse(address, &self.egress).map(|target| (address.to_owned(), target, None));
+        direct.or_else(|| self.outgoing().map(|(server, login)| (server.with_user(address), server.clone(), login.cloned())))
+    }
+
+    /// How closely the best of its numbers fits a dialled one.
+    pub(crate) fn fit(&self, dialled: &str) -> Option<(bool, usize)> {
+        self.settings.numbers.iter().filter_map(|pattern| fit(pattern, dialled)).max()
+    }
+
     pub(crate) fn may_dial(&self, number: &str) -> bool {
         is_number(number) && matches(&self.settings.dial, number)
     }
@@ -125,6 +157,65 @@ impl Config {
     pub(crate) fn caller_id(&self) -> &str {
         let own = self.settings.caller_id.iter().chain(&self.settings.numbers).find(|number| is_number(number));
         own.map_or("tidegate", String::as_str)
+    }
+
+    /// Numbers are claimed without their `+`, and a national one also in its E.164 form.
+    fn claim_numbers(&self, check: &mut Check<'_>) {
+        let (mut claimed, here) = (BTreeSet::new(), format!("number on port {}", self.settings.sip.listen.port()));
+        for (at, number) in self.settings.numbers.iter().enumerate() {
+            for form in [number.clone(), self.settings.international(number)] {
+                let (key, bare) = (format!("numbers[{at}]"), form.trim_start_matches('+'));
+                // A line that takes any number has no say over other listeners.
+                if bare != "*" && claimed.insert(bare.to_owned()) {
+                    check.claim(&key, "number", bare);
+                }
+            }
+            if self.is_confined || number.trim_start_matches('+') == "*" {
+                check.claim(&format!("numbers[{at}]"), &here, number.trim_start_matches('+'));
+            }
+        }
+    }
+
+    fn check_confined(&self, check: &mut Check<'_>) {
+        let Settings { numbers, route, menu, dial, click_to_call, trunk, phone, speech, bot, .. } = &self.settings;
+        let lists = [
+            ("trunk", trunk.len(), TRUNKS_MAX),
+            ("bot", bot.len(), TRUNKS_MAX),
+            ("menu", menu.len(), MENUS_MAX),
+            ("numbers", numbers.len(), LIST_MAX),
+            ("route", route.len(), LIST_MAX),
+            ("dial", dial.len(), LIST_MAX),
+            ("phone", phone.len(), LIST_MAX),
+            ("click_to_call", click_to_call.len(), LIST_MAX),
+            ("trunk", trunk.iter().map(|trunk| trunk.addresses.len()).sum(), LIST_MAX),
+        ];
+        for (key, found, most) in lists.into_iter().filter(|(_, found, most)| found > most) {
+            check.error(key, format!("at most {most} entries, found {found}"));
+        }
+        for (at, number) in numbers.iter().enumerate() {
+            let bare = number.strip_prefix('+').unwrap_or(number);
+            if !is_user(bare) || bare.contains('+') {
+                check.error(
+                    &format!("numbers[{at}]"),
+                    "expected a whole number such as \"+15550100\"; only the node's file may use *",
+                );
+            }
+        }
+        for (at, phone) in phone.iter().enumerate() {
+            Target::parse(&phone.address, &self.egress)
+                .into_iter()
+                .for_each(|to| check_host(check, &format!("phone[{at}].address"), &to.host, false));
+        }
+        let has_key = speech.as_ref().is_some_and(|speech| speech.key_file.is_some());
+        let mut urls: Vec<_> =
+            bot.iter().enumerate().map(|(at, bot)| (format!("bot[{at}].url"), &bot.url, bot.token_file.is_some())).collect();
+        urls.extend(speech.iter().map(|speech| ("speech.url".to_owned(), &speech.url, has_key)));
+        urls.extend(speech.iter().flat_map(|speech| &speech.speech_url).map(|url| ("speech.speech_url".to_owned(), url, has_key)));
+        for (key, url, gets_secret) in urls {
+            url.parse::<axum::http::Uri>()
+                .into_iter()
+                .for_each(|uri| check_host(check, &key, uri.host().unwrap_or_default(), gets_secret));
+        }
     }
 
     fn check_values(&self, check: &mut Check<'_>) {
@@ -157,7 +248,8 @@ impl Config {
             "nobody can call this line; add a trunk",
         );
         for (at, phone) in settings.phone.iter().enumerate() {
-            let is_reached = Target::parse(&phone.address).is_some() || is_number(&phone.address) && self.outgoing().is_some();
+            let is_reached =
+                Target::parse(&phone.address, &self.egress).is_some() || is_number(&phone.address) && self.outgoing().is_some();
             require(&format!("phone[{at}].address"), is_reached, "expected a SIP URI, or a number and a trunk with a server");
         }
         let is_url = |url: &str, scheme: &str| {
@@ -169,13 +261,8 @@ impl Config {
         }
         let mut urls = settings.speech.iter().flat_map(|speech| speech.speech_url.iter().chain([&speech.url]));
         require("speech.url", urls.all(|url| is_url(url, "http")), "expected an http:// or https:// URL");
-        let mut ranges = vec![
-            ("announce_s", settings.announce_s, 3_600),
-            ("connect_s", settings.connect_s, 120),
-            ("sip.calls_max", settings.sip.calls_max, 15_000),
-            ("sip.media_timeout_s", settings.sip.media_timeout_s, u16::MAX),
-            ("sip.session_min_s", settings.sip.session_min_s, 1_800),
-        ];
+        let mut ranges = vec![("announce_s", settings.announce_s, 3_600), ("connect_s", settings.connect_s, 120)];
+        ranges.extend(settings.calls_max.map(|calls| ("calls_max", calls, CALLS_MAX)));
         ranges.extend(settings.voicemail.iter().map(|voicemail| ("voicemail.length_s", voicemail.length_s, 600)));
         ranges.extend(settings.speech.iter().map(|speech| ("speech.timeout_s", speech.timeout_s, 120)));
         for (key, found, most) in ranges {
@@ -221,7 +308,7 @@ impl Config {
 
     /// The route of a dialled number.
     pub(crate) fn route(&self, dialled: &str) -> Choice {
-        let matching = self.settings.route.iter().filter(|(pattern, _)| is_dialled(&[without_separators(pattern)], dialled));
+        let matching = self.settings.route.iter().filter(|(pattern, _)| fit(&without_separators(pattern), dialled).is_some());
         let longest = matching.max_by_key(|(pattern, _)| (!pattern.ends_with('*'), pattern.len()));
         longest.map(|(_, choice)| choice.clone()).unwrap_or_default()
     }
@@ -282,31 +369,70 @@ fn secret(check: &mut Check<'_>, key: &str, file: Option<&PathBuf>) -> Option<Se
     check.secret_lines(key, file?, "the secret on its first line").first().map(Secret::new)
 }
 
-fn check_listener(listener: &mut Listener, check: &mut Check<'_>) {
-    for file in [&mut listener.certificate_file, &mut listener.key_file].into_iter().flatten() {
-        *file = check.base.join(&*file);
+/// Reports a forbidden host. Only a new host that gets a secret requires the secrets to be sent again.
+fn check_host(check: &mut Check<'_>, key: &str, host: &str, gets_secret: bool) {
+    if gets_secret {
+        check.host(key, host);
+    } else if let Err(error) = check.egress().check_host(host) {
+        check.error(key, error);
     }
+}
+
+/// Checks a line's own listener, or gives a confined line the shared one.
+fn choose_listener(listener: &mut Listener, check: &mut Check<'_>) {
+    if !check.is_confined() {
+        check_listener(listener, check.base).into_iter().for_each(|(key, problem)| check.error(&format!("sip.{key}"), problem));
+    } else if *listener != Listener::default() {
+        check.error("sip", "cannot be set over the API; remove it, and the line uses the operator's listener");
+    } else if let Some(shared) = check.shared_listener("sip") {
+        *listener = shared;
+    } else {
+        check.error(
+            "sip",
+            "this server has no SIP listener for tenants; its operator must add [resources.sip] to the configuration",
+        );
+    }
+}
+
+/// The faults of a listener's table, each with its key. Its paths are made to start from `base`.
+pub fn check_listener(listener: &mut Listener, base: &Path) -> Vec<(&'static str, String)> {
+    for file in [&mut listener.certificate_file, &mut listener.key_file].into_iter().flatten() {
+        *file = base.join(&*file);
+    }
+    let mut faults = Vec::new();
     match tidegate_http::tls::server(listener.certificate_file.as_deref(), listener.key_file.as_deref()) {
-        Err(problem) => check.error("sip.certificate_file", problem),
+        Err(problem) => faults.push(("certificate_file", problem)),
         Ok(tls) if tls.is_some() != listener.tls_listen.is_some() => {
-            check.error("sip.tls_listen", "TLS needs tls_listen, certificate_file and key_file")
+            faults.push(("tls_listen", "TLS needs tls_listen, certificate_file and key_file".to_owned()));
         }
         Ok(_) => {}
     }
     let ([first, last], wanted) = (listener.rtp_ports, u32::from(listener.calls_max) * 4);
     if first < 1_024 || u32::from(last) + 1 < u32::from(first) + wanted {
-        check.error("sip.rtp_ports", format!("calls_max needs {wanted} ports or more, from 1024 on"));
+        faults.push(("rtp_ports", format!("calls_max needs {wanted} ports or more, from 1024 on")));
     }
+    let ranges = [
+        ("calls_max", listener.calls_max, CALLS_MAX),
+        ("tenant_calls_max", listener.tenant_calls_max.unwrap_or(1), listener.calls_max.max(1)),
+        ("media_timeout_s", listener.media_timeout_s, u16::MAX),
+        ("session_min_s", listener.session_min_s, 1_800),
+    ];
+    let wrong = ranges.into_iter().filter(|(_, found, most)| !(1..=*most).contains(found));
+    faults.extend(wrong.map(|(key, found, most)| (key, format!("must be 1 to {most}, found {found}"))));
+    faults
 }
 
 impl Trunk {
     fn check(trunk: &TrunkSettings, at: &str, check: &mut Check<'_>) -> Self {
         let password = secret(check, &format!("{at}.password_file"), trunk.password_file.as_ref());
         let login = trunk.username.clone().zip(password).map(|(username, password)| Login { username, password });
-        let ca_file = trunk.ca_file.as_ref().map(|file| check.base.join(file));
-        if let Some(Err(problem)) = ca_file.as_deref().map(tidegate_http::tls::certificates) {
-            check.error(&format!("{at}.ca_file"), problem);
-        }
+        let key = format!("{at}.ca_file");
+        let authorities = trunk.ca_file.as_ref().and_then(|path| check.file(&key, path)).and_then(|file| {
+            let found = file.read().ok().and_then(|pem| Authorities::parse(&pem));
+            found.ok_or_else(|| check.error(&key, format!("{file}: expected certificates as PEM"))).ok()
+        });
+        let server = trunk.server.as_deref().and_then(|uri| Target::parse(uri, &check.egress()));
+        let server = server.map(|server| Target { authorities, ..server });
         let mut require = |key: &str, holds: bool, problem: &str| (!holds).then(|| check.error(&format!("{at}{key}"), problem));
         let network = |text: &String| text.parse().ok().or_else(|| Some(IpNet::from(text.parse::<IpAddr>().ok()?)));
         let networks: Vec<IpNet> = trunk.addresses.iter().filter_map(network).collect();
@@ -315,7 +441,6 @@ impl Trunk {
             networks.len() == trunk.addresses.len(),
             "expected addresses such as \"192.0.2.7\" or \"192.0.2.0/24\"",
         );
-        let server = trunk.server.as_deref().and_then(Target::parse).map(|server| Target { ca_file, ..server });
         require(".server", server.is_some() == trunk.server.is_some(), "expected a URI such as sip:sip.example.net;transport=tcp");
         require(
             "",
@@ -325,10 +450,13 @@ impl Trunk {
         require(".register", !trunk.register || trunk.server.is_some(), "needs server");
         let needs_login = trunk.challenge || trunk.register || trunk.username.is_some() || trunk.password_file.is_some();
         require("", !needs_login || trunk.username.is_some() && trunk.password_file.is_some(), "needs username and password_file");
-        let is_user = |name: &String| !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "+-_.".contains(c));
-        require(".username", trunk.username.iter().all(is_user), "expected letters, digits, +, -, _ or .");
+        require(".username", trunk.username.as_deref().is_none_or(is_user), "expected letters, digits, +, -, _ or .");
         let is_guessable = trunk.challenge && login.as_ref().is_some_and(|login| login.password.expose().len() < 16);
         require(".password_file", !is_guessable, "with challenge, the password must have 16 bytes or more");
+        for host in networks.iter().filter(|network| network.prefix_len() == network.max_prefix_len()) {
+            check_host(check, &format!("{at}.addresses"), &host.addr().to_string(), false);
+        }
+        server.iter().for_each(|server| check_host(check, &format!("{at}.server"), &server.host, trunk.password_file.is_some()));
         Self { networks, challenge: trunk.challenge, server, register: trunk.register, login }
     }
 }

@@ -1,33 +1,29 @@
 //! The lines, listeners and calls of a node, and the supervisor of the calls' actors.
+//!
+//! Lines come, change and go while it runs. Without any, it has no listener, no audio thread and no timer.
 
 use crate::call::{Cause, Msg};
 use crate::config::Config;
-use crate::settings;
-use crate::sip::{Challenger, Stack};
-use crate::speech::Speech;
-use crate::{Task, admission, prompts, routes, sweep};
-use parking_lot::Mutex;
+use crate::line::{Line, LineId};
+use crate::listener::Listener;
+use crate::sip::Challenger;
+use crate::{Task, admission, prompts, routes, settings, sweep};
+use parking_lot::{Mutex, RwLock};
 use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
-use std::collections::hash_map::Entry;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::net::IpAddr;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Once};
 use std::time::Duration;
-use tidegate_channels::channel::{Host, Status};
+use tidegate_channels::channel::Host;
 use tidegate_channels::gauges::Gauge;
 use tidegate_channels::host::Node;
-use tidegate_channels::provider::health::Operation;
-use tidegate_channels::provider::{Account, Health};
-use tidegate_media::{Engine, Port};
-use tidegate_model::call::CALLS_SINCE;
+use tidegate_channels::internal::has_inbox;
+use tidegate_channels::provider::Account;
 use tidegate_model::{AccountId, ConversationId, TenantId};
-use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
+use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 
-/// What a line counts.
-const COUNTS: [&str; 9] =
-    ["answered", "dialled", "web", "refused_full", "refused_overload", "refused_login", "refused_offer", "crashed", "lost"];
 /// For the last entries and BYEs of calls that a drain ends.
 const GRACE: Duration = Duration::from_secs(5);
 
@@ -36,45 +32,35 @@ pub type Key = (TenantId, ConversationId);
 pub struct Exchange {
     pub host: Arc<Host>,
     pub node: Arc<dyn Node>,
-    pub lines: Vec<Arc<Line>>,
-    pub listeners: Vec<Arc<Listener>>,
+    lines: RwLock<Lines>,
+    listeners: Mutex<Vec<Arc<Listener>>>,
     pub challenger: Challenger,
-    /// With no actor while it starts.
-    calls: Mutex<HashMap<Key, Option<ActorRef<Msg>>>>,
+    calls: Mutex<BTreeMap<Key, Held>>,
     pub supervisor: ActorRef<()>,
     /// Rung when the sweep may have work.
     pub sweep: Arc<Notify>,
+    /// The tenants for which it was rung.
+    pub woken: Mutex<BTreeSet<TenantId>>,
     /// Conversations that were just offered, in tenants whose agents have SIP phones.
     pub offered: Mutex<BTreeSet<Key>>,
     is_finishing: AtomicBool,
+    is_stopped: AtomicBool,
+    opened: Once,
     sweeping: Mutex<Option<Task>>,
 }
 
-pub struct Listener {
-    pub settings: settings::Listener,
-    pub stack: Arc<Stack>,
-    pub engine: Engine,
-    places: Arc<Semaphore>,
-    admission: OnceLock<Arc<admission::Admission>>,
+#[derive(Default)]
+struct Lines {
+    in_force: BTreeMap<LineId, Arc<Line>>,
+    /// Deleted lines that may still have calls, on this node or another.
+    retired: BTreeMap<LineId, Arc<Line>>,
 }
 
-pub struct Line {
-    pub account: Account,
-    pub config: Config,
-    pub listener: Arc<Listener>,
-    pub speech: Option<Speech>,
-    pub health: Health,
-    /// The host at which each trunk is registered, by the trunk's position.
-    pub registrars: Mutex<BTreeMap<usize, IpAddr>>,
-    counts: Mutex<BTreeMap<&'static str, u64>>,
-    is_supported: AtomicBool,
-}
-
-impl Line {
-    /// Whether the agent takes this line's calls on a SIP phone.
-    pub fn has_phone(&self, seat: tidegate_model::SeatId) -> bool {
-        self.config.settings.phone.iter().any(|phone| phone.seat == seat.0)
-    }
+/// A call on this node.
+struct Held {
+    line: Arc<Line>,
+    /// None while it starts.
+    actor: Option<ActorRef<Msg>>,
 }
 
 /// A call's place on its node. Dropping it frees the place, however the call ends.
@@ -82,167 +68,276 @@ pub struct Slot {
     pub exchange: Arc<Exchange>,
     pub line: Arc<Line>,
     pub key: Key,
-    _place: OwnedSemaphorePermit,
 }
 
 impl Slot {
     pub fn fill(&self, actor: ActorRef<Msg>) {
-        self.exchange.calls.lock().insert(self.key, Some(actor));
+        self.exchange.calls.lock().insert(self.key, Held { line: Arc::clone(&self.line), actor: Some(actor) });
     }
 }
 
 impl Drop for Slot {
     fn drop(&mut self) {
-        self.exchange.calls.lock().remove(&self.key);
+        let mut calls = self.exchange.calls.lock();
+        calls.remove(&self.key);
+        self.line.listener.calls.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
-impl Line {
-    pub fn count(&self, what: &'static str) {
-        *self.counts.lock().entry(what).or_default() += 1;
-    }
-
-    pub fn port(&self) -> Option<Port> {
-        self.listener.engine.port().inspect_err(|error| self.health.note(format!("no port for audio: {error}"))).ok()
-    }
-
-    pub fn status(&self) -> Status {
-        let mut status = Status::default();
-        (status.health, status.inbound) = (self.health.report(), Vec::from_iter(self.counts.lock().clone()));
-        status
-    }
-
-    /// False until every node of the cluster can read calls in the log.
-    pub async fn is_supported(&self, host: &Host) -> bool {
-        if !self.is_supported.load(Ordering::Relaxed) {
-            let version = host.ports.ingress.logic_version(self.account.tenant).await;
-            self.is_supported.store(version.is_ok_and(|version| version >= CALLS_SINCE), Ordering::Relaxed);
-        }
-        self.is_supported.load(Ordering::Relaxed)
-    }
-
-    fn register(self: &Arc<Self>) {
-        for (at, trunk) in self.config.trunks.iter().enumerate().filter(|(_, trunk)| trunk.register) {
-            let Some((server, login)) = trunk.server.clone().zip(trunk.login.clone()) else { continue };
-            let (line, stack, name) = (Arc::clone(self), &self.listener.stack, server.host.clone());
-            stack.spawn(Arc::clone(stack).register(server, login, move |result| match result {
-                Ok(flow) => {
-                    line.registrars.lock().insert(at, flow.host());
-                    line.health.worked(Operation::Poll);
-                }
-                Err(error) => line.health.broken(Operation::Poll, format!("cannot register at {name}: {error}")),
-            }));
-        }
-    }
+fn ids_of(tenant: TenantId) -> RangeInclusive<LineId> {
+    (tenant, AccountId(0))..=(tenant, AccountId(u32::MAX))
 }
 
-impl Listener {
-    async fn start(settings: &settings::Listener) -> Result<Self, String> {
-        let tls = tidegate_http::tls::server(settings.certificate_file.as_deref(), settings.key_file.as_deref())?;
-        let stack =
-            Stack::start(settings.listen, settings.tls_listen.zip(tls), settings.advertise, settings.session_min_s.into()).await;
-        let stack = stack.map_err(|error| format!("cannot listen on {}: {error}", settings.listen))?;
-        let ([first, last], silence) = (settings.rtp_ports, Duration::from_secs(settings.media_timeout_s.into()));
-        let engine =
-            Engine::start(settings.listen.ip(), stack.advertised, first..=last, silence).map_err(|error| error.to_string())?;
-        let places = Arc::new(Semaphore::new(settings.calls_max.into()));
-        Ok(Self { settings: settings.clone(), stack, engine, places, admission: OnceLock::new() })
-    }
+fn keys_of(tenant: TenantId) -> RangeInclusive<Key> {
+    (tenant, ConversationId(0))..=(tenant, ConversationId(u128::MAX))
+}
 
-    /// Anybody can open a web page, so such calls leave half of the places to the trunks.
-    pub fn has_room_for_web(&self) -> bool {
-        self.places.available_permits() * 2 > self.settings.calls_max.into()
-    }
+fn in_order<'a>(lines: impl Iterator<Item = &'a Arc<Line>>) -> Vec<Arc<Line>> {
+    let mut lines: Vec<_> = lines.cloned().collect();
+    lines.sort_by_key(|line| line.order);
+    lines
+}
+
+/// The calls that count against each of a line's limits, with that limit: its listener's, its tenant's share of that, and its own.
+fn load(calls: &BTreeMap<Key, Held>, line: &Line) -> impl Iterator<Item = (usize, usize)> + use<> {
+    let settings::Listener { calls_max, tenant_calls_max, .. } = line.listener.settings();
+    let count =
+        |counts: &dyn Fn(&Line) -> bool| calls.range(keys_of(line.account.tenant)).filter(|(_, held)| counts(&held.line)).count();
+    let share = line.config.is_confined.then(|| tenant_calls_max.unwrap_or(calls_max.div_ceil(4)));
+    let all = [
+        Some((line.listener.calls.load(Ordering::Relaxed), calls_max)),
+        share.map(|most| (count(&|other| other.config.is_confined), most)),
+        line.config.settings.calls_max.map(|most| (count(&|other| other.id() == line.id()), most)),
+    ];
+    all.into_iter().flatten().map(|(used, most)| (used, usize::from(most)))
 }
 
 impl Exchange {
     pub async fn start(accounts: Vec<(Account, Config)>, host: Host) -> Result<Arc<Self>, String> {
         let node = host.node.clone().ok_or("this server holds no calls")?;
-        let (mut listeners, mut lines) = (Vec::<Arc<Listener>>::new(), Vec::new());
-        for (account, config) in accounts {
-            let is_inbox = |name: &&String| host.inboxes.iter().any(|((tenant, _), own)| *tenant == account.tenant && own == *name);
-            let started = match listeners.iter().find(|listener| listener.settings == config.settings.sip) {
-                _ if config.settings.click_to_call.iter().any(|name| name != "*" && !is_inbox(&name)) => {
-                    Err(format!("click_to_call of {:?} names an inbox that its tenant does not have", account.name))
-                }
-                Some(shared) => Ok(Arc::clone(shared)),
-                None => Listener::start(&config.settings.sip).await.map(Arc::new).inspect(|new| listeners.push(Arc::clone(new))),
-            };
-            lines.push(Arc::new(Line {
-                listener: started.inspect_err(|_| listeners.iter().for_each(|listener| listener.stack.stop()))?,
-                speech: config.settings.speech.clone().map(|settings| Speech::new(settings, config.speech_key.clone())),
-                health: Health::new(&account.name, &host.ports.clock, false),
-                registrars: Mutex::default(),
-                counts: Mutex::new(COUNTS.map(|name| (name, 0)).into()),
-                is_supported: AtomicBool::new(false),
-                account,
-                config,
-            }));
-        }
         let sweep = Arc::new(Notify::new());
         let (supervisor, _) = Actor::spawn(None, Supervisor(Arc::clone(&sweep)), ()).await.map_err(|error| error.to_string())?;
-        let challenger = Challenger(blake3::derive_key("tidegate SIP nonces 1", &host.signing_key));
-        let (calls, offered, is_finishing, sweeping) = Default::default();
         let exchange = Arc::new(Self {
+            challenger: Challenger(blake3::derive_key("tidegate SIP nonces 1", &host.signing_key)),
             host: Arc::new(host),
             node,
-            lines,
-            listeners,
-            challenger,
-            calls,
+            lines: RwLock::default(),
+            listeners: Mutex::default(),
+            calls: Mutex::default(),
             supervisor,
             sweep,
-            offered,
-            is_finishing,
-            sweeping,
+            woken: Mutex::default(),
+            offered: Mutex::default(),
+            is_finishing: AtomicBool::new(false),
+            is_stopped: AtomicBool::new(false),
+            opened: Once::new(),
+            sweeping: Mutex::default(),
         });
-        if !exchange.lines.is_empty() {
-            prompts::Prompts::prepare();
-            exchange.open();
+        // Every listener opens before any line does, so that a start which fails registers nowhere.
+        let (mut opened, mut tables) = (Vec::new(), Vec::<&settings::Listener>::new());
+        for (account, config) in accounts.iter().filter(|(_, config)| !config.is_confined) {
+            let sip = &config.settings.sip;
+            let listener = if sip.listen.port() != 0 && tables.iter().any(|other| other.listen == sip.listen && *other != sip) {
+                Err(format!("cannot listen on {}: lines that share a listener need equal sip tables", sip.listen))
+            } else {
+                exchange.listener(account, config).await
+            };
+            opened.push(listener.inspect_err(|_| exchange.stop())?);
+            tables.push(sip);
         }
+        for (account, config) in accounts {
+            exchange.put(account, config).await.inspect_err(|_| exchange.stop())?;
+        }
+        drop(opened);
         Ok(exchange)
     }
 
-    /// The node and the listeners outlive the exchange, so they hold it weakly.
+    /// Adds a line, or replaces the one with its account. After an error the old one stays.
+    pub(crate) async fn put(self: &Arc<Self>, account: Account, config: Config) -> Result<(), String> {
+        let old = self.line(account.tenant, account.account);
+        if old.as_ref().is_some_and(|old| old.account == account && old.config == config) {
+            return Ok(());
+        }
+        let listener = self.listener(&account, &config).await?;
+        self.opened.call_once(|| self.open());
+        if self.is_stopped.load(Ordering::SeqCst) {
+            self.stop();
+            return Err("the node is stopping".to_owned());
+        }
+        let is_applied = listener.update(&config.settings.sip);
+        let line = Arc::new(Line::new(account, config, listener, old.as_deref(), &self.host));
+        if !is_applied {
+            line.health.note("its SIP listener is open with other settings; the new ones apply after a restart");
+        }
+        let is_missing = |name: &&String| *name != "*" && !has_inbox(&self.host, line.account.tenant, name);
+        if let Some(name) = line.config.settings.click_to_call.iter().find(is_missing) {
+            line.health.note(format!("click_to_call names {name:?}, which is not an inbox of this tenant"));
+        }
+        let mut lines = self.lines.write();
+        lines.retired.remove(&line.id());
+        lines.in_force.insert(line.id(), Arc::clone(&line));
+        drop(lines);
+        old.iter().for_each(|old| self.end_registrations(old));
+        self.wake(line.account.tenant);
+        Ok(())
+    }
+
+    /// Takes no new call for a line. Those in progress go on.
+    pub(crate) fn remove(&self, id: LineId) {
+        let mut lines = self.lines.write();
+        let Some(old) = lines.in_force.remove(&id) else { return };
+        lines.retired.insert(id, Arc::clone(&old));
+        drop(lines);
+        self.end_registrations(&old);
+        self.wake(id.0);
+    }
+
+    /// Ends the registrations that no line has taken over. A binding that a line still uses stays at the carrier.
+    fn end_registrations(&self, old: &Line) {
+        for registration in old.registrations.values() {
+            if self.has_line(|line| line.registrations.values().any(|own| Arc::ptr_eq(own, registration))) {
+                continue;
+            }
+            if self.has_line(|line| line.registrations.values().any(|own| own.binding == registration.binding)) {
+                registration.stop();
+            } else {
+                registration.unregister();
+            }
+        }
+    }
+
+    /// The listener for a line: an open one with its table or its address, or a new one.
+    async fn listener(self: &Arc<Self>, account: &Account, config: &Config) -> Result<Arc<Listener>, String> {
+        let (sip, open) = (&config.settings.sip, self.listeners());
+        let own = self.line(account.tenant, account.account).map(|old| Arc::clone(&old.listener));
+        let equal = open.iter().find(|listener| listener.settings() == *sip);
+        let at_address = || open.iter().find(|listener| sip.listen.port() != 0 && listener.settings().listen == sip.listen);
+        if let Some(found) = equal.or_else(at_address).cloned().or_else(|| own.filter(|own| own.with_limits(sip) == *sip)) {
+            return Ok(found);
+        }
+        let listener = Listener::open(sip).await.map(Arc::new).map_err(|error| {
+            if !config.is_confined {
+                return error;
+            }
+            // It may name the node's files.
+            tracing::error!(%error, "the listener of [resources.sip] did not open");
+            "the shared SIP listener did not open; the server's log tells its operator why".to_owned()
+        })?;
+        let admission = admission::Admission { exchange: Arc::downgrade(self), bound: listener.stack.bound };
+        listener.stack.serve(Arc::downgrade(listener.owner.get_or_init(|| Arc::new(admission))));
+        self.listeners.lock().push(Arc::clone(&listener));
+        Ok(listener)
+    }
+
+    /// The node outlives the exchange, so it holds it weakly.
     fn open(self: &Arc<Self>) {
+        prompts::Prompts::prepare();
         let (engaging, asked) = (Arc::downgrade(self), Arc::downgrade(self));
         self.node.on_engaged(Arc::new(move |tenant, conversation| {
             let Some(exchange) = engaging.upgrade() else { return };
-            let has_phones = |line: &Arc<Line>| line.account.tenant == tenant && !line.config.settings.phone.is_empty();
-            if exchange.lines.iter().any(has_phones) && exchange.node.leads(tenant) {
+            let lines = exchange.lines_of(tenant);
+            if lines.iter().any(|line| !line.config.settings.phone.is_empty()) && exchange.node.leads(tenant) {
                 exchange.offered.lock().insert((tenant, conversation));
             }
             match exchange.actor((tenant, conversation)) {
                 Some(actor) => drop(actor.cast(Msg::Look)),
-                None => exchange.sweep.notify_one(),
+                None if !lines.is_empty() => exchange.wake(tenant),
+                None => {}
             }
         }));
         self.node.answer_with(Box::new(move |request| Box::pin(routes::answer_node(asked.upgrade(), request))));
-        for listener in &self.listeners {
-            let admission = admission::Admission { exchange: Arc::downgrade(self), bound: listener.stack.bound };
-            listener.stack.serve(Arc::downgrade(listener.admission.get_or_init(|| Arc::new(admission))) as _);
-        }
-        self.lines.iter().for_each(Line::register);
         *self.sweeping.lock() = Some(Task::spawn(sweep::run(Arc::clone(self))));
     }
 
-    pub fn line(&self, tenant: TenantId, account: AccountId) -> Option<&Arc<Line>> {
-        self.lines.iter().find(|line| (line.account.tenant, line.account.account) == (tenant, account))
+    fn wake(&self, tenant: TenantId) {
+        self.woken.lock().insert(tenant);
+        self.sweep.notify_one();
+    }
+
+    pub fn line(&self, tenant: TenantId, account: AccountId) -> Option<Arc<Line>> {
+        self.lines.read().in_force.get(&(tenant, account)).cloned()
+    }
+
+    /// A line as it is, or as it was when it was deleted.
+    pub(crate) fn last_version(&self, id: LineId) -> Option<Arc<Line>> {
+        let lines = self.lines.read();
+        lines.in_force.get(&id).or_else(|| lines.retired.get(&id)).cloned()
+    }
+
+    pub(crate) fn lines_of(&self, tenant: TenantId) -> Vec<Arc<Line>> {
+        in_order(self.lines.read().in_force.range(ids_of(tenant)).map(|(_, line)| line))
+    }
+
+    pub(crate) fn retired_of(&self, tenant: TenantId) -> Vec<Arc<Line>> {
+        in_order(self.lines.read().retired.range(ids_of(tenant)).map(|(_, line)| line))
+    }
+
+    pub(crate) fn lines_where(&self, is_wanted: impl Fn(&Line) -> bool) -> Vec<Arc<Line>> {
+        in_order(self.lines.read().in_force.values().filter(|line| is_wanted(line)))
+    }
+
+    pub(crate) fn has_line(&self, is_it: impl Fn(&Line) -> bool) -> bool {
+        self.lines.read().in_force.values().any(|line| is_it(line))
+    }
+
+    /// Whether a call on this node began with such a line.
+    pub(crate) fn has_call(&self, is_it: impl Fn(&Line) -> bool) -> bool {
+        self.calls.lock().values().any(|held| is_it(&held.line))
+    }
+
+    /// The tenants that have a line, a deleted one that is not forgotten yet, or a call.
+    pub(crate) fn tenants(&self) -> BTreeSet<TenantId> {
+        let mut tenants: BTreeSet<_> = self.calls.lock().keys().map(|(tenant, _)| *tenant).collect();
+        let lines = self.lines.read();
+        tenants.extend(lines.in_force.keys().chain(lines.retired.keys()).map(|(tenant, _)| *tenant));
+        tenants
+    }
+
+    /// Forgets a tenant's deleted lines, except those with a call here and those that `has_calls` elsewhere.
+    pub(crate) fn forget_retired(&self, tenant: TenantId, has_calls: impl Fn(AccountId) -> bool) {
+        for line in self.retired_of(tenant) {
+            if !has_calls(line.account.account) && !self.has_call(|own| own.id() == line.id()) {
+                self.lines.write().retired.remove(&line.id());
+            }
+        }
+    }
+
+    /// Hangs up on a tenant's calls.
+    pub(crate) fn end_calls(&self, tenant: TenantId) {
+        let calls = self.calls.lock();
+        calls.range(keys_of(tenant)).filter_map(|(_, held)| held.actor.as_ref()).for_each(|actor| actor.stop(None));
+    }
+
+    pub(crate) fn listeners(&self) -> Vec<Arc<Listener>> {
+        self.listeners.lock().clone()
+    }
+
+    /// Closes the listeners that no line, call, dialog or registration uses. True if none is left.
+    pub(crate) fn close_unused(&self) -> bool {
+        let mut listeners = self.listeners.lock();
+        listeners.retain(|listener| Arc::strong_count(listener) > 1 || listener.stack.census().0 > 0);
+        listeners.is_empty()
     }
 
     pub fn is_finishing(&self) -> bool {
         self.is_finishing.load(Ordering::Relaxed)
     }
 
-    /// A place for a call; none while the node is full, drains or is not ready, or if the conversation has a call here.
+    /// A place for a call; none at a limit, while the node drains or is not ready, or if the conversation has a call here.
     pub fn reserve(self: &Arc<Self>, line: &Arc<Line>, conversation: ConversationId) -> Option<Slot> {
         let (key, is_open) = ((line.account.tenant, conversation), !self.is_finishing() && self.node.is_ready(line.account.tenant));
-        let place = Arc::clone(&line.listener.places).try_acquire_owned().ok().filter(|_| is_open)?;
-        match self.calls.lock().entry(key) {
-            Entry::Vacant(vacant) => vacant.insert(None),
-            Entry::Occupied(_) => return None,
-        };
-        Some(Slot { exchange: Arc::clone(self), line: Arc::clone(line), key, _place: place })
+        let mut calls = self.calls.lock();
+        if !is_open || calls.contains_key(&key) || load(&calls, line).any(|(used, most)| used >= most) {
+            return None;
+        }
+        calls.insert(key, Held { line: Arc::clone(line), actor: None });
+        line.listener.calls.fetch_add(1, Ordering::Relaxed);
+        Some(Slot { exchange: Arc::clone(self), line: Arc::clone(line), key })
+    }
+
+    /// Anybody can open a web page, so such calls leave half of the places to the trunks.
+    pub(crate) fn has_room_for_web(&self, line: &Line) -> bool {
+        load(&self.calls.lock(), line).all(|(used, most)| used * 2 < most)
     }
 
     pub fn holds(&self, key: Key) -> bool {
@@ -250,14 +345,16 @@ impl Exchange {
     }
 
     pub fn actor(&self, key: Key) -> Option<ActorRef<Msg>> {
-        self.calls.lock().get(&key)?.clone()
+        self.calls.lock().get(&key)?.actor.clone()
     }
 
     pub fn gauges(&self) -> Vec<Gauge> {
-        let sum = |of: fn(&Listener) -> usize| self.listeners.iter().map(|listener| of(listener)).sum::<usize>();
-        let (calls, ports) = (sum(|listener| listener.settings.calls_max.into()), sum(|listener| listener.engine.ports().1));
+        let listeners = self.listeners();
+        let sum = |of: fn(&Listener) -> usize| listeners.iter().map(|listener| of(listener)).sum::<usize>();
+        let (calls, ports) = (sum(|listener| listener.settings().calls_max.into()), sum(|listener| listener.engine.ports().1));
+        let held = self.calls.lock().len();
         let all = [
-            ("voice_calls", self.calls.lock().len(), calls),
+            ("voice_calls", held, calls),
             ("voice_actors", self.supervisor.get_children().len(), calls),
             ("voice_ports", sum(|listener| listener.engine.ports().0), ports),
             // Each needs a pair of ports, except while it ends.
@@ -276,8 +373,10 @@ impl Exchange {
 
     /// Refuses new calls, and waits for the others, the first time.
     pub async fn finish(self: Arc<Self>) {
-        let (calls, patience_s) = (self.calls.lock().len(), self.listeners.iter().map(|listener| listener.settings.drain_s).max());
-        if let Some(patience_s @ 1..) = patience_s.filter(|_| !self.is_finishing.swap(true, Ordering::Relaxed) && calls > 0) {
+        let is_first = !self.is_finishing.swap(true, Ordering::Relaxed);
+        let patience_s = self.listeners().iter().map(|listener| listener.settings().drain_s).max();
+        let calls = self.calls.lock().len();
+        if let Some(patience_s @ 1..) = patience_s.filter(|_| is_first && calls > 0) {
             tracing::warn!(calls, patience_s, "the drain waits for calls to end; a second signal ends them now");
             self.wait_until(Duration::from_secs(patience_s.into()), || self.calls.lock().is_empty()).await;
         }
@@ -286,9 +385,13 @@ impl Exchange {
     /// Ends every call. Waiting callers are called back.
     pub async fn drain(self: Arc<Self>) {
         self.is_finishing.store(true, Ordering::Relaxed);
-        self.calls.lock().values().flatten().for_each(|actor| drop(actor.cast(Msg::End(Cause::Shutdown))));
+        self.calls
+            .lock()
+            .values()
+            .filter_map(|held| held.actor.as_ref())
+            .for_each(|actor| drop(actor.cast(Msg::End(Cause::Shutdown))));
         self.wait_until(GRACE, || {
-            self.calls.lock().is_empty() && self.listeners.iter().all(|listener| listener.stack.census().0 == 0)
+            self.listeners().iter().all(|listener| listener.stack.census().0 == 0) && self.calls.lock().is_empty()
         })
         .await;
         self.stop();
@@ -296,9 +399,10 @@ impl Exchange {
 
     pub fn stop(&self) {
         self.is_finishing.store(true, Ordering::Relaxed);
+        self.is_stopped.store(true, Ordering::SeqCst);
         self.sweeping.lock().take();
         self.supervisor.stop(None);
-        self.listeners.iter().for_each(|listener| listener.stack.stop());
+        self.listeners().iter().for_each(|listener| listener.stack.stop());
     }
 }
 

@@ -17,12 +17,17 @@ mod call;
 mod config;
 mod customer;
 mod exchange;
+pub mod internal;
+mod line;
+mod listener;
 mod log;
 mod openapi;
 #[doc(hidden)]
 pub mod phone;
+mod probe;
 mod prompts;
 mod recording;
+mod registration;
 mod routes;
 pub mod settings;
 mod sip;
@@ -36,9 +41,10 @@ pub use sip::{Message as SipMessage, check as check_sip};
 
 use exchange::Exchange;
 use settings::Settings;
+use std::any::Any;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use tidegate_channels::channel::{Channel, Check, Host, Running, Started, Status};
+use tidegate_channels::channel::{Channel, Check, Host, LiveAccounts, Running, Started, Status, TestStep};
 use tidegate_channels::gauges::Gauge;
 use tidegate_channels::provider::Account;
 use tidegate_model::policy::Delivery;
@@ -50,6 +56,7 @@ pub struct Voice;
 impl Channel for Voice {
     const SECTION: &'static str = "voice";
     const DELIVERY: Delivery = Delivery::View;
+    const CAN_BE_CONFINED: bool = true;
     type Settings = Settings;
     type Config = Config;
 
@@ -57,8 +64,9 @@ impl Channel for Voice {
         Some(Config::check(settings, check))
     }
 
-    fn needs_restart(&self, old: &[(Account, Config)], new: &[(Account, Config)]) -> Vec<&'static str> {
-        Vec::from_iter((old != new).then_some("a telephone line, or a file that it names,"))
+    #[inline(never)]
+    fn test(&self, account: Account, config: Config, host: Host) -> impl Future<Output = Vec<TestStep>> + Send {
+        Box::pin(probe::test(account, config, host)) as BoxFuture<Vec<TestStep>>
     }
 
     // Boxed, so that the SIP stack is compiled here and not in the crate that awaits this.
@@ -79,15 +87,21 @@ impl Running for Lines {
         routes::routes(Arc::clone(&self.0))
     }
 
+    fn live(&self) -> Option<&dyn LiveAccounts> {
+        Some(self)
+    }
+
     fn listeners(&self) -> Vec<(&'static str, SocketAddr)> {
-        let stacks = self.0.listeners.iter().map(|listener| &listener.stack);
-        stacks
+        let listeners = self.0.listeners();
+        listeners
+            .iter()
+            .map(|listener| &listener.stack)
             .flat_map(|stack| std::iter::once(("sip", stack.bound)).chain(stack.bound_tls.map(|address| ("sips", address))))
             .collect()
     }
 
     fn health(&self, account: &Account) -> Option<Status> {
-        self.0.lines.iter().find(|line| line.account == *account).map(|line| line.status())
+        self.0.line(account.tenant, account.account).map(|line| line.status())
     }
 
     fn gauges(&self) -> Vec<Gauge> {
@@ -104,6 +118,18 @@ impl Running for Lines {
 
     fn drain(&self) -> BoxFuture<()> {
         Box::pin(Arc::clone(&self.0).drain())
+    }
+}
+
+impl LiveAccounts for Lines {
+    fn put(&self, account: Account, config: &(dyn Any + Send + Sync), _: &Host) -> BoxFuture<Result<(), String>> {
+        let (exchange, config) = (Arc::clone(&self.0), config.downcast_ref::<Config>().cloned());
+        Box::pin(async move { exchange.put(account, config.ok_or("these are not the settings of a line")?).await })
+    }
+
+    fn remove(&self, account: &Account) -> BoxFuture<()> {
+        self.0.remove((account.tenant, account.account));
+        Box::pin(std::future::ready(()))
     }
 }
 

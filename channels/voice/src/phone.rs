@@ -1,6 +1,6 @@
 //! A scripted SIP phone, for the demonstration and for drills. It makes and answers calls, and sends silence as RTP.
 
-use crate::sip::{End, Event, Invite, Leg, Outgoing, Owner, Stack, Target};
+use crate::sip::{End, Event, Invite, Leg, Outgoing, Owner, Peers, Stack, Target};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -47,9 +47,12 @@ impl Phone {
     /// Calls a number at a server.
     pub async fn dial(&self, from: &str, number: &str, server: SocketAddr, call_id: String) -> io::Result<Call> {
         let (to, port) = (format!("sip:{number}@{server}"), self.engine.port()?);
-        let flow = self.stack.connect(&Target::parse(&to).ok_or(io::ErrorKind::InvalidInput)?).await?;
-        let (outgoing, (sender, events)) =
-            (Outgoing { flow, from: self.uri(from), to, login: None, call_id: Some(call_id) }, mpsc::channel(16));
+        let flow =
+            self.stack.connect(&Target::parse(&to, &tidegate_http::Egress::default()).ok_or(io::ErrorKind::InvalidInput)?).await?;
+        let (outgoing, (sender, events)) = (
+            Outgoing { flow, from: self.uri(from), to, login: None, call_id: Some(call_id), peers: Peers::default() },
+            mpsc::channel(16),
+        );
         let leg = self.stack.dial(outgoing, port.address(), move |event| drop(sender.try_send(event)));
         Ok(Call { leg, room: self.room(port, server.ip()).await, events, refusal: None })
     }
@@ -105,7 +108,7 @@ impl Owner for Phone {
         true
     }
 
-    fn lists(&self, _: IpAddr) -> bool {
+    fn has_call_with(&self, _: IpAddr) -> bool {
         false
     }
 
@@ -117,7 +120,7 @@ impl Owner for Phone {
         let Ok(port) = self.engine.port() else { return invite.refuse(503, "") };
         let (Some(incoming), (sender, events)) = (invite.take(port.address()), mpsc::channel(16)) else { return };
         let peer = incoming.host();
-        let leg = incoming.start(move |event| drop(sender.try_send(event)));
+        let leg = incoming.start(Peers::default(), move |event| drop(sender.try_send(event)));
         tokio::spawn(async move {
             leg.answer().await;
             let mut call = Call { leg, room: self.room(port, peer).await, events, refusal: None };

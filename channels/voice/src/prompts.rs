@@ -4,6 +4,7 @@ use crate::settings::Language;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::LazyLock;
+use tidegate_channels::channel::{Check, Contents};
 use tidegate_media::{Clip, Play, sound, wav};
 use tidegate_model::port::Standing;
 
@@ -42,34 +43,64 @@ pub struct Prompts {
     music: Option<Clip>,
 }
 
-pub fn read(file: &Path) -> Result<Clip, String> {
+/// The audio of a file that `check` has found at `path`.
+pub(crate) fn read(check: &Check<'_>, path: &Path, file: &Contents) -> Result<Clip, String> {
     let read = || -> Result<Clip, Box<dyn std::error::Error>> {
-        if std::fs::metadata(file)?.len() > FILE_BYTES_MAX {
+        if !check.is_confined() && std::fs::metadata(check.base.join(path))?.len() > FILE_BYTES_MAX {
             return Err(wav::Error::TooLong.into());
         }
-        Ok(wav::read(&std::fs::read(file)?)?.into())
+        Ok(wav::read(&file.read()?)?.into())
     };
-    read().map_err(|error| format!("{}: {error}", file.display()))
+    read().map_err(|error| format!("{file}: {error}"))
 }
 
 impl Prompts {
+    /// The replacements in a directory of the node, or for a confined line among its files.
+    pub(crate) fn read(check: &mut Check<'_>, directory: &Path) -> Result<Self, String> {
+        if !check.is_confined() {
+            return Self::read_directory(check, directory);
+        }
+        let mut find = |name: &str| {
+            let path = directory.join(name);
+            check.optional_file("prompts", &path).map(|file| read(check, &path, &file)).transpose()
+        };
+        let mut prompts = Self { music: find("music.wav")?, ..Self::default() };
+        for (language, place) in LANGUAGES {
+            for key in BUILT_IN.keys().filter(|(own, _)| *own == language) {
+                prompts.clips.extend(find(&format!("{place}/{}.wav", key.1))?.map(|clip| (key.clone(), clip)));
+            }
+        }
+        if prompts == Self::default() {
+            return Err(format!(
+                "no entry of `files` is a prompt; expected one such as {}",
+                directory.join("en/greeting.wav").display()
+            ));
+        }
+        Ok(prompts)
+    }
+
     /// A WAV file that replaces nothing is a mistake, and is reported.
-    pub fn read(directory: &Path) -> Result<Self, String> {
+    fn read_directory(check: &mut Check<'_>, directory: &Path) -> Result<Self, String> {
         let mut prompts = Self::default();
         for (language, place) in
             LANGUAGES.map(|(language, name)| (Some(language), directory.join(name))).into_iter().chain([(None, directory.into())])
         {
-            let files = match std::fs::read_dir(&place) {
+            let files = match std::fs::read_dir(check.base.join(&place)) {
                 Err(_) if language.is_some() => continue,
-                files => files.map_err(|error| format!("{}: {error}", place.display()))?,
+                files => files.map_err(|error| format!("{}: {error}", check.base.join(&place).display()))?,
             };
-            for file in files.flatten().map(|entry| entry.path()) {
+            for entry in files.flatten() {
+                let (file, path) = (entry.path(), place.join(entry.file_name()));
+                let mut clip = || {
+                    let found = check.optional_file("prompts", &path).unwrap_or_else(|| Contents::on_disk(&file));
+                    read(check, &path, &found)
+                };
                 let name = file.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
                 match (language, name.strip_suffix(".wav").filter(|name| !name.starts_with('.'))) {
                     (_, None) => {}
-                    (None, Some("music")) => prompts.music = Some(read(&file)?),
+                    (None, Some("music")) => prompts.music = Some(clip()?),
                     (Some(language), Some(name)) if BUILT_IN.contains_key(&(language, name.to_owned())) => {
-                        prompts.clips.insert((language, name.to_owned()), read(&file)?);
+                        prompts.clips.insert((language, name.to_owned()), clip()?);
                     }
                     _ => {
                         return Err(format!(

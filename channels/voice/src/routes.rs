@@ -2,7 +2,8 @@
 
 use crate::call::{self, Action, Msg, Opening, Origin, unavailable};
 use crate::config::without_separators;
-use crate::exchange::{Exchange, Line};
+use crate::exchange::Exchange;
+use crate::line::Line;
 use crate::log::Log;
 use crate::{recording, sweep};
 use axum::extract::{Path, Request, State};
@@ -59,16 +60,18 @@ async fn body<T: DeserializeOwned>(request: Request) -> Result<T, Problem> {
 
 async fn lines(State(exchange): Shared, headers: HeaderMap) -> Answer {
     let agent = exchange.host.agent(&headers).await?;
-    let describe = |line: &Arc<Line>| {
+    let describe = |line: &Line, is_in_force: bool| {
         let settings = &line.config.settings;
         let has_phone = settings.phone.iter().any(|phone| phone.seat == agent.seat.0);
         json!({
-            "name": settings.name, "dials": !settings.dial.is_empty(), "has_phone": has_phone, "records": line.config.keeps_calls(),
-            "inboxes": settings.click_to_call, "speaks": settings.speech.is_some(),
+            "name": settings.name, "dials": is_in_force && !settings.dial.is_empty(), "has_phone": has_phone,
+            "records": line.config.keeps_calls(), "inboxes": settings.click_to_call, "speaks": settings.speech.is_some(),
         })
     };
-    let own = exchange.lines.iter().filter(|line| line.account.tenant == agent.tenant);
-    Ok(Json(json!({ "lines": own.map(describe).collect::<Vec<_>>() })))
+    let mut all: Vec<_> = exchange.lines_of(agent.tenant).iter().map(|line| describe(line, true)).collect();
+    // A desk needs a deleted line for as long as it has calls.
+    all.extend(exchange.retired_of(agent.tenant).iter().map(|line| describe(line, false)));
+    Ok(Json(json!({ "lines": all })))
 }
 
 #[derive(Deserialize)]
@@ -80,15 +83,14 @@ struct Dial {
 
 async fn dial(State(exchange): Shared, Path(name): Path<String>, request: Request) -> Answer {
     let agent = exchange.host.agent(request.headers()).await?;
-    let line =
-        exchange.lines.iter().find(|line| line.account.tenant == agent.tenant && line.account.name == name).ok_or_else(unknown)?;
+    let line = exchange.lines_of(agent.tenant).into_iter().find(|line| line.account.name == name).ok_or_else(unknown)?;
     let Dial { id, number } = body(request).await?;
     if !(1..=64).contains(&id.len()) {
         return Err(Problem::field("/id", "expected 1 to 64 bytes"));
     }
     let conversation = ids::conversation(line.account.account, &format!("call {} {id}", agent.seat.0), true);
     if exchange.host.transcript(agent.tenant, conversation, 0).await.map_err(port)?.is_empty() {
-        call_out(&exchange, line, (conversation, true), &agent, without_separators(&number)).await?;
+        call_out(&exchange, &line, (conversation, true), &agent, without_separators(&number)).await?;
     }
     Ok(Json(json!({ "conversation": format!("{:032x}", conversation.0) })))
 }
@@ -125,7 +127,7 @@ async fn command(State(exchange): Shared, Path(id): Path<String>, request: Reque
     let view = view.ok_or_else(|| Problem::of("claim-gone", "this agent does not serve the conversation now"))?;
     let line = exchange.line(agent.tenant, view.account).ok_or_else(unknown)?;
     let (number, _) = sweep::last_call(&Log::new(&exchange, agent.tenant, view.account, conversation)).await.map_err(port)?;
-    call_out(&exchange, line, (conversation, false), &agent, number).await.map(|()| Json(json!({})))
+    call_out(&exchange, &line, (conversation, false), &agent, number).await.map(|()| Json(json!({})))
 }
 
 /// A command on its way to the node of its call.
@@ -182,10 +184,10 @@ async fn audio(State(exchange): Shared, Path((id, n)): Path<(String, String)>, h
 }
 
 /// The line that a web customer's inbox may call.
-fn line_of<'a>(exchange: &'a Exchange, customer: &CustomerGrant) -> Option<&'a Arc<Line>> {
-    let inbox = exchange.host.inboxes.get(&(customer.tenant, customer.account))?;
-    let is_called = |line: &&Arc<Line>| line.config.settings.click_to_call.iter().any(|name| name == inbox || name == "*");
-    exchange.lines.iter().filter(|line| line.account.tenant == customer.tenant).find(is_called)
+fn line_of(exchange: &Exchange, customer: &CustomerGrant) -> Option<Arc<Line>> {
+    let inbox = exchange.host.inbox_name(customer.tenant, customer.account)?;
+    let is_called = |line: &Arc<Line>| line.config.settings.click_to_call.iter().any(|name| *name == inbox || name == "*");
+    exchange.lines_of(customer.tenant).into_iter().find(is_called)
 }
 
 async fn may_call(State(exchange): Shared, headers: HeaderMap) -> Answer {
@@ -204,7 +206,7 @@ async fn start_web_call(State(exchange): Shared, request: Request) -> Answer {
     if exchange.holds((customer.tenant, customer.conversation)) {
         return Err(Problem::of("already-open", "this conversation has a call"));
     }
-    let slot = line.listener.has_room_for_web().then(|| exchange.reserve(line, customer.conversation)).flatten();
+    let slot = exchange.has_room_for_web(&line).then(|| exchange.reserve(&line, customer.conversation)).flatten();
     let (slot, port) = slot.and_then(|slot| Some((slot, line.port()?))).ok_or_else(unavailable)?;
     let (browser, answer) = Browser::answer(port, &sdp).map_err(|error| Problem::field("/sdp", error.to_string()))?;
     call::open(Opening::new(slot, Origin::Web(browser, customer), String::new(), String::new())).await?;

@@ -62,7 +62,10 @@ pub struct Settings {
     pub click_to_call: Vec<String>,
     /// The queue in which a person takes over when speech or a bot fails; defaults to the call's queue.
     pub people_queue: Option<String>,
-    /// The listener. Lines with equal tables share one.
+    /// Calls at once on this line, on each node. Further ones get 503.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub calls_max: Option<u16>,
+    /// The listener. Lines with equal tables share one. Lines from the API cannot set it, and use `resources.sip`.
     #[serde(default)]
     pub sip: Listener,
     /// Who may call, and where outgoing calls go. Every other source is refused.
@@ -164,6 +167,9 @@ pub struct Listener {
     pub rtp_ports: [u16; 2],
     /// Calls at once. Further ones get 503.
     pub calls_max: u16,
+    /// Calls at once of one tenant's lines from the API; defaults to a quarter of `calls_max`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tenant_calls_max: Option<u16>,
     /// Seconds without RTP or RTCP after which a peer counts as gone, unless it holds the call.
     pub media_timeout_s: u16,
     /// The shortest session interval that is accepted (RFC 4028), in seconds.
@@ -182,6 +188,7 @@ impl Default for Listener {
             advertise: None,
             rtp_ports: [16_384, 32_767],
             calls_max: 1_000,
+            tenant_calls_max: None,
             media_timeout_s: 60,
             session_min_s: 90,
             drain_s: 300,

@@ -1,5 +1,6 @@
 //! An OpenAI-compatible speech service: `/audio/transcriptions` and `/audio/speech`.
 
+use crate::config::Config;
 use crate::settings::{self, Language};
 use axum::http::{Request, header};
 use bytes::Bytes;
@@ -26,8 +27,10 @@ pub struct Speech {
 }
 
 impl Speech {
-    pub fn new(settings: settings::Speech, key: Option<Secret>) -> Self {
-        Self { settings, key, client: Client::new(Duration::from_secs(5)), kept: Mutex::default() }
+    /// A line's service, if it has one.
+    pub(crate) fn of(config: &Config) -> Option<Self> {
+        let (settings, key) = (config.settings.speech.clone()?, config.speech_key.clone());
+        Some(Self { settings, key, client: Client::within(Duration::from_secs(5), config.egress.clone()), kept: Mutex::default() })
     }
 
     async fn post(&self, base: &str, path: &str, kind: &str, body: Vec<u8>) -> Result<Bytes, String> {
@@ -38,7 +41,14 @@ impl Speech {
         match self.client.fetch(request, RESPONSE_BYTES_MAX, Duration::from_secs(self.settings.timeout_s.into())).await {
             Ok(response) if response.status().is_success() => Ok(response.into_body()),
             // Its body may quote what was said.
-            Ok(response) => Err(format!("the speech service answered /audio/{path} with {}", response.status())),
+            Ok(response) => {
+                let cause = match response.status().as_u16() {
+                    401 | 403 => "; the API key is wrong or missing",
+                    400 | 404 | 422 => "; check the URL, the model and the voice",
+                    _ => "",
+                };
+                Err(format!("the speech service answered /audio/{path} with {}{cause}", response.status()))
+            }
             Err(error) => Err(format!("the speech service did not answer /audio/{path}: {error}")),
         }
     }

@@ -4,7 +4,8 @@
 //! It works from the log's state alone, so it picks up after any crash.
 
 use crate::call::{self, Cause, Opening, Origin};
-use crate::exchange::{Exchange, Key, Line};
+use crate::exchange::{Exchange, Key};
+use crate::line::Line;
 use crate::log::Log;
 use futures_util::StreamExt;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,8 +15,8 @@ use tidegate_model::call::{CallEvent, CallView, party};
 use tidegate_model::input::{ContactRequest, InboundAct, SeatAct};
 use tidegate_model::output::{Item, Presence};
 use tidegate_model::port::{PortError, TranscriptItem};
-use tidegate_model::{ConversationId, Millis, NodeId, QueueName, ReasonName, SeatId, TenantId};
-use tokio::time::{Instant, sleep, timeout};
+use tidegate_model::{AccountId, ConversationId, Millis, NodeId, QueueName, ReasonName, SeatId, TenantId};
+use tokio::time::{Instant, sleep, timeout_at};
 
 const EVERY: Duration = Duration::from_secs(1);
 /// Between two sweeps, however often offers ring.
@@ -26,29 +27,54 @@ const SILENCE: Duration = Duration::from_secs(3);
 const SEARCH_EVERY: Duration = Duration::from_secs(2);
 const AT_ONCE: usize = 64;
 
+/// The seats that bots have had, with a line's account for their commands.
+type Bots = BTreeMap<TenantId, BTreeMap<SeatId, AccountId>>;
+
 pub async fn run(exchange: Arc<Exchange>) {
-    let tenants: BTreeSet<_> = exchange.lines.iter().map(|line| line.account.tenant).collect();
-    let (mut silent, mut next_search) = (BTreeMap::new(), Instant::now());
+    let (mut silent, mut bots) = (BTreeMap::new(), Bots::new());
+    let (mut next_search, mut next_round) = (Instant::now(), Instant::now());
     loop {
-        let searches = Instant::now() >= next_search;
+        let mut tenants = std::mem::take(&mut *exchange.woken.lock());
+        let (is_round, mut searches) = (tenants.is_empty() || Instant::now() >= next_round, false);
+        if is_round {
+            tenants.extend(exchange.tenants().into_iter().chain(bots.keys().copied()));
+            (next_round, searches) = (Instant::now() + EVERY, Instant::now() >= next_search);
+        }
         if searches {
             next_search = Instant::now() + SEARCH_EVERY;
         }
-        for tenant in tenants.iter().filter(|tenant| exchange.node.is_ready(**tenant)) {
-            if searches && exchange.node.leads(*tenant) {
-                find_offers(&exchange, *tenant).await;
+        for &tenant in tenants.iter().filter(|tenant| exchange.node.is_ready(**tenant)) {
+            if searches && exchange.node.leads(tenant) {
+                find_offers(&exchange, tenant).await;
             }
-            if let Err(error) = sweep(&exchange, *tenant, &mut silent).await {
+            let swept = sweep(&exchange, tenant, &mut silent).await;
+            if let Err(error) = swept.and(keep_bots(&exchange, tenant, &mut bots).await) {
                 tracing::debug!(%tenant, ?error, "calls will be looked at again");
             }
         }
+        let is_idle = exchange.close_unused() && is_round && tenants.is_empty();
         sleep(PAUSE).await;
-        let _either = timeout(EVERY, exchange.sweep.notified()).await;
+        if is_idle {
+            exchange.sweep.notified().await;
+        } else {
+            let _either = timeout_at(next_round, exchange.sweep.notified()).await;
+        }
     }
 }
 
 async fn sweep(exchange: &Arc<Exchange>, tenant: TenantId, silent: &mut BTreeMap<NodeId, Instant>) -> Result<(), PortError> {
-    let (node, mut views) = (&exchange.node, exchange.node.calls(tenant).await?);
+    let (node, has_lines) = (&exchange.node, !exchange.lines_of(tenant).is_empty());
+    let mut views = match node.calls(tenant).await {
+        // The tenant itself is gone, and nothing else would end its calls.
+        Err(PortError::Unknown | PortError::Deleted) if !has_lines => {
+            exchange.end_calls(tenant);
+            Vec::new()
+        }
+        views => views?,
+    };
+    // A web call has its inbox's account, and must be settled too if its node dies.
+    exchange
+        .forget_retired(tenant, |account| views.iter().any(|view| view.node.is_some() && (view.account == account || !has_lines)));
     let (me, leads) = (node.id(), node.leads(tenant));
     for holder in views.iter().filter_map(|view| view.node).filter(|holder| *holder != me).collect::<BTreeSet<_>>() {
         silent.entry(holder).or_insert_with(Instant::now);
@@ -66,12 +92,44 @@ async fn sweep(exchange: &Arc<Exchange>, tenant: TenantId, silent: &mut BTreeMap
     for key in offered.into_iter().filter(|_| leads) {
         ring(exchange, key).await;
     }
-    for line in exchange.lines.iter().filter(|line| leads && line.account.tenant == tenant) {
-        for bot in &line.config.settings.bot {
-            keep_seat(exchange, line, SeatId(bot.seat)).await?;
-        }
-    }
     settled.into_iter().collect()
+}
+
+/// Keeps the seats of a tenant's bots ready, and signs out those whose bot was removed.
+async fn keep_bots(exchange: &Exchange, tenant: TenantId, bots: &mut Bots) -> Result<(), PortError> {
+    let (lines, leads) = (exchange.lines_of(tenant), exchange.node.leads(tenant));
+    let wanted: BTreeMap<_, _> =
+        lines.iter().flat_map(|line| line.config.settings.bot.iter().map(move |bot| (SeatId(bot.seat), line))).collect();
+    let (mut known, mut result) = (bots.remove(&tenant).unwrap_or_default(), Ok(()));
+    known.extend(wanted.iter().map(|(seat, line)| (*seat, line.account.account)));
+    for (seat, account) in known {
+        let is_kept = match wanted.get(&seat) {
+            Some(line) if leads => keep_seat(exchange, line, seat).await.map(|()| true),
+            None if leads => release_seat(exchange, (tenant, account), seat).await,
+            line => Ok(line.is_some()),
+        };
+        if !matches!(is_kept, Ok(false)) {
+            bots.entry(tenant).or_default().insert(seat, account);
+        }
+        result = result.and(is_kept.map(drop));
+    }
+    result
+}
+
+/// Lets a removed bot finish its calls. False once its seat is signed out.
+async fn release_seat(exchange: &Exchange, (tenant, account): (TenantId, AccountId), seat: SeatId) -> Result<bool, PortError> {
+    let snapshot = match exchange.host.seats.snapshot(tenant, seat).await {
+        Err(PortError::Unknown | PortError::Deleted) => return Ok(false),
+        snapshot => snapshot?,
+    };
+    let log = Log::new(exchange, tenant, account, ConversationId::NONE);
+    if snapshot.claims.iter().all(|claim| claim.wrap_up_until.is_some()) {
+        return log.command(seat, SeatAct::SignOut).await.map(|_| false);
+    }
+    if snapshot.presence == Presence::Ready {
+        log.command(seat, SeatAct::Pause { reason: ReasonName::NONE }).await?;
+    }
+    Ok(true)
 }
 
 /// Rings the SIP phones that are offered a line's contact which has no call: a callback or a voicemail.
@@ -83,7 +141,7 @@ async fn ring(exchange: &Arc<Exchange>, key @ (tenant, conversation): Key) {
         if view.node.is_none() && !has_call(exchange, tenant, agent.seat).await? {
             let (number, _) = last_call(&Log::new(exchange, tenant, view.account, conversation)).await?;
             let origin = Origin::Offer { seat: agent.seat, dials: view.is_callback && line.config.may_dial(&number) };
-            if let Some(slot) = exchange.reserve(line, conversation) {
+            if let Some(slot) = exchange.reserve(&line, conversation) {
                 let _tried_again = call::open(Opening::new(slot, origin, number, String::new())).await;
             }
         }
@@ -114,7 +172,8 @@ async fn has_call(exchange: &Exchange, tenant: TenantId, seat: SeatId) -> Result
 
 /// Notes the offers that agents with phones have. Nothing announces those that were made before a start, or under another leader.
 async fn find_offers(exchange: &Exchange, tenant: TenantId) {
-    for phone in exchange.lines.iter().filter(|line| line.account.tenant == tenant).flat_map(|line| &line.config.settings.phone) {
+    let lines = exchange.lines_of(tenant);
+    for phone in lines.iter().flat_map(|line| &line.config.settings.phone) {
         let offers = exchange.host.seats.snapshot(tenant, SeatId(phone.seat)).await.map(|desk| desk.offers).unwrap_or_default();
         exchange.offered.lock().extend(offers.iter().map(|offer| (tenant, offer.conversation)));
     }
@@ -128,17 +187,19 @@ fn is_outgoing(items: &[TranscriptItem]) -> bool {
 async fn settle(exchange: Arc<Exchange>, tenant: TenantId, seen: CallView) -> Result<(), PortError> {
     let mut log = Log::new(&exchange, tenant, seen.account, seen.conversation);
     // The call may have ended properly since it was seen.
-    let (view, line) = (log.view(0).await?, exchange.line(tenant, seen.account));
-    match (view.node, line) {
+    let (view, line) = (log.view(0).await?, exchange.last_version((tenant, seen.account)));
+    match (view.node, &line) {
         _ if view.node != seen.node => Ok(()),
         (Some(holder), _) => {
             log.holder = holder;
             let is_own = holder == exchange.node.id();
             line.iter().for_each(|line| line.count(if is_own { "crashed" } else { "lost" }));
-            rescue(&log, line.map(Arc::as_ref), &view).await?;
+            rescue(&exchange, &log, line.as_deref(), &view).await?;
             log.event(CallEvent::Ended, SeatId::NONE, Cause::Failed.slug()).await.map(drop)
         }
-        (None, Some(line)) if view.is_callback => call_back(&exchange, line, &log, &view).await,
+        (None, Some(line)) if view.is_callback && exchange.line(tenant, seen.account).is_some() => {
+            call_back(&exchange, line, &log, &view).await
+        }
         (None, _) => Ok(()),
     }
 }
@@ -154,10 +215,11 @@ pub async fn last_call(log: &Log) -> Result<(String, Vec<TranscriptItem>), PortE
 
 /// Settles the contact of a call that was cut. A waiting caller keeps their place as a callback. An agent keeps the contact, and
 /// can call back from the desk. Without a line the call was part of a chat, which goes on.
-pub async fn rescue(log: &Log, line: Option<&Line>, view: &CallView) -> Result<(), PortError> {
+pub async fn rescue(exchange: &Exchange, log: &Log, line: Option<&Line>, view: &CallView) -> Result<(), PortError> {
     let Some(line) = line.filter(|_| !view.contact.is_none()) else { return Ok(()) };
     let (number, items) = last_call(log).await?;
     let has_message = items.iter().any(|item| item.item == Item::Recording { is_voicemail: true });
+    let may_dial = exchange.line(log.tenant, line.account.account).is_some_and(|now| now.config.may_dial(&number));
     let act = match view.owner() {
         Some(agent) if !agent.is_ai => return Ok(()),
         _ if has_message => InboundAct::RequestAgent { request: voicemail_request(line) },
@@ -168,7 +230,7 @@ pub async fn rescue(log: &Log, line: Option<&Line>, view: &CallView) -> Result<(
         {
             return Ok(());
         }
-        None if view.is_waiting && line.config.may_dial(&number) => InboundAct::CallBack { after: Millis(0) },
+        None if view.is_waiting && may_dial => InboundAct::CallBack { after: Millis(0) },
         _ => InboundAct::Leave,
     };
     log.inbound(act).await.map(drop)

@@ -4,9 +4,9 @@ use super::caller::{Dialling, Stage};
 use super::talk::Speaker;
 use super::{CUSTOMER, Call, Cause, Msg, Step};
 use crate::config::is_number;
+use crate::line::Line;
 use crate::log::number;
-use crate::sip::{self, Target};
-use crate::{bot, recording};
+use crate::{bot, recording, sip};
 use serde_json::json;
 use std::io;
 use std::sync::Arc;
@@ -101,7 +101,7 @@ impl Call {
     }
 
     pub(super) async fn add_agents(&mut self) -> Step {
-        let (line, deadline) = (Arc::clone(&self.line), self.connect_by());
+        let (line, deadline) = (self.newest_line(), self.connect_by());
         for agent in self.wanted() {
             if let Some(party) = self.parties.iter_mut().find(|party| party.agent.seat == agent.seat) {
                 party.deadline = party.deadline.or(Some(deadline).filter(|_| agent.has_accepted && !party.is_connected));
@@ -110,15 +110,20 @@ impl Call {
             let (leg, settings) = (self.next_leg(), &line.config.settings);
             let kind = if let Some(bot) = settings.bot.iter().find(|bot| bot.seat == agent.seat.0) {
                 self.room.add(leg, Link::Virtual { listens: true }).await;
-                Kind::Bot(self.open_bot(leg, agent.seat, &bot.url), None)
+                Kind::Bot(self.open_bot(&line, leg, agent.seat, &bot.url), None)
             } else if let Some(phone) = settings.phone.iter().find(|phone| phone.seat == agent.seat.0) {
-                self.reach(leg, &phone.address, if is_number(&self.number) { &self.number } else { line.config.caller_id() });
+                self.reach(
+                    &line,
+                    leg,
+                    &phone.address,
+                    if is_number(&self.number) { &self.number } else { line.config.caller_id() },
+                );
                 Kind::Phone { _dialog: None }
             } else if !agent.has_accepted || self.stage == Stage::Dialling(Dialling::Playback) {
                 continue;
             } else if !agent.is_ai {
                 Kind::Browser
-            } else if line.speech.is_some() {
+            } else if self.line.speech.is_some() {
                 self.room.add(leg, Link::Virtual { listens: false }).await;
                 Kind::Assistant(Speaker::default())
             } else {
@@ -134,19 +139,22 @@ impl Call {
     }
 
     /// Finds the path to a SIP URI, or to a number over the trunk. That may take seconds, so it comes back as a message.
-    pub(super) fn reach(&self, leg: LegId, address: &str, from: &str) {
+    pub(super) fn reach(&self, line: &Line, leg: LegId, address: &str, from: &str) {
         let (stack, me) = (Arc::clone(&self.line.listener.stack), self.me.clone());
-        let direct = Target::parse(address).map(|target| (address.to_owned(), target, None));
-        let over_trunk =
-            || self.line.config.outgoing().map(|(server, login)| (server.with_user(address), server.clone(), login.cloned()));
+        let (found, peers) = (line.config.path_to(address), line.peers());
         // A carrier takes only the line's own number.
-        let from = if direct.is_some() { from } else { self.line.config.caller_id() }.to_owned();
-        let found = direct.or_else(over_trunk);
+        let from = if is_number(address) { line.config.caller_id() } else { from }.to_owned();
         tokio::spawn(async move {
             let outgoing = async {
                 let (to, target, login) = found.ok_or(io::ErrorKind::NotFound)?;
-                let from = target.with_user(&from).split(';').next().unwrap_or_default().to_owned();
-                Ok(sip::Outgoing { flow: stack.connect(&target).await?, from, to, login, call_id: None })
+                Ok(sip::Outgoing {
+                    flow: stack.connect(&target).await?,
+                    from: target.address_of(&from),
+                    to,
+                    login,
+                    call_id: None,
+                    peers,
+                })
             };
             let _ended = me.cast(Msg::Reached(leg, Box::new(outgoing.await)));
         });
@@ -299,11 +307,12 @@ impl Call {
         Ok(())
     }
 
-    fn open_bot(&self, leg: LegId, seat: SeatId, url: &str) -> mpsc::Sender<bot::Outgoing> {
+    fn open_bot(&self, line: &Line, leg: LegId, seat: SeatId, url: &str) -> mpsc::Sender<bot::Outgoing> {
         let (me, call) = (self.me.clone(), format!("{:032x}", self.log.conversation.0));
         let parameters = json!({ "conversation": call, "from": self.number, "language": self.language });
-        let (token, line) = (self.line.config.bot_tokens.get(&seat).cloned(), self.line.account.name.clone());
-        let stream = bot::Stream { url: url.to_owned(), token, call, line, parameters, room: self.room.clone(), leg };
+        let (token, egress) = (line.config.bot_tokens.get(&seat).cloned(), line.config.egress.clone());
+        let line = line.account.name.clone();
+        let stream = bot::Stream { url: url.to_owned(), token, egress, call, line, parameters, room: self.room.clone(), leg };
         stream.start(move |event| drop(me.cast(Msg::Bot(leg, event))))
     }
 

@@ -276,7 +276,10 @@ impl Call {
         let spare = |is_offered: bool, keys: [char; 2], taken| keys.into_iter().find(|key| is_offered && Some(*key) != taken);
         let callback = callback_key.or(spare(self.audio.peak_offer[0], ['1', '2'], voicemail_key));
         let message = voicemail_key.or(spare(self.audio.peak_offer[1] && voicemail.is_some(), ['2', '1'], callback));
-        [callback.filter(|_| config.may_dial(&self.number)), message].map(|key| key.filter(|_| can_press))
+        // A callback is dialled later, by the line as it is then.
+        let (tenant, account) = self.line.id();
+        let may_dial = self.slot.exchange.line(tenant, account).is_some_and(|line| line.config.may_dial(&self.number));
+        [callback.filter(|_| may_dial), message].map(|key| key.filter(|_| can_press))
     }
 
     /// Looks for a peak plan's offer, which follows the item that queued the caller.
@@ -368,7 +371,7 @@ impl Call {
 
     pub(super) fn dial(&mut self) {
         (self.stage, self.due) = (Stage::Dialling(Dialling::Ringing), Some(Instant::now() + RINGING_MAX));
-        self.reach(CUSTOMER, &self.number, self.line.config.caller_id());
+        self.reach(&self.line, CUSTOMER, &self.number, self.line.config.caller_id());
     }
 
     pub(super) async fn on_customer(&mut self, event: sip::Event) -> Step {

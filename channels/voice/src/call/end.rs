@@ -80,7 +80,7 @@ impl Call {
         let said = if matches!(unconnected, "rejected" | "invalid") { unconnected } else { cause.slug() };
         match (cause, owner.filter(|agent| !agent.is_ai)) {
             (Cause::Shutdown | Cause::Failed, _) if !self.is_web => {
-                sweep::rescue(&self.log, Some(&self.line), &self.log.view(0).await?).await?
+                sweep::rescue(&self.slot.exchange, &self.log, Some(&self.line), &self.log.view(0).await?).await?
             }
             (_, Some(agent)) if was_ringing && self.view.is_callback => {
                 self.log.command(agent.seat, SeatAct::CallbackMissed { claim: agent.offer.claim() }).await?;

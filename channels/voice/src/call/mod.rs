@@ -14,7 +14,8 @@ mod talk;
 pub use commands::Action;
 pub use end::Cause;
 
-use crate::exchange::{Line, Slot};
+use crate::exchange::Slot;
+use crate::line::Line;
 use crate::log::{Log, number};
 use crate::settings::{Choice, Language};
 use crate::{Task, bot, sip};
@@ -132,7 +133,7 @@ struct Call {
     talk: talk::State,
     ticks: u32,
     is_over: bool,
-    _slot: Slot,
+    slot: Slot,
     _ticker: Task,
     _watch: Box<dyn Watch>,
 }
@@ -190,7 +191,7 @@ impl Actor for CallActor {
             is_over: false,
             is_web,
             number,
-            _slot: slot,
+            slot,
             line,
             me,
             log,
@@ -248,7 +249,7 @@ impl Call {
             Origin::Trunk(incoming, port, choice) => {
                 route = choice;
                 self.room.add(CUSTOMER, Link::Rtp(port, incoming.host())).await;
-                self.dialog = Some(incoming.start(self.sip_events(CUSTOMER)));
+                self.dialog = Some(incoming.start(self.line.peers(), self.sip_events(CUSTOMER)));
                 (CallEvent::Started, SeatId::NONE, "answered")
             }
             Origin::Web(browser, _) => {
@@ -283,6 +284,11 @@ impl Call {
             dialog.answer().await;
         }
         self.look(n).await.map(Ok)
+    }
+
+    /// The line as it is now. Agents who join are reached where it says, since their desks go by it too.
+    fn newest_line(&self) -> Arc<Line> {
+        self.slot.exchange.last_version(self.line.id()).unwrap_or_else(|| Arc::clone(&self.line))
     }
 
     fn sip_events(&self, leg: LegId) -> impl Fn(sip::Event) + Send + Sync + use<> {

@@ -7,6 +7,7 @@ use super::message::{self, Message};
 use super::request::{self, KEEP_ALIVE, Login, Route};
 use super::transport::{Flow, PING, Target, Transport};
 use super::{Invite, Stack};
+use ipnet::IpNet;
 use rsipstack::sip::headers::make_header;
 use rsipstack::sip::prelude::HeadersExt;
 use rsipstack::sip::{Header, Method, Request, Response, SipMessage};
@@ -16,6 +17,7 @@ use rsipstack::transaction::{Transaction, random_text};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_channels::channel::Egress;
 use tidegate_media::sdp::{Remote, Session};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
@@ -83,6 +85,14 @@ pub struct Incoming {
     answer: Option<(String, Remote)>,
 }
 
+/// Limits the addresses that a peer can make a dialog send to.
+#[derive(Clone, Default)]
+pub(crate) struct Peers {
+    pub egress: Egress,
+    /// The address lists of the line's trunks.
+    pub networks: Vec<IpNet>,
+}
+
 /// A call to make.
 pub struct Outgoing {
     pub flow: Flow,
@@ -91,6 +101,7 @@ pub struct Outgoing {
     pub to: String,
     pub login: Option<Login>,
     pub call_id: Option<String>,
+    pub peers: Peers,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -117,6 +128,7 @@ struct Dialog {
     tag: String,
     route: Route,
     login: Option<Login>,
+    peers: Peers,
     state: State,
     session: Session,
     events: Box<dyn Fn(Event) + Send + Sync>,
@@ -174,7 +186,7 @@ impl Incoming {
     }
 
     /// Says 100 Trying, and waits for [`Leg::answer`].
-    pub fn start(self, events: impl Fn(Event) + Send + Sync + 'static) -> Leg {
+    pub fn start(self, peers: Peers, events: impl Fn(Event) + Send + Sync + 'static) -> Leg {
         let Self { invite: (stack, message, flow), mut transaction, session, answer } = self;
         let uri = |name| message.address(name).map_or("", |address| address.uri);
         let tag = random_text(20);
@@ -183,7 +195,7 @@ impl Incoming {
         (route.call_id, route.proxies) = (message.header("Call-ID").to_owned(), request::proxies(&message));
         route.follow_contact(&message);
         transaction.original.headers.unique_push(make_header("To", route.local.clone()));
-        let (mut dialog, inbox) = Dialog::new(stack, tag, route, session, Box::new(events));
+        let (mut dialog, inbox) = Dialog::new(stack, tag, route, peers, session, Box::new(events));
         let recorded: String = message.lines("Record-Route").map(|line| format!("Record-Route: {line}\r\n")).collect();
         let accepted = dialog.accept(&transaction.original, &message, answer, &recorded);
         dialog.prepared = Some(accepted);
@@ -199,7 +211,7 @@ impl Stack {
         let tag = random_text(20);
         let mut route = Route::new(call.flow, &call.from, &tag, &call.to);
         route.call_id = call.call_id.unwrap_or(route.call_id);
-        let (mut dialog, inbox) = Dialog::new(Arc::clone(self), tag, route, Session::new(media), Box::new(events));
+        let (mut dialog, inbox) = Dialog::new(Arc::clone(self), tag, route, call.peers, Session::new(media), Box::new(events));
         (dialog.state, dialog.login) = (State::Calling, call.login);
         let offer = dialog.session.offer();
         dialog.ask(Method::Invite, &dialog.capabilities(), &offer);
@@ -212,6 +224,7 @@ impl Dialog {
         stack: Arc<Stack>,
         tag: String,
         route: Route,
+        peers: Peers,
         session: Session,
         events: Box<dyn Fn(Event) + Send + Sync>,
     ) -> (Self, mpsc::Receiver<Input>) {
@@ -222,6 +235,7 @@ impl Dialog {
             tag,
             route,
             login: None,
+            peers,
             state: State::Ringing,
             session,
             events,
@@ -262,6 +276,14 @@ impl Dialog {
             }
         });
         leg
+    }
+
+    /// Audio never goes to a forbidden address. A peer behind a NAT names one, so the host of its SIP messages is used instead.
+    fn report_media(&self, mut remote: Remote) {
+        if !remote.address.ip().is_unspecified() && !self.peers.egress.allows(remote.address.ip()) {
+            remote.address.set_ip(self.route.flow.host());
+        }
+        (self.events)(Event::Media(remote));
     }
 
     /// Tells the call, once, and ends the dialog as its state requires.
@@ -315,7 +337,7 @@ impl Dialog {
         if self.route.flow.is_closed() && self.route.flow.transport == Transport::Tcp {
             let port = message::host(self.route.proxies.first().unwrap_or(&self.route.target)).and_then(|(_, port)| port);
             let peer = SocketAddr::new(self.route.flow.host(), port.unwrap_or(5_060));
-            let Some(target) = Target::parse(&format!("sip:{peer};transport=tcp")) else { return };
+            let Some(target) = Target::parse(&format!("sip:{peer};transport=tcp"), &self.peers.egress) else { return };
             self.route.flow = self.stack.connect(&target).await.unwrap_or_else(|_| self.route.flow.clone());
         }
     }
@@ -327,13 +349,13 @@ impl Dialog {
         let is_direct = |next: &SocketAddr| {
             let is_elsewhere =
                 route.flow.transport == Transport::Udp && self.state != State::Calling && next.ip() != route.flow.host();
-            is_elsewhere && self.stack.owner().is_some_and(|owner| owner.lists(next.ip()))
+            is_elsewhere && self.peers.egress.allows(next.ip()) && self.peers.networks.iter().any(|own| own.contains(&next.ip()))
         };
         next.filter(is_direct).map_or_else(|| route.flow.clone(), |next| self.stack.datagrams(next))
     }
 
     fn capabilities(&self) -> String {
-        format!("{}{ALLOW}Supported: timer\r\n", self.stack.contact("tidegate", self.route.flow.transport))
+        format!("{}{ALLOW}Supported: timer\r\n", self.stack.contact("tidegate", self.route.flow.transport, ""))
     }
 
     fn ask(&mut self, method: Method, extra: &str, sdp: &str) {
@@ -380,7 +402,7 @@ impl Dialog {
     fn accept(&mut self, request: &Request, message: &Message, answer: Option<(String, Remote)>, extra: &str) -> Response {
         let sdp = match answer {
             Some((sdp, remote)) => {
-                (self.events)(Event::Media(remote));
+                self.report_media(remote);
                 sdp
             }
             None if message.method() == "INVITE" => self.session.offer(),
@@ -427,13 +449,14 @@ impl Dialog {
                 }
             }
             Input::Key(key) => self.ask(Method::Info, "Content-Type: application/dtmf-relay\r\n", &format!("Signal={key}\r\n")),
+            Input::Request(_, _, flow) if !self.peers.egress.allows(flow.host()) => {}
             Input::Request(transaction, request, flow) => self.on_request(*transaction, &request, flow).await,
             Input::Served(number, request) if self.served.as_ref().is_some_and(|served| served.number == number) => {
                 self.on_served(request)
             }
             Input::Proceeding(response, request) if self.state == State::Calling => {
                 self.cancellable = Some(*request);
-                response.sdp().and_then(Session::answered).into_iter().for_each(|remote| (self.events)(Event::Media(remote)));
+                response.sdp().and_then(Session::answered).into_iter().for_each(|remote| self.report_media(remote));
             }
             Input::Response(Method::Bye, _) => self.state = State::Over,
             Input::Response(Method::Info, _) => {}
@@ -452,7 +475,7 @@ impl Dialog {
             // It crossed our 200, so the caller follows it with ACK and BYE.
             Some(cancel) if cancel.method == Method::Cancel => {}
             Some(ack) if self.served.take().is_some_and(|served| served.awaits_answer) => match Session::answered(&ack.body) {
-                Some(remote) => (self.events)(Event::Media(remote)),
+                Some(remote) => self.report_media(remote),
                 None => self.end(End::Failed),
             },
             Some(_) => {}
@@ -530,7 +553,7 @@ impl Dialog {
                 if method == Method::Invite {
                     self.acknowledge(response);
                     match response.sdp().and_then(Session::answered) {
-                        Some(remote) => (self.events)(Event::Media(remote)),
+                        Some(remote) => self.report_media(remote),
                         None if is_first => self.end(End::Failed),
                         None => {}
                     }

@@ -17,10 +17,13 @@ mod request;
 mod transport;
 
 pub use check::check;
+pub(crate) use dialog::Peers;
 pub use dialog::{End, Event, Incoming, Leg, Outgoing};
 pub use digest::Challenger;
 pub use message::Message;
 pub use request::Login;
+pub(crate) use request::{Binding, Registrant};
+pub(crate) use transport::Authorities;
 pub use transport::{Flow, Target};
 
 use parking_lot::Mutex;
@@ -43,8 +46,8 @@ pub trait Owner: Send + Sync {
     /// Whether a host is a trunk, or may prove to be one.
     fn knows(&self, host: IpAddr) -> bool;
 
-    /// Whether a host is on a trunk's address list.
-    fn lists(&self, host: IpAddr) -> bool;
+    /// Whether a host was a trunk when a call in progress began. It may connect again for that call.
+    fn has_call_with(&self, host: IpAddr) -> bool;
 
     /// False while a proxy that probes should send its calls to another node.
     fn is_available(&self) -> bool;
@@ -67,7 +70,7 @@ pub struct Stack {
     owner: OnceLock<Weak<dyn Owner>>,
     /// By our tag, with their Call-ID.
     dialogs: Mutex<HashMap<String, (String, mpsc::Sender<dialog::Input>)>>,
-    flows: Mutex<HashMap<Target, Flow>>,
+    flows: Mutex<HashMap<(String, Option<Authorities>), Flow>>,
     connections: Arc<Semaphore>,
     stopped: watch::Sender<bool>,
 }
@@ -158,9 +161,9 @@ impl Stack {
         SocketAddr::new(self.advertised, self.bound_tls.filter(|_| transport == Transport::Tls).unwrap_or(self.bound).port())
     }
 
-    fn contact(&self, user: &str, transport: Transport) -> String {
+    fn contact(&self, user: &str, transport: Transport, parameters: &str) -> String {
         let named = if transport == Transport::Udp { String::new() } else { format!(";transport={}", transport.name()) };
-        format!("Contact: <sip:{user}@{}{named}>\r\n", self.local(transport))
+        format!("Contact: <sip:{user}@{}{named}{parameters}>\r\n", self.local(transport))
     }
 
     fn refuse(&self, request: &Message, flow: &Flow, status: u16, extra: &str) {
@@ -201,6 +204,16 @@ impl Stack {
                 let inbox =
                     self.dialog(&message, "From").filter(|_| message.sequence().is_some_and(|(_, method)| method == "INVITE"));
                 return inbox.into_iter().for_each(|inbox| drop(inbox.try_send(dialog::Input::AcceptedAgain(message.clone()))));
+            }
+            // rsipstack would send the repeated ACK to whatever the request's URI resolves to.
+            SipMessage::Response(_) if !is_running => {
+                if let Some(Some(ack @ SipMessage::Request(_))) = self.endpoint.finished_transactions.get(&key)
+                    && message.status() >= Some(300)
+                    && message.sequence().is_some_and(|(_, method)| method == "INVITE")
+                {
+                    flow.write(&ack.to_bytes());
+                }
+                return;
             }
             SipMessage::Request(request) if !is_repeat && message.method() != "ACK" => request,
             checked => return drop(self.endpoint.on_received_message(checked, flow.connection.clone(), &flow.destination()).await),

@@ -24,6 +24,22 @@ pub struct Login {
     pub password: Secret,
 }
 
+/// What a registrar stores: a public address, and our Contact header for it.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct Binding {
+    address: String,
+    contact: String,
+}
+
+/// Makes, renews and removes one [`Binding`].
+pub(crate) struct Registrant {
+    stack: Arc<Stack>,
+    binding: Binding,
+    server: Target,
+    login: Login,
+    route: Option<Route>,
+}
+
 /// What the requests of one dialog have in common.
 #[derive(Clone)]
 pub struct Route {
@@ -108,39 +124,67 @@ impl Stack {
         }
     }
 
-    /// Keeps a registration alive for ever. `report` is told every result.
-    pub async fn register(self: Arc<Self>, server: Target, login: Login, report: impl Fn(Result<&Flow, String>)) {
-        let (mut known, mut asked_s, mut pause_s) = (None::<Route>, REGISTRATION_S, 1);
-        let own = server.with_user(&login.username);
-        let own = own.split(';').next().unwrap_or_default();
+    /// The status of the final response to a request outside any dialog. It has no contact.
+    pub(crate) async fn probe(
+        &self,
+        flow: Flow,
+        (method, uri): (&str, &str),
+        (from, to): (&str, &str),
+        login: Option<&Login>,
+    ) -> Option<u16> {
+        let mut route = Route { target: uri.to_owned(), ..Route::new(flow, from, &random_text(12), to) };
+        let request = route.next(self, method, "", "")?;
+        self.ask(request, &route.flow, login, |_, _| {}).await?.status()
+    }
+
+    /// What registering here with a login makes. `parameters` go into the contact's URI.
+    pub(crate) fn binding(&self, server: &Target, login: &Login, parameters: &str) -> Binding {
+        Binding {
+            address: server.address_of(&login.username),
+            contact: self.contact(&login.username, server.transport, parameters),
+        }
+    }
+}
+
+impl Registrant {
+    pub(crate) fn new(stack: Arc<Stack>, binding: Binding, server: Target, login: Login) -> Self {
+        Self { stack, binding, server, login, route: None }
+    }
+
+    async fn ask(&mut self, expires_s: u64) -> Result<(Flow, Message), String> {
+        let Self { stack, binding: Binding { address, contact }, server, login, route } = self;
+        let flow = stack.connect(server).await.map_err(|error| error.to_string())?;
+        let route = route.get_or_insert_with(|| Route::new(flow.clone(), address, &random_text(12), address));
+        (route.flow, route.target) = (flow.clone(), server.uri.clone());
+        let request = route.next(stack, "REGISTER", &format!("{contact}Expires: {expires_s}\r\n{}", check::ALLOW), "");
+        let response = stack.ask(request.ok_or("the server's URI is not valid")?, &flow, Some(&*login), |_, _| {}).await;
+        Ok((flow, response.ok_or("the server cannot be reached")?))
+    }
+
+    /// Registers once, and gives the seconds that were granted. A server may raise `asked_s` for the next attempt.
+    async fn register(&mut self, asked_s: &mut u64) -> Result<(Flow, u64), String> {
+        let (flow, response) = self.ask(*asked_s).await?;
+        match response.status() {
+            Some(200) => {
+                let ours = self.stack.local(flow.transport).to_string();
+                let granted = response.list("Contact").find(|contact| contact.contains(&ours));
+                let granted =
+                    granted.and_then(|contact| message::parameter(contact, "expires")).unwrap_or(response.header("Expires"));
+                return Ok((flow, granted.parse().unwrap_or(*asked_s).clamp(2, *asked_s)));
+            }
+            Some(423) => *asked_s = response.header("Min-Expires").parse().unwrap_or(*asked_s).clamp(*asked_s, 86_400),
+            Some(401 | 403 | 407) => return Err("the server refused the login; check username and password_file".to_owned()),
+            Some(408) => return Err("the server does not answer".to_owned()),
+            _ => {}
+        }
+        Err(format!("the server answered with status {}", response.status().unwrap_or_default()))
+    }
+
+    /// Keeps the binding alive for ever. `report` is told every result.
+    pub(crate) async fn keep(&mut self, report: impl Fn(Result<&Flow, String>)) {
+        let (mut asked_s, mut pause_s) = (REGISTRATION_S, 1);
         loop {
-            let attempt = async {
-                let flow = self.connect(&server).await.map_err(|error| error.to_string())?;
-                let route = known.get_or_insert_with(|| Route::new(flow.clone(), own, &random_text(12), own));
-                (route.flow, route.target) = (flow.clone(), server.uri.clone());
-                let contact = self.contact(&login.username, flow.transport);
-                let request = route.next(&self, "REGISTER", &format!("{contact}Expires: {asked_s}\r\n{}", check::ALLOW), "");
-                let response = self.ask(request.ok_or("the server's URI is not valid")?, &flow, Some(&login), |_, _| {}).await;
-                let response = response.ok_or("the server cannot be reached")?;
-                match response.status() {
-                    Some(200) => {
-                        let ours = self.local(flow.transport).to_string();
-                        let granted = response.list("Contact").find(|contact| contact.contains(&ours));
-                        let granted = granted
-                            .and_then(|contact| message::parameter(contact, "expires"))
-                            .unwrap_or(response.header("Expires"));
-                        return Ok((flow, granted.parse().unwrap_or(asked_s).clamp(2, asked_s)));
-                    }
-                    Some(423) => asked_s = response.header("Min-Expires").parse().unwrap_or(asked_s).clamp(asked_s, 86_400),
-                    Some(401 | 403 | 407) => {
-                        return Err("the server refused the login; check username and password_file".to_owned());
-                    }
-                    Some(408) => return Err("the server does not answer".to_owned()),
-                    _ => {}
-                }
-                Err(format!("the server answered with status {}", response.status().unwrap_or_default()))
-            };
-            let result: Result<(Flow, u64), String> = attempt.await;
+            let result = self.register(&mut asked_s).await;
             report(result.as_ref().map(|(flow, _)| flow).map_err(String::clone));
             let Ok((flow, granted_s)) = result else {
                 tokio::time::sleep(Duration::from_secs(pause_s)).await;
@@ -154,6 +198,13 @@ impl Stack {
                 flow.write(PING);
             }
             pause_s = 1;
+        }
+    }
+
+    /// Removes the binding, if it was ever asked for. Those of other nodes stay.
+    pub(crate) async fn unregister(&mut self) {
+        if self.route.is_some() {
+            let _expires_otherwise = self.ask(0).await;
         }
     }
 }

@@ -5,10 +5,13 @@ use super::message::{self, BYTES_MAX, Message, decimal, head_length};
 use rsipstack::sip::Transport as Kind;
 use rsipstack::transport::channel::ChannelConnection;
 use rsipstack::transport::{SipAddr, SipConnection, TransportEvent};
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_channels::channel::Egress;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::sync::mpsc;
@@ -41,17 +44,41 @@ impl Transport {
 }
 
 /// Where requests go: a SIP URI from the configuration.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Target {
     pub uri: String,
     pub host: String,
     pub port: u16,
     pub transport: Transport,
-    pub ca_file: Option<std::path::PathBuf>,
+    /// Without them, the system's are trusted.
+    pub authorities: Option<Authorities>,
+    pub egress: Egress,
+}
+
+/// The certificates that a TLS server's must be signed by.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Authorities(Arc<[CertificateDer<'static>]>);
+
+impl Authorities {
+    pub(crate) fn parse(pem: &[u8]) -> Option<Self> {
+        let found = CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>().ok();
+        found.filter(|found| !found.is_empty()).map(|found| Self(found.into()))
+    }
+
+    fn client(&self) -> io::Result<rustls::ClientConfig> {
+        let mut roots = rustls::RootCertStore::empty();
+        roots.add_parsable_certificates(self.0.iter().cloned());
+        let builder = rustls::ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
+        Ok(builder
+            .with_safe_default_protocol_versions()
+            .map_err(io::Error::other)?
+            .with_root_certificates(roots)
+            .with_no_client_auth())
+    }
 }
 
 impl Target {
-    pub fn parse(uri: &str) -> Option<Self> {
+    pub fn parse(uri: &str, egress: &Egress) -> Option<Self> {
         let named = message::parameter(uri, "transport").map(str::to_ascii_lowercase);
         let transport = match (message::scheme(uri)?.as_str(), named.as_deref()) {
             ("sip", None | Some("udp")) => Transport::Udp,
@@ -61,13 +88,18 @@ impl Target {
         };
         let (host, port) = message::host(uri)?;
         let port = port.unwrap_or(if transport == Transport::Tls { 5_061 } else { 5_060 });
-        Some(Self { uri: uri.to_owned(), host: host.to_owned(), port, transport, ca_file: None })
+        Some(Self { uri: uri.to_owned(), host: host.to_owned(), port, transport, authorities: None, egress: egress.clone() })
     }
 
     /// The URI of a user at this server.
     pub fn with_user(&self, user: &str) -> String {
         let (scheme, rest) = self.uri.split_once(':').unwrap_or_default();
         format!("{scheme}:{user}@{}", rest.rsplit('@').next().unwrap_or_default())
+    }
+
+    /// The same without parameters, for From and To.
+    pub(crate) fn address_of(&self, user: &str) -> String {
+        self.with_user(user).split(';').next().unwrap_or_default().to_owned()
     }
 }
 
@@ -138,7 +170,8 @@ impl Stack {
                 tokio::time::sleep(Duration::from_millis(100)).await;
                 continue;
             };
-            let is_known = self.owner().is_some_and(|owner| owner.knows(peer.ip().to_canonical()));
+            let host = peer.ip().to_canonical();
+            let is_known = self.owner().is_some_and(|owner| owner.knows(host) || owner.has_call_with(host));
             let Some(permit) = Arc::clone(&self.connections).try_acquire_owned().ok().filter(|_| is_known) else { continue };
             let (stack, tls, _) = (Arc::clone(&self), tls.clone(), stream.set_nodelay(true));
             self.spawn(async move {
@@ -155,10 +188,11 @@ impl Stack {
 
     /// The flow to a target. A connection is kept for the next request.
     pub async fn connect(self: &Arc<Self>, target: &Target) -> io::Result<Flow> {
-        if let Some(flow) = self.flows.lock().get(target).filter(|flow| !flow.is_closed()) {
+        let key = (target.uri.clone(), target.authorities.clone());
+        if let Some(flow) = self.flows.lock().get(&key).filter(|flow| !flow.is_closed() && target.egress.allows(flow.host())) {
             return Ok(flow.clone());
         }
-        let mut found = timeout(PATIENCE, tokio::net::lookup_host((target.host.as_str(), target.port))).await??;
+        let mut found = timeout(PATIENCE, target.egress.resolve(&target.host, target.port)).await??.into_iter();
         let peer = found.find(|peer| peer.is_ipv4() || self.bound.is_ipv6()).ok_or(io::ErrorKind::AddrNotAvailable)?;
         if target.transport == Transport::Udp {
             return Ok(self.datagrams(peer));
@@ -166,7 +200,8 @@ impl Stack {
         let stream = timeout(PATIENCE, TcpStream::connect(peer)).await??;
         stream.set_nodelay(true)?;
         let (flow, serving) = if target.transport == Transport::Tls {
-            let tls = TlsConnector::from(tidegate_http::tls::client(target.ca_file.as_deref()).map_err(io::Error::other)?);
+            let trust = target.authorities.as_ref().map(Authorities::client).transpose()?;
+            let tls = TlsConnector::from(Arc::new(trust.unwrap_or_else(tidegate_http::client::tls)));
             let name = target.host.clone().try_into().map_err(io::Error::other)?;
             self.open(timeout(PATIENCE, tls.connect(name, stream)).await??, peer, Transport::Tls, IDLE).await?
         } else {
@@ -175,7 +210,7 @@ impl Stack {
         self.spawn(serving);
         let mut flows = self.flows.lock();
         flows.retain(|_, flow| !flow.is_closed());
-        flows.insert(target.clone(), flow.clone());
+        flows.insert(key, flow.clone());
         Ok(flow)
     }
 

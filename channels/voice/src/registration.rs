@@ -1,0 +1,89 @@
+//! A trunk's [`Registration`] at its carrier. It outlives changes to the rest of its line.
+
+use crate::listener::Listener;
+use crate::sip::{Binding, Flow, Login, Registrant, Target};
+use parking_lot::Mutex;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_channels::provider::Health;
+use tidegate_channels::provider::health::Operation;
+use tokio::sync::{oneshot, watch};
+
+/// How long a carrier may take to remove a binding. Otherwise it expires.
+const UNREGISTER_MAX: Duration = Duration::from_secs(5);
+
+pub(crate) struct Registration {
+    pub binding: Binding,
+    account: (Target, Login),
+    listener: Arc<Listener>,
+    /// Where it last registered.
+    host: Arc<Mutex<Option<IpAddr>>>,
+    /// A message unregisters. Dropping it only stops the renewals.
+    end: Mutex<Option<oneshot::Sender<()>>>,
+    ended: watch::Receiver<()>,
+}
+
+impl Registration {
+    /// `host` is that of the registration which this one replaces: the carrier goes on sending calls meanwhile.
+    pub(crate) fn start(
+        listener: &Arc<Listener>,
+        binding: Binding,
+        account: (Target, Login),
+        host: Option<IpAddr>,
+        health: Arc<Health>,
+    ) -> Self {
+        let mut registrant = Registrant::new(Arc::clone(&listener.stack), binding.clone(), account.0.clone(), account.1.clone());
+        let (host, (end, asked), (alive, ended)) = (Arc::new(Mutex::new(host)), oneshot::channel(), watch::channel(()));
+        let (name, registrar, open) = (account.0.host.clone(), Arc::clone(&host), Arc::clone(listener));
+        let report = move |result: Result<&Flow, String>| match result {
+            Ok(flow) => {
+                *registrar.lock() = Some(flow.host());
+                health.worked(Operation::Poll);
+            }
+            Err(error) => health.broken(Operation::Poll, format!("cannot register at {name}: {error}")),
+        };
+        let earlier: Vec<_> =
+            listener.unregistering.lock().iter().filter(|(own, _)| *own == binding).map(|(_, ended)| ended.clone()).collect();
+        listener.stack.spawn(async move {
+            let _held = (open, alive);
+            let renewing = async {
+                // A late removal would take the new binding with it.
+                for mut ended in earlier {
+                    let _closed = ended.changed().await;
+                }
+                registrant.keep(report).await;
+            };
+            let unregisters = tokio::select! {
+                () = renewing => false,
+                asked = asked => asked.is_ok(),
+            };
+            if unregisters {
+                let _expires_otherwise = tokio::time::timeout(UNREGISTER_MAX, registrant.unregister()).await;
+            }
+        });
+        Self { binding, account, listener: Arc::clone(listener), host, end: Mutex::new(Some(end)), ended }
+    }
+
+    pub(crate) fn is_of(&self, account: &(Target, Login)) -> bool {
+        self.account == *account
+    }
+
+    pub(crate) fn host(&self) -> Option<IpAddr> {
+        *self.host.lock()
+    }
+
+    /// Stops renewing, and leaves the binding to another registration.
+    pub(crate) fn stop(&self) {
+        self.end.lock().take();
+    }
+
+    /// Stops renewing, and removes the binding.
+    pub(crate) fn unregister(&self) {
+        if self.end.lock().take().is_some_and(|end| end.send(()).is_ok()) {
+            let mut all = self.listener.unregistering.lock();
+            all.retain(|(_, ended)| ended.has_changed().is_ok());
+            all.push((self.binding.clone(), self.ended.clone()));
+        }
+    }
+}
