@@ -77,6 +77,7 @@ fn the_operator_tutorial_runs() {
         assert!(printed.contains(wanted), "no {wanted} in\n{printed}");
     }
     assert!(dir.path().join("backup/manifest.json").exists());
+    assert!(printed.contains("tidegate serve --config team/tidegate.toml"), "{printed}");
 }
 
 #[test]
@@ -111,7 +112,7 @@ fn both_languages_have_the_same_commands() {
     }
 }
 
-/// The arguments of each fenced `tidegate` command, and of each inline one that starts a node or plays the bank's file.
+/// The arguments of each fenced `tidegate` command, and of each inline one that sets up or starts a node, or plays the bank's file.
 fn readme_commands(readme: &str) -> Vec<String> {
     let text = read(readme);
     let arguments = |line: &str| {
@@ -124,7 +125,9 @@ fn readme_commands(readme: &str) -> Vec<String> {
             commands.extend(part.lines().filter_map(arguments));
         } else {
             let inline = part.split('`').skip(1).step_by(2).filter_map(arguments);
-            commands.extend(inline.filter(|command| command.starts_with("serve") || command.contains(BANK_FILE)));
+            commands.extend(
+                inline.filter(|command| command.starts_with("serve") || command.starts_with("init") || command.contains(BANK_FILE)),
+            );
         }
     }
     commands

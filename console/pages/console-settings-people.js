@@ -18,8 +18,8 @@ const STAFF_ROLES = ["supervisor", "operator", "planner", "viewer", "admin"];
 const LOGIN_PATTERN = "[a-zA-Z0-9._@+\\-]{1,58}";
 const DEFAULT_UNITS = 3;
 
-/** @param {string} login */
-const userPath = (login) => `v1/users/${encodeURIComponent(login)}`;
+/** A login may belong to several tenants. @param {Json} user */
+const userPath = ({ login, tenant }) => `v1/${tenant ? `tenants/${tenant}/` : ""}users/${encodeURIComponent(login)}`;
 /** @returns {Promise<Json[]>} */
 const readUsers = async () => (may("manage_tokens") ? (await api("GET", "v1/users")).users : []);
 /** @param {Json} user */
@@ -43,12 +43,14 @@ async function freeSeat() {
 
 /** Writing a user replaces one of the same login, so a new login is checked first. @param {string} login */
 async function assertFree(login) {
-  if ((await readUsers()).some((user) => user.login === login)) throw new Refusal("login-taken", { login });
+  if ((await readUsers()).some((user) => user.login === login && (user.tenant === null || isHere(user)))) {
+    throw new Refusal("login-taken", { login });
+  }
 }
 
-/** Also clears the user's password. @param {string} login @param {string} [etag] @returns {Promise<Invitation>} */
-async function invite(login, etag) {
-  const { invitation, expires_ms } = await api("POST", `${userPath(login)}/invitation`, {}, etag ? unchanged(etag) : {});
+/** Also clears the user's password. @param {Json} user @returns {Promise<Invitation>} */
+async function invite({ login, tenant, etag }) {
+  const { invitation, expires_ms } = await api("POST", `${userPath({ login, tenant })}/invitation`, {}, etag ? unchanged(etag) : {});
   return { login, expires_ms, link: `${base}sign-in/#invitation=${invitation}` };
 }
 
@@ -67,13 +69,14 @@ function AgentEditor({ agent, user, skills, saved, close }) {
     await api("PUT", `~/agents/${seat}`, profile, unchanged(made.etag));
     made.seat = seat;
     if (!login) return saved();
+    const member = { login, tenant: session.tenant };
     try {
-      if (login !== made.login) await api("PUT", userPath(login), { role: "agent", tenant: Number(session.tenant), seat }, unchanged());
+      if (login !== made.login) await api("PUT", userPath(member), { role: "agent", seat }, unchanged());
       made.login = login;
     } finally {
       made.etag = (await api("GET", `~/agents/${seat}`)).etag;
     }
-    return saved(await invite(login));
+    return saved(await invite(member));
   }
   return html`<${Editor} title=${agent.seat ? t("agent-title", { name: agent.name }) : t("add-agent")} save=${save} close=${close}>
     <div class="fields">
@@ -90,7 +93,7 @@ function AgentEditor({ agent, user, skills, saved, close }) {
 /** @param {{user: Json, saved: Saved, close: () => void}} props */
 function StaffEditor({ user, saved, close }) {
   const [draft, setDraft] = useState(user);
-  const [made] = useState({ seat: user.seat, login: user.login, etag: user.etag });
+  const [made] = useState({ seat: user.seat, login: user.login, tenant: user.tenant, etag: user.etag });
   const bind = binder(draft, setDraft);
   const needsSeat = draft.role === "supervisor" && !user.seat;
   async function save() {
@@ -98,7 +101,7 @@ function StaffEditor({ user, saved, close }) {
     if (login !== made.login) await assertFree(login);
     if (needsSeat && !made.seat) {
       // A save that is going to be refused must not leave an agent behind.
-      const now = made.etag && (await readUsers()).find((one) => one.login === login);
+      const now = made.etag && (await readUsers()).find((one) => one.login === login && one.tenant === made.tenant);
       if (made.etag && now?.etag !== made.etag) throw new Refusal("changed");
       const seat = await freeSeat();
       await api("PUT", `~/agents/${seat}`, { name: draft.name?.trim() || login, skills: {}, units: DEFAULT_UNITS }, unchanged());
@@ -106,10 +109,13 @@ function StaffEditor({ user, saved, close }) {
     }
     // An administrator reaches as far as the one who appoints them. A seat belongs to a tenant.
     const tenant = draft.role === "admin" ? (session.me.tenant ?? undefined) : Number(session.tenant);
-    const body = { role: draft.role, tenant, seat: (tenant && made.seat) ?? undefined };
-    made.etag = (await api("PUT", userPath(login), body, unchanged(made.etag))).etag;
-    made.login = login;
-    return saved(user.login ? undefined : await invite(login));
+    const body = { role: draft.role, other_roles: user.other_roles, seat: (tenant && made.seat) ?? undefined };
+    // Only the path without a tenant moves a user to another.
+    const stays = !made.etag || made.tenant === tenant;
+    const [path, sent] = stays ? [userPath({ login, tenant }), body] : [userPath({ login }), { ...body, tenant }];
+    const written = await api("PUT", path, sent, unchanged(made.etag));
+    Object.assign(made, { login, tenant: written.tenant, etag: written.etag });
+    return saved(user.login ? undefined : await invite({ login, tenant }));
   }
   return html`<${Editor} title=${user.login ? t("user-title", { login: user.login }) : t("add-staff")} save=${save} close=${close}>
     <div class="fields">
@@ -143,13 +149,14 @@ async function readPeople() {
 }
 
 /** @param {Json} user */
-const removeUser = (user) => api("DELETE", userPath(user.login), undefined, unchanged(user.etag));
+const removeUser = (user) => api("DELETE", userPath(user), undefined, unchanged(user.etag));
 
 /** Removes an agent with their login. A member of staff keeps the login and loses the seat. @param {Json} agent */
 async function removeAgent({ seat, etag, user }) {
   await api("DELETE", `~/agents/${seat}`, undefined, unchanged(etag));
-  if (user?.role === "agent") await removeUser(user);
-  else if (user) await api("PUT", userPath(user.login), { role: user.role, tenant: user.tenant }, unchanged(user.etag));
+  if (!user) return;
+  const [role, ...other_roles] = [user.role, ...user.other_roles].filter((one) => one !== "agent");
+  await (role ? api("PUT", userPath(user), { role, other_roles }, unchanged(user.etag)) : removeUser(user));
 }
 
 /** @param {{writable: boolean}} props */
@@ -173,9 +180,9 @@ export function People({ writable }) {
   /** @param {Json} user */
   const isOther = (user) => user && user.login !== session.me.login;
   /** @param {Json} user */
-  const reset = ({ login, has_password, etag }) => html`<${Confirm} data-reset=${login}
+  const reset = ({ login, tenant, has_password, etag }) => html`<${Confirm} data-reset=${login}
     label=${has_password ? t("reset") : t("invite-again")} question=${has_password ? t("ask-reset", { login }) : t("ask-invite")}
-    act=${() => action.run(() => invite(login, etag).then(saved))} />`;
+    act=${() => action.run(() => invite({ login, tenant, etag }).then(saved))} />`;
   /** @param {string} id @param {string} question @param {() => Promise<unknown>} act */
   const remove = (id, question, act) => html`<${Confirm} data-remove=${id} label=${t("remove")} question=${question}
     act=${() => action.run(() => act().finally(() => saved()))} />`;

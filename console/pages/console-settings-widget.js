@@ -65,6 +65,7 @@ export function Widget() {
       <h2>${t("origins")}</h2>
       ${origins.length === 0 && html`<p>${t("origins-none")}</p>`}
       ${origins.includes("*") ? html`<p>${t("origins-any")}</p>` : origins.map((origin) => html`<code>${origin}</code>`)}
-      <p class="hint">${t("origins-hint", { table: "[[tenant.inbox]]", allow: "[tenant.inbox.allow]" })}</p>
+      ${!document.getElementById("demonstration") &&
+        html`<p class="hint">${t("origins-hint", { table: "[[tenant.inbox]]", allow: "[tenant.inbox.allow]" })}</p>`}
     </div>`;
 }

@@ -40,6 +40,10 @@ export function Settings({ route = "" }) {
   const tab = tabs.find((one) => one.id === route.split("/").find(Boolean)) ?? tabs[0];
   if (!tab) return html`<p>${t("nothing-allowed")}</p>`;
   const writable = Boolean(tab.write && may(tab.write));
+  // A demonstration has no configuration file.
+  const [about, kept] = document.getElementById("demonstration")
+    ? [t("demonstration"), t("kept-demonstration")]
+    : [t("kept"), t(`kept-${tab.kept}`)];
   return html`<div class="settings" data-settings=${tab.id}>
     <nav class="tabs" aria-label=${t("tabs")}>
       ${tabs.map(({ id }) => html`<a href=${`#/settings/${id}`} data-tab=${id} aria-current=${id === tab.id ? "page" : undefined}>
@@ -48,6 +52,6 @@ export function Settings({ route = "" }) {
     </nav>
     ${tab.write && !writable && html`<p class="hint" id="read-only">${t("read-only")}</p>`}
     <${tab.view} key=${`${session.tenant}/${tab.id}`} writable=${writable} />
-    ${tab.kept && html`<aside class="kept" aria-label=${t("kept")}><b>${t("kept")}</b><p>${t(`kept-${tab.kept}`)}</p></aside>`}
+    ${tab.kept && html`<aside class="kept" aria-label=${about}><b>${about}</b><p>${kept}</p></aside>`}
   </div>`;
 }

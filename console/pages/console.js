@@ -4,6 +4,7 @@
 import { chooseTenant, may, session, signIn, signOut } from "./console-api.js";
 import { Problem, useAction, useLoad } from "./console-ui.js";
 import { html, render } from "./htm-preact.js";
+import { switchAddress } from "./session.js";
 import { visibleName } from "./text.js";
 import { chosen, firstLanguage, language, speak, t } from "./words.js";
 
@@ -46,6 +47,7 @@ function Console() {
   const allowed = SECTIONS.filter((one) => may(one.needs));
   const section = SECTIONS.find((one) => one.name === name) ?? allowed[0];
   document.title = section ? `${t(`section-${section.name}`)} · ${t("title")}` : t("title");
+  const who = html`<bdi>${visibleName(me.login ?? me.name)}</bdi> · ${t(`role-${me.role}`)}`;
   let content = html`<p class="card" id="refused" role="alert">${t("refused")}
     ${me.role === "agent" && html` <a href="../desk/">${t("to-desk")}</a>`}</p>`;
   if (failure) content = html`<${Problem} error=${failure} /><button onClick=${() => location.reload()}>${t("retry")}</button>`;
@@ -59,7 +61,7 @@ function Console() {
       <div class="row">
         ${me.tenants.length > 1 && html`<${TenantPicker} />`}
         ${me.role && html`<span class="hint" id="me">
-          <bdi>${visibleName(me.login ?? me.name)}</bdi> · ${t(`role-${me.role}`)}</span>`}
+          ${switchAddress() ? html`<a id="switch" href=${switchAddress()} title=${t("switch")}>${who}</a>` : who}</span>`}
         <button id="language" onClick=${() => use(language() === "zh" ? "en" : "zh")}>${t("language")}</button>
         ${me.role && html`<button id="sign-out" onClick=${() => leaving.run(signOut)}>${t("sign-out")}</button>`}
       </div>

@@ -20,6 +20,7 @@ import { keepReply, loadReplies, replies, selectUnfilled } from "./desk-replies.
 import { Seat } from "./desk-seat.js";
 import { endSession, firstToken, renewToken, toSignIn } from "./desk-session.js";
 import { Desk } from "./desk-view.js";
+import { switchAddress } from "./session.js";
 import { bytesText, composing, fitting, NAME_BYTES_MAX, visibleName } from "./text.js";
 import { chosen, firstLanguage, known, language, speak, store, stored, t, whyText } from "./words.js";
 
@@ -351,6 +352,7 @@ export function acts() {
     { text: t("help"), key: "F1", run: () => open("help") },
     { text: t("sign-out"), run: act.signOut },
   );
+  if (switchAddress()) list.push({ text: t("switch"), run: () => location.assign(switchAddress()) });
   return list;
 }
 

@@ -1,9 +1,21 @@
-// Renews a person's session for as long as the page is open.
+// Renews a person's session for as long as the page is open, and knows whether its sign-in has other tenants or roles.
 
 const LOOK_MS = 1_000;
 const RETRY_MS = 5_000;
 /** The page's clock stands still while the computer sleeps, so a long session is renewed well before half of it has passed. */
 const RENEW_MS_MAX = 600_000;
+
+/** Where the sign-in page keeps, for this tab, what it needs to switch. */
+export const SWITCHING = "tidegate.switching";
+
+/** The page on which to choose another tenant or role; null if there is nothing to choose. */
+export function switchAddress() {
+  try {
+    return sessionStorage.getItem(SWITCHING) && `../sign-in/${location.search}#switch`;
+  } catch {
+    return null;
+  }
+}
 
 /**
  * Renews at once, and then each time half of the session's life has passed.

@@ -1,12 +1,16 @@
 // Signing in: with a password or single sign-on, by invitation, as the first administrator, or while changing a password.
 //
-// Each way ends with a token, which goes to the desk or the console in the address's fragment. This page stores none.
+// Each way ends with a token, which goes to the desk or the console in the address's fragment. Somebody with several tenants or
+// roles chooses one first, and the tab keeps what it needs to choose again.
 
 /// <reference path="../types.d.ts" />
 import { html, render } from "./htm-preact.js";
+import { SWITCHING } from "./session.js";
 import { chosen, firstLanguage, language, speak, t } from "./words.js";
 
-/** @typedef {"password" | "change" | "invitation" | "first" | "enrol" | "code"} Mode */
+/** @typedef {"password" | "change" | "invitation" | "first" | "enrol" | "code" | "choose"} Mode */
+/** @typedef {{ tenant: number | null, tenant_name: string | null, role: string }} Membership */
+/** @typedef {{ token: string, role: string, tenant: number | null, switch_token?: string | null, memberships?: Membership[] }} Session */
 /** @typedef {{ secret: string, qr: { size: number, path: string } }} Totp What an authenticator app needs. */
 /** @typedef {{ id: string, args?: object, field?: string }} Failure A message's key, and the field to correct. */
 
@@ -21,6 +25,7 @@ const FIELDS = {
   first: ["login", "new", "repeat"],
   enrol: ["login", "password"],
   code: ["code"],
+  choose: [],
 };
 /** @type {Record<string, string>} */
 const AUTOCOMPLETE = { login: "username", password: "current-password", new: "new-password", repeat: "new-password", code: "one-time-code" };
@@ -28,7 +33,7 @@ const AUTOCOMPLETE = { login: "username", password: "current-password", new: "ne
 /**
  * `pending` is the sign-in that waits for its one-time code.
  * @type {{ mode: Mode, invitation?: string, failure?: Failure, isBusy?: boolean, singleSignOn?: string, offersTotp?: boolean,
- *   pending?: object, totp?: Totp }}
+ *   pending?: object, totp?: Totp, session?: Session }}
  */
 const state = { mode: "password" };
 
@@ -42,7 +47,75 @@ function readAddress() {
   if (invitation) remember({ mode: given.get("first") === "1" ? "first" : "invitation", invitation });
   else remember((!location.hash && history.state) || { mode: given.has("change") ? "change" : "password" });
   if (given.has("ended")) state.failure = { id: "error-ended" };
-  if (token) returnFromProvider(token);
+  if (token) returnFromProvider(token, given.get("switch_token"));
+  else if (given.has("switch") || state.mode === "choose") chooseAgain();
+}
+
+/** @param {string} path @param {object} body @param {string} [token] */
+function post(path, body, token) {
+  const headers = { "content-type": "application/json", ...(token && { authorization: `Bearer ${token}` }) };
+  return fetch(api(path), { method: "POST", headers, body: JSON.stringify(body) });
+}
+
+/** Reads the session that the tab switches from, after replacing it if one is given. @param {Session | null} [session] */
+function kept(session) {
+  try {
+    if (session === null) sessionStorage.removeItem(SWITCHING);
+    else if (session) sessionStorage.setItem(SWITCHING, JSON.stringify({ ...session, memberships: undefined }));
+    return /** @type {Session | null} */ (JSON.parse(sessionStorage.getItem(SWITCHING) ?? "null"));
+  } catch {
+    return null;
+  }
+}
+
+/** @param {Session} session */
+function signedIn(session) {
+  kept(session.switch_token ? session : null);
+  if (!session.switch_token) return enter(session);
+  remember({ mode: "choose" });
+  Object.assign(state, { session, isBusy: false });
+  begin();
+}
+
+/** @param {Session | null} session */
+async function chooseAgain(session = kept()) {
+  remember({ mode: "password" });
+  if (!session) return;
+  try {
+    const answer = await post("memberships", { switch_token: session.switch_token }, session.token);
+    if (answer.ok) return signedIn({ ...session, ...(await answer.json()) });
+    if (answer.status === 401) kept(null);
+    fail(answer.status === 401 ? { id: "error-switch" } : explain(answer.status, {}));
+  } catch {
+    fail({ id: "error-network" });
+  }
+}
+
+/** Leaves no usable session behind in the tab. An agent's is only forgotten: ending it would close their other desks. */
+async function leave() {
+  const { session } = state;
+  kept(null);
+  state.session = undefined;
+  if (session?.role === "agent") sessionStorage.removeItem("tidegate.desk.token");
+  else if (session) await post("sign-out", {}, session.token).catch(() => {});
+}
+
+/** @param {Membership} membership */
+async function choose({ tenant, role }) {
+  const { session, isBusy } = state;
+  if (!session || isBusy) return;
+  if (session.tenant === tenant && session.role === role) return enter(session);
+  state.isBusy = true;
+  try {
+    const answer = await post("switch", { switch_token: session.switch_token, tenant: tenant ?? undefined, role }, session.token);
+    if (!answer.ok) return fail(answer.status === 401 ? { id: "error-switch" } : explain(answer.status, {}));
+    const next = await answer.json();
+    await leave();
+    kept(next);
+    enter(next);
+  } catch {
+    fail({ id: "error-network" });
+  }
 }
 
 /** @param {{ mode: Mode, invitation?: string }} step */
@@ -51,13 +124,18 @@ function remember(step) {
   Object.assign(state, { invitation: undefined, failure: undefined, pending: undefined, totp: undefined }, step);
 }
 
-/** Single sign-on comes back here, because only the token's role says which page is the right one. @param {string} token */
-async function returnFromProvider(token) {
+/**
+ * Single sign-on comes back here, because only the token's role says which page is the right one.
+ * @param {string} token
+ * @param {string | null} switch_token
+ */
+async function returnFromProvider(token, switch_token) {
   state.isBusy = true;
   try {
     const answer = await fetch(api("me"), { headers: { authorization: `Bearer ${token}` } });
-    if (answer.ok) return enter({ token, role: (await answer.json()).role });
-    fail({ id: "error-single-sign-on" });
+    if (!answer.ok) return fail({ id: "error-single-sign-on" });
+    const { role, tenant } = await answer.json();
+    await (switch_token ? chooseAgain : signedIn)({ token, role, tenant, switch_token });
   } catch {
     fail({ id: "error-network" });
   }
@@ -122,9 +200,8 @@ async function submit(event) {
   Object.assign(state, { failure: undefined, isBusy: true });
   draw();
   try {
-    const request = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
-    const answer = await fetch(api(invitation ? "invitation" : "password"), request);
-    if (answer.ok) return enter(await answer.json());
+    const answer = await post(invitation ? "invitation" : "password", body);
+    if (answer.ok) return signedIn(await answer.json());
     const problem = await answer.json().catch(() => ({}));
     if (state.pending || !problem.type?.endsWith("code-required")) return fail(explain(answer.status, problem));
     // An invitation is used up by now, and its password is set. A reload starts again from the password.
@@ -157,11 +234,22 @@ function SetUp({ totp: { secret, qr } }) {
     <p>${t("secret")} <code id="secret">${secret.replace(/.{4}(?=.)/g, "$& ")}</code></p>`;
 }
 
+function Memberships() {
+  /** @param {Membership} one */
+  const team = ({ tenant, tenant_name }) => tenant_name ?? (tenant ? t("team", { id: String(tenant) }) : t("all-teams"));
+  return html`<div id="memberships">
+      ${state.session?.memberships?.map((one) => html`<button data-tenant=${one.tenant} data-role=${one.role} onClick=${() => choose(one)}>
+        <bdi>${team(one)}</bdi><small>${t(`role-${one.role}`)}</small></button>`)}
+    </div>
+    <div id="failure" role="alert">${state.failure && t(state.failure.id, state.failure.args)}</div>`;
+}
+
 function Page() {
   const { mode, failure, isBusy, singleSignOn } = state;
   const isPlain = mode === "password";
   /** @param {Mode} to */
   const go = (to) => () => {
+    if (mode === "choose") leave();
     remember({ mode: to });
     begin();
   };
@@ -173,14 +261,14 @@ function Page() {
     <h1>${t(`title-${mode}`)}</h1>
     ${state.totp ? html`<${SetUp} totp=${state.totp} />` : !isPlain && html`<p>${t(`lead-${mode}`)}</p>`}
     ${isPlain && singleSignOn && html`<a id="single-sign-on" href=${singleSignOn}>${t("single-sign-on")}</a>`}
-    <form key=${mode} novalidate aria-busy=${Boolean(isBusy)} onSubmit=${submit}>
+    ${mode === "choose" ? html`<${Memberships} />` : html`<form key=${mode} novalidate aria-busy=${Boolean(isBusy)} onSubmit=${submit}>
       ${FIELDS[mode].map((field) => html`<${Field} key=${field} field=${field} />`)}
       <div id="failure" role="alert">${failure && t(failure.id, failure.args)}</div>
       <button id="submit">${isBusy ? t("busy") : t(`submit-${mode}`)}</button>
-    </form>
+    </form>`}
     <button class="plain" id="other" onClick=${go(isPlain ? "change" : "password")}>${isPlain ? t("title-change") : t("back")}</button>
     ${isPlain && state.offersTotp && html`<button class="plain" id="enrol" onClick=${go("enrol")}>${t("title-enrol")}</button>`}
-    ${!state.invitation && html`<p id="forgotten">${mode === "code" ? t("lost-app") : t("forgotten")}</p>`}
+    ${!state.invitation && mode !== "choose" && html`<p id="forgotten">${mode === "code" ? t("lost-app") : t("forgotten")}</p>`}
   </main>`;
 }
 
@@ -193,7 +281,8 @@ function draw() {
 
 function begin() {
   draw();
-  document.querySelector("input")?.focus();
+  const first = document.querySelector("input, #memberships button");
+  if (first instanceof HTMLElement) first.focus();
 }
 
 /** @param {string} to */

@@ -139,6 +139,7 @@ pub const FILES: &[File] = files! {
     Style "chat.css" "pages/chat.css";
     Style "console-settings.css" "pages/console-settings.css";
     Style "console.css" "pages/console.css";
+    Style "demonstration.css" "pages/demonstration.css";
     Style "desk.css" "pages/desk.css";
     Style "sign-in.css" "pages/sign-in.css";
     Style "start.css" "pages/start.css";
@@ -147,6 +148,7 @@ pub const FILES: &[File] = files! {
     Picture "icon.svg" "pages/icon.svg";
     Words "l10n/en/chat.ftl" "l10n/en/chat.ftl";
     Words "l10n/en/console.ftl" "l10n/en/console.ftl";
+    Words "l10n/en/demonstration.ftl" "l10n/en/demonstration.ftl";
     Words "l10n/en/desk.ftl" "l10n/en/desk.ftl";
     Words "l10n/en/settings.ftl" "l10n/en/settings.ftl";
     Words "l10n/en/sign-in.ftl" "l10n/en/sign-in.ftl";
@@ -154,6 +156,7 @@ pub const FILES: &[File] = files! {
     Words "l10n/en/wall.ftl" "l10n/en/wall.ftl";
     Words "l10n/zh/chat.ftl" "l10n/zh/chat.ftl";
     Words "l10n/zh/console.ftl" "l10n/zh/console.ftl";
+    Words "l10n/zh/demonstration.ftl" "l10n/zh/demonstration.ftl";
     Words "l10n/zh/desk.ftl" "l10n/zh/desk.ftl";
     Words "l10n/zh/settings.ftl" "l10n/zh/settings.ftl";
     Words "l10n/zh/sign-in.ftl" "l10n/zh/sign-in.ftl";

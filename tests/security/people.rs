@@ -268,3 +268,45 @@ fn the_cookie_and_the_way_back_stay_under_a_sub_path() {
         assert!(leads(&done).1.starts_with(&format!("{page}#token=")), "{}", done.head);
     }
 }
+
+#[test]
+fn single_sign_on_offers_every_membership_once_that_is_set() {
+    let Ok(program) = std::env::var("TIDEGATE_OIDC_PROVIDER") else {
+        return println!("SKIPPED: TIDEGATE_OIDC_PROVIDER names no provider (./verify installs oidc-provider-mock)");
+    };
+    let (provider, home) = (Provider::start(&program), tempfile::tempdir().expect("a directory"));
+    let node = node(home.path(), provider.port);
+    let call = |node: &Node, token: &str, method: &str, path: &str, body: &str| {
+        node.admin_request(method, &format!("/v1/{path}"), token, "application/json", body)
+    };
+    let sign_in = |node: &Node| {
+        let (back, cookie) = walk(node, "u-lin", |path| path);
+        token_of(&ask(&node.address(), "GET", &back, &with_cookie(&cookie), ""))
+    };
+    let admin = "operations-0123456789abcdef0123456789abcdef";
+    for (path, body) in [
+        ("tenants/7", r#"{"size":"small"}"#),
+        ("tenants/7/agents/4", r#"{"name":"Lin"}"#),
+        ("tenants/7/users/lin@shop.example", r#"{"role":"admin","other_roles":["agent"],"seat":"4"}"#),
+    ] {
+        assert!(call(&node, admin, "PUT", path, body).status < 300, "{path}");
+    }
+    assert!(!sign_in(&node).contains("switch_token"), "the map keeps her to tenant 1");
+
+    let (file, address) = (home.path().join("tidegate.toml"), node.address());
+    node.kill();
+    let text = std::fs::read_to_string(&file).expect("read").replacen("tenant = 1\n", "", 1);
+    std::fs::write(&file, text.replacen("[oidc]\n", "[oidc]\nall_memberships = true\n", 1)).expect("written");
+    let node = Serve::at(&home.path().join("data"), &address).arg("-c").arg(file).start();
+    let signed_in = sign_in(&node);
+    let (first, switch_token) = signed_in.split_once("&switch_token=").expect("a choice");
+    let switch = |role: &str| {
+        call(&node, first, "POST", "auth/switch", &format!(r#"{{"switch_token":"{switch_token}","tenant":7,"role":"{role}"}}"#))
+    };
+    let sessions = ["admin", "agent"].map(|role| switch(role).json()["token"].as_str().expect("a token").to_owned());
+    let tenants =
+        || [first, &sessions[0], &sessions[1]].map(|token| call(&node, token, "GET", "auth/me", "").json()["tenant"].as_u64());
+    assert_eq!(tenants(), [Some(1), Some(7), Some(7)]);
+    assert_eq!(call(&node, admin, "DELETE", "tenants/7/users/lin@shop.example", "").status, 200);
+    assert_eq!((tenants(), switch("admin").status), ([Some(1), None, None], 401));
+}

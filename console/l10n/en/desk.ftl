@@ -22,6 +22,7 @@ go-ready = Go ready
 not-responding = You missed an offer. Go ready to receive chats again.
 pause = Pause
 sign-out = Sign out
+switch = Switch team or role
 pause-break = Break
 pause-lunch = Lunch
 pause-meeting = Meeting

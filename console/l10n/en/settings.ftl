@@ -17,7 +17,9 @@ kept = This page and the configuration file
 kept-people = Changes apply at once and survive a restart. The configuration file is never rewritten. If an agent changes both here and in the file, the change made here stays and the node logs a conflict, unless the file sets on_conflict = "file". Removing or disabling an agent in the file always applies. Users and passwords are only in the data directory.
 kept-policy = Saving activates a new version of the policy, which survives a restart. The policy file is never rewritten. If the file changes too, the version saved here stays and the node logs a conflict, unless the configuration sets on_conflict = "file". To make them equal, copy the text of the Policy tab into the file.
 kept-data = These entries are only in the data directory. They survive a restart, and the configuration file does not affect them.
-kept-file = Inboxes and the settings of channel accounts, such as origins and secrets, are only in the configuration file. Change them there and restart the node.
+kept-file = Inboxes and channel accounts are changed where they were created: over the API, or in the configuration file followed by a reload.
+demonstration = This is a demonstration
+kept-demonstration = Its shop and agents are made up, and any site can embed its chat. To set up your own team, run “tidegate init” with a new directory.
 
 ## Forms
 save = Save
@@ -168,7 +170,7 @@ questions-hint = Write 1 to 20 ways to ask the question, one on each line.
 
 ## The widget
 widget-title = Put the chat on your site
-no-inbox = This tenant has no web inbox. Add one to the configuration file and restart the node.
+no-inbox = This tenant has no web inbox. Add one over the API.
 inbox = Inbox
 queue = Queue
 widget-language = Language
@@ -189,7 +191,7 @@ snippet = Paste this into your pages' HTML
 origins = Sites that may show the widget
 origins-any = Any site. List your own before you go live.
 origins-none = None yet, so the widget will not load on another site.
-origins-hint = To change them, set origins under { $table } in the configuration file and restart the node. If the inbox has { $allow }, the chosen queue must be among its queues.
+origins-hint = To change them, set origins under { $table } in the configuration file and reload the node, or change the inbox over the API if it was created there. If the inbox has { $allow }, the chosen queue must be among its queues.
 
 ## The policy text
 policy-text = Policy text (TOML)

@@ -22,6 +22,7 @@ go-ready = 开始接待
 not-responding = 您错过了一个会话，点击“开始接待”后才会继续分配。
 pause = 小休
 sign-out = 退出
+switch = 切换团队或角色
 pause-break = 休息
 pause-lunch = 就餐
 pause-meeting = 会议

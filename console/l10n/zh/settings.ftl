@@ -17,7 +17,9 @@ kept = 本页与配置文件的关系
 kept-people = 修改立即生效，重启后仍然保留，配置文件不会被改写。同一坐席在这里和文件中都被修改时，以这里为准，节点会在日志中记录冲突，除非文件设置了 on_conflict = "file"。在文件中删除或停用坐席总是生效。用户和密码只保存在数据目录中。
 kept-policy = 保存会启用新版本的路由策略，重启后仍然保留，策略文件不会被改写。如果文件也被修改，以这里保存的版本为准，节点会在日志中记录冲突，除非配置了 on_conflict = "file"。要让两者一致，请把“路由策略”页的文本复制到文件中。
 kept-data = 这些条目只保存在数据目录中，重启后仍然保留，不受配置文件影响。
-kept-file = 收件箱和渠道账号的设置（如允许的来源和密钥）只在配置文件中。请在文件中修改，然后重启节点。
+kept-file = 收件箱和渠道账号须在创建它们的地方修改：通过接口修改，或修改配置文件后重新加载。
+demonstration = 这是演示环境
+kept-demonstration = 其中的店铺和坐席均为虚构，任何网站都能嵌入其聊天。要组建自己的团队，请对一个新目录运行“tidegate init”。
 
 ## Forms
 save = 保存
@@ -168,7 +170,7 @@ questions-hint = 请填写 1 到 20 种问法，每行一种。
 
 ## The widget
 widget-title = 把在线客服放到您的网站上
-no-inbox = 该租户没有网页收件箱。请在配置文件中添加，然后重启节点。
+no-inbox = 此租户没有网页收件箱。请通过接口添加。
 inbox = 收件箱
 queue = 技能组
 widget-language = 语言
@@ -189,7 +191,7 @@ snippet = 把这段代码粘贴到网页的 HTML 中
 origins = 允许显示挂件的网站
 origins-any = 任何网站。正式上线前请改为您自己的网站。
 origins-none = 尚未设置，因此挂件无法在其他网站上加载。
-origins-hint = 如需修改，请在配置文件的 { $table } 下设置 origins，然后重启节点。如果该收件箱有 { $allow }，所选技能组必须列在其 queues 中。
+origins-hint = 如需更改，请在配置文件的 { $table } 下设置 origins 并重新加载；通过接口创建的收件箱请通过接口修改。如果收件箱有 { $allow }，所选技能组必须在其 queues 中。
 
 ## The policy text
 policy-text = 路由策略文本（TOML）

@@ -5,9 +5,7 @@
 
 use crate::administration::{Administration, AgentKey};
 use crate::error::Error;
-use crate::oidc::AgentLogins;
-use crate::users::{LOGIN_RULE, NODE, User, login_of};
-use futures_util::future::BoxFuture;
+use crate::users::{LOGIN_RULE, User, login_of};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::collections::HashMap;
@@ -50,8 +48,7 @@ impl Administration {
 
     /// Every agent's logins, a configured one first. O(users).
     pub fn logins(&self) -> HashMap<AgentKey, Vec<String>> {
-        let users = self.documents().map(|documents| documents.list::<User>(NODE)).unwrap_or_default();
-        let users = users.into_iter().filter_map(|user| Some((agent_of(&user)?, user.login)));
+        let users = self.stored_users(None).into_iter().filter_map(|user| Some((agent_of(&user)?, user.login)));
         let mut logins = HashMap::<_, Vec<_>>::new();
         for (agent, login) in self.configured_logins.load().iter().cloned().chain(users) {
             logins.entry(agent).or_default().push(login);
@@ -67,9 +64,9 @@ impl Administration {
         Ok(exists && access.removals == agent.removals)
     }
 
-    async fn is_configured(&self, login: &str) -> Result<bool, Error> {
+    async fn is_configured(&self, tenant: TenantId, login: &str) -> Result<bool, Error> {
         for (agent, own) in self.configured_logins.load_full().iter() {
-            if own.eq_ignore_ascii_case(login) && self.is_on_roster(*agent).await? {
+            if agent.tenant == tenant && own.eq_ignore_ascii_case(login) && self.is_on_roster(*agent).await? {
                 return Ok(true);
             }
         }
@@ -78,24 +75,10 @@ impl Administration {
 
     /// Whether the user belongs to an agent who has been removed.
     pub(crate) async fn has_left(&self, user: &User) -> Result<bool, Error> {
-        match agent_of(user).filter(|_| user.role() == Role::Agent) {
+        match agent_of(user).filter(|_| user.is_only_agent()) {
             Some(agent) => Ok(!self.is_on_roster(agent).await?),
             None => Ok(false),
         }
-    }
-
-    /// Refuses a tenant's user whose login the configuration gives to an agent of another tenant.
-    pub(crate) fn check_login_is_free(&self, user: &User) -> Result<(), Error> {
-        let clashes = |(agent, login): &(AgentKey, String)| {
-            login.eq_ignore_ascii_case(&user.login) && user.tenant.is_some_and(|tenant| tenant != agent.tenant.0)
-        };
-        if self.configured_logins.load().iter().any(clashes) { Err(Error::LoginOfOtherTenant) } else { Ok(()) }
-    }
-
-    /// The agent whose user has exactly this login, unless the configuration gives it to somebody.
-    async fn agent_with_login(&self, login: &str) -> Option<AgentKey> {
-        let user = self.documents().ok()?.get::<User>(NODE, login).filter(|user| user.role() == Role::Agent)?;
-        if self.is_configured(login).await.ok()? { None } else { agent_of(&user) }
     }
 
     /// Checks that an agent can have this login, or none. Whoever writes the roster may touch only users with the role `agent`.
@@ -107,23 +90,23 @@ impl Administration {
         if self.configured_logins.load().iter().any(|(own, _)| *own == agent) {
             return Err(Error::BadLogin("this agent's login is set in the configuration file; change it there"));
         }
-        let documents = self.documents()?;
-        let remove: Vec<User> = current.iter().filter_map(|login| documents.get(NODE, login)).collect();
-        if remove.iter().any(|user| user.role() != Role::Agent) {
+        self.documents()?;
+        let tenant = Some(agent.tenant.0);
+        let remove: Vec<User> = current.iter().filter_map(|login| self.membership(login, tenant)).collect();
+        if !remove.iter().all(User::is_only_agent) {
             return Err(Error::SeatOfOtherRole);
         }
         let Some(wanted) = wanted else { return Ok(LoginChange { add: None, remove }) };
         let login = login_of(wanted).ok_or(Error::BadLogin(LOGIN_RULE))?;
-        let before = documents.get::<User>(NODE, &login);
-        let is_free = match before.as_ref().map(|user| (user.role(), agent_of(user))) {
+        let before = self.membership(&login, tenant);
+        let is_free = match &before {
             None => true,
-            Some((Role::Agent, Some(other))) if other.tenant == agent.tenant => !self.is_on_roster(other).await?,
-            Some(_) => false,
+            Some(user) => self.has_left(user).await?,
         };
-        if !is_free || self.is_configured(&login).await? {
+        if !is_free || self.is_configured(agent.tenant, &login).await? {
             return Err(TAKEN);
         }
-        let (role, tenant, seat) = (Role::Agent.word().to_owned(), Some(agent.tenant.0), Some(agent.seat.0));
+        let (role, seat) = (Role::Agent.word().to_owned(), Some(agent.seat.0));
         let user = User { login, role, tenant, seat, removals: agent.removals, ..User::default() };
         if before.is_none() && remove.is_empty() {
             self.check_room_for(&user)?;
@@ -138,7 +121,7 @@ impl Administration {
             self.delete_user(&User { has_joined: true, ..user }).await?;
         }
         let Some((user, before)) = change.add else { return Ok(()) };
-        self.write_document(NODE, &user.login.clone(), move |now| if now == before { Ok(Some(user)) } else { Err(TAKEN) }).await
+        self.write_user(&user.login.clone(), user.tenant, move |now| if now == before { Ok(Some(user)) } else { Err(TAKEN) }).await
     }
 
     /// Empty if the agent has none.
@@ -152,11 +135,5 @@ impl Administration {
     pub async fn write_agent_attributes(&self, agent: AgentKey, attributes: Map<String, Value>) -> Result<(), Error> {
         let stored = (!attributes.is_empty()).then_some(AgentAttributes { removals: agent.removals, attributes });
         self.write_document(agent.tenant, &agent.seat.0.to_string(), |_| Ok(stored)).await
-    }
-}
-
-impl AgentLogins for Administration {
-    fn find(&self, login: String) -> BoxFuture<'_, Option<(TenantId, SeatId, u32)>> {
-        Box::pin(async move { self.agent_with_login(&login).await.map(|agent| (agent.tenant, agent.seat, agent.removals)) })
     }
 }

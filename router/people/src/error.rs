@@ -64,9 +64,9 @@ pub enum Error {
     /// This login cannot be used, and why.
     #[error("{0}")]
     BadLogin(&'static str),
-    /// The configuration gives a new user's login to an agent of another tenant.
-    #[error("another user or agent has this login")]
-    LoginOfOtherTenant,
+    /// A request names a login, but none of its several tenants.
+    #[error("this login belongs to several tenants")]
+    SeveralMemberships,
     /// An agent's login cannot change, because the seat's user is not an agent.
     #[error("this seat belongs to a user with another role")]
     SeatOfOtherRole,

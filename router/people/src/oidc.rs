@@ -12,7 +12,6 @@
 mod state;
 
 use self::state::States;
-use futures_util::future::BoxFuture;
 use http_body_util::Full;
 use openidconnect::core::{
     CoreAuthenticationFlow, CoreClient, CoreGenderClaim, CoreIdTokenVerifier, CoreJsonWebKeySet, CoreJweContentEncryptionAlgorithm,
@@ -68,7 +67,7 @@ pub struct OidcConfig {
     pub scopes: Vec<String>,
     /// The claim that says what a person is: a text or a list of texts.
     pub role_claim: String,
-    /// From a value of that claim to a role; the first that fits counts.
+    /// From a value of that claim to a role; the first that fits counts, unless [`Provider::all_memberships`] is set.
     pub map: Vec<RoleOf>,
     /// A claim that holds an agent's seat number.
     pub seat_claim: Option<String>,
@@ -141,6 +140,7 @@ pub struct Provider {
     /// Those of `config` at first; with the seat's count of removals when the login was given.
     logins: arc_swap::ArcSwap<Vec<(String, TenantId, SeatId, u32)>>,
     trusts_unverified_email: bool,
+    offers_all_memberships: bool,
     issuer: IssuerUrl,
     http: Client,
     known: Mutex<Option<Known>>,
@@ -175,11 +175,15 @@ impl fmt::Debug for Provider {
     }
 }
 
-/// Logins that were given to agents while the node ran.
-#[doc(hidden)]
-pub trait AgentLogins: Sync {
-    /// The agent's tenant and seat, and how many agents were removed from that seat before.
-    fn find(&self, login: String) -> BoxFuture<'_, Option<(TenantId, SeatId, u32)>>;
+/// What the provider says of somebody, as far as it matters here.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Identity {
+    /// For the audit.
+    pub(crate) name: String,
+    login: Option<String>,
+    /// The values of the role claim that the map knows.
+    roles: Vec<String>,
+    seat: Option<u64>,
 }
 
 impl Provider {
@@ -205,6 +209,7 @@ impl Provider {
             config,
             logins: arc_swap::ArcSwap::from_pointee(logins),
             trusts_unverified_email: false,
+            offers_all_memberships: false,
             issuer,
             http: Client::new(REQUEST_TIME_MAX),
             known: Mutex::new(None),
@@ -217,6 +222,12 @@ impl Provider {
     #[must_use]
     pub fn trust_unverified_email(self, trusts_unverified_email: bool) -> Self {
         Self { trusts_unverified_email, ..self }
+    }
+
+    /// Lets people choose among every row of the map that fits them, and among their login's roles in the tenants of those rows.
+    #[must_use]
+    pub fn all_memberships(self, offers_all_memberships: bool) -> Self {
+        Self { offers_all_memberships, ..self }
     }
 
     /// Sign-ins under way.
@@ -265,18 +276,13 @@ impl Provider {
     /// # Errors
     /// [`OidcError`].
     pub async fn finish(&self, state: &str, code: &str) -> Result<(Person, String), OidcError> {
-        self.finish_with(state, code, None).await.map(|(person, _, back)| (person, back))
+        let (identity, back) = self.identify(state, code).await?;
+        let person = self.persons(&identity).into_iter().next().ok_or_else(|| OidcError::Nobody(self.why_nobody(&identity)))?;
+        Ok((person, back))
     }
 
-    /// As [`Self::finish`], also for the logins of an API's users. Such an agent comes with the count of removals that their seat
-    /// must have.
-    #[doc(hidden)]
-    pub async fn finish_with(
-        &self,
-        state: &str,
-        code: &str,
-        users: Option<&dyn AgentLogins>,
-    ) -> Result<(Person, Option<u32>, String), OidcError> {
+    /// The first half of [`Self::finish`].
+    pub(crate) async fn identify(&self, state: &str, code: &str) -> Result<(Identity, String), OidcError> {
         let taken = self.pending.lock().remove(state);
         let is_pending = taken.is_some_and(|at| at.elapsed() < PENDING_KEPT);
         // What another node started ends once because the provider takes its code once.
@@ -295,8 +301,7 @@ impl Provider {
         })?;
         let raw = answer.id_token().ok_or(OidcError::Identity("it is missing"))?.to_string();
         let claims = self.verify(&raw, &self.states.nonce(state), metadata).await?;
-        let (person, removals) = self.person(&claims, users).await?;
-        Ok((person, removals, back))
+        Ok((self.identity(&claims)?, back))
     }
 
     async fn verify(
@@ -334,7 +339,7 @@ impl Provider {
                 CoreJwsSigningAlgorithm::EcdsaP384Sha384,
                 CoreJwsSigningAlgorithm::EdDsa,
             ])
-            // `person` accepts other audiences only with this client as the authorized party.
+            // `identity` accepts other audiences only with this client as the authorized party.
             .set_other_audience_verifier_fn(|_| true)
             .set_issue_time_verifier_fn(|at| match now_s() - at.timestamp() {
                 age if age < -LEEWAY_S => Err("issued in the future".to_owned()),
@@ -343,11 +348,7 @@ impl Provider {
             })
     }
 
-    async fn person(
-        &self,
-        claims: &IdTokenClaims<Further, CoreGenderClaim>,
-        users: Option<&dyn AgentLogins>,
-    ) -> Result<(Person, Option<u32>), OidcError> {
+    fn identity(&self, claims: &IdTokenClaims<Further, CoreGenderClaim>) -> Result<Identity, OidcError> {
         if claims.authorized_party().is_some_and(|party| **party != self.config.client_id) {
             return Err(OidcError::Identity("it was issued to another client"));
         }
@@ -367,47 +368,77 @@ impl Provider {
             Some(Value::Array(values)) => values.iter().filter_map(Value::as_str).collect(),
             value => value.and_then(Value::as_str).into_iter().collect(),
         };
-        let found = self.config.map.iter().find(|row| held.contains(&row.value.as_str()));
-        let row = found.ok_or(OidcError::Nobody("no [[oidc.map]] matches your role claim"))?;
+        let known = held.into_iter().filter(|value| self.config.map.iter().any(|row| row.value == *value));
         let login = text(&self.config.login_claim);
-        let name = text("email").or(login).unwrap_or(claims.subject().as_str()).to_owned();
-        if row.role != Role::Agent {
-            return Ok((Person { name, role: row.role, tenant: row.tenant, seat: None }, None));
-        }
-        let by_claim = self.config.seat_claim.as_ref().and_then(|name| claim(&all, name)).and_then(|value| {
-            let seat = value.as_u64().or_else(|| value.as_str()?.parse().ok()).filter(|seat| *seat != 0)?;
-            Some((row.tenant?, SeatId(seat)))
-        });
-        if let (None, Some(users), Some(login)) = (by_claim, users, login) {
-            let login = if self.config.login_claim == "sub" { login.to_owned() } else { login.to_ascii_lowercase() };
-            if let Some((tenant, seat, removals)) = users.find(login).await
-                && row.tenant.is_none_or(|only| only == tenant)
-            {
-                let person = Person { name, role: Role::Agent, tenant: Some(tenant), seat: Some(seat) };
-                return Ok((person, Some(removals)));
+        let seat = self.config.seat_claim.as_ref().and_then(|name| claim(&all, name));
+        Ok(Identity {
+            name: text("email").or(login).unwrap_or(claims.subject().as_str()).to_owned(),
+            login: login.map(str::to_owned),
+            roles: known.map(str::to_owned).collect(),
+            seat: seat.and_then(|value| value.as_u64().or_else(|| value.as_str()?.parse().ok())).filter(|seat| *seat != 0),
+        })
+    }
+
+    /// The rows of the map that count for somebody.
+    fn rows(&self, identity: &Identity) -> Vec<&RoleOf> {
+        let fitting = self.config.map.iter().filter(|row| identity.roles.contains(&row.value));
+        fitting.take(if self.offers_all_memberships { usize::MAX } else { 1 }).collect()
+    }
+
+    /// What the configuration makes of somebody, in the order of the map.
+    pub(crate) fn persons(&self, identity: &Identity) -> Vec<Person> {
+        let mut persons = Vec::new();
+        for row in self.rows(identity) {
+            let person = |tenant, seat| Person { name: identity.name.clone(), role: row.role, tenant, seat };
+            match (row.role, row.tenant.zip(identity.seat), &identity.login) {
+                (Role::Agent, Some((tenant, seat)), _) => persons.push(person(Some(tenant), Some(SeatId(seat)))),
+                (Role::Agent, None, Some(login)) => {
+                    let seats = self.seats_of(login).into_iter().filter(|(home, _)| row.tenant.is_none_or(|only| only == *home));
+                    persons.extend(seats.map(|(tenant, seat)| person(Some(tenant), Some(seat))));
+                }
+                (Role::Agent, None, None) => {}
+                _ => persons.push(person(row.tenant, None)),
             }
         }
-        let missing = match login {
+        persons
+    }
+
+    /// The login under which somebody's memberships are stored.
+    pub(crate) fn stored_login(&self, identity: &Identity) -> Option<String> {
+        let login = identity.login.as_ref()?;
+        Some(if self.config.login_claim == "sub" { login.clone() } else { login.to_ascii_lowercase() })
+    }
+
+    /// Whether somebody may use a stored membership of their login. Only the map gives access to all tenants.
+    pub(crate) fn allows_stored(&self, identity: &Identity, stored: &Person) -> bool {
+        let allows = |row: &&RoleOf| {
+            let needs_seat = row.role == Role::Agent && row.tenant.zip(identity.seat).is_none();
+            let is_within = stored.tenant.is_some_and(|tenant| row.tenant.is_none_or(|only| only == tenant));
+            is_within && (self.offers_all_memberships || needs_seat && stored.role == Role::Agent)
+        };
+        self.rows(identity).iter().any(allows)
+    }
+
+    /// Why somebody has no access at all.
+    pub(crate) fn why_nobody(&self, identity: &Identity) -> &'static str {
+        match identity.login {
+            _ if self.rows(identity).is_empty() => "no [[oidc.map]] matches your role claim",
             Some(_) => "no agent has this login",
             None if self.config.login_claim == "email" => {
                 "the provider sent no verified e-mail address; see oidc.login_claim and oidc.trust_unverified_email"
             }
             None => "the provider did not send the claim named by oidc.login_claim; check oidc.scopes",
-        };
-        let (tenant, seat) = by_claim.or_else(|| self.seat_of(login?, row.tenant)).ok_or(OidcError::Nobody(missing))?;
-        Ok((Person { name, role: Role::Agent, tenant: Some(tenant), seat: Some(seat) }, None))
+        }
     }
 
-    /// The agent with exactly this login, or else the only one whose login differs in ASCII case.
+    /// The agents with exactly this login, or else those whose login differs in ASCII case, if they all spell it alike.
     ///
     /// Full Unicode case folding would let a look-alike such as the Kelvin sign match. Subjects are case-sensitive by the standard.
-    fn seat_of(&self, login: &str, tenant: Option<TenantId>) -> Option<(TenantId, SeatId)> {
+    fn seats_of(&self, login: &str) -> Vec<(TenantId, SeatId)> {
         let logins = self.logins.load();
         let alike: Vec<_> = logins.iter().filter(|(known, ..)| known.eq_ignore_ascii_case(login)).collect();
-        let only = alike.first().filter(|_| alike.len() == 1 && self.config.login_claim != "sub");
-        let (_, home, seat, _) =
-            alike.iter().find(|(known, home, ..)| known == login && tenant.is_none_or(|only| only == *home)).or(only)?;
-        tenant.is_none_or(|only| only == *home).then_some((*home, *seat))
+        let ignores_case = self.config.login_claim != "sub" && alike.windows(2).all(|pair| pair[0].0 == pair[1].0);
+        alike.iter().filter(|(known, ..)| ignores_case || known == login).map(|(_, tenant, seat, _)| (*tenant, *seat)).collect()
     }
 
     #[doc(hidden)]
@@ -415,13 +446,13 @@ impl Provider {
         self.logins.store(Arc::new(logins));
     }
 
-    /// Whether the login of the person's seat was given to an agent who has been removed since: the seat has had `removals` by now.
-    #[doc(hidden)]
-    pub fn has_left(&self, person: &Person, removals: u32) -> bool {
+    /// How many agents had been removed from the person's seat when the configuration gave it a login.
+    pub(crate) fn removals_of(&self, person: &Person) -> Option<u32> {
         let logins = self.logins.load();
         logins
             .iter()
-            .any(|(_, tenant, seat, then)| (Some(*tenant), Some(*seat)) == (person.tenant, person.seat) && *then != removals)
+            .find(|(_, tenant, seat, _)| (Some(*tenant), Some(*seat)) == (person.tenant, person.seat))
+            .map(|(.., then)| *then)
     }
 
     /// The provider's description and keys, from the memory or afresh.

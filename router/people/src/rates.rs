@@ -85,6 +85,8 @@ pub struct Rates {
     failures: Keyed<IpAddr>,
     /// Passwords that were tried: from one address, for one login from one address, and for one login from anywhere.
     sign_ins: (Keyed<Option<IpAddr>>, Keyed<Guesser>, Keyed<String>),
+    /// Passwords that were chosen, by tenant and login.
+    new_passwords: Keyed<(Option<u32>, String)>,
 }
 
 type Guesser = (String, Option<IpAddr>);
@@ -105,6 +107,7 @@ impl Rates {
                 Keyed::new(Rate { per_second: 1, burst: 5 }),
                 Keyed::new(Rate { per_second: 5, burst: 50 }),
             ),
+            new_passwords: Keyed::new(Rate { per_second: 1, burst: 10 }),
         }
     }
 
@@ -138,13 +141,14 @@ impl Rates {
         taken.map(drop).map_err(|span| Error::RateLimited("wrong passwords for this login", Millis(span.0 * SLOWER)))
     }
 
-    /// The password was right, so earlier attempts no longer count.
-    pub fn signed_in(&self, login: &str, address: Option<IpAddr>) {
-        self.sign_ins.1.buckets.lock().remove(&(login.to_owned(), address.map(counted)));
-        self.sign_ins.2.buckets.lock().remove(login);
+    /// A password is about to be set. Setting one also shows whether the login has it in another tenant, so it is limited like a guess.
+    pub(crate) fn new_password(&self, login: &str, tenant: Option<u32>) -> Result<(), Error> {
+        let taken = self.new_passwords.take((tenant, login.to_owned()), Timestamp(self.now().0 / SLOWER));
+        taken.map(drop).map_err(|span| Error::RateLimited("new passwords for this login", Millis(span.0 * SLOWER)))
     }
 
-    /// The password was right, but the sign-in needs another step. This attempt does not count, and earlier ones still do.
+    /// The password was right, so this attempt does not count. Earlier ones still do: they may have been guesses at the login's
+    /// password in another tenant.
     pub fn refund(&self, login: &str, address: Option<IpAddr>) {
         self.sign_ins.1.buckets.lock().entry((login.to_owned(), address.map(counted))).and_modify(Bucket::refund);
         self.sign_ins.2.buckets.lock().entry(login.to_owned()).and_modify(Bucket::refund);

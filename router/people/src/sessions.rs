@@ -13,7 +13,7 @@ use tidegate_store::auth::{AdminGrant, NewToken, Role, TokensError, is_session};
 impl Administration {
     /// Makes the token of somebody who has proved who they are, and records that before and after. An API token is named as
     /// `person` is.
-    pub async fn open_session(&self, person: Person, generation: u32, actor: Actor) -> Result<String, Error> {
+    pub(crate) async fn open_session(&self, person: Person, generation: u32, actor: Actor) -> Result<String, Error> {
         let (issuer, life_s) = (self.issuer()?.clone(), self.sign_in_rules().session_s);
         let done = tokio::task::spawn_blocking(move || {
             let seat = person.seat.map(|seat| ("seat", seat.0.to_string()));
@@ -75,14 +75,16 @@ impl Administration {
         }
     }
 
-    /// Ends a user's API tokens, and the desk tokens of their seat.
+    /// Ends the sessions of one membership: its API tokens, and the desk tokens of its seat.
     pub(crate) async fn end_sessions(&self, user: &User) -> Result<(), Error> {
         if !user.has_joined {
             return Ok(());
         }
         let tokens = self.issuer().map(|issuer| issuer.tokens.list()).unwrap_or_default();
         let (name, now) = (user.session_name(), self.documents()?.now_ms());
-        for token in tokens.iter().filter(|token| token.name == name && token.revoked_ms.is_none() && now < token.expires_ms) {
+        let names = [name, format!("oidc:{}", user.login)];
+        let own = tokens.iter().filter(|token| names.contains(&token.name) && token.tenant == user.tenant);
+        for token in own.filter(|token| token.revoked_ms.is_none() && now < token.expires_ms) {
             self.end_token(&token.id).await?;
         }
         let Some((tenant, seat)) = user.tenant.map(TenantId).zip(user.seat).filter(|(id, _)| self.has_tenant(*id)) else {

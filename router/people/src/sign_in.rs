@@ -1,20 +1,21 @@
-//! Sign-in with a password or an invitation, and sign-out.
+//! Sign-in with a password, an invitation or single sign-on; switching between tenants and roles; sign-out.
 //!
 //! Passwords are hashed with Argon2id, one at a time, so that sign-ins take one core at most. A wrong login costs as much as a wrong
-//! password and is answered alike. A session is what single sign-on gives: a desk token for an agent, an API token for anybody else.
+//! password and is answered alike. A password opens those memberships of its login that have it. A session is a desk token for an
+//! agent, and an API token for anybody else.
 
 use crate::administration::{Administration, TotpRule};
 use crate::error::Error;
-use crate::oidc::Person;
+use crate::oidc::{OidcError, Provider};
 use crate::rates::Rates;
 use crate::sessions::{actor, is_persons_session};
+use crate::switching::{Access, Choice, Proof, Wanted, fingerprint};
 use crate::totp::Totp;
-use crate::users::{INVITATION_LIFE_MS, LOGIN_RULE, NODE, User, hash_of, login_in, login_of, new_code};
+use crate::users::{LOGIN_RULE, NODE, User, hash_of, login_in, login_of};
 use futures_util::future::BoxFuture;
 use std::net::IpAddr;
 use tidegate_core::tenant::AccessChange;
 use tidegate_model::port::AgentGrant;
-use tidegate_model::{SeatId, TenantId};
 use tidegate_store::audit::Actor;
 use tidegate_store::auth::{AdminGrant, Role};
 
@@ -44,6 +45,8 @@ pub struct Credentials {
     pub code: Option<String>,
     /// Asks for an app's secret where codes are optional.
     pub wants_totp: bool,
+    /// The tenant and role to begin with.
+    pub wanted: Wanted,
 }
 
 /// What a sign-in gives.
@@ -51,11 +54,20 @@ pub struct Credentials {
 pub struct Session {
     /// A desk token for an agent, otherwise an API token.
     pub token: String,
-    /// Who has signed in.
-    pub user: User,
+    /// Its tenant and role.
+    pub chosen: Choice,
+    /// The holder's own seat.
+    pub seat: Option<u64>,
     /// How long the token lasts unless it is renewed.
     pub expires_in_s: u64,
+    /// All that the sign-in opens.
+    pub choices: Vec<Choice>,
+    /// For [`Attempt::switch`]; none if there is nothing else to choose.
+    pub switch_token: Option<String>,
 }
+
+const WRONG: &str = "the login or the password is wrong";
+const ENDED: &str = "this invitation was used, has expired or was replaced; ask an administrator for a new one";
 
 impl<'a> Attempt<'a> {
     /// `address` is the caller's, if it is known.
@@ -65,80 +77,113 @@ impl<'a> Attempt<'a> {
 
     /// Signs in with a password.
     pub async fn sign_in(&self, credentials: Credentials) -> Result<Session, Error> {
-        const WRONG: &str = "the login or the password is wrong";
-        let Credentials { login, password, new_password, code, wants_totp } = credentials;
+        let Credentials { login, password, new_password, code, wants_totp, wanted } = credentials;
         let login = login_of(login.trim()).unwrap_or_default();
         let (people, store) = (self.people, self.people.store()?);
         self.rates.sign_in(&login, self.address)?;
-        let user = store.documents.get::<User>(NODE, &login);
-        let is_right = store.hasher.matches(password, user.as_ref().and_then(|user| user.password.clone())).await;
-        // The user may have been reset or removed while the password waited for its turn.
-        let Some(user) = user.clone().filter(|_| is_right && store.documents.get(NODE, &login) == user) else {
-            return Err(self.refuse(user.as_ref(), WRONG).await);
-        };
+        let all = people.memberships(&login);
+        let hashes = store.hasher.matching(password, all.iter().filter_map(|user| user.password.clone()).collect()).await;
+        // Read again: a user may have been reset or removed while the password waited for its turn.
+        let users = self.with_password(&login, &hashes, wanted);
+        let Some(first) = users.first() else { return Err(self.refuse(all.first(), WRONG).await) };
+        let refund = || self.rates.refund(&login, self.address);
         // Before the code is checked, because that uses it up.
-        let password = match new_password {
-            Some(new) => self.new_password(new, &login).await.inspect_err(|_| self.rates.refund(&login, self.address))?,
+        let new_hash = match new_password {
+            Some(new) => Some(self.new_password(new, first, &users).await.inspect_err(|_| refund())?),
             None => None,
         };
-        let user = self.check_code(user, code.as_deref(), wants_totp).await.inspect_err(|_| {
+        let mut users = self.check_code(users, code.as_deref(), wants_totp).await.inspect_err(|_| {
             if code.is_none() {
-                self.rates.refund(&login, self.address);
+                refund();
             }
         })?;
-        self.rates.signed_in(&login, self.address);
-        if password.is_some() {
+        refund();
+        for user in users.iter_mut().filter(|_| new_hash.is_some()) {
             let before = user.clone();
-            let change = move |now: Option<User>| match now {
-                Some(now) if now == before => Ok(Some(User { password, ..now })),
-                _ => Err(Error::SignInRefused(WRONG)),
-            };
-            people.write_document(NODE, &login, change).await?;
+            user.password.clone_from(&new_hash);
+            self.replace(&before, user, Error::SignInRefused(WRONG)).await?;
             self.note("user.change_password", self.actor(&user.session_name(), &user.role), user.tenant).await;
-            people.end_sessions(&user).await?;
+            people.end_sessions(user).await?;
         }
-        self.session(&user).await
+        self.open(&self.proof(&login, &users)?, None, wanted).await
     }
 
-    /// Sets a password with an invitation's code, and signs in. Only the first administrator has `chosen` a login.
+    /// Sets a membership's password with an invitation's code, and signs in. Only the first administrator has `chosen` a login.
     pub async fn accept_invitation(&self, code: &str, password: String, chosen: Option<String>) -> Result<Session, Error> {
-        const ENDED: &str = "this invitation was used, has expired or was replaced; ask an administrator for a new one";
-        let (people, store) = (self.people, self.people.store()?);
-        let (hash, now_ms) = (hash_of(code), store.documents.now_ms());
-        let is_open =
-            |invitation: &Option<(String, u64)>| invitation.as_ref().is_some_and(|(own, until)| *own == hash && now_ms < *until);
-        let invited = login_in(code).and_then(|login| store.documents.get::<User>(NODE, &login));
-        // Behind a load balancer the link reaches any node, not only the one that printed it.
-        let until_ms = code.get(..16).and_then(|until| u64::from_str_radix(until, 16).ok());
-        let signed = until_ms.map(|until| (hash_of(&first_code(&store.key, until)), until));
-        let is_of_cluster = people.cells.first().cluster().is_some() && is_open(&signed);
-        let is_first = (is_of_cluster || is_open(&store.first_invitation.lock())) && !people.has_administrator();
-        let user = match invited.filter(|user| is_open(&user.invitation)) {
-            Some(user) => user,
-            None if is_first => {
-                let login = chosen.ok_or(Error::BadLogin(LOGIN_RULE))?;
-                User { login, role: Role::Admin.word().to_owned(), ..User::default() }
+        let (hash, now_ms) = (hash_of(code), self.people.documents()?.now_ms());
+        let is_invited = |user: &User| user.invitation.as_ref().is_some_and(|(own, until)| *own == hash && now_ms < *until);
+        let user = match self.people.memberships(&login_in(code).unwrap_or_default()).into_iter().find(is_invited) {
+            Some(before) => {
+                let password = Some(self.new_password(password, &before, &[]).await?);
+                let user = User { has_joined: true, password, invitation: None, ..before.clone() };
+                self.replace(&before, &user, Error::SignInRefused(ENDED)).await?;
+                user
             }
-            None => return Err(self.refuse(None, ENDED).await),
+            None => self.create_first_administrator(code, password, chosen).await?,
         };
-        let (password, before) = (self.new_password(password, &user.login).await?, user.clone());
-        let first = if is_first { store.first_invitation.lock().take() } else { None };
-        let is_taken = first.is_some() || is_first && is_of_cluster;
-        let change = move |now: Option<User>| match now {
-            None if is_taken => Ok(Some(User { has_joined: true, password, ..before })),
-            Some(_) if is_taken => Err(Error::BadLogin("another user has this login")),
-            Some(now) if now == before => Ok(Some(User { has_joined: true, password, invitation: None, ..now })),
-            _ => Err(Error::SignInRefused(ENDED)),
-        };
-        if let Err(error) = people.write_document(NODE, &user.login, change).await {
-            if is_taken {
-                *store.first_invitation.lock() = first;
-            }
-            return Err(error);
+        if user.administers_node() {
+            self.people.end_first_invitations().await?;
         }
         self.note("user.accept_invitation", self.actor(&user.session_name(), &user.role), user.tenant).await;
-        let user = store.documents.get(NODE, &user.login).ok_or(Error::SignInRefused(ENDED))?;
-        self.session(&self.check_code(user, None, false).await?).await
+        let wanted = Wanted { tenant: user.tenant, role: None };
+        let users = self.check_code(self.with_password(&user.login, user.password.as_slice(), wanted), None, false).await?;
+        self.open(&self.proof(&user.login, &users)?, None, wanted).await
+    }
+
+    async fn create_first_administrator(&self, code: &str, password: String, login: Option<String>) -> Result<User, Error> {
+        // Of two people who use a link at once, the second finds an administrator.
+        let _alone = self.people.editing(NODE).await;
+        if !self.people.is_first_invitation(code) {
+            return Err(self.refuse(None, ENDED).await);
+        }
+        let mut user = User::new(login.ok_or(Error::BadLogin(LOGIN_RULE))?, Role::Admin, &[], None, None)?;
+        user.password = Some(self.new_password(password, &user, &[]).await?);
+        user.has_joined = true;
+        let new = user.clone();
+        let create = move |now: Option<User>| now.map_or(Ok(Some(new)), |_| Err(Error::BadLogin("another user has this login")));
+        self.people.write_user(&user.login, None, create).await?;
+        Ok(user)
+    }
+
+    /// Ends a single sign-on. Returns the session, or why the person has none, and the path that the sign-in was begun with.
+    pub async fn single_sign_on(
+        &self,
+        provider: &Provider,
+        state: &str,
+        code: &str,
+    ) -> Result<(Result<Session, Error>, String), OidcError> {
+        let (identity, back) = provider.identify(state, code).await?;
+        Ok((self.open(&Proof::SingleSignOn(identity), Some(provider), Wanted::default()).await, back))
+    }
+
+    /// What the holder of a session can switch to.
+    pub async fn choices(
+        &self,
+        holder: &AdminGrant,
+        switch_token: &str,
+        provider: Option<&Provider>,
+    ) -> Result<Vec<Choice>, Error> {
+        let proof = self.proof_of(holder, switch_token, provider)?;
+        let (usable, _) = self.usable(&proof, provider).await;
+        Ok(usable.iter().map(|(access, _)| self.people.choice(&access.person)).collect())
+    }
+
+    /// Opens another session of the same sign-in. The holder's session stays, and the switch token is not extended.
+    pub async fn switch(
+        &self,
+        holder: &AdminGrant,
+        switch_token: &str,
+        provider: Option<&Provider>,
+        wanted: Wanted,
+    ) -> Result<Session, Error> {
+        let session = self.open(&self.proof_of(holder, switch_token, provider)?, provider, wanted).await?;
+        Ok(Session { switch_token: Some(switch_token.to_owned()), ..session })
+    }
+
+    /// A switch token counts only beside a session that it opens, so it is of no use after a sign-out.
+    fn proof_of(&self, holder: &AdminGrant, switch_token: &str, provider: Option<&Provider>) -> Result<Proof, Error> {
+        let is_held = |proof: &Proof| self.people.accesses(proof, provider).iter().any(|access| access.is_held_by(holder));
+        self.people.proof_in(switch_token).filter(is_held).ok_or(Error::SessionEnded)
     }
 
     /// Ends the session of an API token. Returns false for a token that is no person's session; it stays valid.
@@ -179,91 +224,120 @@ impl<'a> Attempt<'a> {
         }
     }
 
-    /// Hashes a password that a user has chosen.
-    async fn new_password(&self, password: String, login: &str) -> Result<Option<String>, Error> {
-        let store = self.people.store()?;
-        if store.rules.rejects_common_passwords {
-            store.hasher.check_strength(&password, login).await?;
-        }
-        store.hasher.hash(password).await.map(Some)
+    /// Stores `after`, unless the membership has changed since it was `before`.
+    async fn replace(&self, before: &User, after: &User, changed: Error) -> Result<(), Error> {
+        let (expected, new) = (Some(before.clone()), Some(after.clone()));
+        self.people.write_user(&before.login, before.tenant, move |now| if now == expected { Ok(new) } else { Err(changed) }).await
     }
 
-    /// Checks the one-time code of a user whose password is right, if they need one. Returns the user as stored now.
-    async fn check_code(&self, user: User, code: Option<&str>, wants_totp: bool) -> Result<User, Error> {
-        let (store, has_totp) = (self.people.store()?, user.has_totp());
+    /// Hashes a password that `user` has chosen, for themselves and for `replaced`.
+    async fn new_password(&self, password: String, user: &User, replaced: &[User]) -> Result<String, Error> {
+        let store = self.people.store()?;
+        if store.rules.rejects_common_passwords {
+            store.hasher.check_strength(&password, &user.login).await?;
+        }
+        self.rates.new_password(&user.login, user.tenant)?;
+        let others = self.people.memberships(&user.login).into_iter().filter(|other| !replaced.contains(other));
+        store.hasher.hash(password, others.filter_map(|other| other.password).next()).await
+    }
+
+    /// The memberships that have one of these hashes, and no other authenticator app than the first of them.
+    fn with_password(&self, login: &str, hashes: &[String], wanted: Wanted) -> Vec<User> {
+        let mut users = self.people.memberships(login);
+        users.retain(|user| user.password.as_ref().is_some_and(|hash| hashes.contains(hash)));
+        users.sort_by_key(|user| (!user.has_totp(), user.tenant != wanted.tenant, user.tenant));
+        if let Some(app) = users.first().and_then(User::app).filter(|_| self.people.sign_in_rules().totp != TotpRule::Off) {
+            users.retain(|user| user.app().is_none_or(|own| own == app));
+        }
+        users
+    }
+
+    fn proof(&self, login: &str, users: &[User]) -> Result<Proof, Error> {
+        let key = &self.people.store()?.key;
+        let mut hashes: Vec<_> = users.iter().filter_map(|user| Some(fingerprint(key, user.password.as_ref()?))).collect();
+        hashes.sort();
+        hashes.dedup();
+        let app = users.first().and_then(User::app).filter(|_| self.people.sign_in_rules().totp != TotpRule::Off);
+        Ok(Proof::Password { login: login.to_owned(), hashes, app })
+    }
+
+    /// Checks the one-time code of somebody whose password is right, if they need one. Memberships that share a password come to
+    /// share the app. Returns them as stored now.
+    async fn check_code(&self, mut users: Vec<User>, code: Option<&str>, wants_totp: bool) -> Result<Vec<User>, Error> {
+        let (store, first) = (self.people.store()?, users.first().cloned().ok_or(Error::UserChanged)?);
+        let has_totp = first.has_totp();
         match store.rules.totp {
-            TotpRule::Off => return Ok(user),
-            TotpRule::Optional if !has_totp && !wants_totp => return Ok(user),
+            TotpRule::Off => return Ok(users),
+            TotpRule::Optional if !has_totp && !wants_totp => return Ok(users),
             TotpRule::Optional | TotpRule::Required => {}
         }
         // Each set-up has a secret of its own, shown once: whoever knew the password earlier must not know the secret.
-        let stored = user.totp.clone().filter(|_| has_totp || code.is_some());
+        let stored = first.totp.clone().filter(|_| has_totp || code.is_some());
         let (is_new, totp, key) = (stored.is_none(), stored.map_or_else(Totp::new, Ok)?, &store.key);
-        let accepted = code.and_then(|code| totp.accept(key, &user.login, code, store.documents.now_ms()));
-        let (before, user) = (user.clone(), User { totp: Some(accepted.clone().unwrap_or_else(|| totp.clone())), ..user });
-        if user != before {
-            let after = user.clone();
-            let change = move |now: Option<User>| if now == Some(before) { Ok(Some(after)) } else { Err(Error::UserChanged) };
-            self.people.write_document(NODE, &user.login, change).await?;
+        let accepted = code.and_then(|code| totp.accept(key, &first.login, code, store.documents.now_ms()));
+        let next = Some(accepted.clone().unwrap_or_else(|| totp.clone()));
+        for user in users.iter_mut().filter(|user| user.totp != next && (is_new || accepted.is_some())) {
+            let before = user.clone();
+            user.totp.clone_from(&next);
+            self.replace(&before, user, Error::UserChanged).await?;
+            if user.has_totp() && !before.has_totp() {
+                self.note("user.set_up_totp", self.actor(&user.session_name(), &user.role), user.tenant).await;
+            }
         }
         let detail = match (accepted, code) {
-            (Some(_), _) if has_totp => return Ok(user),
-            (Some(_), _) => {
-                self.note("user.set_up_totp", self.actor(&user.session_name(), &user.role), user.tenant).await;
-                return Ok(user);
-            }
+            (Some(_), _) => return Ok(users),
             (None, None) => "send the six digits of the authenticator app as `code`",
             (None, Some(_)) => {
-                const WRONG: &str = "the one-time code is wrong or has been used";
-                self.refuse(Some(&user), WRONG).await;
-                WRONG
+                const WRONG_CODE: &str = "the one-time code is wrong or has been used";
+                self.refuse(Some(&first), WRONG_CODE).await;
+                WRONG_CODE
             }
         };
-        Err(Error::CodeRequired(detail, is_new.then(|| totp.set_up(key, &user.login))))
+        Err(Error::CodeRequired(detail, is_new.then(|| totp.set_up(key, &first.login))))
     }
 
-    async fn session(&self, user: &User) -> Result<Session, Error> {
-        let (role, tenant) = (user.role(), user.tenant.map(TenantId));
-        let (seat, mut generation) = (user.seat.map(SeatId).filter(|_| role == Role::Agent), 0);
-        if tenant.is_some_and(|tenant| !self.people.has_tenant(tenant)) {
-            return Err(self.refuse(Some(user), "this user's tenant is not on this node").await);
-        }
-        if let Some((tenant, seat)) = tenant.zip(seat) {
-            let (access, exists) = self.people.seat_access(tenant, seat).await?;
-            if !exists || access.disabled || access.removals != user.removals {
-                return Err(self.refuse(Some(user), "this agent is disabled or not on the roster").await);
+    /// What a proof opens now, each with the generation of its desk tokens, and what it does not, each with the reason.
+    async fn usable(&self, proof: &Proof, provider: Option<&Provider>) -> (Vec<(Access, u32)>, Vec<(Access, Error)>) {
+        let (mut usable, mut closed) = (Vec::<(Access, u32)>::new(), Vec::new());
+        for access in self.people.accesses(proof, provider) {
+            let place = (access.person.tenant, access.person.role);
+            match self.people.admit(&access).await {
+                Ok(_) if usable.iter().any(|(other, _)| (other.person.tenant, other.person.role) == place) => {}
+                Ok(generation) => usable.push((access, generation)),
+                Err(error) => closed.push((access, error)),
             }
-            generation = access.generation;
         }
-        let (person, actor) =
-            (Person { name: user.session_name(), role, tenant, seat }, self.actor(&user.session_name(), role.word()));
-        let token = self.people.open_session(person, generation, actor).await?;
-        Ok(Session { token, user: user.clone(), expires_in_s: self.people.sign_in_rules().session_s })
-    }
-}
-
-impl Administration {
-    fn has_administrator(&self) -> bool {
-        let is_one = |user: &User| user.role() == Role::Admin && user.tenant.is_none() && user.password.is_some();
-        self.documents().is_ok_and(|documents| documents.list(NODE).iter().any(is_one))
+        (usable, closed)
     }
 
-    /// A code with which somebody becomes the first administrator; none if there is one. On a single node it replaces an earlier
-    /// code and works once. In a cluster every node accepts it until there is an administrator.
-    pub fn invite_first_administrator(&self) -> Option<String> {
-        let store = self.store().ok().filter(|_| !self.has_administrator())?;
-        let until_ms = store.documents.now_ms() + INVITATION_LIFE_MS;
-        let code = match self.cells.first().cluster() {
-            Some(_) => first_code(&store.key, until_ms),
-            None => new_code("").ok()?,
+    /// Opens the first session of a proof that is wanted.
+    async fn open(&self, proof: &Proof, provider: Option<&Provider>, wanted: Wanted) -> Result<Session, Error> {
+        let (people, (usable, closed)) = (self.people, self.usable(proof, provider).await);
+        let (name, nobody) = match proof {
+            Proof::Password { login, .. } => (format!("user:{login}"), None),
+            Proof::SingleSignOn(identity) => (identity.name.clone(), provider.map(|provider| provider.why_nobody(identity))),
         };
-        *store.first_invitation.lock() = Some((hash_of(&code), until_ms));
-        Some(code)
+        let Some((Access { person, user, .. }, generation)) = usable.iter().find(|(access, _)| wanted.fits(&access.person)) else {
+            let (role, why) = match closed.into_iter().find(|(access, _)| wanted.fits(&access.person)) {
+                Some((access, Error::SignInRefused(why))) => (access.person.role.word(), why),
+                Some((_, error)) => return Err(error),
+                None => ("unknown", nobody.filter(|_| usable.is_empty()).unwrap_or("you do not have this role in this tenant")),
+            };
+            self.refusals.record(self.actor(&name, role), why).await;
+            return Err(Error::SignInRefused(why));
+        };
+        if let Some(user) = user.as_ref().filter(|user| !user.has_joined) {
+            // From now on, a removal has sessions to end.
+            self.replace(user, &User { has_joined: true, ..user.clone() }, Error::SessionEnded).await?;
+        }
+        let token = people.open_session(person.clone(), *generation, self.actor(&name, person.role.word())).await?;
+        Ok(Session {
+            token,
+            chosen: people.choice(person),
+            seat: user.as_ref().map_or(person.seat.map(|seat| seat.0), |user| user.seat),
+            expires_in_s: people.sign_in_rules().session_s,
+            choices: usable.iter().map(|(access, _)| people.choice(&access.person)).collect(),
+            switch_token: (usable.len() > 1).then(|| people.switch_token(proof)).flatten(),
+        })
     }
-}
-
-/// A cluster's code for the first administrator: its expiry and a signature, 64 hexadecimal digits in all.
-fn first_code(secret: &[u8; 32], until_ms: u64) -> String {
-    let signature = blake3::keyed_hash(&blake3::derive_key("tidegate first administrator", secret), &until_ms.to_le_bytes());
-    format!("{until_ms:016x}{}", &signature.to_hex()[..48])
 }

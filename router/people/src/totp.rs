@@ -13,7 +13,8 @@ const STEP_MS: u64 = 30_000;
 /// A user's authenticator as stored. Its secret also depends on the node's, so the stored form does not reveal it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Totp {
-    salt: u64,
+    /// Also tells one app from another.
+    pub(crate) salt: u64,
     /// The time step of the last code that was accepted; none while the user is setting the app up.
     pub(crate) used: Option<u64>,
 }

@@ -10,7 +10,7 @@ use tidegate_model::{SeatId, TenantId};
 use tidegate_store::auth::{AdminGrant, Role};
 use tidegate_store::documents::Document;
 
-/// Users belong to the node, and are kept under this tenant.
+/// The node's own documents are kept under this tenant.
 pub(crate) const NODE: TenantId = TenantId(0);
 /// Begins the name of the API token that a user's session is.
 const SESSION: &str = "user:";
@@ -21,20 +21,23 @@ pub const LOGIN_PATTERN: &str = "^[A-Za-z0-9][A-Za-z0-9._@+-]{0,57}$";
 const USERS_MAX: usize = 20_000;
 pub(crate) const INVITATION_LIFE_MS: u64 = 7 * 86_400_000;
 
-/// A user as stored.
+/// One login in one tenant, or in all of them, as stored.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct User {
     /// In lower case.
     pub login: String,
     /// The role's word.
     pub role: String,
+    /// Further roles. A session has one role.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_roles: Vec<String>,
     /// None for a user of all tenants.
     pub tenant: Option<u32>,
     /// Their own seat, if they have one.
     pub seat: Option<u64>,
     /// How many agents had been removed from the seat: the user never gets the seat of a successor.
     pub(crate) removals: u32,
-    /// Whether they ever chose a password. Until then, their seat's tokens are not their sessions.
+    /// Whether they ever chose a password or used single sign-on. Until then, their seat's tokens are not their sessions.
     pub(crate) has_joined: bool,
     /// An Argon2 hash.
     pub(crate) password: Option<String>,
@@ -52,11 +55,14 @@ impl Document for User {
 
 impl User {
     /// A user without a password. `login` comes from [`login_of`].
-    pub fn new(login: String, role: Role, tenant: Option<u32>, seat: Option<u64>) -> Result<Self, Error> {
-        if (role == Role::Agent && seat.is_none()) || (seat.is_some() && tenant.is_none()) {
+    pub fn new(login: String, role: Role, others: &[Role], tenant: Option<u32>, seat: Option<u64>) -> Result<Self, Error> {
+        let others = Role::ALL.into_iter().filter(|other| *other != role && others.contains(other));
+        let other_roles = others.map(|other| other.word().to_owned()).collect();
+        let user = Self { login, role: role.word().to_owned(), other_roles, tenant, seat, ..Self::default() };
+        if (user.has_role(Role::Agent) && seat.is_none()) || (seat.is_some() && tenant.is_none()) {
             return Err(Error::SeatRequired);
         }
-        Ok(Self { login, role: role.word().to_owned(), tenant, seat, ..Self::default() })
+        Ok(user)
     }
 
     /// Whether they can sign in with a password.
@@ -66,7 +72,12 @@ impl User {
 
     /// Whether they have set up an authenticator app.
     pub fn has_totp(&self) -> bool {
-        self.totp.as_ref().is_some_and(|totp| totp.used.is_some())
+        self.app().is_some()
+    }
+
+    /// Identifies the authenticator app that they have set up.
+    pub(crate) fn app(&self) -> Option<u64> {
+        self.totp.as_ref().filter(|totp| totp.used.is_some()).map(|totp| totp.salt)
     }
 
     /// When their open invitation expires.
@@ -74,9 +85,10 @@ impl User {
         self.invitation.as_ref().map(|(_, until)| *until)
     }
 
-    /// It changes with the role, the tenant, the seat and [`Self::has_password`].
+    /// It changes with the roles, the tenant, the seat and [`Self::has_password`].
     pub fn revision(&self) -> Revision {
-        Revision::of(&(&self.login, &self.role, self.tenant, self.seat, self.removals, self.has_password()))
+        let roles = [std::slice::from_ref(&self.role), self.other_roles.as_slice()].concat().join(",");
+        Revision::of(&(&self.login, roles, self.tenant, self.seat, self.removals, self.has_password()))
     }
 
     /// A stored role that this version does not know counts as a viewer.
@@ -84,21 +96,29 @@ impl User {
         self.role.parse().unwrap_or(Role::Viewer)
     }
 
-    pub(crate) fn session_name(&self) -> String {
-        format!("{SESSION}{}", self.login)
+    /// The main role first.
+    pub(crate) fn roles(&self) -> impl Iterator<Item = Role> {
+        std::iter::once(self.role()).chain(self.other_roles.iter().filter_map(|word| word.parse().ok()))
     }
 
-    fn is_within(&self, grant: &AdminGrant) -> bool {
-        grant.tenant.is_none_or(|only| self.tenant == Some(only.0))
+    pub(crate) fn has_role(&self, role: Role) -> bool {
+        self.roles().any(|own| own == role)
+    }
+
+    pub(crate) fn is_only_agent(&self) -> bool {
+        self.roles().all(|role| role == Role::Agent)
+    }
+
+    pub(crate) fn session_name(&self) -> String {
+        format!("{SESSION}{}", self.login)
     }
 }
 
 impl Administration {
-    /// The users whom `grant` may manage, by login. Each comes with their seat, unless their agent has been removed.
-    pub async fn users(&self, grant: &AdminGrant) -> Result<Vec<(User, Option<SeatId>)>, Error> {
-        let mut users = self.documents()?.list::<User>(NODE);
-        users.retain(|user| user.is_within(grant));
-        users.sort_by(|a, b| a.login.cmp(&b.login));
+    /// The users of one tenant, or all, by login. Each comes with their seat, unless their agent has been removed.
+    pub async fn users(&self, within: Option<TenantId>) -> Result<Vec<(User, Option<SeatId>)>, Error> {
+        self.documents()?;
+        let users = self.stored_users(within);
         let unseated = self.unseated(&users).await;
         let with_seat = |(at, user): (usize, User)| {
             let seat = user.seat.map(SeatId).filter(|_| !unseated.contains(&at));
@@ -114,13 +134,21 @@ impl Administration {
         Ok((exists && access.removals == user.removals).then_some(seat))
     }
 
-    /// Creates a user, or changes their role, tenant and seat. A change ends their sessions. Returns the user as stored.
-    pub async fn put_user(&self, grant: &AdminGrant, mut user: User, expected: Precondition) -> Result<User, Error> {
-        check_is_other(grant, &user.login)?;
-        let before = self.documents()?.get::<User>(NODE, &user.login);
-        if !user.is_within(grant) || before.as_ref().is_some_and(|before| !before.is_within(grant)) {
+    /// Creates a user, or changes their roles, tenant and seat. A change ends their sessions. Returns the user as stored.
+    ///
+    /// Here and below, `within` is the one tenant that the request is about. It sees nothing of the login's other memberships.
+    pub async fn put_user(
+        &self,
+        grant: &AdminGrant,
+        within: Option<TenantId>,
+        mut user: User,
+        expected: Precondition,
+    ) -> Result<User, Error> {
+        if within.is_some_and(|only| user.tenant != Some(only.0)) {
             return Err(Error::Forbidden("this token can manage only the users of its own tenant"));
         }
+        let before = self.managed_user(grant, within, &user.login, user.tenant)?;
+        expected.check(before.as_ref().map(User::revision))?;
         if let Some(tenant) = user.tenant.map(TenantId) {
             if !self.has_tenant(tenant) {
                 return Err(Error::UnknownTenant);
@@ -130,10 +158,12 @@ impl Administration {
                 user.removals = access.removals;
             }
         }
-        // The login of a removed agent goes to a new person.
+        let moved = before.as_ref().filter(|before| before.tenant != user.tenant);
+        // The login of a removed agent goes to a new person. So does one that is taken from another tenant unseen: that tenant's
+        // administrator may have created it, and may know its password.
         let keeps_secrets = match &before {
-            Some(before) => !self.has_left(before).await?,
-            None => self.check_login_is_free(&user).map(|()| true)?,
+            Some(before) => (moved.is_none() || expected.is_given()) && !self.has_left(before).await?,
+            None => true,
         };
         let with_secrets = move |user: User, of: Option<User>| {
             let User { has_joined, password, invitation, totp, .. } = of.filter(|_| keeps_secrets).unwrap_or_default();
@@ -143,7 +173,16 @@ impl Administration {
         if before.as_ref().is_none_or(|before| before.tenant != user.tenant) {
             self.check_room_for(&user)?;
         }
-        self.write_document(NODE, &written.login, move |now: Option<User>| {
+        if let Some(moved) = moved.filter(|moved| !self.moves_in_place(moved)) {
+            self.write_user(&user.login, user.tenant, {
+                let written = written.clone();
+                |_| Ok(Some(written))
+            })
+            .await?;
+            self.delete_user(moved).await?;
+            return Ok(written);
+        }
+        self.write_user(&written.login, moved.map_or(user.tenant, |moved| moved.tenant), move |now| {
             expected.check(now.as_ref().map(User::revision))?;
             Ok(Some(with_secrets(user, now)))
         })
@@ -155,19 +194,31 @@ impl Administration {
     }
 
     /// Removes a user and ends their sessions. Returns the user as they were.
-    pub async fn remove_user(&self, grant: &AdminGrant, login: &str, expected: Precondition) -> Result<User, Error> {
-        let user = self.managed_user(grant, login)?;
+    pub async fn remove_user(
+        &self,
+        grant: &AdminGrant,
+        within: Option<TenantId>,
+        login: &str,
+        expected: Precondition,
+    ) -> Result<User, Error> {
+        let user = self.managed_user(grant, within, login, None)?.ok_or(Error::UnknownUser)?;
         expected.check(Some(user.revision()))?;
         self.delete_user(&user).await?;
         Ok(user)
     }
 
     /// Ends a user's password, authenticator app and sessions. Returns the code with which they choose a new password, and its expiry.
-    pub async fn invite_user(&self, grant: &AdminGrant, login: &str, expected: Precondition) -> Result<(String, u64), Error> {
-        let user = self.managed_user(grant, login)?;
+    pub async fn invite_user(
+        &self,
+        grant: &AdminGrant,
+        within: Option<TenantId>,
+        login: &str,
+        expected: Precondition,
+    ) -> Result<(String, u64), Error> {
+        let user = self.managed_user(grant, within, login, None)?.ok_or(Error::UnknownUser)?;
         let (code, expires_ms) = (new_code(&user.login)?, self.documents()?.now_ms() + INVITATION_LIFE_MS);
         let invitation = Some((hash_of(&code), expires_ms));
-        self.write_document(NODE, &user.login, move |now: Option<User>| {
+        self.write_user(&user.login, user.tenant, move |now| {
             expected.check(now.as_ref().map(User::revision))?;
             Ok(Some(User { password: None, invitation, totp: None, ..now.ok_or(Error::UnknownUser)? }))
         })
@@ -176,9 +227,28 @@ impl Administration {
         Ok((code, expires_ms))
     }
 
-    fn managed_user(&self, grant: &AdminGrant, login: &str) -> Result<User, Error> {
-        check_is_other(grant, login)?;
-        self.documents()?.get::<User>(NODE, login).filter(|user| user.is_within(grant)).ok_or(Error::UnknownUser)
+    /// The membership that a request means. Without `within`, that is the login's one in `named`, or else its only one.
+    fn managed_user(
+        &self,
+        grant: &AdminGrant,
+        within: Option<TenantId>,
+        login: &str,
+        named: Option<u32>,
+    ) -> Result<Option<User>, Error> {
+        self.documents()?;
+        let mut found = self.membership(login, within.map_or(named, |tenant| Some(tenant.0)));
+        if found.is_none() && within.is_none() {
+            let mut all = self.memberships(login);
+            found = all.pop();
+            if !all.is_empty() {
+                return Err(Error::SeveralMemberships);
+            }
+        }
+        // Nobody changes their own user, so that the last administrator cannot lock everybody out.
+        if found.as_ref().is_some_and(|user| user.session_name() == grant.name && user.tenant == grant.tenant.map(|own| own.0)) {
+            return Err(Error::Forbidden("you cannot change your own user; ask another administrator"));
+        }
+        Ok(found)
     }
 
     /// The places of the users whose agent has been removed. A tenant that cannot be asked has none.
@@ -202,7 +272,7 @@ impl Administration {
 
     /// Refuses a new user of a tenant that has [`USERS_MAX`]. O(users).
     pub(crate) fn check_room_for(&self, user: &User) -> Result<(), Error> {
-        if self.documents()?.list::<User>(NODE).iter().filter(|other| other.tenant == user.tenant).count() < USERS_MAX {
+        if self.stored_users(Some(user.tenant.map_or(NODE, TenantId))).len() < USERS_MAX {
             return Ok(());
         }
         Err(Error::LimitReached(format!("a tenant may have {USERS_MAX} users; remove one first")))
@@ -210,24 +280,17 @@ impl Administration {
 
     pub(crate) async fn delete_user(&self, user: &User) -> Result<(), Error> {
         // First, so that a removal that fails half-way can be repeated.
-        self.write_document(NODE, &user.login, |now| Ok(now.map(|now| User { password: None, invitation: None, ..now }))).await?;
+        self.write_user(&user.login, user.tenant, |now| Ok(now.map(|now| User { password: None, invitation: None, ..now })))
+            .await?;
         self.end_sessions(user).await?;
-        self.write_document::<User>(NODE, &user.login, |_| Ok(None)).await
+        self.erase_user(&user.login, user.tenant).await
     }
 
     /// The user whose session a grant is.
     pub fn user_of(&self, grant: &AdminGrant) -> Option<User> {
-        let user = self.documents().ok()?.get::<User>(NODE, grant.name.strip_prefix(SESSION)?)?;
-        (user.role() == grant.role && user.tenant == grant.tenant.map(|tenant| tenant.0)).then_some(user)
+        let user = self.membership(grant.name.strip_prefix(SESSION)?, grant.tenant.map(|tenant| tenant.0))?;
+        user.has_role(grant.role).then_some(user)
     }
-}
-
-/// Nobody changes their own user, so that the last administrator cannot lock everybody out.
-fn check_is_other(grant: &AdminGrant, login: &str) -> Result<(), Error> {
-    if grant.name.strip_prefix(SESSION) == Some(login) {
-        return Err(Error::Forbidden("you cannot change your own user; ask another administrator"));
-    }
-    Ok(())
 }
 
 /// A login in its one spelling.

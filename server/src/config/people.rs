@@ -21,6 +21,8 @@ pub struct SingleSignOn {
     pub config: OidcConfig,
     /// Whether `email` counts without `email_verified`.
     pub trust_unverified_email: bool,
+    /// Whether people choose among all their tenants and roles.
+    pub(crate) all_memberships: bool,
 }
 
 /// The sign-in of people as the router takes it.
@@ -74,7 +76,7 @@ pub(super) fn read_oidc(base: &Path, file: &File, faults: &mut Faults<'_>) -> Op
     if is_base && let Err(error) = Provider::new(config.clone()) {
         faults.add(&at.then("issuer"), "oidc", error);
     }
-    Some(SingleSignOn { config, trust_unverified_email: oidc.trust_unverified_email })
+    Some(SingleSignOn { config, trust_unverified_email: oidc.trust_unverified_email, all_memberships: oidc.all_memberships })
 }
 
 fn secret(base: &Path, oidc: &Oidc, at: &Field, faults: &mut Faults<'_>) -> Option<String> {
@@ -98,8 +100,10 @@ fn logins(file: &File, faults: &mut Faults<'_>) -> Vec<(String, TenantId, SeatId
     for (i, tenant) in file.tenant.iter().enumerate() {
         for (j, agent) in tenant.agent.iter().enumerate() {
             let Some(login) = &agent.login else { continue };
-            if login.is_empty() || login.len() > LOGIN_BYTES_MAX || logins.iter().any(|(other, ..)| other == login) {
-                let problem = format!("must be 1 to {LOGIN_BYTES_MAX} bytes and differ from every other agent's login");
+            let is_taken = logins.iter().any(|(other, home, _)| other == login && home.0 == tenant.id);
+            if login.is_empty() || login.len() > LOGIN_BYTES_MAX || is_taken {
+                let problem =
+                    format!("must be 1 to {LOGIN_BYTES_MAX} bytes and differ from every other agent's login in this tenant");
                 let at = Field::key("tenant").at(i).then("agent").at(j).then("login");
                 faults.add(&at, &format!("agent \"{}\".login", agent.name), problem);
             }

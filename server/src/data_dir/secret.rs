@@ -1,7 +1,7 @@
 //! `token.key`: the secret of a standalone node, which signs its tokens and keys its audit log.
 
 use crate::data_dir::inventory::{self, Inventory};
-use crate::system::random;
+use crate::system::{random, wall_ms};
 use anyhow::{Context, ensure};
 use std::fs::{self, File};
 use std::io;
@@ -47,6 +47,16 @@ fn create(dir: &Path, secret: &[u8]) -> io::Result<()> {
     files::replace(&dir.join(FILE), files::PRIVATE, secret)?;
     // The data directory may be new too. Its parent need not be readable.
     File::open(dir.join("..")).map_or(Ok(()), |parent| parent.sync_all())
+}
+
+/// The key behind one-time codes, switch tokens and the first administrator's invitation.
+pub(crate) fn users_key(secret: &[u8]) -> [u8; 32] {
+    blake3::derive_key("tidegate one-time codes 1", secret)
+}
+
+/// A code that creates the first administrator once a node runs on this directory, and its expiry. Creates the secret if need be.
+pub fn invite_first_administrator(dir: &Path) -> anyhow::Result<(String, u64)> {
+    Ok(tidegate_router::internal::first_administrator_code(&users_key(&open(dir)?), wall_ms()))
 }
 
 /// Identifies a secret without revealing it.

@@ -178,3 +178,22 @@ async fn a_weak_password_is_refused_and_an_authenticator_app_is_set_up() {
     browser.until(AT_CONSOLE).await;
     browser.end().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn somebody_with_two_roles_chooses_one_and_switches() {
+    let user = r#"{"role":"supervisor","other_roles":["agent"],"tenant":1,"seat":"1"}"#;
+    let (node, link) = invited("totp = 'off'", user).await;
+    let browser = Browser::start(1000, 900, AWAKE).await;
+    visit(&browser, &link, "invitation").await;
+    submit(&browser, &[("new", PASSWORD), ("repeat", PASSWORD)]).await;
+    browser.until("document.querySelectorAll('#memberships button').length === 2").await;
+    look(&browser, "sign-in-choose").await;
+    browser.press("[data-role=supervisor]").await;
+    browser.until(&format!("{AT_CONSOLE} && document.querySelector('#switch')")).await;
+    browser.press("#switch").await;
+    browser.until("document.querySelector('#memberships [data-role=agent]')").await;
+    browser.press("[data-role=agent]").await;
+    browser.until(&format!("location.pathname === '/desk/' && {LIVE}")).await;
+    assert!(node.ask("/v1/tokens").await["tokens"][0]["revoked_ms"].is_u64(), "the console's session has ended");
+    browser.end().await;
+}

@@ -3,7 +3,10 @@
 mod console;
 mod desk;
 pub mod golden;
+mod init;
+mod memberships;
 mod passwords;
+mod tenant_audit;
 
 use super::configured::Site;
 use crate::support::node::{Answer, Node};
@@ -49,4 +52,10 @@ pub fn invite(node: &Node, admin: &str, login: &str) -> String {
 pub fn join(node: &Node, login: &str, user: Value) -> String {
     ok(node, Site::ADMIN, "PUT", &format!("users/{login}"), user);
     text(&accept(node, &invite(node, Site::ADMIN, login)).json()["token"])
+}
+
+/// Creates a small tenant with a name, and returns a token of its administrator.
+fn new_tenant(node: &Node, id: u32) -> String {
+    ok(node, Site::ADMIN, "PUT", &format!("tenants/{id}"), json!({ "size": "small", "name": format!("Shop {id}") }));
+    text(&ok(node, Site::ADMIN, "POST", "tokens", json!({ "name": format!("owner-{id}"), "role": "admin", "tenant": id }))["token"])
 }

@@ -140,7 +140,11 @@ fn each_role_is_refused_what_it_may_not_do() {
     let local = join(&node, "local", json!({ "role": "admin", "tenant": 1 }));
     assert_eq!(get(&node, &local, "users")["users"].as_array().map(Vec::len), Some(1));
     ask(&node, &local, "POST", "users/admin/invitation", json!({})).problem(404, "unknown-item");
-    ask(&node, &local, "PUT", "users/admin", json!({ "role": "admin", "tenant": 1 })).problem(403, "forbidden");
+    assert_eq!(ok(&node, &local, "PUT", "users/admin", json!({ "role": "viewer", "tenant": 1 }))["has_password"], false);
+    assert_eq!(
+        sign_in(&node, "admin", PASSWORD).json()["memberships"],
+        json!([{ "tenant": null, "tenant_name": null, "role": "admin" }])
+    );
     ask(&node, &local, "PUT", "users/new", json!({ "role": "admin" })).problem(403, "forbidden");
     ok(&node, Site::ADMIN, "PUT", "users/local", json!({ "role": "viewer", "tenant": 1 }));
     ask(&node, &local, "GET", "users", Value::Null).problem(401, "unauthorised");

@@ -17,6 +17,7 @@ use axum::extract::{ConnectInfo, Request, State};
 use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -24,6 +25,7 @@ use std::time::Duration;
 use tidegate_http::Problem;
 use tidegate_model::mask::mask_text;
 use tidegate_model::port::DeskTokens;
+use tidegate_people::internal::RefusalLog;
 use tidegate_store::audit::{Actor, Audit};
 use tidegate_store::auth::{AdminGrant, Permission, Tokens};
 use tokio::time::Instant;
@@ -36,9 +38,11 @@ pub const REFUSED_WINDOW: Duration = Duration::from_secs(60);
 /// The parameters whose values are recorded. Any other may name a customer, and the audit log cannot be erased.
 const RECORDED: &[&str] = &[
     "account",
+    "action",
     "after",
     "agent",
     "agent_at",
+    "before",
     "cell",
     "channel",
     "contact",
@@ -48,11 +52,13 @@ const RECORDED: &[&str] = &[
     "event",
     "file",
     "from",
+    "from_ms",
     "hash",
     "id",
     "identity",
     "item",
     "items",
+    "kind",
     "limit",
     "login",
     "max",
@@ -63,10 +69,13 @@ const RECORDED: &[&str] = &[
     "seat",
     "tenant",
     "to",
+    "to_ms",
     "zone",
 ];
 /// The other parameters that routes have. Their names are recorded.
-const NAMED: &[&str] = &["customer", "q", "reference"];
+const NAMED: &[&str] = &["actor", "customer", "q", "reference"];
+/// The detail that marks an action by a token of the record's own tenant.
+pub(super) const OWN_TOKEN: &str = "own_token";
 
 /// What stands behind the API's tokens and its audit.
 pub struct Security {
@@ -168,8 +177,12 @@ async fn guarded(api: Api, security: Arc<Security>, act: Act, request: Request, 
     let grant = api.who(request.headers()).ok();
     let from = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|from| from.0.ip().to_string()).unwrap_or_default();
     let actor = actor(grant.as_ref(), &from);
-    let tenant = tenant_of(&act, request.uri().path());
-    let details = details_of(&act, &request);
+    // What a tenant's token does belongs to that tenant, whatever the path names: no other tenant may read of it.
+    let own = grant.as_ref().and_then(|grant| grant.tenant).map(|tenant| tenant.0);
+    let tenant = own.or_else(|| tenant_of(&act, request.uri().path()));
+    let mark = own.map(|_| (OWN_TOKEN, "true".to_owned()));
+    let mut details = details_of(&act, &request);
+    details.extend(mark.clone());
     // A dry run needs less and changes nothing; the route itself refuses whoever lacks even that.
     let is_permitted = grant.is_some_and(|grant| grant.role.may(act.need));
     if !is_permitted {
@@ -189,7 +202,8 @@ async fn guarded(api: Api, security: Arc<Security>, act: Act, request: Request, 
     // Of its own: a caller who hangs up, or is too slow, leaves an act whole and with its outcome.
     let done = tokio::spawn(async move {
         let response = next.run(request).await;
-        let (outcome, details) = outcome_of(&response);
+        let (outcome, mut details) = outcome_of(&response);
+        details.extend(mark);
         let recorded = tokio::task::spawn_blocking(move || asked.outcome(outcome, &details)).await;
         if !matches!(recorded, Ok(Ok(()))) {
             tracing::error!(action = act.action, "audit write failed; only the request is logged, not its outcome");
@@ -219,6 +233,15 @@ pub(super) async fn refused_sign_in(security: &Arc<Security>, actor: Actor, caus
     let noted = tokio::task::spawn_blocking(move || audit.note("person.sign_in", actor, None, "refused", &details)).await;
     if !matches!(noted, Ok(Ok(()))) {
         tracing::error!("a refused sign-in could not be recorded");
+    }
+}
+
+/// Where `tidegate-people` records refused sign-ins.
+pub(super) struct Refusals(pub(super) Arc<Security>);
+
+impl RefusalLog for Refusals {
+    fn record(&self, actor: Actor, cause: &'static str) -> BoxFuture<'_, ()> {
+        Box::pin(refused_sign_in(&self.0, actor, cause.to_owned()))
     }
 }
 

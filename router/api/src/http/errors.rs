@@ -30,7 +30,7 @@ pub(super) fn to_problem(error: Error) -> Problem {
         Error::UnknownSeat => Problem::not_found("unknown-seat", format!("{detail}: PUT the agent first")).at("/seat"),
         Error::SeatRequired => Problem::field("/seat", detail),
         Error::BadLogin(_) => Problem::field("/login", detail),
-        Error::LoginOfOtherTenant => Problem::field("login", detail),
+        Error::SeveralMemberships => Problem::of("contradictory", format!("{detail}; use /v1/tenants/{{tenant}}/users")),
         Error::SeatOfOtherRole => Problem::field("/login", format!("{detail}; change it under /v1/users")),
 
         Error::SignInRefused(_) => Problem::of("sign-in-refused", detail),

@@ -6,6 +6,8 @@
 //! GET /v1/auth/oidc/callback?code=&state=  303 to /desk/#token=...
 //! ```
 //!
+//! Somebody with several tenants or roles also gets `&switch_token=...`.
+//!
 //! The token travels in the URL's fragment, which browsers send to nobody. An agent gets a desk token, everybody else an API
 //! token of [`SIGN_IN_LIFE_S`] that stands in the list of tokens and can be revoked. The cookie is HttpOnly and SameSite=Lax,
 //! holds the state under a keyed hash, and goes with the sign-in: a link that somebody else began signs nobody in. The way
@@ -14,11 +16,11 @@
 //!
 //! Drive it: [`SignIn::new`] into [`super::Security::oidc`].
 
-use super::audit::Security;
+use super::audit::{Refusals, Security};
 use super::checks::Query;
 use super::errors::to_problem;
 use super::{Api, TotpRule};
-use crate::oidc::{OidcError, Person, Provider};
+use crate::oidc::{OidcError, Provider};
 use axum::Json;
 use axum::extract::{ConnectInfo, Extension, RawQuery, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
@@ -31,7 +33,7 @@ use subtle::ConstantTimeEq;
 use tidegate_http::Problem;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::mask::mask_text;
-use tidegate_people::internal::actor;
+use tidegate_people::internal::{Attempt, Error, actor};
 
 /// Name of the cookie that binds a browser to the sign-in that it began.
 pub const COOKIE: &str = "tidegate_signin";
@@ -44,7 +46,7 @@ const VALUE_BYTES_MAX: usize = 2_048;
 
 /// Sign-in of people.
 pub struct SignIn {
-    provider: Provider,
+    pub(super) provider: Provider,
     key: [u8; 32],
     is_https: bool,
     sub_path: String,
@@ -133,55 +135,33 @@ pub(super) async fn callback(
 ) -> Result<Response, Problem> {
     let security = configured(&api)?;
     let Some(oidc) = &security.oidc else { return Err(none()) };
-    let from = from.map(|Extension(ConnectInfo(from))| from.ip().to_string()).unwrap_or_default();
+    let (from, refusals) = (from.map(|Extension(ConnectInfo(from))| from.ip()), Refusals(Arc::clone(&security)));
     // Providers add parameters of their own (`iss`, `session_state`): others than ours are left alone.
     let given = parameters(query.as_deref(), &[])?;
     let value = |name: &str| given.iter().find(|(other, _)| other == name).map(|(_, value)| value.as_str());
-    let person = match (value("state"), value("code")) {
+    let finished = match (value("state"), value("code")) {
         (Some(state), Some(code)) if oidc.began(&headers, state) => {
-            oidc.provider.finish_with(state, code, Some(api.people())).await
+            Attempt::new(api.people(), api.rates(), &refusals, from).single_sign_on(&oidc.provider, state, code).await
         }
         (Some(_), None) if value("error").is_some() => Err(OidcError::Code),
         _ => Err(OidcError::State),
     };
-    let (person, removals, back) = match person {
-        Ok(found) => found,
+    let refusal = match finished {
+        Ok((Ok(session), back)) => {
+            let more = session.switch_token.map(|token| format!("&switch_token={token}")).unwrap_or_default();
+            return Ok(see_other(&format!("{back}#token={}{more}", session.token), &oidc.cookie("", 0)));
+        }
+        Ok((Err(Error::SignInRefused(why)), _)) => problem(&OidcError::Nobody(why)),
+        Ok((Err(error), _)) => to_problem(error),
         Err(error) => {
-            let actor = actor("", "unknown", &from);
+            let actor = actor("", "unknown", &from.map(|from| from.to_string()).unwrap_or_default());
             super::audit::refused_sign_in(&security, actor, error.to_string()).await;
-            let mut response = problem(&error).into_response();
-            put_cookie(&mut response, &oidc.cookie("", 0));
-            return Ok(response);
+            problem(&error)
         }
     };
-    let token = granted(&api, &security, &person, removals, &from).await?;
-    Ok(see_other(&format!("{back}#token={token}"), &oidc.cookie("", 0)))
-}
-
-/// The token of a person, recorded before and after.
-async fn granted(
-    api: &Api,
-    security: &Arc<Security>,
-    person: &Person,
-    removals: Option<u32>,
-    from: &str,
-) -> Result<String, Problem> {
-    if person.tenant.is_some_and(|tenant| !api.node(tenant).has_tenant(tenant)) {
-        return Err(problem(&OidcError::Nobody("its tenant is not on this node")));
-    }
-    let mut generation = 0;
-    if let (Some(tenant), Some(seat), Some(oidc)) = (person.tenant, person.seat, &security.oidc) {
-        let (access, exists) = api.seat_access(tenant, seat).await?;
-        let has_left = removals.map_or_else(|| oidc.provider.has_left(person, access.removals), |then| then != access.removals);
-        if !exists || access.disabled || has_left {
-            let error = OidcError::Nobody("this agent is disabled or not on the roster");
-            super::audit::refused_sign_in(security, actor(&person.name, person.role.word(), from), error.to_string()).await;
-            return Err(problem(&error));
-        }
-        generation = access.generation;
-    }
-    let holder = Person { name: format!("oidc:{}", person.name), ..person.clone() };
-    api.people().open_session(holder, generation, actor(&person.name, person.role.word(), from)).await.map_err(to_problem)
+    let mut response = refusal.into_response();
+    put_cookie(&mut response, &oidc.cookie("", 0));
+    Ok(response)
 }
 
 fn configured(api: &Api) -> Result<Arc<Security>, Problem> {

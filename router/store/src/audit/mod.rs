@@ -14,6 +14,7 @@
 mod expiry;
 mod record;
 mod tail;
+pub(crate) mod tenant;
 mod verify;
 
 pub use expiry::has_expired;

@@ -1,29 +1,28 @@
-//! Sign-in with a password or an invitation, sign-out, and who a token's holder is.
+//! Sign-in with a password or an invitation, switching between tenants and roles, sign-out, and who a token's holder is.
 
 use super::{BODY_BYTES_MAX, port};
-use crate::http::audit::{self, Security};
+use crate::http::audit::Refusals;
 use crate::http::checks::{self, Query};
 use crate::http::errors::to_problem;
 use crate::http::json::Fields;
 use crate::http::op::{Declare, Op, TOKEN_SCHEME, get, post};
 use crate::http::{Api, shape};
+use crate::oidc::Provider;
 use axum::Json;
 use axum::extract::{ConnectInfo, FromRequest, RawQuery, Request, State};
 use axum::http::HeaderMap;
-use futures_util::future::BoxFuture;
 use serde::Serialize;
 use std::net::{IpAddr, SocketAddr};
 use std::ops::RangeInclusive;
-use std::sync::Arc;
 use tidegate_http::Problem;
-use tidegate_people::internal::{Attempt, Credentials, Error, LOGIN_PATTERN, LOGIN_RULE, RefusalLog, Session, login_of};
-use tidegate_store::audit::Actor;
-use tidegate_store::auth::{Role, TABLE};
+use tidegate_people::internal::{Attempt, Choice, Credentials, Error, LOGIN_PATTERN, LOGIN_RULE, Session, Wanted, login_of};
+use tidegate_store::auth::{AdminGrant, Role, TABLE};
 use utoipa::ToSchema;
 
 const PASSWORD_BYTES: RangeInclusive<usize> = 10..=128;
 /// Longest login, password or code that is looked at.
 const GIVEN_BYTES_MAX: usize = 256;
+const SWITCH_TOKEN_BYTES: RangeInclusive<usize> = 1..=16 * 1_024;
 const AUDITED_ITSELF: &str = "the handler records it, because the person is known only then";
 
 /// What a sign-in gives.
@@ -36,6 +35,25 @@ struct UserSession {
     /// Decimal string.
     seat: Option<String>,
     expires_in_s: u64,
+    /// Every tenant and role that this sign-in opens.
+    memberships: Vec<Membership>,
+    /// For `POST /v1/auth/switch`. Null if there is nothing else to choose. Keep it as secret as the token.
+    switch_token: Option<String>,
+}
+
+/// A role in a tenant.
+#[derive(Serialize, ToSchema)]
+struct Membership {
+    /// Null for all tenants.
+    tenant: Option<u32>,
+    tenant_name: Option<String>,
+    role: &'static str,
+}
+
+/// What a sign-in opens now.
+#[derive(Serialize, ToSchema)]
+struct MembershipList {
+    memberships: Vec<Membership>,
 }
 
 /// A token's holder.
@@ -76,12 +94,17 @@ pub(super) fn operations() -> Vec<Op> {
         ])
     };
     let any_token = |op: Op| op.secured(TOKEN_SCHEME, "Takes any API token or desk token.".into()).problems(&["unauthorised"]);
+    let tenant = || ("tenant", false, shape::integer(1, u32::MAX.into()));
+    let role = || ("role", false, shape::words(&Role::ALL.map(Role::word)));
+    let switch_token = || ("switch_token", true, shape::line(*SWITCH_TOKEN_BYTES.start(), *SWITCH_TOKEN_BYTES.end()));
     let password = [
         ("login", true, given()),
         ("password", true, given()),
         ("new_password", false, new()),
         ("code", false, given()),
         ("set_up_totp", false, shape::switch()),
+        tenant(),
+        role(),
     ];
     let invitation = [("invitation", true, given()), ("password", true, new()), ("login", false, shape::pattern(LOGIN_PATTERN))];
     vec![
@@ -89,13 +112,23 @@ pub(super) fn operations() -> Vec<Op> {
             .named("access", "signIn", "Sign in with a password")
             .says(
                 "With `new_password`, the password is changed and the user's other sessions end. `code` is the one-time code of an \
-                 authenticator app. `set_up_totp` asks for an app's secret where codes are optional.",
+                 authenticator app. `set_up_totp` asks for an app's secret where codes are optional. `tenant` and `role` choose \
+                 among several; without them, the session is the first of `memberships`.",
             )
             .reads("SignIn", shape::object(&password)),
         signing_in(post("/v1/auth/invitation", accept))
             .named("access", "acceptInvitation", "Choose a password with an invitation, and sign in")
-            .says("Only the first administrator chooses a `login`.")
+            .says("Only the first administrator chooses a `login`. A password that the login has in another tenant joins the two.")
             .reads("AcceptInvitation", shape::object(&invitation)),
+        any_token(signing_in(post("/v1/auth/switch", switch)))
+            .named("access", "switchSession", "Open a session in another tenant or role")
+            .says("It needs the `switch_token` of a sign-in, and a session of that sign-in as the bearer token. That session stays open.")
+            .reads("SwitchSession", shape::object(&[switch_token(), tenant(), role()])),
+        any_token(post("/v1/auth/memberships", memberships))
+            .unaudited("it changes nothing; it is a POST because it carries a secret")
+            .named("access", "listMemberships", "List the tenants and roles that a sign-in can switch to")
+            .reads("ListMemberships", shape::object(&[switch_token()]))
+            .answers::<MembershipList>(200, "The memberships."),
         any_token(get("/v1/auth/me", me))
             .named("access", "readMe", "Describe the token's holder")
             .answers::<Me>(200, "The holder."),
@@ -135,20 +168,59 @@ impl Anonymous {
     fn attempt(&self) -> Attempt<'_> {
         Attempt::new(self.api.people(), self.api.rates(), &self.refusals, self.address)
     }
+
+    fn provider(&self) -> Option<&Provider> {
+        self.refusals.0.oidc.as_ref().map(|sign_in| &sign_in.provider)
+    }
+
+    /// The holder of the request's API token or desk token.
+    async fn holder(&self) -> Result<AdminGrant, Problem> {
+        if let Ok(grant) = self.api.who(&self.headers) {
+            return Ok(grant);
+        }
+        let agent = self.api.desk_agent(&self.headers).await?;
+        Ok(AdminGrant { tenant: Some(agent.tenant), seat: Some(agent.seat), ..AdminGrant::of_node("", Role::Agent) })
+    }
 }
 
-struct Refusals(Arc<Security>);
-
-impl RefusalLog for Refusals {
-    fn record(&self, actor: Actor, cause: &'static str) -> BoxFuture<'_, ()> {
-        Box::pin(audit::refused_sign_in(&self.0, actor, cause.to_owned()))
+impl From<Choice> for Membership {
+    fn from(Choice { tenant, tenant_name, role, .. }: Choice) -> Self {
+        Self { tenant, tenant_name, role: role.word() }
     }
 }
 
 impl From<Session> for UserSession {
-    fn from(Session { token, user, expires_in_s, .. }: Session) -> Self {
-        Self { token, role: user.role().word(), tenant: user.tenant, seat: user.seat.map(|seat| seat.to_string()), expires_in_s }
+    fn from(Session { token, chosen, seat, expires_in_s, choices, switch_token, .. }: Session) -> Self {
+        let (seat, memberships) = (seat.map(|seat| seat.to_string()), choices.into_iter().map(Membership::from).collect());
+        Self { token, role: chosen.role.word(), tenant: chosen.tenant, seat, expires_in_s, memberships, switch_token }
     }
+}
+
+fn read_wanted(fields: &Fields) -> Result<Wanted, Problem> {
+    let tenant = u32::try_from(fields.integer("tenant", 1..=u32::MAX.into(), Some(0))?).ok().filter(|tenant| *tenant > 0);
+    Ok(Wanted { tenant, role: fields.word("role", &Role::ALL.map(|role| (role.word(), Some(role))), Some(None))? })
+}
+
+async fn switch(request: Anonymous) -> Result<Json<UserSession>, Problem> {
+    let holder = request.holder().await?;
+    let (token, wanted) = {
+        let fields = Fields::read(&request.body)?;
+        let read = (fields.text("switch_token", SWITCH_TOKEN_BYTES)?, read_wanted(&fields)?);
+        fields.end().map(|()| read)?
+    };
+    let session = request.attempt().switch(&holder, &token, request.provider(), wanted).await.map_err(to_problem)?;
+    Ok(Json(session.into()))
+}
+
+async fn memberships(request: Anonymous) -> Result<Json<MembershipList>, Problem> {
+    let holder = request.holder().await?;
+    let token = {
+        let fields = Fields::read(&request.body)?;
+        let token = fields.text("switch_token", SWITCH_TOKEN_BYTES)?;
+        fields.end().map(|()| token)?
+    };
+    let choices = request.attempt().choices(&holder, &token, request.provider()).await.map_err(to_problem)?;
+    Ok(Json(MembershipList { memberships: choices.into_iter().map(Membership::from).collect() }))
 }
 
 async fn sign_in(request: Anonymous) -> Result<Json<UserSession>, Problem> {
@@ -168,6 +240,7 @@ fn read_credentials(body: &[u8]) -> Result<Credentials, Problem> {
         new_password: fields.optional_prose("new_password", PASSWORD_BYTES)?,
         code: fields.optional_prose("code", 1..=GIVEN_BYTES_MAX)?,
         wants_totp: fields.flag("set_up_totp")? == Some(true),
+        wanted: read_wanted(&fields)?,
     };
     fields.end().map(|()| credentials)
 }
