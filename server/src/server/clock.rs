@@ -66,6 +66,9 @@ pub async fn follow_corrections(cells: &Cells) -> JoinSet<()> {
     tasks
 }
 
+/// Tenants that are asked at once. All of them would fill the cell's queue of queries, and requests would be refused.
+const AT_ONCE: usize = 64;
+
 #[derive(Default)]
 struct Corrections {
     /// The offset that these tenants were told in this term.
@@ -96,11 +99,15 @@ impl Corrections {
         }
         let Some(offset_ms) = offset_ms.filter(|_| cell.leads()) else { return };
         let (term, tenants) = (cell.term(), node.residents());
-        if self.told.as_ref().is_some_and(|told| told.0 == term && told.1 == tenants && !differ(told.2, offset_ms)) {
-            return;
+        let before = self.told.take().filter(|told| told.0 == term && !differ(told.2, offset_ms));
+        let (known, offset_ms) = before.map_or((Vec::new(), offset_ms), |told| (told.1, told.2));
+        let new: Vec<TenantId> = tenants.iter().copied().filter(|tenant| known.binary_search(tenant).is_err()).collect();
+        let mut are_all_told = true;
+        for some in new.chunks(AT_ONCE) {
+            let told = futures_util::future::join_all(some.iter().map(|tenant| tell(node, *tenant, offset_ms))).await;
+            are_all_told &= told.into_iter().all(|is_told| is_told);
         }
-        let told = futures_util::future::join_all(tenants.iter().map(|tenant| tell(node, *tenant, offset_ms))).await;
-        self.told = told.into_iter().all(|is_told| is_told).then_some((term, tenants, offset_ms));
+        self.told = are_all_told.then_some((term, tenants, offset_ms));
     }
 }
 
