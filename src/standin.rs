@@ -6,6 +6,8 @@
 use anyhow::{Context, anyhow};
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
+use tidegate_channels::channel::Egress;
+use tidegate_channels::internal::ProviderConfig;
 use tidegate_channels::provider::http::{Caller, post_json};
 use tidegate_channels::provider::{Account, Rate, Secret};
 use tidegate_channels::wechat::OfficialConfig;
@@ -74,7 +76,7 @@ impl Platform {
         let mut profile = AccountProfile::new(NAME, Delivery::Push);
         limit_replies(&mut profile, config.answers);
         tenant.accounts.push((ACCOUNT, profile));
-        checked.accounts.put::<WeChat>(config.account.clone(), config);
+        checked.accounts.put::<WeChat>(config.account.clone(), ProviderConfig::wechat(config, Egress::default()));
         Ok(())
     }
 

@@ -2,33 +2,35 @@
 //!
 //! Each of the three has a service of its own, with its routes, its limits and its drain. None of them imports another.
 
+pub(crate) mod inboxes;
+
 use crate::bucket::Bucket;
-use crate::config::{Config, ConfigError, Inbox, WebLimits, origin_allowed};
+use crate::config::{Config, ConfigError, WebLimits, origin_allowed};
 use crate::gauges::{Counters, Gauge, Level, Slot, bump};
 use crate::problem::Problem;
 use crate::request::bearer;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header, request};
 use dashmap::DashMap;
-use std::collections::HashMap;
+use inboxes::{Inboxes, LiveInbox};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tidegate_model::port::{AgentGrant, AuthError, Authenticator, CustomerGrant, Ingress, PortError, SeatPort};
-use tidegate_model::{AccountId, Millis, TenantId, Timestamp};
+use tidegate_model::{ConversationId, Millis, TenantId, Timestamp};
 use tokio::time::Instant;
 use tower_http::cors::{AllowOrigin, CorsLayer};
 
 /// What every connection shares.
 pub struct Shared {
+    /// Without its inboxes and names of accounts, which change.
     pub(crate) config: Config,
+    pub(crate) inboxes: Arc<Inboxes>,
     pub(crate) ingress: Arc<dyn Ingress>,
     pub(crate) desk_port: Arc<dyn SeatPort>,
     pub(crate) auth: Arc<dyn Authenticator>,
     pub(crate) counters: Counters,
     /// A customer's posts and file transfers count against one rate.
     pub(crate) rates: Rates,
-    by_name: HashMap<String, usize>,
-    by_account: HashMap<(TenantId, AccountId), usize>,
     started: Instant,
 }
 
@@ -44,7 +46,7 @@ pub struct Admission {
 /// Rates of conversations that speak by HTTP: one bucket each, as a connection has.
 #[derive(Debug)]
 pub(crate) struct Rates {
-    buckets: DashMap<u128, Bucket>,
+    buckets: DashMap<(TenantId, ConversationId), Bucket>,
     limits: WebLimits,
     swept: AtomicU64,
 }
@@ -73,7 +75,7 @@ impl Rates {
             }
         }
         let fresh = || Bucket::new(self.limits.frames_per_second, self.limits.frames_burst, now);
-        self.buckets.entry(grant.conversation.0).or_insert_with(fresh).take(now).map_err(Problem::rate)
+        self.buckets.entry((grant.tenant, grant.conversation)).or_insert_with(fresh).take(now).map_err(Problem::rate)
     }
 }
 
@@ -83,7 +85,7 @@ impl Shared {
     /// # Errors
     /// [`ConfigError`] when the configuration cannot work.
     pub fn new(
-        config: Config,
+        mut config: Config,
         ingress: Arc<dyn Ingress>,
         seats: Arc<dyn SeatPort>,
         auth: Arc<dyn Authenticator>,
@@ -95,20 +97,23 @@ impl Shared {
             auth,
             counters: Counters::default(),
             rates: Rates::new(config.web),
-            by_name: config.inboxes.iter().enumerate().map(|(at, inbox)| (inbox.name.clone(), at)).collect(),
-            by_account: config.inboxes.iter().enumerate().map(|(at, inbox)| ((inbox.tenant, inbox.account), at)).collect(),
+            inboxes: Arc::new(Inboxes::take_from(&mut config)),
             started: Instant::now(),
             config,
         }))
     }
 
+    /// The inboxes that are served.
+    pub fn inboxes(&self) -> Arc<Inboxes> {
+        Arc::clone(&self.inboxes)
+    }
+
     /// Lets the pages of the inboxes' origins call the routes of customers.
-    pub(crate) fn cors(self: &Arc<Self>) -> CorsLayer {
-        let shared = Arc::clone(self);
+    pub(crate) fn cors(&self) -> CorsLayer {
+        let inboxes = self.inboxes();
         CorsLayer::new()
             .allow_origin(AllowOrigin::predicate(move |origin: &HeaderValue, _: &request::Parts| {
-                let allowed = |text| shared.config.inboxes.iter().any(|inbox| origin_allowed(&inbox.origins, text));
-                origin.to_str().is_ok_and(allowed)
+                origin.to_str().is_ok_and(|origin| inboxes.any_allows(origin))
             }))
             .allow_methods([Method::GET, Method::POST])
             .allow_headers([
@@ -150,33 +155,10 @@ impl Shared {
         self.started + Duration::from_millis(at.0.min(self.now().0.saturating_add(86_400_000)))
     }
 
-    /// An inbox by its public name.
-    pub(crate) fn inbox(&self, name: &str) -> Option<&Inbox> {
-        self.by_name.get(name).map(|at| &self.config.inboxes[*at])
-    }
-
-    /// The inbox of an account.
-    pub(crate) fn inbox_of(&self, tenant: TenantId, account: AccountId) -> Option<&Inbox> {
-        self.by_account.get(&(tenant, account)).map(|at| &self.config.inboxes[*at])
-    }
-
-    /// What a channel account is called.
-    pub(crate) fn channel_name(&self, tenant: TenantId, account: AccountId) -> Option<&str> {
-        let provider = || self.config.channels.get(&(tenant, account)).map(String::as_str);
-        self.inbox_of(tenant, account).map(|inbox| inbox.name.as_str()).or_else(provider)
-    }
-
-    /// What the channel accounts of a tenant are called.
-    pub(crate) fn channel_names(&self, tenant: TenantId) -> impl Iterator<Item = &str> {
-        let inboxes = self.config.inboxes.iter().filter(move |inbox| inbox.tenant == tenant).map(|inbox| inbox.name.as_str());
-        let providers = self.config.channels.iter().filter(move |((of, _), _)| *of == tenant).map(|(_, name)| name.as_str());
-        inboxes.chain(providers)
-    }
-
     /// Whether any inbox lets this origin in; no origin is let in.
     pub(crate) fn any_inbox_allows(&self, headers: &HeaderMap) -> Result<Option<String>, Problem> {
         let Some(origin) = origin_of(headers)? else { return Ok(None) };
-        if self.config.inboxes.iter().any(|inbox| origin_allowed(&inbox.origins, &origin)) {
+        if self.inboxes.any_allows(&origin) {
             return Ok(Some(origin));
         }
         bump(&self.counters.origins_refused);
@@ -206,10 +188,26 @@ impl Shared {
     /// Checks a customer's token and whether its inbox takes this origin.
     pub(crate) fn admit(&self, token: &str, origin: Option<&str>) -> Result<Admission, Problem> {
         let grant = self.auth.customer(token).map_err(|error| self.bad_token(error))?;
-        let inbox = self.inbox_of(grant.tenant, grant.account).ok_or_else(|| self.bad_token(AuthError::Audience))?;
-        self.check_origin(&inbox.origins, origin)?;
-        let may_write = !inbox.verified_only || !grant.customer.is_none();
+        let (_, may_write) = self.check_grant(&grant, origin)?;
         Ok(Admission { grant, may_write })
+    }
+
+    /// The inbox of a grant if it exists and takes this origin, and whether the customer may write to it.
+    pub(crate) fn check_grant(&self, grant: &CustomerGrant, origin: Option<&str>) -> Result<(Arc<LiveInbox>, bool), Problem> {
+        self.ingress.check_active(grant.tenant).map_err(|error| Problem::port(&error))?;
+        let live = self.inbox_of(grant)?;
+        self.check_origin(&live.inbox.origins, origin)?;
+        let may_write = !live.inbox.verified_only || !grant.customer.is_none();
+        Ok((live, may_write))
+    }
+
+    /// The inbox of a grant.
+    pub(crate) fn inbox_of(&self, grant: &CustomerGrant) -> Result<Arc<LiveInbox>, Problem> {
+        self.inboxes.of(grant.tenant, grant.account).ok_or_else(|| {
+            let foreign = self.bad_token(AuthError::Audience);
+            let was_deleted = self.inboxes.was_deleted(grant.tenant, grant.account);
+            if was_deleted { Problem::of("unknown-inbox", "this chat is no longer available") } else { foreign }
+        })
     }
 
     /// Checks an agent's token, and that the agent was not disabled or removed since; with the token's generation.
@@ -221,6 +219,7 @@ impl Shared {
 
     /// Refuses a token from before its agent was disabled or removed.
     pub(crate) async fn check_generation(&self, grant: &AgentGrant, generation: Option<u32>) -> Result<(), Problem> {
+        self.ingress.check_active(grant.tenant).map_err(|error| Problem::port(&error))?;
         let Some(generation) = generation else { return Ok(()) };
         let mut status = self.desk_port.status(grant.tenant, grant.seat).await;
         // A busy cell, or a tenant on its way to another one, is no reason to close a desk.

@@ -227,7 +227,9 @@ function frame(said) {
       }, said.retry_after_ms);
       break;
     case "error":
-      if (said.problem.type?.endsWith("resume-ahead")) Object.assign(state, { items: [], n: 0 });
+      if (/resume-ahead/.test(said.problem.type)) Object.assign(state, { items: [], n: 0 });
+      // The inbox may be gone: asking for a new session settles that.
+      if (/-inbox|-token/.test(said.problem.type)) state.token = null;
       refuse(said.client_msg_id, said.problem);
   }
   update();

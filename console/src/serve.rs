@@ -44,8 +44,8 @@ const PAGES: &[(&str, &str)] = &[
 /// The script that other sites load.
 const WIDGET: &str = "widget.js";
 
-/// The chat page's policy, by inbox.
-type Policies = Arc<BTreeMap<String, HeaderValue>>;
+/// The origins that may frame the chat page, by inbox.
+type Origins = Arc<dyn Fn(&str) -> Vec<String> + Send + Sync>;
 
 /// A file, ready to be answered.
 struct Ready {
@@ -130,18 +130,26 @@ pub fn routes() -> Router {
 
 /// As [`routes`], where each inbox's chat page may also be framed by that inbox's origins; `*` is any.
 pub fn routes_framed(inboxes: impl IntoIterator<Item = (String, Vec<String>)>) -> Router {
-    let policy = |(inbox, origins): (String, Vec<String>)| {
-        let sources = origins.iter().filter(|origin| !origin.contains([' ', ';', ',', '\'']));
-        Some((inbox, sources.fold(CSP_CHAT.to_owned(), |policy, origin| format!("{policy} {origin}")).parse().ok()?))
-    };
-    let policies: Policies = Arc::new(inboxes.into_iter().filter_map(policy).collect());
+    let inboxes: BTreeMap<_, _> = inboxes.into_iter().collect();
+    routes_framed_by(move |inbox| inboxes.get(inbox).cloned().unwrap_or_default())
+}
+
+/// The chat page's policy for an inbox with these origins.
+fn framed_by(origins: &[String]) -> Option<HeaderValue> {
+    let sources = origins.iter().filter(|origin| !origin.contains([' ', '\t', ';', ',', '\'']));
+    sources.fold(CSP_CHAT.to_owned(), |policy, origin| format!("{policy} {origin}")).parse().ok()
+}
+
+/// As [`routes_framed`], for inboxes that change: `origins` is asked with the inbox's name at each request.
+pub fn routes_framed_by(origins: impl Fn(&str) -> Vec<String> + Send + Sync + 'static) -> Router {
+    let origins: Origins = Arc::new(origins);
     let mut router = Router::new();
     for file in FILES {
         let ready = Arc::new(LazyLock::new(|| Ready::of(*file)));
-        let policies = (file.name == "chat.html").then(|| Arc::clone(&policies));
+        let origins = (file.name == "chat.html").then(|| Arc::clone(&origins));
         let answer = move |RawQuery(query), asked: HeaderMap| async move {
             let mut response = ready.answer(&asked);
-            if let Some(policy) = policies.and_then(|policies| policies.get(&inbox_of(&query?)?).cloned()) {
+            if let Some(policy) = origins.and_then(|origins| framed_by(&origins(&inbox_of(&query?)?))) {
                 response.headers_mut().insert(header::CONTENT_SECURITY_POLICY, policy);
             }
             response

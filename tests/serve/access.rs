@@ -204,7 +204,7 @@ async fn visitors_get_only_what_the_inbox_allows() {
 
     let gold = Begin { class: Some("gold".into()), ..Begin::default() };
     site.edit("tidegate.toml", "classes = []", "classes = [\"*\"]");
-    reload(&node, "reloaded: the allow-lists of inboxes");
+    reload(&node, "reloaded: ");
     soon("any class", node.customer().await.begin(&gold)).await;
     site.edit("tidegate.toml", "skills = []", "skills = [\"englsh\"]");
     reload(&node, "allow.skills: unknown name \"englsh\"; did you mean \"english\"?");
@@ -246,9 +246,18 @@ async fn identities_and_rates_come_from_the_file() {
     }
     while soon("a refusal for speed", desk.next_raw()).await["type"] != "busy" {}
 
-    // What a reload cannot change, it does not ignore.
+    // A reload changes the face and the identity key.
     site.edit("tidegate.toml", "Harbour Shop", "Harbour Store");
     std::fs::write(site.path("site.key"), SECRET.to_uppercase()).expect("written");
-    let said = reload(&node, "an inbox's verified_only or identity keys changed: this needs a restart");
-    assert!(said.contains("an inbox's face changed: this needs a restart"), "{said}");
+    reload(&node, "reloaded: ");
+    assert_eq!(node.admin_request("GET", "/v1/web/inbox?inbox=shop", "", "", "").json()["name"]["en"], "Harbour Store");
+    let open = async |secret: &str| loop {
+        match open(Some(secret)).await {
+            // Paces: the tenant's rate of sessions may be used up.
+            Err(ClientError::Busy { retry_after }) => tokio::time::sleep(retry_after).await,
+            opened => break opened,
+        }
+    };
+    assert_eq!(open(SECRET).await.expect_err("the old key").slug(), "unauthorised");
+    open(&SECRET.to_uppercase()).await.expect("the new key");
 }

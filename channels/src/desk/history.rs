@@ -22,16 +22,16 @@ use tidegate_model::port::{AgentGrant, HistoryPage, PortError};
 const PAGE: usize = 100;
 
 #[derive(Serialize)]
-struct Others<'a> {
+struct Others {
     conversation: String,
-    others: Vec<Other<'a>>,
+    others: Vec<Other>,
 }
 
 #[derive(Serialize)]
-struct Other<'a> {
+struct Other {
     conversation: String,
     #[serde(skip_serializing_if = "Option::is_none")]
-    channel: Option<&'a str>,
+    channel: Option<String>,
     by: Vec<&'static str>,
     n: u32,
     /// The time of its last item.
@@ -63,7 +63,7 @@ pub(crate) async fn history(State(desk): State<Arc<DeskService>>, RawQuery(raw):
                 shared.ingress.transcript(tenant, other.conversation, other.n.saturating_sub(1), 1).await.unwrap_or_default();
             others.push(Other {
                 conversation: conversation_text(other.conversation),
-                channel: shared.channel_name(tenant, other.account),
+                channel: shared.inboxes.channel_name(tenant, other.account),
                 by: other.by.iter().map(|by| by.slug()).collect(),
                 n: other.n,
                 at: last.first().map(|item| item.at.0),

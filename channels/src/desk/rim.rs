@@ -294,8 +294,8 @@ async fn run<P: Pipe>(desk: &Arc<DeskService>, pipe: &mut P, hold: &mut Option<H
 /// Hands over what to tell beside an offer. The router answers within milliseconds, or not at all.
 async fn add_card(shared: &Shared, tenant: TenantId, conversation: ConversationId, machine: &mut Machine) {
     if let Some(context) = shared.desk_port.context(tenant, conversation).await {
-        let channel = shared.channel_name(tenant, context.account);
-        machine.on_card(conversation, OfferCard::new(context, channel, &shared.config.names));
+        let channel = shared.inboxes.channel_name(tenant, context.account);
+        machine.on_card(conversation, OfferCard::new(context, channel.as_deref(), &shared.config.names));
     }
 }
 
@@ -324,7 +324,8 @@ fn list_versions(shared: &Shared, grant: &AgentGrant, mut pauses: bool) -> BoxFu
 }
 
 fn catalogue_frame(shared: &Shared, tenant: TenantId, found: &Catalogue) -> String {
-    frame::catalogue(found, shared.channel_names(tenant), shared.file_bytes_max(), &shared.config.names)
+    let channels = shared.inboxes.channel_names(tenant);
+    frame::catalogue(found, channels.iter().map(String::as_str), shared.file_bytes_max(), &shared.config.names)
 }
 
 /// The seat's lock, on an entry that is in the table.

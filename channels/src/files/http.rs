@@ -49,8 +49,8 @@ pub(crate) async fn web_upload(State(files): State<Arc<FileService>>, RawQuery(r
         }
         files.sign_ins.check(shared, &grant).await?;
         let query = query(raw.as_deref(), false)?;
-        let inbox = shared.inbox_of(grant.tenant, grant.account).map(|inbox| inbox.name.as_str()).unwrap_or_default();
-        let kinds = shared.config.files.by_inbox.get(inbox).unwrap_or(&shared.config.files.kinds);
+        let inbox = shared.inbox_of(&grant)?;
+        let kinds = inbox.media_types.as_ref().unwrap_or(&shared.config.files.kinds);
         let owner = FileOwner { tenant: grant.tenant, conversation: grant.conversation, by: Uploader::Customer };
         let made = upload(&files, owner, kinds, query, request).await;
         drop(held);

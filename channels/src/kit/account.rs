@@ -105,6 +105,11 @@ impl Account {
         self.secrets.get(at)?.get(turn).or_else(|| self.secrets.get(at)?.first()).map(String::as_str)
     }
 
+    /// A provider's text without this account's secrets.
+    pub(super) fn redact(&self, text: &str) -> String {
+        crate::provider::http::redact(text, self.secrets.iter().flatten().map(String::as_str))
+    }
+
     /// Whether a setting, such as `api`, is an HTTPS address.
     pub(super) fn uses_https(&self) -> bool {
         self.settings.iter().any(|value| value.starts_with("https://"))

@@ -25,12 +25,13 @@ use http_body_util::{BodyExt as _, Collected, Full, Limited};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_http::Egress;
 use tidegate_model::limits::ADDRESS_BYTES_MAX;
 use tidegate_model::port::{BoxFuture, Delivery, FileFacts, Promise, PushAnswer, Undelivered};
 use tidegate_model::{ConversationId, CustomerId, Millis};
 
 /// Longest answer of an API that is read, in bytes.
-const ANSWER_BYTES_MAX: usize = 256 << 10;
+pub(super) const ANSWER_BYTES_MAX: usize = 256 << 10;
 
 /// What an account under a profile is configured with.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -61,11 +62,11 @@ pub struct KitAccount {
 struct Inner {
     account: Account,
     machine: Machine,
-    peers: Peers,
+    peers: Arc<Peers>,
     tokens: Tokens,
     caller: Caller,
     health: Health,
-    receipts: Receipts,
+    receipts: Arc<Receipts>,
     ports: Ports,
 }
 
@@ -93,9 +94,14 @@ impl Address {
 impl KitAccount {
     /// An account with what the router gives to it.
     pub fn new(config: KitConfig, ports: Ports) -> Arc<Self> {
+        Self::within(config, ports, Egress::default(), Arc::default(), Arc::default())
+    }
+
+    /// An account that connects only within `egress`, and goes on with these customers and sent replies.
+    pub(crate) fn within(config: KitConfig, ports: Ports, egress: Egress, peers: Arc<Peers>, receipts: Arc<Receipts>) -> Arc<Self> {
         let KitConfig { account, machine } = config;
-        let (peers, tokens, caller) = (Peers::default(), Tokens::default(), Caller::new(PATIENCE));
-        let (health, receipts) = (Health::new(&account.name, &ports.clock, machine.account().uses_https()), Receipts::default());
+        let (tokens, caller) = (Tokens::default(), Caller::within(PATIENCE, egress));
+        let health = Health::new(&account.name, &ports.clock, machine.account().uses_https());
         Arc::new(Self { inner: Arc::new(Inner { account, machine, peers, tokens, caller, health, receipts, ports }) })
     }
 }
@@ -133,7 +139,8 @@ impl Inner {
                 (thread, *n) = self.receipts.find(&provider_id).or((*n > 0).then_some((thread, *n)))?;
                 // The parts of a long reply fail one by one; the agent is told once.
                 provider_id = format!("undelivered/{:x}/{n}", thread.0);
-                let error = format!("the provider reported a failed delivery (code {})", entry.code.as_deref().unwrap_or("none"));
+                let code = self.machine.account().redact(entry.code.as_deref().unwrap_or("none"));
+                let error = format!("the provider reported a failed delivery (code {code})");
                 if *why == Undelivered::Account {
                     self.health.broken(Operation::Send, error);
                 } else {
@@ -206,7 +213,7 @@ impl Inner {
             let Judged { outcome, code, sent_id } = self.machine.judge_by(taken, status.as_u16(), &headers, &body);
             // The provider's own wording is left out: it may quote the customer's number or the reply.
             let error = || {
-                let code = crate::problem::clip(code.as_deref().unwrap_or("none"));
+                let code = crate::problem::clip(&self.machine.account().redact(code.as_deref().unwrap_or("none")));
                 format!("the provider did not accept a reply (HTTP {}, code {code})", status.as_u16())
             };
             match outcome {
@@ -298,7 +305,7 @@ impl Inner {
     }
 }
 
-fn request(call: ApiRequest) -> Result<axum::http::Request<Full<Bytes>>, NoAnswer> {
+pub(super) fn request(call: ApiRequest) -> Result<axum::http::Request<Full<Bytes>>, NoAnswer> {
     let mut builder = axum::http::Request::builder().method(call.method).uri(call.url);
     for (name, value) in call.headers {
         builder = builder.header(name, value);

@@ -293,6 +293,8 @@ pub struct Sending {
     pub(super) sent_id: Vec<Template>,
     pub(super) errors: Vec<ErrorRule>,
     pub(super) token: Option<TokenCall>,
+    /// A call that changes nothing and fails if the secrets are wrong.
+    pub(super) test: Option<CallForm>,
 }
 
 impl Sending {

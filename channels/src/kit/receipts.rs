@@ -12,10 +12,10 @@ const GENERATION_MAX: usize = 32_768;
 
 /// Conversation and transcript number of recent replies, by a hash of the provider's id.
 #[derive(Default)]
-pub(super) struct Receipts(Mutex<[HashMap<u128, (ConversationId, u32)>; 2]>);
+pub(crate) struct Receipts(Mutex<[HashMap<u128, (ConversationId, u32)>; 2]>);
 
 impl Receipts {
-    pub fn insert(&self, sent_id: &str, conversation: ConversationId, n: u32) {
+    pub(super) fn insert(&self, sent_id: &str, conversation: ConversationId, n: u32) {
         let [new, old] = &mut *self.0.lock();
         if new.len() >= GENERATION_MAX {
             *old = std::mem::take(new);
@@ -23,7 +23,7 @@ impl Receipts {
         new.insert(key(sent_id), (conversation, n));
     }
 
-    pub fn find(&self, sent_id: &str) -> Option<(ConversationId, u32)> {
+    pub(super) fn find(&self, sent_id: &str) -> Option<(ConversationId, u32)> {
         let key = key(sent_id);
         self.0.lock().iter().find_map(|generation| generation.get(&key).copied())
     }

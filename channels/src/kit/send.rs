@@ -221,7 +221,7 @@ fn members<T>(members: &[(String, T)], fill: impl Fn(&T) -> Option<String>) -> O
 }
 
 impl CallForm {
-    fn fill(&self, scope: &Scope<'_>) -> Option<ApiRequest> {
+    pub(super) fn fill(&self, scope: &Scope<'_>) -> Option<ApiRequest> {
         let pairs = |pairs: &[(String, Template)]| members(pairs, |template| template.text(scope));
         let mut headers = pairs(&self.headers)?;
         let (kind, body) = match &self.body {

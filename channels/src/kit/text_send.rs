@@ -37,6 +37,16 @@ pub(super) struct RawSend {
     error: Vec<RawError>,
     #[serde(default)]
     route: Vec<Spanned<RawRoute>>,
+    test: Option<Spanned<RawTest>>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RawTest {
+    url: Text,
+    basic: Option<[Text; 2]>,
+    #[serde(default)]
+    headers: BTreeMap<Text, Text>,
 }
 
 #[derive(Deserialize)]
@@ -179,6 +189,7 @@ pub(super) fn sending<'n>(
     let sent_id = templates("send.sent_id", &send.sent_id, &answers, found);
     let routes = send.route.iter().map(|raw| route(raw, names, found)).collect();
     let token = token.map(|token| token_call(token, names, found));
+    let test = send.test.as_ref().map(|test| test_call(test, &names(Place::Token), found));
     Some(Sending {
         call: call?,
         at_least_once: at_least_once?,
@@ -192,7 +203,15 @@ pub(super) fn sending<'n>(
         sent_id: sent_id?,
         errors: whole(errors)?,
         token: optional(token)?,
+        test: optional(test)?,
     })
+}
+
+fn test_call(raw: &Spanned<RawTest>, names: &Names<'_>, found: &mut Found<'_>) -> Option<CallForm> {
+    let (at, RawTest { url, basic, headers }) = (raw.span().start, raw.get_ref());
+    let get = Spanned::new(0..0, "GET".to_owned());
+    let (table, method, basic) = ("send.test", Some(&get), basic.as_ref());
+    call_form(&RawCall { at, table, is_bounded: false, method, url, basic, headers, json: None, form: None }, names, found)
 }
 
 fn error_rule(raw: &RawError, has_token: bool, names: &Names<'_>, found: &mut Found<'_>) -> Option<ErrorRule> {

@@ -9,6 +9,7 @@ use axum::http::{HeaderMap, Request, Response, StatusCode, header};
 use http_body_util::Full;
 use hyper::body::Incoming;
 use std::time::Duration;
+use tidegate_http::Egress;
 use tidegate_http::client::{self, Client};
 
 /// Why a call has no answer.
@@ -56,7 +57,12 @@ pub struct Answered {
 impl Caller {
     /// A client that gives a call up after `patience`.
     pub fn new(patience: Duration) -> Self {
-        Self { client: Client::new(patience / 2), patience }
+        Self::within(patience, Egress::default())
+    }
+
+    /// As [`Self::new`], and it connects only where `egress` allows.
+    pub(crate) fn within(patience: Duration, egress: Egress) -> Self {
+        Self { client: Client::within(patience / 2, egress), patience }
     }
 
     /// Calls and reads the whole answer, of at most `bytes_max` bytes.
@@ -121,6 +127,14 @@ pub fn made(builder: axum::http::request::Builder, body: Vec<u8>) -> Result<Requ
     let builder = builder.header(header::USER_AGENT, concat!("tidegate/", env!("CARGO_PKG_VERSION")));
     // The error names the part that is wrong, never the URL.
     builder.body(Full::new(Bytes::from(body))).map_err(|error| NoAnswer::Malformed { why: error.to_string() })
+}
+
+/// A provider's text without the secrets that it may quote, plain or as they were sent in a URL.
+pub(crate) fn redact<'s>(text: &str, secrets: impl IntoIterator<Item = &'s str>) -> String {
+    secrets.into_iter().filter(|secret| !secret.is_empty()).fold(text.to_owned(), |text, secret| {
+        let encoded = percent_encoding::utf8_percent_encode(secret, percent_encoding::NON_ALPHANUMERIC).to_string();
+        text.replace(&encoded, "***").replace(secret, "***")
+    })
 }
 
 fn no_answer(error: client::Error) -> NoAnswer {

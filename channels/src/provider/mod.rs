@@ -21,6 +21,7 @@ pub(crate) mod label;
 pub mod media;
 mod outward;
 pub mod peers;
+pub(crate) mod replaceable;
 pub mod rim;
 mod survey;
 pub mod text;

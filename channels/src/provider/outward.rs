@@ -73,7 +73,8 @@ pub(super) struct Sender {
     pub ports: Ports,
     pub deferred: Deferred,
     restored: tokio::sync::OnceCell<()>,
-    bucket: Mutex<Bucket>,
+    /// With the rate that it was made for.
+    bucket: Mutex<(Rate, Bucket)>,
     counts: OutwardCounts,
     started: Instant,
 }
@@ -81,8 +82,8 @@ pub(super) struct Sender {
 impl Outward {
     /// The way out of an account.
     pub fn new(provider: Arc<dyn Provider>, ports: Ports) -> Self {
-        let Rate { per_second, burst } = provider.rate();
-        let bucket = Mutex::new(Bucket::new(per_second, burst, Timestamp(0)));
+        let rate = provider.rate();
+        let bucket = Mutex::new((rate, Bucket::new(rate.per_second, rate.burst, Timestamp(0))));
         let (deferred, counts) = (Deferred::default(), OutwardCounts::default());
         let restored = tokio::sync::OnceCell::new();
         let sender = Arc::new(Sender { provider, ports, deferred, restored, bucket, counts, started: Instant::now() });
@@ -139,7 +140,11 @@ impl Sender {
     /// Takes one message out of the account's rate, or says how long to wait.
     pub fn admit(&self) -> Result<(), Millis> {
         let now = Timestamp(u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX));
-        self.bucket.lock().take(now).inspect_err(|_| bump(&self.counts.later))
+        let (rate, mut bucket) = (self.provider.rate(), self.bucket.lock());
+        if bucket.0 != rate {
+            *bucket = (rate, Bucket::new(rate.per_second, rate.burst, now));
+        }
+        bucket.1.take(now).inspect_err(|_| bump(&self.counts.later))
     }
 
     /// Calls the provider once.

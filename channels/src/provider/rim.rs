@@ -28,7 +28,7 @@ use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::port::{Egress, FileFacts, PortError, Watch};
 use tidegate_model::survey::Word;
-use tidegate_model::{ContactId, ConversationId, EventId, Millis, SeatId, TenantId};
+use tidegate_model::{AccountId, ContactId, ConversationId, EventId, Millis, SeatId, TenantId};
 use tokio::sync::{OwnedMutexGuard, watch};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
@@ -81,7 +81,7 @@ struct Shared {
     callbacks: Arc<Level>,
     late: Arc<Level>,
     asking: Arc<Level>,
-    typists: Typists,
+    typists: Arc<Typists>,
     /// By account name.
     counts: HashMap<String, Counts>,
     /// Callbacks for an account that does not exist.
@@ -118,6 +118,21 @@ impl Handle {
     /// Answers a callback of the account of this name, as its route does: for one that came another way.
     pub async fn answer(&self, name: String, request: Request) -> Response {
         callback(State(Arc::clone(&self.shared)), Path(name), request).await
+    }
+
+    /// Serves one more account, with limits and a stop of its own. Only the limit on typing indicators is shared.
+    pub(crate) fn beside(&self, provider: Arc<dyn Provider>, ports: Ports) -> Self {
+        start(vec![provider], ports, Arc::clone(&self.shared.typists))
+    }
+
+    /// Stops passing on agents' typing for an account.
+    pub(crate) fn unfollow(&self, account: &Account) {
+        let is_own = |followed: &Followed| (followed.key.0, followed.account) == (account.tenant, account.account);
+        let mut watches = self.shared.typists.watches.lock();
+        let (own, others): (VecDeque<_>, _) = std::mem::take(&mut *watches).into_iter().partition(is_own);
+        *watches = others;
+        // Ending a watch asks the router, so the lock goes first.
+        drop((watches, own));
     }
 
     /// Whether it takes no more callbacks.
@@ -176,6 +191,11 @@ impl Intake {
 
 /// The routes of callbacks, `/v1/callbacks/{account}`, and what each account does on its own, on the current runtime.
 pub fn serve(providers: Vec<Arc<dyn Provider>>, ports: Ports) -> (axum::Router, Handle) {
+    let handle = start(providers, ports, Arc::default());
+    (axum::Router::new().route("/v1/callbacks/{account}", any(callback)).with_state(Arc::clone(&handle.shared)), handle)
+}
+
+fn start(providers: Vec<Arc<dyn Provider>>, ports: Ports, typists: Arc<Typists>) -> Handle {
     let shared = Arc::new(Shared {
         providers: providers.iter().map(|provider| (provider.account().name.clone(), Arc::clone(provider))).collect(),
         ports,
@@ -183,7 +203,7 @@ pub fn serve(providers: Vec<Arc<dyn Provider>>, ports: Ports) -> (axum::Router, 
         callbacks: Level::new(CALLBACKS_MAX),
         late: Level::new(LATE_COPIES_MAX),
         asking: Level::new(ASKING_MAX),
-        typists: Typists::default(),
+        typists,
         counts: providers.iter().map(|provider| (provider.account().name.clone(), Counts::default())).collect(),
         strays: Counts::default(),
         drain: watch::Sender::new(false),
@@ -198,8 +218,7 @@ pub fn serve(providers: Vec<Arc<dyn Provider>>, ports: Ports) -> (axum::Router, 
             }
         }));
     }
-    let router = axum::Router::new().route("/v1/callbacks/{account}", any(callback)).with_state(Arc::clone(&shared));
-    (router, Handle { shared })
+    Handle { shared }
 }
 
 async fn callback(State(shared): State<Arc<Shared>>, Path(name): Path<String>, request: Request) -> Response {
@@ -390,6 +409,7 @@ struct Typists {
 
 struct Followed {
     key: (TenantId, ConversationId),
+    account: AccountId,
     /// Dropped, it ends.
     _watch: Box<dyn Watch>,
 }
@@ -405,7 +425,7 @@ impl Typists {
         let watch = shared.ports.ingress.watch(tenant, conversation, typist);
         let oldest = {
             let mut watches = self.watches.lock();
-            watches.push_back(Followed { key, _watch: watch });
+            watches.push_back(Followed { key, account: provider.account().account, _watch: watch });
             if watches.len() > TYPISTS_MAX { watches.pop_front() } else { None }
         };
         drop(oldest);

@@ -5,7 +5,7 @@
 //! Numbers are the transcript's own: `after` on all three faces, `Last-Event-ID` on the event stream.
 
 use crate::auth::check_identity;
-use crate::config::{FRAME_BYTES_MAX, Face, Inbox, SHORT_BYTES_MAX, VISITOR_BYTES_MIN, WebLimits};
+use crate::config::{FRAME_BYTES_MAX, Face, SHORT_BYTES_MAX, VISITOR_BYTES_MIN, WebLimits};
 use crate::gauges::bump;
 use crate::ids;
 use crate::item::{self, to_json};
@@ -13,6 +13,7 @@ use crate::json::Object;
 use crate::problem::{Problem, clip};
 use crate::recheck::Recheck;
 use crate::request::{Reply, bearer, json, parameters};
+use crate::shared::inboxes::LiveInbox;
 use crate::shared::{Shared, admit};
 use crate::socket::{self, Sse};
 use crate::web::frame::{Kind, StandingFrame, Submission, answer, submission};
@@ -68,7 +69,7 @@ pub(crate) async fn open_session(State(web): State<Arc<WebService>>, headers: He
     let _slot = web.place()?;
     let bytes = body(request).await?;
     let named = Object::parse(&bytes).and_then(|mut object| Ok((object.text("inbox", SHORT_BYTES_MAX)?, object)));
-    web.take_session(named.as_ref().ok().and_then(|(name, _)| shared.inbox(name)).map(|inbox| inbox.tenant))?;
+    web.take_session(named.as_ref().ok().and_then(|(name, _)| shared.inboxes.account(name)).map(|(tenant, _)| tenant))?;
     let (name, mut object) = named?;
     let visitor = object.opt_text("visitor", SHORT_BYTES_MAX)?;
     let identity = object.opt_text("identity", crate::auth::TOKEN_BYTES_MAX)?;
@@ -79,7 +80,8 @@ pub(crate) async fn open_session(State(web): State<Arc<WebService>>, headers: He
     if called.as_ref().is_some_and(|called| called.chars().any(char::is_control)) {
         return Err(Problem::field("name", "name must have no control characters"));
     }
-    let inbox = find_inbox(shared, &name, origin)?;
+    let live = find_inbox(shared, &name, origin)?;
+    let inbox = &live.inbox;
     if from_visitor.as_deref().is_some_and(|visitor| identity.is_none() || anonymous(Some(visitor)).is_err()) {
         return Err(Problem::field("from_visitor", "from_visitor must be the visitor of an earlier session, sent with identity"));
     }
@@ -103,6 +105,7 @@ pub(crate) async fn open_session(State(web): State<Arc<WebService>>, headers: He
         None => (anonymous(visitor.as_deref())?, CustomerId::NONE, false),
     };
     let (usual, port) = (ids::conversation(inbox.account, &visitor, verified), |error: PortError| Problem::port(&error));
+    shared.ingress.check_active(inbox.tenant).map_err(port)?;
     let choice = if verified {
         web.sign_ins.choose(shared, inbox, &visitor, from_visitor.as_deref(), wanted).await.map_err(port)?
     } else {
@@ -160,9 +163,9 @@ pub(crate) async fn conversations(State(web): State<Arc<WebService>>, headers: H
 }
 
 /// The inbox of this name, if a page of this origin may use it.
-fn find_inbox<'s>(shared: &'s Shared, name: &str, origin: Option<String>) -> Result<&'s Inbox, Problem> {
-    let inbox = shared.inbox(name).ok_or_else(|| Problem::of("unknown-inbox", "check the name of the inbox").at("inbox"))?;
-    shared.check_origin(&inbox.origins, origin.as_deref()).map(|()| inbox)
+fn find_inbox(shared: &Shared, name: &str, origin: Option<String>) -> Result<Arc<LiveInbox>, Problem> {
+    let live = shared.inboxes.named(name).ok_or_else(|| Problem::of("unknown-inbox", "check the name of the inbox").at("inbox"))?;
+    shared.check_origin(&live.inbox.origins, origin.as_deref()).map(|()| live)
 }
 
 /// Logs that the site signed for this customer. His session opens in any case: what could not be logged now is with his next one.
@@ -260,9 +263,9 @@ pub(crate) async fn inbox(State(web): State<Arc<WebService>>, headers: HeaderMap
         return Err(missing());
     }
     let name = unescape(name).filter(|name| name.len() <= SHORT_BYTES_MAX).ok_or_else(missing)?;
-    let inbox = find_inbox(shared, &name, origin)?;
+    let live = find_inbox(shared, &name, origin)?;
+    let (inbox, email_replies) = (&live.inbox, live.mails_replies);
     let (verified_only, file_bytes_max) = (inbox.verified_only, shared.file_bytes_max());
-    let email_replies = web.mails_replies(inbox.tenant, inbox.account);
     let made = InboxMade { inbox: &inbox.name, verified_only, face: &inbox.face, file_bytes_max, email_replies };
     let headers = [("content-type", "application/json"), ("cache-control", "max-age=60"), ("vary", "origin")];
     Ok((StatusCode::OK, headers, to_json(&made)).into_response())
@@ -391,6 +394,7 @@ pub(crate) async fn events(State(web): State<Arc<WebService>>, headers: HeaderMa
     let shared = &*web.shared;
     let mut query = query(raw.as_deref(), &shared.config.web, true)?;
     let admission = admit(shared, &headers, query.token.as_deref())?;
+    let origin = shared.any_inbox_allows(&headers)?;
     if let Some(last) = headers.get("last-event-id") {
         let number = last.to_str().ok().and_then(|text| text.parse().ok());
         query.after = number.ok_or_else(|| Problem::parameter("Last-Event-ID", "Last-Event-ID must be the number of an item"))?;
@@ -400,7 +404,7 @@ pub(crate) async fn events(State(web): State<Arc<WebService>>, headers: HeaderMa
     machine.on_admitted(admission, query.after);
     let (pipe, body) = Sse::new();
     let recheck = Recheck::of(shared, bearer(&headers).or(query.token.as_deref()).unwrap_or_default());
-    tokio::spawn(rim::serve(Arc::clone(&web), pipe, machine, None, recheck, slot));
+    tokio::spawn(rim::serve(Arc::clone(&web), pipe, machine, origin, recheck, slot));
     let body = stream::unfold(body, |mut body| async { body.recv().await.map(|event| (Ok::<_, Infallible>(event), body)) });
     let keep = sse::KeepAlive::new().interval(Duration::from_secs(15)).text("");
     let mut response = sse::Sse::new(body).keep_alive(keep).into_response();

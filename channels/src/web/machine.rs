@@ -303,6 +303,13 @@ impl Machine {
         }
     }
 
+    /// The inbox's settings say now whether this visitor may write.
+    pub(crate) fn set_may_write(&mut self, may_write: bool) {
+        if let Phase::Open { admission } | Phase::Resuming { admission, .. } = &mut self.phase {
+            admission.may_write = may_write;
+        }
+    }
+
     /// The token is not valid, or no longer.
     pub(crate) fn on_denied(&mut self, problem: &Problem) {
         self.refuse(None, problem);

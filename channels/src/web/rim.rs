@@ -115,6 +115,18 @@ fn checked_page(
     })
 }
 
+/// Applies the inbox's present settings to a connection. The future gives the grant back when they change.
+fn follow_inbox(
+    shared: &Shared,
+    machine: &mut Machine,
+    grant: CustomerGrant,
+    origin: Option<&str>,
+) -> Option<BoxFuture<CustomerGrant>> {
+    let (inbox, may_write) = shared.check_grant(&grant, origin).map_err(|problem| machine.on_denied(&problem)).ok()?;
+    machine.set_may_write(may_write);
+    Some(Box::pin(inbox.replaced().map(move |()| grant)))
+}
+
 /// Serves a connection to its end.
 pub(crate) async fn serve<P: Pipe>(
     web: Arc<WebService>,
@@ -143,8 +155,10 @@ async fn run<P: Pipe>(
     let stall = shared.config.web.stall;
     let bell = Arc::new(Bell::default());
     let mut watch: Option<Box<dyn Watch>> = None;
+    let mut watched_tenant = None;
     let mut submit = None;
     let mut fetch = None;
+    let mut inbox_changed = None;
     let mut drain = web.drain.subscribe();
     let mut part = Part::new(&web.pending);
     if let Some(retry_after) = *drain.borrow_and_update() {
@@ -165,7 +179,9 @@ async fn run<P: Pipe>(
                     continue;
                 }
                 Act::Watch { grant } => {
+                    watched_tenant = Some(grant.tenant);
                     watch = Some(shared.ingress.watch(grant.tenant, grant.conversation, Arc::clone(&bell) as Arc<dyn Egress>));
+                    inbox_changed = follow_inbox(shared, machine, grant, origin);
                     continue;
                 }
                 Act::Submit { grant, submission } => {
@@ -223,6 +239,7 @@ async fn run<P: Pipe>(
         let wants_input = machine.wants_input();
         tokio::select! {
             biased;
+            grant = maybe(&mut inbox_changed) => inbox_changed = follow_inbox(shared, machine, grant, origin),
             result = maybe(&mut submit) => {
                 let Some(result) = result else {
                     machine.on_denied(&superseded());
@@ -238,6 +255,10 @@ async fn run<P: Pipe>(
                 None => machine.on_denied(&superseded()),
             },
             n = bell.rung() => {
+                if let Some(Err(error)) = watched_tenant.map(|tenant| shared.ingress.check_active(tenant)) {
+                    machine.on_denied(&crate::problem::Problem::port(&error));
+                    continue;
+                }
                 machine.on_wake(n);
                 if let Some(seat) = bell.typing() {
                     machine.on_typing(shared.now(), seat);

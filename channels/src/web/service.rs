@@ -13,8 +13,8 @@ use crate::gauges::{Gauge, Level, Slot};
 use crate::problem::Problem;
 use crate::shared::Shared;
 use axum::routing::{get, post};
-use parking_lot::{Mutex, RwLock};
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use parking_lot::Mutex;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -47,18 +47,17 @@ pub struct WebService {
     pub(crate) drain: Drain,
     connections: Arc<Level>,
     pub(super) pending: Arc<Level>,
-    allow_lists: RwLock<BTreeMap<(TenantId, AccountId), AllowList>>,
-    /// The inboxes that send unseen replies by e-mail.
-    mailing: RwLock<BTreeSet<(TenantId, AccountId)>>,
     /// By tenant; `None` is for requests that name no inbox.
     sessions: Mutex<HashMap<Option<TenantId>, Bucket>>,
+    /// The tenants that have a rate of their own. Locked after `sessions`.
+    session_rates: Mutex<HashMap<TenantId, u32>>,
     sessions_limited: AtomicU64,
     staffing: Mutex<Staffing>,
     pub(super) sign_ins: SignIns,
 }
 
 impl WebService {
-    /// A service without connections or allow-lists.
+    /// A service without connections.
     pub fn new(shared: Arc<Shared>) -> Arc<Self> {
         let limits = shared.config.web;
         Arc::new(Self {
@@ -66,9 +65,8 @@ impl WebService {
             drain: Drain::default(),
             connections: Level::new(limits.connections),
             pending: Level::new(limits.connections.saturating_mul(limits.pending + 1)),
-            allow_lists: RwLock::default(),
-            mailing: RwLock::default(),
             sessions: Mutex::default(),
+            session_rates: Mutex::default(),
             sessions_limited: AtomicU64::new(0),
             staffing: Mutex::default(),
             sign_ins: SignIns::default(),
@@ -76,17 +74,12 @@ impl WebService {
     }
 
     /// Replaces the allow-lists of all inboxes.
-    pub fn allow(&self, lists: BTreeMap<(TenantId, AccountId), AllowList>) {
-        *self.allow_lists.write() = lists;
-    }
-
-    /// Sets the inboxes that send unseen replies by e-mail.
-    pub fn mail_replies(&self, inboxes: BTreeSet<(TenantId, AccountId)>) {
-        *self.mailing.write() = inboxes;
+    pub(crate) fn allow(&self, lists: BTreeMap<(TenantId, AccountId), AllowList>) {
+        self.shared.inboxes.allow(lists);
     }
 
     pub(super) fn mails_replies(&self, tenant: TenantId, account: AccountId) -> bool {
-        self.mailing.read().contains(&(tenant, account))
+        self.shared.inboxes.of(tenant, account).is_some_and(|live| live.mails_replies)
     }
 
     /// Logs that a visitor has seen the items up to `n`. It outlasts their connection, and a change of leader.
@@ -118,7 +111,7 @@ impl WebService {
     /// Checks what a customer asks for against the inbox's allow-list.
     pub(super) fn allows(&self, grant: &CustomerGrant, act: &CustomerAct) -> Result<(), Problem> {
         let (CustomerAct::Begin { request, .. } | CustomerAct::RequestAgent { request }) = act else { return Ok(()) };
-        self.allow_lists.read().get(&(grant.tenant, grant.account)).map_or(Ok(()), |list| list.check(request))
+        self.shared.inbox_of(grant)?.allow.read().as_ref().map_or(Ok(()), |list| list.check(request))
     }
 
     /// Whether an agent is online for a queue; none if the router does not say so in time.
@@ -137,10 +130,23 @@ impl WebService {
         *answer.get_or_init(ask).await
     }
 
+    pub(crate) fn set_session_rate(&self, tenant: TenantId, per_second: Option<u32>) {
+        let (mut buckets, mut rates) = (self.sessions.lock(), self.session_rates.lock());
+        if rates.remove(&tenant) != per_second {
+            buckets.remove(&Some(tenant));
+        }
+        rates.extend(per_second.map(|rate| (tenant, rate)));
+    }
+
     /// Takes one opening of a session from the tenant's rate.
     pub(super) fn take_session(&self, tenant: Option<TenantId>) -> Result<(), Problem> {
-        let (now, rate) = (self.shared.now(), self.shared.config.web.sessions_per_second);
-        let taken = self.sessions.lock().entry(tenant).or_insert_with(|| Bucket::new(rate, rate, now)).take(now);
+        let now = self.shared.now();
+        let bucket = || {
+            let own = tenant.and_then(|tenant| self.session_rates.lock().get(&tenant).copied());
+            let rate = own.unwrap_or(self.shared.config.web.sessions_per_second);
+            Bucket::new(rate, rate, now)
+        };
+        let taken = self.sessions.lock().entry(tenant).or_insert_with(bucket).take(now);
         taken.map_err(|wait| {
             // Spreads the retries over two seconds.
             let refused = self.sessions_limited.fetch_add(1, Ordering::Relaxed);

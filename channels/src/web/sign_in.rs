@@ -114,7 +114,7 @@ impl SignIns {
 
     /// Whether the grant is an anonymous one for a conversation in which somebody has signed in.
     pub(super) async fn is_superseded(&self, shared: &Shared, grant: &CustomerGrant) -> Result<bool, PortError> {
-        let has_sign_in = shared.inbox_of(grant.tenant, grant.account).is_some_and(|inbox| inbox.site_keys.is_some());
+        let has_sign_in = shared.inboxes.of(grant.tenant, grant.account).is_none_or(|live| live.has_sign_in);
         Ok(has_sign_in
             && grant.customer.is_none()
             && self.summary(&*shared.ingress, grant.tenant, grant.conversation).await?.owner.is_some())
@@ -170,10 +170,10 @@ impl SignIns {
         grant: &CustomerGrant,
         subject: Option<&str>,
     ) -> Result<Vec<Other>, PortError> {
-        let Some(inbox) = shared.inbox_of(grant.tenant, grant.account).filter(|_| !grant.customer.is_none()) else {
+        let Some(live) = shared.inboxes.of(grant.tenant, grant.account).filter(|_| !grant.customer.is_none()) else {
             return Ok(Vec::new());
         };
-        let mut own = self.own(shared, inbox, grant.customer, subject).await?;
+        let mut own = self.own(shared, &live.inbox, grant.customer, subject).await?;
         own.retain(|(conversation, summary)| *conversation != grant.conversation && summary.has_begun);
         let other = |(conversation, summary): (ConversationId, Summary)| Other {
             conversation: conversation_text(conversation),

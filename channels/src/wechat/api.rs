@@ -4,7 +4,7 @@
 //! and none takes another's token away. WeCom's works so by itself. It refuses to know what is sent.
 
 use super::errors::{Meaning, meaning, wecom_meaning};
-use crate::provider::http::{Answered, Caller, NoAnswer, get, post_file, post_json};
+use crate::provider::http::{Answered, Caller, NoAnswer, get, post_file, post_json, redact};
 use crate::provider::media::attachment_name;
 use crate::provider::token::{Fresh, TokenError, Tokens};
 use crate::provider::{PATIENCE, Secret};
@@ -14,6 +14,7 @@ use hyper::body::{Bytes, Incoming};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_http::Egress;
 
 /// Longest answer that is read, in bytes: a page of a thousand messages has some hundred kilobytes.
 const ANSWER_BYTES_MAX: usize = 16 << 20;
@@ -85,8 +86,13 @@ pub struct Api {
 impl Api {
     /// The platform at `base` (`https://api.weixin.qq.com`, `https://qyapi.weixin.qq.com`, or a stand-in).
     pub fn new(base: &str, credentials: Credentials) -> Self {
+        Self::within(base, credentials, Egress::default())
+    }
+
+    /// As [`Self::new`]. Every call, also to an address that the platform gives, stays within `egress`.
+    pub(super) fn within(base: &str, credentials: Credentials, egress: Egress) -> Self {
         let base = base.trim_end_matches('/').to_owned();
-        Self { caller: Caller::new(PATIENCE), base, credentials, tokens: Tokens::default() }
+        Self { caller: Caller::within(PATIENCE, egress), base, credentials, tokens: Tokens::default() }
     }
 
     /// What an error code means for this kind of account.
@@ -160,7 +166,7 @@ impl Api {
                     return status.is_success().then_some(file).ok_or(ApiError::Unreadable { status: status.as_u16() });
                 }
             }
-            let answer = read(&Answered { status, headers: parts.headers, body: Bytes::copy_from_slice(&head) });
+            let answer = self.read(&Answered { status, headers: parts.headers, body: Bytes::copy_from_slice(&head) }, &token);
             // For a video the platform sends a link.
             if let Some(url) = answer.as_ref().ok().and_then(|answer| answer["video_url"].as_str()) {
                 let video = self.caller.open(get(url)?).await?;
@@ -181,12 +187,12 @@ impl Api {
     /// Calls, and once more with another token when the first was refused: then nothing had been done.
     async fn twice(&self, request: impl Fn(&str) -> Result<Request<Full<Bytes>>, NoAnswer>) -> Result<Value, ApiError> {
         let token = self.token().await?;
-        let first = read(&self.caller.call(request(&token)?, ANSWER_BYTES_MAX).await?);
+        let first = self.read(&self.caller.call(request(&token)?, ANSWER_BYTES_MAX).await?, &token);
         match first {
             Err(ApiError::Refused { code, .. }) if meaning(code) == Meaning::Token => {
                 self.tokens.refused(&token);
                 let token = self.token().await?;
-                read(&self.caller.call(request(&token)?, ANSWER_BYTES_MAX).await?)
+                self.read(&self.caller.call(request(&token)?, ANSWER_BYTES_MAX).await?, &token)
             }
             first => first,
         }
@@ -196,7 +202,7 @@ impl Api {
         format!("{}{path}?access_token={}{query}", self.base, encoded(token))
     }
 
-    async fn token(&self) -> Result<Arc<str>, TokenError> {
+    pub(super) async fn token(&self) -> Result<Arc<str>, TokenError> {
         self.tokens.get(|| self.fetch()).await
     }
 
@@ -211,7 +217,7 @@ impl Api {
                 get(&format!("{}/cgi-bin/gettoken?corpid={corp}&corpsecret={secret}", self.base))
             }
         };
-        let answer = match read(&self.caller.call(request?, ANSWER_BYTES_MAX).await?) {
+        let answer = match self.read(&self.caller.call(request?, ANSWER_BYTES_MAX).await?, "") {
             Ok(answer) => answer,
             Err(ApiError::Refused { code, .. }) if self.meaning(code) == Meaning::Busy => return Err(TokenError::Busy),
             Err(ApiError::Refused { code, what }) => return Err(TokenError::Refused { code, what }),
@@ -224,20 +230,22 @@ impl Api {
             _ => Err(TokenError::Call(NoAnswer::Unknown { why: "the response has no token".to_owned() })),
         }
     }
-}
 
-/// The object of an answer whose code is 0 or absent.
-fn read(answered: &Answered) -> Result<Value, ApiError> {
-    let unreadable = ApiError::Unreadable { status: answered.status.as_u16() };
-    let Ok(answer @ Value::Object(_)) = serde_json::from_slice::<Value>(&answered.body) else { return Err(unreadable) };
-    match &answer["errcode"] {
-        Value::Null if answered.status.is_success() => Ok(answer),
-        Value::Number(code) if code.as_i64() == Some(0) => Ok(answer),
-        Value::Number(code) => {
-            let what = answer["errmsg"].as_str().unwrap_or_default().chars().take(200).collect();
-            Err(ApiError::Refused { code: code.as_i64().unwrap_or(i64::MIN), what })
+    /// The object of an answer whose code is 0 or absent. An error quotes neither the secret nor `token`.
+    fn read(&self, answered: &Answered, token: &str) -> Result<Value, ApiError> {
+        let (Credentials::Official { secret, .. } | Credentials::WeCom { secret, .. }) = &self.credentials;
+        let unreadable = ApiError::Unreadable { status: answered.status.as_u16() };
+        let Ok(answer @ Value::Object(_)) = serde_json::from_slice::<Value>(&answered.body) else { return Err(unreadable) };
+        match &answer["errcode"] {
+            Value::Null if answered.status.is_success() => Ok(answer),
+            Value::Number(code) if code.as_i64() == Some(0) => Ok(answer),
+            Value::Number(code) => {
+                let what =
+                    redact(answer["errmsg"].as_str().unwrap_or_default(), [secret.expose(), token]).chars().take(200).collect();
+                Err(ApiError::Refused { code: code.as_i64().unwrap_or(i64::MIN), what })
+            }
+            _ => Err(unreadable),
         }
-        _ => Err(unreadable),
     }
 }
 

@@ -14,6 +14,7 @@ pub mod errors;
 pub mod fields;
 pub mod kefu;
 pub mod official;
+pub(crate) mod probe;
 pub mod push;
 pub mod query;
 #[cfg(feature = "client")]

@@ -22,6 +22,7 @@ use crate::provider::{
 };
 use serde_json::{Value, json};
 use std::sync::Arc;
+use tidegate_http::Egress;
 use tidegate_model::output::Item;
 use tidegate_model::port::{BoxFuture, Delivery, FileFacts, FileRef, Promise, PushAnswer, Undelivered};
 use tidegate_model::{ConversationId, CustomerId, Millis, SeatId};
@@ -71,6 +72,10 @@ impl OfficialConfig {
     const ACT: Allowance = Allowance { messages: 3, within_s: 60 };
     /// Answers after a mini-program's chat was opened.
     const ENTRY: Allowance = Allowance { messages: 2, within_s: 60 };
+
+    pub(super) fn client(&self, egress: Egress) -> Api {
+        Api::within(&self.api, Credentials::Official { app_id: self.app_id.clone(), secret: self.app_secret.clone() }, egress)
+    }
 }
 
 /// The account at work.
@@ -81,10 +86,10 @@ pub struct Official {
 struct Inner {
     config: OfficialConfig,
     door: Door,
-    peers: Peers,
+    peers: Arc<Peers>,
     api: Api,
     health: Health,
-    ai_seats: Vec<SeatId>,
+    is_ai: Box<dyn Fn(SeatId) -> bool + Send + Sync>,
     ports: Ports,
 }
 
@@ -96,13 +101,23 @@ impl Official {
 
     /// As [`Self::new`]; replies from these seats carry WeChat's own mark for AI-generated content.
     pub fn with_ai_seats(config: OfficialConfig, ports: Ports, ai_seats: Vec<SeatId>) -> Arc<Self> {
-        let credentials = Credentials::Official { app_id: config.app_id.clone(), secret: config.app_secret.clone() };
+        Self::within(config, ports, Egress::default(), Arc::default(), move |seat| ai_seats.contains(&seat))
+    }
+
+    /// An account that connects only within `egress`, and goes on with these customers.
+    pub(crate) fn within(
+        config: OfficialConfig,
+        ports: Ports,
+        egress: Egress,
+        peers: Arc<Peers>,
+        is_ai: impl Fn(SeatId) -> bool + Send + Sync + 'static,
+    ) -> Arc<Self> {
         let inner = Inner {
             door: Door::new(config.keys.clone(), if config.safe_only { Mode::Safe } else { Mode::Any }),
-            peers: Peers::default(),
-            api: Api::new(&config.api, credentials),
+            peers,
+            api: config.client(egress),
             health: Health::new(&config.account.name, &ports.clock, config.api.starts_with("https://")),
-            ai_seats,
+            is_ai: Box::new(is_ai),
             ports,
             config,
         };
@@ -260,7 +275,7 @@ impl Inner {
                 Err(answer) => return answer,
             },
         };
-        let is_ai = matches!(delivery.item, Item::FromSeat { seat } | Item::FileFromSeat { seat } if self.ai_seats.contains(&seat));
+        let is_ai = matches!(delivery.item, Item::FromSeat { seat } | Item::FileFromSeat { seat } if (self.is_ai)(seat));
         let one = |_, mut message: Value| {
             if is_ai {
                 message["aimsgcontext"] = json!({"is_ai_msg": 1});

@@ -165,18 +165,21 @@ async fn files_go_both_ways() {
 
 /// Another company's account would be given a token that is none of its own, and pull at the slow rate.
 #[tokio::test]
-async fn a_bell_rings_for_its_own_company_alone() {
+async fn a_bell_rings_for_its_own_company_and_tenant_alone() {
     let (ports, bells) = (ports(&Reference::new()), Bells::default());
-    let [ours, ..] = [(21, "ours"), (22, "ours"), (23, "theirs")].map(|(number, corp_id)| {
+    let other = TenantId(TENANT.0 + 1);
+    let all = [(TENANT, 21, "ours"), (TENANT, 22, "ours"), (TENANT, 23, "theirs"), (other, 24, "ours")];
+    let accounts = all.map(|(tenant, number, corp_id)| {
         let usual = kefu("http://127.0.0.1:9");
-        let account = Account { account: AccountId(number), ..usual.account.clone() };
+        let account = Account { tenant, account: AccountId(number), ..usual.account.clone() };
         let config = KefuConfig { account, corp_id: corp_id.to_owned(), open_kfid: format!("wk{number}"), ..usual };
         Kefu::new(config, ports.clone(), bells.clone())
     });
-    for (named, expected) in [("wk23", [false; 3]), ("wk22", [false, true, false]), ("", [true, true, false])] {
-        assert!(ring(&ours, &format!("<OpenKfId>{named}</OpenKfId>")).await);
-        for (number, expected) in (21..).zip(expected) {
-            let note = ports.notes.read(TENANT, AccountId(number)).await.expect("read");
+    let (none, second, both) = ([false; 4], [false, true, false, false], [true, true, false, false]);
+    for (named, expected) in [("wk23", none), ("wk24", none), ("wk22", second), ("", both)] {
+        assert!(ring(&accounts[0], &format!("<OpenKfId>{named}</OpenKfId>")).await);
+        for ((tenant, number, _), expected) in all.into_iter().zip(expected) {
+            let note = ports.notes.read(tenant, AccountId(number)).await.expect("read");
             assert_eq!(note.is_some(), expected, "{named:?} at {number}");
         }
     }

@@ -1,12 +1,18 @@
-//! [`Sockets`] is what the web, desk and files channels of a node have in common.
+//! [`Sockets`] is what the web, desk and files channels of a node have in common. It follows the tenants' inboxes and accounts.
 
-use super::Accounts;
-use super::web::Web;
+use super::web::{Web, WebInbox};
+use super::{Accounts, Configured};
+use crate::resources::{Follower, InForce};
+use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, OnceLock};
 use tidegate_channels::channel::{Channel, Host};
 use tidegate_channels::config::ConfigError;
-use tidegate_channels::internal::{self, DeskService, FileService, Shared, WebService};
+use tidegate_channels::internal::{self, DeskService, FileService, Inboxes, Shared, WebService};
+use tidegate_channels::provider::Account;
 use tidegate_channels::{Config, Handle, NameTable};
+use tidegate_model::{AccountId, TenantId};
 
 /// Their shared state, and the service of each once it has started.
 pub(crate) struct Sockets {
@@ -14,6 +20,20 @@ pub(crate) struct Sockets {
     pub(super) web: OnceLock<Arc<WebService>>,
     pub(super) desk: OnceLock<Arc<DeskService>>,
     pub(super) files: OnceLock<Arc<FileService>>,
+    follower: Arc<InboxFollower>,
+}
+
+/// Keeps the served inboxes up to date.
+struct InboxFollower {
+    inboxes: Arc<Inboxes>,
+    served: Mutex<HashMap<TenantId, Served>>,
+}
+
+/// A tenant's inboxes, and the names of its other accounts.
+#[derive(Default, PartialEq)]
+struct Served {
+    inboxes: Vec<(Account, WebInbox)>,
+    others: BTreeMap<AccountId, String>,
 }
 
 impl Sockets {
@@ -24,19 +44,49 @@ impl Sockets {
         names: Arc<NameTable>,
         adjust: impl FnOnce(&mut Config),
     ) -> Result<Arc<Self>, ConfigError> {
-        let inboxes = accounts.of::<Web>();
-        let mut config = Config::new(inboxes.iter().map(|(id, inbox)| inbox.inbox(id)).collect(), host.authority.clone(), names);
-        config.files.by_inbox = inboxes.into_iter().filter_map(|(id, inbox)| Some((id.name, inbox.media_types?))).collect();
+        let mut config = Config::new(Vec::new(), host.authority.clone(), names);
         config.blobs = host.ports.blobs.clone();
-        let others = accounts.0.iter().filter(|one| one.section != Web::SECTION).map(|one| &one.account);
-        config.channels = others.map(|one| ((one.tenant, one.account), one.name.clone())).collect();
         adjust(&mut config);
         let shared = Shared::new(config, host.ports.ingress.clone(), host.seats.clone(), host.authority.clone())?;
-        Ok(Arc::new(Self { shared, web: OnceLock::new(), desk: OnceLock::new(), files: OnceLock::new() }))
+        let follower = Arc::new(InboxFollower { inboxes: shared.inboxes(), served: Mutex::default() });
+        let mut tenants = BTreeMap::<TenantId, Accounts>::new();
+        for one in &accounts.0 {
+            tenants.entry(one.account.tenant).or_default().0.push(one.clone());
+        }
+        tenants.iter().for_each(|(tenant, own)| follower.serve(*tenant, own));
+        Ok(Arc::new(Self { shared, web: OnceLock::new(), desk: OnceLock::new(), files: OnceLock::new(), follower }))
+    }
+
+    pub(crate) fn inboxes(&self) -> Arc<Inboxes> {
+        self.shared.inboxes()
+    }
+
+    pub(crate) fn follower(&self) -> Arc<dyn Follower> {
+        self.follower.clone()
     }
 
     /// None until all three have started.
     pub(crate) fn handle(&self) -> Option<Handle> {
         Some(internal::handle(self.shared.clone(), self.web.get()?.clone(), self.desk.get()?.clone(), self.files.get()?.clone()))
+    }
+}
+
+impl InboxFollower {
+    fn serve(&self, tenant: TenantId, accounts: &Accounts) {
+        let others = accounts.0.iter().filter(|one| one.section != Web::SECTION);
+        let others = others.map(|Configured { account, .. }| (account.account, account.name.clone())).collect();
+        let (now, mut served) = (Served { inboxes: accounts.of::<Web>(), others }, self.served.lock());
+        if served.remove(&tenant).unwrap_or_default() != now {
+            self.inboxes.set(tenant, now.inboxes.iter().map(|(account, inbox)| inbox.live(account)).collect(), now.others.clone());
+        }
+        if !accounts.0.is_empty() {
+            served.insert(tenant, now);
+        }
+    }
+}
+
+impl Follower for InboxFollower {
+    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
+        Box::pin(async move { self.serve(tenant, &now.accounts) })
     }
 }

@@ -5,12 +5,11 @@
 
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use std::collections::HashMap;
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
 use std::sync::Arc;
+use tidegate_channels::internal::Inboxes;
 use tidegate_channels::problem::Problem;
-use tidegate_model::{AccountId, TenantId};
 use tidegate_router::admission::Admission;
 
 /// A longer request takes the usual way.
@@ -37,11 +36,11 @@ pub(super) enum Screened {
 /// See the module head.
 pub struct Screen {
     admission: Arc<Admission>,
-    inboxes: HashMap<String, (TenantId, AccountId)>,
+    inboxes: Arc<Inboxes>,
 }
 
 impl Screen {
-    pub fn new(admission: Arc<Admission>, inboxes: HashMap<String, (TenantId, AccountId)>) -> Self {
+    pub fn new(admission: Arc<Admission>, inboxes: Arc<Inboxes>) -> Self {
         Self { admission, inboxes }
     }
 
@@ -56,8 +55,8 @@ impl Screen {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(Screened::Silent(stream)),
             length => length?,
         };
-        let inbox = inbox_of(&bytes[..length]).and_then(|name| self.inboxes.get(name));
-        let Some(retry_after) = inbox.and_then(|(tenant, account)| self.admission.refuse_early(*tenant, *account)) else {
+        let inbox = inbox_of(&bytes[..length]).and_then(|name| self.inboxes.account(name));
+        let Some(retry_after) = inbox.and_then(|(tenant, account)| self.admission.refuse_early(tenant, account)) else {
             return Ok(Screened::Passed(stream));
         };
         let body = serde_json::to_string(&Problem::busy(retry_after)).unwrap_or_default();

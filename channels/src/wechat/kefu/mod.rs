@@ -33,10 +33,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use session::State;
 use std::collections::{HashMap, VecDeque};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
+use tidegate_http::Egress;
 use tidegate_model::port::{BoxFuture, Delivery, FileFacts, Promise, PushAnswer, Undelivered};
-use tidegate_model::{ConversationId, CustomerId};
+use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tokio::sync::{Notify, OnceCell};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -94,11 +95,32 @@ pub struct KefuConfig {
 impl KefuConfig {
     /// Where the platform is.
     pub const API: &'static str = "https://qyapi.weixin.qq.com";
+
+    pub(super) fn client(&self, egress: Egress) -> Api {
+        Api::within(&self.api, Credentials::WeCom { corp_id: self.corp_id.clone(), secret: self.secret.clone() }, egress)
+    }
 }
 
-/// Bells of all accounts of a node: one application's callback rings for each account of its company, and for no other.
+/// Bells of all accounts of a node: one application's callback rings for each account of its company in the same tenant, and for no
+/// other.
 #[derive(Clone, Default)]
-pub struct Bells(Arc<Mutex<Vec<Arc<Bell>>>>);
+pub struct Bells(Arc<Mutex<HashMap<TenantId, Vec<Weak<Bell>>>>>);
+
+impl Bells {
+    /// Takes an account's bell away.
+    pub(crate) fn remove(&self, account: &Account) {
+        let mut all = self.0.lock();
+        let mut own = all.remove(&account.tenant).unwrap_or_default();
+        own.retain(|bell| bell.upgrade().is_some_and(|bell| bell.account.account != account.account));
+        if !own.is_empty() {
+            all.insert(account.tenant, own);
+        }
+    }
+
+    fn of(&self, tenant: TenantId) -> Vec<Arc<Bell>> {
+        self.0.lock().get(&tenant).into_iter().flatten().filter_map(Weak::upgrade).collect()
+    }
+}
 
 /// What an account remembers.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -112,6 +134,9 @@ struct Note {
     /// When the account first started, in seconds; absent for one that an earlier release started.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     first_start_s: Option<u64>,
+    /// Whose cursor it is; empty in a note of an earlier release.
+    #[serde(default)]
+    open_kfid: String,
 }
 
 struct Bell {
@@ -131,7 +156,7 @@ impl Bell {
             let Account { tenant, account, name } = &self.account;
             // A lost cursor is not a first start: nothing may be skipped as history.
             let lost = || Note { first_start_s: Some(0), ..Note::default() };
-            Mutex::new(match ports.notes.read(*tenant, *account).await {
+            let note = match ports.notes.read(*tenant, *account).await {
                 Ok(None) => Note::default(),
                 Ok(Some(bytes)) => serde_json::from_slice(&bytes).unwrap_or_else(|_| lost()),
                 Err(error) => {
@@ -142,7 +167,10 @@ impl Bell {
                     );
                     lost()
                 }
-            })
+            };
+            // After a change of `open_kfid`, the old cursor means nothing.
+            let note = if note.open_kfid.is_empty() || note.open_kfid == self.open_kfid { note } else { Note::default() };
+            Mutex::new(Note { open_kfid: self.open_kfid.clone(), ..note })
         };
         self.note.get_or_init(read).await
     }
@@ -173,7 +201,7 @@ pub struct Kefu {
 struct Inner {
     config: KefuConfig,
     door: Door,
-    peers: Peers,
+    peers: Arc<Peers>,
     api: Api,
     health: Health,
     ports: Ports,
@@ -186,17 +214,19 @@ struct Inner {
 impl Kefu {
     /// An account with what the router gives to it; `bells` are the node's.
     pub fn new(config: KefuConfig, ports: Ports, bells: Bells) -> Arc<Self> {
-        let credentials = Credentials::WeCom { corp_id: config.corp_id.clone(), secret: config.secret.clone() };
+        Self::within(config, ports, bells, Egress::default(), Arc::default())
+    }
+
+    /// An account that connects only within `egress`, and goes on with these customers.
+    pub(crate) fn within(config: KefuConfig, ports: Ports, bells: Bells, egress: Egress, peers: Arc<Peers>) -> Arc<Self> {
         let (account, corp_id, open_kfid) = (config.account.clone(), config.corp_id.clone(), config.open_kfid.clone());
         let bell = Arc::new(Bell { account, corp_id, open_kfid, note: OnceCell::new(), rung: Notify::new() });
-        let mut all = bells.0.lock();
-        all.retain(|other| (&other.corp_id, &other.open_kfid) != (&bell.corp_id, &bell.open_kfid));
-        all.push(Arc::clone(&bell));
-        drop(all);
+        bells.remove(&config.account);
+        bells.0.lock().entry(config.account.tenant).or_default().push(Arc::downgrade(&bell));
         let inner = Inner {
             door: Door::new(config.keys.clone(), Mode::WeCom),
-            peers: Peers::default(),
-            api: Api::new(&config.api, credentials),
+            peers,
+            api: config.client(egress),
             health: Health::new(&config.account.name, &ports.clock, config.api.starts_with("https://")),
             ports,
             bells,
@@ -228,8 +258,8 @@ impl Provider for Kefu {
         let (token, now_s) = (fields.filled("Token").unwrap_or_default().to_owned(), call.now_s);
         // Older versions of the platform do not say whose bell it is: then every account of the company looks.
         let named = fields.filled("OpenKfId");
-        let is_meant = |bell: &&Arc<Bell>| bell.corp_id == self.inner.config.corp_id && named.is_none_or(|id| id == bell.open_kfid);
-        let bells: Vec<_> = self.inner.bells.0.lock().iter().filter(is_meant).cloned().collect();
+        let is_meant = |bell: &Arc<Bell>| bell.corp_id == self.inner.config.corp_id && named.is_none_or(|id| id == bell.open_kfid);
+        let bells: Vec<_> = self.inner.bells.of(self.inner.config.account.tenant).into_iter().filter(is_meant).collect();
         let ports = self.inner.ports.clone();
         let kept = Box::pin(async move {
             for bell in bells {

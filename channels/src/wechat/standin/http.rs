@@ -29,6 +29,7 @@ pub fn routes(standin: Arc<Standin>) -> Router {
         .route("/cgi-bin/gettoken", get(gettoken))
         .route("/cgi-bin/message/custom/send", post(|s, q, b| call(s, q, b, |s, b| s.world().send(b, false, s.now_s()))))
         .route("/cgi-bin/message/custom/typing", post(|s, q, b| call(s, q, b, |s, b| s.world().typing(b))))
+        .route("/cgi-bin/kf/account/list", post(|s, q, b| call(s, q, b, |s, _| Ok(accounts(s)))))
         .route("/cgi-bin/kf/sync_msg", post(|s, q, b| call(s, q, b, |s, b| s.world().page(b, s.now_s()))))
         .route("/cgi-bin/kf/send_msg", post(|s, q, b| call(s, q, b, |s, b| s.world().send(b, true, s.now_s()))))
         .route("/cgi-bin/kf/send_msg_on_event", post(|s, q, b| call(s, q, b, |s, b| s.world().send_on_event(b, s.now_s()))))
@@ -49,6 +50,11 @@ pub fn routes(standin: Arc<Standin>) -> Router {
         .route("/sim/callback", post(callback))
         .route("/", get(|| async { Html(PHONE) }))
         .with_state(standin)
+}
+
+fn accounts(standin: &Standin) -> Value {
+    let account = json!({"open_kfid": standin.config.open_kfid, "name": "Simulator", "manage_privilege": true});
+    json!({"errcode": 0, "errmsg": "ok", "account_list": [account]})
 }
 
 fn answer(answered: Result<Value, Code>) -> Response {

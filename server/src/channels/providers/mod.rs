@@ -1,66 +1,61 @@
 //! The built-in provider channels: WeChat, WeCom, and accounts that a profile describes.
 //!
-//! What is configured wrong is named before the node starts; what the provider thinks of it shows only when it is called.
+//! This module checks their settings. What the provider thinks of them shows in a test, or in the running account's health.
 
-mod running;
 mod settings;
 
 use crate::suggest::unknown;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::channel::{Channel, Check, Host, RunsOn, Started, Terms};
-use tidegate_channels::kit::{self, KitAccount, KitConfig, Machine, Profile};
-use tidegate_channels::provider::{Account, Allowance, Provider, Rate, Secret};
+use tidegate_channels::channel::{Channel, Check, Host, RunsOn, Started, Terms, TestStep};
+use tidegate_channels::internal::{ProviderAccounts, ProviderConfig};
+use tidegate_channels::kit::{self, KitConfig, Machine, Profile};
+use tidegate_channels::provider::{Account, Allowance, Rate, Secret};
 use tidegate_channels::wechat::crypto::Key;
-use tidegate_channels::wechat::{Bells, Kefu, KefuConfig, Official, OfficialConfig};
+use tidegate_channels::wechat::{KefuConfig, OfficialConfig};
 use tidegate_model::Millis;
 use tidegate_model::policy::AccountProfile;
 
-/// A provider channel from its section, its check, and the function that opens one account.
+/// Longest AppID or `open_kfid` over the API.
+const ID_BYTES_MAX: usize = 64;
+
+/// A provider channel from its section, its check, and the key that decides where an account connects.
 macro_rules! provider {
-    ($name:ident, $section:literal, $settings:ty, $config:ty, $check:ident, $open:expr) => {
+    ($name:ident, $section:literal, $settings:ty, $check:ident, $kind:ident, $address:literal) => {
         pub struct $name;
 
         impl Channel for $name {
             const SECTION: &'static str = $section;
             const RUNS_ON: RunsOn = RunsOn::Leader;
+            const CAN_BE_CONFINED: bool = true;
             type Settings = $settings;
-            type Config = $config;
+            type Config = ProviderConfig;
 
-            fn check(&self, settings: &$settings, check: &mut Check<'_>) -> Option<$config> {
-                $check(settings, check)
+            fn check(&self, settings: &$settings, check: &mut Check<'_>) -> Option<ProviderConfig> {
+                let config = ProviderConfig::$kind($check(settings, check)?, check.egress());
+                config.hosts().iter().for_each(|host| check.host($address, host));
+                Some(config)
             }
 
-            fn terms(&self, config: &$config, host: &Host) -> Terms {
-                running::terms(&*$open(config.clone(), host, &Bells::default()))
+            fn terms(&self, config: &ProviderConfig, _: &Host) -> Terms {
+                config.terms()
             }
 
-            async fn start(&self, accounts: Vec<(Account, $config)>, host: Host) -> Started {
-                // WeCom accounts share a callback, so they wake each other.
-                let bells = Bells::default();
-                running::start(accounts.into_iter().map(|(_, config)| $open(config, &host, &bells)).collect(), &host)
+            async fn test(&self, _: Account, config: ProviderConfig, _: Host) -> Vec<TestStep> {
+                config.test().await
+            }
+
+            async fn start(&self, accounts: Vec<(Account, ProviderConfig)>, host: Host) -> Started {
+                Ok(Box::new(ProviderAccounts::start(accounts, host)))
             }
         }
     };
 }
 
-provider!(WeChat, "wechat", settings::WeChat, OfficialConfig, official, open_official);
-provider!(WeCom, "wecom", settings::WeCom, KefuConfig, kefu, open_kefu);
-provider!(Profiles, "channel", settings::ProfileAccount, KitConfig, profiled, open_profiled);
-
-fn open_official(config: OfficialConfig, host: &Host, _: &Bells) -> Arc<dyn Provider> {
-    let seats = host.ai_seats.iter().filter(|(tenant, _)| *tenant == config.account.tenant).map(|(_, seat)| *seat).collect();
-    Official::with_ai_seats(config, host.ports.clone(), seats)
-}
-
-fn open_kefu(config: KefuConfig, host: &Host, bells: &Bells) -> Arc<dyn Provider> {
-    Kefu::new(config, host.ports.clone(), bells.clone())
-}
-
-fn open_profiled(config: KitConfig, host: &Host, _: &Bells) -> Arc<dyn Provider> {
-    KitAccount::new(config, host.ports.clone())
-}
+provider!(WeChat, "wechat", settings::WeChat, official, wechat, "api");
+provider!(WeCom, "wecom", settings::WeCom, kefu, wecom, "api");
+provider!(Profiles, "channel", settings::ProfileAccount, profiled, profile, "settings");
 
 /// Tells routing how many replies a provider takes after a customer's message, and for how long.
 pub fn limit_replies(profile: &mut AccountProfile, allowance: Allowance) {
@@ -105,15 +100,26 @@ fn answers(answers: u16, hours: u16, per_second: u32, check: &mut Check<'_>) -> 
 fn api(given: Option<&String>, default: &str, check: &mut Check<'_>) -> String {
     let api = given.map_or(default, String::as_str);
     let is_base = api.split_once("://").is_some_and(|(scheme, host)| matches!(scheme, "http" | "https") && !host.is_empty());
-    if !is_base {
+    if !is_base || (check.is_confined() && api.parse::<axum::http::Uri>().is_err()) {
         check.error("api", format!("write https://HOST, or leave it out for {default}"));
     }
     api.to_owned()
 }
 
+/// Reserves an account's id at the platform. Two accounts with one id would take each other's messages.
+fn claim_id(key: &str, id: &str, check: &mut Check<'_>) {
+    let is_plain = id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+    if is_plain && (1..=ID_BYTES_MAX).contains(&id.len()) {
+        check.claim(key, key, id);
+    } else if check.is_confined() {
+        check.error(key, format!("must be 1 to {ID_BYTES_MAX} letters, digits, - or _; copy it from the platform's console"));
+    }
+}
+
 fn official(one: &settings::WeChat, check: &mut Check<'_>) -> Option<OfficialConfig> {
     let secret = check.secret_lines("app_secret_file", &one.app_secret_file, "the AppSecret as its first line");
     let keys = keys(&one.callback_keys_file, &one.app_id, check);
+    claim_id("app_id", &one.app_id.to_ascii_lowercase(), check);
     let answers = answers(one.answers, one.answer_hours, one.per_second, check);
     let api = api(one.api.as_ref(), OfficialConfig::API, check);
     Some(OfficialConfig {
@@ -139,6 +145,8 @@ fn kefu(one: &settings::WeCom, check: &mut Check<'_>) -> Option<KefuConfig> {
     }
     if one.open_kfid.is_empty() {
         check.error("open_kfid", "is empty; copy it from the account's page in WeCom");
+    } else {
+        claim_id("open_kfid", &one.open_kfid, check);
     }
     let api = api(one.api.as_ref(), KefuConfig::API, check);
     Some(KefuConfig {
@@ -194,23 +202,27 @@ fn profiled(one: &settings::ProfileAccount, check: &mut Check<'_>) -> Option<Kit
 /// A profile of the product by its name, or one of somebody's own by its file.
 fn profile(named: &str, check: &mut Check<'_>) -> Option<Profile> {
     const PART: &str = "profile";
-    let file = check.base.join(named);
-    let text = match kit::builtin(named) {
-        Some(text) => text.to_owned(),
-        None if named.ends_with(".toml") => match std::fs::read_to_string(&file) {
-            Ok(text) => text,
-            Err(error) => {
-                check.error(PART, format!("{}: {error}; name an existing profile", file.display()));
+    let (file, text) = match kit::builtin(named) {
+        Some(text) => (named.to_owned(), text.to_owned()),
+        None if named.ends_with(".toml") => {
+            let Some(file) = check.file(PART, Path::new(named)) else {
+                if let Some((_, problem)) = check.errors.last_mut() {
+                    problem.push_str("; name an existing profile");
+                }
                 return None;
-            }
-        },
+            };
+            let text = file.text().map_err(|error| check.error(PART, format!("{file}: {error}"))).ok()?;
+            // A profile can put a secret into any call or response, so one with another text counts as a new destination.
+            check.host(PART, &format!("{named} (version {})", &blake3::hash(text.as_bytes()).to_hex()[..32]));
+            (file.to_string(), text)
+        }
         None => {
             let names: Vec<&str> = kit::BUILTIN.iter().map(|(name, _)| *name).collect();
             check.error(PART, format!("{}; or name a file that ends in .toml", unknown(named, &names)));
             return None;
         }
     };
-    match Profile::parse(&file.display().to_string(), &text) {
+    match Profile::parse(&file, &text) {
         Ok(profile) => Some(profile),
         Err(kit::Faults(found)) => {
             found.iter().for_each(|fault| check.error(PART, fault));

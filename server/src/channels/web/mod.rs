@@ -5,14 +5,13 @@ pub mod settings;
 use super::sockets::Sockets;
 use crate::suggest::unknown;
 use settings::{Allow, InboxEmail, WebSettings};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::allow::{AllowList, Names};
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::channel::{Channel, Check, Host, Started};
 use tidegate_channels::config::{Both, Face};
-use tidegate_channels::internal::WebService;
+use tidegate_channels::internal::{LiveInbox, WebService};
 use tidegate_channels::provider::Account;
 use tidegate_channels::{Config, Inbox, Key, KeyRing, MediaType, NameTable, TokenAuthority};
 use tidegate_model::policy::Delivery;
@@ -20,6 +19,9 @@ use tidegate_model::{AccountId, TenantId};
 
 /// Longest text of an inbox's welcome screen, in each language.
 const FACE_BYTES_MAX: usize = 512;
+/// Most origins of an inbox that was made over the API, and the length of each. They are sent in one header.
+const ORIGINS_MAX: usize = 32;
+const ORIGIN_BYTES_MAX: usize = 255;
 
 /// Web chat. The default only checks inboxes; a server starts the one of its `Sockets`.
 #[derive(Default)]
@@ -50,16 +52,16 @@ impl WebInbox {
         (!keys.is_empty()).then(|| KeyRing::new(keys))
     }
 
-    pub(super) fn inbox(&self, account: &Account) -> Inbox {
+    /// The inbox as it is served.
+    pub(super) fn live(&self, account: &Account) -> LiveInbox {
+        LiveInbox::new(self.inbox(account), self.allow.clone(), self.media_types.clone(), self.email.is_some())
+    }
+
+    fn inbox(&self, account: &Account) -> Inbox {
         let Account { tenant, account, name } = account.clone();
         let (origins, site_keys) = (self.origins.clone(), self.key_ring().and_then(Result::ok));
         Inbox { name, tenant, account, origins, verified_only: self.verified_only, site_keys, face: self.face.clone() }
     }
-}
-
-/// The allow-lists of the inboxes that have one.
-pub fn allow_lists(inboxes: &[(Account, WebInbox)]) -> BTreeMap<(TenantId, AccountId), AllowList> {
-    inboxes.iter().filter_map(|(id, inbox)| Some(((id.tenant, id.account), inbox.allow.clone()?))).collect()
 }
 
 /// Checks the mailbox that an inbox names, once all of its tenant's accounts are known.
@@ -79,10 +81,16 @@ pub(crate) fn check_mailbox(accounts: &super::Accounts, check: &mut Check<'_>) {
 impl Channel for Web {
     const SECTION: &'static str = "inbox";
     const DELIVERY: Delivery = Delivery::View;
+    const CAN_BE_CONFINED: bool = true;
     type Settings = settings::Inbox;
     type Config = WebInbox;
 
     fn check(&self, inbox: &settings::Inbox, check: &mut Check<'_>) -> Option<WebInbox> {
+        let is_too_many = inbox.origins.len() > ORIGINS_MAX || inbox.origins.iter().any(|origin| origin.len() > ORIGIN_BYTES_MAX);
+        if check.is_confined() && is_too_many {
+            check.error("origins", format!("must be at most {ORIGINS_MAX} origins of at most {ORIGIN_BYTES_MAX} bytes each"));
+            return None;
+        }
         for (index, origin) in inbox.origins.iter().enumerate() {
             check_origin(origin).unwrap_or_else(|problem| check.error(&format!("origins[{index}]"), problem));
         }
@@ -105,7 +113,7 @@ impl Channel for Web {
         let (origins, verified_only, media_types) = (inbox.origins.clone(), inbox.verified_only, media_types(inbox, check));
         let checked = WebInbox {
             origins,
-            allow: allow_list(inbox),
+            allow: allow_list(inbox, check.is_confined()),
             face: face(inbox, check),
             verified_only,
             identity_keys,
@@ -118,32 +126,9 @@ impl Channel for Web {
         Some(checked)
     }
 
-    fn needs_restart(&self, old: &[(Account, WebInbox)], new: &[(Account, WebInbox)]) -> Vec<&'static str> {
-        let differ = |part: fn(&WebInbox, &WebInbox) -> bool| old.iter().zip(new).any(|(old, new)| part(&old.1, &new.1));
-        let is_same_list = old.iter().map(|inbox| &inbox.0).eq(new.iter().map(|inbox| &inbox.0));
-        let parts = [
-            (
-                "an inbox's name, account or origins, or the list of inboxes,",
-                !is_same_list || differ(|a, b| a.origins != b.origins),
-            ),
-            ("an inbox's face", differ(|a, b| a.face != b.face)),
-            ("an inbox's email", differ(|a, b| a.email != b.email)),
-            ("an inbox's media_types", differ(|a, b| a.media_types != b.media_types)),
-            (
-                "an inbox's verified_only or identity keys",
-                differ(|a, b| a.verified_only != b.verified_only || a.identity_keys != b.identity_keys),
-            ),
-        ];
-        parts.into_iter().filter_map(|(what, differs)| differs.then_some(what)).collect()
-    }
-
-    async fn start(&self, accounts: Vec<(Account, WebInbox)>, _: Host) -> Started {
+    async fn start(&self, _: Vec<(Account, WebInbox)>, _: Host) -> Started {
         let sockets = self.0.as_ref().ok_or("web chat starts only as part of a server")?;
         let service = sockets.web.get_or_init(|| WebService::new(Arc::clone(&sockets.shared)));
-        service.allow(allow_lists(&accounts));
-        service.mail_replies(
-            accounts.iter().filter(|(_, inbox)| inbox.email.is_some()).map(|(id, _)| (id.tenant, id.account)).collect(),
-        );
         Ok(Box::new(Arc::clone(service)))
     }
 }
@@ -160,8 +145,9 @@ impl WebSettings {
 }
 
 /// An inbox's allow-list, which always has the inbox's own queue and its class for elder mode.
-fn allow_list(inbox: &settings::Inbox) -> Option<AllowList> {
-    let Allow { queues, classes, skills, preferred_agent } = inbox.allow.as_ref()?;
+fn allow_list(inbox: &settings::Inbox, is_confined: bool) -> Option<AllowList> {
+    let nothing_else = is_confined.then(Allow::default);
+    let Allow { queues, classes, skills, preferred_agent } = inbox.allow.as_ref().or(nothing_else.as_ref())?;
     let elder_class = inbox.face.elder_class.as_ref().filter(|_| inbox.face.elder_mode != Some(false));
     let mut list = AllowList::default();
     list.queues = Names::new(queues.iter().chain(&inbox.queue).map(String::as_str));

@@ -59,7 +59,8 @@ pub struct Inbox {
     pub face: Face,
     /// Media types that customers may upload; defaults to images, PDF, plain text and Office files.
     pub media_types: Option<Vec<String>>,
-    /// What visitors may ask for. Without this table they may ask for anything, and the node warns.
+    /// What visitors may ask for. Without this table they get only the inbox's own queue if it was made over the API. In the
+    /// configuration file they may then ask for anything, and the node warns.
     pub allow: Option<Allow>,
     /// Files with the secrets by which your site signs identities, by key id (`kid`); relative to this file. The first line is the
     /// secret, 32 bytes or more. One key, or two during a rotation.

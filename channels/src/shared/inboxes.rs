@@ -1,0 +1,204 @@
+//! [`Inboxes`]: the web inboxes that a node serves now, and the names of its other channel accounts.
+//!
+//! A tenant's are replaced as a whole while the node runs. A request reads one [`LiveInbox`], so it never sees half of a change.
+
+use crate::allow::AllowList;
+use crate::attachment::media::MediaType;
+use crate::config::{Config, Inbox};
+use parking_lot::RwLock;
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::Arc;
+use tidegate_model::{AccountId, TenantId};
+use tokio::sync::watch;
+
+/// An inbox with all its settings.
+pub struct LiveInbox {
+    pub(crate) inbox: Inbox,
+    pub(crate) allow: RwLock<Option<AllowList>>,
+    pub(crate) media_types: Option<Vec<MediaType>>,
+    pub(crate) mails_replies: bool,
+    /// Stays true when the identity keys are removed: a conversation that somebody signed in to is still theirs.
+    pub(crate) has_sign_in: bool,
+    is_replaced: watch::Sender<bool>,
+}
+
+impl LiveInbox {
+    /// Without `allow` visitors may ask for anything. Without `media_types` they may upload the node's default types.
+    pub fn new(inbox: Inbox, allow: Option<AllowList>, media_types: Option<Vec<MediaType>>, mails_replies: bool) -> Self {
+        let (allow, has_sign_in) = (RwLock::new(allow), inbox.site_keys.is_some());
+        Self { inbox, allow, media_types, mails_replies, has_sign_in, is_replaced: watch::Sender::new(false) }
+    }
+
+    /// Resolves when the inbox has other settings, or was deleted.
+    pub(crate) fn replaced(&self) -> impl Future<Output = ()> + Send + use<> {
+        let mut is_replaced = self.is_replaced.subscribe();
+        async move {
+            let _ = is_replaced.wait_for(|is_replaced| *is_replaced).await;
+        }
+    }
+}
+
+/// See the module head. It holds nothing of the node, so anything may keep it.
+#[derive(Default)]
+pub struct Inboxes(RwLock<Table>);
+
+#[derive(Default)]
+struct Table {
+    tenants: HashMap<TenantId, Accounts>,
+    by_name: HashMap<String, Arc<LiveInbox>>,
+    /// How often each origin is listed, in lower case.
+    origins: HashMap<String, usize>,
+    /// The inboxes that were deleted since the node started.
+    deleted: HashSet<(TenantId, AccountId)>,
+}
+
+#[derive(Default)]
+struct Accounts {
+    inboxes: Vec<Arc<LiveInbox>>,
+    others: BTreeMap<AccountId, String>,
+}
+
+impl Accounts {
+    fn inbox(&self, account: AccountId) -> Option<&Arc<LiveInbox>> {
+        self.inboxes.iter().find(|live| live.inbox.account == account)
+    }
+}
+
+impl Table {
+    fn add(&mut self, live: LiveInbox) {
+        let live = Arc::new(live);
+        let Inbox { name, tenant, account, origins, .. } = &live.inbox;
+        for origin in origins {
+            *self.origins.entry(origin.to_ascii_lowercase()).or_default() += 1;
+        }
+        self.deleted.remove(&(*tenant, *account));
+        self.by_name.insert(name.clone(), Arc::clone(&live));
+        self.tenants.entry(*tenant).or_default().inboxes.push(Arc::clone(&live));
+    }
+
+    fn retire(&mut self, live: &Arc<LiveInbox>) {
+        let Inbox { name, tenant, account, origins, .. } = &live.inbox;
+        for origin in origins.iter().map(|origin| origin.to_ascii_lowercase()) {
+            if let Some(count) = self.origins.remove(&origin).filter(|count| *count > 1) {
+                self.origins.insert(origin, count - 1);
+            }
+        }
+        self.deleted.insert((*tenant, *account));
+        // Another tenant may have taken the name already.
+        if self.by_name.get(name).is_some_and(|owner| Arc::ptr_eq(owner, live)) {
+            self.by_name.remove(name);
+        }
+    }
+}
+
+impl Inboxes {
+    /// Moves the inboxes and the names of accounts out of a configuration.
+    pub(super) fn take_from(config: &mut Config) -> Self {
+        let (mut table, media_types) = (Table::default(), std::mem::take(&mut config.files.by_inbox));
+        for inbox in std::mem::take(&mut config.inboxes) {
+            let own_types = media_types.get(&inbox.name).cloned();
+            table.add(LiveInbox::new(inbox, None, own_types, false));
+        }
+        for ((tenant, account), name) in std::mem::take(&mut config.channels) {
+            table.tenants.entry(tenant).or_default().others.insert(account, name);
+        }
+        Self(RwLock::new(table))
+    }
+
+    /// Replaces a tenant's inboxes and the names of its other accounts. Its open connections are checked again.
+    pub fn set(&self, tenant: TenantId, inboxes: Vec<LiveInbox>, others: BTreeMap<AccountId, String>) {
+        let old = {
+            let mut table = self.0.write();
+            let old = table.tenants.remove(&tenant).unwrap_or_default();
+            old.inboxes.iter().for_each(|live| table.retire(live));
+            if !others.is_empty() {
+                table.tenants.entry(tenant).or_default().others = others;
+            }
+            for mut live in inboxes {
+                live.has_sign_in |= old.inbox(live.inbox.account).is_some_and(|old| old.has_sign_in);
+                table.add(live);
+            }
+            old
+        };
+        for live in &old.inboxes {
+            live.is_replaced.send_replace(true);
+        }
+    }
+
+    /// The account of the inbox with this name.
+    pub fn account(&self, name: &str) -> Option<(TenantId, AccountId)> {
+        self.0.read().by_name.get(name).map(|live| (live.inbox.tenant, live.inbox.account))
+    }
+
+    /// The origins of the inbox with this name.
+    pub fn origins(&self, name: &str) -> Vec<String> {
+        self.named(name).map(|live| live.inbox.origins.clone()).unwrap_or_default()
+    }
+
+    /// Replaces the allow-lists of all inboxes.
+    pub(crate) fn allow(&self, mut lists: BTreeMap<(TenantId, AccountId), AllowList>) {
+        for live in self.0.read().by_name.values() {
+            *live.allow.write() = lists.remove(&(live.inbox.tenant, live.inbox.account));
+        }
+    }
+
+    pub(crate) fn named(&self, name: &str) -> Option<Arc<LiveInbox>> {
+        self.0.read().by_name.get(name).cloned()
+    }
+
+    pub(crate) fn of(&self, tenant: TenantId, account: AccountId) -> Option<Arc<LiveInbox>> {
+        self.0.read().tenants.get(&tenant)?.inbox(account).cloned()
+    }
+
+    pub(super) fn was_deleted(&self, tenant: TenantId, account: AccountId) -> bool {
+        self.0.read().deleted.contains(&(tenant, account))
+    }
+
+    pub(super) fn any_allows(&self, origin: &str) -> bool {
+        let table = self.0.read();
+        table.origins.contains_key("*") || table.origins.contains_key(&origin.to_ascii_lowercase())
+    }
+
+    /// What an account of any channel is called.
+    pub(crate) fn channel_name(&self, tenant: TenantId, account: AccountId) -> Option<String> {
+        let table = self.0.read();
+        let own = table.tenants.get(&tenant)?;
+        own.inbox(account).map(|live| &live.inbox.name).or_else(|| own.others.get(&account)).cloned()
+    }
+
+    /// What all accounts of a tenant are called.
+    pub(crate) fn channel_names(&self, tenant: TenantId) -> Vec<String> {
+        let table = self.0.read();
+        let Some(own) = table.tenants.get(&tenant) else { return Vec::new() };
+        own.inboxes.iter().map(|live| &live.inbox.name).chain(own.others.values()).cloned().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::Face;
+    use futures_util::FutureExt;
+
+    fn shop(tenant: TenantId, origin: &str) -> Vec<LiveInbox> {
+        let (name, origins, face) = ("shop".to_owned(), vec![origin.to_owned()], Face::named("shop"));
+        let inbox = Inbox { name, tenant, account: AccountId(1), origins, verified_only: false, site_keys: None, face };
+        vec![LiveInbox::new(inbox, None, None, false)]
+    }
+
+    #[test]
+    fn a_name_and_an_origin_stay_with_the_tenant_that_took_them_over_in_any_order() {
+        let (inboxes, old, new) = (Inboxes::default(), TenantId(1), TenantId(2));
+        inboxes.set(old, shop(old, "https://Shop.example"), BTreeMap::new());
+        let first = inboxes.named("shop").expect("an inbox");
+        inboxes.set(new, shop(new, "https://shop.example"), BTreeMap::from([(AccountId(2), "mail".to_owned())]));
+        assert!(first.replaced().now_or_never().is_none(), "another tenant's change wakes nobody");
+        inboxes.set(old, Vec::new(), BTreeMap::new());
+        assert!(first.replaced().now_or_never().is_some() && inboxes.was_deleted(old, AccountId(1)));
+        assert_eq!(inboxes.account("shop"), Some((new, AccountId(1))));
+        assert_eq!(inboxes.channel_names(new), ["shop", "mail"]);
+        assert!(inboxes.any_allows("https://shop.example"));
+        inboxes.set(new, shop(new, "https://other.example"), BTreeMap::new());
+        assert!(!inboxes.any_allows("https://shop.example") && !inboxes.was_deleted(new, AccountId(1)));
+    }
+}
