@@ -111,7 +111,7 @@ async fn a_reload_takes_other_rules_and_a_fault_in_them_changes_nothing() {
     let promise = "[[rule]]\nname = \"promise\"\nseverity = \"major\"\nforbid = { by = \"agent\", phrases = [\"I promise\"] }\n";
     std::fs::write(&rules, promise).expect("written");
     signal("HUP", &node.pid());
-    node.says("the rules of reviews");
+    node.says("reloaded: 1 resources");
     let mut known = BTreeSet::from([secret]);
     for count in 2..4 {
         let said = soon("a promise", desk.send_text(&claim.claim, "It comes today, I promise")).await;

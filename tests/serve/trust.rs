@@ -83,7 +83,7 @@ async fn trust_goes_from_the_log_into_a_file_and_from_there_into_the_seat() {
     assert!(answer.contains("choose \"Track\""), "{answer}");
     fs::write(&trust, written.replace("\"alone\"", "\"assisted\"")).expect("written");
     signal("HUP", &node.pid());
-    node.says("reloaded: 1 AI agents' trust");
+    node.says("reloaded: 1 resources");
     let (_page, answer) = answered(&node).await;
     assert!(!answer.contains("choose \"Track\""), "a person sees it first: {answer}");
 }

@@ -65,6 +65,16 @@ impl Gate {
         }
     }
 
+    /// Starts afresh with other limits. Questions under way still count, and so does the minute's budget unless it changes.
+    pub(crate) fn renew(&mut self, limits: GateLimits, now: Timestamp) {
+        let before = std::mem::replace(self, Self::new(limits, now));
+        self.asked = before.asked;
+        let budget = |limits: GateLimits| (limits.requests_per_minute, limits.tokens_per_minute);
+        if budget(before.limits) == budget(limits) {
+            self.allowed = before.allowed;
+        }
+    }
+
     /// Contacts that may be served at once now; none while the breaker is open.
     pub fn room(&self, now: Timestamp) -> u16 {
         match self.breaker {

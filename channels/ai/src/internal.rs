@@ -2,21 +2,38 @@
 
 use crate::machine::AiAgent;
 use crate::mind::Mind;
+use crate::overseer::Overseer;
 use crate::rim::{self, AiError, Ports};
 use std::sync::Arc;
-use tidegate_model::port::BoxFuture;
-use tidegate_model::{ClassName, Millis};
+use tidegate_model::QueueName;
+use tidegate_model::port::PortError;
+use tokio::sync::watch;
 
-/// Like [`rim::serve`]. `idle_limit` tells a class's `idle_close_after`, so that an unanswered chat ends as missed before then.
+pub use crate::hooks::{ClassRules, Hooks};
+
+/// Like [`rim::serve`], for an agent whose settings change while it serves.
 ///
 /// # Errors
 /// [`AiError`].
 pub async fn serve_within(
     ports: Ports,
-    agent: AiAgent,
+    agent: watch::Receiver<AiAgent>,
     mind: Arc<dyn Mind>,
-    idle_limit: impl Fn(ClassName) -> BoxFuture<Option<Millis>> + Send + Sync + 'static,
+    hooks: Arc<dyn Hooks>,
     until: impl Future<Output = ()>,
 ) -> Result<(), AiError> {
-    rim::run(ports, agent, mind, Some(Arc::new(idle_limit)), until).await
+    rim::run(ports, agent, mind, Some(hooks), until).await
+}
+
+/// Moves the contacts of a seat that nobody serves any more to `people`, and signs it out. `ports.run` must be new.
+///
+/// # Errors
+/// The router took no command.
+pub async fn hand_over_all(ports: &Ports, people: QueueName) -> Result<(), PortError> {
+    rim::hand_over_all(ports, people).await
+}
+
+/// Whether anything can become overdue without a further message.
+pub fn has_deadlines(overseer: &Overseer) -> bool {
+    overseer.has_deadlines()
 }

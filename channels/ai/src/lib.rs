@@ -17,6 +17,7 @@
 
 pub mod explain;
 pub mod gate;
+mod hooks;
 #[doc(hidden)]
 pub mod internal;
 mod letter;

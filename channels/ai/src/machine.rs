@@ -150,8 +150,26 @@ impl Machine {
         self.talks.get(&conversation).is_some_and(Talk::is_unanswered)
     }
 
-    pub(crate) fn set_idle_limit(&mut self, conversation: ConversationId, limit: Option<Millis>) {
-        self.talks.entry(conversation).and_modify(|talk| talk.idle_limit = limit);
+    /// As [`Self::class`], with what the policy says about the class.
+    pub(crate) fn class_with_rules(
+        &mut self,
+        now: Timestamp,
+        conversation: ConversationId,
+        class: Option<ClassName>,
+        idle_limit: Option<Millis>,
+        is_people_only: bool,
+    ) {
+        if let Some(talk) = self.talks.get_mut(&conversation) {
+            talk.idle_limit = idle_limit;
+            talk.mark(is_people_only || class.is_some_and(|class| self.agent.for_people.contains(&class)));
+            self.rested(now, conversation);
+        }
+    }
+
+    /// Other settings from now on. The breaker closes, because the change may have fixed what opened it.
+    pub(crate) fn reconfigure(&mut self, agent: AiAgent, now: Timestamp) {
+        self.gate.renew(agent.limits, now);
+        self.agent = agent;
     }
 
     /// The next thing to do; presence comes first.
@@ -307,10 +325,7 @@ impl Machine {
 
     /// Of which class the customer is, where that is known.
     pub fn class(&mut self, now: Timestamp, conversation: ConversationId, class: Option<ClassName>) {
-        if let Some(talk) = self.talks.get_mut(&conversation) {
-            talk.mark(class.is_some_and(|class| self.agent.for_people.contains(&class)));
-            self.rested(now, conversation);
-        }
+        self.class_with_rules(now, conversation, class, None, false);
     }
 
     /// The time has passed.

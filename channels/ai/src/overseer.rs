@@ -109,6 +109,10 @@ impl Overseer {
         found
     }
 
+    pub(crate) fn has_deadlines(&self) -> bool {
+        !self.due.is_empty()
+    }
+
     /// Conversations in which something is overdue at a moment.
     pub fn due(&self, now: Timestamp) -> Vec<ConversationId> {
         self.due.iter().take_while(|(due_ms, _)| *due_ms <= now.0).map(|(_, conversation)| *conversation).collect()

@@ -4,6 +4,7 @@
 //! under its id until the router has taken it. When the run ends the seat's link goes down and its contacts stay: the next run reads them and goes
 //! on. Whoever starts it gives the contacts back where no next run comes ([`give_back`]).
 
+use crate::hooks::{ClassRules, Hooks};
 use crate::machine::{Act, AiAgent, Command, Machine, PAGE};
 use crate::mind::{Fault, Mind, Reply};
 use futures_util::StreamExt;
@@ -14,10 +15,10 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::input::{Closing, SeatAct, SeatInput};
 use tidegate_model::internal::since;
-use tidegate_model::output::{Outcome, SeatNotice};
+use tidegate_model::output::{HandOver, Outcome, Presence, SeatNotice};
 use tidegate_model::port::{BoxFuture, Ingress, PortError, SeatPort, SeatSink, TranscriptItem};
-use tidegate_model::{ClaimId, ClassName, CommandId, ConversationId, Millis, SeatId, TenantId, Timestamp};
-use tokio::sync::Notify;
+use tidegate_model::{ClaimId, ClassName, CommandId, ConversationId, Millis, QueueName, SeatId, TenantId, Timestamp};
+use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 /// Notices and wakes that wait for the seat at most; past it the seat is read anew.
@@ -119,16 +120,12 @@ impl SeatSink for PostBox {
     }
 }
 
-/// Looks up how long the router lets a contact of a class be idle.
-type IdleLimit = Arc<dyn Fn(ClassName) -> BoxFuture<Option<Millis>> + Send + Sync>;
-
 /// What has come of something that was on its way.
 enum Came {
     Command(Option<ConversationId>, Command, Result<Outcome, PortError>),
     Page(ConversationId, Result<Vec<TranscriptItem>, PortError>),
     Answer(ConversationId, u32, Result<Reply, Fault>),
-    /// With the class's idle limit.
-    Class(ConversationId, Option<ClassName>, Option<Millis>),
+    Class(ConversationId, Option<ClassName>, ClassRules),
     Rested(ConversationId),
 }
 
@@ -137,14 +134,14 @@ enum Came {
 /// # Errors
 /// [`AiError`]; a busy router is none, and neither is a mind that fails.
 pub async fn serve(ports: Ports, agent: AiAgent, mind: Arc<dyn Mind>, until: impl Future<Output = ()>) -> Result<(), AiError> {
-    run(ports, agent, mind, None, until).await
+    run(ports, watch::channel(agent).1, mind, None, until).await
 }
 
 pub(crate) async fn run(
     ports: Ports,
-    agent: AiAgent,
+    mut agent: watch::Receiver<AiAgent>,
     mind: Arc<dyn Mind>,
-    idle_limit: Option<IdleLimit>,
+    hooks: Option<Arc<dyn Hooks>>,
     until: impl Future<Output = ()>,
 ) -> Result<(), AiError> {
     let mail = Arc::new(PostBox::default());
@@ -155,7 +152,7 @@ pub(crate) async fn run(
     }
     let started = Instant::now();
     let now = || Timestamp(u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX));
-    let mut machine = Machine::new(agent, ports.seat, now());
+    let mut machine = Machine::new(agent.borrow_and_update().clone(), ports.seat, now());
     let mut on_its_way: FuturesUnordered<BoxFuture<Came>> = FuturesUnordered::new();
     let mut number = 0;
     mail.leave(|mail| mail.is_lost = true);
@@ -167,24 +164,26 @@ pub(crate) async fn run(
                 Act::Command(Some(conversation), Command::TimeOut(claim)) if machine.is_unanswered(conversation) => {
                     Box::pin(end_unanswered(ports.clone(), number, conversation, claim))
                 }
-                act => begin(&ports, &mind, idle_limit.as_ref(), number, act),
+                act => begin(&ports, &mind, hooks.as_ref(), number, act),
             });
         }
         let deadline = machine.next_deadline(now()).map(|at| started + Duration::from_millis(at.0));
         tokio::select! {
             biased;
             () = &mut until => break,
+            Ok(()) = agent.changed() => machine.reconfigure(agent.borrow_and_update().clone(), now()),
             Some(came) = on_its_way.next() => match came {
-                Came::Command(_, _, Err(error @ (PortError::Closed | PortError::LogFailed))) => return Err(AiError::Closed(error)),
+                Came::Command(_, _, Err(error @ (PortError::Closed | PortError::LogFailed | PortError::Suspended | PortError::Deleted))) => {
+                    return Err(AiError::Closed(error));
+                }
                 Came::Command(Some(conversation), command, outcome) => machine.done(now(), conversation, &command, &outcome),
                 // An offer that is gone, a wrap-up that ended by itself: its notice is on the way.
                 Came::Command(None, ..) => {}
                 Came::Page(conversation, Ok(items)) => machine.page(now(), conversation, Ok(&items)),
                 Came::Page(conversation, Err(_)) => machine.page(now(), conversation, Err(PAUSE)),
                 Came::Answer(conversation, number, came) => machine.answered(now(), conversation, number, came),
-                Came::Class(conversation, class, limit) => {
-                    machine.set_idle_limit(conversation, limit);
-                    machine.class(now(), conversation, class);
+                Came::Class(conversation, class, rules) => {
+                    machine.class_with_rules(now(), conversation, class, rules.idle_limit, rules.is_people_only);
                 }
                 Came::Rested(conversation) => machine.rested(now(), conversation),
             },
@@ -196,6 +195,9 @@ pub(crate) async fn run(
                 if is_lost {
                     let seat = ports.seats.snapshot(ports.tenant, ports.seat).await.map_err(AiError::Closed)?;
                     machine.snapshot(now(), &seat);
+                }
+                if notices.iter().any(|notice| matches!(notice, SeatNotice::Presence { presence: Presence::SignedOut })) {
+                    hooks.iter().for_each(|hooks| hooks.signed_out());
                 }
                 notices.iter().for_each(|notice| machine.notice(now(), notice));
                 wakes.into_iter().for_each(|(conversation, n)| machine.wake(now(), conversation, n));
@@ -214,7 +216,7 @@ async fn end_unanswered(ports: Ports, number: u64, conversation: ConversationId,
     Came::Command(Some(conversation), Command::TimeOut(claim), ports.act(number, act).await)
 }
 
-fn begin(ports: &Ports, mind: &Arc<dyn Mind>, idle_limit: Option<&IdleLimit>, number: u64, act: Act) -> BoxFuture<Came> {
+fn begin(ports: &Ports, mind: &Arc<dyn Mind>, hooks: Option<&Arc<dyn Hooks>>, number: u64, act: Act) -> BoxFuture<Came> {
     match act {
         Act::Command(conversation, command) => {
             let taken = ports.command(number, command.clone());
@@ -225,12 +227,11 @@ fn begin(ports: &Ports, mind: &Arc<dyn Mind>, idle_limit: Option<&IdleLimit>, nu
             Box::pin(async move { Came::Page(conversation, page.await) })
         }
         Act::Class(conversation) => {
-            let (context, idle_limit) = (ports.seats.context(ports.tenant, conversation), idle_limit.cloned());
+            let (context, hooks) = (ports.seats.context(ports.tenant, conversation), hooks.cloned());
             Box::pin(async move {
                 let class = context.await.map(|context| context.class);
-                let Some((known, look_up)) = class.zip(idle_limit) else { return Came::Class(conversation, class, None) };
-                let limit = look_up(known);
-                Came::Class(conversation, class, limit.await)
+                let Some((known, hooks)) = class.zip(hooks) else { return Came::Class(conversation, class, ClassRules::default()) };
+                Came::Class(conversation, class, hooks.class_rules(known).await)
             })
         }
         Act::Ask(conversation, question_number, question) => {
@@ -253,4 +254,15 @@ fn begin(ports: &Ports, mind: &Arc<dyn Mind>, idle_limit: Option<&IdleLimit>, nu
 /// [`AiError::Closed`].
 pub async fn give_back(ports: &Ports) -> Result<(), AiError> {
     ports.act(0, SeatAct::LeaseEnd).await.map(drop).map_err(AiError::Closed)
+}
+
+pub(crate) async fn hand_over_all(ports: &Ports, people: QueueName) -> Result<(), PortError> {
+    ports.act(0, SeatAct::LinkDown).await?;
+    let claims = ports.seats.snapshot(ports.tenant, ports.seat).await?.claims;
+    // A parked contact waits for its customer, and is routed anew when they write.
+    let open = claims.iter().filter(|claim| claim.wrap_up_until.is_none() && claim.parked.is_none());
+    let commands =
+        (1..).zip(open).map(|(number, open)| ports.command(number, Command::HandOver(open.claim, people, HandOver::Failure)));
+    futures_util::future::try_join_all(commands.collect::<Vec<_>>()).await?;
+    ports.act(claims.len() as u64 + 1, SeatAct::SignOut).await.map(drop)
 }

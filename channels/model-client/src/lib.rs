@@ -49,5 +49,14 @@ pub mod written;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    use crate::client::{Client, Setup, SetupError};
     pub use crate::gate::limit::AdaptiveLimit;
+
+    /// As [`Client::new`], and it connects only where `egress` allows.
+    ///
+    /// # Errors
+    /// [`SetupError`].
+    pub fn client_within(setup: Setup, egress: tidegate_http::Egress) -> Result<Client, SetupError> {
+        Client::within(setup, egress)
+    }
 }

@@ -46,12 +46,27 @@ impl Retention {
 impl Shared {
     /// What is older than this has expired; 0 if nothing does.
     pub fn cutoff(&self, tenant: TenantId, kept_for: impl FnOnce(&Retention) -> Option<Millis>) -> Timestamp {
-        self.retention.get(&tenant).and_then(kept_for).map_or(Timestamp(0), |time| self.host.retention_time(tenant).before(time))
+        let retention = self.retention.read().get(&tenant).copied();
+        retention.as_ref().and_then(kept_for).map_or(Timestamp(0), |time| self.host.retention_time(tenant).before(time))
     }
 
     pub fn expired_before(&self, tenant: TenantId, item: &Item) -> Timestamp {
         self.cutoff(tenant, |retention| retention.of(Content::of(item)?))
     }
+}
+
+/// Changes a tenant's retention. Reads follow at once, removal at the next [`History::expire`].
+pub fn set_retention(history: &History, tenant: TenantId, retention: Retention) {
+    let mut all = history.shared.retention.write();
+    let before = if retention == Retention::default() { all.remove(&tenant) } else { all.insert(tenant, retention) };
+    if before.unwrap_or_default() != retention {
+        history.shared.retention_changes.lock().push(tenant);
+    }
+}
+
+/// The tenants whose retention has changed since the last call.
+pub fn take_retention_changes(history: &History) -> Vec<TenantId> {
+    std::mem::take(&mut history.shared.retention_changes.lock())
 }
 
 /// The next contacts that ended after `after` and before `before`, each with its end.

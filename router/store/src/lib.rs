@@ -21,7 +21,17 @@ pub mod webhook;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::audit::tenant::audit_of_tenant;
     pub use crate::keys::records::{Opened, customer_of, is_record_key, open_record, record_key, seal_record};
+
+    /// Gives a tenant another file quota than the store's own. Files that it has already stay.
+    pub fn set_file_quota<D: tidegate_journal::Disk>(
+        store: &crate::blobs::Store<D>,
+        tenant: tidegate_model::TenantId,
+        bytes: Option<u64>,
+    ) {
+        store.set_quota(tenant, bytes);
+    }
 }
 
 /// Wall clock, in milliseconds since the Unix epoch.

@@ -10,19 +10,18 @@ use super::trust::{TrustFile, names};
 use crate::backup::{copy_log, standing};
 use crate::data_dir;
 use anyhow::Context;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tidegate_ai::Learnt;
 use tidegate_model::{CellId, SeatId, TenantId};
 use tidegate_router::cluster::Cluster;
 use tidegate_router::node::Cells;
-use tokio::sync::oneshot;
-use tokio::task::JoinHandle;
+use tokio::sync::{oneshot, watch};
 
 /// Between two of its rounds; a file that is younger is left for the next one.
 const EVERY: Duration = Duration::from_secs(22 * 3_600);
-/// After a round that failed.
+/// Between two looks at whether a round is due.
 const AGAIN: Duration = Duration::from_secs(3_600);
 /// The least claim on a core.
 const NICE: i32 = 19;
@@ -33,18 +32,21 @@ const TRIES: usize = 5;
 
 /// An AI agent whose trust the node renews.
 #[derive(Clone, Debug)]
-pub struct Pupil {
-    tenant: TenantId,
+pub(super) struct Pupil {
+    pub(super) tenant: TenantId,
     seat: SeatId,
     file: PathBuf,
     names: BTreeSet<String>,
+    /// The table that its seat reads.
+    trust: Learnt,
 }
 
 impl Pupil {
     /// The AI agent, if its trust is the node's to renew.
-    pub fn of(ai: &AiConfig) -> Option<Self> {
+    pub(super) fn of(ai: &AiConfig, trust: &Learnt) -> Option<Self> {
         let file = ai.trust.clone().filter(|_| ai.learns)?;
-        Some(Self { tenant: ai.tenant, seat: ai.seat, file, names: names(ai).into_iter().map(str::to_owned).collect() })
+        let names = names(ai).into_iter().map(str::to_owned).collect();
+        Some(Self { tenant: ai.tenant, seat: ai.seat, file, names, trust: trust.clone() })
     }
 
     fn is_due(&self) -> bool {
@@ -54,39 +56,33 @@ impl Pupil {
 }
 
 /// Renews trust until it is aborted. `log` is where the node's log lies.
-pub fn start(
-    pupils: Vec<Pupil>,
-    cells: &Cells,
-    log: PathBuf,
-    trusted: BTreeMap<(TenantId, SeatId), Learnt>,
-) -> Option<JoinHandle<()>> {
-    (!pupils.is_empty()).then(|| tokio::spawn(keep(pupils, cells.clone(), log, trusted)))
-}
-
-async fn keep(pupils: Vec<Pupil>, cells: Cells, log: PathBuf, trusted: BTreeMap<(TenantId, SeatId), Learnt>) {
+pub(super) async fn keep(mut all: watch::Receiver<Vec<Pupil>>, cells: Cells, log: PathBuf) {
     loop {
+        let pupils = all.borrow_and_update().clone();
         let cell_of = |pupil: &Pupil| cells.of(pupil.tenant).cluster().map_or(data_dir::FIRST, Cluster::cell);
         let mut due: Vec<_> = pupils.iter().filter(|pupil| pupil.is_due()).map(|pupil| (cell_of(pupil), pupil.clone())).collect();
         // The log is read once a cell.
         due.sort_by_key(|(cell, _)| *cell);
-        let mut pause = AGAIN;
         if !due.is_empty() {
             match aside(due.clone(), log.clone()).await {
                 Ok(files) => {
                     for ((_, pupil), file) in due.iter().zip(files) {
-                        if let Some(seat) = trusted.get(&(pupil.tenant, pupil.seat)) {
-                            seat.set(file.modes());
-                        }
+                        let is_same = |now: &&Pupil| (now.tenant, now.seat, &now.file) == (pupil.tenant, pupil.seat, &pupil.file);
+                        all.borrow().iter().filter(is_same).for_each(|now| now.trust.set(file.modes()));
                         tracing::info!(tenant = pupil.tenant.0, seat = %pupil.seat, "an AI agent's trust was updated from outcomes");
                     }
                 }
                 Err(error) => {
                     tracing::warn!(error = format!("{error:#}"), "AI agents' trust could not be updated and is unchanged");
-                    pause = EVERY;
+                    tokio::time::sleep(EVERY).await;
+                    continue;
                 }
             }
         }
-        tokio::time::sleep(pause).await;
+        tokio::select! {
+            () = tokio::time::sleep(AGAIN) => {}
+            Ok(()) = all.changed() => {}
+        }
     }
 }
 

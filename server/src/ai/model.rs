@@ -2,13 +2,15 @@
 //!
 //! What it may say, and from what, is `tidegate_ai::model`'s.
 
-use std::sync::Arc;
 use std::time::Duration;
-use tidegate_ai::Faqs;
-use tidegate_ai::model::Worded;
 use tidegate_answers::dialogue::Mode;
-use tidegate_model_client::client::{Client, Key, Phases, Provider, Setup};
+use tidegate_http::Egress;
+use tidegate_model_client::client::{Client, Key, Phases, Provider, Setup, SetupError};
 use tidegate_model_client::gate::PerMinute;
+use tidegate_model_client::internal::client_within;
+
+/// The endpoints' names in logs and tests.
+pub(super) const NAMES: [&str; 2] = ["model", "second"];
 
 /// A model, as configured.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -21,6 +23,7 @@ pub struct ModelConfig {
     pub timeout: Duration,
     /// For the first token of one request.
     pub first_token_timeout: Duration,
+    pub(crate) egress: Egress,
 }
 
 /// Where a model is, and what its provider allows.
@@ -52,14 +55,24 @@ impl Endpoint {
     /// # Errors
     /// What was expected.
     pub fn check(&self) -> Result<(), String> {
-        let behind = ["http://", "https://"].iter().find_map(|scheme| self.address.strip_prefix(scheme));
-        if behind.is_none_or(|host| host.is_empty() || host.starts_with('/')) {
+        if self.host().is_none() {
             return Err(format!("\"{}\" is not a URL; write it like http://HOST:PORT/v1", self.address));
         }
         self.key.as_deref().map(Key::new).transpose().map(drop).map_err(|error| error.to_string())
     }
 
-    fn provider(&self, name: &str) -> anyhow::Result<Provider> {
+    /// The host and port of its address, if that is an HTTP URL.
+    pub(crate) fn host(&self) -> Option<(String, u16)> {
+        let uri: axum::http::Uri = self.address.parse().ok()?;
+        let usual_port = match uri.scheme_str()? {
+            "http" => 80,
+            "https" => 443,
+            _ => return None,
+        };
+        Some((uri.host().filter(|host| !host.is_empty())?.to_owned(), uri.port_u16().unwrap_or(usual_port)))
+    }
+
+    fn provider(&self, name: &str) -> Result<Provider, SetupError> {
         let key = self.key.as_deref().map(Key::new).transpose()?;
         let (allowed, answer_tokens_max, extra) = (self.allowed, self.max_tokens, self.extra.clone());
         Ok(Provider { key, allowed, answer_tokens_max, extra, ..Provider::new(name, &self.address, &self.model) })
@@ -67,14 +80,10 @@ impl Endpoint {
 }
 
 impl ModelConfig {
-    /// The mind of these FAQs with the model behind them. Must be made inside a tokio runtime.
-    ///
-    /// # Errors
-    /// An address or a key that cannot be used.
-    pub fn mind(&self, faqs: Arc<Faqs>) -> anyhow::Result<Worded> {
-        let providers = ["model", "second"].iter().zip(&self.endpoints).map(|(name, endpoint)| endpoint.provider(name));
+    /// A client of all its endpoints.
+    pub(super) fn client(&self) -> Result<Client, SetupError> {
+        let providers = NAMES.iter().zip(&self.endpoints).map(|(name, endpoint)| endpoint.provider(name));
         let phases = Phases { whole: self.timeout, first: self.first_token_timeout, ..Phases::default() };
-        let client = Client::new(Setup { phases, ..Setup::new(providers.collect::<anyhow::Result<_>>()?) })?;
-        Ok(Worded { least: self.mode, ..Worded::new(faqs, Arc::new(client)) })
+        client_within(Setup { phases, ..Setup::new(providers.collect::<Result<_, _>>()?) }, self.egress.clone())
     }
 }

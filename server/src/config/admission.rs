@@ -3,10 +3,12 @@
 use super::check::Faults;
 use super::file::File;
 use super::layers::Path as Field;
+use super::tenant_limits::{check_quotas, report, table_check};
 use crate::channels::Accounts;
 use crate::suggest::unknown;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::path::Path;
 use std::time::Duration;
 use tidegate_model::TenantId;
 use tidegate_router::admission::AdmissionConfig;
@@ -65,6 +67,13 @@ pub(super) fn read_admission(file: &File, accounts: &Accounts, faults: &mut Faul
             }
             config.priority_accounts.extend(named);
         }
+        let Some(quotas) = &tenant.quotas else { continue };
+        let mut check = table_check(tenant, Path::new(""), None);
+        check_quotas(quotas, &mut check);
+        if quotas.admission_weight.is_some() && tenant.admission_weight != 1 {
+            check.error("admission_weight", "is also set in the tenant's own table; remove one");
+        }
+        report(&check, &Field::key("tenant").at(index).then("quotas"), "tenant.quotas", faults);
     }
     config
 }

@@ -1,84 +1,93 @@
-//! Checks AI agents: their FAQs, the queues in which people take over, and whether the policy lets the two be apart.
+//! Checks AI agents, from the file or the API: their FAQs, the queues in which people take over, and whether the policy keeps the two apart.
 //!
-//! It refuses to know how an answer is found: a FAQ is read here, and learnt when the node starts.
+//! A FAQ is read here, and learnt in `crate::ai`.
 
-use super::check::{Faults, check_skills};
+use super::check::{Faults, cost_problem, skill_problems};
 use super::file::{Ai, Tenant};
 use super::layers::Path as Field;
 use super::model::read_model;
+use super::tenant_limits::{report, table_check};
 use crate::ai::trust::TrustFile;
-use crate::ai::{AiConfig, read_faq};
+use crate::ai::{AiConfig, read_faq_from};
 use crate::suggest::unknown;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use tidegate_ai::gate::GateLimits;
 use tidegate_ai::{AiAgent, Modes};
 use tidegate_answers::dialogue::{Mode, Patience};
+use tidegate_answers::faq::Faq;
+use tidegate_channels::channel::{Channel, Check, Contents};
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::policy::{AI_SKILL, AgentProfile, Closed, Policy, Queue, Requirement};
-use tidegate_model::{ClassName, Level, Millis, QueueName, SeatId, TenantId};
+use tidegate_model::{Level, Millis, QueueName, SeatId};
 
 /// Contacts that one seat may have at once: the core's own limit.
 const SLOTS_MAX: u16 = 64;
 /// A day.
 const SILENCE_MAX: u32 = 1_440;
+/// FAQ files of an agent that came over the API.
+const FAQS_MAX: usize = 16;
+const SEAT_PROBLEM: &str = "must be 1 or more and differ from the tenant's other seats";
 
-/// The AI agents of a tenant.
-pub(super) fn read_ai(
-    base: &Path,
-    tenant: &Tenant,
-    at: &Field,
-    policy: &Policy,
-    elder_classes: &[String],
-    faults: &mut Faults<'_>,
-) -> Vec<AiConfig> {
-    let mut found: Vec<AiConfig> = Vec::new();
+/// The AI agents of a tenant in the file.
+pub(super) fn read_ai(base: &Path, tenant: &Tenant, at: &Field, policy: &Policy, faults: &mut Faults<'_>) -> Vec<AiConfig> {
+    let mut seats: BTreeSet<u64> = tenant.agent.iter().map(|agent| agent.seat).collect();
+    let mut found = Vec::new();
     for (index, ai) in tenant.ai.iter().enumerate() {
-        let at = at.then("ai").at(index);
-        let is_taken = tenant.agent.iter().any(|agent| agent.seat == ai.seat) || found.iter().any(|other| other.seat.0 == ai.seat);
-        if ai.seat == 0 || is_taken {
-            let problem = "must be 1 or more and differ from the tenant's other seats";
-            faults.add(&at.then("seat"), &field(ai, "seat"), problem);
+        let mut table = table_check(tenant, base, Some(policy));
+        if !seats.insert(ai.seat) && ai.seat != 0 {
+            table.error("seat", SEAT_PROBLEM);
         }
-        if ai.name.is_empty() || ai.name.len() > NAME_BYTES_MAX {
-            faults.add(&at.then("name"), &field(ai, "name"), format!("must be 1 to {NAME_BYTES_MAX} bytes"));
-        }
-        if !(1..=SLOTS_MAX).contains(&ai.slots) {
-            let problem = format!("must be 1 to {SLOTS_MAX}, found {}; add another [[tenant.ai]] for more", ai.slots);
-            faults.add(&at.then("slots"), &field(ai, "slots"), problem);
-        }
-        if !(1..=SILENCE_MAX).contains(&ai.silence_minutes) {
-            let problem = format!("must be 1 to {SILENCE_MAX} minutes, found {}", ai.silence_minutes);
-            faults.add(&at.then("silence_minutes"), &field(ai, "silence_minutes"), problem);
-        }
-        check_skills(&ai.skills, policy, &at, |part| field(ai, part), faults);
-        super::check::check_cost(ai.cost_ms, &at, &field(ai, "cost_ms"), faults);
-        check_queues(ai, &at, policy, faults);
+        found.extend(check(ai, &mut table));
         let refuses = |queue: &Queue| queue.name == ai.people && queue.hours.is_some() && queue.closed == Closed::Refuse;
-        if tenant.channels.contains_key(<tidegate_email::Email as tidegate_channels::channel::Channel>::SECTION)
-            && policy.queues.iter().any(refuses)
-        {
+        if tenant.channels.contains_key(tidegate_email::Email::SECTION) && policy.queues.iter().any(refuses) {
             let problem =
                 "e-mail that is handed over outside this queue's opening hours is refused; set closed = \"wait\" in the policy";
-            faults.warn(&at.then("people"), &field(ai, "people"), problem);
+            table.warnings.push(("people".into(), problem.into()));
         }
-        found.push(AiConfig {
-            tenant: TenantId(tenant.id),
-            seat: SeatId(ai.seat),
-            profile: profile(ai),
-            agent: agent(ai, for_people(elder_classes, policy)),
-            faqs: read_faqs(base, ai, &at, faults),
-            model: ai.model.as_ref().and_then(|model| read_model(base, ai, model, &at.then("model"), faults)),
-            trust: ai.trust.as_ref().map(|file| base.join(file)),
-            learns: ai.learns,
-            trusted: read_trust(base, ai, &at, faults),
-        });
+        report(&table, &at.then("ai").at(index), &format!("ai \"{}\"", ai.name), faults);
     }
     found
 }
 
-fn field(ai: &Ai, part: &str) -> String {
-    format!("ai \"{}\".{part}", ai.name)
+/// One AI agent. The result does not depend on the policy, which may change while it serves.
+pub(crate) fn check(ai: &Ai, check: &mut Check<'_>) -> Option<AiConfig> {
+    if ai.seat == 0 {
+        check.error("seat", SEAT_PROBLEM);
+    }
+    if ai.name.is_empty() || ai.name.len() > NAME_BYTES_MAX {
+        check.error("name", format!("must be 1 to {NAME_BYTES_MAX} bytes"));
+    }
+    if !(1..=SLOTS_MAX).contains(&ai.slots) {
+        let another = if check.is_confined() { "AI agent" } else { "[[tenant.ai]]" };
+        check.error("slots", format!("must be 1 to {SLOTS_MAX}, found {}; add another {another} for more", ai.slots));
+    }
+    if !(1..=SILENCE_MAX).contains(&ai.silence_minutes) {
+        check.error("silence_minutes", format!("must be 1 to {SILENCE_MAX} minutes, found {}", ai.silence_minutes));
+    }
+    for (skill, level) in &ai.skills {
+        for problem in skill_problems(skill, *level, check.policy) {
+            check.error(&format!("skills.{skill}"), problem);
+        }
+    }
+    if let Some(problem) = cost_problem(ai.cost_ms) {
+        check.error("cost_ms", problem);
+    }
+    if let Some(policy) = check.policy {
+        check_queues(ai, policy, check);
+    }
+    let config = AiConfig {
+        tenant: check.account.tenant,
+        seat: SeatId(ai.seat),
+        profile: profile(ai),
+        agent: agent(ai),
+        faqs: read_faqs(ai, check),
+        model: ai.model.as_ref().and_then(|model| read_model(model, check)),
+        trust: ai.trust.as_ref().map(|file| check.base.join(file)),
+        learns: ai.learns,
+        trusted: read_trust(ai, check),
+    };
+    check.errors.is_empty().then_some(config)
 }
 
 fn profile(ai: &Ai) -> AgentProfile {
@@ -88,13 +97,7 @@ fn profile(ai: &Ai) -> AgentProfile {
     AgentProfile { name: ai.name.clone(), skills: skills.chain([machine]).collect(), units: ai.slots, cost_ms: ai.cost_ms }
 }
 
-/// Classes that people serve alone: by the policy, or because an inbox puts elders there.
-fn for_people(elder_classes: &[String], policy: &Policy) -> BTreeSet<ClassName> {
-    let classes = policy.classes.iter().filter(|class| class.people_only).map(|class| &class.name);
-    classes.chain(elder_classes).map(|name| ClassName::of(name)).collect()
-}
-
-fn agent(ai: &Ai, for_people: BTreeSet<ClassName>) -> AiAgent {
+fn agent(ai: &Ai) -> AiAgent {
     AiAgent {
         people: QueueName::of(&ai.people),
         skilled: ai.queues.iter().map(|(about, queue)| (about.clone(), QueueName::of(queue))).collect(),
@@ -104,59 +107,81 @@ fn agent(ai: &Ai, for_people: BTreeSet<ClassName>) -> AiAgent {
             ..Modes::default()
         },
         patience: Patience::default(),
-        for_people,
+        for_people: BTreeSet::new(),
         silence: Millis(u64::from(ai.silence_minutes) * 60_000),
         leaves_asides: false,
         limits: GateLimits { slots: ai.slots, requests_per_minute: ai.questions_per_minute, ..GateLimits::default() },
     }
 }
 
-fn read_trust(base: &Path, ai: &Ai, at: &Field, faults: &mut Faults<'_>) -> BTreeMap<String, Mode> {
-    match ai.trust.as_ref().map(|file| TrustFile::read(&base.join(file))).transpose() {
+fn read_trust(ai: &Ai, check: &mut Check<'_>) -> BTreeMap<String, Mode> {
+    if check.is_confined() {
+        for (key, _) in [("trust", ai.trust.is_some()), ("learns", ai.learns)].into_iter().filter(|(_, is_set)| *is_set) {
+            check.error(key, "needs a file on the node, so only the configuration file can set it; use `modes` instead");
+        }
+        return BTreeMap::new();
+    }
+    match ai.trust.as_ref().map(|file| TrustFile::read(&check.base.join(file))).transpose() {
         Ok(file) => file.unwrap_or_default().modes(),
         Err(problem) => {
-            faults.add(&at.then("trust"), &field(ai, "trust"), format!("{problem:#}"));
+            check.error("trust", format!("{problem:#}"));
             BTreeMap::new()
         }
     }
 }
 
-fn read_faqs(base: &Path, ai: &Ai, at: &Field, faults: &mut Faults<'_>) -> Vec<tidegate_answers::faq::Faq> {
+fn read_faqs(ai: &Ai, check: &mut Check<'_>) -> Vec<Faq> {
     if ai.faq.is_empty() {
-        faults.add(&at.then("faq"), &field(ai, "faq"), "is empty; name a FAQ, such as examples/faq/shop.en.toml");
+        let example = if check.is_confined() { "an entry of `files`" } else { "examples/faq/shop.en.toml" };
+        check.error("faq", format!("is empty; name a FAQ, such as {example}"));
+    }
+    if check.is_confined() && (ai.faq.len() > FAQS_MAX || BTreeSet::from_iter(&ai.faq).len() < ai.faq.len()) {
+        check.error("faq", format!("must name at most {FAQS_MAX} files, each once"));
+        return Vec::new();
     }
     let mut faqs = Vec::new();
-    for (index, file) in ai.faq.iter().enumerate() {
-        match read_faq(&base.join(file)) {
-            Ok((faq, _)) => faqs.push(faq),
-            Err(problem) => faults.add(&at.then("faq").at(index), &field(ai, "faq"), format!("{problem:#}")),
+    for (index, path) in ai.faq.iter().enumerate() {
+        let key = format!("faq[{index}]");
+        // A file of the node that is missing is reported when it is read.
+        let file = if check.is_confined() {
+            check.file(&key, path)
+        } else {
+            check.optional_file(&key, path).or_else(|| Some(Contents::on_disk(check.base.join(path))))
+        };
+        match file.as_ref().map(read_faq_from) {
+            Some(Ok((faq, findings))) => {
+                faqs.push(faq);
+                if check.is_confined() {
+                    check.warnings.extend(findings.iter().take(20).map(|finding| (key.clone(), finding.to_string())));
+                }
+            }
+            Some(Err(problem)) => check.error(&key, format!("{problem:#}")),
+            None => {}
         }
     }
     faqs
 }
 
 /// A person who takes over must be one: a queue that offers its contacts to the AI agent again would send customers in a circle.
-fn check_queues(ai: &Ai, at: &Field, policy: &Policy, faults: &mut Faults<'_>) {
+fn check_queues(ai: &Ai, policy: &Policy, check: &mut Check<'_>) {
     let names: Vec<&str> = policy.queues.iter().map(|queue| queue.name.as_str()).collect();
     let has = |skill: &str, level: Level| skill == AI_SKILL || ai.skills.get(skill).is_some_and(|own| Level(*own) >= level);
-    let people =
-        ai.queues.iter().map(|(about, queue)| (at.then("queues").then(about), field(ai, &format!("queues.{about}")), queue));
-    for (at, field, name) in people.chain([(at.then("people"), field(ai, "people"), &ai.people)]) {
+    let people = ai.queues.iter().map(|(about, queue)| (format!("queues.{about}"), queue));
+    for (key, name) in people.chain([("people".to_owned(), &ai.people)]) {
         match policy.queues.iter().find(|queue| queue.name == *name) {
-            None => faults.add(&at, &field, unknown(name, &names)),
+            None => check.error(&key, unknown(name, &names)),
             Some(queue) => {
                 if let Some(step) = queue.steps.iter().find(|step| step.admits(has)) {
                     let problem = format!(
                         "step \"{}\" of queue \"{name}\" would offer its contacts to the AI agent again; write who = \"not ai\" there",
                         step.name
                     );
-                    faults.add(&at, &field, problem);
+                    check.error(&key, problem);
                 }
             }
         }
     }
     if !policy.queues.iter().flat_map(|queue| &queue.steps).any(|step| step.admits(has)) {
-        let problem = "no queue in the policy offers contacts to this AI agent; add a step with who = \"ai\"";
-        faults.add(&at.then("seat"), &field(ai, "seat"), problem);
+        check.error("seat", "no queue in the policy offers contacts to this AI agent; add a step with who = \"ai\"");
     }
 }

@@ -3,13 +3,12 @@
 use super::check::Faults;
 use super::file::File;
 use super::layers::Path as Field;
+use super::tenant_limits::{check_retention, report, table_check};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
-use tidegate_history::{Database, Retention, Settings};
-use tidegate_model::{Millis, TenantId};
-
-const DAYS_MAX: u32 = 36_500;
+use tidegate_history::{Database, Settings};
+use tidegate_model::TenantId;
 
 /// Where reports, search and old transcripts are kept.
 #[derive(Clone, Debug, Default, Deserialize, Serialize, JsonSchema)]
@@ -25,25 +24,6 @@ pub struct HistorySettings {
     pub ca_file: Option<PathBuf>,
     /// The PostgreSQL schema for the tables and views; it is created if it does not exist. By default, the user's own or `public`.
     pub schema: Option<String>,
-}
-
-/// How long a tenant's data is kept, in days: 1 to 36500. By default nothing is deleted.
-#[derive(Clone, Copy, Debug, Default, Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct RetentionSettings {
-    /// The text of messages. Defaults to the shorter of `keys_days` and `records_days`.
-    pub messages_days: Option<u32>,
-    /// Attachments and whole e-mails. Defaults to `messages_days`.
-    pub files_days: Option<u32>,
-    /// Recordings and voicemail. Defaults to `files_days`.
-    pub recordings_days: Option<u32>,
-    /// A conversation's encryption key, from its last contact on. Without the key, the copies in the log and in backups cannot be
-    /// read either. Defaults to the longest of the three above.
-    pub keys_days: Option<u32>,
-    /// Contacts, segments and agent states, which reports are made from.
-    pub records_days: Option<u32>,
-    /// The audit log. A node has one for all its tenants, and keeps it for the longest time that any of them needs.
-    pub audit_days: Option<u32>,
 }
 
 /// A configuration is shown and recorded, and people do write passwords into URLs.
@@ -79,35 +59,10 @@ pub(super) fn read_history(base: &Path, file: &File, faults: &mut Faults<'_>) ->
     }
     for (index, tenant) in file.tenant.iter().enumerate() {
         let at = Field::key("tenant").at(index).then("retention");
-        settings.retention.insert(TenantId(tenant.id), read_retention(tenant.retention, &at, faults));
+        let mut check = table_check(tenant, base, None);
+        let checked = check_retention(&tenant.retention, &mut check).unwrap_or_default();
+        report(&check, &at, "tenant.retention", faults);
+        settings.retention.insert(TenantId(tenant.id), checked.kept(tenant.quotas.as_ref()));
     }
     settings
-}
-
-fn read_retention(given: RetentionSettings, at: &Field, faults: &mut Faults<'_>) -> Retention {
-    let bodies =
-        [("messages_days", given.messages_days), ("files_days", given.files_days), ("recordings_days", given.recordings_days)];
-    let bounds = [("keys_days", given.keys_days), ("records_days", given.records_days)];
-    let bound = bounds.iter().filter_map(|(key, days)| Some(((*days)?, *key))).min();
-    for (key, days) in bodies.into_iter().chain(bounds).chain([("audit_days", given.audit_days)]) {
-        let problem = match (days, bound) {
-            (Some(days), _) if !(1..=DAYS_MAX).contains(&days) => {
-                format!("must be 1 to {DAYS_MAX}, found {days}; omit it to keep everything")
-            }
-            (Some(days), Some((most, by))) if days > most && bodies.iter().any(|(body, _)| *body == key) => {
-                format!("is longer than {by} ({most}), after which nothing can be read; shorten it, or raise {by}")
-            }
-            _ => continue,
-        };
-        faults.add(&at.then(key), &format!("tenant.retention.{key}"), problem);
-    }
-    let time = |days: Option<u32>| days.map(|days| Millis::from_secs(u64::from(days) * 86_400));
-    let mut kept = Retention::default();
-    kept.messages = time(given.messages_days.or(bound.map(|(days, _)| days)));
-    kept.files = time(given.files_days).or(kept.messages);
-    kept.recordings = time(given.recordings_days).or(kept.files);
-    // Where messages have a limit, so have the other two.
-    kept.keys = time(given.keys_days).or(kept.messages.and(kept.messages.max(kept.files).max(kept.recordings)));
-    (kept.records, kept.audit) = (time(given.records_days), time(given.audit_days));
-    kept
 }

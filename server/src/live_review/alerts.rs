@@ -40,6 +40,11 @@ impl Alerts {
         Some(Self { overseer: Overseer::new(reviewer), since: None, seats: BTreeMap::new() })
     }
 
+    /// Whether there is anything to do without a new event.
+    pub(super) fn needs_a_look(&self) -> bool {
+        self.since.is_none() || tidegate_ai::internal::has_deadlines(&self.overseer)
+    }
+
     /// Reads on wherever something happened.
     pub(super) async fn heard(&mut self, ear: &Ear, events: &[Event]) {
         if self.since.is_none() {
@@ -79,6 +84,10 @@ impl Alerts {
             }
         }
         for item in &items {
+            // A seat may have passed from an AI agent to a person.
+            if let Item::Assigned { seat } = item.item {
+                self.seats.remove(&seat);
+            }
             if let Item::Assigned { seat } | Item::FromSeat { seat } = item.item
                 && !self.seats.contains_key(&seat)
             {

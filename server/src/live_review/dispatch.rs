@@ -1,7 +1,7 @@
 //! Wakes only the tenants that have events, and tells each where to read on. So a cell's events are read about twice, however many
 //! tenants it has.
 
-use super::{Ear, MOMENT, PAGE_BYTES, PAUSE, TRIES};
+use super::{Ear, MOMENT, PAGE_BYTES, PAUSE, Reviews, TRIES};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -35,13 +35,19 @@ impl Wake {
     }
 }
 
+struct Reader {
+    wake: Arc<Wake>,
+    task: AbortHandle,
+    rules: Option<Arc<str>>,
+}
+
 /// The readers of a cell's tenants. They end when this is dropped.
 pub(super) struct Readers {
     events: Events,
     /// Where every reader begins.
     start: Cursor,
     cursor: Cursor,
-    by_tenant: BTreeMap<TenantId, (Arc<Wake>, AbortHandle)>,
+    by_tenant: BTreeMap<TenantId, Reader>,
     pub tasks: JoinSet<()>,
 }
 
@@ -51,12 +57,12 @@ impl Readers {
         Self { events, start, cursor: start, by_tenant: BTreeMap::new(), tasks: JoinSet::new() }
     }
 
-    /// Starts and ends readers so that exactly these tenants, which are in order, have one.
-    pub(super) fn keep(&mut self, tenants: &[TenantId], ear: impl Fn(TenantId) -> Ear) {
-        self.by_tenant.retain(|tenant, (_, task)| {
-            let stays = tenants.binary_search(tenant).is_ok();
+    /// Starts and ends readers so that exactly these tenants, which are in order, have one with their present rules.
+    pub(super) fn keep(&mut self, tenants: &[TenantId], reviews: &Reviews, ear: impl Fn(TenantId, Option<Arc<str>>) -> Ear) {
+        self.by_tenant.retain(|tenant, reader| {
+            let stays = tenants.binary_search(tenant).is_ok() && reviews.get(tenant) == reader.rules.as_ref();
             if !stays {
-                task.abort();
+                reader.task.abort();
             }
             stays
         });
@@ -67,7 +73,9 @@ impl Readers {
                 if self.cursor != self.start {
                     wake.ring(super::recent(&self.events));
                 }
-                (Arc::clone(&wake), self.tasks.spawn(ear(*tenant).listen(wake, self.start)))
+                let rules = reviews.get(tenant).cloned();
+                let task = self.tasks.spawn(ear(*tenant, rules.clone()).listen(Arc::clone(&wake), self.start));
+                Reader { wake, task, rules }
             });
         }
     }
@@ -90,7 +98,7 @@ impl Readers {
             sleep(PAUSE * TRIES).await;
             return true;
         };
-        tenants.iter().filter_map(|tenant| self.by_tenant.get(tenant)).for_each(|(wake, _)| wake.ring(self.cursor));
+        tenants.iter().filter_map(|tenant| self.by_tenant.get(tenant)).for_each(|reader| reader.wake.ring(self.cursor));
         self.cursor = next;
         if !more {
             sleep(MOMENT).await;

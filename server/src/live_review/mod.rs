@@ -14,16 +14,17 @@ mod surveys;
 use crate::channels::Senders;
 use alerts::Alerts;
 use dispatch::{Readers, Wake};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_ai::explain::{Contact, Has, LOOK_BACK, asked};
 use tidegate_answers::review::Reviewer;
+use tidegate_channels::NameTable;
 use tidegate_core::tenant::{ConversationView, OwnerRole};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
-use tidegate_model::{ConversationId, EventId, Millis, SeatId, Seq, TenantId, Timestamp};
+use tidegate_model::{ConversationId, EventId, Millis, Seq, TenantId, Timestamp};
 use tidegate_router::events::{Cursor, EventNo, Events, Fact, Page};
 use tidegate_router::node::NodeHandle;
 use tokio::sync::watch;
@@ -46,13 +47,12 @@ const PAGE_EVENTS: usize = 256;
 const PAGE_BYTES: usize = 256 << 10;
 
 /// Rules of the tenants whose conversations are reviewed.
-type Reviews = BTreeMap<TenantId, String>;
+pub(crate) type Reviews = BTreeMap<TenantId, Arc<str>>;
 
 /// Everybody who listens on a node.
 #[derive(Debug)]
 pub struct LiveReview {
     stop: watch::Sender<bool>,
-    reviews: watch::Sender<Reviews>,
     listening: JoinHandle<()>,
 }
 
@@ -62,35 +62,29 @@ struct Ear {
     node: NodeHandle,
     events: Events,
     tenant: TenantId,
-    /// AI agents of this node: they leave to it what is asked about the contact itself.
-    machines: Arc<BTreeSet<(TenantId, SeatId)>>,
+    /// Knows the AI agents, which leave to it what is asked about the contact itself.
+    names: Arc<NameTable>,
     /// Rules of the tenant's review, if it has one.
     rules: Option<Arc<str>>,
     senders: Senders,
 }
 
 impl LiveReview {
-    /// Listens to all tenants of a cell, where the node keeps events; `reviews` are the rules of those that have any.
-    pub fn start(node: &NodeHandle, reviews: Reviews, machines: BTreeSet<(TenantId, SeatId)>, senders: Senders) -> Option<Self> {
+    /// Listens to all tenants of a cell, where the node keeps events; `reviews` are the rules of those that have any. When a
+    /// tenant's change, what it said lately is read again by the new ones; nothing is told twice.
+    pub fn start(node: &NodeHandle, reviews: watch::Receiver<Reviews>, names: Arc<NameTable>, senders: Senders) -> Option<Self> {
         let events = node.events()?.clone();
-        let machines = Arc::new(machines);
         let own = node.clone();
         let ear = move |tenant, rules| Ear {
             node: own.clone(),
             events: events.clone(),
             tenant,
-            machines: Arc::clone(&machines),
+            names: Arc::clone(&names),
             rules,
             senders: senders.clone(),
         };
         let (stop, stopped) = watch::channel(false);
-        let (reviews, rules) = watch::channel(reviews);
-        Some(Self { stop, reviews, listening: tokio::spawn(follow(node.clone(), ear, rules, stopped)) })
-    }
-
-    /// Other rules from now on. What was said lately is read again by them, as after a restart; nothing is told twice.
-    pub fn review(&self, reviews: Reviews) {
-        self.reviews.send_replace(reviews);
+        Some(Self { stop, listening: tokio::spawn(follow(node.clone(), ear, reviews, stopped)) })
     }
 
     /// Listens no more.
@@ -115,13 +109,10 @@ async fn follow(
     };
     let mut over = std::pin::pin!(over);
     loop {
-        let rules = reviews.borrow_and_update().clone();
         let listening = async {
             match node.events().filter(|_| node.cluster().is_none() || reign.is_some()) {
-                Some(events) => {
-                    listen(&node, events, |tenant| ear(tenant, rules.get(&tenant).map(|rules| Arc::from(rules.as_str())))).await
-                }
-                None => name_rules(&node, &rules).await,
+                Some(events) => listen(&node, events, &mut reviews, &ear).await,
+                None => name_rules(&node, &mut reviews).await,
             }
         };
         let next = async {
@@ -132,7 +123,6 @@ async fn follow(
         };
         reign = tokio::select! {
             next = next => next,
-            Ok(()) = reviews.changed() => reign,
             () = listening => {
                 tracing::error!("the live quality review is restarting");
                 sleep(PAUSE).await;
@@ -144,20 +134,33 @@ async fn follow(
 }
 
 /// A node that follows reviews nothing, but shows the leader's findings under their rules' names.
-async fn name_rules(node: &NodeHandle, reviews: &Reviews) {
-    let mut tenants = node.residents();
+async fn name_rules(node: &NodeHandle, reviews: &mut watch::Receiver<Reviews>) {
+    let mut named = Reviews::new();
     loop {
-        for (tenant, reviewer) in tenants.iter().filter_map(|tenant| Some((*tenant, Reviewer::read(reviews.get(tenant)?).ok()?))) {
-            node.name_rules(tenant, reviewer.rules().iter().map(|rule| rule.name.clone()));
+        let (tenants, mut now) = (node.residents(), reviews.borrow_and_update().clone());
+        now.retain(|tenant, _| tenants.binary_search(tenant).is_ok());
+        for (tenant, rules) in now.iter().filter(|(tenant, rules)| named.get(tenant) != Some(rules)) {
+            if let Ok(reviewer) = Reviewer::read(rules) {
+                node.name_rules(*tenant, reviewer.rules().iter().map(|rule| rule.name.clone()));
+            }
         }
-        tenants = node.residents_after(&tenants).await;
+        named = now;
+        tokio::select! {
+            _ = node.residents_after(&tenants) => {}
+            Ok(()) = reviews.changed() => {}
+        }
     }
 }
 
 /// Keeps a reader for each tenant of the cell; returns if one of them fails.
-async fn listen(node: &NodeHandle, events: &Events, ear: impl Fn(TenantId) -> Ear) {
+async fn listen(
+    node: &NodeHandle,
+    events: &Events,
+    reviews: &mut watch::Receiver<Reviews>,
+    ear: impl Fn(TenantId, Option<Arc<str>>) -> Ear,
+) {
     let (mut readers, mut news, mut tenants) = (Readers::new(events.clone()), events.watch(), node.residents());
-    readers.keep(&tenants, &ear);
+    readers.keep(&tenants, &reviews.borrow_and_update(), &ear);
     let mut has_more = true;
     loop {
         let residents = {
@@ -166,6 +169,7 @@ async fn listen(node: &NodeHandle, events: &Events, ear: impl Fn(TenantId) -> Ea
                 tokio::select! {
                     biased;
                     residents = &mut moved => break residents,
+                    Ok(()) = reviews.changed() => break node.residents(),
                     Some(ended) = readers.tasks.join_next() => if !ended.is_err_and(|error| error.is_cancelled()) {
                         return;
                     },
@@ -178,7 +182,7 @@ async fn listen(node: &NodeHandle, events: &Events, ear: impl Fn(TenantId) -> Ea
             }
         };
         (tenants, has_more) = (residents, true);
-        readers.keep(&tenants, &ear);
+        readers.keep(&tenants, &reviews.borrow_and_update(), &ear);
     }
 }
 
@@ -199,7 +203,7 @@ impl Ear {
             if !has_more {
                 tokio::select! {
                     next = wake.next(cursor) => cursor = next,
-                    () = sleep_until(look_at), if alerts.is_some() => {}
+                    () = sleep_until(look_at), if alerts.as_ref().is_some_and(Alerts::needs_a_look) => {}
                 }
             }
             let page = match self.page(cursor).await {
@@ -254,7 +258,7 @@ impl Ear {
     async fn said(&self, conversation: ConversationId, n: u32, at: Timestamp) {
         // A person answers for himself. Most messages are to one, and nobody reads them a second time.
         let seat = self.node.live().served_by(self.tenant, conversation).await;
-        if seat.is_some_and(|seat| !self.machines.contains(&(self.tenant, seat))) {
+        if seat.is_some_and(|seat| !self.names.is_ai(self.tenant, seat)) {
             return;
         }
         // Most of the others ask for nothing of this kind, and cost the deciding thread nothing.
@@ -269,7 +273,7 @@ impl Ear {
         let Some(has) = self.has(&view).filter(|_| now.since(at) < OLD) else { return };
         let items = self.transcript(conversation, n.saturating_sub(LOOK_BACK + 1), 2 * LOOK_BACK).await;
         let standing = self.node.standing(self.tenant, conversation);
-        let is_machine = |seat| self.machines.contains(&(self.tenant, seat));
+        let is_machine = |seat| self.names.is_ai(self.tenant, seat);
         let Some((about, text)) = (Contact { has, standing, items: &items }).explain(n, is_machine) else { return };
         let act = InboundAct::Explain { of: n, about, body: text.as_bytes() };
         self.note(&view, u128::from(at.0) << 64 ^ u128::from(n) << 8 ^ EXPLAINED, act).await;
@@ -301,7 +305,7 @@ impl Ear {
         match contact.role {
             OwnerRole::Waiting | OwnerRole::Offered | OwnerRole::Unanswerable => Some(Has::Nobody),
             OwnerRole::Callback => Some(Has::Later),
-            OwnerRole::InService if self.machines.contains(&(self.tenant, contact.seat)) => Some(Has::Machine),
+            OwnerRole::InService if self.names.is_ai(self.tenant, contact.seat) => Some(Has::Machine),
             _ => None,
         }
     }

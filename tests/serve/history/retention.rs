@@ -3,6 +3,7 @@
 use super::{ALWAYS, Centre, ask, customer, found, get, lin, serve, texts};
 use crate::serve::configured::Site;
 use crate::serve::talk::{meet, soon};
+use crate::support::node::Answer;
 use crate::support::run::tidegate;
 use crate::support::sip::until;
 use jiff::{Timestamp, ToSpan};
@@ -78,6 +79,24 @@ async fn each_kind_of_data_expires_after_its_own_time(centre: Centre) {
         centre.query("SELECT count(*) FROM item WHERE contact = 1 UNION ALL SELECT count(*) FROM segment WHERE contact = 1"),
         "0\n0"
     );
+    server.drain().await.expect("drained");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn retention_that_is_set_over_the_api_holds_at_once() {
+    let (centre, days) = (Centre::new(None), |days: i64| (Timestamp::now() + (24 * days).hours()).to_string());
+    let server = centre.start_at(&days(0)).await;
+    serve(&mut customer(&server.base()).await, &mut lin(&server).await, "an old secret").await;
+    server.drain().await.expect("drained");
+    let server = centre.start_at(&days(40)).await;
+    assert_eq!(texts(&get(&server.base(), "history/1")), ["an old secret", "Noted"]);
+    let (address, path) = (server.base().replace("http://", ""), "/v1/tenants/1/resources/retention/default");
+    let put = Answer::of(&address, "PUT", path, Site::ADMIN, "application/json", r#"{"settings": {"messages_days": 30}}"#);
+    assert_eq!(put.status, 201, "{}", put.text);
+    assert!(texts(&get(&server.base(), "history/1")).is_empty());
+    until("the text to go", || {
+        centre.query("SELECT content FROM item WHERE contact = 1 AND length(body) > 1").is_empty().then_some(())
+    });
     server.drain().await.expect("drained");
 }
 

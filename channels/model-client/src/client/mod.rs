@@ -125,7 +125,11 @@ impl Client {
     /// # Errors
     /// [`SetupError`].
     pub fn new(setup: Setup) -> Result<Self, SetupError> {
-        let http = http::Client::new(setup.phases.connect);
+        Self::within(setup, tidegate_http::Egress::default())
+    }
+
+    pub(crate) fn within(setup: Setup, egress: tidegate_http::Egress) -> Result<Self, SetupError> {
+        let http = http::Client::within(setup.phases.connect, egress);
         Self::over(setup, http)
     }
 

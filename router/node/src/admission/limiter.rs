@@ -73,6 +73,14 @@ impl Limiter {
         }
     }
 
+    /// Lists a tenant, changes its weight, or removes it. A new one is limited from the next tick on.
+    pub fn set_weight(&mut self, tenant: TenantId, weight: Option<u32>) {
+        match weight {
+            Some(weight) => self.shares.entry(tenant).or_default().weight = weight.max(1).into(),
+            None => drop(self.shares.remove(&tenant)),
+        }
+    }
+
     pub fn is_limiting(&self) -> bool {
         self.limit.is_some()
     }
@@ -235,6 +243,20 @@ mod tests {
         model.run(150, streams);
         let ([light, heavy], _) = model.run(600, streams);
         assert!((2.8..3.2).contains(&(heavy / light)) && light + heavy > 0.8 * CAPACITY, "{light}, {heavy}");
+    }
+
+    #[test]
+    fn a_tenant_that_is_added_or_reweighted_under_load_gets_its_share() {
+        let (mut model, streams) = (Model::new(&[1]), [(1, 300, false), (2, 300, false)]);
+        model.run(150, [streams[0]]);
+        for weight in [1, 3] {
+            model.limiter.set_weight(TenantId(2), Some(weight));
+            model.run(150, streams);
+            let ([old, new], _) = model.run(600, streams);
+            assert!((0.9..1.1).contains(&(new / old / f64::from(weight))), "{weight}: {old}, {new}");
+        }
+        model.limiter.set_weight(TenantId(2), None);
+        assert_eq!(model.limiter.counts().len(), 1);
     }
 
     #[test]

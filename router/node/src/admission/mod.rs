@@ -10,7 +10,7 @@ mod probe;
 pub use limiter::TenantCounts;
 
 use limiter::Limiter;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, RwLock};
 use probe::{Probe, Timing};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -74,6 +74,7 @@ impl Default for AdmissionConfig {
 pub struct Admission {
     config: AdmissionConfig,
     limiter: Mutex<Limiter>,
+    priority_accounts: RwLock<BTreeSet<(TenantId, AccountId)>>,
     is_limiting: AtomicBool,
     inputs: Arc<Probe>,
     network: OnceLock<Network>,
@@ -89,7 +90,9 @@ impl Admission {
     pub fn start(config: AdmissionConfig, runtime: Handle, gauges: &Gauges) -> std::io::Result<Arc<Self>> {
         let limiter = Limiter::new(config.weights.iter().map(|(tenant, weight)| (*tenant, *weight)), config.min_per_second).into();
         let (is_limiting, inputs, network, runtime_delay_us, input_delay_us) = Default::default();
-        let admission = Arc::new(Self { config, limiter, is_limiting, inputs, network, runtime_delay_us, input_delay_us });
+        let priority_accounts = RwLock::new(config.priority_accounts.clone());
+        let admission =
+            Arc::new(Self { config, limiter, priority_accounts, is_limiting, inputs, network, runtime_delay_us, input_delay_us });
         let export = |name, help, read: fn(&Self) -> u64| {
             let admission = Arc::downgrade(&admission);
             gauges.export(name, help, move || admission.upgrade().map_or(0, |admission| read(&admission)));
@@ -139,6 +142,14 @@ impl Admission {
         self.limiter.lock().counts()
     }
 
+    /// Gives a tenant a weight and priority accounts. Without a weight it is removed, unless it was listed at the start.
+    pub(crate) fn set_share(&self, tenant: TenantId, weight: Option<u32>, priority: &[AccountId]) {
+        self.limiter.lock().set_weight(tenant, weight.or(self.config.weights.contains_key(&tenant).then_some(1)));
+        let mut accounts = self.priority_accounts.write();
+        accounts.retain(|(own, _)| *own != tenant);
+        accounts.extend(priority.iter().map(|account| (tenant, *account)));
+    }
+
     /// Distance is no load: refusing customers would not shorten it.
     pub(crate) fn measure_network_with(&self, round_trip: impl Fn() -> Duration + Send + Sync + 'static) {
         self.network.get_or_init(|| Network(Box::new(round_trip)));
@@ -150,7 +161,7 @@ impl Admission {
     }
 
     fn has_priority(&self, tenant: TenantId, account: AccountId) -> bool {
-        self.config.priority_accounts.contains(&(tenant, account))
+        self.priority_accounts.read().contains(&(tenant, account))
     }
 
     fn tick(&self, elapsed: Duration, runtime_delay: Duration) {

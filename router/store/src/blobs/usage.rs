@@ -73,6 +73,8 @@ struct Spent {
 pub(super) struct Book {
     records: BTreeMap<Key, Record>,
     tenants: BTreeMap<TenantId, u64>,
+    /// In place of [`BlobLimits::tenant_bytes`].
+    pub quotas: BTreeMap<TenantId, u64>,
     hours: BTreeMap<(TenantId, ConversationId), VecDeque<Spent>>,
     next: u64,
     digests: Digests,
@@ -102,8 +104,9 @@ impl Book {
     pub fn reserve(&mut self, owner: FileOwner, bytes: u64, limits: &BlobLimits, now: u64) -> Result<Reserved, BlobError> {
         let amount = charge(bytes);
         let used = self.tenants.get(&owner.tenant).copied().unwrap_or(0);
-        if used.saturating_add(amount) > limits.tenant_bytes {
-            return Err(BlobError::TenantFull { limit: limits.tenant_bytes });
+        let quota = self.quotas.get(&owner.tenant).copied().unwrap_or(limits.tenant_bytes);
+        if used.saturating_add(amount) > quota {
+            return Err(BlobError::TenantFull { limit: quota });
         }
         let hour = self.hours.entry((owner.tenant, owner.conversation)).or_default();
         while hour.front().is_some_and(|spent| spent.at.saturating_add(HOUR_MS) <= now) {

@@ -33,7 +33,7 @@ pub struct Ai {
     #[serde(default)]
     pub modes: BTreeMap<String, AiMode>,
     /// A trust file, which `tidegate outcomes --learn` writes from outcomes; relative to this file. It can only restrict the modes
-    /// set here. Changes apply on reload.
+    /// set here. Changes apply on reload. Not available over the API.
     pub trust: Option<PathBuf>,
     /// Whether the node updates the trust file itself, once a day, from its own log.
     #[serde(default)]

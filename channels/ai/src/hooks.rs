@@ -1,0 +1,22 @@
+//! What a seat asks and tells the server that runs it.
+
+use tidegate_model::port::BoxFuture;
+use tidegate_model::{ClassName, Millis};
+
+/// What the active policy says about a class.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ClassRules {
+    /// Its `idle_close_after`. An unanswered chat ends as missed before then.
+    pub idle_limit: Option<Millis>,
+    /// Its `people_only`.
+    pub is_people_only: bool,
+}
+
+/// The server's side of a seat.
+pub trait Hooks: Send + Sync {
+    /// Asked once for each contact.
+    fn class_rules(&self, class: ClassName) -> BoxFuture<ClassRules>;
+
+    /// Somebody has signed the seat out. Must not block.
+    fn signed_out(&self);
+}

@@ -1,0 +1,269 @@
+//! [`Agents`]: the AI agents of all tenants. Every node knows them, and the node that leads a tenant's cell serves their seats.
+//!
+//! An idle agent is two parked tasks: nothing polls for it.
+
+use super::AiConfig;
+use super::beside::{Beside, Helper};
+use super::learning::{self, Pupil};
+use super::minds::Current;
+use super::seats::{Order, Seat};
+use crate::channels::Accounts;
+use crate::channels::web::Web;
+use futures_util::FutureExt as _;
+use parking_lot::Mutex;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Weak};
+use tidegate_ai::{AiAgent, Learnt};
+use tidegate_channels::NameTable;
+use tidegate_channels::desk::Assistant;
+use tidegate_model::{ClassName, SeatId, TenantId};
+use tidegate_router::cluster::Reign;
+use tidegate_router::documents::{Document, Documents};
+use tidegate_router::http::FaqEntry;
+use tidegate_router::node::{Cells, NodeHandle};
+use tokio::sync::{Notify, watch};
+use tokio::task::{JoinHandle, JoinSet};
+
+/// Where a seat is served: the cell's place and this node's term as its leader. None on a standalone node.
+type Term = Option<(usize, Reign)>;
+
+/// The AI agents of a node. Their seats stop when it is dropped.
+pub(crate) struct Agents {
+    documents: Arc<Documents>,
+    names: Arc<NameTable>,
+    beside: Arc<Beside>,
+    /// Whether the live review answers questions about the contact itself.
+    leaves_asides: bool,
+    pupils: watch::Sender<Vec<Pupil>>,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    tenants: BTreeMap<TenantId, Vec<Agent>>,
+    /// None before the start and after the stop.
+    cells: Option<Cells>,
+    /// The cells that this node leads, by place, each with its tenants in order.
+    led: BTreeMap<usize, (Reign, Vec<TenantId>)>,
+    /// The tasks of deleted agents, which hand over their contacts.
+    retiring: BTreeMap<(TenantId, SeatId), JoinHandle<()>>,
+    background: JoinSet<()>,
+}
+
+struct Agent {
+    config: AiConfig,
+    mind: Current,
+    settings: watch::Sender<AiAgent>,
+    trust: Learnt,
+    run: Option<Run>,
+}
+
+struct Run {
+    term: Term,
+    orders: watch::Sender<Order>,
+    task: JoinHandle<()>,
+}
+
+impl Run {
+    fn end(self, order: Order) -> JoinHandle<()> {
+        self.orders.send_replace(order);
+        self.task
+    }
+}
+
+/// Tenants whose added FAQ entries have changed.
+#[derive(Default)]
+struct Added {
+    tenants: Mutex<BTreeSet<TenantId>>,
+    bell: Notify,
+}
+
+impl Agents {
+    /// Agents that do not serve yet. Returns once those of `configs` can answer, which takes half a minute for the largest FAQs.
+    pub(crate) async fn new(
+        configs: &[AiConfig],
+        accounts: &Accounts,
+        documents: &Arc<Documents>,
+        names: &Arc<NameTable>,
+        data_dir: &Path,
+        leaves_asides: bool,
+    ) -> Arc<Self> {
+        let this = Arc::new(Self {
+            documents: Arc::clone(documents),
+            names: Arc::clone(names),
+            beside: Arc::new(Beside::new(data_dir)),
+            leaves_asides,
+            pupils: watch::Sender::default(),
+            state: Mutex::default(),
+        });
+        let added = Arc::<Added>::default();
+        this.state.lock().background.spawn(follow_entries(Arc::downgrade(&this), Arc::clone(&added)));
+        documents.watch(move |tenant, kind| {
+            if kind == FaqEntry::KIND {
+                added.tenants.lock().insert(tenant);
+                added.bell.notify_one();
+            }
+        });
+        for tenant in configs.iter().map(|ai| ai.tenant).collect::<BTreeSet<_>>() {
+            let own: Vec<_> = configs.iter().filter(|ai| ai.tenant == tenant).cloned().collect();
+            let accounts = Accounts(accounts.0.iter().filter(|one| one.account.tenant == tenant).cloned().collect());
+            this.set(tenant, &own, &accounts);
+        }
+        let minds: Vec<_> = this.state.lock().tenants.values().flatten().map(|agent| agent.mind.clone()).collect();
+        for mind in minds {
+            mind.ready().await;
+        }
+        this
+    }
+
+    /// What drafts replies at the desks.
+    pub(crate) fn assistant(&self) -> Arc<dyn Assistant> {
+        self.beside.clone()
+    }
+
+    /// Signs the seats in. `log` is where the node's log lies.
+    pub(crate) fn start(self: &Arc<Self>, cells: &Cells, log: PathBuf) {
+        let mut state = self.state.lock();
+        state.cells = Some(cells.clone());
+        state.background.spawn(learning::keep(self.pupils.subscribe(), cells.clone(), log));
+        for (place, node) in cells.all().iter().enumerate() {
+            state.background.spawn(follow_leadership(Arc::downgrade(self), place, node.clone()));
+        }
+        state.place_all();
+    }
+
+    /// The seats take no more; their contacts wait for the next start.
+    pub(crate) async fn stop(&self) {
+        let State { tenants, retiring, mut background, .. } = std::mem::take(&mut *self.state.lock());
+        let runs = tenants.into_values().flatten().filter_map(|agent| agent.run);
+        let tasks: Vec<_> = runs.map(|run| run.end(Order::Stop)).chain(retiring.into_values()).collect();
+        background.shutdown().await;
+        for task in tasks {
+            if let Err(error) = task.await {
+                tracing::error!(%error, "an AI agent's supervisor panicked");
+            }
+        }
+    }
+
+    /// Makes these the tenant's AI agents. `accounts` are the tenant's own. Never waits.
+    pub(crate) fn set(&self, tenant: TenantId, configs: &[AiConfig], accounts: &Accounts) {
+        let mut state = self.state.lock();
+        let mut before = state.tenants.remove(&tenant).unwrap_or_default();
+        if before.is_empty() && configs.is_empty() {
+            return;
+        }
+        let elders = accounts.of::<Web>().into_iter().filter_map(|(_, inbox)| inbox.face.elder_class);
+        let for_people: BTreeSet<_> = elders.map(|class| ClassName::of(&class)).collect();
+        let (added, mut now) = (self.documents.list(tenant).into(), Vec::new());
+        for config in configs {
+            let known = before.iter().position(|agent| agent.config.seat == config.seat).map(|at| before.swap_remove(at));
+            let mut agent = known.unwrap_or_else(|| Agent::new(config));
+            let mut settings =
+                AiAgent { for_people: for_people.clone(), leaves_asides: self.leaves_asides, ..config.agent.clone() };
+            settings.modes.learnt = agent.trust.clone();
+            // The table may be newer than a configuration whose trust has not changed.
+            if agent.config.trusted != config.trusted {
+                agent.trust.set(config.trusted.clone());
+            }
+            agent.mind.set(&config.faqs, &added, config.model.as_ref());
+            let is_changed = agent.config != *config;
+            agent.settings.send_if_modified(|known| {
+                let is_other = is_changed || *known != settings;
+                *known = settings;
+                is_other
+            });
+            if is_changed {
+                agent.config = config.clone();
+            }
+            self.names.mark_ai(tenant, config.seat);
+            now.push(agent);
+        }
+        state.retiring.retain(|_, task| !task.is_finished());
+        for Agent { config, run, .. } in before {
+            tidegate_channels::internal::unmark_ai(&self.names, tenant, config.seat);
+            state.retiring.extend(run.map(|run| ((tenant, config.seat), run.end(Order::Retire))));
+        }
+        let helper = |agent: &Agent| Helper { mind: agent.mind.clone(), modes: agent.settings.borrow().modes.clone() };
+        self.beside.set(tenant, now.iter().map(helper).collect());
+        self.pupils.send_if_modified(|pupils| {
+            pupils.retain(|pupil| pupil.tenant != tenant);
+            let others = pupils.len();
+            pupils.extend(now.iter().filter_map(|agent| Pupil::of(&agent.config, &agent.trust)));
+            pupils.len() > others
+        });
+        if !now.is_empty() {
+            state.tenants.insert(tenant, now);
+            state.place(tenant);
+        }
+    }
+}
+
+impl Agent {
+    fn new(config: &AiConfig) -> Self {
+        let (settings, trust) = (watch::Sender::new(config.agent.clone()), Learnt::new(config.trusted.clone()));
+        Self { config: config.clone(), mind: Current::default(), settings, trust, run: None }
+    }
+}
+
+impl State {
+    fn place_all(&mut self) {
+        for tenant in self.tenants.keys().copied().collect::<Vec<_>>() {
+            self.place(tenant);
+        }
+    }
+
+    /// Starts and ends a tenant's seats, so that they run exactly while this node decides for it.
+    fn place(&mut self, tenant: TenantId) {
+        let (Some(cells), Some(agents)) = (&self.cells, self.tenants.get_mut(&tenant)) else { return };
+        let home = self.led.iter().find(|(_, (_, tenants))| tenants.binary_search(&tenant).is_ok());
+        let wanted =
+            if cells.first().cluster().is_none() { Some(None) } else { home.map(|(place, (reign, _))| Some((*place, *reign))) };
+        for agent in agents.iter_mut().filter(|agent| agent.run.as_ref().map(|run| run.term) != wanted) {
+            // Without a last command: whoever leads now has signed the seat in, and would hear that it is gone.
+            if let Some(run) = agent.run.take() {
+                run.task.abort();
+            }
+            let Some(term) = wanted else { continue };
+            let (seat, settings, mind) = (agent.config.seat, agent.settings.subscribe(), agent.mind.clone());
+            let (orders, ordered) = watch::channel(Order::Serve);
+            let serve = Seat { cells: cells.clone(), tenant, seat, settings, mind }.serve(ordered);
+            // An earlier agent on this seat must have signed out first.
+            let earlier = futures_util::future::OptionFuture::from(self.retiring.remove(&(tenant, seat)));
+            agent.run = Some(Run { term, orders, task: tokio::spawn(earlier.then(move |_| serve)) });
+        }
+    }
+}
+
+async fn follow_leadership(agents: Weak<Agents>, place: usize, node: NodeHandle) {
+    let Some(cluster) = node.cluster() else { return };
+    let mut reign = None;
+    loop {
+        let tenants = node.residents();
+        {
+            let Some(agents) = agents.upgrade() else { return };
+            let mut state = agents.state.lock();
+            state.led.remove(&place);
+            state.led.extend(reign.map(|reign| (place, (reign, tenants.clone()))));
+            state.place_all();
+        }
+        tokio::select! {
+            next = cluster.reign_after(reign) => reign = next,
+            _ = node.residents_after(&tenants), if reign.is_some() => {}
+        }
+    }
+}
+
+async fn follow_entries(agents: Weak<Agents>, added: Arc<Added>) {
+    loop {
+        added.bell.notified().await;
+        let Some(agents) = agents.upgrade() else { return };
+        let tenants = std::mem::take(&mut *added.tenants.lock());
+        for tenant in tenants {
+            let state = agents.state.lock();
+            let Some(own) = state.tenants.get(&tenant) else { continue };
+            let entries = agents.documents.list(tenant).into();
+            own.iter().for_each(|agent| agent.mind.set(&agent.config.faqs, &entries, agent.config.model.as_ref()));
+        }
+    }
+}

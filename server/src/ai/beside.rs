@@ -1,0 +1,120 @@
+//! Help for people: drafts from their tenant's AI agents, alerts, and a record of what they made of the drafts.
+
+use super::judged::Kept;
+use super::minds::Current;
+use parking_lot::RwLock;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use tidegate_ai::mind::{BEFORE_MAX, Line, Question, Speaker};
+use tidegate_ai::{Mind, Modes};
+use tidegate_answers::dialogue::{Found, LABELS, Mode};
+use tidegate_answers::signals::{Mood, Signals};
+use tidegate_channels::desk::{Assistant, Draft, Hint, Judged, Said};
+use tidegate_model::TenantId;
+use tidegate_model::port::BoxFuture;
+
+/// How long a draft may take beside an alert, and without one.
+const ALERT_WITHIN: Duration = Duration::from_millis(300);
+const DRAFT_WITHIN: Duration = Duration::from_secs(20);
+
+/// What answers for an AI agent, and what it may answer.
+pub(super) struct Helper {
+    pub(super) mind: Current,
+    pub(super) modes: Modes,
+}
+
+/// The desks' assistant.
+pub(super) struct Beside {
+    /// All AI agents of a tenant, in the order of the configuration.
+    tenants: RwLock<BTreeMap<TenantId, Arc<[Helper]>>>,
+    dir: PathBuf,
+    /// Opened with the node's first AI agent.
+    kept: OnceLock<Option<Kept>>,
+}
+
+impl Beside {
+    pub(super) fn new(data_dir: &Path) -> Self {
+        Self { tenants: RwLock::default(), dir: data_dir.join("drafts"), kept: OnceLock::new() }
+    }
+
+    pub(super) fn set(&self, tenant: TenantId, helpers: Vec<Helper>) {
+        if helpers.is_empty() {
+            self.tenants.write().remove(&tenant);
+            return;
+        }
+        let report = |error: &anyhow::Error| tracing::error!("agents' verdicts on drafts are not saved: {error:#}");
+        self.kept.get_or_init(|| Kept::open(&self.dir).inspect_err(report).ok());
+        self.tenants.write().insert(tenant, helpers.into());
+    }
+}
+
+impl Assistant for Beside {
+    fn hint(&self, tenant: TenantId, question: &str, before: Vec<Said>) -> BoxFuture<Option<Hint>> {
+        let Some(minds) = self.tenants.read().get(&tenant).cloned() else { return Box::pin(std::future::ready(None)) };
+        let signals = Signals::of(question);
+        let mood = match signals.mood {
+            Mood::Angry => Some("angry"),
+            Mood::Unhappy => Some("unhappy"),
+            _ => None,
+        };
+        let alert = signals.topics.iter().next().map(|topic| topic.name()).or(mood).map(str::to_owned);
+        let before = lines(before);
+        let question = Question { text: question.to_owned(), before: before[before.len().saturating_sub(BEFORE_MAX)..].to_vec() };
+        Box::pin(async move {
+            // An alert is for now: it waits for no model.
+            let within = if alert.is_some() { ALERT_WITHIN } else { DRAFT_WITHIN };
+            // Without an answer the agent writes one, as ever.
+            let found = tokio::time::timeout(within, drafted(&minds, question)).await.ok().flatten();
+            Some(Hint { draft: found.map(|found| Draft { text: found.text, source: found.source }), alert })
+        })
+    }
+
+    fn summary(&self, tenant: TenantId, said: Vec<Said>) -> BoxFuture<Option<String>> {
+        let Some(minds) = self.tenants.read().get(&tenant).cloned() else { return Box::pin(std::future::ready(None)) };
+        Box::pin(async move {
+            let summed = async {
+                for Helper { mind, .. } in &*minds {
+                    if let Some(summary) = mind.summary(lines(said.clone())).await {
+                        return Some(summary);
+                    }
+                }
+                None
+            };
+            tokio::time::timeout(DRAFT_WITHIN, summed).await.ok().flatten()
+        })
+    }
+
+    fn judged(&self, judged: Judged) {
+        if let Some(Some(kept)) = self.kept.get() {
+            kept.keep(&judged);
+        }
+    }
+}
+
+/// What one of them is sure of, or else the first answer that one finds; what is people's alone is drafted by nobody.
+async fn drafted(minds: &[Helper], question: Question) -> Option<Found> {
+    let may = |found: &Found, modes: &Modes| modes.of(found) != Mode::Person;
+    for Helper { mind, modes } in minds {
+        if let Some(found) = mind.faqs().await.and_then(|faqs| faqs.find(&question.text)) {
+            return may(&found, modes).then_some(found);
+        }
+    }
+    for Helper { mind, modes } in minds {
+        let found = mind.ask(question.clone()).await.ok().and_then(|reply| reply.found);
+        if let Some(found) = found.filter(|found| may(found, modes)) {
+            return Some(found);
+        }
+    }
+    None
+}
+
+/// What was said, without the label that customers read.
+fn lines(said: Vec<Said>) -> Vec<Line> {
+    let line = |Said { by_customer, text }| {
+        let text = LABELS.iter().find_map(|label| text.strip_prefix(label)).map_or(text.clone(), str::to_owned);
+        Line { by: if by_customer { Speaker::Customer } else { Speaker::Agent }, text }
+    };
+    said.into_iter().map(line).collect()
+}

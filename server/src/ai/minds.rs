@@ -1,0 +1,258 @@
+//! What an AI agent answers from: its FAQs, the entries that were added over the API, and its language model.
+//!
+//! A learnt FAQ is large. A small one is therefore learnt at the first question, which takes milliseconds, and dropped when nobody
+//! asks. A large one is learnt in the background and kept; until then the one before it answers.
+
+use super::model::ModelConfig;
+use parking_lot::Mutex;
+use std::sync::{Arc, OnceLock, Weak};
+use std::time::Duration;
+use tidegate_ai::mind::{Fault, Line, Question, Reply};
+use tidegate_ai::model::Worded;
+use tidegate_ai::{Faqs, Mind};
+use tidegate_answers::answer::Answers;
+use tidegate_answers::faq::{Entry, Faq};
+use tidegate_answers::text::is_han;
+use tidegate_model::port::BoxFuture;
+use tidegate_model_client::client::Client;
+use tidegate_router::http::FaqEntry;
+use tokio::sync::{Semaphore, watch};
+use tokio::time::{Instant, sleep_until};
+
+/// FAQs with more phrasings than this are large.
+const SMALL_MAX: usize = 1_000;
+/// Small ones are dropped after this long without a question.
+const KEPT_FOR: Duration = Duration::from_secs(300);
+/// How long an answer is waited for, besides the model's own time.
+const ANSWER_WITHIN: Duration = Duration::from_secs(20);
+const BEYOND_MODEL: Duration = Duration::from_secs(5);
+
+/// Large FAQs are learnt one at a time, so that they take one core at most.
+static LARGE: Semaphore = Semaphore::const_new(1);
+
+/// With the time of the last question.
+type Learnt = Option<(Arc<Faqs>, Instant)>;
+
+/// One version of an agent's FAQs.
+pub(super) struct Knowledge {
+    faqs: Arc<[Faq]>,
+    added: Arc<[FaqEntry]>,
+    learnt: Arc<tokio::sync::Mutex<Learnt>>,
+}
+
+impl Knowledge {
+    pub(super) fn new(faqs: Arc<[Faq]>, added: Arc<[FaqEntry]>) -> Arc<Self> {
+        Arc::new(Self { faqs, added, learnt: Arc::default() })
+    }
+
+    fn is_large(&self) -> bool {
+        let own = self.faqs.iter().map(|faq| {
+            let synonyms = faq.synonyms().iter().map(Vec::len);
+            faq.entries().iter().map(|entry| entry.questions.len()).chain(synonyms).sum::<usize>() + faq.elsewhere().len()
+        });
+        own.chain(self.added.iter().map(|entry| entry.questions.len())).sum::<usize>() > SMALL_MAX
+    }
+
+    /// Learns it if need be. The work goes on, and is not repeated, if the caller gives up.
+    pub(super) async fn faqs(self: &Arc<Self>) -> Option<Arc<Faqs>> {
+        let mut learnt = Arc::clone(&self.learnt).lock_owned().await;
+        if let Some((faqs, used)) = &mut *learnt {
+            *used = Instant::now();
+            return Some(Arc::clone(faqs));
+        }
+        let (is_large, wanted) = (self.is_large(), Arc::downgrade(self));
+        let learn = async move {
+            let _turn = if is_large { LARGE.acquire().await.ok() } else { None };
+            let this = wanted.upgrade()?;
+            let learn = move || Faqs::new(merged(this.faqs.to_vec(), &this.added).into_iter().map(Answers::new));
+            let faqs = Arc::new(tokio::task::spawn_blocking(learn).await.ok()?);
+            *learnt = Some((Arc::clone(&faqs), Instant::now()));
+            if !is_large {
+                tokio::spawn(drop_when_idle(wanted, KEPT_FOR));
+            }
+            Some(faqs)
+        };
+        tokio::spawn(learn).await.ok()?
+    }
+}
+
+async fn drop_when_idle(knowledge: Weak<Knowledge>, after: Duration) {
+    let mut due = Instant::now() + after;
+    loop {
+        sleep_until(due).await;
+        let Some(knowledge) = knowledge.upgrade() else { return };
+        let mut learnt = knowledge.learnt.lock().await;
+        learnt.take_if(|(_, used)| *used + after <= Instant::now());
+        let Some((_, used)) = &*learnt else { return };
+        due = *used + after;
+    }
+}
+
+/// An entry joins the first FAQ of its language, because confidence is calibrated within a FAQ.
+fn merged(mut faqs: Vec<Faq>, entries: &[FaqEntry]) -> Vec<Faq> {
+    let is_chinese = |questions: &[String]| questions.first().is_some_and(|question| question.contains(is_han));
+    for chinese in [false, true] {
+        let entry = |FaqEntry { id, questions, answer, .. }| Entry { id, questions, answer, intent: None, person: false, line: 0 };
+        let own: Vec<_> = entries.iter().filter(|entry| is_chinese(&entry.questions) == chinese).cloned().map(entry).collect();
+        if own.is_empty() {
+            continue;
+        }
+        let fits = |faq: &Faq| faq.entries().first().is_some_and(|entry| is_chinese(&entry.questions) == chinese);
+        let place = faqs.iter().position(fits);
+        match (place.map(|place| faqs[place].clone()).unwrap_or_default().with_entries(own), place) {
+            (Ok((faq, _)), Some(place)) => faqs[place] = faq,
+            (Ok((faq, _)), None) => faqs.push(faq),
+            (Err(error), _) => tracing::error!("the added FAQ entries are left out: {error}"),
+        }
+    }
+    faqs
+}
+
+/// A language model. Its client, which counts the budget, is made at the first question and outlasts changes of the FAQs.
+struct Model {
+    config: ModelConfig,
+    client: OnceLock<Option<Arc<Client>>>,
+}
+
+impl Model {
+    fn behind(&self, faqs: Arc<Faqs>) -> Option<Worded> {
+        let report = |error: &_| tracing::error!(%error, "an AI agent's language model cannot be used");
+        let client = self.client.get_or_init(|| self.config.client().inspect_err(report).ok().map(Arc::new));
+        Some(Worded { least: self.config.mode, ..Worded::new(faqs, client.clone()?) })
+    }
+}
+
+/// An agent's mind, whose parts are replaced while it serves. Cheap to clone.
+#[derive(Clone, Default)]
+pub(super) struct Current(Arc<Shared>);
+
+#[derive(Default)]
+struct Shared {
+    /// What answers; none until the first large FAQ is learnt.
+    answering: watch::Sender<Option<Arc<Knowledge>>>,
+    /// The latest version, and the task that learns it.
+    latest: Mutex<Option<(Arc<Knowledge>, tokio::task::JoinSet<()>)>>,
+    model: Mutex<Option<Arc<Model>>>,
+}
+
+impl Current {
+    /// Replaces what has changed. Never waits.
+    pub(super) fn set(&self, faqs: &[Faq], added: &Arc<[FaqEntry]>, config: Option<&ModelConfig>) {
+        {
+            let mut model = self.0.model.lock();
+            if model.as_ref().map(|model| &model.config) != config {
+                *model = config.cloned().map(|config| Arc::new(Model { config, client: OnceLock::new() }));
+            }
+        }
+        let mut latest = self.0.latest.lock();
+        if latest.as_ref().is_some_and(|(known, _)| *known.faqs == *faqs && known.added == *added) {
+            return;
+        }
+        let knowledge = Knowledge::new(faqs.into(), Arc::clone(added));
+        let mut learning = tokio::task::JoinSet::new();
+        if knowledge.is_large() {
+            let (shared, knowledge) = (Arc::downgrade(&self.0), Arc::clone(&knowledge));
+            learning.spawn(async move {
+                if knowledge.faqs().await.is_some()
+                    && let Some(shared) = shared.upgrade()
+                {
+                    let latest = shared.latest.lock();
+                    if latest.as_ref().is_some_and(|(latest, _)| Arc::ptr_eq(latest, &knowledge)) {
+                        shared.answering.send_replace(Some(knowledge));
+                    }
+                }
+            });
+        } else {
+            self.0.answering.send_replace(Some(Arc::clone(&knowledge)));
+        }
+        *latest = Some((knowledge, learning));
+    }
+
+    /// Resolves once it can answer.
+    pub(super) async fn ready(&self) {
+        let _never_closed = self.0.answering.subscribe().wait_for(Option::is_some).await.is_ok();
+    }
+
+    /// The learnt FAQs; none before it is ready.
+    pub(super) async fn faqs(&self) -> Option<Arc<Faqs>> {
+        let knowledge = self.0.answering.borrow().clone();
+        knowledge?.faqs().await
+    }
+
+    fn model(&self) -> Option<Arc<Model>> {
+        self.0.model.lock().clone()
+    }
+}
+
+impl Mind for Current {
+    fn ask(&self, question: Question) -> BoxFuture<Result<Reply, Fault>> {
+        let this = self.clone();
+        Box::pin(async move {
+            let faqs = this.faqs().await.ok_or_else(|| Fault::Failed("the FAQs are not learnt".into()))?;
+            let answer = match this.model().and_then(|model| model.behind(Arc::clone(&faqs))) {
+                Some(worded) => worded.ask(question),
+                None => faqs.ask(question),
+            };
+            answer.await
+        })
+    }
+
+    fn timeout(&self) -> Duration {
+        self.model().map_or(ANSWER_WITHIN, |model| model.config.timeout + BEYOND_MODEL)
+    }
+
+    fn summary(&self, lines: Vec<Line>) -> BoxFuture<Option<String>> {
+        match self.model().and_then(|model| model.behind(Arc::default())) {
+            Some(worded) => worded.summary(lines),
+            None => Box::pin(std::future::ready(None)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn faq(answer: &str, entries: usize) -> Arc<[Faq]> {
+        let entry = |at| Entry {
+            id: format!("e{at}"),
+            questions: vec![format!("where is parcel p{at}")],
+            answer: answer.into(),
+            ..Entry::default()
+        };
+        [Faq::new((0..entries).map(entry).collect()).expect("a FAQ").0].into()
+    }
+
+    fn answer_of(mind: &Current) -> Option<String> {
+        mind.0.answering.borrow().as_ref().map(|known| known.faqs[0].entries()[0].answer.clone())
+    }
+
+    #[tokio::test]
+    async fn a_small_faq_takes_memory_only_while_it_is_asked() {
+        let mind = Current::default();
+        mind.set(&faq("Here.", 3), &Arc::default(), None);
+        let knowledge = mind.0.answering.borrow().clone().expect("ready at once");
+        assert!(knowledge.learnt.lock().await.is_none());
+        let first = mind.faqs().await.expect("learnt");
+        mind.set(&faq("Here.", 3), &Arc::default(), None);
+        assert!(Arc::ptr_eq(&first, &mind.faqs().await.expect("learnt")), "the same FAQ is not learnt again");
+        drop_when_idle(Arc::downgrade(&knowledge), Duration::ZERO).await;
+        assert_eq!(Arc::strong_count(&first), 1);
+        assert!(mind.faqs().await.is_some(), "it is learnt again");
+    }
+
+    #[tokio::test]
+    async fn the_old_faq_answers_while_a_large_one_is_learnt_and_a_later_one_wins() {
+        let (mind, none) = (Current::default(), Arc::default());
+        let turn = LARGE.acquire().await.expect("never closed");
+        mind.set(&faq("small", 3), &none, None);
+        mind.set(&faq("overtaken", SMALL_MAX + 1), &none, None);
+        tokio::task::yield_now().await;
+        mind.set(&faq("large", SMALL_MAX + 1), &none, None);
+        assert_eq!(answer_of(&mind).as_deref(), Some("small"));
+        let mut answering = mind.0.answering.subscribe();
+        drop(turn);
+        answering.changed().await.expect("learnt");
+        assert_eq!(answer_of(&mind).as_deref(), Some("large"));
+    }
+}

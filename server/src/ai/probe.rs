@@ -1,0 +1,74 @@
+//! Tries an AI agent's settings before they are saved: learns its FAQs and asks each model one short question.
+
+use super::AiConfig;
+use super::minds::Knowledge;
+use super::model::{Endpoint, ModelConfig, NAMES};
+use futures_util::future::join_all;
+use std::io::ErrorKind;
+use std::sync::Arc;
+use tidegate_channels::channel::TestStep;
+use tidegate_model_client::client::{Fault, NoAnswer};
+use tidegate_model_client::prompt::{Instructions, Prompt};
+use tidegate_model_client::tools::Toolbox;
+use tokio::time::{Instant, timeout};
+
+/// The steps `faq`, and `model` and `second` where it has them.
+pub(crate) async fn test(config: AiConfig) -> Vec<TestStep> {
+    let AiConfig { faqs, model, .. } = config;
+    let (files, entries) = (faqs.len(), faqs.iter().map(|faq| faq.entries().len()).sum::<usize>());
+    let learn = async {
+        let learnt = Knowledge::new(faqs.into(), Arc::default()).faqs().await;
+        let result = learnt.map(|_| format!("learnt {entries} entries from {files} file(s)"));
+        TestStep::new("faq", result.ok_or_else(|| "the FAQs could not be learnt".to_owned()))
+    };
+    let mut calls = Vec::new();
+    if let Some(model) = &model {
+        for (name, endpoint) in NAMES.into_iter().zip(&model.endpoints) {
+            calls.push(step(name, model, endpoint));
+        }
+    }
+    let (learnt, called) = tokio::join!(learn, join_all(calls));
+    [learnt].into_iter().chain(called).collect()
+}
+
+async fn step(name: &str, model: &ModelConfig, endpoint: &Endpoint) -> TestStep {
+    TestStep::new(name, call(model, endpoint).await)
+}
+
+async fn call(model: &ModelConfig, endpoint: &Endpoint) -> Result<String, String> {
+    let client = ModelConfig { endpoints: vec![endpoint.clone()], ..model.clone() }.client().map_err(|error| error.to_string())?;
+    let mut prompt = Prompt::new(Instructions::new("This is a connection test. Answer with the word OK."));
+    prompt.customer("OK?");
+    let began = Instant::now();
+    let fault = match client.ask(&prompt, &Toolbox::default(), None).await {
+        Ok(answer) if answer.text.trim().is_empty() => return Err("the model answered without any text; raise max_tokens".into()),
+        Ok(_) => return Ok(format!("the model answered in {} ms", began.elapsed().as_millis())),
+        Err(NoAnswer::Fault(Fault::NotReached)) => return Err(why_not_reached(model, endpoint).await),
+        Err(fault) => fault,
+    };
+    let remedy = match &fault {
+        NoAnswer::Fault(Fault::Denied { code: 401 | 403 }) => "check the key",
+        NoAnswer::Fault(Fault::Denied { code: 404 }) => "check the model's name, and the address, which usually ends in /v1",
+        NoAnswer::Fault(Fault::Denied { .. }) => "check the balance of your account with the provider",
+        NoAnswer::Fault(Fault::Refused { .. }) => "check the address, the model's name, extra and omit",
+        NoAnswer::Fault(Fault::Silent | Fault::Stalled) | NoAnswer::Late => "raise timeout_s, or use a faster model",
+        NoAnswer::Fault(Fault::TooMuch { .. }) | NoAnswer::Busy { .. } => "try again later, or raise your limit with the provider",
+        NoAnswer::TooLarge => "raise tokens_per_minute, or lower max_tokens",
+        _ => "check that the address is that of an OpenAI-compatible API, and try again",
+    };
+    Err(format!("{fault}; {remedy}"))
+}
+
+async fn why_not_reached(model: &ModelConfig, endpoint: &Endpoint) -> String {
+    let (host, port) = endpoint.host().unwrap_or_default();
+    let cause = match timeout(model.first_token_timeout / 2, model.egress.connect(&host, port)).await {
+        Ok(Ok(_)) if endpoint.address.starts_with("https") => {
+            "TLS failed; check the server's certificate, or use http://".to_owned()
+        }
+        Ok(Ok(_)) | Err(_) => "it did not answer in time; check the address and any firewall".to_owned(),
+        Ok(Err(error)) if error.kind() == ErrorKind::PermissionDenied => error.to_string(),
+        Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused => "the connection was refused; check the port".to_owned(),
+        Ok(Err(error)) => format!("{error}; check the address"),
+    };
+    format!("cannot connect to {host}:{port}: {cause}")
+}

@@ -1,0 +1,196 @@
+//! Serves one AI agent's seat: signs it in, starts it again after a fault, and hands its contacts to people when it is deleted.
+//!
+//! A run that ends by a fault gives its contacts back to their queues first. Any other run leaves them on the seat, and the next one,
+//! on this node or a new leader, reads their transcripts and goes on.
+
+use super::AiConfig;
+use super::minds::Current;
+use crate::system::random;
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_ai::internal::{ClassRules, Hooks, hand_over_all, serve_within};
+use tidegate_ai::rim::give_back;
+use tidegate_ai::{AiAgent, AiError, Ports};
+use tidegate_model::port::{BoxFuture, Ingress as _, PortError};
+use tidegate_model::{ClassName, QueueName, SeatId, TenantId};
+use tidegate_router::node::Cells;
+use tokio::sync::{Notify, watch};
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+/// Before a seat whose run ended by a fault is tried again.
+const PAUSE: Duration = Duration::from_secs(1);
+/// The first and the longest pause between two looks at a seat that cannot be used.
+const LOOK_MIN: Duration = Duration::from_millis(20);
+const LOOK_MAX: Duration = Duration::from_secs(2);
+/// How long a seat has to sign off. Without a majority its last command is never answered.
+const SIGN_OFF_MAX: Duration = Duration::from_secs(3);
+
+/// What a seat is to do.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Order {
+    Serve,
+    /// The node stops.
+    Stop,
+    /// The agent was deleted.
+    Retire,
+}
+
+/// An AI agent and its seat.
+pub(super) struct Seat {
+    pub(super) cells: Cells,
+    pub(super) tenant: TenantId,
+    pub(super) seat: SeatId,
+    pub(super) settings: watch::Receiver<AiAgent>,
+    pub(super) mind: Current,
+}
+
+struct SeatHooks {
+    cells: Cells,
+    tenant: TenantId,
+    signed_out: Notify,
+}
+
+impl Hooks for SeatHooks {
+    fn class_rules(&self, name: ClassName) -> BoxFuture<ClassRules> {
+        let rules = self.cells.of(self.tenant).query(self.tenant, move |machine| {
+            let policy = machine.base_policy()?;
+            let class = policy.classes.iter().find(|class| ClassName::of(&class.name) == name);
+            let idle_limit = Some(class.and_then(|class| class.idle_close_after).unwrap_or(policy.idle_close_after));
+            Some(ClassRules { idle_limit, is_people_only: class.is_some_and(|class| class.people_only) })
+        });
+        Box::pin(async move { rules.await.ok().flatten().unwrap_or_default() })
+    }
+
+    fn signed_out(&self) {
+        self.signed_out.notify_one();
+    }
+}
+
+async fn ordered_away(mut orders: watch::Receiver<Order>) {
+    let _or_dropped = orders.wait_for(|order| *order != Order::Serve).await.is_ok();
+}
+
+/// A seat, whichever node serves it.
+struct Place<'a> {
+    cells: &'a Cells,
+    tenant: TenantId,
+    seat: SeatId,
+}
+
+impl Place<'_> {
+    /// Each has its own command ids.
+    fn ports(&self) -> Ports {
+        let run = random().map(|bytes| u128::from_be_bytes(std::array::from_fn(|at| bytes[at]))).unwrap_or_default();
+        let cells = Arc::new(self.cells.clone());
+        Ports { tenant: self.tenant, seat: self.seat, run, seats: cells.clone(), ingress: cells }
+    }
+
+    /// The generation of the seat's access. None unless it is an enabled AI agent's, in a tenant that is active.
+    async fn generation(&self) -> Option<u32> {
+        self.cells.check_active(self.tenant).ok()?;
+        let seat = self.seat;
+        let access =
+            self.cells.of(self.tenant).query(self.tenant, move |machine| machine.is_ai(seat).then(|| machine.seat_access(seat)));
+        access.await.ok().flatten().filter(|access| !access.disabled).map(|access| access.generation)
+    }
+
+    async fn hand_over(&self, people: QueueName) {
+        let hand_over = async {
+            // The seat may be a person's by now.
+            if self.generation().await.is_some() { hand_over_all(&self.ports(), people).await } else { Ok(()) }
+        };
+        if !matches!(timeout(SIGN_OFF_MAX, hand_over).await, Ok(Ok(()))) {
+            tracing::warn!(tenant = self.tenant.0, seat = %self.seat, "a deleted AI agent's contacts go back to their own queues");
+        }
+    }
+}
+
+/// Hands to people the contacts of the agents that a reload removes. Their seats leave the roster next, which would only requeue them.
+pub(crate) async fn hand_over_removed(cells: &Cells, before: &[AiConfig], after: &[AiConfig]) {
+    for old in
+        before.iter().filter(|old| !after.iter().any(|new| (new.tenant, new.seat) == (old.tenant, old.seat))).collect::<Vec<_>>()
+    {
+        Place { cells, tenant: old.tenant, seat: old.seat }.hand_over(old.agent.people).await;
+    }
+}
+
+impl Seat {
+    /// Serves until `orders` says otherwise or its sender is dropped.
+    pub(super) async fn serve(self, orders: watch::Receiver<Order>) {
+        let too_late = async {
+            ordered_away(orders.clone()).await;
+            sleep(SIGN_OFF_MAX).await;
+        };
+        tokio::select! {
+            () = self.keep_serving(&orders) => {}
+            () = too_late => {}
+        }
+        // A run may have ended by itself, and left contacts on the seat.
+        ordered_away(orders.clone()).await;
+        let is_retired = *orders.borrow() == Order::Retire;
+        if is_retired {
+            let people = self.settings.borrow().people;
+            self.place().hand_over(people).await;
+        }
+    }
+
+    fn place(&self) -> Place<'_> {
+        Place { cells: &self.cells, tenant: self.tenant, seat: self.seat }
+    }
+
+    async fn usable(&self) -> u32 {
+        self.mind.ready().await;
+        let mut pause = LOOK_MIN;
+        loop {
+            if let Some(generation) = self.place().generation().await {
+                return generation;
+            }
+            sleep(pause).await;
+            pause = LOOK_MAX.min(pause * 2);
+        }
+    }
+
+    async fn keep_serving(&self, orders: &watch::Receiver<Order>) {
+        let (tenant, seat) = (self.tenant.0, self.seat);
+        loop {
+            let generation = tokio::select! {
+                biased;
+                () = ordered_away(orders.clone()) => return,
+                generation = self.usable() => generation,
+            };
+            let hooks = Arc::new(SeatHooks { cells: self.cells.clone(), tenant: self.tenant, signed_out: Notify::new() });
+            // A task of its own for its panics, which ends with this one.
+            let mut run = JoinSet::new();
+            let (mind, until) = (Arc::new(self.mind.clone()), ordered_away(orders.clone()));
+            run.spawn(serve_within(self.place().ports(), self.settings.clone(), mind, hooks.clone(), until));
+            // A seat that a supervisor signs out stays so. One that was disabled or suspended comes back when that is over.
+            let lost_access = async {
+                loop {
+                    hooks.signed_out.notified().await;
+                    if self.place().generation().await != Some(generation) {
+                        break;
+                    }
+                }
+            };
+            let served = tokio::select! {
+                Some(served) = run.join_next() => served,
+                () = lost_access => {
+                    run.shutdown().await;
+                    continue;
+                }
+            };
+            match served {
+                Ok(Err(AiError::Closed(PortError::Suspended))) => continue,
+                Ok(Ok(()) | Err(AiError::Closed(_))) => return,
+                Ok(Err(error @ AiError::Replaced)) => return tracing::error!(tenant, %seat, %error, "an AI agent has stopped"),
+                Ok(Err(error)) => tracing::error!(tenant, %seat, %error, "an AI agent is restarting"),
+                Err(error) => tracing::error!(tenant, %seat, %error, "an AI agent is restarting"),
+            }
+            if let Err(error) = give_back(&self.place().ports()).await {
+                return tracing::error!(tenant, %seat, %error, "an AI agent's contacts could not be returned to the queue");
+            }
+            let _or_paused = timeout(PAUSE, ordered_away(orders.clone())).await;
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! Brings each tenant's AI agents, quotas, retention and review rules into force in the parts of the node that go by them.
+
+use crate::ai::Agents;
+use crate::live_review::Reviews;
+use crate::resources::{Follower, InForce};
+use futures_util::future::BoxFuture;
+use std::sync::{Arc, Weak};
+use tidegate_history::History;
+use tidegate_model::TenantId;
+use tidegate_router::admission::Admission;
+use tidegate_router::blobs::Files;
+use tidegate_router::http::Api;
+use tidegate_router::internal::{allow_drills, set_admission_share, set_file_quota};
+use tokio::sync::watch;
+
+/// Those parts. The resources drop it when the node drains.
+pub(crate) struct Limits {
+    pub(crate) ai: Weak<Agents>,
+    /// None where no customer is ever refused.
+    pub(crate) admission: Option<Arc<Admission>>,
+    pub(crate) files: Vec<Files>,
+    pub(crate) sockets: Weak<tidegate_channels::Handle>,
+    pub(crate) api: Api,
+    pub(crate) history: History,
+    pub(crate) reviews: watch::Sender<Reviews>,
+}
+
+impl Limits {
+    fn set_quotas(&self, tenant: TenantId, now: &InForce) {
+        let quotas = now.quotas.clone().unwrap_or_default();
+        if let Some(admission) = &self.admission {
+            let accounts = now.accounts.0.iter().map(|one| &one.account);
+            let priority: Vec<_> =
+                accounts.filter(|one| quotas.priority_accounts.contains(&one.name)).map(|one| one.account).collect();
+            // Only an account brings customers.
+            let weight = quotas.admission_weight.or((!now.accounts.0.is_empty()).then_some(1));
+            set_admission_share(admission, tenant, weight, &priority);
+        }
+        for files in &self.files {
+            set_file_quota(files.store(), tenant, quotas.files_mib.map(|mib| u64::from(mib) << 20));
+        }
+        if let Some(sockets) = self.sockets.upgrade() {
+            tidegate_channels::internal::set_session_rate(&sockets, tenant, quotas.web_sessions_per_second);
+        }
+        allow_drills(&self.api, tenant, quotas.drills);
+    }
+
+    fn set_review(&self, tenant: TenantId, rules: Option<&str>) {
+        self.reviews.send_if_modified(|all| {
+            let is_other = all.get(&tenant).map(|known| &**known) != rules;
+            if is_other {
+                all.remove(&tenant);
+                all.extend(rules.map(|rules| (tenant, Arc::from(rules))));
+            }
+            is_other
+        });
+    }
+}
+
+impl Follower for Limits {
+    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
+        if let Some(ai) = self.ai.upgrade() {
+            ai.set(tenant, &now.ai, &now.accounts);
+        }
+        self.set_quotas(tenant, now);
+        self.set_review(tenant, now.review.as_deref());
+        tidegate_history::internal::set_retention(
+            &self.history,
+            tenant,
+            now.retention.unwrap_or_default().kept(now.quotas.as_ref()),
+        );
+        Box::pin(std::future::ready(()))
+    }
+}
