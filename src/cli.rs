@@ -471,6 +471,16 @@ pub enum Config {
         #[arg(long)]
         json: bool,
     },
+    /// Write a tenant of a running node as configuration files, without its secrets.
+    Export {
+        /// A new or empty directory for the files.
+        dir: PathBuf,
+        /// The tenant's id.
+        #[arg(long, default_value_t = 1)]
+        tenant: u32,
+        #[command(flatten)]
+        node: Asked,
+    },
     /// Print the JSON Schema of the configuration file.
     Schema {
         /// Print the schema of simulator scenarios instead.

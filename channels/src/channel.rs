@@ -1,7 +1,13 @@
 //! The [`Channel`] trait: what a way of reaching customers implements to be part of a server.
 //!
-//! A channel owns one section of the configuration, `[[tenant.SECTION]]`, with a table for each account. It checks those tables,
-//! and starts with a [`Host`]. The server then talks to it through [`Running`].
+//! A channel owns one section of the configuration, `[[tenant.SECTION]]`, with a table for each account. The API manages the
+//! same tables as resources. The channel checks them, and starts with a [`Host`].
+//! The server then talks to it through [`Running`].
+
+pub(crate) mod check;
+
+pub use check::{Check, Contents};
+pub use tidegate_http::Egress;
 
 use crate::TokenAuthority;
 use crate::gauges::Gauge;
@@ -10,14 +16,13 @@ use crate::provider::{Account, HealthReport, Ports};
 use axum::extract::Request;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Display;
 use std::future::ready;
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::input::{Inbound, InboundAct};
-use tidegate_model::policy::{self, AccountProfile, Policy};
+use tidegate_model::policy;
 use tidegate_model::port::{BoxFuture, Delivery, PortError, Promise, PushAnswer, SeatPort, Undelivered};
 use tidegate_model::survey::Questions;
 use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, EventId, SeatId, TenantId};
@@ -43,6 +48,9 @@ pub trait Channel: Send + Sync + 'static {
     const RUNS_ON: RunsOn = RunsOn::EveryNode;
     /// Whether replies go out through [`Running::send`], or customers read their transcript.
     const DELIVERY: policy::Delivery = policy::Delivery::Push;
+    /// Whether it reads files only through [`Check`], connects only within [`Check::egress`], and opens no listener for a confined
+    /// account. Only then may a tenant's administrator create its accounts; otherwise it takes the node's.
+    const CAN_BE_CONFINED: bool = false;
 
     /// One table of its section. The server reads `name`, `account`, `weight` and `queue` itself; declare them too if this type
     /// denies unknown fields.
@@ -58,7 +66,13 @@ pub trait Channel: Send + Sync + 'static {
         Terms::default()
     }
 
-    /// What differs between two configurations that a reload cannot apply.
+    /// Logs in, registers or calls the provider with these settings, and disturbs neither customers nor the running account.
+    fn test(&self, _account: Account, _config: Self::Config, _host: Host) -> impl Future<Output = Vec<TestStep>> + Send {
+        ready(Vec::new())
+    }
+
+    /// What differs between two configurations that takes a restart of the channel. The server then drains it and starts it again.
+    /// It does not ask a channel that has [`Running::live`].
     fn needs_restart(&self, old: &[(Account, Self::Config)], new: &[(Account, Self::Config)]) -> Vec<&'static str> {
         Vec::from_iter((old != new).then_some("a provider account, or a file that it names,"))
     }
@@ -77,6 +91,11 @@ pub trait Running: Send + Sync + 'static {
     /// Routes for the server's HTTP listener. Only for what runs on every node.
     fn routes(&self) -> axum::Router {
         axum::Router::new()
+    }
+
+    /// How its accounts change while it runs. Without it, a change restarts the channel with all its accounts.
+    fn live(&self) -> Option<&dyn LiveAccounts> {
+        None
     }
 
     /// Its own listeners, each with its protocol, such as `smtp`.
@@ -166,24 +185,35 @@ pub struct Host {
     pub seats: Arc<dyn SeatPort>,
     /// Signs and checks the tokens of customers and agents.
     pub authority: Arc<TokenAuthority>,
-    /// The seats of AI agents.
+    /// The seats of AI agents at start. See [`Self::is_ai`].
     pub ai_seats: BTreeSet<(TenantId, SeatId)>,
     /// A key for the channel's own signatures: the same on every node and after a restart. Derive one for each purpose.
     pub signing_key: [u8; 32],
-    /// The names of the web inboxes.
+    /// The names of the web inboxes at start. See [`Self::inbox_name`].
     pub inboxes: BTreeMap<(TenantId, AccountId), String>,
     /// For the voice channel.
     #[doc(hidden)]
     pub node: Option<Arc<dyn crate::node::Node>>,
     /// The running provider accounts, which remember customers' addresses. Weak, because they hold the node.
     pub(crate) providers: Arc<parking_lot::Mutex<Vec<std::sync::Weak<dyn crate::provider::Provider>>>>,
+    pub(crate) catalogue: Arc<parking_lot::RwLock<Option<Catalogue>>>,
 }
 
 impl Host {
     /// A host without AI agents.
     pub fn new(ports: Ports, seats: Arc<dyn SeatPort>, authority: Arc<TokenAuthority>, signing_key: [u8; 32]) -> Self {
-        let (ai_seats, inboxes, providers) = Default::default();
-        Self { ports, seats, authority, ai_seats, signing_key, inboxes, node: None, providers }
+        let (ai_seats, inboxes, providers, catalogue) = Default::default();
+        Self { ports, seats, authority, ai_seats, signing_key, inboxes, node: None, providers, catalogue }
+    }
+
+    /// Whether an AI agent has this seat now.
+    pub fn is_ai(&self, tenant: TenantId, seat: SeatId) -> bool {
+        self.catalogue.read().as_ref().map_or(&self.ai_seats, |now| &now.ai_seats).contains(&(tenant, seat))
+    }
+
+    /// The name of the web inbox that has this account now.
+    pub fn inbox_name(&self, tenant: TenantId, account: AccountId) -> Option<String> {
+        self.catalogue.read().as_ref().map_or(&self.inboxes, |now| &now.inboxes).get(&(tenant, account)).cloned()
     }
 
     /// The conversation of a customer, by the channel's own address for them.
@@ -203,45 +233,49 @@ impl Host {
     }
 }
 
-/// The surroundings of one table while it is checked.
-#[non_exhaustive]
-pub struct Check<'a> {
-    /// The account that the table describes.
-    pub account: Account,
-    /// What routing knows of it. A channel may set its reply window and allowance.
-    pub profile: AccountProfile,
-    /// The directory that relative paths start from.
-    pub base: &'a Path,
-    /// The tenant's policy, if it is valid.
-    pub policy: Option<&'a Policy>,
-    /// Faults, each with its key, such as `face.title` or `origins[2]`.
-    pub errors: Vec<(String, String)>,
-    /// The same for settings that are valid but probably not meant.
-    pub warnings: Vec<(String, String)>,
+/// A part of a running channel whose accounts change one at a time. The server makes one call at a time.
+pub trait LiveAccounts: Send + Sync {
+    /// Starts an account, or gives the one with its tenant and number new settings. Work in progress goes on. `config` is the
+    /// channel's [`Channel::Config`]. After an error the server tries again.
+    fn put(&self, account: Account, config: &(dyn Any + Send + Sync), host: &Host) -> BoxFuture<Result<(), String>>;
+
+    /// Takes no new work for an account. It does not wait for the work in progress.
+    fn remove(&self, account: &Account) -> BoxFuture<()>;
 }
 
-impl<'a> Check<'a> {
-    /// A check that has found nothing yet.
-    pub fn new(account: Account, profile: AccountProfile, base: &'a Path, policy: Option<&'a Policy>) -> Self {
-        Self { account, profile, base, policy, errors: Vec::new(), warnings: Vec::new() }
+/// One step of [`Channel::test`].
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
+pub struct TestStep {
+    step: String,
+    ok: bool,
+    detail: String,
+}
+
+impl TestStep {
+    /// What was tried, such as `imap login`, and what came of it in plain words. An error gives its cause and a remedy.
+    pub fn new(step: impl Into<String>, result: Result<String, String>) -> Self {
+        Self { step: step.into(), ok: result.is_ok(), detail: result.unwrap_or_else(|cause| cause) }
     }
 
-    /// Reports a fault. Never quote a secret.
-    pub fn error(&mut self, key: &str, problem: impl Display) {
-        self.errors.push((key.to_owned(), problem.to_string()));
+    /// What was tried.
+    pub fn step(&self) -> &str {
+        &self.step
     }
 
-    /// The lines of a file of secrets, without empty ones. `holds` says what the file should contain.
-    pub fn secret_lines(&mut self, key: &str, file: &Path, holds: &str) -> Vec<String> {
-        let file = self.base.join(file);
-        let text = std::fs::read_to_string(&file);
-        let lines = text.iter().flat_map(|text| text.trim_start_matches('\u{feff}').lines());
-        let lines: Vec<_> = lines.map(str::trim).filter(|line| !line.is_empty()).map(str::to_owned).collect();
-        match text {
-            Err(error) => self.error(key, format!("{}: {error}; create the file with {holds}", file.display())),
-            Ok(_) if lines.is_empty() => self.error(key, format!("{}: is empty; write {holds} there", file.display())),
-            Ok(_) => {}
-        }
-        lines
+    /// What came of it.
+    pub fn detail(&self) -> &str {
+        &self.detail
     }
+
+    /// Whether it succeeded.
+    pub fn is_ok(&self) -> bool {
+        self.ok
+    }
+}
+
+/// What [`Host`] knows of the node's tenants at present.
+#[derive(Default)]
+pub(crate) struct Catalogue {
+    pub(crate) inboxes: BTreeMap<(TenantId, AccountId), String>,
+    pub(crate) ai_seats: BTreeSet<(TenantId, SeatId)>,
 }

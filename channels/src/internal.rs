@@ -1,19 +1,36 @@
 //! What `tidegate-server` needs to run web chat, desks and file transfers as three channels. It may change in any release.
 
-use crate::channel::Host;
-use crate::provider::Provider;
+use crate::channel::{Catalogue, Check, Host};
 use crate::service::Handle;
 use axum::http::HeaderMap;
 use std::sync::{Arc, Weak};
 use tidegate_http::Problem;
 use tidegate_model::port::CustomerGrant;
-use tidegate_model::{ConversationId, TenantId};
+use tidegate_model::{AccountId, ConversationId, SeatId, TenantId};
 
+pub use crate::channel::check::{Confinement, Uses};
 pub use crate::chat_mail::{ChatNote, Withheld};
 pub use crate::desk::service::DeskService;
 pub use crate::files::service::FileService;
+pub use crate::provider_accounts::{ProviderAccounts, ProviderConfig};
 pub use crate::shared::Shared;
+pub use crate::shared::inboxes::{Inboxes, LiveInbox};
 pub use crate::web::service::WebService;
+
+/// Has the table hold these names of a tenant, in place of those that it declared before.
+pub fn declare_names(table: &crate::NameTable, tenant: TenantId, names: &[String]) {
+    table.declare(tenant, names);
+}
+
+/// A seat is no longer an AI agent's.
+pub fn unmark_ai(names: &crate::NameTable, tenant: TenantId, seat: SeatId) {
+    names.unmark_ai(tenant, seat);
+}
+
+/// Gives a tenant another rate of new web sessions than the node's.
+pub fn set_session_rate(handle: &Handle, tenant: TenantId, per_second: Option<u32>) {
+    handle.web.set_session_rate(tenant, per_second);
+}
 
 /// One handle for the three services of `shared`.
 pub fn handle(shared: Arc<Shared>, web: Arc<WebService>, desk: Arc<DeskService>, files: Arc<FileService>) -> Handle {
@@ -27,13 +44,6 @@ pub async fn current_customer(host: &Host, headers: &HeaderMap) -> Result<Custom
     Ok(grant)
 }
 
-/// Lets [`address_eraser`] reach these accounts for as long as they run.
-pub fn register_providers(host: &Host, providers: &[Arc<dyn Provider>]) {
-    let mut all = host.providers.lock();
-    all.retain(|provider| provider.strong_count() > 0);
-    all.extend(providers.iter().map(Arc::downgrade));
-}
-
 /// What makes the host's provider accounts forget the customers of conversations. It does not keep the node alive.
 pub fn address_eraser(host: &Host) -> impl Fn(TenantId, &[ConversationId]) + Send + Sync + use<> {
     let providers = Arc::clone(&host.providers);
@@ -41,4 +51,31 @@ pub fn address_eraser(host: &Host) -> impl Fn(TenantId, &[ConversationId]) + Sen
         let running: Vec<_> = providers.lock().iter().filter_map(Weak::upgrade).collect();
         running.iter().filter(|one| one.account().tenant == tenant).for_each(|one| one.peers().forget(conversations));
     }
+}
+
+/// Makes `check` one of settings that came over the API.
+pub fn confine<'a>(check: &mut Check<'a>, confinement: &'a Confinement) {
+    check.confinement = Some(confinement);
+}
+
+/// What the checked table claims and reads.
+pub fn uses<'c>(check: &'c Check<'_>) -> &'c Uses {
+    &check.uses
+}
+
+/// Tells a host and its clones which inboxes and AI agents a tenant has now.
+pub fn list_tenant(host: &Host, tenant: TenantId, inboxes: Vec<(AccountId, String)>, ai_seats: Vec<SeatId>) {
+    let mut now = host.catalogue.write();
+    let now = now.get_or_insert_with(|| Catalogue { inboxes: host.inboxes.clone(), ai_seats: host.ai_seats.clone() });
+    now.inboxes.retain(|(own, _), _| *own != tenant);
+    now.inboxes.extend(inboxes.into_iter().map(|(account, name)| ((tenant, account), name)));
+    now.ai_seats.retain(|(own, _)| *own != tenant);
+    now.ai_seats.extend(ai_seats.into_iter().map(|seat| (tenant, seat)));
+}
+
+/// Whether a tenant has a web inbox with this name now.
+pub fn has_inbox(host: &Host, tenant: TenantId, name: &str) -> bool {
+    let now = host.catalogue.read();
+    let inboxes = now.as_ref().map_or(&host.inboxes, |now| &now.inboxes);
+    inboxes.range((tenant, AccountId(0))..=(tenant, AccountId(u32::MAX))).any(|(_, own)| own == name)
 }

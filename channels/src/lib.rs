@@ -55,6 +55,7 @@ mod node;
 pub mod openapi;
 pub mod problem;
 pub mod provider;
+mod provider_accounts;
 mod recheck;
 mod request;
 pub mod service;

@@ -3,6 +3,7 @@
 //! [`Client::public_only`] is for URLs that API users choose. It checks the address that is really connected to, so a name
 //! cannot change between the check and the call (DNS rebinding). No error contains a URL, because URLs hold tokens.
 
+use crate::Egress;
 use futures_util::future::BoxFuture;
 use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::body::{Bytes, Incoming};
@@ -71,12 +72,17 @@ pub struct Client(hyper_util::client::legacy::Client<HttpsConnector<Connector>, 
 impl Client {
     /// A client for addresses that the operator configured. It gives up connecting after `connect`.
     pub fn new(connect: Duration) -> Self {
-        Self::over(Connector::network(connect, false))
+        Self::within(connect, Egress::default())
     }
 
     /// A client that refuses loopback, private and link-local addresses.
     pub fn public_only(connect: Duration) -> Self {
-        Self::over(Connector::network(connect, true))
+        Self::within(connect, Egress::public_only())
+    }
+
+    /// A client that connects only where `egress` allows.
+    pub fn within(connect: Duration, egress: Egress) -> Self {
+        Self::over(Connector::network(connect, egress))
     }
 
     /// A client whose connections all go to a server in this process, for tests in virtual time.
@@ -123,7 +129,7 @@ pub fn is_private_host(host: &str) -> bool {
 }
 
 /// Whether an address is not one of the public internet. Source: the IANA special-purpose address registries.
-fn is_private(ip: IpAddr) -> bool {
+pub(crate) fn is_private(ip: IpAddr) -> bool {
     match ip {
         IpAddr::V4(ip) => private_v4(ip),
         IpAddr::V6(ip) => private_v6(ip),
@@ -168,10 +174,8 @@ fn private_v6(ip: Ipv6Addr) -> bool {
 }
 
 /// The system's resolver.
-#[derive(Clone, Copy)]
-struct Resolver {
-    public_only: bool,
-}
+#[derive(Clone)]
+struct Resolver(Egress);
 
 impl tower::Service<Name> for Resolver {
     type Response = std::vec::IntoIter<SocketAddr>;
@@ -183,31 +187,24 @@ impl tower::Service<Name> for Resolver {
     }
 
     fn call(&mut self, name: Name) -> Self::Future {
-        let public_only = self.public_only;
-        Box::pin(async move {
-            let found = tokio::net::lookup_host((name.as_str(), 0)).await?;
-            let allowed: Vec<SocketAddr> = found.filter(|address| !(public_only && is_private(address.ip()))).collect();
-            if allowed.is_empty() {
-                return Err(io::Error::other("the host name resolves only to private addresses, which are not allowed"));
-            }
-            Ok(allowed.into_iter())
-        })
+        let egress = self.0.clone();
+        Box::pin(async move { egress.resolve(name.as_str(), 0).await.map(Vec::into_iter) })
     }
 }
 
 #[derive(Clone)]
 enum Connector {
-    Network { http: HttpConnector<Resolver>, public_only: bool },
+    Network { http: HttpConnector<Resolver>, egress: Egress },
     Memory(mpsc::Sender<DuplexStream>),
 }
 
 impl Connector {
-    fn network(connect: Duration, public_only: bool) -> Self {
-        let mut http = HttpConnector::new_with_resolver(Resolver { public_only });
+    fn network(connect: Duration, egress: Egress) -> Self {
+        let mut http = HttpConnector::new_with_resolver(Resolver(egress.clone()));
         http.enforce_http(false);
         http.set_nodelay(true);
         http.set_connect_timeout(Some(connect));
-        Self::Network { http, public_only }
+        Self::Network { http, egress }
     }
 }
 
@@ -230,11 +227,11 @@ impl tower::Service<Uri> for Connector {
         let connector = self.clone();
         Box::pin(async move {
             let stream: Box<dyn Both> = match connector {
-                // An IP address in the URL never reaches the resolver.
-                Self::Network { public_only: true, .. } if uri.host().is_some_and(is_private_host) => {
-                    return Err("private addresses are not allowed".into());
+                Self::Network { mut http, egress } => {
+                    // An IP address in the URL never reaches the resolver.
+                    egress.check_host(uri.host().unwrap_or_default())?;
+                    Box::new(http.call(uri).await?.into_inner())
                 }
-                Self::Network { mut http, .. } => Box::new(http.call(uri).await?.into_inner()),
                 Self::Memory(server) => {
                     let (ours, theirs) = tokio::io::duplex(64 << 10);
                     server.send(theirs).await.map_err(|_| io::Error::from(io::ErrorKind::ConnectionRefused))?;

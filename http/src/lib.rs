@@ -6,6 +6,7 @@
 #![forbid(unsafe_code)]
 
 pub mod client;
+mod egress;
 pub mod fields;
 pub mod json;
 pub mod operation;
@@ -14,4 +15,5 @@ mod problem;
 pub mod schema;
 pub mod tls;
 
+pub use egress::Egress;
 pub use problem::Problem;

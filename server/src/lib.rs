@@ -54,11 +54,15 @@ pub mod cluster;
 pub mod config;
 #[doc(hidden)]
 pub mod data_dir;
+mod deletion;
 mod history;
+mod limits;
 #[doc(hidden)]
 pub mod listener;
 mod live_review;
 mod look_ahead;
+mod names;
+mod resources;
 #[doc(hidden)]
 pub mod server;
 #[doc(hidden)]

@@ -1,11 +1,14 @@
-//! `tidegate config`: faults of a configuration before a node meets them, its schema, and where each value comes from.
+//! `tidegate config`: faults of a configuration before a node meets them, its schema, where each value comes from, and a
+//! running tenant as files.
 
 use super::{heard, print_json};
-use crate::cli::Config;
+use crate::cli::{Asked, Config};
 use crate::failure::Failure;
 use crate::say::Lang;
+use anyhow::{Context, anyhow};
 use serde_json::json;
 use std::io::Write;
+use std::path::{Component, Path};
 use tidegate_server::channels::web::Web;
 use tidegate_server::config::{self, Environment, Origin};
 
@@ -19,7 +22,7 @@ pub fn run(command: &Config, environment: &Environment, lang: Lang) -> Result<()
                 Ok(()) => {}
                 Err(tidegate_history::Error::Misconfigured(cause)) => {
                     let what = lang.say("the history database cannot be used", "无法使用历史数据库");
-                    return Err(Failure::Input(anyhow::anyhow!("{}: history.url: {what}: {cause}", file.display())));
+                    return Err(Failure::Input(anyhow!("{}: history.url: {what}: {cause}", file.display())));
                 }
                 // A node starts without its database too.
                 Err(cause) => {
@@ -58,10 +61,32 @@ pub fn run(command: &Config, environment: &Environment, lang: Lang) -> Result<()
             }
             Ok(())
         }
+        Config::Export { dir, tenant, node } => export(dir, *tenant, node, lang),
         Config::Schema { scenario: true } => print_json(&tidegate_sim::scenario::schema()),
         Config::Schema { scenario: false } => print_json(&config::schema()),
         Config::Example { policy } => {
             heard(write!(std::io::stdout(), "{}", if *policy { config::EXAMPLE_POLICY } else { config::EXAMPLE }))
         }
     }
+}
+
+fn export(dir: &Path, tenant: u32, node: &Asked, lang: Lang) -> Result<(), Failure> {
+    if std::fs::read_dir(dir).is_ok_and(|mut entries| entries.next().is_some()) {
+        let remedy = lang.say("is not empty; choose a new directory", "不是空目录，请换一个新目录");
+        return Err(Failure::Input(anyhow!("{}: {remedy}", dir.display())));
+    }
+    let exported = super::cluster::ask(node, "GET", &format!("/v1/tenants/{tenant}/configuration"), Vec::new(), 200)?;
+    for (name, file) in exported["files"].as_object().into_iter().flatten() {
+        let is_inside = Path::new(name).components().all(|part| matches!(part, Component::Normal(_)));
+        let binary = || data_encoding::BASE64.decode(file["base64"].as_str()?.as_bytes()).ok();
+        let bytes = file["text"].as_str().map(Vec::from).or_else(binary).filter(|_| is_inside);
+        let (bytes, path) = (bytes.with_context(|| format!("the node sent an invalid file: {name}"))?, dir.join(name));
+        let written = std::fs::create_dir_all(path.parent().unwrap_or(dir)).and_then(|()| std::fs::write(&path, bytes));
+        written.with_context(|| format!("{} cannot be written", path.display())).map_err(Failure::Input)?;
+    }
+    let mut lines = vec![format!("{}{}", lang.say("Wrote ", "已写入 "), dir.join("tenant.toml").display())];
+    let secrets = exported["secrets"].as_array().into_iter().flatten().filter_map(|path| path.as_str());
+    let label = lang.say("Secret left out, to be created: ", "未导出的密钥，需自行创建：");
+    lines.extend(secrets.map(|path| format!("{label}{}", dir.join(path).display())));
+    heard(writeln!(std::io::stdout(), "{}", lines.join("\n")))
 }

@@ -40,6 +40,7 @@ pub fn path_of(path: &str) -> String {
         .replace("{file}", "abc")
         .replace("{hash}", "abc")
         .replace("{item}", "absent")
+        .replace("{kind}", "inbox")
         .replace("{login}", "absent")
         .replace("{name}", "absent")
         .replace("{n}", "1")

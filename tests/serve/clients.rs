@@ -24,7 +24,7 @@ fn tool(variable: &str) -> Option<PathBuf> {
 
 /// Runs a program in the site's directory, and returns all that it printed.
 #[track_caller]
-fn run(site: &Site, program: &Path, arguments: &str) -> String {
+pub(super) fn run(site: &Site, program: &Path, arguments: &str) -> String {
     let mut command = Command::new(program);
     command.args(arguments.split(' ')).current_dir(site.path("")).env("NODE_EXTRA_CA_CERTS", "certificate.pem");
     let output = command.output().expect("it runs");
@@ -33,26 +33,31 @@ fn run(site: &Site, program: &Path, arguments: &str) -> String {
     text
 }
 
-#[test]
-fn a_generated_python_client_routes_a_task_through_nginx_with_tls() {
-    let Some(programs) = tool("TIDEGATE_PYTHON_GENERATOR") else { return };
-    let mut nginx = Nginx::under("/support");
-    let site = site_with(&format!("{}[events]\ndecisions = true\n[webhooks]\nallow_inside = true", nginx.section()));
+/// Generates the package `tidegate_client` in the site's directory, and returns the Python that can import it.
+pub(super) fn generate_python(site: &Site) -> Option<PathBuf> {
+    let programs = tool("TIDEGATE_PYTHON_GENERATOR")?;
     // The hooks only format the code.
-    for (name, text) in
-        [("openapi.json", &*document()), ("journey.py", include_str!("clients/journey.py")), ("c.yml", "post_hooks: []")]
-    {
+    for (name, text) in [("openapi.json", &*document()), ("c.yml", "post_hooks: []")] {
         fs::write(site.path(name), text).expect("written");
     }
     let generate = "generate --path openapi.json --meta none --config c.yml --output-path tidegate_client";
-    let warnings = run(&site, &programs.join("openapi-python-client"), generate);
+    let warnings = run(site, &programs.join("openapi-python-client"), generate);
     for loss in ["will not be generated", "omitted", "Unable to"] {
         assert!(!warnings.contains(loss), "{warnings}");
     }
+    Some(programs.join("python"))
+}
+
+#[test]
+fn a_generated_python_client_routes_a_task_through_nginx_with_tls() {
+    let mut nginx = Nginx::under("/support");
+    let site = site_with(&format!("{}[events]\ndecisions = true\n[webhooks]\nallow_inside = true", nginx.section()));
+    let Some(python) = generate_python(&site) else { return };
+    fs::write(site.path("journey.py"), include_str!("clients/journey.py")).expect("written");
     let node = site.start();
     nginx.start(EXAMPLE, &node.address());
     fs::copy(nginx.dir.path().join("certificate.pem"), site.path("certificate.pem")).expect("copied");
-    run(&site, &programs.join("python"), &format!("journey.py {} {}", nginx.base, Site::ADMIN));
+    run(&site, &python, &format!("journey.py {} {}", nginx.base, Site::ADMIN));
 }
 
 #[test]

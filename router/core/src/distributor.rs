@@ -551,6 +551,7 @@ impl Distributor {
             last_call: Timestamp::NEVER,
             is_called_back: false,
             is_woken: false,
+            times_out_at: None,
         };
         let standing = Standing { kind, wait };
         match self.standing.get_mut(ticket.0 as usize) {

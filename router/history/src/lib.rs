@@ -19,6 +19,7 @@ mod inbox;
 mod index;
 #[doc(hidden)]
 pub mod internal;
+mod migrate;
 mod people;
 mod periods;
 mod projector;
@@ -34,6 +35,7 @@ mod senders;
 mod sql;
 mod stays;
 mod store;
+mod tenant;
 mod timeline;
 mod trial;
 mod words;
@@ -219,7 +221,8 @@ struct Shared {
     dir: PathBuf,
     host: Arc<dyn Host>,
     search_key: [u8; 32],
-    retention: BTreeMap<TenantId, Retention>,
+    retention: parking_lot::RwLock<BTreeMap<TenantId, Retention>>,
+    retention_changes: Mutex<Vec<TenantId>>,
     /// Cell 1 first.
     inboxes: Vec<Arc<Inbox>>,
     threads: Mutex<Vec<JoinHandle<()>>>,
@@ -254,7 +257,8 @@ impl History {
             dir,
             host,
             search_key: blake3::derive_key("tidegate history search index 1", secret),
-            retention: settings.retention,
+            retention: settings.retention.into(),
+            retention_changes: Mutex::default(),
             inboxes: (0..cells).map(|_| Arc::default()).collect(),
             threads: Mutex::default(),
             errors: AtomicU64::new(0),

@@ -34,6 +34,12 @@ const STATISTICS: &str = "ANALYZE sqlite_schema; DELETE FROM sqlite_stat1;
     WHERE t.type = 'table' AND c.seqno = 0 AND c.name = 'tenant';
     ANALYZE sqlite_schema";
 
+/// The tables that hold rows of the history.
+pub(crate) fn tables() -> impl Iterator<Item = &'static str> {
+    let created = MIGRATIONS.into_iter().flat_map(|sql| sql.split("CREATE TABLE ").skip(1));
+    created.filter_map(|rest| rest.split_whitespace().next()).chain(["search"])
+}
+
 pub(crate) fn migrate(db: &mut Db, schema: Option<&str>) -> Result<(), Error> {
     db.begin(Access::Write)?;
     upgrade(db, schema)?;

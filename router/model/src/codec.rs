@@ -153,6 +153,8 @@ mod kind {
     pub const IMPORT: u8 = 69;
     pub const ARRIVE: u8 = 70;
     pub const RELEASE: u8 = 71;
+    pub const DELETE: u8 = 72;
+    pub const CLOSE_ACCOUNT: u8 = 73;
     // Customers' acts go on here.
     pub const CALL: u8 = 80;
     pub const RECORDING: u8 = 81;
@@ -167,6 +169,7 @@ mod kind {
     pub const AWAY: u8 = 101;
     pub const UNANSWERED: u8 = 102;
     pub const MERGE: u8 = 103;
+    pub const SIGN_IN_WITHOUT_DESK: u8 = 104;
 }
 
 /// How an entry ranks in the proposer: agents' acts before customers', before effects and receipts.
@@ -395,6 +398,8 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
             Admin::Version(version) => w.head(tenant, kind::VERSION, 0, 0, 0, u64::from(*version)),
             Admin::PeakPlan { name, lasts } => w.head(tenant, kind::PEAK_PLAN, 0, u128::from(name.0), 0, lasts.0),
             Admin::Clock { offset_ms } => w.head(tenant, kind::CLOCK, 0, 0, 0, *offset_ms as u64),
+            Admin::Delete => w.head(tenant, kind::DELETE, 0, 0, 0, 0),
+            Admin::CloseAccount { account } => w.head(tenant, kind::CLOSE_ACCOUNT, 0, 0, 0, u64::from(account.0)),
             Admin::Names { names } => {
                 w.head(tenant, kind::NAMES, 0, 0, 0, 0);
                 w.out.extend_from_slice(names);
@@ -535,7 +540,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
     let argument = r.u64()?;
     let input = match kind {
         kind::BEGIN..=kind::FLAG | kind::CALL..=kind::TASK => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
-        kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL | kind::FORWARD_MAIL..=kind::MERGE => {
+        kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL | kind::FORWARD_MAIL..=kind::SIGN_IN_WITHOUT_DESK => {
             Input::Seat(seat::decode(&mut r, kind, key, id, argument)?)
         }
         kind::EFFECTS => Input::Effects(EffectResults { packed: r.rest() }),
@@ -560,6 +565,11 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
         })),
         kind::PEAK_PLAN => Input::Admin(Admin::PeakPlan { name: ReasonName(narrow(key)?), lasts: Millis(argument) }),
         kind::CLOCK => Input::Admin(Admin::Clock { offset_ms: argument as i64 }),
+        kind::DELETE => Input::Admin(Admin::Delete),
+        kind::CLOSE_ACCOUNT => {
+            let account = u32::try_from(argument).map_err(|_| CodecError::Field { offset: 56 })?;
+            Input::Admin(Admin::CloseAccount { account: AccountId(account) })
+        }
         kind::NAMES => Input::Admin(Admin::Names { names: r.rest() }),
         kind::VERSION => {
             let version = u32::try_from(argument).map_err(|_| CodecError::Field { offset: 56 })?;

@@ -441,6 +441,9 @@ pub enum SeatAct<'a> {
         /// Whether they are away from now on.
         is_away: bool,
     },
+    /// As [`Self::SignIn`], for an agent who keeps no connection. They need no lease, and stay signed in over restarts, until
+    /// they sign out or a desk reports its connection.
+    SignInWithoutDesk,
 }
 
 /// The exits of [`SeatAct::Close`].
@@ -539,6 +542,14 @@ pub enum Admin<'a> {
     Clock {
         /// What is added to log time to get the real time.
         offset_ms: i64,
+    },
+    /// The tenant is deleted: its state is dropped, and every later input is refused. From version 10 of the deciding code.
+    Delete,
+    /// Removes a channel account even while it is in use. Its open contacts and calls end as cancelled, and its unsent replies as
+    /// undelivered. Tickets stay open. From version 10 of the deciding code.
+    CloseAccount {
+        /// The account.
+        account: AccountId,
     },
 }
 

@@ -19,7 +19,7 @@ pub use gravity::Gravity;
 pub use handover::HandOver;
 pub use item::Item;
 pub use moved::Moved;
-pub use progress::Progress;
+pub use progress::{Progress, RequeueReason};
 pub use wake::Wake;
 
 use crate::ids::{AccountId, ClaimId, ContactId, ConversationId, EffectId, OfferId, SeatId, Seq};
@@ -199,6 +199,8 @@ pub enum Refusal {
     AnswerOwed,
     /// Only a person's written contact in an asynchronous queue can be snoozed.
     NotAsync,
+    /// The conversation has changed since the caller read it.
+    Changed,
 }
 
 /// Which limit.
@@ -326,6 +328,11 @@ pub enum SeatNotice {
     Away {
         /// Which.
         is_away: bool,
+    },
+    /// The router has restarted or changed its leader. This agent has no desk, and keeps their presence, offers and claims.
+    Restored {
+        /// For how long nothing was decided. The agent's deadlines are later by as much.
+        gap: Millis,
     },
 }
 
@@ -564,6 +571,7 @@ impl Refusal {
             Self::Elsewhere => 15,
             Self::AnswerOwed => 16,
             Self::NotAsync => 17,
+            Self::Changed => 18,
             Self::Limit(kind) => 0x100 + kind as u64,
             Self::Rule(reason) => reason.0 | (1 << 63),
         }
@@ -588,6 +596,7 @@ impl Refusal {
             Self::QueueInUse => "queue-in-use",
             Self::Elsewhere => "busy",
             Self::AnswerOwed => "answer-owed",
+            Self::Changed => "changed",
             Self::NotAsync => "not-async",
             Self::Limit(_) => "limit-reached",
             Self::Rule(_) => "refused-by-rule",
@@ -657,6 +666,10 @@ impl SeatNotice {
                 chain.wide(conversation.0);
             }
             Self::Away { is_away } => chain.word(12 + u64::from(is_away)),
+            Self::Restored { gap } => {
+                chain.word(14);
+                chain.word(gap.0);
+            }
         }
     }
 }

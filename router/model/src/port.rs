@@ -57,6 +57,10 @@ pub enum PortError {
         /// Who leads, as far as is known.
         leader: Option<NodeId>,
     },
+    /// The tenant is suspended. A provider or a mail server should be told to try again later.
+    Suspended,
+    /// The tenant was deleted.
+    Deleted,
 }
 
 /// Customers' way in.
@@ -69,6 +73,16 @@ pub trait Ingress: Send + Sync + 'static {
     fn commit(&self, tenant: TenantId, inbound: Inbound<'_>) -> BoxFuture<Result<(), PortError>> {
         let accepted = self.accept(tenant, inbound);
         Box::pin(async move { accepted.await.map(drop) })
+    }
+
+    /// Whether the tenant's customers and agents are served. [`Self::accept`] and [`Self::commit`] check this themselves, so a channel
+    /// calls it to refuse a session or a call, and to end a connection. Must not block.
+    ///
+    /// # Errors
+    /// [`PortError::Suspended`] or [`PortError::Deleted`].
+    fn check_active(&self, tenant: TenantId) -> Result<(), PortError> {
+        let _ = tenant;
+        Ok(())
     }
 
     /// Admission control: call it before doing any work for a customer who may be new, and only once for each attempt.

@@ -5,7 +5,7 @@
 
 use crate::input::{ContactRequest, FirstOwner};
 use crate::limits::REQUEST_SKILLS_MAX;
-use crate::{ClassName, ContactId, Level, QueueName, ReasonName, SeatId, SkillName};
+use crate::{ClassName, ContactId, Level, Millis, QueueName, ReasonName, SeatId, SkillName, Timestamp};
 use alloc::vec::Vec;
 
 /// First version of the deciding code that takes tasks. Older nodes cannot read these entries, so check before logging one.
@@ -14,6 +14,9 @@ pub const TASKS_SINCE: u32 = crate::internal::since::TASKS;
 pub const PREFERRED_AGENTS_MAX: usize = 20;
 /// The highest score of a preferred agent.
 pub const PREFERRED_SCORE_MAX: u8 = 100;
+
+/// How far ahead a task may start, and its longest timeout.
+pub const TASK_DURATION_MAX: Millis = Millis(366 * 86_400_000);
 
 /// A contact's own skills; unused places are none.
 pub type Skills = [(SkillName, Level); REQUEST_SKILLS_MAX];
@@ -30,18 +33,31 @@ pub struct Task<'a> {
     pub reference: u32,
     /// The caller's data, which replaces what the contact had. Empty to keep that.
     pub body: &'a [u8],
+    /// For [`TaskAction::Create`]: the log time at which the contact enters its queue. From version 10 of the deciding code, as are
+    /// the fields below.
+    pub starts_at: Option<Timestamp>,
+    /// For [`TaskAction::Create`]: how long the contact waits for its first agent. It replaces the queue's `gives_up_after`.
+    pub timeout: Option<Millis>,
+    /// The command is refused unless this is still the number of the conversation's newest transcript item.
+    pub expected_n: Option<u32>,
 }
 
 impl<'a> Task<'a> {
     /// A command without data.
     pub const fn new(action: TaskAction<'a>, fingerprint: u32) -> Self {
-        Self { action, fingerprint, reference: 0, body: &[] }
+        Self { action, fingerprint, reference: 0, body: &[], starts_at: None, timeout: None, expected_n: None }
     }
 
     /// The same command with the caller's data.
     #[must_use]
     pub const fn with_data(self, reference: u32, body: &'a [u8]) -> Self {
         Self { reference, body, ..self }
+    }
+
+    /// The first version of the deciding code that takes this command.
+    pub const fn since(&self) -> u32 {
+        let is_plain = self.starts_at.is_none() && self.timeout.is_none() && self.expected_n.is_none();
+        if is_plain { TASKS_SINCE } else { crate::internal::since::TASK_TIMES }
     }
 }
 
@@ -59,6 +75,7 @@ pub enum TaskAction<'a> {
         preferred: PreferredAgents<'a>,
     },
     /// Changes an open contact. Its routing can change only until an agent accepts it, and it keeps the time that it has waited.
+    /// From version 10 of the deciding code, its data can also change while its last agent wraps it up.
     Update {
         /// Which.
         contact: ContactId,

@@ -125,6 +125,7 @@ proptest! {
             22 => SeatAct::Close { claim: ClaimId(a), exit: Closing::NotConnected(ReasonName(b)) },
             23 => SeatAct::Close { claim: ClaimId(a), exit: Closing::Unanswered },
             24 | 25 => SeatAct::Away { is_away: kind == 24 },
+            26 if a % 2 == 0 => SeatAct::SignInWithoutDesk,
             _ => SeatAct::LeaseEnd,
         };
         check(tenant, &Input::Seat(SeatInput { seat: SeatId(seat), command: CommandId(command), act }));

@@ -69,6 +69,12 @@ impl Documents {
         self.objects.clone()
     }
 
+    /// Calls `changed` with the tenant and [`Document::KIND`] of each document that is written or removed, here or on another node.
+    /// It must not block or write.
+    pub fn watch(&self, changed: impl Fn(TenantId, u8) + Send + Sync + 'static) {
+        self.objects.watch(move |name| changed(name.tenant, (name.of >> KEY_BITS) as u8));
+    }
+
     /// The wall clock, in milliseconds since the Unix epoch.
     pub fn now_ms(&self) -> u64 {
         (self.now_ms)()
@@ -87,6 +93,13 @@ impl Documents {
     /// How many of a kind there are.
     pub fn count<D: Document>(&self, tenant: TenantId) -> usize {
         self.objects.count(name::<D>(tenant, 0)..=name::<D>(tenant, KEY_MASK))
+    }
+
+    /// The tenants that ever had one of a kind.
+    pub fn tenants_with<D: Document>(&self) -> Vec<TenantId> {
+        let mut tenants = self.objects.tenants_with(|name| name.of >> KEY_BITS == u128::from(D::KIND));
+        tenants.dedup();
+        tenants
     }
 
     /// Whether one of a kind was ever written. It is cheaper than a look-up.

@@ -2,9 +2,9 @@
 
 use crate::files::{self, Directory};
 use crate::notes;
-use crate::replicated::{Digests, Name, Object, Shelf, bucket_of};
+use crate::replicated::{Digests, Name, Object, Shelf, bucket_of, tenant_of_file};
 use parking_lot::{Mutex, RwLock};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::ops::RangeInclusive;
 use std::path::Path;
@@ -17,11 +17,16 @@ pub struct ObjectFiles {
     inner: RwLock<Inner>,
     /// Held while files are written, so that readers do not wait for the disk.
     writing: Mutex<()>,
+    watchers: RwLock<Vec<Watcher>>,
 }
+
+type Watcher = Box<dyn Fn(Name) + Send + Sync>;
 
 #[derive(Default)]
 struct Inner {
     held: BTreeMap<Name, Object>,
+    /// Tenants whose objects are no longer kept.
+    deleted: BTreeSet<TenantId>,
     digests: Digests,
 }
 
@@ -45,7 +50,12 @@ impl ObjectFiles {
                 _ => tracing::warn!("{} is not a replicated record and is ignored", path.join(name).display()),
             }
         }
-        Ok(Self { dir, inner: RwLock::new(inner), writing: Mutex::new(()) })
+        Ok(Self { dir, inner: RwLock::new(inner), writing: Mutex::new(()), watchers: RwLock::default() })
+    }
+
+    /// Calls `changed` after each object that is written here or arrives from another node.
+    pub(crate) fn watch(&self, changed: impl Fn(Name) + Send + Sync + 'static) {
+        self.watchers.write().push(Box::new(changed));
     }
 
     /// The bodies of the objects in a range of names.
@@ -56,6 +66,11 @@ impl ObjectFiles {
     /// How many objects in a range of names have a body.
     pub(crate) fn count(&self, names: RangeInclusive<Name>) -> usize {
         self.inner.read().held.range(names).filter(|(_, object)| !object.body.is_empty()).count()
+    }
+
+    /// The tenant of each object whose name matches, in order.
+    pub(crate) fn tenants_with(&self, matches: impl Fn(&Name) -> bool) -> Vec<TenantId> {
+        self.inner.read().held.keys().filter(|name| matches(name)).map(|name| name.tenant).collect()
     }
 
     /// Whether a range of names has any object.
@@ -80,10 +95,30 @@ impl Shelf for ObjectFiles {
             if self.inner.read().held.get(&object.name).is_some_and(|held| held.version >= object.version) {
                 continue;
             }
+            if self.inner.read().deleted.contains(&object.name.tenant) {
+                continue;
+            }
             let bytes = postcard::to_allocvec(object).map_err(io::Error::other)?;
             notes::write(&*self.dir, &format!("{}-{}.note", object.name.tenant.0, object.name.of), &bytes)?;
             // Only now: nobody is told of an object that is not durable.
             self.inner.write().put(object.clone());
+            self.watchers.read().iter().for_each(|changed| changed(object.name));
+        }
+        Ok(())
+    }
+
+    fn remove_tenants(&self, tenants: &BTreeSet<TenantId>) -> io::Result<()> {
+        let _writing = self.writing.lock();
+        self.inner.write().deleted.extend(tenants);
+        self.dir.remove_where(&|file| tenant_of_file(file).is_some_and(|tenant| tenants.contains(&tenant)))?;
+        let names: Vec<Name> = self.inner.read().held.keys().filter(|name| tenants.contains(&name.tenant)).copied().collect();
+        for name in names {
+            let mut inner = self.inner.write();
+            if let Some(old) = inner.held.remove(&name) {
+                inner.digests.turn(&name, &old.version);
+            }
+            drop(inner);
+            self.watchers.read().iter().for_each(|changed| changed(name));
         }
         Ok(())
     }

@@ -5,15 +5,16 @@
 //!                                 └─ it does not: forwarded as it came ─ the leader's channel
 //! ```
 //!
-//! A leader-only channel starts afresh in each term, and when a tenant with accounts comes or goes, so that it trusts no token,
+//! A leader-only channel starts afresh in each term, and an account when its tenant comes to the cell, so that it trusts no token,
 //! cursor or count from before. Each account therefore has one token refresher and one poller in the whole cluster.
 
 use super::desk::Desk;
 use super::files::Files;
+use super::group::{Failures, Group, register};
 use super::web::Web;
-use super::{Accounts, Kind, Registry, Sockets};
+use super::{Accounts, Configured, Kind, Registry, Sockets};
 use crate::data_dir;
-use anyhow::{Context, anyhow};
+use anyhow::Context;
 use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Path as UrlPath, Request, State};
@@ -21,21 +22,22 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use futures_util::future::join_all;
-use parking_lot::Mutex;
-use std::collections::{HashMap, HashSet};
+use parking_lot::{Mutex, RwLock};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::Path;
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
-use tidegate_channels::channel::{Channel, Host, Running, RunsOn, Started, Terms};
+use tidegate_channels::channel::{Channel, Host, Running, RunsOn, Terms};
 use tidegate_channels::provider::{Account, BUSY_PAUSE};
-use tidegate_model::policy;
-use tidegate_model::port::{BoxFuture, Delivery, Notes, Promise, PushAnswer, PushChannel};
+use tidegate_model::port::{BoxFuture, Delivery, Notes, Promise, PushAnswer, PushChannel, Undelivered};
+use tidegate_model::{AccountId, TenantId, policy};
 use tidegate_router::actors::OutboxKey;
-use tidegate_router::cluster::{Cluster, Passed, Reign};
+use tidegate_router::cluster::{Cluster, Passed};
 use tidegate_router::node::{AccountStatus, Cells, NodeHandle};
 use tidegate_router::notes::NoteFiles;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout_at};
+use tower::Service;
 
 /// Where a cell keeps what its accounts remember.
 const NOTES: &str = "accounts";
@@ -45,34 +47,47 @@ const PAUSE: Duration = Duration::from_millis(20);
 const RETRY: Duration = Duration::from_secs(5);
 /// Longest answer to a callback.
 const ANSWER_BYTES_MAX: usize = 64 << 10;
+/// The method of a forwarded change of a resource. No HTTP method has a space, so no callback can pose as one.
+pub(crate) const COMMIT: &str = "COMMIT RESOURCE";
+
+type Committer = Box<dyn Fn(Vec<u8>) -> BoxFuture<Option<Vec<u8>>> + Send + Sync>;
 
 /// The channels of a node.
 pub struct Channels {
-    local: Arc<Group>,
-    /// How many of the first channels in `local` are web, desk and files.
-    socket_count: usize,
+    shared: Arc<Shared>,
+    /// Web, desk and files.
+    sockets: Vec<Arc<dyn Running>>,
     cells: Vec<Arc<Cell>>,
     following: Vec<JoinHandle<()>>,
 }
 
-/// Channels that started together. They stop when it is dropped.
+/// What all cells have in common.
+struct Shared {
+    local: Group,
+    kinds: Vec<Arc<dyn Kind>>,
+    host: Host,
+    wanted: RwLock<Wanted>,
+    /// Held while channels start or change; false after the drain has begun.
+    is_open: tokio::sync::Mutex<bool>,
+    committer: OnceLock<Committer>,
+}
+
+/// The accounts of all cells, wherever they run.
 #[derive(Default)]
-struct Group {
-    running: Vec<Arc<dyn Running>>,
-    /// Those with replies to send.
-    accounts: HashMap<OutboxKey, (Account, Arc<dyn Running>)>,
-    /// Those whose channel listens here, wherever they run.
-    listening: HashMap<OutboxKey, (Account, Arc<dyn Running>)>,
+struct Wanted {
+    tenants: BTreeMap<TenantId, Accounts>,
+    /// Those that send replies, by name.
+    senders: HashMap<String, (OutboxKey, Terms)>,
+    /// Deleted ones, whose replies will never be sent.
+    deleted: HashSet<OutboxKey>,
 }
 
 /// One cell's view of the channels.
 struct Cell {
     node: NodeHandle,
-    local: Arc<Group>,
+    shared: Arc<Shared>,
     /// The leader-only channels, while they run here.
     led: Mutex<Option<Arc<Group>>>,
-    /// The accounts of all cells that send replies, by name.
-    known: Arc<HashMap<String, (OutboxKey, Terms)>>,
 }
 
 /// Finds the channel of an account that runs on this node. It does not keep the channels alive.
@@ -90,6 +105,10 @@ fn key(account: &Account) -> OutboxKey {
     OutboxKey { tenant: account.tenant, account: account.account }
 }
 
+fn sender((one, channel): (Configured, Arc<dyn Running>)) -> Option<(Account, Arc<dyn Running>)> {
+    (one.delivery == policy::Delivery::Push).then_some((one.account, channel))
+}
+
 /// The notes of this node's accounts. A cluster's can be written only in a leader term.
 pub fn open_notes(cells: &Cells, dir: &Path) -> anyhow::Result<Arc<dyn Notes>> {
     for cluster in cells.all().iter().filter_map(NodeHandle::cluster) {
@@ -102,49 +121,84 @@ pub fn open_notes(cells: &Cells, dir: &Path) -> anyhow::Result<Arc<dyn Notes>> {
 }
 
 impl Channels {
-    /// Starts the channels, and gives their HTTP routes.
+    /// Starts the channels, and gives the HTTP routes that never change.
     pub async fn start(
-        mut registry: Registry,
+        registry: Registry,
         sockets: &Arc<Sockets>,
         accounts: Accounts,
         cells: &Cells,
         host: Host,
     ) -> anyhow::Result<(Router, Self)> {
-        let runs_here = |kind: &Arc<dyn Kind>| kind.runs_on() == RunsOn::EveryNode || cells.first().cluster().is_none();
-        let mut known = HashMap::new();
-        for kind in registry.0.iter().filter(|kind| kind.delivery() == policy::Delivery::Push) {
-            let own = accounts.0.iter().filter(|one| one.section == kind.section());
-            known.extend(own.map(|one| (one.account.name.clone(), (key(&one.account), kind.terms(one, &host)))));
+        let node = cells.first();
+        let sockets = vec![
+            register(Web::SECTION, Kind::start(&Web(Some(Arc::clone(sockets))), &accounts, host.clone()).await, node)?,
+            register(Desk::SECTION, Channel::start(&Desk(Arc::clone(sockets)), Vec::new(), host.clone()).await, node)?,
+            register(Files::SECTION, Channel::start(&Files(Arc::clone(sockets)), Vec::new(), host.clone()).await, node)?,
+        ];
+        let kinds: Vec<_> = registry.0.into_iter().filter(|kind| kind.section() != Web::SECTION).collect();
+        let runs_here = |kind: &Arc<dyn Kind>| kind.runs_on() == RunsOn::EveryNode || node.cluster().is_none();
+        let (here, led): (Vec<_>, Vec<_>) = kinds.iter().cloned().partition(runs_here);
+        let mut local = Group::new(host.clone(), node.clone());
+        for kind in &here {
+            local.add(Arc::clone(kind), false, &accounts).await?;
         }
-        let mut group = Group::default();
-        group.add(Web::SECTION, Kind::start(&Web(Some(Arc::clone(sockets))), &accounts, host.clone()).await, cells.first())?;
-        group.add(Desk::SECTION, Channel::start(&Desk(Arc::clone(sockets)), Vec::new(), host.clone()).await, cells.first())?;
-        group.add(Files::SECTION, Channel::start(&Files(Arc::clone(sockets)), Vec::new(), host.clone()).await, cells.first())?;
-        let socket_count = group.running.len();
-        registry.0.retain(|kind| kind.section() != Web::SECTION);
-        let (local, led): (Vec<_>, Vec<_>) = registry.0.into_iter().partition(runs_here);
-        let mut group = group.start(&local, &accounts, &host, cells.first()).await?;
-        for kind in local.iter().chain(&led) {
-            let Some(started) = kind.listen(&accounts, host.clone()).await else { continue };
-            let listener = group.add(kind.section(), started, cells.first())?;
-            let own = accounts.0.iter().filter(|one| one.section == kind.section());
-            group.listening.extend(own.map(|one| (key(&one.account), (one.account.clone(), Arc::clone(&listener)))));
+        for kind in here.iter().chain(&led) {
+            local.add(Arc::clone(kind), true, &accounts).await?;
         }
-        let (known, local) = (Arc::new(known), Arc::new(group));
-        let all: Vec<_> = cells.all().iter().map(|node| Cell::open(node, &local, &known)).collect();
-        let follow = |cell: &Arc<Cell>| {
-            let cluster = cell.node.cluster()?.clone();
-            Some(tokio::spawn(follow(Arc::downgrade(cell), cluster, led.clone(), accounts.clone(), host.clone())))
-        };
+        let (wanted, committer) = Default::default();
+        let shared = Arc::new(Shared { local, kinds, host, wanted, is_open: true.into(), committer });
+        let mut tenants = BTreeMap::<_, Accounts>::new();
+        accounts.0.into_iter().for_each(|one| tenants.entry(one.account.tenant).or_default().0.push(one));
+        tenants.iter().for_each(|(tenant, accounts)| shared.want(*tenant, accounts));
+        let all: Vec<_> = cells.all().iter().map(|node| Cell::open(node, &shared)).collect();
+        let follow = |cell: &Arc<Cell>| Some(tokio::spawn(follow(Arc::downgrade(cell), cell.node.cluster()?.clone(), led.clone())));
         let following = all.iter().filter_map(follow).collect();
         let callbacks =
             Router::new().route("/v1/callbacks/{account}", any(callback)).with_state((cells.clone(), all.clone().into()));
-        let routes = local.running.iter().fold(callbacks, |routes, channel| routes.merge(channel.routes()));
-        Ok((routes, Self { local, socket_count, cells: all, following }))
+        let lasting = shared.local.parts.iter().filter(|part| part.is_live()).map(|part| part.routes());
+        let routes = sockets.iter().map(|channel| channel.routes()).chain(lasting).fold(callbacks, Router::merge);
+        Ok((routes, Self { shared, sockets, cells: all, following }))
+    }
+
+    /// The routes of the channels that restart for a change, and then `rest`.
+    pub(crate) fn routes_before(&self, rest: Router) -> Router {
+        let shared = Arc::clone(&self.shared);
+        let changing: Vec<_> = (0..shared.local.parts.len()).filter(|at| !shared.local.parts[*at].is_live()).collect();
+        Router::new().fallback(move |request: Request| {
+            let own = changing.iter().map(|at| shared.local.parts[*at].routes()).filter(Router::has_routes).reduce(Router::merge);
+            own.map_or_else(|| rest.clone(), |own| own.fallback_service(rest.clone())).call(request)
+        })
+    }
+
+    /// Makes these the accounts of a tenant. `deleted` are those that will not come back.
+    pub(crate) async fn update(&self, tenant: TenantId, accounts: &Accounts, deleted: &[AccountId]) -> Failures {
+        let is_open = self.shared.is_open.lock().await;
+        if !*is_open {
+            return Vec::new();
+        }
+        self.shared.want(tenant, accounts);
+        self.shared.wanted.write().deleted.extend(deleted.iter().map(|account| OutboxKey { tenant, account: *account }));
+        let mut failures = self.shared.local.update(tenant, accounts).await;
+        for cell in &self.cells {
+            let is_resident = cell.node.residents().binary_search(&tenant).is_ok();
+            if is_resident {
+                cell.admit(tenant);
+            }
+            let led = cell.led.lock().clone();
+            if let Some(led) = led.filter(|_| is_resident || accounts.0.is_empty()) {
+                failures.extend(led.update(tenant, accounts).await);
+            }
+        }
+        failures
+    }
+
+    /// Answers the changes of resources that other nodes forward to this one.
+    pub(crate) fn commit_with(&self, commit: impl Fn(Vec<u8>) -> BoxFuture<Option<Vec<u8>>> + Send + Sync + 'static) {
+        self.shared.committer.get_or_init(|| Box::new(commit));
     }
 
     pub fn listeners(&self) -> Vec<(&'static str, std::net::SocketAddr)> {
-        self.local.running.iter().flat_map(|channel| channel.listeners()).collect()
+        self.shared.local.running().iter().flat_map(|channel| channel.listeners()).collect()
     }
 
     pub fn senders(&self) -> Senders {
@@ -153,7 +207,7 @@ impl Channels {
 
     /// See [`Running::finish`].
     pub async fn finish(&self) {
-        for channel in &self.local.running {
+        for channel in self.sockets.iter().cloned().chain(self.shared.local.running()) {
             channel.finish().await;
         }
     }
@@ -161,56 +215,59 @@ impl Channels {
     /// Takes no more work, and waits for what is under way. Web, desk and files go last, and together.
     pub async fn drain(&self) {
         self.following.iter().for_each(JoinHandle::abort);
+        *self.shared.is_open.lock().await = false;
         let led: Vec<_> = self.cells.iter().filter_map(|cell| cell.led.lock().take()).collect();
-        let (sockets, others) = self.local.running.split_at(self.socket_count);
-        for channel in led.iter().flat_map(|group| group.running.iter().rev()).chain(others.iter().rev()) {
+        let mut others = self.shared.local.running();
+        led.iter().for_each(|group| others.extend(group.running()));
+        for channel in others.iter().rev() {
             channel.drain().await;
         }
-        join_all(sockets.iter().map(|channel| channel.drain())).await;
+        join_all(self.sockets.iter().map(|channel| channel.drain())).await;
     }
 }
 
-impl Group {
-    async fn start(mut self, kinds: &[Arc<dyn Kind>], accounts: &Accounts, host: &Host, node: &NodeHandle) -> anyhow::Result<Self> {
-        for kind in kinds {
-            let own: Vec<_> = accounts.0.iter().filter(|one| one.section == kind.section()).collect();
-            if own.is_empty() && kind.runs_on() == RunsOn::Leader {
-                continue;
-            }
-            let channel = self.add(kind.section(), kind.start(accounts, host.clone()).await, node)?;
-            let sending = own.iter().filter(|one| one.delivery == policy::Delivery::Push);
-            self.accounts.extend(sending.map(|one| (key(&one.account), (one.account.clone(), Arc::clone(&channel)))));
-            let reporting =
-                own.iter().filter(|one| one.delivery == policy::Delivery::View && channel.health(&one.account).is_some());
-            self.listening.extend(reporting.map(|one| (key(&one.account), (one.account.clone(), Arc::clone(&channel)))));
-        }
-        Ok(self)
-    }
-
-    fn add(&mut self, section: &str, started: Started, node: &NodeHandle) -> anyhow::Result<Arc<dyn Running>> {
-        let started = started.map_err(|error| anyhow!(error));
-        let channel: Arc<dyn Running> = started.with_context(|| format!("[[tenant.{section}]] did not start"))?.into();
-        for gauge in channel.gauges() {
-            // Weak: channels hold the node, so the node's gauges must not hold them.
-            let (name, channel) = (gauge.name, Arc::downgrade(&channel));
-            let used = move || channel.upgrade()?.gauges().iter().find(|g| g.name == name).map(|g| g.used as u64);
-            node.gauges().register(name, gauge.limit as u64, used);
-        }
-        self.running.push(Arc::clone(&channel));
-        Ok(channel)
-    }
-}
-
-impl Drop for Group {
+impl Drop for Channels {
     fn drop(&mut self) {
-        self.running.iter().for_each(|channel| channel.stop());
+        self.sockets.iter().for_each(|channel| channel.stop());
+    }
+}
+
+impl Shared {
+    fn want(&self, tenant: TenantId, accounts: &Accounts) {
+        let terms = |one: &Configured| {
+            let kind = self.kinds.iter().find(|kind| kind.section() == one.section && kind.delivery() == policy::Delivery::Push)?;
+            Some((one.account.name.clone(), (key(&one.account), kind.terms(one, &self.host))))
+        };
+        let senders: Vec<_> = accounts.0.iter().filter_map(terms).collect();
+        let mut wanted = self.wanted.write();
+        for old in wanted.tenants.remove(&tenant).unwrap_or_default().0 {
+            if wanted.senders.get(&old.account.name).is_some_and(|(own, _)| *own == key(&old.account)) {
+                wanted.senders.remove(&old.account.name);
+            }
+        }
+        for (_, (key, _)) in &senders {
+            wanted.deleted.remove(key);
+        }
+        wanted.senders.extend(senders);
+        if !accounts.0.is_empty() {
+            wanted.tenants.insert(tenant, accounts.clone());
+        }
+    }
+
+    fn known(&self, name: &str) -> Option<(OutboxKey, Terms)> {
+        self.wanted.read().senders.get(name).copied()
+    }
+
+    fn accounts(&self, tenants: &[TenantId]) -> Accounts {
+        let wanted = self.wanted.read();
+        Accounts(tenants.iter().filter_map(|tenant| wanted.tenants.get(tenant)).flat_map(|own| own.0.iter().cloned()).collect())
     }
 }
 
 impl Cell {
-    fn open(node: &NodeHandle, local: &Arc<Group>, known: &Arc<HashMap<String, (OutboxKey, Terms)>>) -> Arc<Self> {
-        let cell = Arc::new(Self { node: node.clone(), local: Arc::clone(local), led: Mutex::default(), known: Arc::clone(known) });
-        cell.admit();
+    fn open(node: &NodeHandle, shared: &Arc<Shared>) -> Arc<Self> {
+        let cell = Arc::new(Self { node: node.clone(), shared: Arc::clone(shared), led: Mutex::default() });
+        node.residents().into_iter().for_each(|tenant| cell.admit(tenant));
         // Weak: these callbacks live as long as the node.
         let (answering, reported) = (Arc::downgrade(&cell), Arc::downgrade(&cell));
         node.report_accounts_with(move || reported.upgrade().map(|cell| cell.report()).unwrap_or_default());
@@ -224,57 +281,67 @@ impl Cell {
     }
 
     fn find(&self, key: OutboxKey) -> Option<(Account, Arc<dyn Running>)> {
-        self.local.accounts.get(&key).cloned().or_else(|| self.led.lock().as_ref()?.accounts.get(&key).cloned())
+        let key = (key.tenant, key.account);
+        self.shared.local.find(key, false).or_else(|| self.led.lock().as_ref()?.find(key, false)).and_then(sender)
     }
 
-    /// The accounts of the tenants that this cell decides for.
-    fn residents(&self) -> impl Iterator<Item = &(OutboxKey, Terms)> {
-        let residents = self.node.residents();
-        self.known.values().filter(move |(key, _)| residents.binary_search(&key.tenant).is_ok())
-    }
-
-    /// Connects those accounts to the cell's outbox.
-    fn admit(self: &Arc<Self>) {
-        for (key, terms) in self.residents() {
-            self.node
-                .live()
-                .register_push(*key, Arc::new(Outbox { cell: Arc::downgrade(self), key: *key, promise: terms.promise }));
+    /// Connects a resident tenant's accounts to the cell's outbox.
+    fn admit(self: &Arc<Self>, tenant: TenantId) {
+        let accounts = self.shared.accounts(&[tenant]).0.into_iter().filter(|one| one.delivery == policy::Delivery::Push);
+        let mut all: Vec<_> = accounts.filter_map(|one| self.shared.known(&one.account.name)).collect();
+        all.extend(self.shared.wanted.read().deleted.iter().filter(|key| key.tenant == tenant).map(|key| (*key, Terms::default())));
+        for (key, terms) in all {
+            self.node.live().register_push(key, Arc::new(Outbox { cell: Arc::downgrade(self), key, promise: terms.promise }));
         }
     }
 
     fn report(&self) -> Vec<AccountStatus> {
-        let status = |key: &OutboxKey| {
-            let (account, channel) = self.find(*key).or_else(|| self.local.listening.get(key).cloned())?;
-            let (found, mut status) =
-                (channel.health(&account).unwrap_or_default(), AccountStatus::new(account.tenant, account.name));
+        let status = |one: Configured| {
+            let (account, local) = (one.account, &self.shared.local);
+            let listening = || local.find((account.tenant, account.account), true).map(|(_, channel)| channel);
+            let found = match self.find(key(&account)).map(|(_, channel)| channel).or_else(listening) {
+                Some(channel) => channel.health(&account).unwrap_or_default(),
+                None => local.find((account.tenant, account.account), false)?.1.health(&account)?,
+            };
+            let mut status = AccountStatus::new(account.tenant, account.name);
             (status.is_failing, status.last_error) = (found.health.is_failing, found.health.last_error);
             (status.inbound, status.replies, status.fetch_age_s) = (found.inbound, found.replies, found.fetch_age_s);
             Some(status)
         };
-        let tenants = self.node.residents();
-        let listening = self.local.listening.keys().filter(|key| tenants.contains(&key.tenant));
-        let keys: HashSet<_> = self.residents().map(|(key, _)| key).chain(listening).collect();
-        let mut all: Vec<_> = keys.into_iter().filter_map(status).collect();
+        let mut all: Vec<_> = self.shared.accounts(&self.node.residents()).0.into_iter().filter_map(status).collect();
         all.sort_unstable_by(|a, b| a.name.cmp(&b.name));
         all
+    }
+
+    /// Starts the leader-only channels for a term.
+    async fn lead(&self, kinds: &[Arc<dyn Kind>], host: Host, residents: &[TenantId]) -> anyhow::Result<Arc<Group>> {
+        let (mut group, accounts) = (Group::new(host, self.node.clone()), self.shared.accounts(residents));
+        for kind in kinds {
+            group.add(Arc::clone(kind), false, &accounts).await?;
+        }
+        Ok(Arc::new(group))
     }
 
     /// Answers a callback here, if its account runs here to its end.
     async fn answer(&self, passed: &Passed) -> Option<Response> {
         let path = passed.line.1.split('?').next().unwrap_or_default();
-        let (key, _) = self.known.get(path.rsplit('/').next()?)?;
-        let (account, channel) = self.find(*key)?;
+        let (key, _) = self.shared.known(path.rsplit('/').next()?)?;
+        let (account, channel) = self.find(key)?;
         let mut request = Request::builder().method(passed.line.0.as_str()).uri(&passed.line.1);
         for (name, value) in &passed.headers {
             request = request.header(name, value.as_slice());
         }
         let response = channel.callback(&account, request.body(Body::from(passed.body.clone())).ok()?).await;
         // What was not taken because the term ended is the next leader's.
-        let is_over = self.find(*key).is_none_or(|(_, now)| !Arc::ptr_eq(&now, &channel));
+        let is_over = self.find(key).is_none_or(|(_, now)| !Arc::ptr_eq(&now, &channel));
         (response.status() != StatusCode::SERVICE_UNAVAILABLE || !is_over).then_some(response)
     }
 
     async fn answer_passed(&self, passed: Passed) -> Option<Passed> {
+        if passed.line.0 == COMMIT {
+            let body = self.shared.committer.get()?(passed.body).await?;
+            return Some(Passed { body, ..Passed::default() });
+        }
         let (head, body) = self.answer(&passed).await?.into_parts();
         let headers = head.headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect();
         let body = to_bytes(body, ANSWER_BYTES_MAX).await.ok()?.to_vec();
@@ -299,33 +366,51 @@ fn response(passed: Passed) -> Option<Response> {
 }
 
 /// Starts the leader-only channels with each term that this node leads, and stops them with it.
-async fn follow(cell: Weak<Cell>, cluster: Cluster, kinds: Vec<Arc<dyn Kind>>, accounts: Accounts, mut host: Host) {
-    let Some(node) = cell.upgrade().map(|cell| cell.node.clone()) else { return };
+async fn follow(cell: Weak<Cell>, cluster: Cluster, kinds: Vec<Arc<dyn Kind>>) {
+    let Some((node, mut host)) = cell.upgrade().map(|cell| (cell.node.clone(), cell.shared.host.clone())) else { return };
     host.ports.ingress = Arc::new(node.clone());
     let (mut reign, mut residents, mut has_failed) = (None, node.residents(), false);
-    let mut runs: Option<(Reign, Vec<Account>)> = None;
+    // Before the first look, a tenant may have come since the cell was opened.
+    let mut known: Vec<TenantId> = Vec::new();
     loop {
+        let before = reign;
         tokio::select! {
             next = cluster.reign_after(reign) => reign = next,
-            next = node.residents_after(&residents) => residents = next,
+            next = node.residents_after(&known) => residents = next,
             () = sleep(RETRY), if has_failed => {}
         }
         let Some(cell) = cell.upgrade() else { return };
-        cell.admit();
-        let mut own = accounts.clone();
-        own.0.retain(|one| {
-            residents.binary_search(&one.account.tenant).is_ok() && kinds.iter().any(|kind| kind.section() == one.section)
-        });
-        let wanted = reign.map(|reign| (reign, own.0.iter().map(|one| one.account.clone()).collect()));
-        if wanted == runs && !has_failed {
-            continue;
+        if reign != before {
+            cell.led.lock().take().inspect(|led| led.stop());
         }
-        (runs, *cell.led.lock(), has_failed) = (wanted, None, false);
-        if reign.is_some() {
+        let _turn = cell.shared.is_open.lock().await;
+        let missing = |from: &[TenantId], of: &[TenantId]| -> Vec<_> {
+            of.iter().copied().filter(|tenant| from.binary_search(tenant).is_err()).collect()
+        };
+        let (mut came, left) = (missing(&known, &residents), missing(&residents, &known));
+        known.clone_from(&residents);
+        came.iter().for_each(|tenant| cell.admit(*tenant));
+        if has_failed || reign != before {
+            came.clone_from(&residents);
+        }
+        has_failed = false;
+        let mut led = cell.led.lock().clone();
+        if reign.is_some() && led.is_none() {
             host.ports.notes = cluster.notes(reign);
-            let started = Group::default().start(&kinds, &own, &host, &node).await;
+            let started = cell.lead(&kinds, host.clone(), &residents).await;
             has_failed = started.as_ref().inspect_err(|error| tracing::error!("{error:#}; will retry")).is_err();
-            *cell.led.lock() = started.ok().map(Arc::new);
+            led = started.ok();
+            cell.led.lock().clone_from(&led);
+        }
+        let Some(led) = led else { continue };
+        for tenant in left {
+            led.update(tenant, &Accounts::default()).await;
+        }
+        for tenant in came {
+            for (account, cause) in led.update(tenant, &cell.shared.accounts(&[tenant])).await {
+                tracing::error!("account \"{}\" did not start: {cause}; will retry", account.name);
+                has_failed = true;
+            }
         }
     }
 }
@@ -335,9 +420,9 @@ async fn callback(
     UrlPath(name): UrlPath<String>,
     request: Request,
 ) -> Response {
-    let Some((key, terms)) = all[0].known.get(&name) else { return StatusCode::NOT_FOUND.into_response() };
-    if let Some((account, channel)) = all[0].local.accounts.get(key) {
-        return channel.callback(account, request).await;
+    let Some((key, terms)) = all[0].shared.known(&name) else { return StatusCode::NOT_FOUND.into_response() };
+    if let Some((account, channel)) = all[0].shared.local.find((key.tenant, key.account), false).and_then(sender) {
+        return channel.callback(&account, request).await;
     }
     // A tenth is left for the way back.
     let until = Instant::now() + terms.callback_timeout * 9 / 10;
@@ -375,8 +460,12 @@ impl PushChannel for Outbox {
     }
 
     fn deliver(&self, delivery: Delivery) -> BoxFuture<PushAnswer> {
-        match self.cell.upgrade().and_then(|cell| cell.find(self.key)) {
+        let cell = self.cell.upgrade();
+        match cell.as_ref().and_then(|cell| cell.find(self.key)) {
             Some((account, channel)) => channel.send(&account, delivery),
+            None if cell.is_some_and(|cell| cell.shared.wanted.read().deleted.contains(&self.key)) => {
+                Box::pin(std::future::ready(PushAnswer::Refused(Undelivered::Refused)))
+            }
             // The channel starts in a moment, or the lead has gone.
             None => Box::pin(std::future::ready(PushAnswer::Later { after: BUSY_PAUSE })),
         }

@@ -6,13 +6,14 @@
 pub(crate) mod chat_mail;
 pub(crate) mod desk;
 mod files;
+mod group;
 mod leader;
 pub(crate) mod node;
 pub mod providers;
 mod sockets;
 pub mod web;
 
-pub(crate) use leader::{Channels, Senders, open_notes};
+pub(crate) use leader::{COMMIT, Channels, Senders, open_notes};
 pub(crate) use sockets::Sockets;
 
 use crate::suggest::unknown;
@@ -22,7 +23,8 @@ use serde_json::Value;
 use std::any::Any;
 use std::path::Path;
 use std::sync::Arc;
-use tidegate_channels::channel::{Channel, Check, Host, RunsOn, Started, Terms};
+use tidegate_channels::channel::{Channel, Check, Host, RunsOn, Started, Terms, TestStep};
+use tidegate_channels::internal::{self, Confinement};
 use tidegate_channels::provider::Account;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::policy::{AccountProfile, Delivery, Policy};
@@ -77,9 +79,19 @@ pub(crate) struct Configured {
     pub delivery: Delivery,
     pub account: Account,
     config: AnyConfig,
+    /// Whether it came over the API.
+    pub is_confined: bool,
+    /// Its table; null for an account that a program added.
+    pub settings: Arc<Value>,
+    /// What it reserves: each with its key, its sort and its value.
+    pub claims: Arc<[(String, String, String)]>,
 }
 
 impl Configured {
+    fn key(&self) -> group::Key {
+        (self.account.tenant, self.account.account)
+    }
+
     /// Its channel's name in reports and in the console.
     pub fn kind(&self) -> &'static str {
         if self.section == web::Web::SECTION { "web" } else { self.section }
@@ -96,7 +108,16 @@ impl Accounts {
     /// Adds an account, or replaces the one with the same number.
     pub fn put<C: Channel>(&mut self, account: Account, config: C::Config) {
         self.0.retain(|one| (one.account.tenant, one.account.account) != (account.tenant, account.account));
-        self.0.push(Configured { section: C::SECTION, delivery: C::DELIVERY, account, config: Arc::new(config) });
+        let (config, settings, claims) = (Arc::new(config), Arc::default(), Arc::default());
+        self.0.push(Configured {
+            section: C::SECTION,
+            delivery: C::DELIVERY,
+            account,
+            config,
+            is_confined: false,
+            settings,
+            claims,
+        });
     }
 
     /// The accounts as the console shows them.
@@ -110,12 +131,22 @@ impl Accounts {
     }
 
     /// Checks one table and adds its account.
-    pub(crate) fn check<'a>(&mut self, tenant: TenantId, table: &Table, base: &'a Path, policy: Option<&'a Policy>) -> Check<'a> {
+    pub(crate) fn check<'a>(
+        &mut self,
+        tenant: TenantId,
+        table: &Table,
+        base: &'a Path,
+        policy: Option<&'a Policy>,
+        confinement: Option<&'a Confinement>,
+    ) -> Check<'a> {
         let (Common { name, account, weight, queue }, kind) = (&table.common, &table.kind);
         let (account, delivery) = (Account { tenant, account: AccountId(*account), name: name.clone() }, kind.delivery());
         let profile =
             AccountProfile { weight: *weight, queue: queue.clone().unwrap_or_default(), ..AccountProfile::new(name, delivery) };
         let mut check = Check::new(account.clone(), profile, base, policy);
+        if let Some(confinement) = confinement {
+            internal::confine(&mut check, confinement);
+        }
         let is_taken = self.0.iter().any(|one| one.delivery == delivery && one.account.name == *name);
         let is_bad = name.is_empty() || name.len() > NAME_BYTES_MAX || is_taken;
         if delivery == Delivery::View && is_bad {
@@ -142,7 +173,10 @@ impl Accounts {
         }
         // A faulty account stays in the list, so that its name and number count as taken.
         let config = kind.check(&table.settings, &mut check).unwrap_or_else(|| Arc::new(()));
-        self.0.push(Configured { section: kind.section(), delivery, account, config });
+        check.claim("name", if delivery == Delivery::View { "inbox name" } else { "account name" }, name);
+        let (settings, claims) = (Arc::new(table.settings.clone()), internal::uses(&check).claims.clone().into());
+        let is_confined = confinement.is_some();
+        self.0.push(Configured { section: kind.section(), delivery, account, config, is_confined, settings, claims });
         check
     }
 }
@@ -166,16 +200,31 @@ pub(crate) struct Common {
     queue: Option<String>,
 }
 
+/// Settings from JSON, or the key and text of their fault.
+pub(crate) fn from_json<T: serde::de::DeserializeOwned>(settings: &Value) -> Result<T, (String, String)> {
+    serde_path_to_error::deserialize(settings).map_err(|error| {
+        let (key, message) = (error.path().to_string(), error.inner().to_string());
+        (key.trim_matches('.').to_owned(), format!("{message}{}", crate::suggest::did_you_mean(&message)))
+    })
+}
+
 pub(crate) const fn one() -> u16 {
     1
 }
 
 /// A [`Channel`] without its types.
-pub(crate) trait Kind: Send + Sync {
+pub(crate) trait Kind: Any + Send + Sync {
     fn section(&self) -> &'static str;
     fn runs_on(&self) -> RunsOn;
     fn delivery(&self) -> Delivery;
+    fn can_be_confined(&self) -> bool;
     fn schema(&self, generator: &mut schemars::SchemaGenerator) -> schemars::Schema;
+    /// The schema of one table.
+    fn table_schema(&self) -> schemars::Schema;
+    /// One table with its defaults, or the key and text of its fault.
+    fn read(&self, settings: &Value) -> Result<Value, (String, String)>;
+    fn is_same(&self, old: &Configured, new: &Configured) -> bool;
+    fn test(&self, account: &Configured, host: Host) -> BoxFuture<'_, Vec<TestStep>>;
     /// The tables of a section, with their defaults.
     fn parse(&self, section: ValueDeserializer<'_>) -> Result<Vec<Value>, toml::de::Error>;
     fn check(&self, settings: &Value, check: &mut Check<'_>) -> Option<AnyConfig>;
@@ -196,6 +245,30 @@ impl<C: Channel> Kind for C {
 
     fn delivery(&self) -> Delivery {
         C::DELIVERY
+    }
+
+    fn can_be_confined(&self) -> bool {
+        C::CAN_BE_CONFINED
+    }
+
+    fn table_schema(&self) -> schemars::Schema {
+        schemars::schema_for!(C::Settings)
+    }
+
+    fn read(&self, settings: &Value) -> Result<Value, (String, String)> {
+        serde_json::to_value(from_json::<C::Settings>(settings)?).map_err(|error| (String::new(), error.to_string()))
+    }
+
+    fn is_same(&self, old: &Configured, new: &Configured) -> bool {
+        let config = |one| AnyConfig::as_ref(one).downcast_ref::<C::Config>();
+        old.account == new.account && (Arc::ptr_eq(&old.config, &new.config) || config(&old.config) == config(&new.config))
+    }
+
+    fn test(&self, account: &Configured, host: Host) -> BoxFuture<'_, Vec<TestStep>> {
+        match account.config.downcast_ref::<C::Config>() {
+            Some(config) => Box::pin(Channel::test(self, account.account.clone(), config.clone(), host)),
+            None => Box::pin(std::future::ready(Vec::new())),
+        }
     }
 
     fn schema(&self, generator: &mut schemars::SchemaGenerator) -> schemars::Schema {

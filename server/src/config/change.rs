@@ -1,17 +1,11 @@
 //! What a reload would do: the difference of two checked configurations, or why it needs a restart.
 //!
-//! What a running node can take is a new log level, other administration tokens, rules of reviews, the list of nodes and what AI
-//! agents are trusted with. Policies, accounts, agents and allow-lists are `crate::server`'s to compare and apply. Everything else is
-//! named and refused as a whole, so that nobody believes half of a file.
+//! Tenants, with all that belongs to them, are `crate::server`'s to compare and apply. Of the node's own settings it can take a new
+//! log level, other administration tokens and the list of nodes. Any other is named and refuses the reload as a whole, so that
+//! nobody believes half of a file.
 
 use super::{Checked, Membership, SingleSignOn};
-use crate::ai::AiConfig;
-use crate::channels::Registry;
-use crate::channels::web::{Web, allow_lists};
-use std::collections::BTreeMap;
-use tidegate_answers::dialogue::Mode;
-use tidegate_model::{SeatId, TenantId};
-use tidegate_router::node::TenantConfig;
+use tidegate_router::admission::AdmissionConfig;
 
 /// What a reload does.
 #[derive(Debug)]
@@ -20,21 +14,17 @@ pub struct Change {
     pub level: Option<String>,
     /// Whether administration tokens changed.
     pub tokens: bool,
-    /// Whether an inbox's allow-list changed.
-    pub allow: bool,
+    /// Whether resources from the API may reach other addresses.
+    pub egress: bool,
     /// The cluster, when its list of nodes changed.
     pub nodes: Option<Membership>,
-    /// Rules of all reviews, when any of them changed.
-    pub reviews: Option<BTreeMap<TenantId, String>>,
-    /// AI agents that are trusted with other things than before.
-    pub trusted: Vec<(TenantId, SeatId, BTreeMap<String, Mode>)>,
 }
 
 /// The difference from `old` to `new`.
 ///
 /// # Errors
 /// What only a restart can change, one line each.
-pub fn change(old: &Checked, new: &Checked, registry: &Registry) -> Result<Change, Vec<String>> {
+pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
     let mut restart = Vec::new();
     let mut differs = |what: &str, differs: bool| {
         if differs {
@@ -49,10 +39,10 @@ pub fn change(old: &Checked, new: &Checked, registry: &Registry) -> Result<Chang
     differs("prefault_mib", old.prefault_bytes != new.prefault_bytes);
     differs("max_downtime_days", old.max_downtime != new.max_downtime);
     differs("[http]", old.http.fixed() != new.http.fixed());
-    // A new tenant is named as such below.
-    let has_same_tenants = old.admission.weights.keys().eq(new.admission.weights.keys());
-    differs("[admission], admission_weight or priority_accounts", has_same_tenants && old.admission != new.admission);
-    differs("[history] or [tenant.retention]", has_same_tenants && old.history != new.history);
+    let control = |all: &AdmissionConfig| (all.enabled, all.runtime_delay, all.input_delay, all.min_per_second);
+    differs("[admission]", control(&old.admission) != control(&new.admission));
+    differs("[history]", (&old.history.database, &old.history.schema) != (&new.history.database, &new.history.schema));
+    differs("[resources.sip] or [resources.smtp]", old.bounds.listeners != new.bounds.listeners);
     differs("[events]", old.events != new.events);
     differs("[webhooks]", old.webhooks != new.webhooks);
     differs("log.format", old.log.1 != new.log.1);
@@ -73,36 +63,13 @@ pub fn change(old: &Checked, new: &Checked, registry: &Registry) -> Result<Chang
     differs("[sign_in]", old.sign_in != new.sign_in);
     differs("[web]", old.web != new.web);
     differs("[desk]", old.desk != new.desk);
-    differs("an AI agent, or a FAQ that it names,", fixed(&old.ai) != fixed(&new.ai));
-    let (before, after) = (by_id(&old.tenants), by_id(&new.tenants));
-    for id in before.keys().chain(after.keys()) {
-        differs(&format!("the list of tenants (tenant {id})"), before.contains_key(id) != after.contains_key(id));
-    }
-    differs("tenant.drills", old.drills != new.drills);
     differs("a tenant's cell", old.homes.iter().any(|(tenant, cell)| new.homes.get(tenant).is_some_and(|now| now != cell)));
-    registry.0.iter().flat_map(|kind| kind.needs_restart(&old.accounts, &new.accounts)).for_each(|what| differs(what, true));
     let found = Change {
-        allow: allow_lists(&old.accounts.of::<Web>()) != allow_lists(&new.accounts.of::<Web>()),
+        egress: old.bounds.egress != new.bounds.egress,
         level: (old.log.0 != new.log.0).then(|| new.log.0.clone()),
         tokens: old.tokens != new.tokens,
         nodes: new.cluster.clone().filter(|_| old.cluster != new.cluster),
-        reviews: (old.reviews != new.reviews).then(|| new.reviews.clone()),
-        trusted: new
-            .ai
-            .iter()
-            .filter(|ai| !old.ai.iter().any(|was| (was.tenant, was.seat, &was.trusted) == (ai.tenant, ai.seat, &ai.trusted)))
-            .map(|ai| (ai.tenant, ai.seat, ai.trusted.clone()))
-            .collect(),
     };
     restart.dedup();
     if restart.is_empty() { Ok(found) } else { Err(restart) }
-}
-
-/// All of an AI agent that does not follow from outcomes.
-fn fixed(agents: &[AiConfig]) -> Vec<AiConfig> {
-    agents.iter().map(|ai| AiConfig { trusted: BTreeMap::new(), ..ai.clone() }).collect()
-}
-
-fn by_id(tenants: &[TenantConfig]) -> BTreeMap<TenantId, &TenantConfig> {
-    tenants.iter().map(|tenant| (tenant.id, tenant)).collect()
 }

@@ -10,7 +10,6 @@ use super::file::{
 };
 use super::layers::{Environment, Path as Field, Places, layers};
 use crate::ai::AiConfig;
-use crate::channels::web::Web;
 use crate::channels::{Accounts, Registry, Table};
 use crate::suggest::unknown;
 use anyhow::{Context, anyhow};
@@ -89,6 +88,10 @@ pub struct Checked {
     pub ai: Vec<AiConfig>,
     /// Rules by which conversations are reviewed while they run, by tenant.
     pub reviews: BTreeMap<TenantId, String>,
+    /// What resources from the API may reach and share.
+    pub bounds: super::Bounds,
+    /// The tenants as the file has them.
+    pub tables: Vec<Tenant>,
     /// The node's place among others.
     pub cluster: Option<Membership>,
 }
@@ -196,6 +199,8 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         sign_in: super::sign_in::read_sign_in(file.sign_in, faults),
         history: super::history::read_history(base, &file, faults),
         admission: super::admission::read_admission(&file, &accounts, faults),
+        bounds: super::resources::read_bounds(base, &file.resources, faults),
+        tables: file.tenant.clone(),
         listen: file.listen,
         data_dir: base.join(file.data_dir),
         segment_bytes: file.segment_mib.saturating_mul(1 << 20),
@@ -375,7 +380,7 @@ fn read_tenant(
     let (id, policy) = (TenantId(tenant.id), read_policy(base, tenant, tenant_at, faults));
     let mut profiles = Vec::new();
     let checks: Vec<_> =
-        tables.iter().map(|table| accounts.check(id, table, base, policy.as_ref().map(|(policy, _)| policy))).collect();
+        tables.iter().map(|table| accounts.check(id, table, base, policy.as_ref().map(|(policy, _)| policy), None)).collect();
     for (table, mut check) in tables.iter().zip(checks) {
         crate::channels::web::check_mailbox(accounts, &mut check);
         faults.add_table(tenant_at, table, &check);
@@ -391,9 +396,7 @@ fn read_tenant(
         }
         check_agent(agent, &at, &policy, faults);
     }
-    let inboxes = accounts.of::<Web>().into_iter().filter(|(account, _)| account.tenant == id);
-    let elder_classes: Vec<_> = inboxes.filter_map(|(_, inbox)| inbox.face.elder_class).collect();
-    let machines = super::ai::read_ai(base, tenant, tenant_at, &policy, &elder_classes, faults);
+    let machines = super::ai::read_ai(base, tenant, tenant_at, &policy, faults);
     let config = TenantConfig {
         id,
         limits: Limits::LARGE,
@@ -409,30 +412,17 @@ fn field_of(agent: &Agent, part: &str) -> String {
     format!("agent \"{}\".{part}", agent.name)
 }
 
-pub(super) fn check_skills(
-    skills: &BTreeMap<String, u8>,
-    policy: &Policy,
-    at: &Field,
-    field: impl Fn(&str) -> String,
-    faults: &mut Faults<'_>,
-) {
-    let known: Vec<&str> = policy.skills.iter().map(String::as_str).collect();
-    for (skill, level) in skills {
-        let (field, at) = (field(&format!("skills.{skill}")), at.then("skills").then(skill));
-        if !known.contains(&skill.as_str()) {
-            faults.add(&at, &field, unknown(skill, &known));
-        }
-        if !(1..=Level::MAX.0).contains(level) {
-            faults.add(&at, &field, format!("the level must be 1 to {}, found {level}", Level::MAX.0));
-        }
-    }
+/// What is wrong with one skill of an agent.
+pub(super) fn skill_problems(skill: &str, level: u8, policy: Option<&Policy>) -> Vec<String> {
+    let known = policy.map(|policy| policy.skills.iter().map(String::as_str).collect::<Vec<_>>());
+    let name = known.filter(|known| !known.contains(&skill)).map(|known| unknown(skill, &known));
+    let level = (!(1..=Level::MAX.0).contains(&level)).then(|| format!("the level must be 1 to {}, found {level}", Level::MAX.0));
+    name.into_iter().chain(level).collect()
 }
 
-pub(super) fn check_cost(cost_ms: i64, at: &Field, field: &str, faults: &mut Faults<'_>) {
+pub(super) fn cost_problem(cost_ms: i64) -> Option<String> {
     let most = tidegate_matcher::market::COST_MAX_MS;
-    if !(-most..=most).contains(&cost_ms) {
-        faults.add(&at.then("cost_ms"), field, format!("must be -{most} to {most}, found {cost_ms}"));
-    }
+    (!(-most..=most).contains(&cost_ms)).then(|| format!("must be -{most} to {most}, found {cost_ms}"))
 }
 
 fn check_agent(agent: &Agent, at: &Field, policy: &Policy, faults: &mut Faults<'_>) {
@@ -444,8 +434,14 @@ fn check_agent(agent: &Agent, at: &Field, policy: &Policy, faults: &mut Faults<'
         let problem = format!("must be 1 to {units_max}, found {}", agent.units);
         faults.add(&at.then("units"), &field_of(agent, "units"), problem);
     }
-    check_cost(agent.cost_ms, at, &field_of(agent, "cost_ms"), faults);
-    check_skills(&agent.skills, policy, at, |part| field_of(agent, part), faults);
+    if let Some(problem) = cost_problem(agent.cost_ms) {
+        faults.add(&at.then("cost_ms"), &field_of(agent, "cost_ms"), problem);
+    }
+    for (skill, level) in &agent.skills {
+        for problem in skill_problems(skill, *level, Some(policy)) {
+            faults.add(&at.then("skills").then(skill), &field_of(agent, &format!("skills.{skill}")), problem);
+        }
+    }
 }
 
 fn profile(agent: &Agent) -> (SeatId, AgentProfile) {

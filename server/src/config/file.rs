@@ -66,6 +66,9 @@ pub struct File {
     /// Webhooks.
     #[serde(default)]
     pub webhooks: WebhookSettings,
+    /// What the inboxes, accounts and AI agents that are made over the API may reach and share.
+    #[serde(default)]
+    pub resources: super::ResourceSettings,
     /// Logging to standard error.
     #[serde(default)]
     pub log: Log,
@@ -316,6 +319,10 @@ pub struct Oidc {
     /// Accept the `email` claim without `email_verified`. Set it only if users cannot choose their own address at this issuer.
     #[serde(default)]
     pub trust_unverified_email: bool,
+    /// Let people choose among every matching `map`, and among the roles that tenants have given their login. Otherwise the first
+    /// match alone counts.
+    #[serde(default)]
+    pub(crate) all_memberships: bool,
     /// Maps values of the role claim to roles. At least one is needed; the first match wins.
     #[serde(default)]
     pub map: Vec<OidcMap>,
@@ -421,6 +428,9 @@ pub struct Tenant {
     /// with real customers.
     #[serde(default)]
     pub drills: bool,
+    /// Its share of the node.
+    #[serde(default)]
+    pub quotas: Option<super::Quotas>,
     /// The sections of channels. `layers` reads them, and refuses any other key.
     #[serde(flatten)]
     #[schemars(skip)]

@@ -8,7 +8,7 @@
 //! `crate::server`, so that a restart never undoes a change made over the API. Relative paths are relative to the file.
 
 mod admission;
-mod ai;
+pub(crate) mod ai;
 mod change;
 mod check;
 mod cluster;
@@ -20,7 +20,9 @@ mod http;
 mod layers;
 mod model;
 mod people;
+mod resources;
 mod sign_in;
+mod tenant_limits;
 mod traces;
 mod warnings;
 mod web;
@@ -31,12 +33,15 @@ pub use check::{Checked, address, read_for, read_text, read_with};
 pub use cluster::Membership;
 pub use demonstration::demonstration;
 pub use explain::{Origin, explain};
-pub use history::{HistorySettings, RetentionSettings};
+pub use history::HistorySettings;
 pub use http::HttpSettings;
 pub(crate) use http::sub_path;
 pub use layers::{ENVIRONMENT, Environment};
 pub use people::SingleSignOn;
+pub use resources::{Bounds, ResourceSettings};
 pub use sign_in::SignInSettings;
+pub use tenant_limits::{Quotas, RetentionSettings, ReviewSettings};
+pub(crate) use tenant_limits::{check_quotas, check_retention, check_review};
 
 /// A commented example, which `config check` accepts beside its policy.
 pub const EXAMPLE: &str = include_str!("../../assets/serve/tidegate.toml");

@@ -8,7 +8,7 @@ mod peers;
 mod retention_clock;
 mod upkeep;
 
-use crate::channels::Accounts;
+use crate::resources::Follower;
 use anyhow::Context;
 use host::{Joined, NodeHost};
 use std::path::{Path, PathBuf};
@@ -28,6 +28,7 @@ pub struct Running {
     pub history: History,
     host: Arc<NodeHost>,
     dir: PathBuf,
+    account_names: Arc<upkeep::AccountNames>,
     upkeep: Option<JoinHandle<()>>,
 }
 
@@ -36,17 +37,16 @@ impl Running {
     pub fn new(settings: Settings, data_dir: &Path, secret: &[u8], cells: usize) -> Self {
         let (host, dir) = (Arc::new(NodeHost::new()), data_dir.join(DIRECTORY));
         let history = History::new(settings, dir.clone(), cells, secret, host.clone());
-        Self { history, host, dir, upkeep: None }
+        Self { history, host, dir, account_names: Arc::default(), upkeep: None }
+    }
+
+    /// What gives reports the names of accounts.
+    pub(crate) fn account_names(&self) -> Arc<dyn Follower> {
+        self.account_names.clone()
     }
 
     /// Starts writing what the cells decide. Call it before their files are opened.
-    pub fn start(
-        &mut self,
-        cells: &Cells,
-        transport: Option<Arc<dyn Transport>>,
-        accounts: &Accounts,
-        audit: Audit,
-    ) -> anyhow::Result<()> {
+    pub fn start(&mut self, cells: &Cells, transport: Option<Arc<dyn Transport>>, audit: Audit) -> anyhow::Result<()> {
         let history = &self.history;
         if let Some(transport) = &transport {
             transport.serve(ServiceId::History, Arc::new(peers::Lender::new(history.clone(), &self.dir)));
@@ -78,7 +78,7 @@ impl Running {
                 std::fs::metadata(path).map_or(0, |file| file.len())
             },
         );
-        let upkeep = upkeep::run(history.clone(), cells.clone(), accounts.clone(), audit);
+        let upkeep = upkeep::run(history.clone(), cells.clone(), Arc::clone(&self.account_names), audit);
         let indexing = indexing::run(history.clone(), cells.clone());
         self.upkeep = Some(tokio::spawn(async move { tokio::join!(upkeep, trust, indexing).0 }));
         Ok(())

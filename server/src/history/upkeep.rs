@@ -3,6 +3,9 @@
 use super::host::NodeHost;
 use super::retention_clock::RetentionClock;
 use crate::channels::Accounts;
+use crate::resources::{Follower, InForce};
+use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
@@ -23,8 +26,21 @@ const EXPIRE_EVERY: Millis = Millis(3_600_000);
 /// Keys that are looked at together.
 const KEYS: usize = 1_024;
 
+/// The accounts of tenants whose names the history has yet to be told.
+#[derive(Default)]
+pub(super) struct AccountNames(Mutex<HashMap<TenantId, Accounts>>);
+
+impl Follower for AccountNames {
+    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
+        let mut pending = self.0.lock();
+        pending.remove(&tenant);
+        pending.extend((!now.accounts.0.is_empty()).then(|| (tenant, now.accounts.clone())));
+        Box::pin(std::future::ready(()))
+    }
+}
+
 /// Each part has its own loop, so that a long one delays no other.
-pub(super) async fn run(history: History, cells: Cells, accounts: Accounts, audit: Audit) {
+pub(super) async fn run(history: History, cells: Cells, accounts: Arc<AccountNames>, audit: Audit) {
     let upkeep = Upkeep { history, cells };
     tokio::join!(upkeep.erasures(), upkeep.names_and_wall(&accounts), upkeep.retention(&audit));
 }
@@ -85,18 +101,31 @@ impl Upkeep {
     }
 
     /// A failure is the database's, which the projector reports; it is tried again.
-    async fn names_and_wall(&self, accounts: &Accounts) {
+    async fn names_and_wall(&self, pending: &AccountNames) {
         let (mut named, mut restored) = (HashMap::new(), HashSet::new());
+        let (mut applied, mut quiet_rounds) = (Vec::new(), 0);
         loop {
-            for (tenant, node) in self.tenants() {
+            // Policies and rules change only with the log. One more round takes in what follows an entry a moment later.
+            let now: Vec<_> = self.cells.all().iter().map(|node| (node.is_ready(), node.cell().status().applied)).collect();
+            quiet_rounds = if now == applied && pending.0.lock().is_empty() { (quiet_rounds + 1).min(2) } else { 0 };
+            applied = now;
+            for (tenant, node) in if quiet_rounds < 2 { self.tenants() } else { Vec::new() } {
                 let rules: Vec<String> =
                     node.live().tallies().read(tenant, |tally| tally.rules().cloned().collect()).unwrap_or_default();
                 let version = (node.query(tenant, |machine| machine.policy_hash()).await.ok(), rules.len());
-                if named.get(&tenant) != Some(&version) && self.name(tenant, node, accounts, rules).await.is_ok() {
-                    named.insert(tenant, version);
+                let accounts = pending.0.lock().remove(&tenant);
+                if accounts.is_some() || named.get(&tenant) != Some(&version) {
+                    let accounts = accounts.unwrap_or_default();
+                    match self.name(tenant, node, &accounts, rules).await {
+                        Ok(()) => _ = named.insert(tenant, version),
+                        Err(_) => _ = pending.0.lock().entry(tenant).or_insert(accounts),
+                    }
                 }
                 if !restored.contains(&tenant) && self.restore_wall(tenant, node).await == Ok(true) {
                     restored.insert(tenant);
+                }
+                if !restored.contains(&tenant) {
+                    quiet_rounds = 0;
                 }
             }
             sleep(ROUND).await;
@@ -106,7 +135,7 @@ impl Upkeep {
     async fn name(&self, tenant: TenantId, node: &NodeHandle, accounts: &Accounts, rules: Vec<String>) -> Result<(), Error> {
         let mut labels = Labels::of_desk(&node.desk(tenant).await.unwrap_or_default());
         labels.symbols.extend(rules.into_iter().map(|rule| (symbol(&rule), rule)));
-        for one in accounts.0.iter().filter(|one| one.account.tenant == tenant) {
+        for one in &accounts.0 {
             labels.accounts.insert(one.account.account, one.account.name.clone());
             labels.channels.insert(one.account.account, one.kind().to_owned());
         }
@@ -131,15 +160,32 @@ impl Upkeep {
     }
 
     async fn retention(&self, audit: &Audit) {
-        let mut due = Timestamp(0);
+        let (mut due, mut changed) = (Timestamp(0), HashSet::new());
         loop {
             sleep(ROUND).await;
             let now = self.cells.first().cell().log_time();
-            if now < due || !self.cells.is_ready() || self.blocking(|history| Ok(history.catch_up())).await != Ok(true) {
+            changed.extend(tidegate_history::internal::take_retention_changes(&self.history));
+            let is_due = now >= due;
+            if (!is_due && changed.is_empty())
+                || !self.cells.is_ready()
+                || self.blocking(|history| Ok(history.catch_up())).await != Ok(true)
+            {
                 continue;
             }
-            due = now + EXPIRE_EVERY;
-            for (tenant, node) in self.tenants() {
+            // A node that was away may have a shorter retention than the one in force. The pause lets it take up what it has copied.
+            if let Some(cluster) = self.cells.first().cluster() {
+                if !cluster.catch_up_on_documents(false).await {
+                    continue;
+                }
+                sleep(ROUND).await;
+            }
+            if is_due {
+                due = now + EXPIRE_EVERY;
+            }
+            let changed = std::mem::take(&mut changed);
+            for (tenant, node) in
+                self.tenants().into_iter().filter(|(tenant, _)| is_due || changed.contains(tenant)).collect::<Vec<_>>()
+            {
                 if let Err(error) = self.expire(tenant, node).await {
                     tracing::warn!("retention did not finish for tenant {tenant}, and goes on in an hour: {error}");
                 }

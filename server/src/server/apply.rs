@@ -16,7 +16,7 @@ use tidegate_core::tenant::{AccessChange, SeatAccess};
 use tidegate_core::{AgentView, Tenant};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::policy::AgentProfile;
-use tidegate_model::port::{AgentGrant, DeskTokens};
+use tidegate_model::port::{AgentGrant, DeskTokens, Ingress as _, PortError};
 use tidegate_model::{SeatId, TenantId};
 use tidegate_router::audit::Actor;
 use tidegate_router::http::{AccessError, Api};
@@ -159,6 +159,13 @@ impl Applier {
         let ids: BTreeSet<TenantId> = file.tenants.keys().copied().chain(before.keys().copied().map(TenantId)).collect();
         for tenant in ids {
             let (node, known, written) = (self.cells.of(tenant), before.get(&tenant.0), file.tenants.get(&tenant));
+            if self.cells.is_deleted(tenant) || self.cells.check_active(tenant) == Err(PortError::Deleted) {
+                let warning =
+                    || format!("tenant {} was deleted and is not created again: remove it from the configuration", tenant.0);
+                applied.conflicts.extend(written.map(|_| warning()));
+                record.remove(&tenant.0);
+                continue;
+            }
             // A reload for another reason, such as the list of nodes, must not need a majority.
             if node.cluster().is_some() && known.zip(written).is_some_and(|(known, (_, written))| known.covers(written)) {
                 continue;

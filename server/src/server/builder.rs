@@ -148,11 +148,12 @@ impl Builder {
             http: checked.http.clone(),
             admission: checked.admission.clone(),
             history: checked.history.clone(),
+            bounds: checked.bounds.clone(),
+            tables: checked.tables.clone(),
             file: file.is_some().then(|| FromFile::of(&checked)),
         };
         let mut server = Server::assemble(parts, dir).await?;
         super::clock::warn_if_behind(&server.cells);
-        server.api.mark_for_drills(checked.drills.iter().copied());
         server.tracker = Some(inventory::Tracker::start(dir, token_key)?);
         let reloader = |path| Reloader { path, environment, current: checked, drawn: tokens, registry, set_log_level }.into();
         server.reloader = file.map(reloader);

@@ -16,8 +16,7 @@ mod reload;
 pub use builder::Builder;
 pub use reload::ReloadError;
 
-use crate::ai::learning::{self, Pupil};
-use crate::ai::{self, AiConfig, AiSeats, Beside};
+use crate::ai::{Agents, AiConfig};
 use crate::channels::web::Web;
 use crate::channels::{self, Accounts, Channels, Registry};
 use crate::cluster;
@@ -25,8 +24,11 @@ use crate::config::file::{DeskSettings, WebSettings};
 use crate::config::{HttpSettings, Membership};
 use crate::data_dir::{self, inventory::Tracker, keys};
 use crate::history;
+use crate::limits::Limits;
 use crate::listener::{self, Admission, Screen};
 use crate::live_review::LiveReview;
+use crate::names::Names;
+use crate::resources::{Catalogue, Declared, Follower, MailSignIns, Resources, Surrounding};
 use crate::system::{random, wall_ms};
 use anyhow::Context;
 use apply::FromFile;
@@ -102,6 +104,10 @@ pub struct Parts {
     pub admission: AdmissionConfig,
     /// The history's database, and retention.
     pub history: tidegate_history::Settings,
+    /// What resources from the API may reach and share.
+    pub bounds: crate::config::Bounds,
+    /// The tenants as a configuration file has them.
+    pub tables: Vec<crate::config::file::Tenant>,
     /// What comes from a configuration file; none for a built-in demonstration.
     pub file: Option<FromFile>,
 }
@@ -120,11 +126,12 @@ pub struct Server {
     tracker: Option<Tracker>,
     api: http::Api,
     applier: Option<Arc<apply::Applier>>,
-    sockets: Arc<tidegate_channels::Handle>,
-    channels: Channels,
-    ai: AiSeats,
+    /// Seat adoption, shedding and quotas hold it weakly.
+    _sockets: Arc<tidegate_channels::Handle>,
+    channels: Arc<Channels>,
+    resources: Arc<Resources>,
+    ai: Arc<Agents>,
     reviews: Vec<LiveReview>,
-    learning: Option<JoinHandle<()>>,
     history: history::Running,
     clocks: JoinSet<()>,
     /// The way to the other nodes; the last to go.
@@ -151,64 +158,72 @@ impl Server {
     }
 
     async fn assemble_inner(parts: Parts, dir: &Path) -> anyhow::Result<Self> {
-        let Parts { listen, cells, cluster, mut ai, reviews, secret, file, .. } = parts;
+        let Parts { listen, cells, cluster, ai, reviews, secret, file, .. } = parts;
+        let mut followers: Vec<Arc<dyn Follower>> = Vec::new();
         let configured: Vec<TenantConfig> = cells.iter().flat_map(|cell| cell.tenants().to_vec()).collect();
         // First: the log holds a descriptor for each of its segments.
         listener::raise_open_file_limit();
-        ai.iter_mut().for_each(|ai| ai.agent.leaves_asides = cells.iter().all(NodeBuilder::has_events));
-        let pupils: Vec<Pupil> = ai.iter().filter_map(Pupil::of).collect();
-        let machines: BTreeSet<_> = ai.iter().map(|ai| (ai.tenant, ai.seat)).collect();
         let names = NameTable::new(names_of(&configured));
-        ai.iter().for_each(|ai| names.mark_ai(ai.tenant, ai.seat));
+        let ai_names = Arc::clone(&names);
         let path = dir.join(documents::DIRECTORY);
         let documents = Arc::new(Documents::open(&path, wall_ms).with_context(|| format!("{} cannot be read", path.display()))?);
         let epoch = crate::backup::token_epoch(dir, &documents)?;
-        let learnt = ai::learn(ai, &documents).await?;
+        let declared = Declared::new(&parts.accounts, &ai, &reviews, &parts.tables, parts.bounds);
+        // Before any listener opens: a mail server or a carrier that is refused does not try again.
+        let catalogue = Catalogue::open(&parts.registry, Arc::clone(&documents), &secret, declared);
+        let (accounts, machines) = (catalogue.accounts(), catalogue.ai_seats());
+        let ai = Agents::new(&ai, &accounts, &documents, &names, dir, cells.iter().all(NodeBuilder::has_events)).await;
         let guard = security(dir, &secret)?;
         let key = Key::new("k1", secret.clone());
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
         let mut history = history::Running::new(parts.history, dir, &secret, cells.len());
-        let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history).await?;
-        let clocks = clock::follow_corrections(&cells).await;
+        let naming = Names::new(Arc::clone(&names));
+        let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history, &naming).await?;
+        let mut clocks = clock::follow_corrections(&cells).await;
         let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
-        history.start(&cells, transport.clone(), &parts.accounts, guard.1.clone())?;
+        history.start(&cells, transport.clone(), guard.1.clone())?;
+        followers.push(history.account_names());
+        naming.start(&cells, &history.history, &mut clocks).await;
+        let is_controlled = file.is_some() || !parts.admission.weights.is_empty();
         let control = admission::Admission::start(parts.admission, tokio::runtime::Handle::current(), cells.first().gauges())
             .context("admission control did not start")?;
         cells.admit_with(&control);
+        let controlled = is_controlled.then(|| Arc::clone(&control));
         let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, system_clock()).with_epoch(epoch));
-        let (blobs, notes) = (start_files(&cells, parts.files, dir).await?, channels::open_notes(&cells, dir)?);
+        let (files, notes) = (start_files(&cells, parts.files, dir).await?, channels::open_notes(&cells, dir)?);
+        let blobs: Arc<dyn Blobs> = Arc::new(FilesByCell::new(cells.clone(), files.clone()));
         history.read_mail_from(&blobs);
-        let (accounts, authenticator) = (parts.accounts.described(), authority.clone());
-        let framing: Vec<_> =
-            parts.accounts.of::<Web>().into_iter().map(|(account, inbox)| (account.name, inbox.origins)).collect();
         let workplace = http::Workplace {
             documents,
-            authenticator,
+            authenticator: authority.clone(),
             blobs: blobs.clone(),
-            accounts,
             no_answer: &NOT_SURE,
             sign_in: parts.sign_in,
-            totp_key: blake3::derive_key("tidegate one-time codes 1", &secret),
+            totp_key: data_dir::secret::users_key(&secret),
         };
+        tidegate_router::internal::enforce_lifecycle(&cells, Arc::clone(&workplace.documents));
         tidegate_router::internal::enforce_blocks(&cells, Arc::clone(&workplace.documents), workplace.totp_key);
         let ports = Ports { ingress: Arc::new(cells.clone()), blobs: Some(blobs), notes, clock: system_clock() };
         let signing_key = blake3::derive_key("tidegate channel signatures 1", &secret);
         let mut host = Host::new(ports, Arc::new(cells.clone()), authority.clone(), signing_key);
         history.erase_in(&host);
         host.ai_seats.clone_from(&machines);
-        host.inboxes =
-            parts.accounts.of::<Web>().into_iter().map(|(inbox, _)| ((inbox.tenant, inbox.account), inbox.name)).collect();
-        let screen = Screen::new(control, host.inboxes.iter().map(|(account, name)| (name.clone(), *account)).collect());
+        host.inboxes = accounts.of::<Web>().into_iter().map(|(inbox, _)| ((inbox.tenant, inbox.account), inbox.name)).collect();
         host.node = Some(Arc::new(channels::node::ThisNode { cells: cells.clone(), transport }));
-        let (assistant, (web, desk)) = (Beside::of(&learnt, dir)?, parts.sockets);
-        let sockets = channels::Sockets::new(&parts.accounts, &host, names, |config| {
+        let (assistant, (web, desk)) = (Some(ai.assistant()), parts.sockets);
+        let sockets = channels::Sockets::new(&accounts, &host, names, |config| {
             config.assistant = assistant;
             web.apply(config);
             desk.apply(config);
         });
         let sockets = sockets.context("[[tenant.inbox]] did not start")?;
-        let registry = channels::chat_mail::connect(parts.registry, &parts.accounts, &cells);
-        let (routes, channels) = Channels::start(registry, &sockets, parts.accounts, &cells, host).await?;
+        let (screen, inboxes) = (Screen::new(control, sockets.inboxes()), sockets.inboxes());
+        followers.push(sockets.follower());
+        let (registry, chat_mail) = channels::chat_mail::connect(parts.registry, &accounts, &cells);
+        followers.push(chat_mail);
+        let catalogue = catalogue.running(&registry);
+        let (routes, channels) = Channels::start(registry, &sockets, accounts, &cells, host.clone()).await?;
+        let channels = Arc::new(channels);
         let sockets = Arc::new(sockets.handle().context("the web channel did not start")?);
         for cell in cells.all() {
             let desks = Arc::downgrade(&sockets);
@@ -233,7 +248,8 @@ impl Server {
             seats.retain(|seat| !machines.contains(&(tenant, *seat)));
             sockets.adopt_seats(tenant, &seats);
         }
-        let hear = |cell| LiveReview::start(cell, reviews.clone(), machines.clone(), channels.senders());
+        let rules = tokio::sync::watch::Sender::new(reviews.into_iter().map(|(tenant, rules)| (tenant, rules.into())).collect());
+        let hear = |cell| LiveReview::start(cell, rules.subscribe(), Arc::clone(&ai_names), channels.senders());
         let reviews = cells.all().iter().filter_map(hear).collect();
         let drain_wanted = Arc::new(Notify::new());
         let (tokens, audit) = guard;
@@ -243,6 +259,7 @@ impl Server {
             let callback = crate::config::sub_path(&oidc.config.redirect).unwrap_or_default();
             let sub_path = callback.trim_end_matches("/v1/auth/oidc/callback").to_owned();
             let provider = Provider::new(oidc.config)?.trust_unverified_email(oidc.trust_unverified_email);
+            let provider = provider.all_memberships(oidc.all_memberships);
             guard.oidc = Some(SignIn::new(provider, &secret, is_https).under(sub_path));
         }
         let others = Some(channels::openapi());
@@ -250,17 +267,31 @@ impl Server {
         let api = api.forecasting(crate::look_ahead::forecast);
         api.attach_history(history.history.clone());
         api.attach_workplace(workplace);
+        let resources =
+            Resources::new(catalogue, Surrounding { cells: cells.clone(), api: api.clone(), host, channels: channels.clone() });
+        clocks.spawn(crate::deletion::run(api.clone(), history.history.clone(), dir));
+        followers.push(Arc::new(Limits {
+            ai: Arc::downgrade(&ai),
+            admission: controlled,
+            files,
+            sockets: Arc::downgrade(&sockets),
+            api: api.clone(),
+            history: history.history.clone(),
+            reviews: rules,
+        }));
         let applier = match file {
             Some(file) => Some(apply::Applier::start(file, &cells, &api, dir).await),
             None => None,
         };
-        let ai = AiSeats::start(learnt, &cells);
-        let learning = learning::start(pupils, &cells, log_dir, ai.trusted());
+        ai.start(&cells, log_dir);
+        resources.start(followers).await;
         let listener = listener::bind(&listen).await.with_context(|| format!("cannot listen on {listen}; is it in use?"))?;
         let address = listener.local_addr().context("the listener has no address")?;
         let (stop, stopped) = oneshot::channel();
         // Paths of customers, desks and pages are tried first; everything else is administration's, its 404 included.
-        let routes = routes.merge(tidegate_console::routes_framed(framing)).fallback_service(http::router(api.clone()));
+        let pages = tidegate_console::routes_framed_by(move |inbox| inboxes.origins(inbox));
+        let routes = routes.merge(pages).fallback_service(channels.routes_before(http::router(api.clone())));
+        let routes = if applier.is_none() { tidegate_console::internal::mark_as_demonstration(routes) } else { routes };
         let routes = match cells.first().cluster() {
             Some(cluster) => routes.layer(axum::middleware::from_fn_with_state(cluster.clone(), catch_up::catch_up)),
             None => routes,
@@ -270,6 +301,8 @@ impl Server {
         cells.first().gauges().export("tidegate_disk_free_bytes", "Free space on the disk of the data directory", free);
         let admission = Admission::start(parts.http)?;
         admission.export(cells.first().gauges());
+        let sign_ins = MailSignIns::new(&resources, audit.clone(), &secret, admission.public_url(), (admission.is_tls(), address));
+        tidegate_router::internal::attach_mail_sign_in(&api, Arc::new(sign_ins));
         let limited = Arc::downgrade(&sockets);
         cells.first().gauges().export(
             "tidegate_web_sessions_limited_total",
@@ -291,11 +324,11 @@ impl Server {
             applier,
             reloader: None,
             tracker: None,
-            sockets,
+            _sockets: sockets,
             channels,
+            resources,
             ai,
             reviews,
-            learning,
             history,
             clocks,
             wire,
@@ -355,10 +388,8 @@ impl Server {
 
     async fn drain_inner(mut self) -> Result<(), Error> {
         self.finish_calls().await;
+        self.resources.stop().await;
         self.clocks.shutdown().await;
-        if let Some(learning) = &self.learning {
-            learning.abort();
-        }
         self.ai.stop().await;
         for review in self.reviews {
             review.stop().await;
@@ -388,6 +419,7 @@ async fn start_cells(
     sealed: bool,
     dir: &Path,
     history: &history::Running,
+    names: &Arc<Names>,
 ) -> anyhow::Result<(Cells, Option<cluster::Link>)> {
     let mut cells = Vec::new();
     for ((cell, config), follower) in (1..).map(CellId).zip(configs).zip(history.history.followers()) {
@@ -399,7 +431,7 @@ async fn start_cells(
         if let Some(keys) = &keys {
             keys.on_destroy(history.on_destroy());
         }
-        cells.push((config.with_keys(keys).map_cell(|cell| cell.with_follower(follower)), disk));
+        cells.push((config.with_keys(keys).map_cell(|cell| cell.with_follower(names.before(follower))), disk));
     }
     if let Some(membership) = membership {
         return cluster::join(membership, cells, dir).await.map(|(cells, wire)| (cells, Some(wire)));
@@ -409,13 +441,13 @@ async fn start_cells(
     Ok((node.into(), None))
 }
 
-async fn start_files(cells: &Cells, limits: BlobLimits, dir: &Path) -> anyhow::Result<Arc<dyn Blobs>> {
+async fn start_files(cells: &Cells, limits: BlobLimits, dir: &Path) -> anyhow::Result<Vec<Files>> {
     let mut files = Vec::new();
     for (cell, node) in (1..).map(CellId).zip(cells.all()) {
         let tree = Tree::open(data_dir::of(dir, cell).join("blobs")).context("the attachment directory")?;
         files.push(Files::start(tree, limits, blobs::wall_clock(), node).await.context("files")?);
     }
-    Ok(Arc::new(FilesByCell::new(cells.clone(), files)))
+    Ok(files)
 }
 
 /// API tokens and the audit of a data directory. A broken audit stops the start: nothing is done unrecorded.
@@ -440,7 +472,8 @@ fn table(admins: &[(String, Role, String)]) -> anyhow::Result<Admins> {
 
 fn signed_in(machine: &tidegate_core::Tenant) -> Vec<SeatId> {
     let seats = machine.seats().into_iter().filter(|seat| seat.presence != tidegate_model::output::Presence::SignedOut);
-    seats.map(|seat| seat.seat).collect()
+    // An agent without a desk has lost no connection, and needs no lease.
+    seats.map(|seat| seat.seat).filter(|seat| !machine.is_deskless(*seat)).collect()
 }
 
 /// Names that people read in transcripts and offers.

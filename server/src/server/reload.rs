@@ -7,13 +7,14 @@
 use super::Server;
 use super::apply::{Applied, FromFile};
 use crate::channels::Registry;
-use crate::channels::web::{Web, allow_lists};
 use crate::config::{self, Change, Checked, Environment};
+use crate::resources::Declared;
 use anyhow::{Context, anyhow};
 use futures_util::future::BoxFuture;
 use std::path::PathBuf;
 use tidegate_router::audit::Actor;
 use tidegate_router::auth::Role;
+use tidegate_router::internal::create_tenant_in;
 
 /// Why a reload did not go through.
 #[derive(Debug, thiserror::Error)]
@@ -86,12 +87,22 @@ impl Reloader {
 
     async fn planned(&mut self, server: &Server) -> Result<String, ReloadError> {
         let (next, change) = self.plan().await.map_err(ReloadError::Refused)?;
-        let listener = server.admission.reload(&next.http).await.map_err(ReloadError::Refused)?;
+        let conflicts = server.resources.conflicts(&Declared::of(&next));
+        if !conflicts.is_empty() {
+            return Err(ReloadError::Refused(anyhow!(conflicts.join("\n"))));
+        }
+        let mut others = server.admission.reload(&next.http).await.map_err(ReloadError::Refused)?;
         self.apply(&change, &next, server).await.map_err(ReloadError::Halfway)?;
-        let applied = server.apply(FromFile::of(&next)).await;
+        let created = create_tenants(&next, server).await.map_err(ReloadError::Halfway)?;
+        crate::ai::hand_over_removed(&server.cells, &self.current.ai, &next.ai).await;
+        let mut applied = server.apply(FromFile::of(&next)).await;
+        let (resources, failures) = server.resources.declare(Declared::of(&next)).await;
+        applied.failures.extend(failures);
+        let counts = [(created, "new tenants"), (resources, "resources")].into_iter().filter(|(count, _)| *count > 0);
+        others.extend(counts.map(|(count, what)| format!("{count} {what}")));
         next.warnings().iter().for_each(|warning| tracing::warn!("{warning}"));
         self.current = next;
-        let done = said(listener, &change, &applied);
+        let done = said(others, &change, &applied);
         if applied.failures.is_empty() {
             return Ok(done);
         }
@@ -103,7 +114,7 @@ impl Reloader {
         let (path, environment, registry) = (self.path.clone(), self.environment.clone(), self.registry.clone());
         let read = tokio::task::spawn_blocking(move || config::read_for(&path, &environment, &registry));
         let next = read.await.context("the configuration could not be read")??;
-        let change = config::change(&self.current, &next, &self.registry).map_err(|reasons| anyhow!(reasons.join("\n")))?;
+        let change = config::change(&self.current, &next).map_err(|reasons| anyhow!(reasons.join("\n")))?;
         Ok((next, change))
     }
 
@@ -118,26 +129,28 @@ impl Reloader {
         if let Some((membership, wire)) = change.nodes.as_ref().zip(server.wire.as_ref()) {
             crate::cluster::list(membership, wire, &server.cells).await?;
         }
-        if let Some(rules) = &change.reviews {
-            server.reviews.iter().for_each(|review| review.review(rules.clone()));
-        }
-        change.trusted.iter().for_each(|(tenant, seat, modes)| server.ai.trust(*tenant, *seat, modes.clone()));
-        server.sockets.allow(allow_lists(&next.accounts.of::<Web>()));
         Ok(())
     }
 }
 
-fn said(listener: Vec<String>, change: &Change, applied: &Applied) -> String {
-    let count = |n: usize, what: &str| (n > 0).then(|| format!("{n} {what}"));
+/// Creates the file's tenants that the node lacks, and counts them.
+async fn create_tenants(next: &Checked, server: &Server) -> anyhow::Result<usize> {
+    let (cells, mut created) = (&server.cells, 0);
+    for tenant in next.tenants.iter().filter(|tenant| !cells.of(tenant.id).has_tenant(tenant.id) && !cells.is_deleted(tenant.id)) {
+        let is_new = create_tenant_in(cells, next.homes[&tenant.id], tenant.clone()).await;
+        created += usize::from(is_new.with_context(|| format!("tenant {} was not created; reload again", tenant.id.0))?);
+    }
+    Ok(created)
+}
+
+fn said(others: Vec<String>, change: &Change, applied: &Applied) -> String {
     let parts = [
-        change.allow.then(|| "the allow-lists of inboxes".to_owned()),
-        count(change.trusted.len(), "AI agents' trust"),
-        change.reviews.is_some().then(|| "the rules of reviews".to_owned()),
+        change.egress.then(|| "the addresses that resources may reach".to_owned()),
         change.tokens.then(|| "administration tokens".to_owned()),
         change.nodes.as_ref().map(|cluster| format!("the list of {} nodes", cluster.nodes.len())),
         change.level.as_ref().map(|level| format!("log level {level:?}")),
     ];
-    let done = applied.changes().into_iter().chain(parts.into_iter().flatten()).chain(listener).collect::<Vec<_>>().join(", ");
+    let done = applied.changes().into_iter().chain(parts.into_iter().flatten()).chain(others).collect::<Vec<_>>().join(", ");
     match (done.is_empty(), applied.conflicts.join("\n")) {
         (true, conflicts) if conflicts.is_empty() => "nothing has changed".to_owned(),
         (false, conflicts) if conflicts.is_empty() => done,

@@ -733,8 +733,6 @@ voice-calls-max-needs-ports-or-more-from = calls_max 需要至少 { $a } 个端�
     .en = calls_max needs { $a } ports or more, from 1024 on
 voice-cannot-register-at = 无法在 { $a } 注册
     .en = cannot register at { $a }
-voice-click-to-call-of-names-an-inbox = { $a } 的 click_to_call 指定了该租户没有的收件箱
-    .en = click_to_call of { $a } names an inbox that its tenant does not have
 voice-expected-a-sip-uri-or-a-number = 应为 SIP URI；或为号码，且需有设置了 server 的中继
     .en = expected a SIP URI, or a number and a trunk with a server
 voice-expected-a-uri-such-as-sip-sip = 应为 URI，例如 sip:sip.example.net;transport=tcp

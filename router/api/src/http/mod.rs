@@ -15,17 +15,20 @@ mod checks;
 mod conditions;
 mod conversations;
 mod customers;
+pub(crate) mod deletion;
 mod directory;
 mod document;
 mod edge;
 mod erase;
 mod errors;
 mod explain;
+mod export;
 mod forward;
 mod held_grant;
 mod history;
 mod idempotency;
 mod identities;
+pub(crate) mod mail_sign_in;
 mod names;
 mod op;
 mod operations;
@@ -40,6 +43,7 @@ mod signin;
 mod status;
 mod stream;
 mod tasks;
+mod tenant_audit;
 mod tickets;
 mod tokens;
 mod transcripts;
@@ -72,6 +76,8 @@ pub use webhooks::WEBHOOK_BYTES_MAX;
 pub use what_if::{Forecaster, WhatIf, WhatIfError};
 #[doc(hidden)]
 pub use workplace::{ConfiguredAccount, FaqEntry, Workplace};
+
+pub(crate) use workplace::resources;
 
 use arc_swap::ArcSwap;
 use axum::Router;
@@ -110,9 +116,13 @@ struct Inner {
     texts: OnceLock<(String, String)>,
     security: OnceLock<Arc<audit::Security>>,
     look_ahead: OnceLock<what_if::LookAhead>,
+    mail_sign_in: OnceLock<Arc<dyn mail_sign_in::MailSignIn>>,
     drills: OnceLock<Vec<TenantId>>,
+    /// Those whose quotas allow drills now.
+    drills_allowed: Mutex<std::collections::BTreeSet<TenantId>>,
     history: OnceLock<history::Attached>,
     workplace: OnceLock<Workplace>,
+    resources: OnceLock<std::sync::Weak<dyn resources::ResourceService>>,
     people: Administration,
     references: Mutex<HashMap<TenantId, Arc<tokio::sync::Mutex<references::References>>>>,
 }
@@ -143,9 +153,12 @@ impl Api {
             texts: OnceLock::new(),
             security: OnceLock::new(),
             look_ahead: OnceLock::new(),
+            mail_sign_in: OnceLock::new(),
             drills: OnceLock::new(),
+            drills_allowed: Mutex::default(),
             history: OnceLock::new(),
             workplace: OnceLock::new(),
+            resources: OnceLock::new(),
             references: Mutex::default(),
         });
         let kept = Arc::downgrade(&inner);
@@ -191,6 +204,12 @@ impl Api {
     /// Shows these tenants as marked for drills in their metrics. Only the first call counts.
     pub fn mark_for_drills(&self, tenants: impl IntoIterator<Item = TenantId>) {
         self.inner.drills.get_or_init(|| tenants.into_iter().collect());
+    }
+
+    pub(crate) fn allow_drills(&self, tenant: TenantId, is_allowed: bool) {
+        let mut allowed = self.inner.drills_allowed.lock();
+        allowed.remove(&tenant);
+        allowed.extend(is_allowed.then_some(tenant));
     }
 
     /// What [`Self::guarded`] gave.

@@ -52,8 +52,10 @@ pub(super) fn all() -> Vec<Op> {
     ops.extend(super::peak_plans::operations());
     ops.extend(super::history::operations());
     ops.push(super::what_if::operation());
+    ops.extend(super::mail_sign_in::operations());
     ops.extend(events());
     ops.extend(guarded());
+    ops.push(super::tenant_audit::operation());
     ops.extend(super::workplace::operations());
     ops
 }

@@ -94,7 +94,7 @@ pub(super) async fn remove_account(Path(path): Path<(String, String)>, asked: As
     let (row, port) = (read_one_account(Path(path), asked).await?, |error| Problem::of_port(&error));
     let (account, node) = (AccountId(row.account), api.node(tenant));
     if api.is_configured_account(tenant, account) {
-        return Err(Problem::of("account-in-use", "the configuration file lists this account"));
+        return Err(Problem::of("account-in-use", "the configuration file or a resource of the tenant has this account"));
     }
     if node.query(tenant, |machine| machine.version()).await.map_err(port)? < since::ACCOUNT_REMOVAL {
         let detail = format!("removing accounts needs routing logic version {}; upgrade every node", since::ACCOUNT_REMOVAL);
@@ -424,8 +424,10 @@ pub(super) async fn queues(Path(tenant): Path<String>, asked: Asked) -> Result<J
     let (tenant, _) = asked.read_at(&tenant, &[])?;
     let api = &asked.api;
     let oldest = super::conversations::oldest(api, tenant).await?;
-    let question = api.node(tenant).query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger()));
-    let (mut views, supply, ledger) = question.await.map_err(|error| Problem::of_port(&error))?;
+    let question =
+        api.node(tenant).query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger(), machine.scheduled()));
+    let (mut views, supply, mut ledger, scheduled) = question.await.map_err(|error| Problem::of_port(&error))?;
+    ledger.waiting -= u64::from(scheduled);
     tidegate_node::internal::add_set_aside(api.node(tenant).live(), tenant, &ledger, &mut views);
     let now = api.node(tenant).cell().log_time();
     let names = Names::read(api, tenant).await?;

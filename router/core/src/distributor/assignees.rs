@@ -64,6 +64,7 @@ impl Distributor {
             last_call: Timestamp::NEVER,
             is_called_back: false,
             is_woken: true,
+            times_out_at: None,
         };
         let standing = Standing { kind: kind.0, wait };
         match self.standing.get_mut(ticket.0 as usize) {

@@ -27,6 +27,18 @@ pub(crate) struct Wait {
     pub(crate) is_called_back: bool,
     /// It has had an assignee, so it is served however long that takes.
     pub(crate) is_woken: bool,
+    /// The end of its own timeout, which replaces the queue's `gives_up_after`.
+    pub(crate) times_out_at: Option<Timestamp>,
+}
+
+impl Wait {
+    fn gives_up_at(&self, queue: &QueuePlan) -> Timestamp {
+        if self.is_called_back || self.is_woken {
+            return Timestamp::NEVER;
+        }
+        let by_queue = || queue.gives_up_after.map(|limit| queue.after(self.requested_at, limit));
+        self.times_out_at.or_else(by_queue).unwrap_or(Timestamp::NEVER)
+    }
 }
 
 /// How long a contact may wait before it is overdue because its customer can be answered for `answerable_for` only: until a sixth of that is
@@ -136,15 +148,14 @@ pub(crate) fn deadline(queue: &QueuePlan, wait: &Wait) -> Timestamp {
     let overdue = if wait.overdue { Timestamp::NEVER } else { after(queue.overdue_after).min(wait.last_call) };
     let lasts = queue.steps[usize::from(wait.step)].lasts;
     let step_until = lasts.map_or(Timestamp::NEVER, |l| queue.after(wait.step_entered_at, l));
-    let gives_up = if wait.is_called_back || wait.is_woken { Timestamp::NEVER } else { after(queue.gives_up_after) };
-    overdue.min(gives_up).min(step_until).min(wait.reserved_until)
+    overdue.min(wait.gives_up_at(queue)).min(step_until).min(wait.reserved_until)
 }
 
 /// What is due at `at`, the first thing first.
 pub(crate) fn due(queue: &QueuePlan, wait: &Wait, at: Timestamp) -> WaitDue {
     let due = |after: Option<Millis>| after.is_some_and(|s| queue.after(wait.requested_at, s) <= at);
     let lasts = queue.steps[usize::from(wait.step)].lasts;
-    if !wait.is_called_back && !wait.is_woken && due(queue.gives_up_after) {
+    if wait.gives_up_at(queue) <= at {
         WaitDue::GiveUp
     } else if wait.reserved_until <= at {
         WaitDue::FreeReservation

@@ -116,11 +116,11 @@ impl Tenant {
                 access.disabled = true;
                 access.generation += 1;
                 // Also when signed out already: the notice makes a desk that is still connected check its token.
-                self.sign_out(slot);
+                self.sign_out(slot, tidegate_model::output::RequeueReason::SignedOut);
             }
             AccessChange::Revoke => {
                 access.generation += 1;
-                self.sign_out(slot);
+                self.sign_out(slot, tidegate_model::output::RequeueReason::SignedOut);
             }
             AccessChange::Remove => {
                 access.disabled = false;

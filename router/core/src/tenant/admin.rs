@@ -27,6 +27,7 @@ pub(super) enum Change {
     Access { seat: SeatId, change: super::AccessChange },
     Account { account: AccountId, profile: AccountProfile },
     RemoveAccount(AccountId),
+    CloseAccount(AccountId),
     Limits(Limits),
     Version(u32),
     Names(Vec<String>),
@@ -45,6 +46,9 @@ impl Tenant {
             Admin::Policy { hash, plan } => self.plan_policy(*hash, plan),
             Admin::Agent { seat, profile } => self.plan_agent(*seat, profile),
             Admin::Account { account, profile } => self.plan_account(*account, profile),
+            Admin::CloseAccount { account } if self.version >= since::DELETION => {
+                self.account(*account).map(|_| Change::CloseAccount(*account)).ok_or(Refusal::UnknownAccount)
+            }
             Admin::Limits(limits) => self.plan_limits(limits),
             Admin::Version(version) if *version >= self.version && *version <= crate::SEM_VERSION => Ok(Change::Version(*version)),
             Admin::Names { names } if self.version >= since::NAMES => plan_names(names),
@@ -152,6 +156,7 @@ impl Tenant {
                 }
             }
             Change::RemoveAccount(account) => self.remove_account(account),
+            Change::CloseAccount(account) => self.close_account(account),
             Change::Limits(limits) => {
                 self.engagements.set_limit(limits.engagements);
                 self.effects.set_limit(limits.effects);

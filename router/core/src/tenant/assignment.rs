@@ -106,9 +106,9 @@ impl Tenant {
         self.conversations.get(slot).is_some_and(|c| c.owner == Owner::Seat && self.can_keep(slot, c.queue, c.seat))
     }
 
-    /// Pending contacts may fill half of the table, so that new customers always find room.
-    fn has_pending_room(&self) -> bool {
-        self.assignments.pending < self.limits.conversations / 2
+    /// Pending and scheduled contacts may fill half of the table, so that new customers always find room.
+    pub(super) fn has_pending_room(&self) -> bool {
+        self.assignments.pending + self.scheduled() < self.limits.conversations / 2
     }
 
     /// Changes the assignee of an open contact; none for nobody.
@@ -460,9 +460,9 @@ impl Tenant {
         contact
     }
 
-    /// Whether a contact that is kept outside its queue would lose that queue under this policy. O(open assigned contacts).
+    /// Whether a contact that is kept outside its queue would lose that queue under this policy. O(such contacts).
     pub(super) fn strands_assignments(&self, plan: &Plan) -> bool {
-        let kept = self.assignments.all.keys().filter_map(|slot| self.conversations.get(*slot));
+        let kept = self.assignments.all.keys().chain(self.schedule.starts.keys()).filter_map(|slot| self.conversations.get(*slot));
         kept.filter(|c| matches!(c.owner, Owner::Pending | Owner::Aside)).any(|c| plan.heir(c.queue_name).is_none())
     }
 

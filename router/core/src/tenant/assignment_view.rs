@@ -23,6 +23,8 @@ pub enum ContactState {
     Pending,
     /// It waits for the customer, or until [`ContactStatus::until`].
     Snoozed,
+    /// It enters its queue at [`ContactStatus::until`].
+    Scheduled,
 }
 
 impl ContactState {
@@ -35,6 +37,7 @@ impl ContactState {
             Self::Active => "active",
             Self::Pending => "pending",
             Self::Snoozed => "snoozed",
+            Self::Scheduled => "scheduled",
         }
     }
 }
@@ -55,6 +58,7 @@ pub struct ContactStatus {
     unanswered_since: Option<Timestamp>,
     last_event_at: Timestamp,
     can_snooze: bool,
+    times_out_at: Option<Timestamp>,
 }
 
 impl ContactStatus {
@@ -98,7 +102,7 @@ impl ContactStatus {
         self.assignee
     }
 
-    /// When its snooze or its reservation ends.
+    /// When its snooze or its reservation ends, or when it starts.
     pub const fn until(&self) -> Option<Timestamp> {
         self.until
     }
@@ -121,6 +125,11 @@ impl ContactStatus {
     /// Whether the agent who has a claim on it may snooze it.
     pub const fn can_snooze(&self) -> bool {
         self.can_snooze
+    }
+
+    /// When its own timeout ends it, unless an agent accepts it first.
+    pub const fn times_out_at(&self) -> Option<Timestamp> {
+        self.times_out_at
     }
 }
 
@@ -185,6 +194,7 @@ impl Tenant {
             Owner::Bot | Owner::Manual => (ContactState::Automated, None),
             Owner::Seat => (ContactState::Active, None),
             Owner::Pending => self.wakes_at(slot).map_or((ContactState::Pending, None), |at| (ContactState::Snoozed, Some(at))),
+            _ if self.starts_at(slot).is_some() => (ContactState::Scheduled, self.starts_at(slot)),
             _ if is_reserved || self.absent_assignee_until(slot).is_some() => (ContactState::Reserved, of?.reserved_until),
             Owner::Lane | Owner::Offer | Owner::Aside => (ContactState::Waiting, None),
         };
@@ -206,6 +216,7 @@ impl Tenant {
             },
             last_event_at: c.last_event_at,
             can_snooze: self.is_keepable(slot),
+            times_out_at: self.times_out_at(slot, c).filter(|at| *at != Timestamp::NEVER),
         })
     }
 }

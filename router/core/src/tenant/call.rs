@@ -150,7 +150,7 @@ impl Tenant {
                     if self.seats.get(agent).is_some_and(|agent| agent.presence == Presence::Ready) {
                         self.present(agent, Presence::NotResponding);
                     }
-                    self.give_back(claim, SeatId::NONE);
+                    self.give_back(claim, SeatId::NONE, tidegate_model::output::RequeueReason::Disconnected);
                 }
             }
             _ => {}

@@ -65,8 +65,8 @@ impl Tenant {
 
     /// Whether what a contact was set aside for is over.
     pub(super) fn may_come_back(&self, slot: u32) -> bool {
-        match self.beside.callbacks.get(&slot) {
-            Some(callback) => callback.due <= self.at,
+        match self.starts_at(slot).or(self.beside.callbacks.get(&slot).map(|callback| callback.due)) {
+            Some(due) => due <= self.at,
             None => !self.is_unanswerable(slot) && self.absent_assignee_until(slot).is_none(),
         }
     }
@@ -122,6 +122,9 @@ impl Tenant {
 
     /// The contact stands in its queue again, as long as it has waited in all.
     pub(super) fn comes_back(&mut self, slot: u32) {
+        if let Some(start) = self.schedule.starts.get(&slot).copied() {
+            return if self.may_come_back(slot) { self.start_scheduled(slot, start) } else { self.rearm(slot) };
+        }
         if self.market.tickets_free() == 0 {
             if let Some(callback) = self.beside.callbacks.get_mut(&slot) {
                 callback.due = self.at + AGAIN_AFTER;

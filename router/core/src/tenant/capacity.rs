@@ -235,7 +235,7 @@ impl Tenant {
             self.resume(slot);
             self.settle_room(at);
         } else {
-            self.give_back(slot, seat.id);
+            self.give_back(slot, seat.id, tidegate_model::output::RequeueReason::Capacity);
         }
     }
 }

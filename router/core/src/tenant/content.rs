@@ -97,7 +97,8 @@ pub(super) fn content_of(inbound: &Inbound<'_>) -> u32 {
 pub(super) fn command_content(act: &SeatAct<'_>) -> u32 {
     let mut chain = Chain::default();
     match *act {
-        SeatAct::SignIn => chain.word(1),
+        // A retry may come after an upgrade, which changes the one into the other.
+        SeatAct::SignIn | SeatAct::SignInWithoutDesk => chain.word(1),
         SeatAct::SignOut => chain.word(2),
         SeatAct::Ready => chain.word(3),
         SeatAct::Pause { reason } => {

@@ -70,6 +70,7 @@ impl Tenant {
         self.calls.fold(&mut chain);
         self.fold_peak(&mut chain);
         self.fold_clock(&mut chain);
+        self.deskless.iter().for_each(|seat| chain.word(seat.0));
         self.state_chain = chain;
         self.emit(Output::Digest { seq: self.seq, state: chain.0, outputs: self.output_chain.0 });
         let outcome = Outcome::Done { contact: ContactId::NONE, n: 0 };
@@ -142,6 +143,8 @@ impl Tenant {
         self.fold_clock(&mut chain);
         self.routing.fold(&mut chain);
         self.assignments.fold(&mut chain);
+        self.schedule.fold(&mut chain);
+        self.deskless.iter().for_each(|seat| chain.word(seat.0));
         self.market.fold(&mut chain);
         chain.0
     }

@@ -7,7 +7,7 @@ use tidegate_model::internal::since;
 use tidegate_model::output::{Item, Output};
 use tidegate_model::policy::Delivery;
 use tidegate_model::record::{ContactRecord, Direction, Exit};
-use tidegate_model::{AccountId, ContactId, CustomerId, SeatId, Timestamp};
+use tidegate_model::{AccountId, ContactId, CustomerId, ReasonName, SeatId, Timestamp};
 
 impl Tenant {
     pub(super) fn customer_leaves(&mut self, slot: u32) {
@@ -15,6 +15,8 @@ impl Tenant {
         let unserved = if self.is_called_back(slot) { Exit::CallbackDeclined } else { Exit::AbandonedWaiting };
         match c.owner {
             Owner::Bot => self.exit(slot, Exit::AbandonedWithBot),
+            // Nobody has waited yet.
+            Owner::Aside if self.starts_at(slot).is_some() => self.exit(slot, Exit::Cancelled(ReasonName::NONE)),
             Owner::Lane | Owner::Manual | Owner::Aside => self.exit(slot, unserved),
             Owner::Offer => {
                 self.withdraw_offers(slot, tidegate_model::output::Rescind::CustomerLeft);
@@ -39,6 +41,7 @@ impl Tenant {
         self.leave_owner(slot);
         self.leave_lane_set(slot);
         self.routing.preferred.remove(&slot);
+        self.schedule.timeouts.remove(&slot);
         if self.is_called_back(slot) {
             self.beside.callbacks.remove(&slot);
         }
@@ -106,7 +109,14 @@ impl Tenant {
         match owner {
             Owner::Nobody => {}
             Owner::Bot => self.ledger.with_bot -= 1,
-            Owner::Lane | Owner::Aside => self.ledger.waiting -= 1,
+            Owner::Lane => self.ledger.waiting -= 1,
+            Owner::Aside => {
+                self.ledger.waiting -= 1;
+                if let Some(start) = self.schedule.starts.remove(&slot) {
+                    // The time before the start is neither a wait nor time with a bot.
+                    c.began_at = start.at.min(self.at);
+                }
+            }
             Owner::Offer => self.ledger.in_offer -= 1,
             Owner::Seat => self.ledger.in_service -= 1,
             Owner::Manual => self.ledger.manual -= 1,

@@ -47,6 +47,9 @@ impl Tenant {
         if self.abode() != super::Abode::Here || matches!(input, Input::Move(_)) {
             return self.handle_moving(now, seq, &input);
         }
+        if self.is_deletion(&input) {
+            return self.delete(seq);
+        }
         self.now = self.now.max(now);
         self.run(Some((self.now, seq, &input)), onlooker);
     }

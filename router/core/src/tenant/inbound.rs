@@ -182,7 +182,7 @@ impl Tenant {
             InboundAct::Recording { is_voicemail, .. } if self.version >= since::CALLS => {
                 Ok(Act::Recording { is_voicemail: *is_voicemail })
             }
-            InboundAct::Task(task) if self.version >= since::TASKS => {
+            InboundAct::Task(task) if self.version >= task.since() => {
                 self.plan_task(plan, (account, resident), task, asked).map(Act::Task)
             }
             InboundAct::Address { .. } => Ok(Act::Address),
@@ -209,6 +209,11 @@ impl Tenant {
                 Err(Refusal::Malformed)
             }
             InboundAct::Flag { rule, gravity, shows } => Ok(Act::Flag { rule: *rule, gravity: *gravity, shows: *shows }),
+            InboundAct::CallBack { .. }
+                if self.conversation_slot(inbound.conversation).is_some_and(|slot| self.starts_at(slot).is_some()) =>
+            {
+                Err(Refusal::Unfit)
+            }
             InboundAct::CallBack { after } => match owner {
                 Owner::Lane | Owner::Offer | Owner::Aside if *after <= SPAN_MAX => Ok(Act::CallBack { after: *after }),
                 Owner::Nobody => Err(Refusal::NotOpen),
@@ -538,21 +543,25 @@ impl Tenant {
             Owner::Nobody if order.is_none() => self.follow_up_until(c),
             _ => None,
         });
+        let starts_at = self.starts_at(slot);
+        let patient = callback.is_some() || order.is_some();
+        let waiting = self.conversations.get(slot).filter(|c| c.owner == Owner::Lane);
+        let changes = waiting
+            .map_or(Timestamp::NEVER, |c| wait::deadline(&plan.queues[usize::from(c.queue)], &self.wait_of(slot, c, patient)));
         let Some(c) = self.conversations.get_mut(slot) else { return };
         // Silence ends no order, and no call. A call keeps a deadline all the same, as every open contact does.
         let on_call = self.calls.has(c.id).then(|| self.at + Millis(3_600_000));
         let idle = order.or(on_call).unwrap_or_else(|| c.last_event_at + idle_close_after(plan, c));
-        let patient = callback.is_some() || order.is_some();
         let deadline = match c.owner {
             Owner::Lane => {
-                let answerable_for = self.beside.answerable.get(&c.account).copied();
-                let changes = wait::deadline(&plan.queues[usize::from(c.queue)], &c.wait(patient, answerable_for));
                 // From version 7, inactivity does not end a contact that waits.
                 let ends = if keeps_live { order.unwrap_or(Timestamp::NEVER) } else { idle };
                 changes.min(ends).min(review)
             }
             Owner::Aside => match callback {
                 Some(callback) => callback.due.min(order.unwrap_or(Timestamp::NEVER)),
+                None if starts_at > Some(self.at) => starts_at.unwrap_or(idle),
+                None if starts_at.is_some() => c.timer.deadline.min(self.at + AGAIN_AFTER),
                 None if unanswerable || kept.is_some() => kept.unwrap_or(idle),
                 // A customer who keeps writing must not put off the next attempt.
                 None if keeps_live => c.timer.deadline.min(self.at + AGAIN_AFTER),
@@ -611,7 +620,7 @@ impl Tenant {
     /// Whether the policy has something due for a waiting contact.
     fn wait_is_due(&self, slot: u32) -> bool {
         let (Some(plan), Some(c)) = (&self.plan, self.conversations.get(slot)) else { return false };
-        let wait = c.wait(self.is_order(slot) || self.is_called_back(slot), self.answerable_for(c.account));
+        let wait = self.wait_of(slot, c, self.is_order(slot) || self.is_called_back(slot));
         wait::deadline(&plan.queues[usize::from(c.queue)], &wait).min(self.order_next(slot).unwrap_or(Timestamp::NEVER)) <= self.at
     }
 

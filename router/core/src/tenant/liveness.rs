@@ -9,12 +9,15 @@ use crate::policy::capacity::{Capacity, Held};
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
-use tidegate_matcher::market::{Choice, Market, SeatSlot, TicketSlot};
+use tidegate_matcher::market::{Choice, LaneId, Market, SeatSlot, TicketSlot, canonical};
 use tidegate_model::internal::since;
-use tidegate_model::{SeatId, Timestamp};
+use tidegate_model::{Millis, SeatId, Timestamp};
 
 /// Conversations that one step of an upgrade looks at.
 pub(super) const UPGRADE_BATCH: u32 = 64;
+
+/// How long a contact stays away from the AI agent that it was taken from, if nobody else serves its queue.
+const SOLE_AI_PAUSE: Millis = Millis(5_000);
 
 /// The state of these rules.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -102,6 +105,22 @@ impl Tenant {
         if !is_hand_over && !self.is_ai(from) {
             self.exclude(ticket, from, false);
             // Before the contact looks for an agent.
+            self.steps.push_front(Step::Review { conversation });
+        } else if !is_hand_over {
+            self.lapse_if_sole_agent(conversation, from);
+        }
+    }
+
+    /// Gives an AI agent's exclusion from a waiting contact a deadline, if nobody else on the roster could serve the contact at the
+    /// last step of its queue. O(seats).
+    pub(super) fn lapse_if_sole_agent(&mut self, conversation: u32, ai: SeatId) {
+        let Some(c) = self.conversations.get(conversation).filter(|_| self.version >= since::SOLE_AI) else { return };
+        let last = self.lane_sets.get(c.lane_set as usize).and_then(|set| set.lanes.last());
+        let Some(lane) = last.and_then(|lanes| self.market.lane_spec(LaneId(lanes[0]))) else { return };
+        let mut others = self.seats.iter().filter(|(_, seat)| seat.id != ai && !self.seat_access(seat.id).disabled);
+        if !others.any(|(_, seat)| seat.units >= c.weight && lane.requires.admits(&canonical(seat.profile()))) {
+            let (ticket, lasts) = (TicketSlot(c.ticket), self.policy_options().exclude_for);
+            self.liveness.exclusions.add(&mut self.market, ticket, ai, false, self.at + SOLE_AI_PAUSE, lasts);
             self.steps.push_front(Step::Review { conversation });
         }
     }

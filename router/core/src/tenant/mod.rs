@@ -22,6 +22,7 @@ mod callback;
 mod capacity;
 mod clock;
 mod content;
+mod deskless;
 mod dialogue;
 mod digest;
 mod ending;
@@ -42,6 +43,7 @@ mod peak;
 mod residence;
 mod room;
 mod routing;
+mod schedule;
 mod seat;
 mod shift;
 mod snapshot;
@@ -76,7 +78,7 @@ use crate::policy::plan::Plan;
 use crate::slab::Slab;
 use crate::timers::{Due, Timed, Timers};
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use beside::Beside;
 use residence::Residence;
@@ -149,6 +151,9 @@ pub struct Tenant {
     mailboxes: mail::Mailboxes,
     calls: call::Calls,
     assignments: assignment::Assignments,
+    schedule: schedule::Schedule,
+    /// Agents who are signed in without a desk.
+    deskless: BTreeSet<SeatId>,
     peak: Peak,
     clock_offset_ms: i64,
     steps: VecDeque<Step>,
@@ -244,6 +249,8 @@ impl Tenant {
             mailboxes: mail::Mailboxes::default(),
             calls: call::Calls::default(),
             assignments: assignment::Assignments::default(),
+            schedule: schedule::Schedule::default(),
+            deskless: BTreeSet::new(),
             peak: Peak::default(),
             clock_offset_ms: 0,
             steps: VecDeque::new(),
@@ -529,6 +536,7 @@ impl Tenant {
             Delta::Hash => return self.steps.push_front(Step::Fold { table: 0, from: 0 }),
             Delta::Gap(gap) => {
                 self.lengthen(gap);
+                self.resume_deskless(gap);
                 done
             }
         };

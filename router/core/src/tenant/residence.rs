@@ -10,9 +10,11 @@
 //! arrives is what was exported, whichever replica gave the bytes. Nothing of a move enters a digest, and a tenant that was moved in no time
 //! decides what it would have decided at home. Offers are lengthened by the time on the way, as by a gap between leaders. That `Release` comes
 //! behind `Arrive` is the caller's to see to. It refuses to know what a cell is.
+//!
+//! A deleted tenant is [`Abode::Away`] for good. Its empty machine stays in the log, so that nothing creates it again.
 
 use super::Tenant;
-use super::state::Stage;
+use super::state::{Stage, Step};
 use crate::guard::Guard;
 use alloc::vec::Vec;
 use core::mem::{replace, take};
@@ -103,11 +105,41 @@ impl Tenant {
         &self.residence.moves
     }
 
+    /// Whether the tenant was deleted.
+    pub fn is_deleted(&self) -> bool {
+        // A machine that has merely moved away starts again at version 1.
+        self.abode() == Abode::Away && self.version >= since::DELETION
+    }
+
+    #[inline]
+    pub(super) fn is_deletion(&self, input: &Input<'_>) -> bool {
+        matches!(input, Input::Admin(Admin::Delete)) && self.version >= since::DELETION
+    }
+
+    /// Drops everything but the moves. It does not wait for fuel: inputs that do are refused.
+    #[cold]
+    pub(super) fn delete(&mut self, seq: Seq) {
+        let digest = self.steps.iter().any(|step| matches!(step, Step::Fold { .. })).then_some(self.seq);
+        let unanswered: Vec<Seq> = digest.into_iter().chain(self.waiting_inputs().map(|(seq, _)| seq)).collect();
+        let version = self.version;
+        self.drop_state();
+        self.ledger = crate::ledger::Ledger::default();
+        self.decide_by(version);
+        self.outputs.extend(unanswered.into_iter().map(|seq| Output::Reply { seq, outcome: Outcome::Refused(Refusal::Elsewhere) }));
+        self.outputs.extend([Output::Moved(Moved::Left), Output::Reply { seq, outcome: DONE }]);
+    }
+
     /// A step of a move, or any input while the machine is not here.
     #[cold]
     pub(super) fn handle_moving(&mut self, now: Timestamp, seq: Seq, input: &Input<'_>) {
         let outcome = match *input {
             Input::Tick => return,
+            Input::Admin(Admin::Delete) | Input::Move(MoveAct::Release { .. }) if self.is_deleted() => REPEATED,
+            Input::Move(MoveAct::Import { number, .. } | MoveAct::Arrive { number })
+                if self.is_deleted() && number as usize > self.moves().len() =>
+            {
+                Outcome::Refused(Refusal::Malformed)
+            }
             Input::Move(MoveAct::Export { number, from, to }) => {
                 self.export(now, number as usize, Move { from, to, left: seq, came: None })
             }

@@ -17,7 +17,9 @@ use tidegate_matcher::market::{Choice, Place, SeatSlot, TicketSlot};
 use tidegate_model::input::{SeatAct, SeatInput, TransferTo};
 use tidegate_model::internal::since;
 use tidegate_model::mail::Origin;
-use tidegate_model::output::{HandOver, Item, LimitKind, Outcome, Output, Presence, Progress, Refusal, Rescind, Role, SeatNotice};
+use tidegate_model::output::{
+    HandOver, Item, LimitKind, Outcome, Output, Presence, Progress, Refusal, RequeueReason, Rescind, Role, SeatNotice,
+};
 use tidegate_model::record::{Direction, Exit, Face};
 use tidegate_model::{ClaimId, CommandId, ContactId, ConversationId, OfferId, ReasonName, SeatId, Timestamp};
 
@@ -39,8 +41,8 @@ enum Content {
 
 #[derive(Debug)]
 enum Act {
-    SignIn,
-    SignOut,
+    SignIn { is_deskless: bool },
+    SignOut(RequeueReason),
     Present(Presence),
     Linked(bool),
     Accept { engagement: u32 },
@@ -93,14 +95,18 @@ impl Tenant {
 
     fn plan_seat_act(&self, slot: u32, act: &SeatAct<'_>) -> Result<Act, Refusal> {
         let seat = self.seats.get(slot).ok_or(Refusal::UnknownSeat)?;
-        if let SeatAct::SignIn = act {
+        let is_deskless = matches!(act, SeatAct::SignInWithoutDesk);
+        if is_deskless && self.version < since::DESKLESS_AGENTS {
+            return Err(Refusal::Malformed);
+        }
+        if is_deskless || matches!(act, SeatAct::SignIn) {
             if self.seat_access(seat.id).disabled {
                 return Err(Refusal::UnknownSeat);
             }
             if seat.market == NOWHERE && (self.market.seats_free() == 0 || self.market.class_free() == 0) {
                 return Err(Refusal::Limit(LimitKind::Classes));
             }
-            return Ok(Act::SignIn);
+            return Ok(Act::SignIn { is_deskless });
         }
         match *act {
             SeatAct::ForwardMail { .. }
@@ -124,7 +130,10 @@ impl Tenant {
             return Err(Refusal::NotSignedIn);
         }
         Ok(match *act {
-            SeatAct::SignOut | SeatAct::LeaseEnd => Act::SignOut,
+            SeatAct::SignOut => Act::SignOut(RequeueReason::SignedOut),
+            // The lease was that of an earlier desk.
+            SeatAct::LeaseEnd if self.is_deskless(seat.id) => return Err(Refusal::Unfit),
+            SeatAct::LeaseEnd => Act::SignOut(RequeueReason::Disconnected),
             SeatAct::Ready => Act::Present(Presence::Ready),
             SeatAct::Pause { reason } => Act::Present(Presence::Paused { reason }),
             SeatAct::LinkDown => Act::Linked(false),
@@ -273,8 +282,11 @@ impl Tenant {
         let mut contact = ContactId::NONE;
         let mut n = 0;
         match change.act {
-            Act::SignIn => self.sign_in(slot),
-            Act::SignOut => self.sign_out(slot),
+            Act::SignIn { is_deskless } => {
+                self.set_deskless(slot, is_deskless);
+                self.sign_in(slot);
+            }
+            Act::SignOut(why) => self.sign_out(slot, why),
             Act::Present(presence) => {
                 if presence == Presence::Ready {
                     self.set_away(slot, false);
@@ -282,6 +294,7 @@ impl Tenant {
                 self.present(slot, presence);
             }
             Act::Linked(linked) => {
+                self.set_deskless(slot, false);
                 if let Some(seat) = self.seats.get_mut(slot) {
                     seat.linked = linked;
                 }
@@ -423,7 +436,8 @@ impl Tenant {
         }
     }
 
-    pub(super) fn sign_out(&mut self, slot: u32) {
+    pub(super) fn sign_out(&mut self, slot: u32, why: RequeueReason) {
+        self.set_deskless(slot, false);
         let Some(seat) = self.seats.get_mut(slot) else { return };
         seat.presence = Presence::SignedOut;
         seat.linked = false;
@@ -435,7 +449,7 @@ impl Tenant {
             match self.engagements.get(engagement).map(|e| e.stage) {
                 Some(Stage::Offered) => self.return_offer(engagement, Rescind::SeatGone),
                 Some(stage) if stage.in_service() && self.keep_over_sign_out(engagement) => {}
-                Some(Stage::Active | Stage::Interrupted | Stage::Quiet) => self.give_back(engagement, SeatId::NONE),
+                Some(Stage::Active | Stage::Interrupted | Stage::Quiet) => self.give_back(engagement, SeatId::NONE, why),
                 Some(Stage::WrapUp) => self.release(engagement),
                 None => {}
             }
@@ -654,16 +668,19 @@ impl Tenant {
     }
 
     /// A seat that is gone, or has no room any more, gives an open contact back at its seniority; nobody is excluded.
-    pub(super) fn give_back(&mut self, slot: u32, preferred: SeatId) {
+    pub(super) fn give_back(&mut self, slot: u32, preferred: SeatId, why: RequeueReason) {
         if self.guest_role(slot).is_some() {
             self.guest_leaves(slot);
             return;
         }
-        let Some(conversation) = self.engagements.get(slot).map(|e| e.conversation) else { return };
+        let Some((conversation, claim)) = self.engagements.get(slot).map(|e| (e.conversation, e.id.claim())) else { return };
         let Some(c) = self.conversations.get(conversation) else { return self.release(slot) };
         let extra = self.lane_sets.get(c.lane_set as usize).map_or_else(Default::default, |set| set.extra);
         let asked = Asked { queue: c.queue, class: c.class, weight: c.weight, extra, preferred, refused: None };
-        let seniority = c.requested_at;
+        let (seniority, seat) = (c.requested_at, c.seat);
+        if self.version >= since::DESKLESS_AGENTS {
+            self.report(conversation, Progress::Requeued { seat, claim, why });
+        }
         if self.market.tickets_free() > 0 {
             self.enqueue(conversation, &asked, seniority, None);
         } else if self.keeps_live() {

@@ -43,6 +43,8 @@ const CANCELLED: u8 = 12;
 const NEWER_EXITS: u8 = 13;
 const DIALOGUES: u8 = 14;
 const ASSIGNMENTS: u8 = 15;
+const SCHEDULE: u8 = 16;
+const DESKLESS: u8 = 17;
 
 /// Why bytes are no snapshot of a tenant.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -98,6 +100,8 @@ impl Tenant {
         sections.value_if(others != [0; 3], NEWER_EXITS, &others);
         sections.value_if(self.has_outcomes(), DIALOGUES, &self.dialogues());
         sections.value_if(!self.assignments.is_empty(), ASSIGNMENTS, &self.assignments);
+        sections.value_if(!self.schedule.is_empty(), SCHEDULE, &self.schedule);
+        sections.value_if(!self.deskless.is_empty(), DESKLESS, &self.deskless);
         sections.end();
     }
 
@@ -131,6 +135,8 @@ impl Tenant {
         *others = sections.value_or_default(NEWER_EXITS)?;
         t.restore_dialogues(sections.value_or_default(DIALOGUES)?)?;
         t.restore_assignments(sections.value_or_default(ASSIGNMENTS)?)?;
+        t.restore_schedule(sections.value_or_default(SCHEDULE)?)?;
+        t.deskless = sections.value_or_default(DESKLESS)?;
         sections.end().map_err(|_| unreadable("cut short, or an unknown section"))?;
         if records.0.is_empty() { Ok(t) } else { Err(unreadable("records")) }
     }

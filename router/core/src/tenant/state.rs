@@ -40,7 +40,7 @@ pub(crate) enum Owner {
     Seat,
     /// A decision about it panicked; people look after it.
     Manual,
-    /// Nobody, until its callback is due, its customer can be answered again, or its assignee signs in.
+    /// Nobody, until its start time or callback is due, its customer can be answered again, or its assignee signs in.
     Aside,
     /// Its assignee, without a claim: it waits for the customer or is snoozed.
     Pending,
@@ -131,6 +131,7 @@ impl Conversation {
             last_call: last_call.map_or(Timestamp::NEVER, |span| self.last_event_at + span),
             is_called_back,
             is_woken: self.dialogue.has_woken,
+            times_out_at: None,
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::Tenant;
 use super::dialogue::Start;
 use super::inbound::{Asked, is_direct};
-use super::state::{Account, Conversation, Owner, Step};
+use super::state::{Account, Conversation, Owner, Stage, Step};
 use crate::policy::plan::Plan;
 use alloc::vec::Vec;
 use tidegate_matcher::market::TicketSlot;
@@ -11,15 +11,28 @@ use tidegate_model::input::{ContactRequest, FirstOwner};
 use tidegate_model::internal::since;
 use tidegate_model::output::{Item, LimitKind, Output, Progress, Refusal, Rescind};
 use tidegate_model::record::Exit;
-use tidegate_model::task::{Skills, Task, TaskAction};
-use tidegate_model::{ClassName, QueueName, ReasonName, SeatId};
+use tidegate_model::task::{Skills, TASK_DURATION_MAX, Task, TaskAction};
+use tidegate_model::{ClassName, ContactId, ConversationId, Millis, QueueName, ReasonName, SeatId, Timestamp};
 
 /// `data` is the transcript item that holds the caller's data.
 #[derive(Debug)]
 pub(super) enum Change {
-    Create { with: FirstOwner, asked: Asked, data: Option<Item>, preferred: Vec<(SeatId, u8)> },
-    Update { routing: Option<Asked>, data: Option<Item> },
-    Cancel { reason: ReasonName },
+    Create {
+        with: FirstOwner,
+        asked: Asked,
+        data: Option<Item>,
+        preferred: Vec<(SeatId, u8)>,
+        starts_at: Option<Timestamp>,
+        timeout: Option<Millis>,
+    },
+    Update {
+        contact: ContactId,
+        routing: Option<Asked>,
+        data: Option<Item>,
+    },
+    Cancel {
+        reason: ReasonName,
+    },
 }
 
 impl Tenant {
@@ -33,19 +46,41 @@ impl Tenant {
         let open = resident.filter(|c| c.owner != Owner::Nobody);
         let named = |contact| open.filter(|c| c.contact == contact).ok_or(Refusal::NotOpen);
         let data = (!task.body.is_empty()).then_some(Item::TaskData { reference: task.reference });
+        if task.expected_n.is_some_and(|n| n != resident.map_or(0, |c| c.n)) {
+            return Err(Refusal::Changed);
+        }
         match task.action {
             TaskAction::Create { .. } if open.is_some() => Err(Refusal::AlreadyOpen),
             TaskAction::Create { with, request, preferred } => {
                 let with = if is_direct(plan, &request) { FirstOwner::Queue } else { with };
-                Ok(Change::Create {
-                    with,
-                    asked: resolve(&request, with == FirstOwner::Queue)?,
-                    data,
-                    preferred: preferred.iter().collect(),
-                })
+                let starts_at = task.starts_at.filter(|at| *at > self.at);
+                let is_too_long = |duration: Millis| duration > TASK_DURATION_MAX;
+                if starts_at.is_some_and(|at| with == FirstOwner::Bot || is_too_long(at.since(self.at)))
+                    || task.timeout.is_some_and(is_too_long)
+                {
+                    return Err(Refusal::Malformed);
+                }
+                let asked = resolve(&request, with == FirstOwner::Queue && starts_at.is_none())?;
+                match starts_at.filter(|_| asked.refused.is_none()) {
+                    Some(_) if !self.has_pending_room() => Err(Refusal::Limit(LimitKind::Pending)),
+                    Some(_) if !self.lane_set_fits(plan, &asked) => Err(Refusal::Limit(LimitKind::Lanes)),
+                    starts_at => Ok(Change::Create {
+                        with,
+                        asked,
+                        data,
+                        preferred: preferred.iter().collect(),
+                        starts_at,
+                        timeout: task.timeout,
+                    }),
+                }
+            }
+            _ if task.starts_at.is_some() || task.timeout.is_some() => Err(Refusal::Malformed),
+            TaskAction::Update { contact, queue, class, skills } if resident.is_some_and(|c| self.is_in_wrap_up(c, contact)) => {
+                let keeps_routing = queue.is_none() && class.is_none() && skills.is_none();
+                if keeps_routing { Ok(Change::Update { contact, routing: None, data }) } else { Err(Refusal::Unfit) }
             }
             TaskAction::Update { contact, queue: None, class: None, skills: None } => {
-                named(contact).map(|_| Change::Update { routing: None, data })
+                named(contact).map(|_| Change::Update { contact, routing: None, data })
             }
             TaskAction::Update { contact, queue, class, skills } => {
                 let c = named(contact)?;
@@ -62,12 +97,27 @@ impl Tenant {
                     Some(ClassName::NONE) => plan.default_class,
                     Some(name) => plan.class(name).ok_or(Refusal::UnknownClass)?,
                 };
-                Ok(Change::Update { routing: self.plan_reroute(plan, c, queue, class, skills)?, data })
+                Ok(Change::Update { contact, routing: self.plan_reroute(plan, c, queue, class, skills)?, data })
             }
             TaskAction::Cancel { contact, .. } if named(contact)?.owner == Owner::Seat => Err(Refusal::Unfit),
             TaskAction::Cancel { reason, .. } => Ok(Change::Cancel { reason }),
             _ => Err(Refusal::Malformed),
         }
+    }
+
+    /// Whether this contact is the conversation's last, has ended, and is being wrapped up by its last agent.
+    fn is_in_wrap_up(&self, c: &Conversation, contact: ContactId) -> bool {
+        let has_ended = self.version >= since::TASK_TIMES && c.owner == Owner::Nobody && c.dialogue.contact == contact;
+        let agent = self.seat_slot(c.seat).and_then(|slot| self.seats.get(slot)).filter(|_| has_ended);
+        let mut claims = agent.into_iter().flat_map(|agent| &agent.engaged).filter_map(|slot| self.engagements.get(*slot));
+        claims.any(|claim| claim.contact == contact && claim.stage == Stage::WrapUp)
+    }
+
+    /// The conversation of an ended contact whose data can still change, because it is being wrapped up. O(engagements).
+    pub fn conversation_in_wrap_up(&self, contact: ContactId) -> Option<ConversationId> {
+        let (_, claim) = self.engagements.iter().find(|(_, claim)| claim.contact == contact)?;
+        let c = self.conversations.get(self.conversation_slot(claim.conversation_id)?)?;
+        self.is_in_wrap_up(c, contact).then_some(c.id)
     }
 
     /// The contact's new routing; `None` if that is what it has.
@@ -80,7 +130,10 @@ impl Tenant {
         skills: Option<Skills>,
     ) -> Result<Option<Asked>, Refusal> {
         let others = |queue: u16| self.queue_lengths[usize::from(queue)].saturating_sub(u32::from(queue == c.queue));
-        let queue = if queue == c.queue { queue } else { plan.door(queue, self.at, others).map_err(Refusal::Rule)? };
+        // A scheduled contact meets opening hours and queue limits at its start.
+        let is_scheduled = self.conversation_slot(c.id).is_some_and(|slot| self.starts_at(slot).is_some());
+        let queue =
+            if queue == c.queue || is_scheduled { queue } else { plan.door(queue, self.at, others).map_err(Refusal::Rule)? };
         let mut extra = skills.unwrap_or(self.own_skills(c));
         extra.sort_unstable();
         if (queue, class, extra) == (c.queue, c.class, self.own_skills(c)) {
@@ -90,21 +143,25 @@ impl Tenant {
         if self.lane_set_fits(plan, &asked) { Ok(Some(asked)) } else { Err(Refusal::Limit(LimitKind::Lanes)) }
     }
 
-    fn own_skills(&self, c: &Conversation) -> Skills {
+    pub(super) fn own_skills(&self, c: &Conversation) -> Skills {
         self.lane_sets.get(c.lane_set as usize).map_or_else(Skills::default, |set| set.extra)
     }
 
     pub(super) fn commit_task(&mut self, slot: u32, change: Change) {
         match change {
-            Change::Create { with, asked, data, preferred } => {
+            Change::Create { with, asked, data, preferred, starts_at, timeout } => {
                 self.open_contact(slot, Start::Inbound);
+                self.schedule.timeouts.extend(timeout.map(|timeout| (slot, timeout)));
                 if !preferred.is_empty() {
                     self.routing.preferred.insert(slot, preferred);
                 }
                 data.into_iter().for_each(|item| self.item(slot, item));
-                self.route_new(slot, with, &asked);
+                match starts_at {
+                    Some(at) => self.schedule_start(slot, &asked, at),
+                    None => self.route_new(slot, with, &asked),
+                }
             }
-            Change::Update { routing, data } => {
+            Change::Update { contact, routing, data } => {
                 data.into_iter().for_each(|item| self.item(slot, item));
                 let (Some(plan), Some(c)) = (&self.plan, self.conversations.get(slot)) else { return };
                 let (queue, class, skills) = match routing {
@@ -113,7 +170,8 @@ impl Tenant {
                     None => (c.queue_name, c.class_name, self.own_skills(c)),
                 };
                 let is_aside = c.owner == Owner::Aside;
-                self.report(slot, Progress::Updated { account: c.account, queue, class, skills });
+                let progress = Progress::Updated { account: c.account, queue, class, skills };
+                self.emit(Output::Progress { conversation: c.id, contact, at: self.at, progress });
                 match routing {
                     Some(asked) if is_aside => self.reroute_aside(slot, &asked, (queue, class)),
                     Some(asked) => self.reroute(slot, asked),
@@ -162,6 +220,7 @@ impl Tenant {
         for seat in excluded {
             if old.segments > 0 && self.is_ai(seat) {
                 self.market.ticket_exclude(ticket, seat);
+                self.lapse_if_sole_agent(slot, seat);
             } else {
                 self.exclude(ticket, seat, false);
             }

@@ -10,7 +10,7 @@ use crate::policy::wait::{self, WaitDue};
 use crate::timers::Timed;
 use tidegate_matcher::market::TicketSlot;
 use tidegate_model::input::EffectResult;
-use tidegate_model::output::{Rescind, Wake};
+use tidegate_model::output::{RequeueReason, Rescind, Wake};
 use tidegate_model::record::Exit;
 use tidegate_model::{EffectId, Millis, SeatId, Timestamp};
 
@@ -78,12 +78,13 @@ impl Tenant {
             Owner::Seat if idle && self.keeps_live() && is_interrupted() => Change::Requeue { engagement: c.engagement },
             Owner::Seat if idle => Change::SegmentTimedOut { conversation, engagement: c.engagement },
             Owner::Aside if self.may_come_back(slot) => Change::ComesBack { conversation },
+            Owner::Aside if self.starts_at(slot).is_some() => Change::Rearm { conversation },
             Owner::Aside if idle && !self.is_called_back(slot) && self.absent_assignee_until(slot).is_none() => {
                 Change::Exit { conversation, exit: Exit::TimedOut }
             }
             Owner::Lane => {
                 let queue = &plan.queues[usize::from(c.queue)];
-                match wait::due(queue, &c.wait(is_order || self.is_called_back(slot), self.answerable_for(c.account)), self.at) {
+                match wait::due(queue, &self.wait_of(slot, c, is_order || self.is_called_back(slot)), self.at) {
                     WaitDue::GiveUp => Change::Exit { conversation, exit: Exit::TimedOut },
                     _ if idle && !self.keeps_live() => Change::Exit { conversation, exit: Exit::TimedOut },
                     WaitDue::FreeReservation => Change::FreeReservation { conversation },
@@ -115,7 +116,7 @@ impl Tenant {
                 self.exit(conversation, Exit::TimedOut);
                 self.end_segment(engagement);
             }
-            Change::Requeue { engagement } => self.give_back(engagement, SeatId::NONE),
+            Change::Requeue { engagement } => self.give_back(engagement, SeatId::NONE, RequeueReason::Idle),
             Change::FreeReservation { conversation } => self.free_reservation(conversation),
             Change::Overdue { conversation } => {
                 let Some(c) = self.conversations.get_mut(conversation) else { return };

@@ -105,10 +105,12 @@ impl Tenant {
         let end = self.conversations.end();
         let to = end.min(from.saturating_add(slots));
         let mut open = Vec::new();
-        for c in (from..to).filter_map(|slot| self.conversations.get(slot)) {
+        for (slot, c) in (from..to).filter_map(|slot| Some((slot, self.conversations.get(slot)?))) {
             let stage = match c.owner {
                 Owner::Nobody => continue,
                 Owner::Bot | Owner::Manual => OpenStage::WithBot,
+                // It has not asked for an agent yet.
+                Owner::Aside if self.starts_at(slot).is_some() => OpenStage::WithBot,
                 Owner::Lane | Owner::Offer | Owner::Aside => OpenStage::Waiting,
                 Owner::Seat | Owner::Pending => OpenStage::Served(c.seat),
             };
@@ -260,7 +262,7 @@ impl Tenant {
             ("effects", self.effects.len(), l.effects),
             ("customers", self.customers.len(), l.customers),
             ("identified_conversations", self.beside.identities.len() as u32, l.customers),
-            ("pending_contacts", self.assignments.pending, l.conversations / 2),
+            ("pending_contacts", self.assignments.pending + self.scheduled(), l.conversations / 2),
             ("pending_inputs", self.backlog.len() as u32, l.pending_inputs),
         ];
         slabs.iter().map(|&(name, used, limit)| (name, u64::from(used), u64::from(limit))).collect()
@@ -329,6 +331,12 @@ impl Tenant {
         }
         if !self.are_assignments_sound() {
             return Err("a pending contact holds capacity or has no end, or assignees are not those that were indexed");
+        }
+        if !self.is_schedule_sound() {
+            return Err("a start time or a timeout has outlasted its contact");
+        }
+        if !self.deskless.iter().all(|seat| self.is_linked(*seat)) {
+            return Err("an agent without a desk is not signed in");
         }
         if !self.are_lane_contacts_counted() {
             return Err("a lane set does not count the contacts that refer to it");

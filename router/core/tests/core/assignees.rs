@@ -258,9 +258,10 @@ fn silence_makes_an_answered_contact_pending_then_served_and_requeues_an_unanswe
     floor.pass(10 * MINUTE);
     assert_eq!(floor.state(1), (Pending, 1));
     floor.write(2);
-    floor.accept(1);
+    let claim = floor.accept(1);
     floor.pass(2 * DAY);
-    assert_eq!((floor.ended(), floor.progress()), (vec![Exit::Served], vec![Progress::ClosedByTimer]));
+    let requeued = Progress::Requeued { seat: tidegate_model::SeatId(1), claim, why: tidegate_model::output::RequeueReason::Idle };
+    assert_eq!((floor.ended(), floor.progress()), (vec![Exit::Served], vec![Progress::ClosedByTimer, requeued]));
     assert_eq!(floor.state(2).0, Waiting);
 }
 

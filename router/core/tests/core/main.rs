@@ -12,6 +12,7 @@ mod burst;
 mod callbacks;
 
 mod calls;
+mod deletion;
 mod effects;
 mod embed;
 mod eviction;
@@ -45,6 +46,7 @@ mod restore;
 mod sections;
 mod stranded;
 mod swap;
+mod task_times;
 mod tasks;
 mod versions;
 mod weeks;

@@ -11,6 +11,7 @@ use crate::time::Timestamp;
 pub(super) fn encode(w: &mut Writer<'_>, tenant: TenantId, s: &SeatInput<'_>) {
     let (kind, argument) = match s.act {
         SeatAct::SignIn => (kind::SIGN_IN, 0),
+        SeatAct::SignInWithoutDesk => (kind::SIGN_IN_WITHOUT_DESK, 0),
         SeatAct::SignOut => (kind::SIGN_OUT, 0),
         SeatAct::Ready => (kind::READY, 0),
         SeatAct::Pause { reason } => (kind::PAUSE, reason.0),
@@ -87,6 +88,7 @@ pub(super) fn decode<'a>(r: &mut Reader<'a>, kind: u8, key: u128, id: u128, argu
     let claim = ClaimId(argument);
     let act = match kind {
         kind::SIGN_IN => SeatAct::SignIn,
+        kind::SIGN_IN_WITHOUT_DESK => SeatAct::SignInWithoutDesk,
         kind::SIGN_OUT => SeatAct::SignOut,
         kind::READY => SeatAct::Ready,
         kind::PAUSE => SeatAct::Pause { reason: ReasonName(argument) },

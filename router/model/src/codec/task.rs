@@ -1,20 +1,36 @@
-//! The encoding of a [`Task`]: fingerprint, reference, the action's number and fields, then the body.
+//! The encoding of a [`Task`]: fingerprint, reference, optional fields, the action's number and fields, then the body.
 
 use super::{CodecError, Reader, Writer};
 use crate::input::{ContactRequest, FirstOwner};
 use crate::task::{PreferredAgents, Task, TaskAction};
-use crate::{ContactId, ReasonName};
+use crate::{ContactId, Millis, ReasonName, Timestamp};
 
 const CREATE: u8 = 0;
 const CREATE_WITH_BOT: u8 = 1;
 const CANCEL: u8 = 2;
 /// Its three low bits say whether the queue, the class and the skills change.
 const UPDATE: u8 = 8;
+// Each optional field that is set follows its tag, in this order. No action has these numbers.
+const STARTS_AT: u8 = 16;
+const TIMEOUT: u8 = 17;
+const EXPECTED_N: u8 = 18;
 
 impl Writer<'_> {
     pub(super) fn task(&mut self, task: &Task<'_>) {
         self.u32(task.fingerprint);
         self.u32(task.reference);
+        if let Some(at) = task.starts_at {
+            self.out.push(STARTS_AT);
+            self.u64(at.0);
+        }
+        if let Some(timeout) = task.timeout {
+            self.out.push(TIMEOUT);
+            self.u64(timeout.0);
+        }
+        if let Some(n) = task.expected_n {
+            self.out.push(EXPECTED_N);
+            self.u32(n);
+        }
         match task.action {
             TaskAction::Create { with, request, preferred } => {
                 self.out.push(if with == FirstOwner::Bot { CREATE_WITH_BOT } else { CREATE });
@@ -41,7 +57,10 @@ impl Writer<'_> {
 
 impl<'a> Reader<'a> {
     pub(super) fn task(&mut self) -> Result<Task<'a>, CodecError> {
-        let (fingerprint, reference, offset) = (self.u32()?, self.u32()?, self.at);
+        let (fingerprint, reference) = (self.u32()?, self.u32()?);
+        let starts_at = self.tagged(STARTS_AT, Self::u64)?.map(Timestamp);
+        let timeout = self.tagged(TIMEOUT, Self::u64)?.map(Millis);
+        let (expected_n, offset) = (self.tagged(EXPECTED_N, Self::u32)?, self.at);
         let action = match self.u8()? {
             number @ (CREATE | CREATE_WITH_BOT) => {
                 let with = if number == CREATE { FirstOwner::Queue } else { FirstOwner::Bot };
@@ -62,6 +81,14 @@ impl<'a> Reader<'a> {
             }
             _ => return Err(CodecError::Field { offset }),
         };
-        Ok(Task { action, fingerprint, reference, body: self.rest() })
+        Ok(Task { action, fingerprint, reference, body: self.rest(), starts_at, timeout, expected_n })
+    }
+
+    fn tagged<T>(&mut self, tag: u8, read: fn(&mut Self) -> Result<T, CodecError>) -> Result<Option<T>, CodecError> {
+        if self.bytes.get(self.at) != Some(&tag) {
+            return Ok(None);
+        }
+        self.at += 1;
+        read(self).map(Some)
     }
 }

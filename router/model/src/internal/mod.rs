@@ -2,6 +2,9 @@
 
 pub mod since;
 
+/// Why a contact is cancelled when its channel account is closed.
+pub const ACCOUNT_CLOSED: crate::ReasonName = crate::ReasonName::of(crate::record::ACCOUNT_CLOSED);
+
 /// Pairs of a traditional Chinese character and its simplified form. Both are in the block from U+4E00 to U+9FFF.
 pub fn chinese_variants() -> impl Iterator<Item = (char, char)> {
     let lines = include_str!("variants.txt").lines().filter(|line| !line.starts_with('#'));

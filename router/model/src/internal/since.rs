@@ -71,6 +71,16 @@ pub const CANCELLED_TOTAL: u32 = 9;
 pub const TAKEN_OFFERS: u32 = 9;
 /// Queues may be asynchronous: an agent keeps a conversation without using capacity. Contacts can be snoozed, resumed and reopened.
 pub const ASYNC_QUEUES: u32 = 10;
+/// A routing rule in a policy's text may have a name.
+pub const NAMED_ROUTES: u32 = 10;
 /// Contacts have a direction, and may end as missed, not connected or abandoned in a menu. A bounced reply reopens its conversation.
 /// E-mail may come from and go to third parties. There are more kinds of annotation than profiles and tags.
 pub const OUTCOMES: u32 = 10;
+/// A tenant can be deleted, and an account can be closed while it is in use.
+pub const DELETION: u32 = 10;
+/// An agent can sign in without a desk, and then stays over restarts. An output says why a contact returned to its queue.
+pub const DESKLESS_AGENTS: u32 = 10;
+/// Tasks may have a start time and their own timeout. A change may be conditional, and may come during wrap-up.
+pub const TASK_TIMES: u32 = 10;
+/// An AI agent's exclusion after a transfer lapses if nobody else on the roster could serve the contact.
+pub const SOLE_AI: u32 = 10;

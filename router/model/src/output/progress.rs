@@ -3,7 +3,8 @@
 use super::Words;
 use crate::record::Direction;
 use crate::task::Skills;
-use crate::{AccountId, ClaimId, ClassName, ContactId, OfferId, QueueName, ReasonName, SeatId};
+use crate::{AccountId, ClaimId, ClassName, ContactId, OfferId, QueueName, ReasonName, SeatId, Timestamp};
+use serde::{Deserialize, Serialize};
 
 /// See [`Output::Progress`](super::Output::Progress).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -77,6 +78,48 @@ pub enum Progress {
     ClosedByTimer,
     /// The agent says that the customer's last messages need no reply, so it is about to end as served. From version 10.
     NoReplyNeeded,
+    /// It enters its queue later. From version 10.
+    Scheduled {
+        /// The queue.
+        queue: QueueName,
+        /// When.
+        starts_at: Timestamp,
+    },
+    /// It is taken from its agent, and is about to return to its queue. From version 10.
+    Requeued {
+        /// Who loses it.
+        seat: SeatId,
+        /// Their claim.
+        claim: ClaimId,
+        /// Why.
+        why: RequeueReason,
+    },
+}
+
+/// Why a contact was taken from its agent. The order is stored.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum RequeueReason {
+    /// The agent signed out, or lost their access.
+    SignedOut,
+    /// The agent's connection was lost and did not return in time.
+    Disconnected,
+    /// The agent left it unattended for too long.
+    Idle,
+    /// The agent no longer has room for it.
+    Capacity,
+}
+
+impl RequeueReason {
+    /// A short name for programs.
+    pub const fn slug(self) -> &'static str {
+        match self {
+            Self::SignedOut => "signed_out",
+            Self::Disconnected => "disconnected",
+            Self::Idle => "idle",
+            Self::Capacity => "capacity",
+        }
+    }
 }
 
 impl Progress {
@@ -91,6 +134,8 @@ impl Progress {
             Self::Opened { direction, reopens, is_call } => [7, direction as u64, reopens.0, is_call.into()],
             Self::ClosedByTimer => [8, 0, 0, 0],
             Self::NoReplyNeeded => [9, 0, 0, 0],
+            Self::Scheduled { queue, starts_at } => [10, queue.0, starts_at.0, 0],
+            Self::Requeued { seat, claim, why } => [11, seat.0, claim.0, why as u64],
         };
         words.into_iter().for_each(|word| chain.word(word));
         if let Self::Updated { skills, .. } = self {

@@ -206,7 +206,7 @@ async fn replies(desk: Desk) -> Result<Json<CannedReplyList>, Problem> {
 async fn presence(Path(conversation): Path<String>, desk: Desk) -> Result<Json<CustomerPresence>, Problem> {
     desk.query(&[])?;
     let ((conversation, account), tenant, node) = (desk.served(&conversation).await?, desk.tenant, desk.api.node(desk.tenant));
-    if !desk.api.workplace()?.accounts.iter().any(|one| (one.tenant, Some(one.account), one.kind) == (tenant, account, "web")) {
+    if !desk.api.configured_accounts(tenant).iter().any(|one| (Some(one.account), one.kind) == (account, "web")) {
         return Ok(Json(CustomerPresence { connected: None }));
     }
     let connected = match node.cluster() {

@@ -161,7 +161,7 @@ pub(super) async fn queues(api: &Api, tenant: TenantId) -> Result<Vec<Value>, Pr
 
 async fn accounts(api: &Api, tenant: TenantId) -> Result<Vec<ChannelRow>, Problem> {
     let views = api.node(tenant).query(tenant, |machine| machine.accounts()).await.map_err(port)?;
-    let configured = &api.workplace()?.accounts;
+    let configured = api.workplace().map(|_| api.configured_accounts(tenant))?;
     let row = |account: AccountId| {
         let own = configured.iter().find(|one| (one.tenant, one.account) == (tenant, account));
         let (name, kind, origins) =

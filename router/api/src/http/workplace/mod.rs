@@ -9,7 +9,9 @@ mod library;
 mod live;
 mod passwords;
 mod policy_edit;
+mod policy_parts;
 mod queues;
+pub(crate) mod resources;
 mod sessions;
 mod tenants;
 mod unanswered;
@@ -41,8 +43,6 @@ pub struct Workplace {
     pub authenticator: Arc<dyn Authenticator>,
     /// Attachments and recordings.
     pub blobs: Arc<dyn Blobs>,
-    /// The configured channel accounts.
-    pub accounts: Vec<ConfiguredAccount>,
     /// What an AI agent says when it has no answer, in each language.
     pub no_answer: &'static [&'static str],
     /// How people sign in.
@@ -51,7 +51,7 @@ pub struct Workplace {
     pub totp_key: [u8; 32],
 }
 
-/// A channel account of the configuration.
+/// A channel account of the configuration file or of the API.
 #[doc(hidden)]
 pub struct ConfiguredAccount {
     /// Its tenant.
@@ -75,6 +75,8 @@ pub(super) fn operations() -> Vec<Op> {
         library::operations(),
         versions::operations(),
         queues::operations(),
+        policy_parts::operations(),
+        resources::operations(),
         tenants::operations(),
         vec![sessions::operation(), files::operation(), policy_edit::operation(), unanswered::operation()],
     ];
@@ -113,7 +115,7 @@ impl Api {
     }
 
     pub(super) fn is_configured_account(&self, tenant: TenantId, account: AccountId) -> bool {
-        self.workplace().is_ok_and(|workplace| workplace.accounts.iter().any(|one| (one.tenant, one.account) == (tenant, account)))
+        self.configured_accounts(tenant).iter().any(|one| one.account == account)
     }
 
     /// The agent whose desk token a request has.
@@ -123,6 +125,7 @@ impl Api {
         let token = checks::bearer(headers).ok_or_else(refused)?;
         self.check_knows_grants()?;
         let (grant, generation) = self.workplace()?.authenticator.agent_with_generation(token).map_err(|_| refused())?;
+        self.check_active(grant.tenant)?;
         if !self.node(grant.tenant).has_tenant(grant.tenant) {
             return Err(refused());
         }

@@ -4,13 +4,13 @@
 
 use super::queue::known;
 use super::{Declared, Faults, RawPolicy};
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use alloc::{format, vec};
 use serde::Deserialize;
 use tidegate_model::Level;
-use tidegate_model::limits::REQUEST_SKILLS_MAX;
+use tidegate_model::limits::{NAME_BYTES_MAX, REQUEST_SKILLS_MAX};
 use toml::{Spanned, Value};
 
 const OPERATORS: [&str; 7] = ["not", "contains", "exists", "over", "at_least", "under", "at_most"];
@@ -19,6 +19,8 @@ const OPERATORS: [&str; 7] = ["not", "contains", "exists", "over", "at_least", "
 #[derive(Clone, PartialEq, Debug)]
 #[non_exhaustive]
 pub struct Route {
+    /// Its name, by which the API addresses it.
+    pub name: Option<String>,
     /// Each condition with the dotted path of its attribute.
     pub when: Vec<(String, Condition)>,
     /// The queue that it chooses.
@@ -70,6 +72,7 @@ pub enum Literal {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawRoute {
+    name: Option<Spanned<String>>,
     #[serde(default)]
     when: BTreeMap<Spanned<String>, Value>,
     queue: Option<Spanned<String>>,
@@ -88,8 +91,23 @@ pub(super) fn build(raw: &RawPolicy, faults: &mut Faults<'_>) -> Vec<Route> {
     let queues: Declared<'_> = raw.queue.iter().map(|queue| queue.name.get_ref().as_str()).collect();
     let classes: Declared<'_> = raw.class.iter().map(|class| class.name.as_str()).collect();
     let skills: Declared<'_> = raw.skills.iter().map(String::as_str).collect();
+    let mut seen = BTreeSet::new();
+    for name in raw.route.iter().filter_map(|route| route.name.as_ref()) {
+        let (text, at) = (name.get_ref(), name.span().start);
+        if !(1..=NAME_BYTES_MAX).contains(&text.len()) {
+            faults.add(
+                at,
+                "route.name",
+                format!("a name must have 1 to {NAME_BYTES_MAX} bytes, found {}", text.len()),
+                String::new(),
+            );
+        } else if !seen.insert(text) {
+            faults.add(at, "route.name", format!("\"{text}\" appears twice"), "rename or remove one of them".into());
+        }
+    }
     let route = |raw: &RawRoute| {
         let mut route = Route {
+            name: raw.name.as_ref().map(|name| name.get_ref().clone()),
             when: Vec::new(),
             queue: known("route.queue", raw.queue.as_ref(), &queues, faults),
             class: known("route.class", raw.class.as_ref(), &classes, faults),

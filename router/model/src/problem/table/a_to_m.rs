@@ -24,6 +24,13 @@ pub(super) const ROWS: &[ProblemType] = &[
         ["Use the open contact, or wait until it ends.", "请在当前会话中继续，或等待其结束。"],
     ),
     row(
+        "already-taken",
+        409,
+        ["This is already taken", "已被占用"],
+        ["Another resource has this name, number or address.", "该名称、号码或地址已被其他资源使用。"],
+        ["Choose another, or ask the operator.", "请换一个，或联系运维人员。"],
+    ),
+    row(
         "ambiguous-customer",
         409,
         ["The id could mean two customers", "该 ID 可能指两位客户"],
@@ -162,6 +169,13 @@ pub(super) const ROWS: &[ProblemType] = &[
         ["Ask the sender to upload it again, and check the node's log.", "请对方重新发送；并查看节点日志。"],
     ),
     row(
+        "declared-in-file",
+        409,
+        ["The configuration file declares this", "该资源由配置文件声明"],
+        ["The API cannot change a resource of the configuration file.", "配置文件中的资源不能通过 API 修改。"],
+        ["Change the file, and reload.", "请修改配置文件并重新加载。"],
+    ),
+    row(
         "events-gone",
         410,
         ["These events have expired", "这些事件已过期"],
@@ -262,6 +276,23 @@ pub(super) const ROWS: &[ProblemType] = &[
             "Retry with the same idempotency key. If the error persists, report it with the node's log.",
             "请用相同的幂等键重试；若问题持续，请附上节点日志报告。",
         ],
+    ),
+    row(
+        "invalid-resource",
+        422,
+        ["The settings are not valid", "设置无效"],
+        ["`errors` lists each fault with its field. Nothing was saved.", "`errors` 列出每个错误及其字段，未保存任何内容。"],
+        ["Correct them and send the request again.", "请更正后重新发送。"],
+    ),
+    row(
+        "item-in-use",
+        409,
+        ["This item is in use", "该条目正在使用"],
+        [
+            "An agent is paused for this reason, a ticket of this kind is open, or this peak plan is on. Nothing was removed.",
+            "有坐席正以该原因小休、有该类型的工单未关闭，或该预案已启用；未删除任何内容。",
+        ],
+        ["Remove it when it is no longer in use.", "请待其不再使用后再删除。"],
     ),
     row(
         "limit-reached",

@@ -219,6 +219,13 @@ pub(super) const ROWS: &[ProblemType] = &[
         ["Send a different file.", "请发送其他文件。"],
     ),
     row(
+        "resource-in-use",
+        409,
+        ["Something still uses this resource", "该资源仍在使用中"],
+        ["Another resource refers to it.", "其他资源引用了它。"],
+        ["Change or delete that one first.", "请先修改或删除引用它的资源。"],
+    ),
+    row(
         "resume-ahead",
         409,
         ["Invalid resume position", "续传位置无效"],
@@ -241,6 +248,20 @@ pub(super) const ROWS: &[ProblemType] = &[
         ["Sign-in is unavailable", "暂时无法登录"],
         ["The sign-in provider is not responding correctly. Existing tokens still work.", "登录服务未正常应答。令牌不受影响。"],
         ["Try again later, and check the node's log.", "稍后再试；查看节点日志。"],
+    ),
+    row(
+        "tenant-deleted",
+        410,
+        ["The tenant was deleted", "租户已删除"],
+        ["The tenant and its data are gone. Its id is never used again.", "该租户及其数据已删除，其编号不会再被使用。"],
+        ["Stop sending requests for this tenant.", "请停止向该租户发送请求。"],
+    ),
+    row(
+        "tenant-suspended",
+        403,
+        ["The service is suspended", "服务已暂停"],
+        ["The tenant is suspended. Its data is kept.", "该租户已被暂停，其数据仍然保留。"],
+        ["Try again later, or ask the operator to resume the tenant.", "请稍后重试，或联系运营方恢复该租户。"],
     ),
     row(
         "timeout",
@@ -436,6 +457,13 @@ pub(super) const ROWS: &[ProblemType] = &[
         ["No such queue", "没有该技能组"],
         ["The active policy has no queue of this name.", "生效策略没有该名称的技能组。"],
         ["List queues with GET queues.", "GET queues 可列出。"],
+    ),
+    row(
+        "unknown-resource",
+        404,
+        ["No such resource", "没有该资源"],
+        ["The tenant has no resource of this kind and name.", "租户没有该类型和名称的资源。"],
+        ["List them with GET resources.", "GET resources 可列出。"],
     ),
     row(
         "unknown-seat",

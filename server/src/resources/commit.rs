@@ -1,0 +1,317 @@
+//! Decides on changes of resources, one at a time for the whole cluster: on the leader of the first cell.
+//!
+//! Only there are numbers assigned and claims granted, so two nodes cannot give one name to two tenants. An account or seat enters
+//! the tenant's roster before its resource is stored, and leaves it after the resource is deleted.
+
+use super::Resources;
+use super::catalogue::in_force;
+use super::kinds::{Config, ResourceKind, Surroundings};
+use super::stored::{Numbers, Piece, Place, Retired, Stored};
+use super::write::pointer;
+use crate::channels::COMMIT;
+use crate::channels::web::Web;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_channels::channel::Channel;
+use tidegate_core::Tenant;
+use tidegate_core::tenant::AccessChange;
+use tidegate_http::Problem;
+use tidegate_model::port::PortError;
+use tidegate_model::{AccountId, Millis, SeatId, TenantId};
+use tidegate_router::cluster::Passed;
+use tidegate_router::http::AccessError;
+use tidegate_router::node::BootstrapError;
+use tokio::time::{Instant, sleep};
+
+/// How long a leader is looked for.
+const PATIENCE: Duration = Duration::from_secs(10);
+const PAUSE: Duration = Duration::from_millis(20);
+/// Assigned numbers start above those that people choose.
+const ACCOUNTS_FROM: u64 = 1_000;
+const SEATS_FROM: u64 = 1_000_000;
+/// A tenant's quotas unless it has others.
+const RESOURCES_MAX: u32 = 200;
+const FILES_MIB: u32 = 32;
+/// How long a deleted AI agent has to hand over its contacts.
+const HAND_OVER_MS: u64 = 10_000;
+/// A piece that nothing names after this long was left by a change that broke off.
+const ORPHAN_MS: u64 = 600_000;
+
+/// One resource to store or delete.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Change {
+    pub(super) tenant: TenantId,
+    pub(super) key: String,
+    /// The revision that it was prepared from.
+    pub(super) expected: Option<[u8; 32]>,
+    pub(super) next: Option<Stored>,
+}
+
+/// Why a change was not made. Problems are JSON, because they pass between nodes.
+#[derive(Serialize, Deserialize)]
+pub(super) enum Refusal {
+    /// Another change came first.
+    Changed,
+    Refused(Value),
+    /// It may have been stored.
+    Unknown(Value),
+}
+
+impl From<Problem> for Refusal {
+    fn from(problem: Problem) -> Self {
+        Self::Refused(problem.body())
+    }
+}
+
+fn unknown(problem: Problem) -> Refusal {
+    Refusal::Unknown(problem.body())
+}
+
+impl Resources {
+    pub(super) async fn commit(&self, change: Change) -> Result<(), Refusal> {
+        let Some(cluster) = self.cells.first().cluster() else { return self.decide(&change).await };
+        let body = serde_json::to_vec(&change).map_err(|_| Problem::internal("the change cannot be forwarded"))?;
+        let (passed, until) =
+            (Passed { line: (COMMIT.to_owned(), String::new()), headers: Vec::new(), body }, Instant::now() + PATIENCE);
+        let no_leader = || unknown(Problem::of_port(&PortError::AskAgain { leader: None }));
+        let mut was_sent = false;
+        while Instant::now() < until {
+            let answer = match cluster.leader_elsewhere() {
+                Some(leader) => {
+                    cluster.pass_on(leader, &passed, until).await.and_then(|answer| serde_json::from_slice(&answer.body).ok())
+                }
+                None if cluster.reign().is_some() => Some(self.decide(&change).await),
+                None => None,
+            };
+            match answer {
+                // The change that came first may be this one, whose answer was lost.
+                Some(Err(Refusal::Changed)) if was_sent => return Err(no_leader()),
+                Some(answer) => return answer,
+                None => was_sent |= cluster.leader_elsewhere().is_some(),
+            }
+            sleep(PAUSE).await;
+        }
+        Err(no_leader())
+    }
+
+    /// Nothing unless this node leads.
+    pub(super) async fn answer_commit(self: Arc<Self>, request: &[u8]) -> Option<Vec<u8>> {
+        self.cells.first().cluster()?.reign()?;
+        let change: Change = serde_json::from_slice(request).ok()?;
+        // A task of its own, so that a lost connection does not stop it half-way.
+        serde_json::to_vec(&tokio::spawn(async move { self.decide(&change).await }).await.ok()?).ok()
+    }
+
+    async fn decide(&self, change: &Change) -> Result<(), Refusal> {
+        let _turn = self.committing.lock().await;
+        self.up_to_date().await?;
+        let (tenant, documents) = (change.tenant, &self.catalogue.documents);
+        let before = documents.get::<Stored>(tenant, &change.key);
+        if before.as_ref().map(Stored::revision) != change.expected {
+            return Err(Refusal::Changed);
+        }
+        let old_numbers = documents.get::<Numbers>(tenant, "").unwrap_or_default();
+        let (mut numbers, mut next) = (old_numbers.clone(), change.next.clone());
+        match (&mut next, &before) {
+            (Some(next), _) => self.admit(tenant, next, before.is_none(), &mut numbers).await?,
+            (None, Some(before)) => self.retire(tenant, before, &mut numbers).await?,
+            (None, None) => return Ok(()),
+        }
+        if numbers != old_numbers {
+            self.api.store_document(tenant, "", Some(numbers)).await?;
+        }
+        let kept = next.as_ref().map(Stored::piece_keys).unwrap_or_default();
+        self.api.store_document(tenant, &change.key, next).await.map_err(unknown)?;
+        let replaced = before.iter().flat_map(Stored::piece_keys).filter(|key| !kept.contains(key)).collect();
+        self.remove_pieces(tenant, replaced).await;
+        Ok(())
+    }
+
+    async fn query<R: Send + 'static>(
+        &self,
+        tenant: TenantId,
+        read: impl FnOnce(&Tenant) -> R + Send + 'static,
+    ) -> Result<R, Problem> {
+        self.cells.of(tenant).query(tenant, read).await.map_err(|error| Problem::of_port(&error))
+    }
+
+    /// Gives `next` its number, grants its claims and writes it into the roster.
+    async fn admit(&self, tenant: TenantId, next: &mut Stored, is_new: bool, numbers: &mut Numbers) -> Result<(), Problem> {
+        let other_release = || Problem::of("contradictory", "the leader does not know this kind of resource");
+        let kind = self.catalogue.kind(&next.kind).cloned().ok_or_else(other_release)?;
+        self.check_quotas(tenant, next)?;
+        if is_new {
+            self.number(tenant, &kind, next, numbers).await?;
+        }
+        let (catalogue, stored) = (Arc::clone(&self.catalogue), next.clone());
+        let check = move || {
+            let confinement = catalogue.contents(tenant, &stored)?;
+            Ok(kind.check(&stored.settings, Surroundings { tenant, confinement: &confinement, tenant_now: None }))
+        };
+        let found = tokio::task::spawn_blocking(check).await.map_err(|_| Problem::internal("the check panicked"))?;
+        let found =
+            found.map_err(|error: super::stored::Unreadable| Problem::of("busy", error.to_string()).after(Millis(1_000)))?;
+        let differs =
+            || Problem::of("contradictory", "the leader refuses these settings; [resources] must be the same on every node");
+        let config = found.config.ok_or_else(differs)?;
+        self.check_claims(tenant, &next.key(), &config, true)?;
+        let node = self.cells.of(tenant);
+        let written = match (config, found.profile) {
+            (Config::Account(one), Some(profile)) => node.write_roster(tenant, &[(one.account.account, profile)], &[]).await,
+            (Config::Ai(ai), _) => node.write_roster(tenant, &[], &[(ai.seat, ai.profile.clone())]).await,
+            _ => Ok(()),
+        };
+        written.map_err(|error| match error {
+            BootstrapError::Port { cause, .. } => Problem::of_port(&cause),
+            other => Problem::of("limit-reached", format!("the tenant's roster did not take it: {other}")),
+        })
+    }
+
+    /// A number may be chosen only if the tenant never had it, so that nothing of an earlier holder passes to the new one.
+    async fn number(&self, tenant: TenantId, kind: &ResourceKind, next: &mut Stored, numbers: &mut Numbers) -> Result<(), Problem> {
+        let Some(key) = kind.number_key() else { return Ok(()) };
+        let (given, is_seat) = (next.settings[key].as_u64(), matches!(kind, ResourceKind::Ai));
+        let roster = self.query(tenant, move |machine| -> BTreeSet<u64> {
+            let (seats, accounts) = (machine.agents().into_iter(), machine.accounts().into_iter());
+            if is_seat { seats.map(|one| one.seat.0).collect() } else { accounts.map(|one| one.account.0.into()).collect() }
+        });
+        let roster = roster.await?;
+        let (from, last, chosen) = if is_seat {
+            (SEATS_FROM, &mut numbers.last_seat, &mut numbers.chosen_seats)
+        } else {
+            (ACCOUNTS_FROM, &mut numbers.last_account, &mut numbers.chosen_accounts)
+        };
+        let is_free = |number: &u64| !(roster.contains(number) || chosen.contains(number) || (from + 1..=*last).contains(number));
+        match given {
+            Some(number) if !is_free(&number) => {
+                let detail = format!("the tenant has or had the {key} {number}; leave it out, and a new one is assigned");
+                return Err(Problem::of("already-taken", detail).at(pointer(key)));
+            }
+            Some(number) => _ = chosen.insert(number),
+            None => {
+                *last = ((*last).max(from) + 1..).find(is_free).unwrap_or_default();
+                next.settings[key] = (*last).into();
+            }
+        }
+        Ok(())
+    }
+
+    /// `has_number` is false while the number is only a placeholder.
+    pub(super) fn check_claims(&self, tenant: TenantId, key: &str, config: &Config, has_number: bool) -> Result<(), Problem> {
+        match self.catalogue.taken(tenant, key, config) {
+            Some((claim, taken)) if has_number || !["account", "seat"].contains(&claim.key.as_str()) => {
+                Err(Problem::of("already-taken", taken).at(pointer(&claim.key)))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// A tenant that is over a quota can still change what it has, unless that takes more.
+    pub(super) fn check_quotas(&self, tenant: TenantId, next: &Stored) -> Result<(), Problem> {
+        let entries = self.catalogue.entries(tenant);
+        let quotas = in_force(&entries).quotas;
+        let stored: Vec<_> = entries.iter().filter_map(|entry| entry.stored.as_deref()).collect();
+        let is_counted = |one: &Stored| self.catalogue.kind(&one.kind).is_none_or(|kind| kind.number_key().is_some());
+        let before = stored.iter().find(|one| one.key() == next.key());
+        let most = quotas.as_ref().and_then(|quotas| quotas.resources_max).unwrap_or(RESOURCES_MAX);
+        if before.is_none() && is_counted(next) && stored.iter().filter(|one| is_counted(one)).count() >= most as usize {
+            return Err(Problem::of("limit-reached", format!("the tenant has {most} resources, which is its quota resources_max")));
+        }
+        let bytes = |one: &Stored| one.file_sizes.values().sum::<usize>();
+        let (old, new) = (before.map_or(0, |one| bytes(one)), bytes(next));
+        let most = quotas.and_then(|quotas| quotas.resource_files_mib).unwrap_or(FILES_MIB);
+        if new > old && stored.iter().map(|one| bytes(one)).sum::<usize>() - old + new > (most as usize) << 20 {
+            let detail = format!("the tenant's files would take more than {most} MiB, which is its quota resource_files_mib");
+            return Err(Problem::of("limit-reached", detail).at("/files"));
+        }
+        Ok(())
+    }
+
+    /// Refuses to delete what another resource names, and notes the row of the roster that must go.
+    async fn retire(&self, tenant: TenantId, before: &Stored, numbers: &mut Numbers) -> Result<(), Problem> {
+        let mut accounts = in_force(&self.catalogue.entries(tenant)).accounts;
+        accounts.0.retain(|one| (one.section, &one.account.name) != (before.kind.as_str(), &before.name));
+        let is_mailbox = before.kind == tidegate_email::Email::SECTION;
+        let mut inboxes = accounts.0.iter().filter(|one| is_mailbox && one.section == Web::SECTION);
+        if let Some(inbox) = inboxes.find(|inbox| inbox.settings["email"]["mailbox"] == before.name) {
+            let detail = format!("the inbox \"{}\" sends its e-mails through this mailbox", inbox.account.name);
+            return Err(Problem::of("resource-in-use", detail));
+        }
+        let place = match self.catalogue.kind(&before.kind).map_or(Some("account"), ResourceKind::number_key) {
+            Some("seat") => {
+                let seat = before.settings["seat"].as_u64().unwrap_or_default();
+                Place::Seat(seat, self.query(tenant, move |machine| machine.seat_access(SeatId(seat)).removals).await?)
+            }
+            Some(key) => {
+                Place::Account(before.settings[key].as_u64().and_then(|number| number.try_into().ok()).unwrap_or_default())
+            }
+            None => return Ok(()),
+        };
+        numbers.retired.push(Retired { place, at_ms: self.catalogue.documents.now_ms() });
+        Ok(())
+    }
+
+    /// On the leader: takes the rows of deleted resources out of the roster. An account stays until its contacts have ended.
+    pub(super) async fn clear_retired(&self, tenant: TenantId) {
+        let documents = &self.catalogue.documents;
+        let is_leader = self.cells.first().cluster().is_none_or(|cluster| cluster.reign().is_some());
+        if !is_leader || documents.get::<Numbers>(tenant, "").is_none_or(|numbers| numbers.retired.is_empty()) {
+            return;
+        }
+        let _turn = self.committing.lock().await;
+        let Some(mut numbers) = self.up_to_date().await.ok().and_then(|()| documents.get::<Numbers>(tenant, "")) else { return };
+        let (count, mut left) = (numbers.retired.len(), Vec::new());
+        for retired in numbers.retired {
+            if !self.is_cleared(tenant, retired).await {
+                left.push(retired);
+            }
+        }
+        numbers.retired = left;
+        if numbers.retired.len() < count {
+            let _tried_again = self.api.store_document(tenant, "", Some(numbers)).await;
+        }
+    }
+
+    async fn is_cleared(&self, tenant: TenantId, Retired { place, at_ms }: Retired) -> bool {
+        let (key, number) = match place {
+            Place::Account(account) => ("account", account.into()),
+            Place::Seat(seat, _) => ("seat", seat),
+        };
+        // The deletion broke off, or the file has the number now.
+        if self.catalogue.entries(tenant).iter().any(|entry| entry.settings[key] == number) {
+            return true;
+        }
+        match place {
+            Place::Account(account) => {
+                self.cells.of(tenant).remove_account(tenant, AccountId(account), false).await.unwrap_or(false)
+            }
+            Place::Seat(seat, removals) => {
+                let is_busy = move |machine: &Tenant| machine.seats().iter().any(|one| one.seat.0 == seat && one.used > 0);
+                let may_wait = self.catalogue.documents.now_ms() < at_ms + HAND_OVER_MS;
+                if may_wait && self.query(tenant, is_busy).await.unwrap_or(true) {
+                    return false;
+                }
+                let removed = self.api.change_access(tenant, SeatId(seat), removals, AccessChange::Remove).await;
+                matches!(removed, Ok(()) | Err(AccessError::UnknownAgent))
+            }
+        }
+    }
+
+    /// Removes these pieces, and those that changes which broke off have left.
+    async fn remove_pieces(&self, tenant: TenantId, mut keys: Vec<String>) {
+        let documents = &self.catalogue.documents;
+        let named: BTreeSet<_> = documents.list::<Stored>(tenant).iter().flat_map(Stored::piece_keys).collect();
+        if documents.count::<Piece>(tenant) > named.len() + keys.len() {
+            let is_orphan = |piece: &Piece| !named.contains(&piece.key) && piece.written_ms + ORPHAN_MS < documents.now_ms();
+            keys.extend(documents.list::<Piece>(tenant).into_iter().filter(is_orphan).map(|piece| piece.key));
+        }
+        for key in keys {
+            if self.api.store_document::<Piece>(tenant, &key, None).await.is_err() {
+                return;
+            }
+        }
+    }
+}

@@ -1,0 +1,266 @@
+//! A tenant's resources: inboxes, accounts, mailboxes, lines, AI agents, retention and quotas, which change while the node runs.
+//!
+//! ```text
+//! API ─ write: merge, check, encrypt ─ commit, on the leader ─ documents ─┐
+//! configuration file ─────────────────────────────────────────────────────┴─ catalogue ─ channels and followers
+//! ```
+//!
+//! [`Resources`] watches the documents on every node, and brings each tenant that changed into force. `kinds` checks settings, and
+//! `stored` is their durable form.
+
+mod catalogue;
+mod commit;
+mod export;
+mod kinds;
+mod oauth;
+mod stored;
+mod write;
+
+pub(crate) use catalogue::{Catalogue, Declared};
+pub(crate) use oauth::MailSignIns;
+
+use crate::ai::AiConfig;
+use crate::channels::web::Web;
+use crate::channels::{Accounts, Channels};
+use crate::config::{Quotas, RetentionSettings};
+use futures_util::future::BoxFuture;
+use kinds::Config;
+use parking_lot::Mutex;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use stored::{Numbers, Piece, Place, Stored};
+use tidegate_channels::channel::{Channel, Host};
+use tidegate_channels::provider::Account;
+use tidegate_model::{AccountId, TenantId};
+use tidegate_router::documents::Document;
+use tidegate_router::http::Api;
+use tidegate_router::node::Cells;
+use tokio::sync::Notify;
+use tokio::task::JoinHandle;
+
+/// Before a tenant with something unfinished is looked at again.
+const RETRY: Duration = Duration::from_secs(2);
+
+/// What is in force for one tenant.
+#[derive(Default)]
+pub(crate) struct InForce {
+    pub(crate) accounts: Accounts,
+    pub(crate) ai: Vec<AiConfig>,
+    pub(crate) retention: Option<RetentionSettings>,
+    pub(crate) quotas: Option<Quotas>,
+    pub(crate) review: Option<String>,
+}
+
+/// A part of the server that depends on tenants' resources.
+pub(crate) trait Follower: Send + Sync {
+    /// Called at start and after every change, one call at a time. `now` is empty once the tenant is deleted.
+    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()>;
+}
+
+/// What [`Resources`] work with.
+pub(crate) struct Surrounding {
+    pub(crate) cells: Cells,
+    pub(crate) api: Api,
+    pub(crate) host: Host,
+    pub(crate) channels: Arc<Channels>,
+}
+
+/// The resources of a node's tenants.
+pub(crate) struct Resources {
+    catalogue: Arc<Catalogue>,
+    cells: Cells,
+    api: Api,
+    host: Host,
+    channels: Arc<Channels>,
+    changed: Arc<Changed>,
+    /// Held while a tenant is brought into force. Nothing is before the start or after the stop.
+    followers: tokio::sync::Mutex<Option<Vec<Arc<dyn Follower>>>>,
+    /// What did not start, by tenant and the key of its resource.
+    failures: Mutex<BTreeMap<TenantId, BTreeMap<String, String>>>,
+    /// Held by the leader while it decides on a change.
+    committing: tokio::sync::Mutex<()>,
+    /// Tenants with a test under way.
+    testing: Mutex<BTreeMap<TenantId, usize>>,
+    watching: Mutex<Option<JoinHandle<()>>>,
+}
+
+/// Tenants to look at.
+#[derive(Default)]
+struct Changed {
+    now: Mutex<BTreeSet<TenantId>>,
+    later: Mutex<BTreeSet<TenantId>>,
+    bell: Notify,
+}
+
+impl Resources {
+    pub(crate) fn new(catalogue: Catalogue, Surrounding { cells, api, host, channels }: Surrounding) -> Arc<Self> {
+        let (changed, followers, failures, committing, testing, watching) = Default::default();
+        let catalogue = Arc::new(catalogue);
+        Arc::new(Self { catalogue, cells, api, host, channels, changed, followers, failures, committing, testing, watching })
+    }
+
+    /// Brings every tenant into force, and from then on each that changes.
+    pub(crate) async fn start(self: &Arc<Self>, followers: Vec<Arc<dyn Follower>>) {
+        let (changed, documents) = (Arc::clone(&self.changed), &self.catalogue.documents);
+        documents.watch(move |tenant, kind| {
+            // A tenant's deletion is recorded under the id 0.
+            let is_awaited = kind == Piece::KIND && changed.later.lock().contains(&tenant);
+            if tenant == TenantId(0) || [Stored::KIND, Numbers::KIND].contains(&kind) || is_awaited {
+                changed.now.lock().insert(tenant);
+                changed.bell.notify_one();
+            }
+        });
+        let stored = documents.tenants_with::<Stored>();
+        self.changed.now.lock().extend(self.catalogue.tenants().into_iter().chain(stored));
+        *self.followers.lock().await = Some(followers);
+        self.catch_up().await;
+        let this = Arc::downgrade(self);
+        self.api.attach_resources(this.clone());
+        self.channels.commit_with(move |request| {
+            let this = this.upgrade();
+            Box::pin(async move { this?.answer_commit(&request).await })
+        });
+        *self.watching.lock() = Some(tokio::spawn(watch(Arc::downgrade(self), Arc::clone(&self.changed))));
+    }
+
+    /// Changes nothing from now on.
+    pub(crate) async fn stop(&self) {
+        *self.followers.lock().await = None;
+        self.watching.lock().take().inspect(|task| task.abort());
+    }
+
+    /// What a configuration file would take from resources that were made over the API.
+    pub(crate) fn conflicts(&self, next: &Declared) -> Vec<String> {
+        self.catalogue.conflicts(next)
+    }
+
+    /// Brings another configuration file into force. Returns how many of its resources changed, and which did not start.
+    pub(crate) async fn declare(&self, next: Declared) -> (usize, Vec<String>) {
+        let declared = || {
+            let own = |tenant| self.catalogue.entries(tenant).to_vec().into_iter().map(move |entry| (tenant, entry));
+            let all = self.catalogue.tenants().into_iter().flat_map(own).filter(|(_, entry)| entry.stored.is_none());
+            all.map(|(tenant, entry)| ((tenant, entry.key()), entry.config)).collect::<BTreeMap<_, _>>()
+        };
+        let before = declared();
+        let tenants = self.catalogue.declare(next);
+        self.changed.now.lock().extend(tenants);
+        self.catch_up().await;
+        let after = declared();
+        let differs = |key: &&(TenantId, String)| match (before.get(*key), after.get(*key)) {
+            (Some(Some(old)), Some(Some(new))) => !self.is_same(old, new),
+            _ => true,
+        };
+        let changes = before.keys().chain(after.keys()).filter(differs).collect::<BTreeSet<_>>().len();
+        let failures = self.failures.lock();
+        let failure =
+            |(tenant, key): &(TenantId, String)| Some(format!("tenant {}: {key}: {}", tenant.0, failures.get(tenant)?.get(key)?));
+        (changes, after.keys().filter_map(failure).collect())
+    }
+
+    fn is_same(&self, old: &Config, new: &Config) -> bool {
+        match (old, new) {
+            (Config::Account(old), Config::Account(new)) => {
+                matches!(self.catalogue.kind(old.section), Some(kinds::ResourceKind::Account(kind)) if kind.is_same(old, new))
+            }
+            (Config::Ai(old), Config::Ai(new)) => old == new,
+            (Config::Retention(old), Config::Retention(new)) => old == new,
+            (Config::Quotas(old), Config::Quotas(new)) => old == new,
+            (Config::Review(old), Config::Review(new)) => old == new,
+            _ => false,
+        }
+    }
+
+    /// The settings in force of one account.
+    pub(crate) fn config<C: Channel>(&self, tenant: TenantId, name: &str) -> Option<(Account, C::Config)> {
+        catalogue::in_force(&self.catalogue.entries(tenant)).accounts.of::<C>().into_iter().find(|(one, _)| one.name == name)
+    }
+
+    /// Resolves once every change that this node has received is in force.
+    async fn catch_up(&self) {
+        let followers = self.followers.lock().await;
+        let Some(followers) = &*followers else { return };
+        loop {
+            let Some(tenant) = self.changed.now.lock().pop_first() else { return };
+            // A caller may be dropped half-way.
+            let unfinished = Unfinished(&self.changed, tenant);
+            if tenant == TenantId(0) {
+                let deleted = self.catalogue.tenants().into_iter().filter(|tenant| self.catalogue.is_deleted(*tenant));
+                let deleted: Vec<_> = deleted.collect();
+                self.changed.now.lock().extend(deleted);
+            } else {
+                self.bring_into_force(tenant, followers).await;
+            }
+            std::mem::forget(unfinished);
+        }
+    }
+
+    async fn bring_into_force(&self, tenant: TenantId, followers: &[Arc<dyn Follower>]) {
+        let catalogue = Arc::clone(&self.catalogue);
+        let Ok(entries) = tokio::task::spawn_blocking(move || catalogue.load(tenant)).await else { return };
+        let now = catalogue::in_force(&entries);
+        let inboxes = now.accounts.0.iter().filter(|one| one.section == Web::SECTION);
+        let inboxes = inboxes.map(|one| (one.account.account, one.account.name.clone())).collect();
+        tidegate_channels::internal::list_tenant(&self.host, tenant, inboxes, now.ai.iter().map(|ai| ai.seat).collect());
+        for follower in followers {
+            follower.update(tenant, &now).await;
+        }
+        let retired = self.catalogue.documents.get::<Numbers>(tenant, "").unwrap_or_default().retired;
+        let account = |one: &stored::Retired| if let Place::Account(account) = one.place { Some(AccountId(account)) } else { None };
+        let mut deleted: Vec<_> = retired.iter().filter_map(account).collect();
+        deleted.retain(|account| !now.accounts.0.iter().any(|one| one.account.account == *account));
+        let mut failures: BTreeMap<_, _> = entries.iter().filter_map(|entry| Some((entry.key(), entry.error.clone()?))).collect();
+        for (account, cause) in self.channels.update(tenant, &now.accounts, &deleted).await {
+            let section = now.accounts.0.iter().find(|one| one.account == account).map_or("", |one| one.section);
+            failures.insert(stored::key(section, &account.name), cause);
+        }
+        let mut known = self.failures.lock();
+        let before = known.remove(&tenant).unwrap_or_default();
+        for (key, cause) in failures.iter().filter(|(key, cause)| before.get(*key) != Some(*cause)) {
+            tracing::warn!("tenant {}: {key} is not in force: {cause}", tenant.0);
+        }
+        if !(failures.is_empty() && retired.is_empty()) {
+            self.changed.later.lock().insert(tenant);
+            self.changed.bell.notify_one();
+        }
+        if !failures.is_empty() {
+            known.insert(tenant, failures);
+        }
+    }
+}
+
+/// Lists a tenant again when it is dropped.
+struct Unfinished<'a>(&'a Changed, TenantId);
+
+impl Drop for Unfinished<'_> {
+    fn drop(&mut self) {
+        self.0.now.lock().insert(self.1);
+        self.0.bell.notify_one();
+    }
+}
+
+async fn watch(resources: std::sync::Weak<Resources>, changed: Arc<Changed>) {
+    let mut due = None;
+    loop {
+        if due.is_none() && !changed.later.lock().is_empty() {
+            due = Some(tokio::time::Instant::now() + RETRY);
+        }
+        let is_due = match due {
+            Some(due) => tokio::time::timeout_at(due, changed.bell.notified()).await.is_err(),
+            None => {
+                changed.bell.notified().await;
+                false
+            }
+        };
+        let Some(resources) = resources.upgrade() else { return };
+        if is_due {
+            due = None;
+            let later = std::mem::take(&mut *changed.later.lock());
+            for tenant in &later {
+                resources.clear_retired(*tenant).await;
+            }
+            changed.now.lock().extend(later);
+        }
+        resources.catch_up().await;
+    }
+}

@@ -1,0 +1,160 @@
+//! What every kind of resource has in common: secrets, claims, numbers, quotas, the file and the export.
+
+use super::{ADMIN, column, with_header};
+use crate::serve::configured::{Site, reload};
+use crate::serve::workplace::{ask, get, ok, text};
+use crate::support::node::Node;
+use crate::support::run::tidegate;
+use crate::support::sip::until;
+use serde_json::{Value, json};
+use std::fs;
+use std::path::Path;
+
+pub(super) const SECRET: &str = "a-secret-of-more-than-thirty-two-bytes";
+
+pub(super) fn signed_inbox() -> Value {
+    json!({ "settings": { "identity_key_files": { "k1": "key" } }, "secrets": { "key": SECRET } })
+}
+
+/// The files below `dir` that hold `wanted`, as it is or in base64.
+pub(crate) fn files_with(dir: &Path, wanted: &str) -> Vec<String> {
+    let encoded = (0..3).map(|skip| data_encoding::BASE64.encode(&wanted.as_bytes()[skip..][..(wanted.len() - skip) / 3 * 3]));
+    let forms: Vec<_> = encoded.chain([wanted.to_owned()]).collect();
+    let holds = |path: std::path::PathBuf| match fs::read(&path) {
+        _ if path.is_dir() => files_with(&path, wanted),
+        Ok(bytes) => {
+            let text = String::from_utf8_lossy(&bytes);
+            forms.iter().any(|form| text.contains(form)).then(|| path.display().to_string()).into_iter().collect()
+        }
+        Err(_) => Vec::new(),
+    };
+    fs::read_dir(dir).into_iter().flatten().flatten().flat_map(|entry| holds(entry.path())).collect()
+}
+
+/// Creates a tenant, and returns a token of its administrator.
+fn tenant(node: &Node, id: u32) -> String {
+    ok(node, ADMIN, "PUT", &format!("tenants/{id}"), json!({ "size": "small" }));
+    text(&ok(node, ADMIN, "POST", "tokens", json!({ "name": format!("t{id}"), "role": "admin", "tenant": id }))["token"])
+}
+
+#[tokio::test]
+async fn a_secret_is_kept_over_a_restart_and_shown_nowhere() {
+    let (site, path) = (Site::new(), "tenants/7/resources/inbox/acme");
+    let node = site.start();
+    let own = tenant(&node, 7);
+    let created = ask(&node, &own, "PUT", path, signed_inbox());
+    assert_eq!((created.status, &created.json()["secrets"], &created.json()["source"]), (201, &json!(["key"]), &json!("api")));
+    let pasted = ask(&node, &own, "PUT", path, json!({ "settings": { "identity_key_files": { "k1": SECRET } } }));
+    assert_eq!(pasted.problem(422, "invalid-resource")["field"], "/settings/identity_key_files/k1");
+    let misplaced = ask(&node, &own, "PUT", path, json!({ "secrets": SECRET }));
+    let of_the_node = json!({ "settings": { "identity_key_files": { "k1": site.path("ops.token") } } });
+    ask(&node, &own, "PUT", path, of_the_node).problem(422, "invalid-resource");
+    let kept = json!({ "settings": { "identity_key_files": { "k2": "key" }, "verified_only": true } });
+    assert_eq!(ok(&node, &own, "PUT", path, kept)["settings"]["account"], created.json()["settings"]["account"]);
+    let (_, log) = node.terminate();
+
+    let node = site.start();
+    let read = get(&node, &own, path);
+    assert_eq!((&read["error"], &read["settings"]["verified_only"]), (&Value::Null, &json!(true)), "{read}");
+    let (audit, export) = (get(&node, ADMIN, "audit").to_string(), get(&node, &own, "tenants/7/configuration").to_string());
+    assert!(audit.contains("resource.write") && audit.contains("/resources/inbox/acme"), "{audit}");
+    for shown in [created.text, pasted.text, misplaced.text, log, read.to_string(), audit, export] {
+        assert!(!shown.contains(SECRET), "{shown}");
+    }
+    assert_eq!(files_with(&site.path("data"), SECRET), [""; 0]);
+}
+
+#[tokio::test]
+async fn names_and_numbers_have_one_holder_and_a_number_is_never_used_again() {
+    let site = Site::new();
+    let node = site.start();
+    let (acme, other, empty) = (tenant(&node, 7), tenant(&node, 8), json!({ "settings": {} }));
+    let first = ok(&node, &acme, "PUT", "tenants/7/resources/inbox/acme", empty.clone());
+    for name in ["acme", "shop"] {
+        let taken = ask(&node, &other, "PUT", &format!("tenants/8/resources/inbox/{name}"), empty.clone());
+        assert!(text(&taken.problem(409, "already-taken")["detail"]).ends_with("another tenant"));
+    }
+    assert_eq!(ask(&node, &other, "GET", "tenants/7/resources", Value::Null).status, 403);
+    let request = ("PUT", "tenants/7/resources/inbox/acme");
+    let current = format!("if-match: {}", text(&first["etag"]));
+    let heavier = json!({ "settings": { "weight": 2 } });
+    assert_eq!(with_header(&node, &acme, request, &current, heavier.clone()).status, 200);
+    with_header(&node, &acme, request, &current, empty.clone()).problem(412, "changed");
+    with_header(&node, &acme, request, "if-none-match: *", heavier).problem(412, "changed");
+
+    let number = &first["settings"]["account"];
+    let account = format!("tenants/7/accounts/{number}");
+    assert_eq!(get(&node, &acme, &account)["weight"], 2);
+    ok(&node, &acme, "DELETE", request.1, Value::Null);
+    until("the account to leave the roster", || (ask(&node, &acme, "GET", &account, Value::Null).status == 404).then_some(()));
+    ask(&node, &acme, "PUT", request.1, json!({ "settings": { "account": number } })).problem(409, "already-taken");
+    ok(&node, &other, "PUT", "tenants/8/resources/inbox/acme", empty.clone());
+    assert_ne!(&ok(&node, &acme, "PUT", "tenants/7/resources/inbox/again", empty)["settings"]["account"], number);
+}
+
+#[tokio::test]
+async fn quotas_end_and_a_deletion_frees_them() {
+    let site = Site::new();
+    let node = site.start();
+    let own = tenant(&node, 7);
+    ok(
+        &node,
+        ADMIN,
+        "PUT",
+        "tenants/7/resources/quotas/default",
+        json!({ "settings": { "resources_max": 2, "resource_files_mib": 1 } }),
+    );
+    let put = |name: &str, bytes: usize| {
+        let body = json!({ "settings": {}, "files": { "a.txt": { "text": "a".repeat(bytes) } } });
+        ask(&node, &own, "PUT", &format!("tenants/7/resources/inbox/{name}"), body)
+    };
+    assert_eq!(put("a", 1 << 20).json()["files"], json!({ "a.txt": 1 << 20 }));
+    assert!(put("b", 1).text.contains("resource_files_mib"));
+    assert_eq!([put("b", 0).status, put("a", 100).status], [201, 200]);
+    assert!(put("c", 0).text.contains("resources_max"));
+    ok(&node, &own, "DELETE", "tenants/7/resources/inbox/a", Value::Null);
+    assert_eq!(put("c", 1 << 20).status, 201);
+    put("c", (4 << 20) + 1).problem(413, "too-large");
+}
+
+#[tokio::test]
+async fn an_export_becomes_the_file_of_another_node_by_a_reload() {
+    let (from, to) = (Site::new(), Site::new());
+    let node = from.start();
+    tenant(&node, 7);
+    let mut inbox = signed_inbox();
+    inbox["settings"]["face"] = json!({ "title": { "en": "Acme \"help\"", "zh": "客服" } });
+    let written = ok(&node, ADMIN, "PUT", "tenants/7/resources/inbox/acme", inbox);
+    ok(&node, ADMIN, "PUT", "tenants/7/resources/retention/default", json!({ "settings": { "messages_days": 30 } }));
+    ok(&node, ADMIN, "PUT", "tenants/7/agents/3", json!({ "name": "Ann", "units": 2 }));
+    let (dir, token) = (from.path("export"), from.path("ops.token"));
+    let (out, token) = (dir.to_str().expect("UTF-8"), token.to_str().expect("UTF-8"));
+    let export = || tidegate(["config", "export", out, "--tenant", "7", "--at", &node.base(), "--token-file", token]);
+    let secret = format!("secrets/inbox-{}/key", written["settings"]["account"]);
+    assert!(export().ends(0, &[]).out.contains(&secret));
+    export().ends(3, &["is not empty"]);
+
+    let other = to.start();
+    let tenant = fs::read_to_string(dir.join("tenant.toml")).expect("a tenant").replace("policy.toml", "acme.toml");
+    fs::copy(dir.join("policy.toml"), to.path("acme.toml")).expect("copied");
+    fs::create_dir_all(to.path(&secret).parent().expect("a directory")).expect("created");
+    fs::write(to.path(&secret), SECRET).expect("written");
+    let config = fs::read_to_string(to.path("tidegate.toml")).expect("a configuration");
+    fs::write(to.path("tidegate.toml"), format!("{config}\n{tenant}")).expect("written");
+    ok(&other, ADMIN, "PUT", "~/resources/inbox/acme", json!({ "settings": {} }));
+    reload(&other, "the inbox name acme belongs to inbox/acme, which tenant 1 made over the API");
+    ok(&other, ADMIN, "DELETE", "~/resources/inbox/acme", Value::Null);
+    reload(&other, "1 new tenants, 2 resources");
+
+    let resources = get(&other, ADMIN, "tenants/7/resources")["resources"].clone();
+    assert_eq!(
+        (column(&resources, "kind"), column(&resources, "source")),
+        (json!(["inbox", "retention"]), json!(["file", "file"]))
+    );
+    assert_eq!(resources[0]["settings"]["face"]["title"], written["settings"]["face"]["title"]);
+    assert_eq!(get(&other, ADMIN, "tenants/7/agents/3")["units"], 2);
+    ask(&other, ADMIN, "DELETE", "tenants/7/resources/inbox/acme", Value::Null).problem(409, "declared-in-file");
+    other.customer_of("acme").await;
+    other.kill();
+    to.start().customer_of("acme").await;
+}
