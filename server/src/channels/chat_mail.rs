@@ -2,7 +2,6 @@
 
 use super::web::Web;
 use super::{Accounts, Registry};
-use crate::resources::{Follower, InForce};
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +19,7 @@ const PAGE_EVENTS: usize = 256;
 const PAGE_BYTES: usize = 256 << 10;
 
 /// The registry, with an e-mail channel that knows these inboxes, and what tells it of later ones.
-pub(crate) fn connect(registry: Registry, accounts: &Accounts, cells: &Cells) -> (Registry, Arc<dyn Follower>) {
+pub(crate) fn connect(registry: Registry, accounts: &Accounts, cells: &Cells) -> (Registry, ChatInboxes) {
     let inboxes = ChatInboxes::default();
     let mut tenants = BTreeMap::<_, Vec<_>>::new();
     linked(accounts).for_each(|(tenant, inbox)| tenants.entry(tenant).or_default().push(inbox));
@@ -28,14 +27,12 @@ pub(crate) fn connect(registry: Registry, accounts: &Accounts, cells: &Cells) ->
     // A program may have put a channel of its own in this section.
     let is_built_in = registry.0.iter().any(|kind| (&**kind as &dyn Any).is::<Email>());
     let email = with_chats(inboxes.clone(), Arc::new(Replies(cells.clone())));
-    (if is_built_in { registry.with(email) } else { registry }, Arc::new(inboxes))
+    (if is_built_in { registry.with(email) } else { registry }, inboxes)
 }
 
-impl Follower for ChatInboxes {
-    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> futures_util::future::BoxFuture<'a, ()> {
-        self.set(tenant, linked(&now.accounts).map(|(_, inbox)| inbox).collect());
-        Box::pin(std::future::ready(()))
-    }
+/// Tells the e-mail channel which of a tenant's inboxes name a mailbox now.
+pub(crate) fn link(inboxes: &ChatInboxes, tenant: TenantId, accounts: &Accounts) {
+    inboxes.set(tenant, linked(accounts).map(|(_, inbox)| inbox).collect());
 }
 
 /// The inboxes that name a mailbox.

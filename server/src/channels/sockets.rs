@@ -2,8 +2,6 @@
 
 use super::web::{Web, WebInbox};
 use super::{Accounts, Configured};
-use crate::resources::{Follower, InForce};
-use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, OnceLock};
@@ -20,7 +18,7 @@ pub(crate) struct Sockets {
     pub(super) web: OnceLock<Arc<WebService>>,
     pub(super) desk: OnceLock<Arc<DeskService>>,
     pub(super) files: OnceLock<Arc<FileService>>,
-    follower: Arc<InboxFollower>,
+    follower: InboxFollower,
 }
 
 /// Keeps the served inboxes up to date.
@@ -48,7 +46,7 @@ impl Sockets {
         config.blobs = host.ports.blobs.clone();
         adjust(&mut config);
         let shared = Shared::new(config, host.ports.ingress.clone(), host.seats.clone(), host.authority.clone())?;
-        let follower = Arc::new(InboxFollower { inboxes: shared.inboxes(), served: Mutex::default() });
+        let follower = InboxFollower { inboxes: shared.inboxes(), served: Mutex::default() };
         let mut tenants = BTreeMap::<TenantId, Accounts>::new();
         for one in &accounts.0 {
             tenants.entry(one.account.tenant).or_default().0.push(one.clone());
@@ -61,8 +59,9 @@ impl Sockets {
         self.shared.inboxes()
     }
 
-    pub(crate) fn follower(&self) -> Arc<dyn Follower> {
-        self.follower.clone()
+    /// Makes these the inboxes of a tenant, and the accounts that its desks know.
+    pub(crate) fn serve(&self, tenant: TenantId, accounts: &Accounts) {
+        self.follower.serve(tenant, accounts);
     }
 
     /// None until all three have started.
@@ -82,11 +81,5 @@ impl InboxFollower {
         if !accounts.0.is_empty() {
             served.insert(tenant, now);
         }
-    }
-}
-
-impl Follower for InboxFollower {
-    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
-        Box::pin(async move { self.serve(tenant, &now.accounts) })
     }
 }

@@ -21,7 +21,7 @@ pub(crate) use oauth::MailSignIns;
 
 use crate::ai::AiConfig;
 use crate::channels::web::Web;
-use crate::channels::{Accounts, Channels};
+use crate::channels::{Accounts, Channels, Sockets, chat_mail};
 use crate::config::{Quotas, RetentionSettings};
 use futures_util::future::BoxFuture;
 use kinds::Config;
@@ -32,6 +32,7 @@ use std::time::Duration;
 use stored::{Numbers, Piece, Place, Stored};
 use tidegate_channels::channel::{Channel, Host};
 use tidegate_channels::provider::Account;
+use tidegate_email::internal::ChatInboxes;
 use tidegate_model::{AccountId, TenantId};
 use tidegate_router::documents::Document;
 use tidegate_router::http::Api;
@@ -56,6 +57,18 @@ pub(crate) struct InForce {
 pub(crate) trait Follower: Send + Sync {
     /// Called at start and after every change, one call at a time. `now` is empty once the tenant is deleted.
     fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()>;
+}
+
+impl Follower for Sockets {
+    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
+        Box::pin(async move { self.serve(tenant, &now.accounts) })
+    }
+}
+
+impl Follower for ChatInboxes {
+    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
+        Box::pin(async move { chat_mail::link(self, tenant, &now.accounts) })
+    }
 }
 
 /// What [`Resources`] work with.

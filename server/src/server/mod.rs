@@ -218,9 +218,9 @@ impl Server {
         });
         let sockets = sockets.context("[[tenant.inbox]] did not start")?;
         let (screen, inboxes) = (Screen::new(control, sockets.inboxes()), sockets.inboxes());
-        followers.push(sockets.follower());
+        followers.push(sockets.clone());
         let (registry, chat_mail) = channels::chat_mail::connect(parts.registry, &accounts, &cells);
-        followers.push(chat_mail);
+        followers.push(Arc::new(chat_mail));
         let catalogue = catalogue.running(&registry);
         let (routes, channels) = Channels::start(registry, &sockets, accounts, &cells, host.clone()).await?;
         let channels = Arc::new(channels);

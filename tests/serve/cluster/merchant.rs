@@ -34,7 +34,7 @@ fn tables_with(dir: &Path, tenant: u32) -> Vec<String> {
 async fn a_merchant_is_created_served_changed_and_deleted_beside_another_tenants_chat_and_call() {
     let site = Site::new();
     let Some(python) = generate_python(&site) else { return };
-    let (servers, platform, ports) = (MailServers::start(), Platform::start(&[]), lease_ports(20));
+    let (servers, platform, ports) = (MailServers::start(), Platform::start(&[]), lease_ports(13));
     let sip = |node: usize| SocketAddr::from(([127, 0, 0, 1], ports + 10 + node as u16));
     let (mut stand, ()) = Stand::prepared(|files, _| {
         for (node, file) in files.iter().enumerate() {

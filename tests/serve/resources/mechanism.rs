@@ -74,7 +74,7 @@ async fn names_and_numbers_have_one_holder_and_a_number_is_never_used_again() {
         let taken = ask(&node, &other, "PUT", &format!("tenants/8/resources/inbox/{name}"), empty.clone());
         assert!(text(&taken.problem(409, "already-taken")["detail"]).ends_with("another tenant"));
     }
-    assert_eq!(ask(&node, &other, "GET", "tenants/7/resources", Value::Null).status, 403);
+    assert_eq!(ask(&node, &other, "GET", "tenants/7/resources", Value::Null).status, 404, "another tenant does not exist for it");
     let request = ("PUT", "tenants/7/resources/inbox/acme");
     let current = format!("if-match: {}", text(&first["etag"]));
     let heavier = json!({ "settings": { "weight": 2 } });

@@ -22,7 +22,8 @@ use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::{ConversationId, Millis, TenantId};
 use tidegate_store::auth::Permission;
 
-const MEDIA_TYPE: &str = "application/x-ndjson";
+/// Generated clients know no type for JSON Lines, and would drop the response.
+const MEDIA_TYPE: &str = "application/octet-stream";
 /// Customers, conversations or items that are read at once.
 const PAGE: usize = 200;
 /// How often a read is repeated while the node is busy.
