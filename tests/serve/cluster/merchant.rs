@@ -61,6 +61,19 @@ async fn a_merchant_is_created_served_changed_and_deleted_beside_another_tenants
     };
     step(&peers, "create");
     let (mut other_page, mut other_desk, _) = stand.talk(leader, "Lin").await;
+    let (stop_chat, mut is_stopped) = tokio::sync::oneshot::channel::<()>();
+    let other_chat = tokio::spawn(async move {
+        for n in 0.. {
+            let (is_last, text) = (is_stopped.try_recv().is_ok(), format!("Still here {n}"));
+            soon("a message", other_page.send_text(&text)).await;
+            while !matches!(soon("an item", other_desk.next_event()).await, DeskEvent::Item(item) if item.text == text) {}
+            if is_last {
+                return;
+            }
+            // Paces: the other tenant's customer.
+            tokio::time::sleep(std::time::Duration::from_millis(500)).await;
+        }
+    });
     let (status, mut other_caller) = call(sip(leader), "15550199", Phone::new(CALLER));
     assert_eq!(status, 200);
     neighbour.answers();
@@ -111,8 +124,8 @@ async fn a_merchant_is_created_served_changed_and_deleted_beside_another_tenants
 
     other_caller.hears(&[AGENT]);
     neighbour.hears(&[CALLER]);
-    soon("a message", other_page.send_text("Still here")).await;
-    while !matches!(soon("an item", other_desk.next_event()).await, DeskEvent::Item(item) if item.text == "Still here") {}
+    stop_chat.send(()).expect("the chat goes on");
+    other_chat.await.expect("every message reached the desk");
     other_caller.hangs_up();
     (0..3).for_each(|node| stand.kill(node));
     for dir in (0..3).map(|node| stand.directory(node)) {
