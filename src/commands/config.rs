@@ -88,5 +88,8 @@ fn export(dir: &Path, tenant: u32, node: &Asked, lang: Lang) -> Result<(), Failu
     let secrets = exported["secrets"].as_array().into_iter().flatten().filter_map(|path| path.as_str());
     let label = lang.say("Secret left out, to be created: ", "未导出的密钥，需自行创建：");
     lines.extend(secrets.map(|path| format!("{label}{}", dir.join(path).display())));
+    let label = lang.say("Account left out, to be created over the API: ", "未导出的账号，需通过 API 创建：");
+    let accounts = exported["accounts"].as_array().into_iter().flatten();
+    lines.extend(accounts.map(|account| format!("{label}PUT /v1/tenants/{tenant}/accounts/{account}")));
     heard(writeln!(std::io::stdout(), "{}", lines.join("\n")))
 }

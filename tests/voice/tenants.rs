@@ -71,6 +71,14 @@ fn has_answered(centre: &Centre, name: &str, calls: u64) {
     });
 }
 
+/// The answer to an INVITE from `host` with this request URI, and this number in To.
+fn final_status(listener: SocketAddr, host: &str, uri: &str, to: &str) -> u16 {
+    let mut phone = Phone { peer: listener, remote: format!("<sip:{to}@shop.example>"), number: 1, ..Phone::at(host, 0.0) };
+    let text = phone.text("INVITE", "", &phone.sdp("sendrecv"));
+    phone.send(&format!("INVITE {uri} SIP/2.0\r\n{}", text.split_once("\r\n").expect("lines").1));
+    until("a final response", || Some(phone.expect("SIP/2.0").status()).filter(|status| *status >= 200))
+}
+
 #[test]
 fn sipp_is_served_on_a_line_that_is_made_changed_and_deleted_over_the_api() {
     let ((centre, listener), mut agent, line) = (shared("'127.0.0.1'", ""), Phone::new(AGENT), (1, "hotline"));
@@ -116,12 +124,7 @@ fn a_tenants_trunk_gets_no_call_of_another_tenant() {
     // It lists the first tenant's carrier, and has that tenant's username as a number.
     let settings = json!({ "numbers": ["1001", "15550177"], "trunk": [{ "addresses": ["127.0.0.2", "127.0.0.3"] }] });
     put(&centre, (7, "second"), json!({ "settings": settings }));
-    let invite = |host: &str, uri: &str, to: &str| {
-        let mut phone = Phone { peer: listener, remote: format!("<sip:{to}@shop.example>"), number: 1, ..Phone::at(host, 0.0) };
-        let text = phone.text("INVITE", "", &phone.sdp("sendrecv"));
-        phone.send(&format!("INVITE {uri} SIP/2.0\r\n{}", text.split_once("\r\n").expect("lines").1));
-        until("a final response", || Some(phone.expect("SIP/2.0").status()).filter(|status| *status >= 200))
-    };
+    let invite = |host: &str, uri: &str, to: &str| final_status(listener, host, uri, to);
     assert_eq!(invite("127.0.0.3", "sip:15550100@shop.example", "15550100"), 403);
     assert_eq!(invite("127.0.0.3", "sip:15550100@shop.example", "15550177"), 403);
     assert_eq!(invite("127.0.0.2", &contact, "15550177"), 404);
@@ -134,6 +137,20 @@ fn a_tenants_trunk_gets_no_call_of_another_tenant() {
     has_answered(&centre, "second", 1);
     delete(&centre, (1, "first"));
     assert_eq!(registers(&mut carrier).header("Expires"), "0");
+}
+
+#[test]
+fn a_username_keeps_no_call_from_the_line_with_that_number() {
+    let ((centre, listener), mut carrier) = (shared("'127.0.0.0/29'", ""), Phone::at("127.0.0.2", 0.0));
+    put(&centre, (1, "first"), registered("+15550100", &carrier));
+    registers(&mut carrier);
+    put(&centre, (7, "second"), plain("1001", "127.0.0.2"));
+    // Dialled directly, forwarded from a number that no line has, and for the registered trunk.
+    for to in ["1001", "15550199", "15550100"] {
+        assert_eq!(final_status(listener, "127.0.0.2", "sip:1001@shop.example", to), 200, "{to}");
+    }
+    has_answered(&centre, "second", 2);
+    has_answered(&centre, "first", 1);
 }
 
 #[test]

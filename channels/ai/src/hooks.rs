@@ -1,7 +1,7 @@
 //! What a seat asks and tells the server that runs it.
 
 use tidegate_model::port::BoxFuture;
-use tidegate_model::{ClassName, Millis};
+use tidegate_model::{ClassName, Millis, QueueName};
 
 /// What the active policy says about a class.
 #[derive(Clone, Copy, Debug, Default)]
@@ -16,6 +16,9 @@ pub struct ClassRules {
 pub trait Hooks: Send + Sync {
     /// Asked once for each contact.
     fn class_rules(&self, class: ClassName) -> BoxFuture<ClassRules>;
+
+    /// A queue of the active policy that people serve, if it has one. Asked when the agent's own handover queue is gone.
+    fn fallback_queue(&self) -> BoxFuture<Option<QueueName>>;
 
     /// Somebody has signed the seat out. Must not block.
     fn signed_out(&self);

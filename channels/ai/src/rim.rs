@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::input::{Closing, SeatAct, SeatInput};
 use tidegate_model::internal::since;
-use tidegate_model::output::{HandOver, Outcome, Presence, SeatNotice};
+use tidegate_model::output::{HandOver, Outcome, Presence, Refusal, SeatNotice};
 use tidegate_model::port::{BoxFuture, Ingress, PortError, SeatPort, SeatSink, TranscriptItem};
 use tidegate_model::{ClaimId, ClassName, CommandId, ConversationId, Millis, QueueName, SeatId, TenantId, Timestamp};
 use tokio::sync::{Notify, watch};
@@ -25,6 +25,8 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 const MAIL_MAX: usize = 1_024;
 /// Pause before a port that failed is asked again.
 const PAUSE: Millis = Millis(500);
+/// Commands that may follow a hand-over to a queue that is gone. Each has a number of its own.
+const FALLBACKS: u64 = 3;
 
 /// Why a seat serves no more.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -164,6 +166,11 @@ pub(crate) async fn run(
                 Act::Command(Some(conversation), Command::TimeOut(claim)) if machine.is_unanswered(conversation) => {
                     Box::pin(end_unanswered(ports.clone(), number, conversation, claim))
                 }
+                Act::Command(Some(conversation), Command::HandOver(claim, queue, why)) => {
+                    let (first, people) = (number, agent.borrow().people);
+                    number += FALLBACKS;
+                    Box::pin(hand_over(ports.clone(), hooks.clone(), first, conversation, claim, [queue, people], why))
+                }
                 act => begin(&ports, &mind, hooks.as_ref(), number, act),
             });
         }
@@ -207,6 +214,38 @@ pub(crate) async fn run(
     }
     // No new offers; the contacts wait for the next run.
     ports.act(number + 1, SeatAct::LinkDown).await.map(drop).map_err(AiError::Closed)
+}
+
+/// Hands over to `queue`. If the policy no longer has it, tries `people`, then any queue that people serve, and ends the contact
+/// as missed if there is none.
+async fn hand_over(
+    ports: Ports,
+    hooks: Option<Arc<dyn Hooks>>,
+    number: u64,
+    conversation: ConversationId,
+    claim: ClaimId,
+    [queue, people]: [QueueName; 2],
+    why: HandOver,
+) -> Came {
+    let is_gone = |outcome: &Result<Outcome, PortError>| matches!(outcome, Ok(Outcome::Refused(Refusal::UnknownQueue)));
+    let mut outcome = ports.command(number, Command::HandOver(claim, queue, why)).await;
+    if is_gone(&outcome) {
+        let (tenant, seat) = (ports.tenant.0, ports.seat);
+        tracing::warn!(tenant, %seat, "an AI agent's handover queue no longer exists; the contact goes to another queue or ends");
+        if people != queue {
+            outcome = ports.command(number + 1, Command::HandOver(claim, people, why)).await;
+        }
+    }
+    if is_gone(&outcome)
+        && let Some(hooks) = hooks
+        && let Some(other) = hooks.fallback_queue().await
+    {
+        outcome = ports.command(number + 2, Command::HandOver(claim, other, why)).await;
+    }
+    if is_gone(&outcome) {
+        return end_unanswered(ports, number + FALLBACKS, conversation, claim).await;
+    }
+    Came::Command(Some(conversation), Command::HandOver(claim, queue, why), outcome)
 }
 
 /// Ends a chat that timed out as missed. The router reads no text, so it takes "I am not sure" for an answer.

@@ -22,11 +22,13 @@ use tidegate_model::{AccountId, TenantId};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
+type Key = (TenantId, AccountId);
+
 pub(crate) struct Leading {
     mailboxes: Arc<Mailboxes>,
     feed: Option<Arc<dyn ReplyFeed>>,
     /// A mailbox's loops end when its entry is dropped.
-    leaders: Mutex<HashMap<(TenantId, AccountId), watch::Sender<Arc<Leader>>>>,
+    leaders: Mutex<HashMap<Key, watch::Sender<Arc<Leader>>>>,
     loops: Mutex<JoinSet<()>>,
 }
 

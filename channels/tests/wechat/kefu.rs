@@ -250,5 +250,8 @@ async fn a_bell_that_rings_before_the_cursor_is_read_does_not_cost_it() {
     notes.1.add_permits(1);
     assert!(is_early || kept.await);
     let note = notes.0.read(TENANT, ACCOUNT).await.expect("read").expect("a note");
-    assert_eq!(String::from_utf8_lossy(&note), format!(r#"{{"cursor":"c7","token":"bell","rang_s":{NOW_S}}}"#));
+    assert_eq!(
+        String::from_utf8_lossy(&note),
+        format!(r#"{{"cursor":"c7","token":"bell","rang_s":{NOW_S},"open_kfid":"wkcontract"}}"#)
+    );
 }

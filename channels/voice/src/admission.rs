@@ -17,6 +17,11 @@ pub struct Admission {
     pub bound: SocketAddr,
 }
 
+/// Whether a call that names one line may go to the other. The operator's own lines are not kept from each other.
+fn share_calls(one: &Line, other: &Line) -> bool {
+    one.account.tenant == other.account.tenant || !(one.config.is_confined || other.config.is_confined)
+}
+
 impl Admission {
     fn has_line(&self, exchange: &Exchange, is_it: impl Fn(&Line) -> bool) -> bool {
         exchange.has_line(|line| line.listener.stack.bound == self.bound && is_it(line))
@@ -26,6 +31,7 @@ impl Admission {
     ///
     /// Tenants may share a carrier, and each writes its own address lists. So the request URI decides whose call it is, before any
     /// trunk is asked: by the tenant in a registered contact, else by a registered username, else by a number.
+    /// A username may be another line's number, so it counts only if its own side has the number in To.
     fn candidates(&self, exchange: &Exchange, invite: &Invite, dialled: &[String; 2]) -> (Vec<Arc<Line>>, bool) {
         let (uri, host) = (invite.message.uri(), invite.flow.host());
         let mut lines = exchange.lines_where(|line| line.listener.stack.bound == self.bound);
@@ -39,18 +45,19 @@ impl Admission {
             let has_user = |at: &usize| line.config.trunks[*at].login.as_ref().is_some_and(|login| login.username == user);
             line.registrations.keys().any(|at| has_user(at) && counts(at))
         };
-        let whose = |line: &Arc<Line>| (line.account.tenant, line.config.is_confined);
-        let mut named: Vec<_> = lines.iter().filter(is_registered).map(whose).collect();
+        let best = lines.iter().filter_map(|line| line.config.fit(&dialled[1])).max();
+        let has_number = |line: &&Arc<Line>| {
+            let mut fits = lines.iter().filter(|other| share_calls(line, other)).filter_map(|other| other.config.fit(&dialled[1]));
+            fits.any(|fit| !line.config.is_confined || Some(fit) == best)
+        };
+        let mut named: Vec<Arc<Line>> = lines.iter().filter(is_registered).filter(has_number).cloned().collect();
         if named.is_empty() {
-            named.extend(lines.iter().filter(|line| line.config.fit(&dialled[0]).is_some()).map(whose));
+            named.extend(lines.iter().filter(|line| line.config.fit(&dialled[0]).is_some()).cloned());
         }
         lines.retain(|line| {
-            // The operator's own lines are not kept from each other.
-            let is_own =
-                |&(tenant, is_confined): &(_, bool)| tenant == line.account.tenant || !(is_confined || line.config.is_confined);
             // Otherwise a tenant's trunk would challenge, and count as its own, calls that are meant for others.
             let is_meant = !line.config.is_confined || dialled.iter().any(|number| line.config.fit(number).is_some());
-            is_meant && (named.is_empty() || named.iter().any(is_own))
+            is_meant && (named.is_empty() || named.iter().any(|other| share_calls(line, other)))
         });
         (lines, !named.is_empty())
     }

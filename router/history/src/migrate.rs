@@ -115,7 +115,7 @@ fn open_source(path: &Path) -> Result<(Box<Db>, Vec<Table>, u64), Error> {
     let tables = schema::tables().map(|name| Table::describe(&mut *db, name)).collect::<Result<Vec<_>, _>>()?;
     let mut identity = Checksum::default();
     db.scan("SELECT cell, seq, at_ms FROM log_cursor", params![], |row| {
-        _ = identity.add(&params![row.int(0), row.int(1), row.int(2)])
+        _ = identity.add(&[0, 1, 2].map(|column| Value::from(row.int(column))))
     })?;
     Ok((db, tables, identity.sum | 1))
 }

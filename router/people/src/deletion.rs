@@ -20,7 +20,7 @@ use tidegate_node::node::NodeHandle;
 use tidegate_store::audit::Actor;
 use tidegate_store::documents::{Document, Documents};
 use tidegate_store::replicated::Shelf;
-use tokio::sync::{Notify, mpsc};
+use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 
 /// The shortest and the longest pause after a failure.
@@ -82,11 +82,12 @@ impl Administration {
     /// Ends the connections of suspended and deleted tenants, and removes the data of deleted ones, until it is dropped.
     pub async fn carry_out_deletions(&self, remove_from_server: RemoveFromServer) {
         let Ok(documents) = self.documents() else { return };
-        let (news, (sender, mut changed)) = (Arc::new(Notify::new()), mpsc::unbounded_channel());
-        let wake = Arc::clone(&news);
+        let (news, changed) = (Arc::new(Notify::new()), Arc::new((parking_lot::Mutex::new(BTreeSet::new()), Notify::new())));
+        let (wake, listed) = (Arc::clone(&news), Arc::clone(&changed));
         documents.watch(move |tenant, kind| {
             if [Suspension::KIND, Deletion::KIND].contains(&kind) {
-                let _stopped = sender.send(tenant);
+                listed.0.lock().insert(tenant);
+                listed.1.notify_one();
             }
             if [Deletion::KIND, Receipt::KIND].contains(&kind) {
                 wake.notify_one();
@@ -95,7 +96,12 @@ impl Administration {
         // Beside the removal, which can take long.
         let connections = async {
             let mut closed = BTreeSet::new();
-            while let Some(tenant) = changed.recv().await {
+            loop {
+                let next = changed.0.lock().pop_first();
+                let Some(tenant) = next else {
+                    changed.1.notified().await;
+                    continue;
+                };
                 if tenant != NODE {
                     recheck_connections(&self.cells, tenant);
                     continue;

@@ -11,7 +11,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::TenantId;
-use tidegate_model::policy::AI_SKILL;
 use tidegate_model::port::Ingress;
 use tidegate_node::node::{ActivateError, IfActive, PolicyText};
 use tokio::time::{Instant, sleep};
@@ -65,7 +64,7 @@ impl QueueDefinition {
         let table = Value::Object(table);
         refuse_null(&table, "")?;
         let required = elements(&table["step"]).iter().flat_map(|step| keys(&step["requires"])).cloned();
-        let skills = required.chain(more_skills).filter(|skill| skill != AI_SKILL).collect();
+        let skills = required.chain(more_skills).collect();
         Ok(Self { name: name.to_owned(), table, skills })
     }
 

@@ -11,6 +11,7 @@ use std::time::Duration;
 use tidegate_ai::internal::{ClassRules, Hooks, hand_over_all, serve_within};
 use tidegate_ai::rim::give_back;
 use tidegate_ai::{AiAgent, AiError, Ports};
+use tidegate_model::policy::{AI_SKILL, Policy, Queue};
 use tidegate_model::port::{BoxFuture, Ingress as _, PortError};
 use tidegate_model::{ClassName, QueueName, SeatId, TenantId};
 use tidegate_router::node::Cells;
@@ -62,9 +63,26 @@ impl Hooks for SeatHooks {
         Box::pin(async move { rules.await.ok().flatten().unwrap_or_default() })
     }
 
+    fn fallback_queue(&self) -> BoxFuture<Option<QueueName>> {
+        let queue = self.cells.of(self.tenant).query(self.tenant, |machine| machine.base_policy().and_then(queue_of_people));
+        Box::pin(async move { queue.await.ok().flatten() })
+    }
+
     fn signed_out(&self) {
         self.signed_out.notify_one();
     }
+}
+
+/// A queue that people serve. Those that exclude AI agents come first, and among equals the default queue.
+fn queue_of_people(policy: &Policy) -> Option<QueueName> {
+    let admits_people = |queue: &Queue| {
+        queue.steps.iter().flat_map(|step| &step.any_of).any(|way| way.requires.iter().all(|need| need.skill != AI_SKILL))
+    };
+    let admits_ai = |queue: &Queue| {
+        queue.steps.iter().flat_map(|step| &step.any_of).any(|way| way.without.iter().all(|need| need.skill != AI_SKILL))
+    };
+    let served = policy.queues.iter().filter(|queue| admits_people(queue));
+    served.min_by_key(|queue| (admits_ai(queue), queue.name != policy.default_queue)).map(|queue| QueueName::of(&queue.name))
 }
 
 async fn ordered_away(mut orders: watch::Receiver<Order>) {

@@ -173,7 +173,7 @@ impl Accounts {
         }
         // A faulty account stays in the list, so that its name and number count as taken.
         let config = kind.check(&table.settings, &mut check).unwrap_or_else(|| Arc::new(()));
-        check.claim("name", if delivery == Delivery::View { "inbox name" } else { "account name" }, name);
+        check.claim("name", if delivery == Delivery::View { "inbox name" } else { "account name" }, &name.to_lowercase());
         let (settings, claims) = (Arc::new(table.settings.clone()), internal::uses(&check).claims.clone().into());
         let is_confined = confinement.is_some();
         self.0.push(Configured { section: kind.section(), delivery, account, config, is_confined, settings, claims });

@@ -218,7 +218,7 @@ impl Resources {
         let before = stored.iter().find(|one| one.key() == next.key());
         let most = quotas.as_ref().and_then(|quotas| quotas.resources_max).unwrap_or(RESOURCES_MAX);
         if before.is_none() && is_counted(next) && stored.iter().filter(|one| is_counted(one)).count() >= most as usize {
-            return Err(Problem::of("limit-reached", format!("the tenant has {most} resources, which is its quota resources_max")));
+            return Err(Problem::of("limit-reached", format!("the tenant's quota resources_max allows {most} resources")));
         }
         let bytes = |one: &Stored| one.file_sizes.values().sum::<usize>();
         let (old, new) = (before.map_or(0, |one| bytes(one)), bytes(next));
@@ -246,7 +246,8 @@ impl Resources {
                 Place::Seat(seat, self.query(tenant, move |machine| machine.seat_access(SeatId(seat)).removals).await?)
             }
             Some(key) => {
-                Place::Account(before.settings[key].as_u64().and_then(|number| number.try_into().ok()).unwrap_or_default())
+                let account = before.settings[key].as_u64().and_then(|number| number.try_into().ok()).unwrap_or_default();
+                if before.kind == Web::SECTION { Place::Inbox(account) } else { Place::Account(account) }
             }
             None => return Ok(()),
         };
@@ -277,7 +278,7 @@ impl Resources {
 
     async fn is_cleared(&self, tenant: TenantId, Retired { place, at_ms }: Retired) -> bool {
         let (key, number) = match place {
-            Place::Account(account) => ("account", account.into()),
+            Place::Account(account) | Place::Inbox(account) => ("account", account.into()),
             Place::Seat(seat, _) => ("seat", seat),
         };
         // The deletion broke off, or the file has the number now.
@@ -285,8 +286,10 @@ impl Resources {
             return true;
         }
         match place {
-            Place::Account(account) => {
-                self.cells.of(tenant).remove_account(tenant, AccountId(account), false).await.unwrap_or(false)
+            Place::Account(account) | Place::Inbox(account) => {
+                // Nothing would tell an agent that replies no longer reach the visitors of an inbox.
+                let ends_contacts = matches!(place, Place::Inbox(_));
+                self.cells.of(tenant).remove_account(tenant, AccountId(account), ends_contacts).await.unwrap_or(false)
             }
             Place::Seat(seat, removals) => {
                 let is_busy = move |machine: &Tenant| machine.seats().iter().any(|one| one.seat.0 == seat && one.used > 0);

@@ -19,14 +19,15 @@ impl Resources {
         let read = node.query(tenant, |machine| {
             let skills = machine.whole_policy().map(|policy| policy.base().skills.clone()).unwrap_or_default();
             let agents = machine.agents().into_iter().map(|agent| (machine.seat_access(agent.seat).disabled, agent));
-            (machine.policy_hash(), skills, agents.collect::<Vec<_>>())
+            (machine.policy_hash(), skills, agents.collect::<Vec<_>>(), machine.accounts())
         });
-        let (hash, mut skills, agents) = read.await.map_err(|error| Problem::of_port(&error))?;
+        let (hash, mut skills, agents, accounts) = read.await.map_err(|error| Problem::of_port(&error))?;
         let no_policy = || Problem::of("unknown-policy", "the text of the tenant's policy is not stored");
         let policy = node.policy_text(hash.ok_or_else(no_policy)?).await.ok_or_else(no_policy)?;
         let mut export = Export::default();
-        export.add("policy.toml", policy.as_bytes());
-        let mut table = json!({ "id": tenant.0, "cell": self.cells.place_of(tenant) + 1, "policy": "policy.toml" });
+        let policy_path = format!("tenant-{}/policy.toml", tenant.0);
+        export.add(&policy_path, policy.as_bytes());
+        let mut table = json!({ "id": tenant.0, "cell": self.cells.place_of(tenant) + 1, "policy": policy_path });
         let entries = self.catalogue.entries(tenant);
         for entry in entries.iter() {
             let mut settings = self.with_paths(tenant, entry, &mut export)?;
@@ -34,6 +35,11 @@ impl Resources {
                 kind @ ("retention" | "quotas") => table[kind] = settings,
                 "review" => table["review"] = settings["rules"].take(),
                 kind => push(&mut table[kind], settings),
+            }
+        }
+        for account in accounts.iter().map(|one| one.account.0) {
+            if !entries.iter().any(|entry| entry.settings["account"] == account) {
+                export.leave_out_account(account);
             }
         }
         skills.push(AI_SKILL.to_owned());
@@ -65,7 +71,7 @@ impl Resources {
             let number = kind.number_key().map(|key| format!("-{}", stored.settings[key])).unwrap_or_default();
             let mut moved = Vec::new();
             for (top, used) in [("secrets", &uses.secrets), ("files", &uses.files)] {
-                let directory = format!("{top}/{}{number}", entry.kind);
+                let directory = format!("tenant-{}/{top}/{}{number}", tenant.0, entry.kind);
                 for (key, path) in used {
                     let place = format!("{directory}/{}", path.display());
                     match Path::to_str(path).and_then(|name| confinement.files.get(name)) {

@@ -30,7 +30,7 @@ pub(super) struct Stored {
     pub(super) secret_names: Vec<String>,
     /// Encrypted.
     pub(super) secrets: String,
-    /// The hosts that the secrets were written for.
+    /// The hosts, with their ports, that the secrets were written for.
     pub(super) hosts: Vec<String>,
     /// Bytes of each file.
     pub(super) file_sizes: BTreeMap<String, usize>,
@@ -74,6 +74,8 @@ pub(super) struct Retired {
 #[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub(super) enum Place {
     Account(u32),
+    /// The account of a web inbox.
+    Inbox(u32),
     /// With the number of agents that had it before.
     Seat(u64, u32),
 }

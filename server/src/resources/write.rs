@@ -9,7 +9,7 @@ use super::kinds::{Config, DEFAULT, Findings, ResourceKind, Surroundings};
 use super::stored::{self, Contents, Piece, Stored, Unreadable};
 use futures_util::future::BoxFuture;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::channel::TestStep;
@@ -97,6 +97,18 @@ fn merge(contents: &mut Contents, changes: &BTreeMap<String, Option<Arc<[u8]>>>,
         );
     }
     Ok(())
+}
+
+/// Each host, and each host and port that the settings write together.
+fn destinations(hosts: &[String], settings: &Value) -> Vec<String> {
+    let (text, mut all) = (settings.to_string().to_lowercase(), BTreeSet::new());
+    for host in hosts.iter().map(|host| host.trim_matches(['[', ']']).to_lowercase()).filter(|host| !host.is_empty()) {
+        for rest in text.split(&host).skip(1).filter_map(|rest| rest.trim_start_matches(']').strip_prefix(':')) {
+            all.insert(format!("{host}:{}", rest.split(|c: char| !c.is_ascii_digit()).next().unwrap_or_default()));
+        }
+        all.insert(host);
+    }
+    all.into_iter().collect()
 }
 
 fn check_condition(condition: IfActive, current: Option<&Stored>) -> Result<(), Problem> {
@@ -227,8 +239,10 @@ impl Resources {
         }
         let kept: Vec<_> = confinement.secrets.keys().filter(|name| !draft.secrets.contains_key(*name)).cloned().collect();
         let is_new_host = |host: &&String| before.is_some_and(|before| !before.hosts.contains(*host));
-        if let Some(host) = found.uses.hosts.iter().find(is_new_host).filter(|_| !kept.is_empty()) {
-            let detail = format!("the settings name a new host, {host}; send these secrets again, or null: {}", kept.join(", "));
+        let hosts = destinations(&found.uses.hosts, &settings);
+        if let Some(host) = hosts.iter().find(is_new_host).filter(|_| !kept.is_empty()) {
+            let detail =
+                format!("the settings name a new host or port, {host}; send these secrets again, or null: {}", kept.join(", "));
             return Err(invalid_at("/secrets", detail));
         }
         for (field, given, used) in
@@ -238,7 +252,7 @@ impl Resources {
             found.warnings.extend(unused.map(|name| (String::new(), format!("no setting uses \"{name}\" of `{field}`"))));
         }
         let mut next = before.cloned().unwrap_or_else(|| Stored::new(&target.kind, &target.name));
-        (next.settings, next.hosts) = (settings, found.uses.hosts.clone());
+        (next.settings, next.hosts) = (settings, hosts);
         if !draft.secrets.is_empty() || next.secret_names.len() != confinement.secrets.len() {
             self.catalogue.vault.put_secrets(tenant, &mut next, &confinement.secrets).map_err(failed)?;
         }

@@ -125,6 +125,46 @@ async fn people_get_drafts_and_their_classes_from_what_is_in_force_now() {
     assert!(answer(&mut vip, SHIPPING).await.contains("45 pounds"));
 }
 
+#[tokio::test]
+async fn a_hand_over_to_a_removed_queue_falls_back_or_ends_the_contact() {
+    let site = site("");
+    let node = site.serve().env("TIDEGATE_LOG", "info").start();
+    let mut desk = node.desk("Lin").await;
+    let policy = |queues: &[&str]| {
+        let mut text = POLICY.split("[[queue]]\nname = 'people'").next().expect("the first queue").to_owned();
+        for name in queues {
+            text.push_str(&format!("[[queue]]\nname = '{name}'\nstep = [{{ name = 's', who = 'not ai' }}]\n"));
+        }
+        let put = node.admin_request("PUT", "/v1/tenants/1/policy", ADMIN, "application/toml", &text);
+        assert!(put.status < 300, "{}", put.text);
+    };
+    policy(&["people", "care"]);
+    let mut body = bot(FAQ);
+    body["settings"]["queues"] = json!({ "regulator": "care" });
+    ok(&node, ADMIN, "PUT", BOT, body);
+
+    let mut page = served(&node).await;
+    policy(&[]);
+    soon("a wish", page.send_text("转人工")).await;
+    soon("the end", page.wait_ended()).await;
+    let report = || get(&node, ADMIN, "~/reports/contacts?from=2020-01-01&to=2099-12-31");
+    let outcome = until("the outcome", || report()["rows"][0]["outcome"].as_str().filter(|of| !of.is_empty()).map(str::to_owned));
+    assert_eq!(outcome, "missed");
+
+    // First `people` is gone, then only the specialist queue.
+    for (queues, text, wanted) in [(&["staff"][..], "转人工", "staff"), (&["staff", "people"][..], "我要打12315", "people")] {
+        let mut page = served(&node).await;
+        policy(queues);
+        soon("a wish", page.send_text(text)).await;
+        take(&mut desk).await;
+        assert!(!soon("a person", page.wait_assigned()).await.ai);
+        let open = get(&node, ADMIN, "~/contacts");
+        assert!(open["contacts"].as_array().expect("a list").iter().any(|contact| contact["queue"] == wanted), "{open}");
+    }
+    let log = node.terminate().1;
+    assert_eq!(log.matches("handover queue no longer exists").count(), 3, "{log}");
+}
+
 #[test]
 fn wrong_settings_are_refused_by_field() {
     let site = site("");

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::Path;
-use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use tidegate_harness::lease_ports;
 
 const ADMIN: &str = Site::ADMIN;
@@ -80,14 +80,14 @@ pub(super) fn assert_not_below(directory: &Path, secret: &str) {
 struct Relay {
     port: u16,
     messages: Receiver<String>,
-    accept: Sender<()>,
+    accept: SyncSender<()>,
 }
 
 impl Relay {
     fn start() -> Self {
         let socket = TcpListener::bind("127.0.0.1:0").expect("a port");
         let (port, (arrived, messages), (accept, accepted)) =
-            (socket.local_addr().expect("an address").port(), channel(), channel());
+            (socket.local_addr().expect("an address").port(), sync_channel(16), sync_channel(16));
         let serve = move |mut stream: TcpStream| -> Option<()> {
             let mut lines = BufReader::new(stream.try_clone().ok()?).lines().map_while(Result::ok);
             let mut reply = "220 relay".to_owned();

@@ -2,6 +2,7 @@
 
 use super::{ADMIN, column, with_header};
 use crate::serve::configured::{Site, reload};
+use crate::serve::talk::{meet, soon};
 use crate::serve::workplace::{ask, get, ok, text};
 use crate::support::node::Node;
 use crate::support::run::tidegate;
@@ -70,7 +71,7 @@ async fn names_and_numbers_have_one_holder_and_a_number_is_never_used_again() {
     let node = site.start();
     let (acme, other, empty) = (tenant(&node, 7), tenant(&node, 8), json!({ "settings": {} }));
     let first = ok(&node, &acme, "PUT", "tenants/7/resources/inbox/acme", empty.clone());
-    for name in ["acme", "shop"] {
+    for name in ["acme", "ACME", "shop"] {
         let taken = ask(&node, &other, "PUT", &format!("tenants/8/resources/inbox/{name}"), empty.clone());
         assert!(text(&taken.problem(409, "already-taken")["detail"]).ends_with("another tenant"));
     }
@@ -130,14 +131,15 @@ async fn an_export_becomes_the_file_of_another_node_by_a_reload() {
     let (dir, token) = (from.path("export"), from.path("ops.token"));
     let (out, token) = (dir.to_str().expect("UTF-8"), token.to_str().expect("UTF-8"));
     let export = || tidegate(["config", "export", out, "--tenant", "7", "--at", &node.base(), "--token-file", token]);
-    let secret = format!("secrets/inbox-{}/key", written["settings"]["account"]);
-    assert!(export().ends(0, &[]).out.contains(&secret));
+    let secret = format!("tenant-7/secrets/inbox-{}/key", written["settings"]["account"]);
+    let printed = export().ends(0, &[]).out;
+    assert!(printed.contains(&secret) && printed.ends_with("PUT /v1/tenants/7/accounts/1\n"), "{printed}");
     export().ends(3, &["is not empty"]);
 
     let other = to.start();
-    let tenant = fs::read_to_string(dir.join("tenant.toml")).expect("a tenant").replace("policy.toml", "acme.toml");
-    fs::copy(dir.join("policy.toml"), to.path("acme.toml")).expect("copied");
+    let tenant = fs::read_to_string(dir.join("tenant.toml")).expect("a tenant");
     fs::create_dir_all(to.path(&secret).parent().expect("a directory")).expect("created");
+    fs::copy(dir.join("tenant-7/policy.toml"), to.path("tenant-7/policy.toml")).expect("copied");
     fs::write(to.path(&secret), SECRET).expect("written");
     let config = fs::read_to_string(to.path("tidegate.toml")).expect("a configuration");
     fs::write(to.path("tidegate.toml"), format!("{config}\n{tenant}")).expect("written");
@@ -157,4 +159,37 @@ async fn an_export_becomes_the_file_of_another_node_by_a_reload() {
     other.customer_of("acme").await;
     other.kill();
     to.start().customer_of("acme").await;
+}
+
+#[tokio::test]
+async fn a_stored_secret_does_not_follow_another_host_or_port() {
+    let site = Site::new();
+    let config = fs::read_to_string(site.path("tidegate.toml")).expect("a configuration");
+    fs::write(site.path("tidegate.toml"), config + "\n[resources]\npublic_addresses = false\nnetworks = ['127.0.0.0/30']\n")
+        .expect("written");
+    let (node, path, port) = (site.start(), "~/resources/wechat/service", tidegate_harness::lease_ports(2));
+    let at = |host: &str, port: u16| super::provider_accounts::wechat(&format!("http://{host}:{port}"), SECRET);
+    ok(&node, ADMIN, "PUT", path, at("127.0.0.1", port));
+    ok(&node, ADMIN, "PUT", path, json!({ "settings": at("127.0.0.1", port)["settings"] }));
+    for moved in [at("127.0.0.2", port), at("127.0.0.1", port + 1)] {
+        for (method, path) in [("PUT", path.to_owned()), ("POST", format!("{path}/test"))] {
+            let refused = ask(&node, ADMIN, method, &path, json!({ "settings": moved["settings"] }));
+            assert_eq!(refused.problem(422, "invalid-resource")["field"], "/secrets");
+        }
+    }
+    ok(&node, ADMIN, "PUT", path, at("127.0.0.1", port + 1));
+}
+
+#[tokio::test]
+async fn the_chats_of_a_deleted_inbox_end() {
+    let site = Site::new();
+    let node = site.start();
+    ok(&node, ADMIN, "PUT", "~/resources/inbox/store", json!({ "settings": {} }));
+    let (mut page, mut desk) = (node.customer_of("store").await, node.desk("Lin").await);
+    meet(&mut page, &mut desk).await;
+    soon("a message", page.send_text("my order")).await;
+    let open = || get(&node, ADMIN, "~/contacts")["contacts"].as_array().expect("contacts").len();
+    assert_eq!(open(), 1);
+    ok(&node, ADMIN, "DELETE", "~/resources/inbox/store", Value::Null);
+    until("the contact's end", || (open() == 0).then_some(()));
 }

@@ -41,6 +41,18 @@ fn queues_are_edited_in_the_policy_and_survive_a_restart() {
 }
 
 #[test]
+fn the_skill_ai_is_declared_like_any_other() {
+    let people = json!({ "step": [{ "name": "a", "who": "not ai" }] });
+    for body in [json!({ "declare_skills": ["ai"] }), json!({ "step": [{ "name": "a", "requires": { "ai": 1 } }] })] {
+        let site = Site::new();
+        let node = site.start();
+        ask(&node, ADMIN, "PUT", "~/queues/people", people.clone()).problem(422, "policy-invalid");
+        ok(&node, ADMIN, "PUT", "~/queues/first", body);
+        ok(&node, ADMIN, "PUT", "~/queues/people", people.clone());
+    }
+}
+
+#[test]
 fn a_refused_edit_says_why_and_changes_nothing() {
     let site = Site::new();
     let node = site.start();

@@ -35,6 +35,9 @@ const DEPTH_MAX: usize = 12;
 const VALUES_MAX: usize = 16_384;
 const ENTRY_NAME_BYTES_MAX: usize = 100;
 
+/// Changes of secrets or files, by name.
+type Entries = BTreeMap<String, Option<Arc<[u8]>>>;
+
 /// What the server does for these routes.
 pub trait ResourceService: Send + Sync {
     /// Every kind of resource.
@@ -76,9 +79,9 @@ pub struct Draft {
     /// None keeps the stored ones.
     pub settings: Option<Map<String, Value>>,
     /// By name; none removes the entry.
-    pub secrets: BTreeMap<String, Option<Arc<[u8]>>>,
+    pub secrets: Entries,
     /// By name; none removes the entry.
-    pub files: BTreeMap<String, Option<Arc<[u8]>>>,
+    pub files: Entries,
 }
 
 /// A kind of resource.
@@ -146,6 +149,8 @@ pub struct Export {
     files: BTreeMap<String, ExportedFile>,
     /// The paths of the secrets that `tenant.toml` names and that are left out.
     secrets: Vec<String>,
+    /// The accounts without a channel, such as those of tasks. A file cannot declare them, so they are left out.
+    accounts: Vec<u32>,
 }
 
 /// It has one of the two.
@@ -180,6 +185,11 @@ impl Export {
     pub fn add(&mut self, path: &str, bytes: &[u8]) {
         let text = std::str::from_utf8(bytes).ok().map(str::to_owned);
         self.files.insert(path.to_owned(), ExportedFile { base64: text.is_none().then(|| BASE64.encode(bytes)), text });
+    }
+
+    /// Notes an account that is left out.
+    pub fn leave_out_account(&mut self, account: u32) {
+        self.accounts.push(account);
     }
 
     /// Notes a secret that is left out.
@@ -270,7 +280,7 @@ pub(super) fn operations() -> Vec<Op> {
         conditions::conditional(delete(PATH, remove))
             .audited("resource.remove")
             .named("resources", "removeResource", "Delete a resource")
-            .says("Its secrets and files go with it. Calls in progress go on, and agents can end its open contacts.")
+            .says("Its secrets and files go with it. Calls in progress go on. An inbox's open contacts are cancelled; agents can end those of other accounts.")
             .needs(Permission::WriteAccounts)
             .keyed(false)
             .answers::<Resource>(200, "The resource that was deleted.")
@@ -341,7 +351,7 @@ fn entries(
     given: Map<String, Value>,
     expected: &str,
     read: fn(&Value) -> Option<Arc<[u8]>>,
-) -> Result<BTreeMap<String, Option<Arc<[u8]>>>, Problem> {
+) -> Result<Entries, Problem> {
     let is_part =
         |part: &str| !part.is_empty() && !part.starts_with('.') && part.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c));
     let entry = |(name, value): (String, Value)| {
