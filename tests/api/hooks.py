@@ -3,7 +3,8 @@
 A key names one write: schemathesis sends the same one with many bodies, which a node rightly refuses (422). Each case gets a
 fresh key instead, where it has a good one. A long poll waits for as long as it was asked to, so a good wait is cut to one
 second. If-Match and If-None-Match exclude each other; where a good case has both, one goes. So do a snooze's `for_ms` and
-`until`, which must be a time to come. A thread is merged into another, not into itself.
+`until`, which must be a time to come. A thread is merged into another, not into itself. A task has one start time, and none
+if it begins with a bot; its attributes are replaced or merged.
 """
 
 import datetime
@@ -24,6 +25,13 @@ def before_call(context, case, kwargs):
         if case.body.get("act") == "snooze" and "until" in case.body:
             case.body.pop("for_ms", None)
             case.body["until"] = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)).isoformat()
+        if "start_at" in case.body:
+            case.body.pop("start_in_ms", None)
+            case.body["start_at"] = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)).isoformat()
+        if case.body.get("with") == "bot" and case.body.keys() & {"start_at", "start_in_ms"}:
+            del case.body["with"]
+        if "merge_attributes" in case.body:
+            case.body.pop("attributes", None)
         if case.path.endswith("/threads/{conversation}/merge") and case.body.get("into") == case.path_parameters["conversation"]:
             case.body["into"] = uuid.uuid4().hex
     headers = case.headers

@@ -1,6 +1,6 @@
 //! A node's AI agents, which are created, changed and deleted while it runs.
 //!
-//! What an agent says is decided in `tidegate-ai`. Here [`Agents`] keeps the list, `seats` serves each agent where its cell is led,
+//! What an agent says is decided in `tidegate-ai`. Here `Agents` keeps the list, `seats` serves each agent where its cell is led,
 //! `minds` learns the FAQs, and `beside` drafts replies for people from the same FAQs.
 
 mod agents;

@@ -8,6 +8,7 @@ mod peers;
 mod retention_clock;
 mod upkeep;
 
+use crate::channels::Accounts;
 use crate::resources::Follower;
 use anyhow::Context;
 use host::{Joined, NodeHost};
@@ -46,7 +47,14 @@ impl Running {
     }
 
     /// Starts writing what the cells decide. Call it before their files are opened.
-    pub fn start(&mut self, cells: &Cells, transport: Option<Arc<dyn Transport>>, audit: Audit) -> anyhow::Result<()> {
+    pub fn start(
+        &mut self,
+        cells: &Cells,
+        transport: Option<Arc<dyn Transport>>,
+        accounts: &Accounts,
+        audit: Audit,
+    ) -> anyhow::Result<()> {
+        self.account_names.add(accounts);
         let history = &self.history;
         if let Some(transport) = &transport {
             transport.serve(ServiceId::History, Arc::new(peers::Lender::new(history.clone(), &self.dir)));

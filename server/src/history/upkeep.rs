@@ -18,7 +18,8 @@ use tidegate_router::audit::Audit;
 use tidegate_router::internal::is_record_key;
 use tidegate_router::node::{Cells, NodeHandle};
 use tidegate_router::statistics::Earlier;
-use tokio::time::sleep;
+use tokio::sync::Notify;
+use tokio::time::{Instant, sleep, timeout_at};
 
 const ROUND: Duration = Duration::from_secs(1);
 /// The log time between two passes of retention.
@@ -28,13 +29,22 @@ const KEYS: usize = 1_024;
 
 /// The accounts of tenants whose names the history has yet to be told.
 #[derive(Default)]
-pub(super) struct AccountNames(Mutex<HashMap<TenantId, Accounts>>);
+pub(super) struct AccountNames(Mutex<HashMap<TenantId, Accounts>>, Notify);
+
+impl AccountNames {
+    /// Those of the start, so that the first contacts have them.
+    pub(super) fn add(&self, accounts: &Accounts) {
+        let mut pending = self.0.lock();
+        accounts.0.iter().for_each(|one| pending.entry(one.account.tenant).or_default().0.push(one.clone()));
+    }
+}
 
 impl Follower for AccountNames {
     fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
         let mut pending = self.0.lock();
         pending.remove(&tenant);
         pending.extend((!now.accounts.0.is_empty()).then(|| (tenant, now.accounts.clone())));
+        self.1.notify_one();
         Box::pin(std::future::ready(()))
     }
 }
@@ -128,7 +138,17 @@ impl Upkeep {
                     quiet_rounds = 0;
                 }
             }
-            sleep(ROUND).await;
+            // A new account's first contact must not wait for the next round.
+            let next_round = Instant::now() + ROUND;
+            while timeout_at(next_round, pending.1.notified()).await.is_ok() && Instant::now() < next_round {
+                let new: Vec<_> = pending.0.lock().drain().collect();
+                for (tenant, accounts) in new {
+                    let node = self.cells.of(tenant);
+                    if !node.is_ready() || self.name(tenant, node, &accounts, Vec::new()).await.is_err() {
+                        pending.0.lock().entry(tenant).or_insert(accounts);
+                    }
+                }
+            }
         }
     }
 

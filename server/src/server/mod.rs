@@ -181,7 +181,7 @@ impl Server {
         let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history, &naming).await?;
         let mut clocks = clock::follow_corrections(&cells).await;
         let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
-        history.start(&cells, transport.clone(), guard.1.clone())?;
+        history.start(&cells, transport.clone(), &accounts, guard.1.clone())?;
         followers.push(history.account_names());
         naming.start(&cells, &history.history, &mut clocks).await;
         let is_controlled = file.is_some() || !parts.admission.weights.is_empty();

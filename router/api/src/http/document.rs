@@ -65,6 +65,7 @@ pub fn openapi(others: Option<OpenApi>) -> OpenApi {
         ("messages", "Messages and transcripts"),
         ("contacts", "Open requests for service"),
         ("tenants", "Create and list tenants."),
+        ("resources", "A tenant's inboxes, channel accounts, AI agents, retention and quotas"),
         ("agents", "The roster"),
         ("seats", "Agent presence and commands"),
         ("queues", "Waiting contacts and available agents"),

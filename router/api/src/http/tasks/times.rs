@@ -24,11 +24,11 @@ pub(super) struct Times {
 
 impl Times {
     /// Whether a request has any of their fields.
-    pub fn are_in(fields: &Fields) -> bool {
+    pub(super) fn are_in(fields: &Fields) -> bool {
         ["start_at", "start_in_ms", "timeout_ms"].into_iter().any(|name| fields.has(name))
     }
 
-    pub fn read(fields: &Fields, with: FirstOwner, clock: Clock) -> Result<Self, Problem> {
+    pub(super) fn read(fields: &Fields, with: FirstOwner, clock: Clock) -> Result<Self, Problem> {
         let starts_at = read_time(fields, ("start_in_ms", START_IN_MS), "start_at", clock)?;
         if starts_at.is_some_and(|at| at.since(clock.0) > TASK_DURATION_MAX) {
             return Err(Problem::field("/start_at", "expected a time at most 366 days from now"));
