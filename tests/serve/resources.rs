@@ -8,6 +8,7 @@ mod limits;
 pub(super) mod mail;
 mod mail_sign_in;
 pub(super) mod mechanism;
+mod merchant;
 mod names;
 mod parts;
 pub(super) mod provider_accounts;

@@ -16,7 +16,6 @@ mod gateways;
 mod look_ahead;
 mod mail;
 mod members;
-mod merchant;
 mod moves;
 mod nodes;
 mod replayed;

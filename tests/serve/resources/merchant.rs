@@ -1,8 +1,8 @@
 //! A tenant's whole life on three nodes, through the generated Python client, with real mail and SIP peers.
 
-use super::stand::Stand;
 use crate::serve::ai::heard;
 use crate::serve::clients::{generate_python, run};
+use crate::serve::cluster::stand::Stand;
 use crate::serve::configured::Site;
 use crate::serve::mail::{WEI, letter};
 use crate::serve::resources::mail::at;
