@@ -79,3 +79,8 @@ pub fn has_inbox(host: &Host, tenant: TenantId, name: &str) -> bool {
     let inboxes = now.as_ref().map_or(&host.inboxes, |now| &now.inboxes);
     inboxes.range((tenant, AccountId(0))..=(tenant, AccountId(u32::MAX))).any(|(_, own)| own == name)
 }
+
+/// The settings of the listener that confined accounts share, such as `sip`, if the operator has one.
+pub fn shared_listener<T: serde::de::DeserializeOwned>(check: &Check<'_>, protocol: &str) -> Option<T> {
+    T::deserialize(check.confinement?.listeners.get(protocol)?).ok()
+}

@@ -15,11 +15,12 @@ mod demonstration;
 mod serve;
 mod table;
 
-pub use serve::{CSP_CHAT, CSP_PAGE, routes, routes_framed, routes_framed_by};
+pub use serve::{CSP_CHAT, CSP_PAGE, routes, routes_framed};
 pub use table::{FILES, File, Kind};
 
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
     pub use crate::demonstration::mark_as_demonstration;
+    pub use crate::serve::routes_framed_by;
 }

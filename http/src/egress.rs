@@ -63,14 +63,6 @@ impl Egress {
         if allowed.is_empty() { Err(self.refusal()) } else { Ok(allowed) }
     }
 
-    /// Connects to the first allowed address of a host that answers.
-    ///
-    /// # Errors
-    /// As [`Self::resolve`], or that of the last connection.
-    pub async fn connect(&self, host: &str, port: u16) -> io::Result<TcpStream> {
-        TcpStream::connect(self.resolve(host, port).await?.as_slice()).await
-    }
-
     fn refusal(&self) -> io::Error {
         let why = match self.0.as_deref() {
             Some(Allowed { public: true, networks }) if networks.is_empty() => "private addresses are not allowed",
@@ -78,6 +70,14 @@ impl Egress {
         };
         io::Error::new(io::ErrorKind::PermissionDenied, why)
     }
+}
+
+/// Connects to the first allowed address of a host that answers.
+///
+/// # Errors
+/// As [`Egress::resolve`], or that of the last connection.
+pub async fn connect(egress: &Egress, host: &str, port: u16) -> io::Result<TcpStream> {
+    TcpStream::connect(egress.resolve(host, port).await?.as_slice()).await
 }
 
 fn unbracketed(host: &str) -> &str {

@@ -17,3 +17,9 @@ pub mod tls;
 
 pub use egress::Egress;
 pub use problem::Problem;
+
+/// Shared with Tidegate's other crates, and not part of the interface.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::egress::connect;
+}

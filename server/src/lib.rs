@@ -73,3 +73,12 @@ pub mod system;
 pub use server::{Builder, Error, ReloadError, Server};
 pub use tidegate_channels::channel;
 pub use tidegate_channels::provider::Account;
+
+/// Shared with Tidegate's other crates, and not part of the interface.
+#[doc(hidden)]
+pub mod internal {
+    /// Stores an invitation for the first administrator in a data directory, and returns its code and expiry.
+    pub fn invite_first_administrator(dir: &std::path::Path) -> anyhow::Result<(String, u64)> {
+        crate::data_dir::secret::invite_first_administrator(dir)
+    }
+}

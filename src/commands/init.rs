@@ -11,7 +11,6 @@ use std::io::Write;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use tidegate_router::files::{PRIVATE, SHARED};
-use tidegate_server::data_dir::secret;
 use tidegate_server::system::random_token;
 
 /// `tidegate init`.
@@ -97,7 +96,7 @@ fn create(dir: &Path, listen: &str, lang: Lang, created: &mut Vec<PathBuf>) -> a
     let data = dir.join(DATA);
     DirBuilder::new().mode(0o700).create(&data).with_context(|| format!("{} cannot be created", data.display()))?;
     created.push(data.clone());
-    secret::invite_first_administrator(&data)
+    tidegate_server::internal::invite_first_administrator(&data)
 }
 
 /// A path as one argument in a POSIX shell.

@@ -187,7 +187,7 @@ async fn connect(
         let stream: Box<dyn Stream> = Box::new(tokio_rustls::TlsConnector::from(tls(settings)?).connect(name, stream).await?);
         Ok::<_, Box<dyn std::error::Error + Send + Sync>>(stream)
     };
-    let socket = settings.egress().connect(&server.host, server.port).await?;
+    let socket = tidegate_http::internal::connect(&settings.egress(), &server.host, server.port).await?;
     socket.set_nodelay(true)?;
     let socket: Box<dyn Stream> = Box::new(socket);
     let mut client = async_imap::Client::new(if server.security == Security::Tls { secure(socket).await? } else { socket });

@@ -129,11 +129,6 @@ impl<'a> Check<'a> {
         self.egress().check_host(host).unwrap_or_else(|error| self.error(key, error));
     }
 
-    /// The settings of the listener that confined accounts share, such as `sip`, if the operator has one.
-    pub fn shared_listener<T: serde::de::DeserializeOwned>(&self, protocol: &str) -> Option<T> {
-        T::deserialize(self.confinement?.listeners.get(protocol)?).ok()
-    }
-
     /// Reserves a value of some sort, such as an `address`, for this account. Normalise it first. A final `*` matches any rest.
     pub fn claim(&mut self, key: &str, sort: &str, value: &str) {
         self.uses.claims.push((key.to_owned(), sort.to_owned(), value.to_owned()));

@@ -384,7 +384,7 @@ fn choose_listener(listener: &mut Listener, check: &mut Check<'_>) {
         check_listener(listener, check.base).into_iter().for_each(|(key, problem)| check.error(&format!("sip.{key}"), problem));
     } else if *listener != Listener::default() {
         check.error("sip", "cannot be set over the API; remove it, and the line uses the operator's listener");
-    } else if let Some(shared) = check.shared_listener("sip") {
+    } else if let Some(shared) = tidegate_channels::internal::shared_listener(check, "sip") {
         *listener = shared;
     } else {
         check.error(

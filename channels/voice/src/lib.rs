@@ -17,6 +17,7 @@ mod call;
 mod config;
 mod customer;
 mod exchange;
+#[doc(hidden)]
 pub mod internal;
 mod line;
 mod listener;

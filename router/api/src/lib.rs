@@ -23,7 +23,9 @@ pub mod internal {
 
     /// What the server implements for the routes of resources.
     pub mod resources {
-        pub use crate::http::resources::{Draft, Export, Kind, Resource, ResourceService, Target, TestResult};
+        pub use crate::http::resources::{
+            Draft, Export, Kind, Resource, ResourceService, Target, TestResult, attach, store_document,
+        };
     }
 
     /// Shows a tenant as marked for drills, or no longer.

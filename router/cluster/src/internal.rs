@@ -21,3 +21,11 @@ pub fn config_for_cell(nodes: Vec<NodeId>, me: NodeId, entropy: u64, cell: &Cell
     log.limits.record_bytes = log.limits.record_bytes.max(cell.batch_bytes() + 2 * ENTRY_BYTES_MAX);
     ClusterConfig { nodes, log, decides: SEM_VERSION, placement: None }
 }
+
+/// Removes the notes and webhooks of deleted tenants from this node. Blocking.
+pub fn remove_notes_and_hooks(
+    cluster: &crate::Cluster,
+    tenants: &std::collections::BTreeSet<tidegate_model::TenantId>,
+) -> std::io::Result<()> {
+    cluster.remove_notes_and_hooks(tenants)
+}

@@ -55,6 +55,16 @@ pub mod internal {
         live.pending_by_account(tenant)
     }
 
+    /// A task's reference and attributes as of its conversation's item `n`.
+    pub async fn task_data_from(
+        node: &crate::node::NodeHandle,
+        tenant: TenantId,
+        (conversation, contact): (tidegate_model::ConversationId, tidegate_model::ContactId),
+        n: u32,
+    ) -> crate::node::TaskData {
+        node.task_data_from(tenant, conversation, contact, n).await
+    }
+
     /// Creates a tenant in the cell that a configuration names.
     pub async fn create_tenant_in(
         cells: &crate::node::Cells,

@@ -61,7 +61,7 @@ async fn call(model: &ModelConfig, endpoint: &Endpoint) -> Result<String, String
 
 async fn why_not_reached(model: &ModelConfig, endpoint: &Endpoint) -> String {
     let (host, port) = endpoint.host().unwrap_or_default();
-    let cause = match timeout(model.first_token_timeout / 2, model.egress.connect(&host, port)).await {
+    let cause = match timeout(model.first_token_timeout / 2, tidegate_http::internal::connect(&model.egress, &host, port)).await {
         Ok(Ok(_)) if endpoint.address.starts_with("https") => {
             "TLS failed; check the server's certificate, or use http://".to_owned()
         }

@@ -89,9 +89,9 @@ pub struct Checked {
     /// Rules by which conversations are reviewed while they run, by tenant.
     pub reviews: BTreeMap<TenantId, String>,
     /// What resources from the API may reach and share.
-    pub bounds: super::Bounds,
+    pub(crate) bounds: super::Bounds,
     /// The tenants as the file has them.
-    pub tables: Vec<Tenant>,
+    pub(crate) tables: Vec<Tenant>,
     /// The node's place among others.
     pub cluster: Option<Membership>,
 }

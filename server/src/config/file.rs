@@ -68,7 +68,7 @@ pub struct File {
     pub webhooks: WebhookSettings,
     /// What the inboxes, accounts and AI agents that are made over the API may reach and share.
     #[serde(default)]
-    pub resources: super::ResourceSettings,
+    pub(crate) resources: super::ResourceSettings,
     /// Logging to standard error.
     #[serde(default)]
     pub log: Log,
@@ -430,7 +430,7 @@ pub struct Tenant {
     pub drills: bool,
     /// Its share of the node.
     #[serde(default)]
-    pub quotas: Option<super::Quotas>,
+    pub(crate) quotas: Option<super::Quotas>,
     /// The sections of channels. `layers` reads them, and refuses any other key.
     #[serde(flatten)]
     #[schemars(skip)]

@@ -38,10 +38,10 @@ pub use http::HttpSettings;
 pub(crate) use http::sub_path;
 pub use layers::{ENVIRONMENT, Environment};
 pub use people::SingleSignOn;
-pub use resources::{Bounds, ResourceSettings};
+pub(crate) use resources::{Bounds, ResourceSettings};
 pub use sign_in::SignInSettings;
-pub use tenant_limits::{Quotas, RetentionSettings, ReviewSettings};
-pub(crate) use tenant_limits::{check_quotas, check_retention, check_review};
+pub use tenant_limits::RetentionSettings;
+pub(crate) use tenant_limits::{Quotas, ReviewSettings, check_quotas, check_retention, check_review};
 
 /// A commented example, which `config check` accepts beside its policy.
 pub const EXAMPLE: &str = include_str!("../../assets/serve/tidegate.toml");

@@ -12,7 +12,7 @@ use tidegate_channels::channel::Egress;
 /// What the resources that are made over the API may reach and share.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-pub struct ResourceSettings {
+pub(crate) struct ResourceSettings {
     /// Whether they may connect to the public internet.
     pub public_addresses: bool,
     /// Further hosts or networks that they may connect to, such as `10.1.0.0/16`. This holds for every tenant.
@@ -31,7 +31,7 @@ impl Default for ResourceSettings {
 
 /// The checked `[resources]`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Bounds {
+pub(crate) struct Bounds {
     pub(crate) egress: Egress,
     /// By protocol, with absolute paths.
     pub(crate) listeners: BTreeMap<&'static str, Value>,

@@ -20,7 +20,7 @@ const RULES_BYTES_MAX: usize = 256 << 10;
 /// A tenant's share of the node. Over the API only the node's administrator can change it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-pub struct Quotas {
+pub(crate) struct Quotas {
     /// Its share of new customers while the node is overloaded, relative to the other tenants: 1 to 1000. The default is 1.
     #[schemars(range(min = 1, max = 1_000))]
     pub(crate) admission_weight: Option<u32>,
@@ -48,7 +48,7 @@ pub struct Quotas {
 /// Rules for the live quality review.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct ReviewSettings {
+pub(crate) struct ReviewSettings {
     /// The file of rules, in the format of `tidegate review`.
     pub(crate) rules: PathBuf,
 }

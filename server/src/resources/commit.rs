@@ -23,6 +23,7 @@ use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, Millis, SeatId, TenantId};
 use tidegate_router::cluster::Passed;
 use tidegate_router::http::AccessError;
+use tidegate_router::internal::resources::store_document;
 use tidegate_router::node::BootstrapError;
 use tokio::time::{Instant, sleep};
 
@@ -121,10 +122,10 @@ impl Resources {
             (None, None) => return Ok(()),
         }
         if numbers != old_numbers {
-            self.api.store_document(tenant, "", Some(numbers)).await?;
+            store_document(&self.api, tenant, "", Some(numbers)).await?;
         }
         let kept = next.as_ref().map(Stored::piece_keys).unwrap_or_default();
-        self.api.store_document(tenant, &change.key, next).await.map_err(unknown)?;
+        store_document(&self.api, tenant, &change.key, next).await.map_err(unknown)?;
         let replaced = before.iter().flat_map(Stored::piece_keys).filter(|key| !kept.contains(key)).collect();
         self.remove_pieces(tenant, replaced).await;
         Ok(())
@@ -272,7 +273,7 @@ impl Resources {
         }
         numbers.retired = left;
         if numbers.retired.len() < count {
-            let _tried_again = self.api.store_document(tenant, "", Some(numbers)).await;
+            let _tried_again = store_document(&self.api, tenant, "", Some(numbers)).await;
         }
     }
 
@@ -312,7 +313,7 @@ impl Resources {
             keys.extend(documents.list::<Piece>(tenant).into_iter().filter(is_orphan).map(|piece| piece.key));
         }
         for key in keys {
-            if self.api.store_document::<Piece>(tenant, &key, None).await.is_err() {
+            if store_document::<Piece>(&self.api, tenant, &key, None).await.is_err() {
                 return;
             }
         }

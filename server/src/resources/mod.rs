@@ -129,7 +129,7 @@ impl Resources {
         *self.followers.lock().await = Some(followers);
         self.catch_up().await;
         let this = Arc::downgrade(self);
-        self.api.attach_resources(this.clone());
+        tidegate_router::internal::resources::attach(&self.api, this.clone());
         self.channels.commit_with(move |request| {
             let this = this.upgrade();
             Box::pin(async move { this?.answer_commit(&request).await })

@@ -17,7 +17,7 @@ use tidegate_channels::internal::Confinement;
 use tidegate_http::Problem;
 use tidegate_model::{Millis, TenantId};
 use tidegate_router::http::ConfiguredAccount;
-use tidegate_router::internal::resources::{Draft, Export, Kind, Resource, ResourceService, Target, TestResult};
+use tidegate_router::internal::resources::{Draft, Export, Kind, Resource, ResourceService, Target, TestResult, store_document};
 use tidegate_router::node::IfActive;
 
 const SECRETS_BYTES_MAX: usize = 16 << 10;
@@ -275,13 +275,13 @@ impl Resources {
             }
             let keys: Vec<_> = pieces.iter().map(|piece| piece.key.clone()).collect();
             for (key, piece) in keys.iter().zip(pieces) {
-                self.api.store_document(tenant, key, Some(piece)).await?;
+                store_document(&self.api, tenant, key, Some(piece)).await?;
             }
             let expected = before.as_ref().map(Stored::revision);
             let committed = self.commit(Change { tenant, key: next.key(), expected, next: Some(next) }).await;
             if matches!(committed, Err(Refusal::Changed | Refusal::Refused(_))) {
                 for key in &keys {
-                    self.api.store_document::<Piece>(tenant, key, None).await?;
+                    store_document::<Piece>(&self.api, tenant, key, None).await?;
                 }
             }
             match committed {

@@ -148,11 +148,9 @@ impl Builder {
             http: checked.http.clone(),
             admission: checked.admission.clone(),
             history: checked.history.clone(),
-            bounds: checked.bounds.clone(),
-            tables: checked.tables.clone(),
             file: file.is_some().then(|| FromFile::of(&checked)),
         };
-        let mut server = Server::assemble(parts, dir).await?;
+        let mut server = Server::assemble_boxed(parts, dir, (checked.tables.clone(), checked.bounds.clone())).await?;
         super::clock::warn_if_behind(&server.cells);
         server.tracker = Some(inventory::Tracker::start(dir, token_key)?);
         let reloader = |path| Reloader { path, environment, current: checked, drawn: tokens, registry, set_log_level }.into();

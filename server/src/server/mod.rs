@@ -104,13 +104,12 @@ pub struct Parts {
     pub admission: AdmissionConfig,
     /// The history's database, and retention.
     pub history: tidegate_history::Settings,
-    /// What resources from the API may reach and share.
-    pub bounds: crate::config::Bounds,
-    /// The tenants as a configuration file has them.
-    pub tables: Vec<crate::config::file::Tenant>,
     /// What comes from a configuration file; none for a built-in demonstration.
     pub file: Option<FromFile>,
 }
+
+/// The tenants as a configuration has them, and what resources from the API may reach and share.
+type FileTables = (Vec<crate::config::file::Tenant>, crate::config::Bounds);
 
 /// A running server.
 pub struct Server {
@@ -149,15 +148,15 @@ impl Server {
     /// Starts node, channels and listener; returns once it serves.
     #[doc(hidden)]
     pub async fn assemble(parts: Parts, dir: &Path) -> anyhow::Result<Self> {
-        Self::assemble_boxed(parts, dir).await
+        Self::assemble_boxed(parts, dir, FileTables::default()).await
     }
 
     #[inline(never)]
-    fn assemble_boxed(parts: Parts, dir: &Path) -> BoxFuture<'_, anyhow::Result<Self>> {
-        Box::pin(Self::assemble_inner(parts, dir))
+    fn assemble_boxed(parts: Parts, dir: &Path, tables: FileTables) -> BoxFuture<'_, anyhow::Result<Self>> {
+        Box::pin(Self::assemble_inner(parts, dir, tables))
     }
 
-    async fn assemble_inner(parts: Parts, dir: &Path) -> anyhow::Result<Self> {
+    async fn assemble_inner(parts: Parts, dir: &Path, (tables, bounds): FileTables) -> anyhow::Result<Self> {
         let Parts { listen, cells, cluster, ai, reviews, secret, file, .. } = parts;
         let mut followers: Vec<Arc<dyn Follower>> = Vec::new();
         let configured: Vec<TenantConfig> = cells.iter().flat_map(|cell| cell.tenants().to_vec()).collect();
@@ -168,7 +167,7 @@ impl Server {
         let path = dir.join(documents::DIRECTORY);
         let documents = Arc::new(Documents::open(&path, wall_ms).with_context(|| format!("{} cannot be read", path.display()))?);
         let epoch = crate::backup::token_epoch(dir, &documents)?;
-        let declared = Declared::new(&parts.accounts, &ai, &reviews, &parts.tables, parts.bounds);
+        let declared = Declared::new(&parts.accounts, &ai, &reviews, &tables, bounds);
         // Before any listener opens: a mail server or a carrier that is refused does not try again.
         let catalogue = Catalogue::open(&parts.registry, Arc::clone(&documents), &secret, declared);
         let (accounts, machines) = (catalogue.accounts(), catalogue.ai_seats());
@@ -289,7 +288,7 @@ impl Server {
         let address = listener.local_addr().context("the listener has no address")?;
         let (stop, stopped) = oneshot::channel();
         // Paths of customers, desks and pages are tried first; everything else is administration's, its 404 included.
-        let pages = tidegate_console::routes_framed_by(move |inbox| inboxes.origins(inbox));
+        let pages = tidegate_console::internal::routes_framed_by(move |inbox| inboxes.origins(inbox));
         let routes = routes.merge(pages).fallback_service(channels.routes_before(http::router(api.clone())));
         let routes = if applier.is_none() { tidegate_console::internal::mark_as_demonstration(routes) } else { routes };
         let routes = match cells.first().cluster() {

@@ -8,7 +8,7 @@ use crate::serve::mail::{WEI, letter};
 use crate::serve::resources::mail::at;
 use crate::serve::resources::mechanism::files_with;
 use crate::serve::resources::provider_accounts::wechat;
-use crate::serve::talk::soon;
+use crate::serve::talk::{meet, soon};
 use crate::serve::tenancy::lifecycle::stores_with;
 use crate::serve::wechat::{Platform, SECRETS, introduced};
 use crate::support::mail::{MailServers, PASSWORD};
@@ -60,7 +60,9 @@ async fn a_merchant_is_created_served_changed_and_deleted_beside_another_tenants
         run(&site, &python, &format!("merchant.py {name}"));
     };
     step(&peers, "create");
-    let (mut other_page, mut other_desk, _) = stand.talk(leader, "Lin").await;
+    // Neither is on the node that will be down.
+    let (mut other_page, mut other_desk) = (stand.node(leader).customer().await, stand.node((leader + 2) % 3).desk("Lin").await);
+    meet(&mut other_page, &mut other_desk).await;
     let (stop_chat, mut is_stopped) = tokio::sync::oneshot::channel::<()>();
     let other_chat = tokio::spawn(async move {
         for n in 0.. {

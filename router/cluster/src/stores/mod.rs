@@ -211,7 +211,7 @@ impl Cluster {
     }
 
     /// Removes this node's copies of deleted tenants' account notes and webhooks. Blocking.
-    pub fn remove_notes_and_hooks(&self, tenants: &BTreeSet<TenantId>) -> std::io::Result<()> {
+    pub(crate) fn remove_notes_and_hooks(&self, tenants: &BTreeSet<TenantId>) -> std::io::Result<()> {
         let mut shelves = [Kind::Notes, Kind::Hooks].into_iter().filter_map(|kind| self.inner.depot.shelf(kind));
         shelves.try_for_each(|shelf| shelf.remove_tenants(tenants))
     }

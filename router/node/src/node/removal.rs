@@ -66,7 +66,7 @@ impl NodeHandle {
         self.keys().map_or(Ok(()), |keys| keys.remove_tenants(tenants))?;
         self.inner.remove_files.get().map_or(Ok(()), |remove| remove(tenants))?;
         self.cell().transcripts().remove_tenants(|tenant| tenants.contains(&tenant));
-        self.cluster().map_or(Ok(()), |cluster| cluster.remove_notes_and_hooks(tenants))
+        self.cluster().map_or(Ok(()), |cluster| tidegate_cluster::internal::remove_notes_and_hooks(cluster, tenants))
     }
 
     /// Removes a channel account, which frees its place, and returns whether it is gone. An account with an open contact or an unsent

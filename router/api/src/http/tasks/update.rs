@@ -104,10 +104,12 @@ impl Update {
         let (mut routing, mut data, mut warning) = (self.routing.clone(), TaskData::None, None);
         let is_merge = matches!(self.edit, Edit::Merge(_));
         if let Edit::Replace(given) | Edit::Merge(given) = &self.edit {
-            let (reference, old, _) = match api.node(tenant).task_data_from(tenant, view.conversation, contact, view.n).await {
-                TaskData::Unavailable => return Err(busy()),
-                old => shown(old, true),
-            };
+            let (reference, old, _) =
+                match tidegate_node::internal::task_data_from(api.node(tenant), tenant, (view.conversation, contact), view.n).await
+                {
+                    TaskData::Unavailable => return Err(busy()),
+                    old => shown(old, true),
+                };
             let old = old.unwrap_or_default();
             let new = if is_merge { check_size(merged(old.clone(), given), "/merge_attributes")? } else { given.clone() };
             if view.contact.is_some_and(|open| !matches!(open.role, OwnerRole::Bot | OwnerRole::InService | OwnerRole::Manual)) {

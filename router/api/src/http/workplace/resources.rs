@@ -200,19 +200,17 @@ impl Export {
     }
 }
 
+/// Serves the routes of resources. Only the first call counts.
+pub fn attach(api: &Api, service: Weak<impl ResourceService + 'static>) {
+    api.inner.resources.get_or_init(|| service);
+}
+
+/// Writes or removes a document, here and on a majority of a cluster's nodes.
+pub async fn store_document<D: Document>(api: &Api, tenant: TenantId, key: &str, document: Option<D>) -> Result<(), Problem> {
+    api.people().write_document(tenant, key, |_| Ok(document)).await.map_err(to_problem)
+}
+
 impl Api {
-    /// Serves the routes of resources. Only the first call counts.
-    #[doc(hidden)]
-    pub fn attach_resources(&self, service: Weak<impl ResourceService + 'static>) {
-        self.inner.resources.get_or_init(|| service);
-    }
-
-    /// Writes or removes a document, here and on a majority of a cluster's nodes.
-    #[doc(hidden)]
-    pub async fn store_document<D: Document>(&self, tenant: TenantId, key: &str, document: Option<D>) -> Result<(), Problem> {
-        self.people().write_document(tenant, key, |_| Ok(document)).await.map_err(to_problem)
-    }
-
     fn resources(&self) -> Result<Arc<dyn ResourceService>, Problem> {
         let service = self.inner.resources.get().and_then(Weak::upgrade);
         service.ok_or_else(|| Problem::of("no-such-route", "this node has no channels, so it keeps no resources"))
