@@ -62,7 +62,9 @@ fn faults(found: &[(String, String)], secrets: &Contents) -> Vec<(String, String
 
 /// Each fault has its JSON pointer.
 pub(super) fn invalid(faults: Vec<(String, String)>) -> Problem {
-    let errors = faults.iter().map(|(field, detail)| json!({ "field": field, "detail": detail })).collect();
+    // The entries of `errors` have one shape in every problem. JSON settings have no file or line.
+    let entry = |(field, problem): &(String, String)| json!({ "file": "", "line": 0, "column": 0, "field": field, "problem": problem, "remedy": "" });
+    let errors = faults.iter().map(entry).collect();
     let (field, detail) = faults.into_iter().next().unwrap_or_default();
     Problem::of("invalid-resource", detail).at(field).with("errors", errors)
 }
