@@ -13,15 +13,27 @@ use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tidegate_router::node::Cells;
 
 const ROUND: Duration = Duration::from_secs(1);
+/// While no log moves and nothing is queued, only one of so many rounds looks, because a look reads a row of every tenant.
+const QUIET_ROUNDS: u64 = 5;
 
 pub(super) async fn run(history: History, cells: Cells) {
     let is_own = matches!(history.database(), Database::Sqlite(_));
+    let (mut applied, mut quiet_rounds) = (Vec::new(), 0_u64);
     loop {
+        let now: Vec<_> = cells.all().iter().map(|node| (node.is_ready(), node.cell().applied())).collect();
+        quiet_rounds = if now == applied { quiet_rounds + 1 } else { 0 };
+        applied = now;
+        // The first quiet rounds look too, because the projector follows the log a moment later.
+        if quiet_rounds > QUIET_ROUNDS && !quiet_rounds.is_multiple_of(QUIET_ROUNDS) {
+            tokio::time::sleep(ROUND).await;
+            continue;
+        }
         // Nodes that share a database leave this to the leader.
         let nodes = cells.all().iter().filter(|node| node.is_ready() && (is_own || node.cell().leads()));
         let (all, reader) = (nodes.flat_map(|node| node.residents()).collect::<Vec<_>>(), history.clone());
         let due = tokio::task::spawn_blocking(move || if all.is_empty() { Ok(all) } else { tenants_to_index(&reader, all) }).await;
         for tenant in due.ok().and_then(Result::ok).unwrap_or_default() {
+            quiet_rounds = 0;
             let history = history.clone();
             // A failure is the database's, which the projector reports. The contacts stay queued.
             let _tried_again = tokio::task::spawn_blocking(move || history.index_due(tenant)).await;

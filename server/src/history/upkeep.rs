@@ -6,7 +6,7 @@ use crate::channels::Accounts;
 use crate::resources::{Follower, InForce};
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -116,13 +116,22 @@ impl Upkeep {
         let (mut applied, mut quiet_rounds) = (Vec::new(), 0);
         loop {
             // Policies and rules change only with the log. One more round takes in what follows an entry a moment later.
-            let now: Vec<_> = self.cells.all().iter().map(|node| (node.is_ready(), node.cell().status().applied)).collect();
+            let now: Vec<_> = self.cells.all().iter().map(|node| (node.is_ready(), node.cell().applied())).collect();
             quiet_rounds = if now == applied && pending.0.lock().is_empty() { (quiet_rounds + 1).min(2) } else { 0 };
             applied = now;
-            for (tenant, node) in if quiet_rounds < 2 { self.tenants() } else { Vec::new() } {
+            // One query for each cell. With one for each tenant, a single busy tenant would make all idle ones cost CPU.
+            let mut policies = BTreeMap::new();
+            for node in self.cells.all().iter().filter(|node| quiet_rounds < 2 && node.is_ready()).collect::<Vec<_>>() {
+                let Ok(hashes) = node.cell().policy_hashes().await else {
+                    quiet_rounds = 0;
+                    continue;
+                };
+                policies.extend(node.residents().into_iter().map(|tenant| (tenant, (node, hashes.get(&tenant).copied()))));
+            }
+            for (tenant, (node, policy)) in policies {
                 let rules: Vec<String> =
                     node.live().tallies().read(tenant, |tally| tally.rules().cloned().collect()).unwrap_or_default();
-                let version = (node.query(tenant, |machine| machine.policy_hash()).await.ok(), rules.len());
+                let version = (policy, rules.len());
                 let accounts = pending.0.lock().remove(&tenant);
                 if accounts.is_some() || named.get(&tenant) != Some(&version) {
                     let accounts = accounts.unwrap_or_default();

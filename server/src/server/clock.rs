@@ -101,7 +101,8 @@ impl Corrections {
         let (term, tenants) = (cell.term(), node.residents());
         let before = self.told.take().filter(|told| told.0 == term && !differ(told.2, offset_ms));
         let (known, offset_ms) = before.map_or((Vec::new(), offset_ms), |told| (told.1, told.2));
-        let new: Vec<TenantId> = tenants.iter().copied().filter(|tenant| known.binary_search(tenant).is_err()).collect();
+        let is_new = |tenant: &TenantId| known.binary_search(tenant).is_err();
+        let new: Vec<TenantId> = if known == tenants { Vec::new() } else { tenants.iter().copied().filter(is_new).collect() };
         let mut are_all_told = true;
         for some in new.chunks(AT_ONCE) {
             let told = futures_util::future::join_all(some.iter().map(|tenant| tell(node, *tenant, offset_ms))).await;

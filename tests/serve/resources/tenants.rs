@@ -75,3 +75,21 @@ fn the_golden_tenant_is_read_back() {
     crate::support::run::tidegate([Path::new("replay"), &site.path("data")]).ends(0, &[]);
     read_back(&site.start());
 }
+
+#[test]
+fn a_new_tenants_empty_tables_are_not_resident() {
+    const TENANTS: u64 = 60;
+    let site = Site::new();
+    // Freed memory goes back at once, as in the packages.
+    let node = site.serve().env("MIMALLOC_PURGE_DELAY", "0").start();
+    let resident_kib_after = |tenants: std::ops::Range<u64>| -> u64 {
+        tenants.for_each(|tenant| _ = ok(&node, ADMIN, "PUT", &format!("tenants/{tenant}"), json!({ "size": "small" })));
+        let status = std::fs::read_to_string(format!("/proc/{}/status", node.pid())).expect("a process");
+        let field = status.lines().find_map(|line| line.strip_prefix("RssAnon:")?.split_whitespace().next());
+        field.and_then(|kib| kib.parse().ok()).expect("its resident memory")
+    };
+    let before = resident_kib_after(100..120);
+    let each = resident_kib_after(200..200 + TENANTS).saturating_sub(before) / TENANTS;
+    // A small tenant's hash tables alone have 1,040 KiB. The margin is for threads and caches that start meanwhile.
+    assert!(each < 500, "{each} KiB for each tenant");
+}

@@ -18,6 +18,7 @@ use crate::primitive::atomic::Ordering;
 use crate::primitive::thread::JoinHandle;
 use crate::primitive::{Arc, Mutex, PoisonError};
 use crate::transcript::{TranscriptSize, Transcripts};
+use std::collections::BTreeMap;
 use std::future::Future;
 use tidegate_core::{Abode, Tenant};
 use tidegate_matcher::fence::TermFence;
@@ -367,6 +368,19 @@ impl CellHandle {
         async move {
             pushed?;
             receiver.await.map_err(|_| PortError::Closed)
+        }
+    }
+
+    /// The hash of the active policy of each tenant that is here and has one, in one query. O(tenants).
+    pub fn policy_hashes(&self) -> impl Future<Output = Result<BTreeMap<TenantId, [u8; 32]>, PortError>> + Send + use<> {
+        let (sender, receiver) = tokio::sync::oneshot::channel();
+        let pushed = self.push(Query(Box::new(move |machines| {
+            let here = machines.iter().filter(|(_, machine)| machine.abode() != Abode::Away);
+            let _gone = sender.send(here.filter_map(|(id, machine)| Some((id, machine.policy_hash()?))).collect::<Vec<_>>());
+        })));
+        async move {
+            pushed?;
+            receiver.await.map(BTreeMap::from_iter).map_err(|_| PortError::Closed)
         }
     }
 

@@ -143,7 +143,7 @@ impl Front {
 
     /// Something of each tenant that the log knows, here or not.
     pub fn each<R>(&self, of: impl Fn(TenantId, &Door) -> Option<R>) -> Vec<R> {
-        let doors: Vec<_> = self.doors.read().iter().map(|(tenant, door)| (*tenant, Arc::clone(door))).collect();
+        let doors = self.doors.read();
         doors.iter().filter_map(|(tenant, door)| of(*tenant, door)).collect()
     }
 

@@ -3,7 +3,7 @@
 //! [`Limiter::tick`] adapts one rate to the load: down while the node is late, up while it is not. That rate is divided among the
 //! tenants by weighted max-min fairness, and each has a token bucket that [`Limiter::admit`] draws from.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tidegate_model::{Millis, TenantId};
 
@@ -17,6 +17,8 @@ const BURST_MIN: f64 = 10.0;
 const SMOOTHING: f64 = 0.3;
 /// The same for the sustained rate, which so covers about ten seconds.
 const SMOOTHING_SUSTAINED: f64 = 0.01;
+/// A demand that has fallen below this counts as none.
+const DEMAND_MIN: f64 = 1e-6;
 
 /// One tenant's admissions since the start.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -45,6 +47,8 @@ struct Share {
 #[derive(Debug)]
 pub(super) struct Limiter {
     shares: BTreeMap<TenantId, Share>,
+    /// The tenants with a demand or a new attempt. Unless the node limits, a tick looks at no others.
+    active: BTreeSet<TenantId>,
     min_per_second: f64,
     /// The rate for all tenants together, while the node limits.
     limit: Option<f64>,
@@ -64,6 +68,7 @@ impl Limiter {
         let shares = weights.map(|(tenant, weight)| (tenant, Share { weight: weight.max(1).into(), ..Share::default() })).collect();
         Self {
             shares,
+            active: BTreeSet::new(),
             min_per_second: min_per_second.max(1).into(),
             limit: None,
             admitted: 0.0,
@@ -98,6 +103,7 @@ impl Limiter {
             return None;
         }
         share.counts.refused += 1;
+        self.active.insert(tenant);
         // The larger the crowd, the longer the time over which its retries are spread. Steps of the golden ratio fill it evenly.
         let spread_ms = (2_000.0 * share.demand / rate).clamp(1_000.0, 29_000.0) as u64;
         let fraction = share.counts.refused.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 48;
@@ -111,6 +117,7 @@ impl Limiter {
         if let Some(share) = self.shares.get_mut(&tenant) {
             share.counts.admitted += 1;
             share.tokens -= 1.0;
+            self.active.insert(tenant);
         }
         Ok(())
     }
@@ -119,12 +126,17 @@ impl Limiter {
     pub fn tick(&mut self, elapsed: Duration, load: f64) {
         let seconds = elapsed.as_secs_f64().max(1e-3);
         let (mut admitted, mut refused) = (0, 0);
-        for share in self.shares.values_mut() {
+        self.active.retain(|tenant| {
+            let Some(share) = self.shares.get_mut(tenant) else { return false };
             let new = (share.counts.admitted - share.at_last_tick.admitted, share.counts.refused - share.at_last_tick.refused);
             share.demand += SMOOTHING * ((new.0 + new.1) as f64 / seconds - share.demand);
             share.at_last_tick = share.counts;
             (admitted, refused) = (admitted + new.0, refused + new.1);
-        }
+            if share.demand < DEMAND_MIN {
+                share.demand = 0.0;
+            }
+            share.demand > 0.0
+        });
         self.admitted += SMOOTHING * (admitted as f64 / seconds - self.admitted);
         self.sustained += SMOOTHING_SUSTAINED * (admitted as f64 / seconds - self.sustained);
         let is_late = load > 1.0;
@@ -138,8 +150,11 @@ impl Limiter {
             Some(limit) if is_late => Some(limit.min(2.0 * self.admitted) * (1.0 - 0.03 * load.min(5.0))),
             Some(limit) => Some(limit * if load < 0.25 { 1.08 } else { 1.02 }),
         };
+        let was_limiting = self.is_limiting();
         self.limit = limit.map(|limit| limit.max(self.min_per_second));
-        self.refill(seconds);
+        if was_limiting || self.is_limiting() {
+            self.refill(seconds);
+        }
     }
 
     fn refill(&mut self, seconds: f64) {
@@ -229,6 +244,17 @@ mod tests {
     }
 
     #[test]
+    fn a_tick_looks_only_at_tenants_with_recent_customers() {
+        let mut model = Model::new(&[1; 2_000]);
+        model.run(10, [(7, 5, false), (9, 5, false)]);
+        assert_eq!(model.limiter.active, [TenantId(7), TenantId(9)].into());
+        model.run(100, [(9, 5, false)]);
+        assert_eq!(model.limiter.active, [TenantId(9)].into());
+        model.run(150, [(7, 500, false)]);
+        assert!(model.limiter.counts()[6].1.refused > 0, "a tenant that comes back is limited like any other");
+    }
+
+    #[test]
     fn a_tenant_within_its_share_is_never_refused() {
         let mut model = Model::new(&[1, 1]);
         model.run(300, [(1, 10, false), (2, 10, false)]);
@@ -282,6 +308,6 @@ mod tests {
         let delays: Vec<u64> =
             (0..1_000).filter_map(|_| limiter.admit(TenantId(1), false).err()).map(|delay| delay.0 / 1_000).collect();
         assert_eq!(limiter.counts()[0].1.refused - before, delays.len() as u64);
-        assert_eq!(delays.into_iter().collect::<std::collections::BTreeSet<_>>(), (1..30).collect());
+        assert_eq!(delays.into_iter().collect::<BTreeSet<_>>(), (1..30).collect());
     }
 }

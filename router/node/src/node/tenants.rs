@@ -117,7 +117,10 @@ impl Cells {
 
     /// A version of the routing logic that every node knows, even one that is down now: the newest that any tenant uses.
     async fn common_version(&self) -> u32 {
-        let mut newest = if self.first().cluster().is_some() { 0 } else { SEM_VERSION };
+        if self.first().cluster().is_none() {
+            return SEM_VERSION;
+        }
+        let mut newest = 0;
         for tenant in self.all().iter().flat_map(NodeHandle::residents).collect::<Vec<_>>() {
             if newest < SEM_VERSION {
                 newest = newest.max(self.of(tenant).query(tenant, Tenant::version).await.unwrap_or(0));
@@ -133,13 +136,16 @@ impl Cells {
 fn can_reserve(limits: &Limits) -> bool {
     const BYTES_PER_CONVERSATION: usize = 1_024;
     const COPIES: usize = 3;
-    const TABLES: usize = 64;
+    const TABLES_MAX: usize = 64;
+    // Allocators write their own records into smaller blocks, and those pages would stay resident.
+    const TABLE_BYTES_MIN: usize = 2 << 20;
     let needed = limits.conversations as usize * BYTES_PER_CONVERSATION;
     if address_space().is_some_and(|(used, limit)| (used + needed) * COPIES > limit) {
         return false;
     }
-    let mut tables = vec![Vec::<u8>::new(); COPIES * TABLES];
-    let fits = tables.iter_mut().all(|table| table.try_reserve_exact(needed / TABLES).is_ok());
+    let count = (needed / TABLE_BYTES_MIN).clamp(1, TABLES_MAX);
+    let mut tables = vec![Vec::<u8>::new(); COPIES * count];
+    let fits = tables.iter_mut().all(|table| table.try_reserve_exact(needed / count).is_ok());
     // The compiler may drop allocations that nobody uses.
     std::hint::black_box(tables);
     fits
