@@ -3,10 +3,11 @@
 use crate::channel::{Catalogue, Check, Host};
 use crate::service::Handle;
 use axum::http::HeaderMap;
+use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use tidegate_http::Problem;
 use tidegate_model::port::CustomerGrant;
-use tidegate_model::{AccountId, ConversationId, SeatId, TenantId};
+use tidegate_model::{AccountId, ConversationId, SeatId, TenantId, Timestamp};
 
 pub use crate::channel::check::{Confinement, Uses};
 pub use crate::chat_mail::{ChatNote, Withheld};
@@ -22,6 +23,11 @@ pub fn declare_names(table: &crate::NameTable, tenant: TenantId, names: &[String
     table.declare(tenant, names);
 }
 
+/// Tells the table, for each of a tenant's seats, whether it is an AI agent's now and when that changed, oldest first.
+pub fn set_ai_timelines(table: &crate::NameTable, tenant: TenantId, seats: BTreeMap<SeatId, (bool, Vec<Timestamp>)>) {
+    table.set_ai_timelines(tenant, seats);
+}
+
 /// A seat is no longer an AI agent's.
 pub fn unmark_ai(names: &crate::NameTable, tenant: TenantId, seat: SeatId) {
     names.unmark_ai(tenant, seat);
@@ -30,6 +36,11 @@ pub fn unmark_ai(names: &crate::NameTable, tenant: TenantId, seat: SeatId) {
 /// Gives a tenant another rate of new web sessions than the node's.
 pub fn set_session_rate(handle: &Handle, tenant: TenantId, per_second: Option<u32>) {
     handle.web.set_session_rate(tenant, per_second);
+}
+
+/// The pages that may open a desk from now on. Open desks stay open.
+pub fn set_desk_origins(handle: &Handle, origins: &[String]) {
+    *handle.shared.desk_origins.write() = origins.to_vec();
 }
 
 /// One handle for the three services of `shared`.
@@ -67,9 +78,9 @@ pub fn uses<'c>(check: &'c Check<'_>) -> &'c Uses {
 pub fn list_tenant(host: &Host, tenant: TenantId, inboxes: Vec<(AccountId, String)>, ai_seats: Vec<SeatId>) {
     let mut now = host.catalogue.write();
     let now = now.get_or_insert_with(|| Catalogue { inboxes: host.inboxes.clone(), ai_seats: host.ai_seats.clone() });
-    now.inboxes.retain(|(own, _), _| *own != tenant);
+    now.inboxes.extract_if((tenant, AccountId(0))..=(tenant, AccountId(u32::MAX)), |_, _| true).for_each(drop);
     now.inboxes.extend(inboxes.into_iter().map(|(account, name)| ((tenant, account), name)));
-    now.ai_seats.retain(|(own, _)| *own != tenant);
+    now.ai_seats.extract_if((tenant, SeatId(0))..=(tenant, SeatId(u64::MAX)), |_| true).for_each(drop);
     now.ai_seats.extend(ai_seats.into_iter().map(|seat| (tenant, seat)));
 }
 

@@ -12,6 +12,7 @@ use crate::request::bearer;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header, request};
 use dashmap::DashMap;
 use inboxes::{Inboxes, LiveInbox};
+use parking_lot::RwLock;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -22,8 +23,9 @@ use tower_http::cors::{AllowOrigin, CorsLayer};
 
 /// What every connection shares.
 pub struct Shared {
-    /// Without its inboxes and names of accounts, which change.
+    /// Without its inboxes, names of accounts and desk origins, which change.
     pub(crate) config: Config,
+    pub(crate) desk_origins: RwLock<Vec<String>>,
     pub(crate) inboxes: Arc<Inboxes>,
     pub(crate) ingress: Arc<dyn Ingress>,
     pub(crate) desk_port: Arc<dyn SeatPort>,
@@ -98,6 +100,7 @@ impl Shared {
             counters: Counters::default(),
             rates: Rates::new(config.web),
             inboxes: Arc::new(Inboxes::take_from(&mut config)),
+            desk_origins: RwLock::new(std::mem::take(&mut config.desk_origins)),
             started: Instant::now(),
             config,
         }))
@@ -167,7 +170,7 @@ impl Shared {
 
     /// Whether a desk may come from this origin.
     pub(crate) fn desk_allows(&self, headers: &HeaderMap) -> Result<(), Problem> {
-        self.check_origin(&self.config.desk_origins, origin_of(headers)?.as_deref())
+        self.check_origin(&self.desk_origins.read(), origin_of(headers)?.as_deref())
     }
 
     /// Refuses an origin that is not among `allowed`; no origin is let in.
@@ -217,10 +220,12 @@ impl Shared {
         Ok((grant, generation))
     }
 
-    /// Refuses a token from before its agent was disabled or removed.
+    /// Refuses a token from before its agent was disabled or removed, and a suspended tenant's agent who is not in a call.
     pub(crate) async fn check_generation(&self, grant: &AgentGrant, generation: Option<u32>) -> Result<(), Problem> {
-        self.ingress.check_active(grant.tenant).map_err(|error| Problem::port(&error))?;
-        let Some(generation) = generation else { return Ok(()) };
+        let active = self.ingress.check_active(grant.tenant);
+        if active == Err(PortError::Deleted) || (active.is_ok() && generation.is_none()) {
+            return active.map_err(|error| Problem::port(&error));
+        }
         let mut status = self.desk_port.status(grant.tenant, grant.seat).await;
         // A busy cell, or a tenant on its way to another one, is no reason to close a desk.
         for _ in 0..40 {
@@ -230,9 +235,12 @@ impl Shared {
             tokio::time::sleep(Duration::from_millis(50)).await;
             status = self.desk_port.status(grant.tenant, grant.seat).await;
         }
+        if !status.as_ref().is_ok_and(|status| status.is_in_call) {
+            active.map_err(|error| Problem::port(&error))?;
+        }
         match status {
             // A later generation is fine: this node has not seen it yet.
-            Ok(status) if generation < status.generation => {
+            Ok(status) if generation.is_some_and(|own| own < status.generation) => {
                 bump(&self.counters.tokens_refused);
                 Err(Problem::of("unauthorised", "this agent was disabled or removed; ask an administrator for a new link"))
             }

@@ -88,8 +88,22 @@ fn export(dir: &Path, tenant: u32, node: &Asked, lang: Lang) -> Result<(), Failu
     let secrets = exported["secrets"].as_array().into_iter().flatten().filter_map(|path| path.as_str());
     let label = lang.say("Secret left out, to be created: ", "未导出的密钥，需自行创建：");
     lines.extend(secrets.map(|path| format!("{label}{}", dir.join(path).display())));
-    let label = lang.say("Account left out, to be created over the API: ", "未导出的账号，需通过 API 创建：");
-    let accounts = exported["accounts"].as_array().into_iter().flatten();
-    lines.extend(accounts.map(|account| format!("{label}PUT /v1/tenants/{tenant}/accounts/{account}")));
+    for one in exported["left_out"].as_array().into_iter().flatten() {
+        let label = match one["kind"].as_str().unwrap_or_default() {
+            "user" => lang.say("User left out, to be invited again: ", "未导出的用户，需重新邀请："),
+            "token" => lang.say("Token left out, to be created: ", "未导出的令牌，需重新创建："),
+            "webhook" => lang.say("Webhook left out, to be created: ", "未导出的 webhook，需重新创建："),
+            "suspension" => lang.say("The suspension is left out: tenant ", "未导出暂停状态：租户 "),
+            "files" => lang.say("Files on the node left out, to be copied for: ", "未导出节点上的文件，需自行复制："),
+            "listener" => {
+                lang.say("The node's listener is left out; add sip or smtp to: ", "未导出节点的监听器，需添加 sip 或 smtp：")
+            }
+            "skill" => lang.say("A skill whose name is not stored is left out: ", "未导出名称未保存的技能："),
+            "queue" => lang.say("A queue whose name is not stored is left out: ", "未导出名称未保存的队列："),
+            "agent" => lang.say("Changes to the AI agent's seat are left out: ", "未导出对 AI 坐席本身的修改："),
+            _ => lang.say("Left out: ", "未导出："),
+        };
+        lines.push(format!("{label}{}", one["name"].as_str().unwrap_or_default().replace(char::is_control, " ")));
+    }
     heard(writeln!(std::io::stdout(), "{}", lines.join("\n")))
 }

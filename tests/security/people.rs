@@ -310,3 +310,27 @@ fn single_sign_on_offers_every_membership_once_that_is_set() {
     assert_eq!(call(&node, admin, "DELETE", "tenants/7/users/lin@shop.example", "").status, 200);
     assert_eq!((tenants(), switch("admin").status), ([Some(1), None, None], 401));
 }
+
+#[test]
+fn a_reload_changes_the_map_of_roles() {
+    let Ok(program) = std::env::var("TIDEGATE_OIDC_PROVIDER") else {
+        return println!("SKIPPED: TIDEGATE_OIDC_PROVIDER names no provider (./verify installs oidc-provider-mock)");
+    };
+    let (provider, home) = (Provider::start(&program), tempfile::tempdir().expect("a directory"));
+    let node = node(home.path(), provider.port);
+    let sign_in = |user: &str| {
+        let (back, cookie) = walk(&node, user, |path| path);
+        ask(&node.address(), "GET", &back, &with_cookie(&cookie), "")
+    };
+    let reload = |from: &str, to: &str, answer: &str| {
+        let file = home.path().join("tidegate.toml");
+        std::fs::write(&file, std::fs::read_to_string(&file).expect("read").replacen(from, to, 1)).expect("written");
+        crate::support::node::signal("HUP", &node.pid());
+        node.says(answer)
+    };
+    assert_eq!(["u-ada", "u-nobody"].map(|user| sign_in(user).status), [303, 403]);
+    reload("value = \"admins\"", "value = \"guests\"\ntenant = 1", "reloaded: sign-in");
+    assert_eq!(sign_in("u-ada").status, 403);
+    assert_eq!(node.admin_request("GET", "/v1/auth/me", &token_of(&sign_in("u-nobody")), "", "").json()["tenant"], 1);
+    reload("client_id = \"tidegate\"", "client_id = \"other\"", "[oidc] (other than its map) changed: this needs a restart");
+}

@@ -69,6 +69,21 @@ fn a_reload_takes_tokens_policies_agents_and_the_level() {
 }
 
 #[test]
+fn a_reload_takes_the_rules_of_sign_in_and_the_origins_of_desks() {
+    let (dir, node) = configured();
+    let state = || {
+        let from_page = node.admin_request("GET", "/v1/desk/ws", "", "application/json\r\norigin: https://crm.example", "");
+        (node.admin_request("GET", "/v1/auth/methods", "", "", "").text.contains("required"), from_page.status == 403)
+    };
+    assert_eq!(state(), (false, true));
+    edit(&dir, "tidegate.toml", "# sign_in.totp", "desk.origins = ['https://crm.example']\nsign_in.totp");
+    reload(&node, "reloaded: sign-in, the origins of desks");
+    assert_eq!(state(), (true, false));
+    edit(&dir, "tidegate.toml", "desk.origins", "desk.connections = 5\ndesk.origins");
+    reload(&node, "[desk] (other than its origins) changed: this needs a restart");
+}
+
+#[test]
 fn a_wrong_reload_is_refused_whole() {
     let (dir, node) = configured();
     // One good change and two faults: nothing of it is taken, and both are told.

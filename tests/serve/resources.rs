@@ -3,6 +3,7 @@
 mod agents;
 mod ai;
 mod cluster;
+mod export;
 mod inboxes;
 mod limits;
 pub(super) mod mail;
@@ -13,6 +14,7 @@ mod names;
 mod parts;
 pub(super) mod provider_accounts;
 mod queues;
+mod removal;
 mod replication;
 mod tenants;
 

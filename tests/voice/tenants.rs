@@ -244,7 +244,8 @@ async fn a_test_names_each_cause_and_changes_no_binding() {
     body["settings"]["trunk"] = json!([&good, &strict].map(|carrier| registered("100", carrier)["settings"]["trunk"][0].clone()));
     body["settings"]["phone"] = json!([{ "seat": 1, "address": phone.uri() }, { "seat": 2, "address": silent.uri() }]);
     body["settings"]["speech"] = json!({ "url": format!("http://{}", service.local_addr().expect("bound")), "key_file": "pw" });
-    body["settings"]["click_to_call"] = json!(["shop"]);
+    assert_eq!(ask(&centre, "PUT", "7/resources/inbox/store", &json!({ "settings": {} })).status, 201);
+    body["settings"]["click_to_call"] = json!(["store"]);
     let routes = axum::Router::new()
         .route("/audio/speech", axum::routing::post(async |_: axum::body::Bytes| wav(&tone(AGENT, 0..800))))
         .fallback(async |_: axum::body::Bytes| (axum::http::StatusCode::UNAUTHORIZED, PASSWORD));
@@ -264,7 +265,7 @@ async fn a_test_names_each_cause_and_changes_no_binding() {
         ("phone[1] false", "unreachable"),
         ("speech synthesis true", "speaks"),
         ("speech transcription false", "API key is wrong"),
-        ("click_to_call[0] false", "this tenant has no inbox"),
+        ("click_to_call[0] true", "can call"),
     ];
     assert_eq!(steps.len(), wanted.len(), "{steps:?}");
     assert!(steps.iter().zip(wanted).all(|(step, (start, cause))| step.starts_with(start) && step.contains(cause)), "{steps:?}");

@@ -21,6 +21,11 @@ pub mod internal {
     pub use tidegate_people::internal::{Lifecycle, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_people::internal::{enforce_blocks, first_administrator_code, has_record};
 
+    /// What a configuration file sets, beside policies, rosters and resources.
+    pub mod declared {
+        pub use crate::http::declared::{Item, left_out, read_all, replace_sign_in};
+    }
+
     /// What the server implements for the routes of resources.
     pub mod resources {
         pub use crate::http::resources::{

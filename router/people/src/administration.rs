@@ -28,12 +28,18 @@ pub struct Administration {
 /// The documents, and what signs in the users among them.
 pub(crate) struct Store {
     pub(crate) documents: Arc<Documents>,
-    pub(crate) rules: SignInRules,
+    rules: Mutex<SignInRules>,
     /// Behind the secrets of authenticator apps, a cluster's first invitation, and the customer directory's hashes.
     pub(crate) key: [u8; 32],
     pub(crate) hasher: Hasher,
     /// The hash and expiry of the first administrator's invitation.
     pub(crate) first_invitation: Mutex<Option<(String, u64)>>,
+}
+
+impl Store {
+    pub(crate) fn rules(&self) -> SignInRules {
+        *self.rules.lock()
+    }
 }
 
 /// What makes sessions, and records them.
@@ -105,6 +111,7 @@ impl Administration {
         if let Some(cluster) = self.cells.first().cluster() {
             cluster.keep_documents(documents.shelf());
         }
+        let rules = Mutex::new(rules);
         self.store.get_or_init(|| Store { documents, rules, key, hasher: Hasher::default(), first_invitation: Mutex::default() });
     }
 
@@ -118,7 +125,14 @@ impl Administration {
 
     /// How people sign in.
     pub fn sign_in_rules(&self) -> SignInRules {
-        self.store.get().map(|store| store.rules).unwrap_or_default()
+        self.store.get().map(Store::rules).unwrap_or_default()
+    }
+
+    /// How people sign in from now on. Open sessions stay open.
+    pub fn replace_sign_in_rules(&self, rules: SignInRules) {
+        if let Some(store) = self.store.get() {
+            *store.rules.lock() = rules;
+        }
     }
 
     /// Makes this node's edits of one tenant that take several steps wait for each other.

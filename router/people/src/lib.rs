@@ -55,4 +55,9 @@ pub mod internal {
     pub use crate::templates::{TEMPLATES, Template};
     pub use crate::tenants::FirstPolicy;
     pub use crate::users::{LOGIN_PATTERN, LOGIN_RULE, User, is_name, login_of};
+
+    /// Gives a provider another map of roles. Open sessions stay open.
+    pub fn replace_role_map(provider: &crate::oidc::Provider, map: Vec<crate::oidc::RoleOf>) {
+        provider.replace_map(map);
+    }
 }

@@ -137,6 +137,8 @@ pub struct Started {
 /// A provider and the sign-ins under way.
 pub struct Provider {
     config: OidcConfig,
+    /// That of `config` at first.
+    map: arc_swap::ArcSwap<Vec<RoleOf>>,
     /// Those of `config` at first; with the seat's count of removals when the login was given.
     logins: arc_swap::ArcSwap<Vec<(String, TenantId, SeatId, u32)>>,
     trusts_unverified_email: bool,
@@ -206,6 +208,7 @@ impl Provider {
         }
         let logins = config.logins.iter().map(|(login, tenant, seat)| (login.clone(), *tenant, *seat, 0)).collect();
         Ok(Self {
+            map: arc_swap::ArcSwap::from_pointee(config.map.clone()),
             config,
             logins: arc_swap::ArcSwap::from_pointee(logins),
             trusts_unverified_email: false,
@@ -368,7 +371,7 @@ impl Provider {
             Some(Value::Array(values)) => values.iter().filter_map(Value::as_str).collect(),
             value => value.and_then(Value::as_str).into_iter().collect(),
         };
-        let known = held.into_iter().filter(|value| self.config.map.iter().any(|row| row.value == *value));
+        let known = held.into_iter().filter(|value| self.map.load().iter().any(|row| row.value == *value));
         let login = text(&self.config.login_claim);
         let seat = self.config.seat_claim.as_ref().and_then(|name| claim(&all, name));
         Ok(Identity {
@@ -380,8 +383,9 @@ impl Provider {
     }
 
     /// The rows of the map that count for somebody.
-    fn rows(&self, identity: &Identity) -> Vec<&RoleOf> {
-        let fitting = self.config.map.iter().filter(|row| identity.roles.contains(&row.value));
+    fn rows(&self, identity: &Identity) -> Vec<RoleOf> {
+        let map = self.map.load();
+        let fitting = map.iter().filter(|row| identity.roles.contains(&row.value)).cloned();
         fitting.take(if self.offers_all_memberships { usize::MAX } else { 1 }).collect()
     }
 
@@ -411,7 +415,7 @@ impl Provider {
 
     /// Whether somebody may use a stored membership of their login. Only the map gives access to all tenants.
     pub(crate) fn allows_stored(&self, identity: &Identity, stored: &Person) -> bool {
-        let allows = |row: &&RoleOf| {
+        let allows = |row: &RoleOf| {
             let needs_seat = row.role == Role::Agent && row.tenant.zip(identity.seat).is_none();
             let is_within = stored.tenant.is_some_and(|tenant| row.tenant.is_none_or(|only| only == tenant));
             is_within && (self.offers_all_memberships || needs_seat && stored.role == Role::Agent)
@@ -444,6 +448,10 @@ impl Provider {
     #[doc(hidden)]
     pub fn replace_logins(&self, logins: Vec<(String, TenantId, SeatId, u32)>) {
         self.logins.store(Arc::new(logins));
+    }
+
+    pub(crate) fn replace_map(&self, map: Vec<RoleOf>) {
+        self.map.store(Arc::new(map));
     }
 
     /// How many agents had been removed from the person's seat when the configuration gave it a login.

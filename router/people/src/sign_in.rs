@@ -233,7 +233,7 @@ impl<'a> Attempt<'a> {
     /// Hashes a password that `user` has chosen, for themselves and for `replaced`.
     async fn new_password(&self, password: String, user: &User, replaced: &[User]) -> Result<String, Error> {
         let store = self.people.store()?;
-        if store.rules.rejects_common_passwords {
+        if store.rules().rejects_common_passwords {
             store.hasher.check_strength(&password, &user.login).await?;
         }
         self.rates.new_password(&user.login, user.tenant)?;
@@ -266,7 +266,7 @@ impl<'a> Attempt<'a> {
     async fn check_code(&self, mut users: Vec<User>, code: Option<&str>, wants_totp: bool) -> Result<Vec<User>, Error> {
         let (store, first) = (self.people.store()?, users.first().cloned().ok_or(Error::UserChanged)?);
         let has_totp = first.has_totp();
-        match store.rules.totp {
+        match store.rules().totp {
             TotpRule::Off => return Ok(users),
             TotpRule::Optional if !has_totp && !wants_totp => return Ok(users),
             TotpRule::Optional | TotpRule::Required => {}

@@ -106,7 +106,7 @@ impl Administration {
     /// It lasts as long as a session that is not renewed. None on a node without users.
     pub(crate) fn switch_token(&self, proof: &Proof) -> Option<String> {
         let store = self.store().ok()?;
-        sign(&store.key, proof, store.documents.now_ms() + store.rules.session_s * 1_000)
+        sign(&store.key, proof, store.documents.now_ms() + store.rules().session_s * 1_000)
     }
 
     pub(crate) fn proof_in(&self, switch_token: &str) -> Option<Proof> {
@@ -120,7 +120,7 @@ impl Administration {
             (Proof::Password { login, hashes, app }, _, Ok(store)) => {
                 let mut users = self.memberships(login);
                 users.retain(|user| user.password.as_ref().is_some_and(|hash| hashes.contains(&fingerprint(&store.key, hash))));
-                users.retain(|user| store.rules.totp == TotpRule::Off || user.app().is_none_or(|own| Some(own) == *app));
+                users.retain(|user| store.rules().totp == TotpRule::Off || user.app().is_none_or(|own| Some(own) == *app));
                 users.sort_by_key(|user| user.tenant);
                 users.iter().flat_map(|user| Access::of_user(user, &user.session_name())).collect()
             }

@@ -45,6 +45,11 @@ impl Administration {
         Some(self.documents().ok()?.get::<TenantName>(tenant, "")?.name)
     }
 
+    /// Gives a tenant a name, or takes it away.
+    pub async fn name_tenant(&self, tenant: TenantId, name: Option<String>) -> Result<(), Error> {
+        self.write_document(tenant, "", |_| Ok(name.map(|name| TenantName { name }))).await
+    }
+
     /// Creates a tenant unless it exists, and names it. Returns whether it is new. An existing tenant keeps its policy.
     pub async fn put_tenant(
         &self,
@@ -78,8 +83,8 @@ impl Administration {
                 return Err(Error::OtherSize);
             }
         }
-        if let Some(name) = name {
-            self.write_document(id, "", |_| Ok(Some(TenantName { name }))).await?;
+        if name.is_some() {
+            self.name_tenant(id, name).await?;
         }
         Ok(is_new)
     }

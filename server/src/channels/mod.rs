@@ -78,6 +78,8 @@ pub(crate) struct Configured {
     pub section: &'static str,
     pub delivery: Delivery,
     pub account: Account,
+    /// The routing that its table asks for.
+    pub profile: Arc<AccountProfile>,
     config: AnyConfig,
     /// Whether it came over the API.
     pub is_confined: bool,
@@ -112,6 +114,7 @@ impl Accounts {
         self.0.push(Configured {
             section: C::SECTION,
             delivery: C::DELIVERY,
+            profile: Arc::new(AccountProfile::new(&account.name, C::DELIVERY)),
             account,
             config,
             is_confined: false,
@@ -150,7 +153,7 @@ impl Accounts {
         let is_taken = self.0.iter().any(|one| one.delivery == delivery && one.account.name == *name);
         let is_bad = name.is_empty() || name.len() > NAME_BYTES_MAX || is_taken;
         if delivery == Delivery::View && is_bad {
-            check.error("name", format!("must have 1 to {NAME_BYTES_MAX} bytes and be unique among inboxes"));
+            check.error("name", format!("must have 1 to {NAME_BYTES_MAX} bytes and be unique among inboxes and lines"));
         } else if delivery != Delivery::View && (is_bad || !name.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))) {
             let problem = format!(
                 "1 to {NAME_BYTES_MAX} letters, digits, -, _ or . that no other account uses; the name is part of an address"
@@ -173,10 +176,10 @@ impl Accounts {
         }
         // A faulty account stays in the list, so that its name and number count as taken.
         let config = kind.check(&table.settings, &mut check).unwrap_or_else(|| Arc::new(()));
-        check.claim("name", if delivery == Delivery::View { "inbox name" } else { "account name" }, &name.to_lowercase());
+        check.claim("name", if delivery == Delivery::View { "inbox or line name" } else { "account name" }, &name.to_lowercase());
         let (settings, claims) = (Arc::new(table.settings.clone()), internal::uses(&check).claims.clone().into());
-        let is_confined = confinement.is_some();
-        self.0.push(Configured { section: kind.section(), delivery, account, config, is_confined, settings, claims });
+        let (is_confined, profile) = (confinement.is_some(), Arc::new(check.profile.clone()));
+        self.0.push(Configured { section: kind.section(), delivery, account, profile, config, is_confined, settings, claims });
         check
     }
 }

@@ -1,9 +1,10 @@
 //! What a reload would do: the difference of two checked configurations, or why it needs a restart.
 //!
 //! Tenants, with all that belongs to them, are `crate::server`'s to compare and apply. Of the node's own settings it can take a new
-//! log level, other administration tokens and the list of nodes. Any other is named and refuses the reload as a whole, so that
-//! nobody believes half of a file.
+//! log level, other administration tokens, the rules and roles of sign-in, desks' origins and the list of nodes. Any other is named
+//! and refuses the reload as a whole, so that nobody believes half of a file.
 
+use super::file::DeskSettings;
 use super::{Checked, Membership, SingleSignOn};
 use tidegate_router::admission::AdmissionConfig;
 
@@ -16,6 +17,10 @@ pub struct Change {
     pub tokens: bool,
     /// Whether resources from the API may reach other addresses.
     pub egress: bool,
+    /// Whether `[sign_in]` or `[[oidc.map]]` changed.
+    pub sign_in: bool,
+    /// Whether other pages may open desks.
+    pub desk_origins: bool,
     /// The cluster, when its list of nodes changed.
     pub nodes: Option<Membership>,
 }
@@ -53,18 +58,22 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
         "[cluster] (other than its list of nodes), or a file that it names,",
         fixed_part(&old.cluster) != fixed_part(&new.cluster),
     );
-    let without_logins = |oidc: &Option<SingleSignOn>| {
+    let provider = |oidc: &Option<SingleSignOn>| {
         oidc.clone().map(|mut oidc| {
             oidc.config.logins.clear();
+            oidc.config.map.clear();
             oidc
         })
     };
-    differs("[oidc]", without_logins(&old.oidc) != without_logins(&new.oidc));
-    differs("[sign_in]", old.sign_in != new.sign_in);
+    differs("[oidc] (other than its map)", provider(&old.oidc) != provider(&new.oidc));
     differs("[web]", old.web != new.web);
-    differs("[desk]", old.desk != new.desk);
+    let limits = |desk: &DeskSettings| DeskSettings { origins: Vec::new(), ..*desk };
+    differs("[desk] (other than its origins)", limits(&old.desk) != limits(&new.desk));
     differs("a tenant's cell", old.homes.iter().any(|(tenant, cell)| new.homes.get(tenant).is_some_and(|now| now != cell)));
+    let map = |checked: &Checked| checked.oidc.as_ref().map(|oidc| oidc.config.map.clone());
     let found = Change {
+        sign_in: old.sign_in != new.sign_in || map(old) != map(new),
+        desk_origins: old.desk.origins != new.desk.origins,
         egress: old.bounds.egress != new.bounds.egress,
         level: (old.log.0 != new.log.0).then(|| new.log.0.clone()),
         tokens: old.tokens != new.tokens,

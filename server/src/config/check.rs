@@ -6,7 +6,7 @@
 
 use super::cluster::Membership;
 use super::file::{
-    Admin, Agent, DeskSettings, EventSettings, File, Files, LogFormat, OnConflict, Role, Tenant, WebSettings, WebhookSettings,
+    Admin, Agent, DeskSettings, EventSettings, File, Files, LogFormat, OnConflict, Role, Size, Tenant, WebSettings, WebhookSettings,
 };
 use super::layers::{Environment, Path as Field, Places, layers};
 use crate::ai::AiConfig;
@@ -25,6 +25,7 @@ use tidegate_model::{CellId, Level, Millis, SeatId, TenantId};
 use tidegate_router::auth::{self, AdminGrant, Admins};
 use tidegate_router::blobs::BlobLimits;
 use tidegate_router::cell::Retain;
+use tidegate_router::internal::declared::Item;
 use tidegate_router::node::{PolicyText, TenantConfig};
 use tidegate_router::traces::TracesConfig;
 use tracing_subscriber::EnvFilter;
@@ -92,6 +93,8 @@ pub struct Checked {
     pub(crate) bounds: super::Bounds,
     /// The tenants as the file has them.
     pub(crate) tables: Vec<Tenant>,
+    /// The items that it declares for each tenant.
+    pub(crate) items: BTreeMap<TenantId, BTreeMap<Item, serde_json::Value>>,
     /// The node's place among others.
     pub cluster: Option<Membership>,
 }
@@ -176,6 +179,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
     let mut reviews = BTreeMap::new();
     let mut ids = BTreeSet::new();
     let mut people = BTreeMap::new();
+    let mut items = BTreeMap::new();
     super::web::check_limits(&file.web, &file.desk, faults);
     for (index, (tenant, tables)) in file.tenant.iter().zip(tables).enumerate() {
         let at = Field::key("tenant").at(index);
@@ -184,8 +188,14 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         }
         let id = TenantId(tenant.id);
         people.extend(tenant.agent.iter().map(|agent| ((id, SeatId(agent.seat)), agent.clone())));
+        items.insert(id, super::tenant_parts::read_items(tenant, &at, faults));
         reviews.extend(read_review(base, tenant, &at, faults).map(|rules| (TenantId(tenant.id), rules)));
-        tenants.extend(read_tenant(base, tenant, &at, tables, &mut accounts, &mut ai, faults));
+        let known = faults.found.len();
+        let read = read_tenant(base, tenant, &at, tables, &mut accounts, &mut ai, faults);
+        if let Some(policy) = read.as_ref().and_then(|read| read.policy.as_ref()) {
+            faults.explain_unknown_names(known, id, &policy.file);
+        }
+        tenants.extend(read);
     }
     let oidc = super::people::read_oidc(base, &file, faults);
     let traces = super::traces::read_traces(base, file.traces.as_ref(), faults);
@@ -201,6 +211,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         admission: super::admission::read_admission(&file, &accounts, faults),
         bounds: super::resources::read_bounds(base, &file.resources, faults),
         tables: file.tenant.clone(),
+        items,
         listen: file.listen,
         data_dir: base.join(file.data_dir),
         segment_bytes: file.segment_mib.saturating_mul(1 << 20),
@@ -241,6 +252,16 @@ pub(super) struct Faults<'a> {
 impl Faults<'_> {
     pub(super) fn warn(&mut self, at: &Field, field: &str, problem: &str) {
         self.warnings.push(format!("{}: {field}: {problem}", self.places.place(at)));
+    }
+
+    /// Says what to do if one of the faults from `from` on names what the tenant's policy file lacks. A start checks the file before
+    /// it knows the active policy, and a reload must not accept what a start would refuse.
+    fn explain_unknown_names(&mut self, from: usize, tenant: TenantId, policy: &str) {
+        let is_of_policy = |line: &str| line.contains(": unknown name \"") && !line.contains(".language:");
+        if let Some((_, line)) = self.found[from..].iter_mut().filter(|(_, line)| is_of_policy(line)).max_by_key(|(at, _)| *at) {
+            let id = tenant.0;
+            *line = format!("{line}. If it was made over the API, first save GET /v1/tenants/{id}/policy as {policy}");
+        }
     }
 
     /// Adds what a channel found in one table. A key such as `origins[2]` points at the element, and is shown without its index.
@@ -387,6 +408,7 @@ fn read_tenant(
         profiles.push((check.account.account, check.profile));
     }
     let (policy, text) = policy?;
+    super::tenant_parts::read_accounts(tenant, tenant_at, &policy, &mut profiles, faults);
     let mut seats = BTreeSet::new();
     for (index, agent) in tenant.agent.iter().enumerate() {
         let at = tenant_at.then("agent").at(index);
@@ -399,7 +421,10 @@ fn read_tenant(
     let machines = super::ai::read_ai(base, tenant, tenant_at, &policy, faults);
     let config = TenantConfig {
         id,
-        limits: Limits::LARGE,
+        limits: match tenant.size {
+            Size::Small => Limits::SMALL,
+            Size::Large => Limits::LARGE,
+        },
         accounts: profiles,
         policy: Some(text),
         agents: tenant.agent.iter().map(profile).chain(machines.iter().map(AiConfig::profile)).collect(),
@@ -442,13 +467,20 @@ fn check_agent(agent: &Agent, at: &Field, policy: &Policy, faults: &mut Faults<'
             faults.add(&at.then("skills").then(skill), &field_of(agent, &format!("skills.{skill}")), problem);
         }
     }
+    for (skill, level) in &agent.undeclared_skills {
+        let is_bad = skill.is_empty() || skill.len() > NAME_BYTES_MAX || agent.skills.contains_key(skill);
+        let name = is_bad.then(|| format!("must have 1 to {NAME_BYTES_MAX} bytes; name each skill once"));
+        for problem in name.into_iter().chain(skill_problems(skill, *level, None)) {
+            faults.add(&at.then("undeclared_skills").then(skill), &field_of(agent, &format!("undeclared_skills.{skill}")), problem);
+        }
+    }
 }
 
 fn profile(agent: &Agent) -> (SeatId, AgentProfile) {
     let skill = |(skill, level): (&String, &u8)| Requirement { skill: skill.clone(), level: Level(*level) };
     let profile = AgentProfile {
         name: agent.name.clone(),
-        skills: agent.skills.iter().map(skill).collect(),
+        skills: agent.skills.iter().chain(&agent.undeclared_skills).map(skill).collect(),
         units: agent.units,
         cost_ms: agent.cost_ms,
     };

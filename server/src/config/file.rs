@@ -4,10 +4,12 @@
 //! `config explain`. Unknown keys are refused. Ranges are checked in `check`, where a remedy can be named.
 
 mod ai;
+mod tenant;
 
 pub use crate::channels::desk::DeskSettings;
 pub use crate::channels::web::settings::WebSettings;
 pub use ai::*;
+pub(crate) use tenant::{AccountDelivery, AccountRouting, CannedReply, FaqEntry, Size};
 
 use crate::channels::one;
 use schemars::JsonSchema;
@@ -405,6 +407,12 @@ pub struct Tenant {
     /// Its number, from 1.
     #[schemars(range(min = 1))]
     pub id: u32,
+    /// Its name, which the console and the API show.
+    #[serde(default)]
+    pub(crate) name: Option<String>,
+    /// How much it has room for. This counts only when the tenant is created.
+    #[serde(default)]
+    pub(crate) size: Size,
     /// The cell that the tenant is in: 1 to `cells` of `[cluster]`. Change it with `tidegate cluster move`.
     #[serde(default = "one_cell")]
     #[schemars(range(min = 1, max = 64))]
@@ -441,6 +449,15 @@ pub struct Tenant {
     /// AI agents.
     #[serde(default)]
     pub ai: Vec<Ai>,
+    /// Accounts without a channel, such as those of tasks; and other routing for the account of a channel.
+    #[serde(default)]
+    pub(crate) account: Vec<AccountRouting>,
+    /// Canned replies.
+    #[serde(default)]
+    pub(crate) canned_reply: Vec<CannedReply>,
+    /// Answers that its AI agents give beside those of their FAQ files.
+    #[serde(default)]
+    pub(crate) faq_entry: Vec<FaqEntry>,
 }
 
 /// An agent.
@@ -455,6 +472,9 @@ pub struct Agent {
     /// Skills with levels from 1 to 10.
     #[serde(default)]
     pub skills: BTreeMap<String, u8>,
+    /// Further skills, which the policy need not declare: those that only contacts ask for, or `ai` for a bot of your own.
+    #[serde(default)]
+    pub(crate) undeclared_skills: BTreeMap<String, u8>,
     /// Units of capacity.
     #[serde(default = "one")]
     #[schemars(range(min = 1))]
@@ -467,4 +487,7 @@ pub struct Agent {
     /// Signs the agent out, requeues their contacts and ends their tokens. They stay on the roster but cannot sign in.
     #[serde(default)]
     pub disabled: bool,
+    /// Your own data, which routing does not read: a table, or a JSON object in a string if it holds a null.
+    #[serde(default)]
+    pub(crate) attributes: Option<serde_json::Value>,
 }

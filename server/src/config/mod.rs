@@ -23,6 +23,7 @@ mod people;
 mod resources;
 mod sign_in;
 mod tenant_limits;
+mod tenant_parts;
 mod traces;
 mod warnings;
 mod web;

@@ -16,15 +16,17 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::channel::Channel;
+use tidegate_channels::internal::Confinement;
 use tidegate_core::Tenant;
 use tidegate_core::tenant::AccessChange;
 use tidegate_http::Problem;
+use tidegate_model::policy::AccountProfile;
 use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, Millis, SeatId, TenantId};
 use tidegate_router::cluster::Passed;
 use tidegate_router::http::AccessError;
 use tidegate_router::internal::resources::store_document;
-use tidegate_router::node::BootstrapError;
+use tidegate_router::node::{BootstrapError, TenantConfig};
 use tokio::time::{Instant, sleep};
 
 /// How long a leader is looked for.
@@ -49,6 +51,9 @@ pub(super) struct Change {
     /// The revision that it was prepared from.
     pub(super) expected: Option<[u8; 32]>,
     pub(super) next: Option<Stored>,
+    /// In place of all that: an account that the configuration file has taken away.
+    #[serde(default)]
+    pub(super) dropped: Option<Place>,
 }
 
 /// Why a change was not made. Problems are JSON, because they pass between nodes.
@@ -119,7 +124,7 @@ impl Resources {
         match (&mut next, &before) {
             (Some(next), _) => self.admit(tenant, next, before.is_none(), &mut numbers).await?,
             (None, Some(before)) => self.retire(tenant, before, &mut numbers).await?,
-            (None, None) => return Ok(()),
+            (None, None) => return self.note_dropped(tenant, change.dropped, numbers).await,
         }
         if numbers != old_numbers {
             store_document(&self.api, tenant, "", Some(numbers)).await?;
@@ -131,6 +136,53 @@ impl Resources {
         Ok(())
     }
 
+    /// Keeps the account's number from the API. Any account but an inbox's leaves the roster when its contacts have ended.
+    async fn note_dropped(&self, tenant: TenantId, dropped: Option<Place>, mut numbers: Numbers) -> Result<(), Refusal> {
+        let Some(place @ (Place::Account(account) | Place::Inbox(account))) = dropped else { return Ok(()) };
+        numbers.dropped_accounts.insert(account.into());
+        if matches!(place, Place::Account(_)) && numbers.retired.iter().all(|one| one.place != place) {
+            numbers.retired.push(Retired { place, at_ms: self.catalogue.documents.now_ms() });
+        }
+        store_document(&self.api, tenant, "", Some(numbers)).await?;
+        Ok(())
+    }
+
+    /// The numbers of deleted resources that `next` has and `current` has not, one line each.
+    pub(crate) async fn reused_numbers(&self, current: &[TenantConfig], next: &[TenantConfig]) -> Vec<String> {
+        let numbers_of = |tenant: &TenantConfig| -> BTreeSet<(&'static str, u64)> {
+            let accounts = tenant.accounts.iter().map(|(account, _)| ("account", u64::from(account.0)));
+            accounts.chain(tenant.agents.iter().map(|(seat, _)| ("seat", seat.0))).collect()
+        };
+        let (documents, mut found) = (&self.catalogue.documents, Vec::new());
+        for tenant in next {
+            let Some(numbers) = documents.get::<Numbers>(tenant.id, "") else { continue };
+            let before = current.iter().find(|old| old.id == tenant.id).map(numbers_of).unwrap_or_default();
+            let added: Vec<_> = numbers_of(tenant).difference(&before).copied().collect();
+            for (key, number) in added {
+                let was_given = if key == "seat" {
+                    numbers.chosen_seats.contains(&number) || (SEATS_FROM + 1..=numbers.last_seat).contains(&number)
+                } else {
+                    (numbers.chosen_accounts.contains(&number) || (ACCOUNTS_FROM + 1..=numbers.last_account).contains(&number))
+                        && !numbers.dropped_accounts.contains(&number)
+                };
+                if !was_given || documents.list::<Stored>(tenant.id).iter().any(|one| one.settings[key] == number) {
+                    continue;
+                }
+                // The assignment skips the numbers of agents and accounts that are no resources.
+                let is_on_roster = move |machine: &Tenant| match key {
+                    "seat" => machine.agent_name(SeatId(number)).is_some(),
+                    _ => machine.accounts().iter().any(|one| u64::from(one.account.0) == number),
+                };
+                let is_leaving = numbers.retired.iter().any(|one| one.place.number() == (key, number));
+                if is_leaving || !self.query(tenant.id, is_on_roster).await.unwrap_or(true) {
+                    let id = tenant.id.0;
+                    found.push(format!("tenant {id}: the {key} {number} belonged to a resource that was deleted; choose another"));
+                }
+            }
+        }
+        found
+    }
+
     async fn query<R: Send + 'static>(
         &self,
         tenant: TenantId,
@@ -139,17 +191,27 @@ impl Resources {
         self.cells.of(tenant).query(tenant, read).await.map_err(|error| Problem::of_port(&error))
     }
 
-    /// Gives `next` its number, grants its claims and writes it into the roster.
-    async fn admit(&self, tenant: TenantId, next: &mut Stored, is_new: bool, numbers: &mut Numbers) -> Result<(), Problem> {
+    /// Gives `next` its number, and checks it against quotas and claims. It writes nothing. A test passes the secrets and files
+    /// that it has not stored.
+    pub(super) async fn approve(
+        &self,
+        tenant: TenantId,
+        next: &mut Stored,
+        is_new: bool,
+        numbers: &mut Numbers,
+        unstored: Option<Confinement>,
+    ) -> Result<(Config, Option<AccountProfile>), Problem> {
         let other_release = || Problem::of("contradictory", "the leader does not know this kind of resource");
         let kind = self.catalogue.kind(&next.kind).cloned().ok_or_else(other_release)?;
         self.check_quotas(tenant, next)?;
+        // A test reserves nothing, so a PUT may take the number that it was assigned.
+        let has_number = unstored.is_none() || kind.number_key().is_none_or(|key| next.settings.get(key).is_some());
         if is_new {
             self.number(tenant, &kind, next, numbers).await?;
         }
         let (catalogue, stored) = (Arc::clone(&self.catalogue), next.clone());
         let check = move || {
-            let confinement = catalogue.contents(tenant, &stored)?;
+            let confinement = unstored.map_or_else(|| catalogue.contents(tenant, &stored), Ok)?;
             Ok(kind.check(&stored.settings, Surroundings { tenant, confinement: &confinement, tenant_now: None }))
         };
         let found = tokio::task::spawn_blocking(check).await.map_err(|_| Problem::internal("the check panicked"))?;
@@ -158,9 +220,14 @@ impl Resources {
         let differs =
             || Problem::of("contradictory", "the leader refuses these settings; [resources] must be the same on every node");
         let config = found.config.ok_or_else(differs)?;
-        self.check_claims(tenant, &next.key(), &config, true)?;
+        self.check_claims(tenant, &next.key(), &config, has_number)?;
+        Ok((config, found.profile))
+    }
+
+    /// Approves `next`, and writes it into the roster.
+    async fn admit(&self, tenant: TenantId, next: &mut Stored, is_new: bool, numbers: &mut Numbers) -> Result<(), Problem> {
         let node = self.cells.of(tenant);
-        let written = match (config, found.profile) {
+        let written = match self.approve(tenant, next, is_new, numbers, None).await? {
             (Config::Account(one), Some(profile)) => node.write_roster(tenant, &[(one.account.account, profile)], &[]).await,
             (Config::Ai(ai), _) => node.write_roster(tenant, &[], &[(ai.seat, ai.profile.clone())]).await,
             _ => Ok(()),
@@ -179,7 +246,8 @@ impl Resources {
             let (seats, accounts) = (machine.agents().into_iter(), machine.accounts().into_iter());
             if is_seat { seats.map(|one| one.seat.0).collect() } else { accounts.map(|one| one.account.0.into()).collect() }
         });
-        let roster = roster.await?;
+        let mut roster = roster.await?;
+        roster.extend(numbers.dropped_accounts.iter().filter(|_| !is_seat));
         let (from, last, chosen) = if is_seat {
             (SEATS_FROM, &mut numbers.last_seat, &mut numbers.chosen_seats)
         } else {
@@ -201,7 +269,7 @@ impl Resources {
     }
 
     /// `has_number` is false while the number is only a placeholder.
-    pub(super) fn check_claims(&self, tenant: TenantId, key: &str, config: &Config, has_number: bool) -> Result<(), Problem> {
+    fn check_claims(&self, tenant: TenantId, key: &str, config: &Config, has_number: bool) -> Result<(), Problem> {
         match self.catalogue.taken(tenant, key, config) {
             Some((claim, taken)) if has_number || !["account", "seat"].contains(&claim.key.as_str()) => {
                 Err(Problem::of("already-taken", taken).at(pointer(&claim.key)))
@@ -218,8 +286,10 @@ impl Resources {
         let is_counted = |one: &Stored| self.catalogue.kind(&one.kind).is_none_or(|kind| kind.number_key().is_some());
         let before = stored.iter().find(|one| one.key() == next.key());
         let most = quotas.as_ref().and_then(|quotas| quotas.resources_max).unwrap_or(RESOURCES_MAX);
-        if before.is_none() && is_counted(next) && stored.iter().filter(|one| is_counted(one)).count() >= most as usize {
-            return Err(Problem::of("limit-reached", format!("the tenant's quota resources_max allows {most} resources")));
+        let count = stored.iter().filter(|one| is_counted(one)).count();
+        if before.is_none() && is_counted(next) && count >= most as usize {
+            let detail = format!("the tenant has {count} resources, and its quota resources_max allows {most}");
+            return Err(Problem::of("limit-reached", detail));
         }
         let bytes = |one: &Stored| one.file_sizes.values().sum::<usize>();
         let (old, new) = (before.map_or(0, |one| bytes(one)), bytes(next));
@@ -278,10 +348,7 @@ impl Resources {
     }
 
     async fn is_cleared(&self, tenant: TenantId, Retired { place, at_ms }: Retired) -> bool {
-        let (key, number) = match place {
-            Place::Account(account) | Place::Inbox(account) => ("account", account.into()),
-            Place::Seat(seat, _) => ("seat", seat),
-        };
+        let (key, number) = place.number();
         // The deletion broke off, or the file has the number now.
         if self.catalogue.entries(tenant).iter().any(|entry| entry.settings[key] == number) {
             return true;

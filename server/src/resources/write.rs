@@ -1,12 +1,14 @@
 //! The API's requests for resources: reading them, and preparing a change for [`super::commit`].
 //!
-//! A draft is merged with what is stored, checked against the tenant's policy and encrypted on the node that was asked.
+//! A draft is merged with what is stored, checked against the tenant's policy and encrypted on the node that was asked. A test
+//! goes through the same checks as a PUT, and then tries the settings instead of storing them.
 
 use super::Resources;
 use super::catalogue::{Entry, in_force, without_nulls};
 use super::commit::{Change, Refusal};
 use super::kinds::{Config, DEFAULT, Findings, ResourceKind, Surroundings};
-use super::stored::{self, Contents, Piece, Stored, Unreadable};
+use super::references;
+use super::stored::{self, Contents, Numbers, Piece, Stored, Unreadable};
 use futures_util::future::BoxFuture;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -58,6 +60,10 @@ pub(super) fn pointer(key: &str) -> String {
 
 fn faults(found: &[(String, String)], secrets: &Contents) -> Vec<(String, String)> {
     found.iter().map(|(key, fault)| (without_secrets(&pointer(key), secrets), without_secrets(fault, secrets))).collect()
+}
+
+fn warnings(found: &Findings, secrets: &Contents) -> Vec<String> {
+    faults(&found.warnings, secrets).into_iter().map(|(field, warning)| format!("{field}: {warning}")).collect()
 }
 
 /// Each fault has its JSON pointer.
@@ -219,9 +225,12 @@ impl Resources {
         merge(&mut secrets, &draft.secrets, "/secrets", SECRETS_BYTES_MAX)?;
         merge(&mut files, &draft.files, "/files", FILES_BYTES_MAX)?;
         let has_new_files = files != old_files || before.is_some_and(|before| before.file_sizes.len() != files.len());
-        let policy =
-            self.cells.of(tenant).query(tenant, |machine| machine.whole_policy().map(|policy| policy.base().clone())).await;
-        let policy = policy.map_err(|error| Problem::of_port(&error))?;
+        let mut seats = references::seats(kind.name(), &settings);
+        let read = self.cells.of(tenant).query(tenant, move |machine| {
+            seats.retain(|(_, seat)| machine.agent_name(*seat).is_none());
+            (machine.whole_policy().map(|policy| policy.base().clone()), seats)
+        });
+        let (policy, empty_seats) = read.await.map_err(|error| Problem::of_port(&error))?;
         let policy = policy.ok_or_else(|| Problem::of("no-policy", "the tenant has no policy yet; PUT one first"))?;
         let (mut checked, kind) = (settings.clone(), kind.clone());
         if let Some(key) = kind.number_key().filter(|key| checked.get(key).is_none()) {
@@ -232,7 +241,9 @@ impl Resources {
         let confinement = catalogue.confinement(secrets, files);
         let check = move || {
             let around = Surroundings { tenant, confinement: &confinement, tenant_now: Some((&policy, &others)) };
-            (kind.check(&checked, around), confinement)
+            let mut found = kind.check(&checked, around);
+            references::check(kind.name(), &checked, &others, empty_seats, &mut found);
+            (found, confinement)
         };
         let (mut found, confinement) =
             tokio::task::spawn_blocking(check).await.map_err(|_| Problem::internal("the check panicked"))?;
@@ -280,7 +291,7 @@ impl Resources {
                 store_document(&self.api, tenant, key, Some(piece)).await?;
             }
             let expected = before.as_ref().map(Stored::revision);
-            let committed = self.commit(Change { tenant, key: next.key(), expected, next: Some(next) }).await;
+            let committed = self.commit(Change { tenant, key: next.key(), expected, next: Some(next), dropped: None }).await;
             if matches!(committed, Err(Refusal::Changed | Refusal::Refused(_))) {
                 for key in &keys {
                     store_document::<Piece>(&self.api, tenant, key, None).await?;
@@ -292,8 +303,7 @@ impl Resources {
                 Err(Refusal::Refused(problem) | Refusal::Unknown(problem)) => return Err(Problem::told(problem)),
             }
             let mut resource = self.entry(target).map(|entry| self.shown(tenant, &entry)).ok_or_else(|| unknown(target))?;
-            let warnings = faults(&found.warnings, &confinement.secrets);
-            resource.warnings = warnings.into_iter().map(|(field, warning)| format!("{field}: {warning}")).collect();
+            resource.warnings = warnings(&found, &confinement.secrets);
             return Ok((before.is_none(), resource));
         }
         Err(contended())
@@ -306,7 +316,15 @@ impl Resources {
             let entry = self.entry(target).ok_or_else(|| unknown(target))?;
             check_condition(condition, entry.stored.as_deref())?;
             let shown = self.shown(target.tenant, &entry);
-            match self.commit(Change { tenant: target.tenant, key: entry.key(), expected: Some(entry.revision), next: None }).await
+            match self
+                .commit(Change {
+                    tenant: target.tenant,
+                    key: entry.key(),
+                    expected: Some(entry.revision),
+                    next: None,
+                    dropped: None,
+                })
+                .await
             {
                 Ok(()) => return self.up_to_date().await.map(|()| shown),
                 Err(Refusal::Changed) => {}
@@ -334,18 +352,19 @@ impl Resources {
         let _turn = Testing::begin(self, target.tenant)?;
         self.up_to_date().await?;
         let is_empty = draft.settings.is_none() && draft.secrets.is_empty() && draft.files.is_empty();
-        let (kind, config, secrets) = match self.entry(target) {
+        let (kind, config, secrets, warnings) = match self.entry(target) {
             None if is_empty => return Err(unknown(target)),
-            Some(Entry { stored: None, config, .. }) if is_empty => (self.known_kind(&target.kind)?, config, Contents::new()),
+            Some(Entry { stored: None, config, .. }) if is_empty => {
+                (self.known_kind(&target.kind)?, config, Contents::new(), Vec::new())
+            }
             _ => {
-                let kind = self.writable(target)?;
-                let Prepared { next, confinement, found, .. } =
-                    self.prepare(&kind, target, draft, self.stored(target).as_ref()).await?;
-                let has_number = kind.number_key().is_none_or(|key| next.settings.get(key).is_some());
-                if let Some(config) = &found.config {
-                    self.check_claims(target.tenant, &next.key(), config, has_number)?;
-                }
-                (kind, found.config, confinement.secrets)
+                let (kind, before) = (self.writable(target)?, self.stored(target));
+                let Prepared { mut next, confinement, found, .. } = self.prepare(&kind, target, draft, before.as_ref()).await?;
+                next.file_sizes = confinement.files.iter().map(|(name, bytes)| (name.clone(), bytes.len())).collect();
+                let mut numbers = self.catalogue.documents.get::<Numbers>(target.tenant, "").unwrap_or_default();
+                let (warnings, secrets) = (warnings(&found, &confinement.secrets), confinement.secrets.clone());
+                let (config, _) = self.approve(target.tenant, &mut next, before.is_none(), &mut numbers, Some(confinement)).await?;
+                (kind, Some(config), secrets, warnings)
             }
         };
         let steps = async {
@@ -358,7 +377,8 @@ impl Resources {
         let late = |_| vec![TestStep::new("answer", Err(format!("no result within {} s", TEST_TIME_MAX.as_secs())))];
         let steps = tokio::time::timeout(TEST_TIME_MAX, steps).await.unwrap_or_else(late);
         let steps = [TestStep::new("settings", Ok("the settings are valid".into()))].into_iter().chain(steps);
-        Ok(TestResult::new(steps.map(|step| (step.step().to_owned(), step.is_ok(), without_secrets(step.detail(), &secrets)))))
+        let steps = steps.map(|step| (step.step().to_owned(), step.is_ok(), without_secrets(step.detail(), &secrets)));
+        Ok(TestResult::new(steps, warnings))
     }
 }
 
@@ -408,7 +428,9 @@ impl ResourceService for Resources {
     fn list(&self, tenant: TenantId) -> BoxFuture<'_, Vec<Resource>> {
         Box::pin(async move {
             self.catch_up().await;
-            self.catalogue.entries(tenant).iter().map(|entry| self.shown(tenant, entry)).collect()
+            let mut all: Vec<_> = self.catalogue.entries(tenant).iter().map(|entry| self.shown(tenant, entry)).collect();
+            self.report_drift(tenant, &mut all).await;
+            all
         })
     }
 
@@ -429,7 +451,7 @@ impl ResourceService for Resources {
         Box::pin(async move { self.try_out(target, &draft).await })
     }
 
-    fn export(&self, tenant: TenantId) -> BoxFuture<'_, Result<Export, Problem>> {
-        Box::pin(self.as_files(tenant))
+    fn export(&self, tenant: TenantId, is_operator: bool) -> BoxFuture<'_, Result<Export, Problem>> {
+        Box::pin(self.as_files(tenant, is_operator))
     }
 }

@@ -1,4 +1,4 @@
-//! Applies the policies, accounts and agents of the configuration file to a running node, at start and at reload.
+//! Applies the policies, accounts, agents and other items of the configuration file to a running node, at start and at reload.
 //!
 //! An item is written when the file changed it since this node last applied it (see [`super::record`]). If it was also changed over
 //! the API, that is a conflict: it is reported at every start and reload, and left alone. Taking access away never waits for one.
@@ -8,6 +8,7 @@ use super::record::{self, AgentRecord, Record, TenantRecord, Verdict, compare};
 use crate::config::Checked;
 use crate::config::file::OnConflict;
 use anyhow::Context;
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -20,6 +21,7 @@ use tidegate_model::port::{AgentGrant, DeskTokens, Ingress as _, PortError};
 use tidegate_model::{SeatId, TenantId};
 use tidegate_router::audit::Actor;
 use tidegate_router::http::{AccessError, Api};
+use tidegate_router::internal::declared::{self, Item};
 use tidegate_router::node::{Cells, IfActive, NodeHandle, PolicyText, TenantConfig};
 use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
@@ -34,6 +36,7 @@ const LINK_LIFE_S: u64 = 86_400;
 /// What a node takes from a configuration file and not from a built-in demonstration.
 pub struct FromFile {
     tenants: BTreeMap<TenantId, (TenantConfig, TenantRecord)>,
+    items: BTreeMap<TenantId, BTreeMap<Item, Value>>,
     overwrite: bool,
 }
 
@@ -52,7 +55,9 @@ impl FromFile {
                 };
                 (seat.0, record)
             };
+            let items = checked.items.get(&tenant.id).into_iter().flatten();
             TenantRecord {
+                items: items.map(|(item, value)| (item.key(), record::of_item(value))).collect(),
                 policy: tenant.policy.as_ref().map(|policy| blake3::hash(policy.text.as_bytes()).to_string()).unwrap_or_default(),
                 accounts: tenant.accounts.iter().map(|(id, profile)| (id.0, record::of_account(profile))).collect(),
                 agents: tenant.agents.iter().map(agent).collect(),
@@ -60,6 +65,7 @@ impl FromFile {
         };
         Self {
             tenants: checked.tenants.iter().map(|tenant| (tenant.id, (tenant.clone(), written(tenant)))).collect(),
+            items: checked.items.clone(),
             overwrite: checked.on_conflict == OnConflict::File,
         }
     }
@@ -72,6 +78,7 @@ pub struct Applied {
     accounts: usize,
     agents: usize,
     removed: usize,
+    items: usize,
     /// What was left alone because the API changed it too, each with its remedy.
     pub conflicts: Vec<String>,
     /// What the node could not take.
@@ -81,8 +88,13 @@ pub struct Applied {
 impl Applied {
     /// What was written, such as `2 agents`.
     pub fn changes(&self) -> Vec<String> {
-        let counts =
-            [(self.policies, "policies"), (self.accounts, "accounts"), (self.agents, "agents"), (self.removed, "agents removed")];
+        let counts = [
+            (self.policies, "policies"),
+            (self.accounts, "accounts"),
+            (self.agents, "agents"),
+            (self.removed, "agents removed"),
+            (self.items, "names, attributes and texts"),
+        ];
         counts.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}")).collect()
     }
 }
@@ -172,6 +184,7 @@ impl Applier {
             }
             let mut run = Run {
                 api: &self.api,
+                cells: &self.cells,
                 node,
                 tenant,
                 overwrite: file.overwrite,
@@ -179,7 +192,7 @@ impl Applier {
                 record: known.cloned().unwrap_or_default(),
                 applied: &mut applied,
             };
-            if let Err(error) = run.all(written).await {
+            if let Err(error) = run.all(written, file.items.get(&tenant)).await {
                 applied.failures.push(format!("tenant {}: {error:#}", tenant.0));
             } else if written.is_none() && run.record.agents.is_empty() {
                 record.remove(&tenant.0);
@@ -213,9 +226,14 @@ fn replace_logins(api: &Api, file: &FromFile, record: &Record) {
     api.replace_configured_logins(logins);
 }
 
+fn failure(problem: tidegate_http::Problem) -> anyhow::Error {
+    anyhow::anyhow!("{}", problem.body()["detail"].as_str().unwrap_or_default())
+}
+
 /// One pass over one tenant.
 struct Run<'a> {
     api: &'a Api,
+    cells: &'a Cells,
     node: &'a NodeHandle,
     tenant: TenantId,
     overwrite: bool,
@@ -228,7 +246,11 @@ struct Run<'a> {
 
 impl Run<'_> {
     /// Fails only before anything was written.
-    async fn all(&mut self, written: Option<&(TenantConfig, TenantRecord)>) -> anyhow::Result<()> {
+    async fn all(
+        &mut self,
+        written: Option<&(TenantConfig, TenantRecord)>,
+        items: Option<&BTreeMap<Item, Value>>,
+    ) -> anyhow::Result<()> {
         if written.is_none() && !self.node.has_tenant(self.tenant) {
             self.record.agents.clear();
             return Ok(());
@@ -278,6 +300,50 @@ impl Run<'_> {
             let what = format!("agent \"{}\" (seat {})", profile.name, seat.0);
             let done = self.agent(*seat, profile, &written.agents[&seat.0], &what).await;
             self.check(&what, done);
+        }
+        if let Some(items) = items.filter(|items| !(items.is_empty() && self.record.items.is_empty())) {
+            let done = self.items(items).await;
+            self.check("its name, attributes and texts", done);
+        }
+        Ok(())
+    }
+
+    /// Applies the items that the file has, or had when it was last applied.
+    async fn items(&mut self, file: &BTreeMap<Item, Value>) -> anyhow::Result<()> {
+        if let Some(cluster) = self.cells.first().cluster() {
+            anyhow::ensure!(cluster.catch_up_on_documents(false).await, "this node cannot reach a majority of the cluster");
+        }
+        let (running, _) = declared::read_all(self.api, self.tenant).await.map_err(failure)?;
+        let all: BTreeSet<_> = self.record.items.keys().filter_map(|key| Item::of_key(key)).chain(file.keys().cloned()).collect();
+        let none = record::of_item(&Value::Null);
+        for item in all {
+            let (key, what, value) = (item.key(), item.to_string(), file.get(&item).unwrap_or(&Value::Null));
+            let (written, now) = (record::of_item(value), running.get(&item).map_or_else(|| none.clone(), record::of_item));
+            let mut verdict = compare(&written, Some(self.record.items.get(&key).unwrap_or(&none)), &now);
+            if let Item::Attributes(seat) = item {
+                let ((agent, access), known) = (self.seat(seat).await?, self.record.agents.get(&seat.0));
+                match known {
+                    Some(known) if agent.is_some() && known.removals == access.removals => {}
+                    // The file's agent is not applied yet.
+                    None if !value.is_null() => continue,
+                    // They have left, and a successor inherits nothing.
+                    _ => verdict = Verdict::Keep,
+                }
+            }
+            // What the file dropped and the API changed is the API's.
+            match if value.is_null() && verdict == Verdict::Conflict { Verdict::Keep } else { self.resolve(verdict, &what) } {
+                Verdict::Conflict => continue,
+                Verdict::Write => {
+                    let done = item.write(self.api, self.tenant, value).await;
+                    if !self.check(&what, done.map_err(failure)) {
+                        continue;
+                    }
+                    self.applied.items += 1;
+                }
+                Verdict::Same | Verdict::Keep => {}
+            }
+            self.record.items.remove(&key);
+            self.record.items.extend((!value.is_null()).then_some((key, written)));
         }
         Ok(())
     }
@@ -418,6 +484,8 @@ impl Run<'_> {
             self.api.change_access(self.tenant, seat, access.removals, AccessChange::Disable).await?;
         }
         self.applied.agents += 1;
+        // A new agent has no attributes yet.
+        self.record.items.remove(&Item::Attributes(seat).key());
         self.note(seat, file.clone()).await
     }
 

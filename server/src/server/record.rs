@@ -24,6 +24,9 @@ pub struct TenantRecord {
     pub policy: String,
     pub accounts: BTreeMap<u32, String>,
     pub agents: BTreeMap<u64, AgentRecord>,
+    /// By the key of each item.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub items: BTreeMap<String, String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,7 +56,7 @@ impl TenantRecord {
     /// Whether all of a file was applied already.
     pub fn covers(&self, file: &Self) -> bool {
         let as_written = |(seat, agent): (&u64, &AgentRecord)| (*seat, AgentRecord { removals: 0, generation: 0, ..agent.clone() });
-        (&self.policy, &self.accounts) == (&file.policy, &file.accounts)
+        (&self.policy, &self.accounts, &self.items) == (&file.policy, &file.accounts, &file.items)
             && self.agents.iter().map(as_written).eq(file.agents.iter().map(as_written))
     }
 }
@@ -105,6 +108,13 @@ pub fn of_running_account(account: &AccountView) -> String {
     fingerprint(&(*delivery == Delivery::Push, weight, queue.0, answerable_for.map(|span| span.0), answers))
 }
 
+/// Null stands for an item that does not exist.
+pub fn of_item(value: &serde_json::Value) -> String {
+    let mut sorted = value.clone();
+    sorted.sort_all_objects();
+    fingerprint(&sorted)
+}
+
 /// An empty record when there is none. Without one nothing is overwritten or removed, so a damaged one does not stop the node.
 pub fn read(path: &Path) -> Record {
     match std::fs::read(path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)) {
@@ -141,6 +151,7 @@ mod tests {
             policy: String::new(),
             accounts: [(1, of_account(&AccountProfile::new("shop", Delivery::View)))].into(),
             agents: [(3, AgentRecord { name: "Wang".into(), profile, ..AgentRecord::default() })].into(),
+            items: BTreeMap::new(),
         };
         assert!(record[&1].covers(&file), "{file:?}");
     }

@@ -15,6 +15,7 @@ use std::path::PathBuf;
 use tidegate_router::audit::Actor;
 use tidegate_router::auth::Role;
 use tidegate_router::internal::create_tenant_in;
+use tidegate_router::internal::declared::replace_sign_in;
 
 /// Why a reload did not go through.
 #[derive(Debug, thiserror::Error)]
@@ -87,7 +88,8 @@ impl Reloader {
 
     async fn planned(&mut self, server: &Server) -> Result<String, ReloadError> {
         let (next, change) = self.plan().await.map_err(ReloadError::Refused)?;
-        let conflicts = server.resources.conflicts(&Declared::of(&next));
+        let mut conflicts = server.resources.conflicts(&Declared::of(&next));
+        conflicts.extend(server.resources.reused_numbers(&self.current.tenants, &next.tenants).await);
         if !conflicts.is_empty() {
             return Err(ReloadError::Refused(anyhow!(conflicts.join("\n"))));
         }
@@ -97,6 +99,7 @@ impl Reloader {
         crate::ai::hand_over_removed(&server.cells, &self.current.ai, &next.ai).await;
         let mut applied = server.apply(FromFile::of(&next)).await;
         let (resources, failures) = server.resources.declare(Declared::of(&next)).await;
+        server.closer.follow(&next.tenants).await;
         applied.failures.extend(failures);
         let counts = [(created, "new tenants"), (resources, "resources")].into_iter().filter(|(count, _)| *count > 0);
         others.extend(counts.map(|(count, what)| format!("{count} {what}")));
@@ -123,6 +126,9 @@ impl Reloader {
             let tokens: Vec<_> = next.tokens.iter().chain(&self.drawn).cloned().collect();
             server.api.replace_admins(super::table(&tokens)?);
         }
+        // Whether or not they changed: a reload that broke off may have left others in force.
+        replace_sign_in(&server.api, next.sign_in, next.oidc.as_ref().map(|oidc| oidc.config.map.clone()));
+        tidegate_channels::internal::set_desk_origins(&server.sockets, &next.desk.origins);
         if let Some((level, set)) = change.level.as_ref().zip(self.set_log_level.as_ref()) {
             set(level);
         }
@@ -147,6 +153,8 @@ fn said(others: Vec<String>, change: &Change, applied: &Applied) -> String {
     let parts = [
         change.egress.then(|| "the addresses that resources may reach".to_owned()),
         change.tokens.then(|| "administration tokens".to_owned()),
+        change.sign_in.then(|| "sign-in".to_owned()),
+        change.desk_origins.then(|| "the origins of desks".to_owned()),
         change.nodes.as_ref().map(|cluster| format!("the list of {} nodes", cluster.nodes.len())),
         change.level.as_ref().map(|level| format!("log level {level:?}")),
     ];

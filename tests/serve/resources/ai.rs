@@ -14,10 +14,10 @@ use tidegate_channels::client::{Begin, DeskEvent, WebClient};
 use tidegate_model_client::standin::{Play, Standin};
 
 const BOT: &str = "~/resources/ai/bot";
-const FAQ: &str = include_str!("../../../examples/faq/shop.en.toml");
+pub(super) const FAQ: &str = include_str!("../../../examples/faq/shop.en.toml");
 const SHIPPING: &str = "Is shipping free?";
 /// Only a hand-over takes a contact from the first queue to people.
-const POLICY: &str = "name = 'p'\ndefault_queue = 'bot'\ndefault_class = 'regular'\nskills = ['sales', 'support', 'english', 'ai']\n\
+pub(super) const POLICY: &str = "name = 'p'\ndefault_queue = 'bot'\ndefault_class = 'regular'\nskills = ['sales', 'support', 'english', 'ai']\n\
     [[class]]\nname = 'regular'\n[[class]]\nname = 'elder'\n[[class]]\nname = 'vip'\n\
     [[queue]]\nname = 'bot'\nstep = [{ name = 's', who = 'ai' }]\n\
     [[queue]]\nname = 'people'\nstep = [{ name = 's', who = 'not ai' }]\n";
@@ -35,7 +35,7 @@ fn site(more: &str) -> Site {
     site
 }
 
-fn bot(faq: &str) -> Value {
+pub(super) fn bot(faq: &str) -> Value {
     json!({ "settings": { "faq": ["faq.toml"], "people": "people" }, "files": { "faq.toml": { "text": faq } } })
 }
 
@@ -45,7 +45,7 @@ async fn answer(page: &mut WebClient, question: &str) -> String {
 }
 
 /// Asks a new customer's question until the answer is the changed one.
-async fn await_answer(node: &Node, question: &str, wanted: &str) {
+pub(super) async fn await_answer(node: &Node, question: &str, wanted: &str) {
     for _ in 0..50 {
         let mut page = served(node).await;
         let said = answer(&mut page, question).await;
@@ -163,6 +163,57 @@ async fn a_hand_over_to_a_removed_queue_falls_back_or_ends_the_contact() {
     }
     let log = node.terminate().1;
     assert_eq!(log.matches("handover queue no longer exists").count(), 3, "{log}");
+}
+
+#[tokio::test]
+async fn an_agent_keeps_its_seat_and_a_change_of_its_queue_is_warned_of_and_strands_nobody() {
+    let site = site("");
+    let node = site.start();
+    let mut desk = node.desk("Lin").await;
+    let seat = format!("~/agents/{}", ok(&node, ADMIN, "PUT", BOT, bot(FAQ))["settings"]["seat"]);
+    for (method, body) in [("DELETE", Value::Null), ("PUT", json!({ "name": "A person" }))] {
+        let problem = ask(&node, ADMIN, method, &seat, body).problem(409, "resource-in-use");
+        assert!(problem.to_string().contains("ai/bot"), "{problem}");
+    }
+    let queue = |name: &str, who: &str| {
+        ok(&node, ADMIN, "PUT", &format!("~/queues/{name}"), json!({ "step": [{ "name": "s", "who": who }] }))["warnings"].take()
+    };
+    assert_eq!(queue("staff", "not ai"), Value::Null);
+    let warnings = queue("people", "ai");
+    assert!(warnings[0]["code"] == "resource-affected" && warnings.to_string().contains("ai/bot"), "{warnings}");
+    assert!(get(&node, ADMIN, BOT)["warnings"].to_string().contains("not ai"));
+
+    let mut page = served(&node).await;
+    soon("a wish", page.send_text("转人工")).await;
+    take(&mut desk).await;
+    assert!(!soon("a person", page.wait_assigned()).await.ai);
+    assert_eq!(get(&node, ADMIN, "~/contacts")["contacts"][0]["queue"], "staff");
+
+    ok(&node, ADMIN, "PUT", "~/resources/inbox/care", json!({ "settings": { "queue": "people" } }));
+    let removed = ok(&node, ADMIN, "DELETE", "~/queues/people", Value::Null)["warnings"].to_string();
+    assert!(removed.contains("ai/bot: /settings/people") && removed.contains("inbox/care: /settings/queue"), "{removed}");
+    assert_eq!(queue("people", "not ai"), Value::Null);
+    let resource = get(&node, ADMIN, BOT);
+    assert_eq!(json!([resource["error"], resource["warnings"]]), json!([null, []]));
+
+    // With no queue for people, the customer waits where a supervisor sees them.
+    let only_ai = POLICY.replace("not ai", "ai");
+    let put = node.admin_request("PUT", "/v1/tenants/1/policy", ADMIN, "application/toml", &only_ai);
+    assert_eq!(put.json()["warnings"][0]["code"], "resource-affected", "{}", put.text);
+    let mut page = served(&node).await;
+    soon("a wish", page.send_text("转人工")).await;
+    let waiting = || get(&node, ADMIN, "~/contacts?state=waiting")["contacts"][0].get("queue").cloned();
+    assert_eq!(until("a waiting contact", waiting), "people");
+}
+
+#[test]
+fn an_agent_of_the_file_says_that_its_seat_was_removed() {
+    let site = site("");
+    site.edit("tidegate.toml", "inbox =", "ai = [{ seat = 9, name = 'bot', faq = ['faq.toml'], people = 'people' }]\ninbox =");
+    let node = site.start();
+    assert_eq!(get(&node, ADMIN, BOT)["error"], Value::Null);
+    ok(&node, ADMIN, "DELETE", "~/agents/9", Value::Null);
+    assert!(get(&node, ADMIN, BOT)["error"].to_string().contains("no AI agent on its seat"));
 }
 
 #[test]

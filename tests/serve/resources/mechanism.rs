@@ -133,7 +133,7 @@ async fn an_export_becomes_the_file_of_another_node_by_a_reload() {
     let export = || tidegate(["config", "export", out, "--tenant", "7", "--at", &node.base(), "--token-file", token]);
     let secret = format!("tenant-7/secrets/inbox-{}/key", written["settings"]["account"]);
     let printed = export().ends(0, &[]).out;
-    assert!(printed.contains(&secret) && printed.ends_with("PUT /v1/tenants/7/accounts/1\n"), "{printed}");
+    assert!(printed.contains(&secret) && printed.ends_with("Token left out, to be created: t7\n"), "{printed}");
     export().ends(3, &["is not empty"]);
 
     let other = to.start();
@@ -144,7 +144,7 @@ async fn an_export_becomes_the_file_of_another_node_by_a_reload() {
     let config = fs::read_to_string(to.path("tidegate.toml")).expect("a configuration");
     fs::write(to.path("tidegate.toml"), format!("{config}\n{tenant}")).expect("written");
     ok(&other, ADMIN, "PUT", "~/resources/inbox/acme", json!({ "settings": {} }));
-    reload(&other, "the inbox name acme belongs to inbox/acme, which tenant 1 made over the API");
+    reload(&other, "the inbox or line name acme belongs to inbox/acme, which tenant 1 made over the API");
     ok(&other, ADMIN, "DELETE", "~/resources/inbox/acme", Value::Null);
     reload(&other, "1 new tenants, 2 resources");
 
@@ -178,6 +178,56 @@ async fn a_stored_secret_does_not_follow_another_host_or_port() {
         }
     }
     ok(&node, ADMIN, "PUT", path, at("127.0.0.1", port + 1));
+}
+
+/// Sends one body to the test and to the PUT, which must refuse it alike.
+#[track_caller]
+fn refused_alike(node: &Node, path: &str, body: Value, status: u16) -> Value {
+    let (tested, put) = (ask(node, ADMIN, "POST", &format!("{path}/test"), body.clone()), ask(node, ADMIN, "PUT", path, body));
+    assert_eq!((tested.status, put.status, tested.json()), (status, status, put.json()));
+    put.json()
+}
+
+#[test]
+fn a_test_refuses_and_warns_as_a_put_does() {
+    let (site, port) = (Site::new(), tidegate_harness::lease_ports(2));
+    let config = fs::read_to_string(site.path("tidegate.toml")).expect("a configuration");
+    let shared = "[resources]\npublic_addresses = false\nnetworks = ['127.0.0.1']\n[resources.sip]";
+    fs::write(site.path("tidegate.toml"), format!("{config}\n{shared}\nlisten = '127.0.0.1:{port}'\n")).expect("written");
+    let node = site.start();
+    tenant(&node, 7);
+    let policy = node.admin_request("PUT", "/v1/tenants/7/policy", ADMIN, "application/toml", super::ai::POLICY);
+    assert_eq!(policy.status, 200, "{}", policy.text);
+    ok(&node, ADMIN, "PUT", "tenants/7/agents/1", json!({ "name": "Ann" }));
+    let at = |name: &str| format!("tenants/7/resources/{name}");
+
+    let mut bot = super::ai::bot(super::ai::FAQ);
+    bot["settings"]["seat"] = 1.into();
+    assert_eq!(refused_alike(&node, &at("ai/bot"), bot, 409)["field"], "/settings/seat");
+    assert_eq!(refused_alike(&node, &at("inbox/acme"), json!({ "settings": { "account": 1 } }), 409)["field"], "/settings/account");
+    let line = |inbox: &str| json!({ "settings": { "numbers": [], "click_to_call": [inbox] } });
+    assert_eq!(refused_alike(&node, &at("voice/line"), line("shop"), 422)["field"], "/settings/click_to_call/0");
+    assert_eq!(
+        refused_alike(&node, &at("voice/SHOP"), line("*"), 409)["detail"],
+        "the inbox or line name shop belongs to another tenant"
+    );
+
+    let warned_alike = |name: &str, body: Value, field: &str| {
+        let tested = ok(&node, ADMIN, "POST", &at(&format!("{name}/test")), body.clone());
+        let warnings = ok(&node, ADMIN, "PUT", &at(name), body)["warnings"].clone();
+        assert_eq!(tested["warnings"], warnings);
+        assert!(warnings.as_array().and_then(|all| all.last()).is_some_and(|last| text(last).starts_with(field)), "{warnings}");
+    };
+    ok(&node, ADMIN, "PUT", &at("inbox/acme"), json!({ "settings": {} }));
+    let mut with_phones = line("acme");
+    with_phones["settings"]["phone"] = json!([{ "seat": 9, "address": format!("sip:a@127.0.0.1:{};transport=tcp", port + 1) }]);
+    warned_alike("voice/line", with_phones, "/settings/phone/0/seat: this tenant has no agent at seat 9");
+    let quotas = json!({ "resources_max": 1, "resource_files_mib": 0, "priority_accounts": ["acme", "gone"] });
+    warned_alike("quotas/default", json!({ "settings": quotas }), "/settings/priority_accounts/1");
+
+    let over = refused_alike(&node, &at("inbox/more"), json!({ "settings": {} }), 409);
+    assert_eq!(over["detail"], "the tenant has 2 resources, and its quota resources_max allows 1");
+    assert_eq!(refused_alike(&node, &at("inbox/acme"), json!({ "files": { "a.txt": { "text": "a" } } }), 409)["field"], "/files");
 }
 
 #[tokio::test]

@@ -70,6 +70,18 @@ pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Res
     forward::fulfil(&asked.api, Wish { tenant, id: 0, act: Act::List, key: None, body: Vec::new() }).await
 }
 
+/// The ids of a tenant's webhooks.
+pub(super) async fn ids(api: &super::Api, tenant: TenantId) -> Result<Vec<String>, Problem> {
+    if !api.home(tenant).has_webhooks() {
+        return Ok(Vec::new());
+    }
+    let listed = forward::fulfil(api, Wish { tenant, id: 0, act: Act::List, key: None, body: Vec::new() }).await?;
+    let bytes = axum::body::to_bytes(listed.into_body(), usize::MAX).await.ok();
+    let list: Option<Value> = bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok());
+    let list = list.ok_or_else(|| Problem::internal("the list of webhooks cannot be read"))?;
+    Ok(list["webhooks"].as_array().into_iter().flatten().filter_map(|hook| hook["id"].as_str().map(str::to_owned)).collect())
+}
+
 /// GET one.
 pub(super) async fn read(Path((tenant, id)): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
     let (tenant, _) = asked.read_at(&tenant, &[])?;

@@ -27,12 +27,12 @@ const ANSWER_BYTES_MAX: usize = 3_072;
 
 /// A text that agents insert.
 #[derive(Clone, Serialize, Deserialize, ToSchema)]
-struct CannedReply {
+pub(super) struct CannedReply {
     /// Also its shortcut on the desk.
-    id: String,
-    title: String,
+    pub(super) id: String,
+    pub(super) title: String,
     /// The desk fills in `{{customer}}`, `{{agent}}` and the customer's attributes.
-    text: String,
+    pub(super) text: String,
 }
 
 impl Document for CannedReply {
@@ -116,7 +116,7 @@ pub(super) fn operations() -> Vec<Op> {
     ]
 }
 
-fn id_of(text: String) -> Result<String, Problem> {
+pub(super) fn id_of(text: String) -> Result<String, Problem> {
     let rule = "expected 1 to 64 lower-case letters, digits, _ and - that begin with a letter or a digit";
     if is_name(&text, NAME_BYTES_MAX, "_-") { Ok(text) } else { Err(Problem::parameter("item", rule)) }
 }
@@ -140,26 +140,28 @@ async fn entries(Path(tenant): Path<String>, asked: Asked) -> Result<Json<FaqEnt
     Ok(Json(FaqEntryList { entries, etags }))
 }
 
+pub(super) fn read_reply(id: String, fields: &Fields) -> Result<CannedReply, Problem> {
+    Ok(CannedReply { id, title: fields.text("title", 1..=TITLE_BYTES_MAX)?, text: fields.prose("text", 1..=TEXT_BYTES_MAX)? })
+}
+
+pub(super) fn read_entry(id: String, fields: &Fields) -> Result<FaqEntry, Problem> {
+    let questions = fields.texts("questions", QUESTIONS_MAX, 1..=QUESTION_BYTES_MAX)?.unwrap_or_default();
+    let answer = fields.prose("answer", 1..=ANSWER_BYTES_MAX)?;
+    if questions.is_empty() || !questions.iter().all(|question| question.contains(char::is_alphanumeric)) {
+        return Err(Problem::field("/questions", "expected at least one question, and words in each"));
+    }
+    if answer.trim().is_empty() {
+        return Err(Problem::field("/answer", "the answer is blank"));
+    }
+    Ok(FaqEntry { id, questions, answer })
+}
+
 async fn put_reply(Path(path): Path<(String, String)>, sent: Sent) -> Result<Json<CannedReply>, Problem> {
-    let read = |id, fields: &Fields| {
-        Ok(CannedReply { id, title: fields.text("title", 1..=TITLE_BYTES_MAX)?, text: fields.prose("text", 1..=TEXT_BYTES_MAX)? })
-    };
-    write(path, sent, read).await
+    write(path, sent, read_reply).await
 }
 
 async fn put_entry(Path(path): Path<(String, String)>, sent: Sent) -> Result<Json<FaqEntry>, Problem> {
-    let read = |id, fields: &Fields| {
-        let questions = fields.texts("questions", QUESTIONS_MAX, 1..=QUESTION_BYTES_MAX)?.unwrap_or_default();
-        let answer = fields.prose("answer", 1..=ANSWER_BYTES_MAX)?;
-        if questions.is_empty() || !questions.iter().all(|question| question.contains(char::is_alphanumeric)) {
-            return Err(Problem::field("/questions", "expected at least one question, and words in each"));
-        }
-        if answer.trim().is_empty() {
-            return Err(Problem::field("/answer", "the answer is blank"));
-        }
-        Ok(FaqEntry { id, questions, answer })
-    };
-    write(path, sent, read).await
+    write(path, sent, read_entry).await
 }
 
 async fn write<D: Document + Clone>(

@@ -58,7 +58,7 @@ pub trait ResourceService: Send + Sync {
     /// Tries a draft without saving it.
     fn test<'a>(&'a self, target: &'a Target, draft: Draft) -> BoxFuture<'a, Result<TestResult, Problem>>;
     /// The tenant as configuration files.
-    fn export(&self, tenant: TenantId) -> BoxFuture<'_, Result<Export, Problem>>;
+    fn export(&self, tenant: TenantId, is_operator: bool) -> BoxFuture<'_, Result<Export, Problem>>;
 }
 
 /// The resource that a request is about.
@@ -115,7 +115,7 @@ pub struct Resource {
     pub secrets: Vec<String>,
     /// The bytes of each of its files.
     pub files: BTreeMap<String, usize>,
-    /// After a write: settings that are valid but probably not meant.
+    /// After a write: settings that are valid but probably not meant. When read: queues that it names and that no longer suit it.
     pub warnings: Vec<String>,
     /// Why these settings are not in force on this node; null if they are.
     pub error: Option<String>,
@@ -130,6 +130,8 @@ pub struct TestResult {
     /// Whether every step succeeded.
     ok: bool,
     steps: Vec<ResourceTestStep>,
+    /// What a PUT of the same body would warn of.
+    warnings: Vec<String>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -149,8 +151,19 @@ pub struct Export {
     files: BTreeMap<String, ExportedFile>,
     /// The paths of the secrets that `tenant.toml` names and that are left out.
     secrets: Vec<String>,
-    /// The accounts without a channel, such as those of tasks. A file cannot declare them, so they are left out.
-    accounts: Vec<u32>,
+    /// What else is left out.
+    left_out: Vec<LeftOut>,
+}
+
+/// Something of a tenant that its export does not hold.
+#[derive(Serialize, ToSchema)]
+#[schema(as = ConfigurationLeftOut)]
+struct LeftOut {
+    /// `user`, `token`, `webhook`, `suspension`, `files` (those on the node that a resource of its file names), `listener` (the
+    /// node's shared one), `skill` or `queue` (one whose name is not stored), or `agent` (changes to an AI agent's seat).
+    kind: &'static str,
+    /// The login, name or id; or what it belongs to.
+    name: String,
 }
 
 /// It has one of the two.
@@ -174,9 +187,9 @@ struct ResourceList {
 
 impl TestResult {
     /// Each step with whether it succeeded and what came of it.
-    pub fn new(steps: impl IntoIterator<Item = (String, bool, String)>) -> Self {
+    pub fn new(steps: impl IntoIterator<Item = (String, bool, String)>, warnings: Vec<String>) -> Self {
         let steps: Vec<_> = steps.into_iter().map(|(step, ok, detail)| ResourceTestStep { step, ok, detail }).collect();
-        Self { ok: steps.iter().all(|step| step.ok), steps }
+        Self { ok: steps.iter().all(|step| step.ok), steps, warnings }
     }
 }
 
@@ -187,9 +200,16 @@ impl Export {
         self.files.insert(path.to_owned(), ExportedFile { base64: text.is_none().then(|| BASE64.encode(bytes)), text });
     }
 
-    /// Notes an account that is left out.
-    pub fn leave_out_account(&mut self, account: u32) {
-        self.accounts.push(account);
+    /// Notes something else that is left out.
+    pub fn leave_out(&mut self, kind: &'static str, name: String) {
+        self.left_out.push(LeftOut { kind, name });
+    }
+
+    /// All that is left out so far, as TOML comments.
+    pub fn comments(&self) -> String {
+        let secrets = self.secrets.iter().map(|path| ("secret", path));
+        let all = secrets.chain(self.left_out.iter().map(|one| (one.kind, &one.name)));
+        all.map(|(kind, name)| format!("# Left out: {kind} {}\n", name.replace(char::is_control, " "))).collect::<Vec<_>>().concat()
     }
 
     /// Notes a secret that is left out.
@@ -211,7 +231,7 @@ pub async fn store_document<D: Document>(api: &Api, tenant: TenantId, key: &str,
 }
 
 impl Api {
-    fn resources(&self) -> Result<Arc<dyn ResourceService>, Problem> {
+    pub(in crate::http) fn resources(&self) -> Result<Arc<dyn ResourceService>, Problem> {
         let service = self.inner.resources.get().and_then(Weak::upgrade);
         service.ok_or_else(|| Problem::of("no-such-route", "this node has no channels, so it keeps no resources"))
     }
@@ -286,7 +306,7 @@ pub(super) fn operations() -> Vec<Op> {
         post("/v1/tenants/{tenant}/resources/{kind}/{name}/test", test)
             .audited("resource.test")
             .named("resources", "testResource", "Try a resource without saving it")
-            .says("It logs in, registers or calls the provider. The body is that of a PUT; `{}` tries the resource as it is.")
+            .says("It logs in, registers or calls the provider. The body is that of a PUT, and is refused as a PUT would be; `{}` tries the resource as it is.")
             .needs(Permission::WriteAccounts)
             .reads("ResourceDraft", draft_schema())
             .answers::<TestResult>(200, "The steps that were tried.")
@@ -419,5 +439,6 @@ async fn test(Path((tenant, kind, name)): Named, sent: Sent) -> Result<Json<Test
 
 async fn export(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Export>, Problem> {
     let (tenant, _) = asked.read_at(&tenant, &[])?;
-    asked.api.resources()?.export(tenant).await.map(Json)
+    let is_operator = asked.api.grant(&asked.headers, asked.need)?.tenant.is_none();
+    asked.api.resources()?.export(tenant, is_operator).await.map(Json)
 }
