@@ -109,7 +109,12 @@ pub(crate) fn changes_of(step: &Step<'_>, mut take: impl FnMut(Change)) {
             Output::Seat { seat, notice } => What::Seat(seat, notice),
             Output::Progress {
                 contact,
-                progress: progress @ (Progress::Opened { .. } | Progress::ClosedByTimer | Progress::NoReplyNeeded),
+                progress:
+                    progress @ (Progress::Opened { .. }
+                    | Progress::ClosedByTimer
+                    | Progress::NoReplyNeeded
+                    | Progress::Scheduled { .. }
+                    | Progress::Updated { .. }),
                 ..
             } => What::Progress(contact, progress),
             Output::Contact(record) => What::Ended(Box::new(record)),

@@ -59,6 +59,12 @@ fn shift<const N: usize>(times: [&mut Timestamp; N], optional: [&mut Option<Time
     times.into_iter().chain(optional.into_iter().flatten()).for_each(|time| *time = time.shifted(by_ms));
 }
 
+/// Only a task whose start has not come names a queue that it has not entered. Reports have the same rule.
+fn is_scheduled(contact: &Contact) -> bool {
+    let has_entered = contact.requested_at.or(contact.assigned_at).or(contact.ended_at).is_some();
+    contact.direction == Direction::Inbound && !contact.queue.is_none() && !has_entered
+}
+
 /// A transcript item on its way to the database.
 pub(crate) struct NewItem<'a> {
     /// None if its conversation has no open contact.
@@ -88,7 +94,7 @@ pub(crate) struct Changed<'a> {
     pub hourly: BTreeMap<(u64, &'static str, u64, u64), u64>,
     pub labels: BTreeMap<(&'static str, u64), &'a str>,
     pub has_left: bool,
-    /// Also when a scheduled task has ended. After either, contacts' ids and start times may differ in order.
+    /// Also when a scheduled task has started or ended. After either, contacts' ids and start times may differ in order.
     pub has_set_clock: bool,
 }
 
@@ -160,6 +166,7 @@ impl Open {
                         self.ticket = Some((*conversation, (kind, due.shifted(self.clock_offset_ms), from)))
                     }
                     (item, Some(contact)) => {
+                        let at = self.take_start(contact, item).map_or(at, |start| start.min(at));
                         self.stay(contact, (*n, item), at, changed);
                         self.item(contact, item, at, changed);
                     }
@@ -175,7 +182,11 @@ impl Open {
                     }
                     Progress::ClosedByTimer => contact.is_closed_by_timer = true,
                     Progress::NoReplyNeeded => contact.needed_no_reply = true,
-                    _ => {}
+                    Progress::Scheduled { queue, starts_at } => {
+                        (contact.queue, contact.starts_at) = (queue, Some(starts_at.shifted(self.clock_offset_ms)));
+                    }
+                    Progress::Updated { queue, .. } if is_scheduled(contact) => contact.queue = queue,
+                    _ => return,
                 }
                 changed.contacts.insert(*id);
             }
@@ -240,6 +251,7 @@ impl Open {
         }
         for (contact, _) in self.contacts.values_mut().filter(|(contact, _)| contact.ended_at.is_none()) {
             shift([&mut contact.began_at], [&mut contact.requested_at, &mut contact.offered_at, &mut contact.assigned_at], by);
+            contact.starts_at = contact.starts_at.map(|start| start.shifted(by));
             changed.contacts.insert(contact.id);
         }
         for stay in self.stays.values_mut() {
@@ -253,6 +265,11 @@ impl Open {
             agent.since = agent.since.shifted(by);
             changed.agents.insert(*seat);
         }
+    }
+
+    /// The start of a task that now enters its queue. It has waited since then, even if the node was down.
+    fn take_start(&mut self, id: ContactId, item: Item) -> Option<Timestamp> {
+        self.contacts.get_mut(&id).filter(|_| matches!(item, Item::Queued { .. }))?.0.starts_at.take()
     }
 
     /// Begins, changes or ends a contact's stay. Call it before the item changes the contact.
@@ -303,6 +320,9 @@ impl Open {
         let Some((contact, _)) = self.contacts.get_mut(&id) else { return };
         match item {
             Item::Queued { queue } => {
+                if is_scheduled(contact) {
+                    (contact.began_at, changed.has_set_clock) = (at, true);
+                }
                 (contact.queue, contact.is_waiting) = (queue, true);
                 if contact.direction == Direction::Inbound {
                     contact.requested_at.get_or_insert(at);

@@ -105,7 +105,7 @@ pub struct Metrics {
     pub counts: Counts,
     /// Their repeats, containment and survey answers.
     pub judged: Judged,
-    /// Contacts that have not ended.
+    /// Contacts that have not ended, without tasks whose start has not come.
     pub open: u64,
     /// Contacts that the platform or an agent cancelled.
     pub cancelled: u64,
@@ -284,7 +284,14 @@ impl Builder<'_> {
         if row.optional(2).is_some() {
             return self.add(began, subject, |metrics| metrics.tickets += 1);
         }
-        let Some(ended) = row.time(3) else { return self.add(began, subject, |metrics| metrics.open += 1) };
+        let Some(ended) = row.time(3) else {
+            let has_entered = row.optional(5).or(row.optional(6)).is_some();
+            let is_scheduled = direction_of(row.text(18)) == Direction::Inbound && row.int(7) != 0 && !has_entered;
+            if !is_scheduled {
+                self.add(began, subject, |metrics| metrics.open += 1);
+            }
+            return;
+        };
         let Some(exit) = exit_of(row.text(4), row.int(17)) else { return };
         let passage =
             Passage { arrived_ms: began.0, asked_ms: row.optional(5), left_queue_ms: row.optional(6).unwrap_or(ended.0), exit };

@@ -136,6 +136,8 @@ pub struct Contact {
     pub is_closed_by_timer: bool,
     /// Whether its agent said that the last messages needed no reply.
     pub(crate) needed_no_reply: bool,
+    /// A scheduled task's start, until it enters its queue.
+    pub(crate) starts_at: Option<Timestamp>,
     pub(crate) is_waiting: bool,
     pub(crate) last_segment: u64,
 }
@@ -143,7 +145,7 @@ pub struct Contact {
 const CONTACT_COLUMNS: &str = "id, conversation, customer, account, queue, class, began_ms, requested_ms, offered_ms, assigned_ms, \
      ended_ms, outcome, reason, agent, offers, segments, transfers, talk_ms, wrap_up_ms, disposition, by_ai, by_human, is_waiting, \
      last_segment, automation, ticket_kind, ticket_due_ms, ticket_from, direction, reopens, is_call, closed_by_timer, \
-     no_reply_needed";
+     no_reply_needed, starts_ms";
 /// What [`Contact::read`] reads. Answers and returns come after the end, and are written by statements of their own.
 pub(crate) static CONTACT: LazyLock<String> =
     LazyLock::new(|| format!("{CONTACT_COLUMNS}, solved, satisfied, recommends, returned_ms"));
@@ -249,6 +251,7 @@ impl Contact {
             self.is_call,
             self.is_closed_by_timer,
             self.needed_no_reply,
+            self.starts_at,
         ]
     }
 
@@ -283,8 +286,9 @@ impl Contact {
             is_call: row.int(30) > 0,
             is_closed_by_timer: row.int(31) > 0,
             needed_no_reply: row.int(32) > 0,
-            answers: answers_of(row, 33),
-            returned_at: row.time(36),
+            starts_at: row.time(33),
+            answers: answers_of(row, 34),
+            returned_at: row.time(37),
         }
     }
 }

@@ -3,7 +3,9 @@
 use super::events::first;
 use super::survival::replay;
 use super::{Site, call, get, ids, patch, pick, post, ready, site, until};
-use serde_json::json;
+use crate::serve::history::ALWAYS;
+use crate::serve::workplace::{self, ok};
+use serde_json::{Value, json};
 
 #[tokio::test]
 async fn a_task_starts_at_its_time_and_waits_from_then() {
@@ -54,6 +56,39 @@ async fn a_task_times_out_by_itself_and_is_found_by_its_start() {
     let between = jiff::Timestamp::from_millisecond(began[0].max(began[1])).expect("a time");
     assert_eq!(ids(node, &format!("history?to={between}")).await, json!([earlier]));
     assert_eq!(ids(node, &format!("history?from={between}")).await, json!([later]));
+}
+
+#[tokio::test]
+async fn reports_count_a_task_in_its_queue_from_its_start_and_never_as_automated() {
+    let site = site();
+    let node = site.start();
+    for (queue, definition) in [("full", json!({ "length_max": 1 })), ("later", json!({})), ("outage", json!({}))] {
+        ok(&node, Site::ADMIN, "PUT", &format!("~/queues/{queue}"), definition);
+    }
+    for body in [
+        json!({ "account": 1, "queue": "full", "start_in_ms": 1 }),
+        json!({ "account": 1, "queue": "later", "start_in_ms": 600_000 }),
+    ] {
+        post(&node, "contacts", body).await;
+    }
+    until(&node, Site::ADMIN, "contacts/1", "/state", "waiting").await;
+    post(&node, "contacts", json!({ "account": 1, "queue": "full" })).await;
+    let ledger = workplace::get(&node, Site::ADMIN, "status")["tenants"][0]["ledger"].take();
+    assert_eq!(pick(&ledger, "open waiting scheduled"), json!([2, 1, 1]));
+    let (status, problem) = call(&node, Site::ADMIN, "DELETE", "queues/later", Value::Null).await;
+    assert!(status == 409 && problem.to_string().contains("scheduled"), "{problem}");
+    post(&node, "contacts", json!({ "account": 1, "queue": "outage", "start_in_ms": 1_000, "timeout_ms": 1_000 })).await;
+    node.kill();
+    // Paces: the task's start and its timeout pass while the node is down.
+    tokio::time::sleep(std::time::Duration::from_millis(2_200)).await;
+
+    let node = site.start();
+    until(&node, Site::ADMIN, "history/4", "/outcome", "timed_out").await;
+    let report = get(&node, &format!("reports/queues?{ALWAYS}")).await;
+    let rows = report["rows"].as_array().expect("rows").iter();
+    let mut rows: Vec<_> = rows.map(|row| pick(row, "queue open contacts offered ai_handled")).collect();
+    rows.sort_by_key(Value::to_string);
+    assert_eq!(rows, [json!(["full", 1, 1, 0, 0]), json!(["outage", 0, 1, 1, 0])]);
 }
 
 #[tokio::test]

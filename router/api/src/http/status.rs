@@ -299,7 +299,7 @@ fn hex_id(node: tidegate_model::NodeId) -> String {
 pub(super) async fn tenant(node: &NodeHandle, id: TenantId, until: Instant) -> Value {
     let view = node.glance(id, until, |machine| {
         (
-            machine.ledger(),
+            (machine.ledger(), u64::from(machine.scheduled())),
             machine.exit_totals(),
             machine.pressure(),
             machine.policy_hash(),
@@ -307,7 +307,7 @@ pub(super) async fn tenant(node: &NodeHandle, id: TenantId, until: Instant) -> V
             machine.conversations(),
         )
     });
-    let Some((ledger, exits, pressure, policy, version, conversations)) = view.await else {
+    let Some(((ledger, scheduled), exits, pressure, policy, version, conversations)) = view.await else {
         return json!({ "tenant": id.0, "unavailable": true });
     };
     let exits: BTreeMap<_, _> = exits.iter().collect();
@@ -323,7 +323,8 @@ pub(super) async fn tenant(node: &NodeHandle, id: TenantId, until: Instant) -> V
             "exits": exits,
             "open": ledger.open(),
             "with_bot": ledger.with_bot,
-            "waiting": ledger.waiting,
+            "waiting": ledger.waiting - scheduled,
+            "scheduled": scheduled,
             "in_offer": ledger.in_offer,
             "in_service": ledger.in_service,
             "manual": ledger.manual,

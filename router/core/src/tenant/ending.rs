@@ -35,6 +35,7 @@ impl Tenant {
     /// The contact leaves by this exit: its record is written, its conversation stays for what may come.
     pub(super) fn exit(&mut self, slot: u32, exit: Exit) {
         let exit = self.true_exit(slot, exit);
+        self.settle_missed_start(slot, exit);
         let first_requested_at = self.end_assignment(slot);
         // The item first: while the seat still owns the contact, its desk sees the end.
         self.item(slot, Item::Ended { exit });
@@ -148,9 +149,14 @@ impl Tenant {
             Owner::Seat | Owner::Pending => return contact,
             Owner::Bot | Owner::Lane | Owner::Aside => {}
         }
+        let was_scheduled = self.starts_at(slot).is_some();
         self.leave_owner(slot);
         if let Some(c) = self.conversations.get_mut(slot) {
             c.owner = Owner::Manual;
+            // It waits from here on, and no bot has had it.
+            if was_scheduled {
+                c.requested_at = c.began_at;
+            }
         }
         self.leave_lane_set(slot);
         self.ledger.manual += 1;

@@ -345,7 +345,7 @@ impl Tenant {
                 self.customer_wrote(slot);
             }
             Act::Ask { asked } => match asked.refused {
-                Some(reason) => self.exit(slot, Exit::Refused(reason)),
+                Some(reason) => self.turn_away(slot, &asked, reason),
                 None => self.enqueue_with_offer(slot, &asked, self.at, None),
             },
             Act::Say { item } => {
@@ -444,10 +444,20 @@ impl Tenant {
 
     pub(super) fn route_new(&mut self, slot: u32, with: FirstOwner, asked: &Asked) {
         match (asked.refused, with) {
-            (Some(reason), _) => self.exit(slot, Exit::Refused(reason)),
+            (Some(reason), _) => self.turn_away(slot, asked, reason),
             (None, FirstOwner::Bot) => self.rearm(slot),
             (None, FirstOwner::Queue) => self.enqueue_with_offer(slot, asked, self.at, None),
         }
+    }
+
+    /// A rule or a queue refuses the contact. From version 10 on, its record names the queue and class that it asked for.
+    fn turn_away(&mut self, slot: u32, asked: &Asked, reason: ReasonName) {
+        let plan = self.plan.as_ref().filter(|_| self.version >= since::OUTCOMES);
+        if let (Some(plan), Some(c)) = (plan, self.conversations.get_mut(slot)) {
+            c.queue_name = plan.queues[usize::from(asked.queue)].name;
+            c.class_name = plan.classes[usize::from(asked.class)].name;
+        }
+        self.exit(slot, Exit::Refused(reason));
     }
 
     /// Puts the contact into its queue; `arrived` is its seniority, `excluded` a seat that has just handed it on.

@@ -10,7 +10,7 @@ use crate::policy::wait::Wait;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
-use tidegate_model::output::{Chain, Progress};
+use tidegate_model::output::{Chain, Item, Progress};
 use tidegate_model::record::Exit;
 use tidegate_model::{Millis, SeatId, Timestamp};
 
@@ -98,6 +98,21 @@ impl Tenant {
             c.last_event_at = self.at;
         }
         self.enqueue_with_offer(slot, &asked, at, None);
+    }
+
+    /// A contact ends after its start without having entered its queue: the node was down, or the tables were full.
+    /// It has waited since its start, unless its queue refuses it now.
+    pub(super) fn settle_missed_start(&mut self, slot: u32, exit: Exit) {
+        let now = self.at;
+        let Some(start) = self.schedule.starts.get_mut(&slot).filter(|start| start.at <= now) else { return };
+        if matches!(exit, Exit::Refused(_)) {
+            start.at = now;
+            return;
+        }
+        let Some(c) = self.conversations.get_mut(slot) else { return };
+        c.requested_at = start.at;
+        let queue = c.queue_name;
+        self.item(slot, Item::Queued { queue });
     }
 
     pub(super) fn restore_schedule(&mut self, schedule: Schedule) -> Result<(), Malformed> {

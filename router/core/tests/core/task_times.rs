@@ -98,6 +98,45 @@ fn a_timeout_counts_from_the_start_and_replaces_the_queues() {
 }
 
 #[test]
+fn a_task_whose_start_and_timeout_pass_in_an_outage_has_waited_since_its_start() {
+    let mut floor = centre(1, 10);
+    let start = floor.now() + Millis(1_500);
+    create(&mut floor, 1, QueueName::NONE, 1_500, Some(1_500));
+    floor.jump(HOUR_MS);
+    floor.send(&Input::LeaderStarted { term: Term(2), gap: Millis(HOUR_MS) });
+    let mut ended = floor.exits();
+    floor.pass(1);
+    ended.extend(floor.exits());
+    let ended: Vec<_> = ended.iter().map(|record| (record.exit, record.began_at, record.requested_at, record.offers)).collect();
+    assert_eq!(ended, [(Exit::TimedOut, start, Some(start), 0)]);
+}
+
+#[test]
+fn a_task_whose_start_passes_in_an_outage_and_is_then_refused_has_spent_no_time_with_a_bot() {
+    let mut floor = centre(0, 10);
+    create(&mut floor, 1, SMALL, 0, Some(2 * HOUR_MS));
+    create(&mut floor, 2, SMALL, 1_500, None);
+    floor.jump(HOUR_MS / 2);
+    floor.send(&Input::LeaderStarted { term: Term(2), gap: Millis(HOUR_MS / 2) });
+    let mut ended = floor.exits();
+    floor.pass(1);
+    ended.extend(floor.exits());
+    let ended: Vec<_> = ended.iter().map(|record| (record.exit, record.ended_at.since(record.began_at), record.queue)).collect();
+    assert_eq!(ended, [(Exit::Refused(ReasonName::of("queue full")), Millis(0), SMALL)]);
+}
+
+#[test]
+fn a_task_that_is_refused_at_once_names_its_queue_from_version_10_on() {
+    for (version, queue) in [(10, SMALL), (9, QueueName::NONE)] {
+        let mut floor = centre(0, version);
+        floor.customer(WEB, 1, creation(SMALL, None, None));
+        floor.customer(WEB, 2, creation(SMALL, None, None));
+        let ended: Vec<_> = floor.exits().iter().map(|record| (record.exit, record.queue)).collect();
+        assert_eq!(ended, [(Exit::Refused(ReasonName::of("queue full")), queue)]);
+    }
+}
+
+#[test]
 fn a_timeout_waits_for_an_open_offer_and_is_over_once_accepted() {
     let mut floor = centre(1, 10);
     create(&mut floor, 1, QueueName::NONE, 0, Some(1_000));

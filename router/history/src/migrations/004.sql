@@ -4,6 +4,7 @@ ALTER TABLE contact ADD COLUMN reopens BIGINT NOT NULL DEFAULT 0;
 ALTER TABLE contact ADD COLUMN is_call BIGINT NOT NULL DEFAULT 0;
 ALTER TABLE contact ADD COLUMN closed_by_timer BIGINT NOT NULL DEFAULT 0;
 ALTER TABLE contact ADD COLUMN no_reply_needed BIGINT NOT NULL DEFAULT 0;
+ALTER TABLE contact ADD COLUMN starts_ms BIGINT;
 CREATE INDEX contact_reopens ON contact (tenant, reopens) WHERE reopens <> 0;
 
 -- One entry into a queue, up to the contact's next entry, pending time or end. `n` is the transcript item that began it.

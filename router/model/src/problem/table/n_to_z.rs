@@ -184,10 +184,10 @@ pub(super) const ROWS: &[ProblemType] = &[
     row(
         "queue-in-use",
         409,
-        ["The policy removes a queue that has waiting contacts", "新策略删除了仍有客户排队的技能组"],
+        ["The policy removes a queue that has waiting or scheduled contacts", "新策略删除了仍有排队或定时会话的技能组"],
         [
-            "Contacts are waiting in a queue that the new policy lacks. The old policy stays active.",
-            "新策略缺少当前有客户排队的技能组；旧策略继续生效。",
+            "A queue that the new policy lacks has waiting, pending or scheduled contacts. The old policy stays active.",
+            "新策略缺少的技能组中仍有排队、挂起或尚未到开始时间的会话；旧策略继续生效。",
         ],
         [
             "Keep the queue, or list it in `replaces` of the queue that takes over its contacts.",
