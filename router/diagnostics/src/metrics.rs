@@ -18,6 +18,7 @@ use tidegate_model::fair::FAIREST_PPM;
 use tidegate_model::ids::TenantId;
 use tidegate_model::name::{ClassName, QueueName};
 use tidegate_model::output::Gravity;
+use tidegate_model::port::{Ingress as _, PortError};
 use tidegate_node::actors::Census;
 use tidegate_node::admission::Admission;
 use tidegate_node::node::{Cells, GLANCE, NodeHandle};
@@ -43,19 +44,24 @@ pub async fn render(cells: &Cells) -> String {
     for (number, node) in (1_u32..).zip(cells.all()) {
         let tenants = tenants(node, until).await;
         let labels = (cells.all().len() > 1).then(|| Label::new("cell", number.to_string())).into_iter().collect();
-        metrics::with_local_recorder(&Labelled(&recorder, labels), || record(node, &tenants));
+        metrics::with_local_recorder(&Labelled(&recorder, labels), || record(cells, node, &tenants));
     }
     if let Some(control) = cells.first().admission() {
-        metrics::with_local_recorder(&recorder, || admission(control));
+        metrics::with_local_recorder(&recorder, || admission(cells, control));
     }
     recorder.handle().render()
 }
 
-fn admission(admission: &Admission) {
+/// Counts outlive their tenant in memory, and a replay of the log makes them again.
+fn is_deleted(cells: &Cells, tenant: TenantId) -> bool {
+    cells.is_deleted(tenant) || cells.check_active(tenant) == Err(PortError::Deleted)
+}
+
+fn admission(cells: &Cells, admission: &Admission) {
     describe_counter!("tidegate_admission_admitted_total", "New customers who were admitted, on all channels");
     describe_counter!("tidegate_admission_refused_total", "Attempts of new customers that were refused because of overload");
     describe_gauge!("tidegate_admission_limit_per_second", "New customers that the tenant may bring each second; 0 for no limit");
-    for (tenant, counts) in admission.counts() {
+    for (tenant, counts) in admission.counts().into_iter().filter(|(tenant, _)| !is_deleted(cells, *tenant)) {
         let labels = [("tenant", tenant.0.to_string())];
         counter!("tidegate_admission_admitted_total", &labels).absolute(counts.admitted);
         counter!("tidegate_admission_refused_total", &labels).absolute(counts.refused);
@@ -149,7 +155,7 @@ fn members(cluster: &Cluster) {
     gauge!("tidegate_cluster_clock_skew_milliseconds").set(skew as f64);
 }
 
-fn record(node: &NodeHandle, tenants: &[TenantFigures]) {
+fn record(cells: &Cells, node: &NodeHandle, tenants: &[TenantFigures]) {
     describe_gauge!("tidegate_queue_length", "Entries in an internal queue of the node");
     describe_gauge!("tidegate_queue_limit", "Capacity of the internal queue");
     for queue in node.gauges().read() {
@@ -177,11 +183,11 @@ fn record(node: &NodeHandle, tenants: &[TenantFigures]) {
     webhooks(node);
     providers(node);
     traces(node);
-    for tenant in tenants {
+    for tenant in tenants.iter().filter(|tenant| !is_deleted(cells, tenant.id)) {
         ledger(tenant);
         floor(node, tenant);
     }
-    for (id, counts) in node.live().contacts() {
+    for (id, counts) in node.live().contacts().into_iter().filter(|(id, _)| !is_deleted(cells, *id)) {
         let tenant = id.0.to_string();
         counter!("tidegate_decisions_total", "tenant" => tenant.clone()).absolute(counts.decisions);
         counter!("tidegate_conversations_opened_total", "tenant" => tenant.clone()).absolute(counts.opened);

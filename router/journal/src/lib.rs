@@ -64,6 +64,12 @@ pub use snapshot::{
 pub use standing::{Piece, Standing};
 pub use writer::{AppendError, Durable, Record, SyncError, Writer};
 
+/// Shared with Tidegate's other crates, and not part of the interface.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::writer::redact;
+}
+
 /// An error and its causes in one line.
 #[doc(hidden)]
 pub fn chain(error: &dyn std::error::Error) -> String {

@@ -6,13 +6,14 @@
 //! returned its position. A failed write or sync is final; a full disk, met while a new segment is made, is not.
 //! It refuses to know time: batching is natural, whatever came while the last sync ran is the next batch.
 
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 
 use crate::disk::{Disk, DiskFault, DiskFile, DiskOp, Named};
-use crate::frame::{HEAD_BYTES, put_record, put_summed, set_mark, sum_four};
+use crate::frame::{HEAD_BYTES, Head, Kind, put_record, put_summed, set_mark, sum_four};
 use crate::journal::{Shared, lock, record_bytes};
 use crate::limits::WRITE_BUFFER_BYTES;
 use crate::segment::{FIRST_FRAME, Position, Segment};
+use crate::walk::{Step, Walk};
 use crate::watermark::WATERMARK_FILE;
 
 /// A record to append.
@@ -353,6 +354,65 @@ impl<D: Disk> Writer<D> {
     fn sync_failed(&self, fault: DiskFault) -> SyncError {
         self.shared.poison(&fault);
         if fault.is_full() { SyncError::DiskFull(fault) } else { SyncError::Disk(fault) }
+    }
+}
+
+/// Overwrites records of one segment. `blank` gets each record's group and payload, and says whether it has changed the payload;
+/// such a record moves to group 0. Every position stays. A segment that is no longer kept is left alone.
+///
+/// A copy takes the file's place, so readers and a crash meet either the old segment or the new one.
+///
+/// # Errors
+/// The disk's. If the copy could not be written, the journal goes on; after any later failure it takes nothing more.
+pub fn redact<D: Disk>(writer: &mut Writer<D>, number: u32, blank: impl FnMut(u32, &mut [u8]) -> bool) -> Result<(), DiskFault> {
+    let shared = Arc::clone(&writer.shared);
+    let Some(old) = shared.segments.read().unwrap_or_else(PoisonError::into_inner).get(&number).cloned() else { return Ok(()) };
+    let is_open = number == writer.segment.number;
+    let bytes = redacted(&old, if is_open { writer.written } else { old.end() }, blank)?;
+    // The next open removes a file with this ending.
+    let name = format!("{}.tmp", old.name);
+    let file = shared.disk.create(&name).named(DiskOp::Create, &name)?;
+    let written = file.write_all_at(&bytes, 0).named(DiskOp::Write, &name);
+    if let Err(fault) = written.and_then(|()| file.sync_data().named(DiskOp::Sync, &name)) {
+        let _or_at_the_next_open = shared.disk.remove(&name);
+        return Err(fault);
+    }
+    let renamed = shared.disk.rename(&name, &old.name).named(DiskOp::Rename, &name);
+    if let Err(fault) = renamed.and_then(|()| shared.disk.sync_dir().named(DiskOp::SyncDir, &old.name)) {
+        // Nobody knows which of the two files has the name.
+        shared.poison(&fault);
+        return Err(fault);
+    }
+    let new = Arc::new(Segment::new(number, Arc::new(file), old.bytes, old.seal, old.end()));
+    shared.segments.write().unwrap_or_else(PoisonError::into_inner).insert(number, Arc::clone(&new));
+    if is_open {
+        writer.segment = new;
+    }
+    Ok(())
+}
+
+/// A segment's file with its records changed, and with zeroes behind `end`, where a recycled file has its former records.
+fn redacted<F: DiskFile>(
+    segment: &Segment<F>,
+    end: u32,
+    mut blank: impl FnMut(u32, &mut [u8]) -> bool,
+) -> Result<Vec<u8>, DiskFault> {
+    let mut bytes = vec![0; segment.bytes.max(end) as usize];
+    segment.file.read_full_at(&mut bytes[..end as usize], 0).named(DiskOp::Read, &segment.name)?;
+    let (mut walk, mut changed, mut frame) = (Walk::new(FIRST_FRAME, end), Vec::new(), Vec::new());
+    loop {
+        match walk.step(segment)? {
+            Step::Frame { offset, head: Head { kind: Kind::Record { group, index }, .. }, payload } => {
+                payload.clone_into(&mut changed);
+                if blank(group, &mut changed) {
+                    frame.clear();
+                    put_record(&mut frame, segment.seal, offset, 0, index, &changed);
+                    bytes[offset as usize..][..frame.len()].copy_from_slice(&frame);
+                }
+            }
+            Step::Frame { .. } | Step::Bad { .. } => {}
+            Step::End => return Ok(bytes),
+        }
     }
 }
 

@@ -22,6 +22,7 @@ pub mod webhook;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::audit::tenant::audit_of_tenant;
+    pub use crate::events::store::remove_events;
     pub use crate::keys::records::{Opened, customer_of, is_record_key, open_record, record_key, seal_record};
 
     /// Gives a tenant another file quota than the store's own. Files that it has already stay.

@@ -5,13 +5,16 @@ use crate::serve::configured::Site;
 use crate::serve::mail::{Smtp, letter};
 use crate::serve::resources::post;
 use crate::serve::talk::{meet, soon};
+use crate::serve::tasks::events::first;
 use crate::serve::workplace::{ask, get, join, ok, text};
 use crate::support::mail::SUPPORT;
 use crate::support::node::Node;
 use crate::support::sip::until;
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use tidegate_channels::client::{ClientError, WebClient};
+use tidegate_journal::{Journal, OnDamage, Options, Position, RealDisk, Scanned};
 use tidegate_model::{ConversationId, TenantId};
 
 fn files_below(dir: &Path) -> Vec<PathBuf> {
@@ -41,6 +44,22 @@ pub(crate) fn stores_with(dir: &Path, tenant: u32) -> Vec<String> {
     stores.sort_unstable();
     stores.dedup();
     stores
+}
+
+/// The tenants of which a stopped node has events.
+pub(crate) fn tenants_with_events(dir: &Path) -> BTreeSet<u32> {
+    let mut tenants = BTreeSet::new();
+    for cell in tidegate_server::data_dir::all(dir) {
+        let disk = RealDisk::open(tidegate_server::data_dir::of(dir, cell).join("events")).expect("a directory");
+        let (journal, _) = Journal::open(disk, Options { on_damage: OnDamage::ReadOnly, ..Options::default() }).expect("a journal");
+        for scanned in journal.scan(Position::START) {
+            match scanned.expect("read") {
+                Scanned::Entry(entry) => tenants.insert(entry.group),
+                Scanned::Hole(hole) => panic!("{hole}"),
+            };
+        }
+    }
+    tenants
 }
 
 /// Gives a tenant a name, a task, a saved customer, a canned reply and a token.
@@ -173,6 +192,32 @@ fn a_deletion_is_finished_after_a_crash_at_any_moment() {
     for id in 3..8 {
         assert_eq!(stores_with(&site.path("data"), id), [""; 0], "tenant {id}");
     }
+    assert_eq!(tenants_with_events(&site.path("data")).range(2..).collect::<Vec<_>>(), [&2]);
+}
+
+#[test]
+fn a_deleted_tenant_has_no_metrics_or_events_and_another_misses_none() {
+    let site = Site::new();
+    let node = site.start();
+    let metrics = |node: &Node| node.admin_request("GET", "/metrics", ADMIN, "", "").text;
+    fill(&node, ADMIN, 7);
+    ok(&node, ADMIN, "PUT", "tenants/7/resources/inbox/acme", json!({ "settings": {} }));
+    assert_eq!(post(&node, ADMIN, "~/contacts", json!({ "account": 1, "start_in_ms": 600_000 })).status, 201);
+    until("its metrics", || metrics(&node).contains("tidegate_conversations_opened_total{tenant=\"7\"").then_some(()));
+    ok(&node, ADMIN, "DELETE", "tenants/7", Value::Null);
+    await_deleted(&node, ADMIN, 7);
+    assert_eq!(post(&node, ADMIN, "~/contacts/1/cancel", json!({ "reason": "withdrawn" })).status, 200);
+    let check = |node: &Node| {
+        let all = metrics(node);
+        assert!(!all.contains("tenant=\"7\"") && all.contains("tenant=\"1\""), "{all}");
+        // The first data of each stream is its event, and not a gap.
+        assert!(first(node, ADMIN, "contact.scheduled")["starts_at_ms"].is_u64());
+        assert_eq!(first(node, ADMIN, "contact.ended")["exit"], "cancelled");
+    };
+    check(&node);
+    node.kill();
+    assert!(!tenants_with_events(&site.path("data")).contains(&7));
+    check(&site.start());
 }
 
 mod nightly {

@@ -13,6 +13,7 @@ mod limits;
 mod power_cuts;
 mod readers;
 mod recycled;
+mod redacted;
 mod scan_equals_appended;
 mod scrub;
 mod snapshots;

@@ -37,7 +37,7 @@ async fn not_deleted(cells: &Cells, tenants: &BTreeSet<TenantId>) -> Result<Vec<
     Ok(tenants.iter().copied().filter(|tenant| !cells.is_deleted(*tenant) && cells.of(*tenant).has_tenant(*tenant)).collect())
 }
 
-/// Removes this node's webhooks, account notes, files, keys and transcript index of tenants whose state is deleted.
+/// Removes this node's webhooks, account notes, files, keys, transcript index and events of tenants whose state is deleted.
 ///
 /// # Errors
 /// A disk's, or that a webhook could not be removed.
@@ -66,7 +66,8 @@ impl NodeHandle {
         self.keys().map_or(Ok(()), |keys| keys.remove_tenants(tenants))?;
         self.inner.remove_files.get().map_or(Ok(()), |remove| remove(tenants))?;
         self.cell().transcripts().remove_tenants(|tenant| tenants.contains(&tenant));
-        self.cluster().map_or(Ok(()), |cluster| tidegate_cluster::internal::remove_notes_and_hooks(cluster, tenants))
+        self.cluster().map_or(Ok(()), |cluster| tidegate_cluster::internal::remove_notes_and_hooks(cluster, tenants))?;
+        self.events().map_or(Ok(()), |events| tidegate_store::internal::remove_events(events, tenants).map_err(io::Error::other))
     }
 
     /// Removes a channel account, which frees its place, and returns whether it is gone. An account with an open contact or an unsent

@@ -22,7 +22,7 @@ mod filter;
 mod json;
 mod read;
 mod record;
-mod store;
+pub(crate) mod store;
 mod writer;
 
 pub use crate::compat::KINDS;

@@ -149,6 +149,7 @@ fn fill<D: Disk>(
         bytes += entry.payload.len();
         if let Record::Events { events, .. } = record
             && seq >= cursor.after.seq
+            && TenantId(entry.group) != TenantId::NONE
             && wanted(TenantId(entry.group))
         {
             for event in record::events(events, TenantId(entry.group), seq) {

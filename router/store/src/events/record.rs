@@ -8,7 +8,8 @@
 //!
 //! `previous` is the entry of the record before: a reader that sees another one knows that something is missing between.
 //! *Covered* says that no entry up to its index has events that are not in the journal; *gap* says that those behind `from`
-//! up to its index are lost. Decoding is total: any bytes give events or an error.
+//! up to its index are lost. A record of kind 1 in group 0 was a deleted tenant's, and has only `previous` and `at` left.
+//! Decoding is total: any bytes give events or an error.
 
 use super::fact::{Event, EventNo, Fact};
 use tidegate_model::{Seq, TenantId, Timestamp};
@@ -73,6 +74,11 @@ pub(crate) fn push(out: &mut Vec<u8>, event: &Event) {
 /// Writes the record before into a record that [`begin`] began at the buffer's start.
 pub(crate) fn set_previous(record: &mut [u8], previous: Seq) {
     record[2..10].copy_from_slice(&previous.0.to_le_bytes());
+}
+
+/// Overwrites the events of a record. Its head stays, so that readers miss nothing and retention knows its age.
+pub(crate) fn blank(record: &mut [u8]) {
+    record.get_mut(HEAD_BYTES..).unwrap_or_default().fill(0);
 }
 
 /// A record without events.

@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::mpsc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 use tidegate_cell::cell::{EntryTap, Machines, TapError};
@@ -202,6 +203,14 @@ pub(crate) struct Shared {
 pub(crate) struct Progress {
     pub failure: Option<String>,
     pub ended: bool,
+    pub redactions: Vec<Redaction>,
+}
+
+/// Asks the writer to overwrite the events that some tenants have in one segment.
+pub(crate) struct Redaction {
+    pub segment: u32,
+    pub tenants: BTreeSet<TenantId>,
+    pub done: mpsc::SyncSender<Result<(), String>>,
 }
 
 /// What egress and replay put in.
@@ -315,6 +324,12 @@ impl Events {
         let _broken = intake.ring.push_wait(batch);
     }
 
+    fn wake_writer(&self) {
+        if let Some(thread) = self.inner.thread.lock().as_ref() {
+            thread.thread().unpark();
+        }
+    }
+
     /// Returns once every event of the entries up to `seq` is durable: a snapshot that reaches `seq` may be written then,
     /// and the log below it let go. Blocks; for the keeper's thread. The egress must be going to hand over `seq` by itself.
     ///
@@ -323,9 +338,7 @@ impl Events {
     pub fn make_durable(&self, seq: Seq) -> Result<(), EventsError> {
         let shared = &self.inner.shared;
         shared.wanted.fetch_max(seq.0, Ordering::SeqCst);
-        if let Some(thread) = self.inner.thread.lock().as_ref() {
-            thread.thread().unpark();
-        }
+        self.wake_writer();
         let mut progress = shared.progress.lock();
         loop {
             if shared.covered.load(Ordering::Acquire) >= seq.0 {
@@ -442,6 +455,30 @@ impl Events {
             recovery: self.inner.recovery.clone(),
         }
     }
+}
+
+/// Overwrites all events of these tenants. Other tenants' readers notice nothing. Blocking; it reads the whole journal.
+///
+/// # Errors
+/// The disk failed, or the journal is closed. Calling it again does the rest.
+pub fn remove_events(events: &Events, tenants: &BTreeSet<TenantId>) -> Result<(), EventsError> {
+    let Inner { shared, shelf, .. } = &*events.inner;
+    events.make_durable(Seq(shared.taken.load(Ordering::Relaxed)))?;
+    let segments =
+        shelf.segments_with(tenants).map_err(|error| EventsError::Unreadable { what: tidegate_journal::chain(&error) })?;
+    // One at a time, so that new events are written in between.
+    for segment in segments {
+        let (done, result) = mpsc::sync_channel(1);
+        let mut progress = shared.progress.lock();
+        if progress.ended {
+            return Err(EventsError::Closed);
+        }
+        progress.redactions.push(Redaction { segment, tenants: tenants.clone(), done });
+        drop(progress);
+        events.wake_writer();
+        result.recv().map_err(|_| EventsError::Closed)?.map_err(|why| EventsError::Failed { why })?;
+    }
+    Ok(())
 }
 
 impl EntryTap for Events {

@@ -6,8 +6,9 @@
 
 use super::read::{Cursor, Page, ReadEventsError, page};
 use super::record::{self, Record};
-use super::store::{Batch, EventsError, Shared};
+use super::store::{Batch, EventsError, Redaction, Shared};
 use parking_lot::RwLock;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::Poll;
@@ -37,6 +38,9 @@ pub(super) trait Shelf: Send + Sync {
 
     /// An empty journal begins behind this entry.
     fn begins_behind(&self, seq: Seq);
+
+    /// The segments that hold events of these tenants. It reads the whole journal.
+    fn segments_with(&self, tenants: &BTreeSet<TenantId>) -> Result<BTreeSet<u32>, ReadEventsError>;
 }
 
 /// A record whose place is known.
@@ -210,6 +214,18 @@ impl<D: Disk> Shelf for Shelved<D> {
     fn begins_behind(&self, seq: Seq) {
         self.index.forget_before(Position::START, seq);
     }
+
+    fn segments_with(&self, tenants: &BTreeSet<TenantId>) -> Result<BTreeSet<u32>, ReadEventsError> {
+        let (mut scan, mut segments) = (self.journal.scan(Position::START), BTreeSet::new());
+        while let Some(step) = scan.step()? {
+            if let ScanStep::Entry(entry) = step
+                && tenants.contains(&TenantId(entry.group))
+            {
+                segments.insert(entry.position.segment);
+            }
+        }
+        Ok(segments)
+    }
 }
 
 /// However the writer ends, those who wait for it are told.
@@ -219,6 +235,7 @@ impl Drop for Ending<'_> {
     fn drop(&mut self) {
         let mut progress = self.0.progress.lock();
         progress.ended = true;
+        progress.redactions.clear();
         if std::thread::panicking() && progress.failure.is_none() {
             progress.failure = Some("its writer panicked (internal error)".to_owned());
         }
@@ -233,6 +250,8 @@ pub(super) fn run<D: Disk>(mut writer: Writer<D>, shelf: &Shelved<D>, mut ring: 
     let parker = Parker::here();
     let mut pen = Pen { last: shelf.last, upto: shelf.last, newest: Timestamp(0), since_mark: MARK_EVERY, segment: 0 };
     loop {
+        let redactions = std::mem::take(&mut shared.progress.lock().redactions);
+        redactions.into_iter().for_each(|redaction| redact(&mut writer, &redaction));
         let mut batches = Vec::new();
         let mut is_over = false;
         match ring.poll_pop(&mut parker.context()) {
@@ -268,6 +287,18 @@ pub(super) fn run<D: Disk>(mut writer: Writer<D>, shelf: &Shelved<D>, mut ring: 
     {
         shared.progress.lock().failure = Some(chain(&error));
     }
+}
+
+fn redact<D: Disk>(writer: &mut Writer<D>, Redaction { segment, tenants, done }: &Redaction) {
+    let blank = |group, payload: &mut [u8]| {
+        let is_gone = tenants.contains(&TenantId(group));
+        if is_gone {
+            record::blank(payload);
+        }
+        is_gone
+    };
+    let result = tidegate_journal::internal::redact(writer, *segment, blank);
+    let _or_gave_up = done.send(result.map_err(|fault| chain(&fault)));
 }
 
 /// Waits a moment for more, unless somebody waits for us. Unarmed: what comes does not wake us, the whole wait is for company.
