@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tidegate_channels::provider::health::Operation;
+use tidegate_model::port::PortError;
 use tokio::sync::Mutex;
 
 /// Messages and bytes that are fetched at once.
@@ -38,8 +39,17 @@ impl<'a> Fetcher<'a> {
     /// Runs until it is dropped, which interrupts nothing unless it holds `busy`.
     pub async fn run(leader: &'a Leader, imap: &'a Imap, busy: &'a Mutex<()>) {
         let (mut this, health) = (Self { leader, imap, busy, failures: 0, stuck: (0, 0) }, &leader.mailbox.shared.health);
+        let (ingress, tenant) = (&leader.mailbox.host.ports.ingress, leader.mailbox.account.tenant);
+        let is_suspended = || ingress.check_active(tenant) == Err(PortError::Suspended);
         loop {
+            // The folder keeps its mail meanwhile.
+            while is_suspended() {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+            }
             let Err(failure) = this.follow().await;
+            if is_suspended() {
+                continue;
+            }
             if matches!(failure.step, Step::Token | Step::Login | Step::Folder) {
                 leader.login.refused().await;
                 health.broken(Operation::Poll, &failure);
@@ -58,8 +68,12 @@ impl<'a> Fetcher<'a> {
         mailbox.shared.fetched_s.fetch_max(fetched_s, Ordering::Relaxed);
         let secret = login.secret(&mailbox.settings, state).await?.ok_or_else(|| Step::Login.failed("no password"))?;
         let mut folder = Folder::open(&mailbox.settings, self.imap, secret).await?;
-        let mut cursor =
-            self.save(|saved| saved.cursor.insert(self.resume(saved.cursor.clone(), &folder, fetched_s)).clone()).await?;
+        let (name, siblings) = (self.folder_name(), mailbox.siblings().iter().map(|one| one.account.account).collect::<Vec<_>>());
+        let deleted = state.last_reader(&name).await?.filter(|(account, _)| !siblings.contains(account)).map(|(_, cursor)| cursor);
+        let resume =
+            |saved: &mut Saved| saved.cursor.insert(self.resume(saved.cursor.clone(), deleted, &folder, fetched_s)).clone();
+        let mut cursor = self.save(resume).await?;
+        state.become_reader(&name, &mailbox.readers_turn).await?;
         loop {
             let (next, (below, key)) = (cursor.next_uid, cursor.backlog.clone());
             let mut uids = if next < below { folder.search(&format!("UID {next}:{} {key}", below - 1)).await? } else { Vec::new() };
@@ -87,13 +101,19 @@ impl<'a> Fetcher<'a> {
         self.leader.state.change(change).await
     }
 
-    /// Where to go on in the folder as it is now.
-    fn resume(&self, saved: Option<Cursor>, folder: &Folder, fetched_s: u64) -> Cursor {
+    /// The login and the folder.
+    fn folder_name(&self) -> String {
         let settings = &self.leader.mailbox.settings;
-        let name = format!("{} {}", settings.username.as_ref().unwrap_or(&settings.address), self.imap.folder);
+        format!("{} {}", settings.username.as_ref().unwrap_or(&settings.address), self.imap.folder)
+    }
+
+    /// Where to go on in the folder as it is now. `deleted` is the position of a mailbox that read it before.
+    fn resume(&self, saved: Option<Cursor>, deleted: Option<Cursor>, folder: &Folder, fetched_s: u64) -> Cursor {
+        let (settings, name) = (&self.leader.mailbox.settings, self.folder_name());
         let host = Server::parse(&self.imap.server, "imap", settings).ok().map(|server| server.host.to_lowercase());
         // Many servers give every folder the same UIDVALIDITY.
         let is_valid = |saved: &Cursor| saved.uid_validity == folder.uid_validity && (saved.host.is_none() || saved.host == host);
+        let first_new = deleted.filter(is_valid).map_or(1, |deleted| deleted.next_uid);
         let (next_uid, key) = match (saved.filter(|saved| saved.folder == name), self.imap.existing) {
             (Some(saved), _) if is_valid(&saved) => return Cursor { host, ..saved },
             // The folder was renumbered, or has moved to another server. What is read twice is recognised.
@@ -102,8 +122,8 @@ impl<'a> Fetcher<'a> {
                 let month = &"JanFebMarAprMayJunJulAugSepOctNovDec"[usize::from(date.month - 1) * 3..][..3];
                 (1, format!("SINCE {}-{month}-{}", date.day, date.year))
             }
-            (None, Existing::Unread) => (1, "UNSEEN".to_owned()),
-            (None, Existing::All) => (1, "ALL".to_owned()),
+            (None, Existing::Unread) => (first_new, "UNSEEN".to_owned()),
+            (None, Existing::All) => (first_new, "ALL".to_owned()),
             (None, Existing::None) => (folder.next_uid, String::new()),
         };
         Cursor { folder: name, host, uid_validity: folder.uid_validity, next_uid, backlog: (folder.next_uid, key) }

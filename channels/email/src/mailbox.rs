@@ -38,6 +38,7 @@ pub(crate) struct Mailboxes {
     tenants: RwLock<HashMap<TenantId, Vec<Arc<Mailbox>>>>,
     /// Names are unique on the node.
     names: RwLock<HashMap<String, TenantId>>,
+    readers_turn: Arc<tokio::sync::Mutex<()>>,
 }
 
 pub struct Mailbox {
@@ -52,6 +53,8 @@ pub struct Mailbox {
     pub chat_signer: Signer,
     pub verifier: Verifier,
     pub shared: Arc<Shared>,
+    /// See [`State::become_reader`].
+    pub readers_turn: Arc<tokio::sync::Mutex<()>>,
     /// The highest version of the routing logic that the tenant was seen to run.
     logic_version: AtomicU32,
 }
@@ -84,8 +87,8 @@ pub struct Memory {
 
 impl Mailboxes {
     pub(crate) fn new(registry: &Registry, inboxes: &ChatInboxes) -> Arc<Self> {
-        let (tenants, names) = Default::default();
-        Arc::new(Self { registry: Arc::clone(registry), inboxes: inboxes.clone(), tenants, names })
+        let (tenants, names, readers_turn) = Default::default();
+        Arc::new(Self { registry: Arc::clone(registry), inboxes: inboxes.clone(), tenants, names, readers_turn })
     }
 
     /// A mailbox that is ready for [`Self::insert`].
@@ -97,6 +100,7 @@ impl Mailboxes {
             inboxes: self.inboxes.clone(),
             verifier: Verifier::new(settings.verify.clone()),
             shared: self.shared(&account, host),
+            readers_turn: Arc::clone(&self.readers_turn),
             logic_version: AtomicU32::new(0),
             account,
             settings,
@@ -172,7 +176,7 @@ impl Mailbox {
     }
 
     /// The mailboxes that the tenant has now. This one may have been removed.
-    fn siblings(&self) -> Vec<Arc<Self>> {
+    pub(crate) fn siblings(&self) -> Vec<Arc<Self>> {
         self.all.upgrade().map(|all| all.of(self.account.tenant)).unwrap_or_default()
     }
 

@@ -1,4 +1,7 @@
 //! What a mailbox remembers over restarts and changes of leader, in the account's note.
+//!
+//! The note of account 0 lists which of the tenant's accounts read each folder last. A mailbox that is deleted and created again has
+//! a new account, and finds its former position by that list.
 
 use crate::server::{Failure, Step};
 use base64::Engine;
@@ -10,10 +13,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tidegate_channels::channel::Host;
 use tidegate_channels::provider::Account;
 use tidegate_cipher::{Secret, TAG};
+use tidegate_model::AccountId;
 use tidegate_model::port::Notes;
+use tidegate_model::provider::NoteError;
 
 /// AES-GCM-SIV allows a fixed nonce: it shows only whether two tokens are equal.
 const NONCE: [u8; 12] = [0; 12];
+
+/// Folders of one tenant whose last reader is remembered.
+const FOLDERS_MAX: usize = 1_024;
+
+/// The hash of a [`Cursor::folder`] and the account that read it last; oldest first.
+type Readers = Vec<(String, u32)>;
 
 /// The note, as JSON.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -114,12 +125,36 @@ impl State {
         self.change(|saved| saved.clone()).await
     }
 
+    /// The account that read a folder last and its position, if that was another one.
+    pub async fn last_reader(&self, folder: &str) -> Result<Option<(AccountId, Cursor)>, Failure> {
+        let (Some((notes, own)), key) = (&self.place, folder_key(folder)) else { return Ok(None) };
+        let last = readers(&**notes, own).await?.into_iter().find(|(of, account)| *of == key && *account != own.account.0);
+        let Some(account) = last.map(|(_, account)| AccountId(account)) else { return Ok(None) };
+        let note = notes.read(own.tenant, account).await.map_err(failed)?;
+        let cursor = note.and_then(|note| serde_json::from_slice::<Saved>(&note).ok()?.cursor);
+        Ok(cursor.filter(|cursor| cursor.folder == folder).map(|cursor| (account, cursor)))
+    }
+
+    /// Makes this account the last reader of a folder. `turn` is held while the list changes.
+    pub async fn become_reader(&self, folder: &str, turn: &tokio::sync::Mutex<()>) -> Result<(), Failure> {
+        let Some((notes, own)) = &self.place else { return Ok(()) };
+        let entry = (folder_key(folder), own.account.0);
+        if readers(&**notes, own).await?.contains(&entry) {
+            return Ok(());
+        }
+        let _turn = turn.lock().await;
+        let mut all = readers(&**notes, own).await?;
+        all.retain(|(of, _)| *of != entry.0);
+        all.push(entry);
+        if self.is_read_only.load(Ordering::Relaxed) {
+            return Ok(());
+        }
+        let newest = serde_json::to_vec(&all[all.len().saturating_sub(FOLDERS_MAX)..]).unwrap_or_default();
+        notes.keep(own.tenant, AccountId::NONE, newest).await.map_err(failed)
+    }
+
     /// Applies `change`, and returns once its effect is durable.
     pub async fn change<T>(&self, change: impl FnOnce(&mut Saved) -> T) -> Result<T, Failure> {
-        let failed = |error| match error {
-            tidegate_model::provider::NoteError::Disk { what } => Step::Store.failed(format!("the mailbox's state: {what}")),
-            _ => Step::Store.failed("the mailbox's state is too large to keep"),
-        };
         let mut held = self.saved.lock().await;
         if let (None, Some((notes, own))) = (&*held, &self.place)
             && let Some(note) = notes.read(own.tenant, own.account).await.map_err(failed)?
@@ -135,6 +170,22 @@ impl State {
         }
         Ok(result)
     }
+}
+
+fn failed(error: NoteError) -> Failure {
+    match error {
+        NoteError::Disk { what } => Step::Store.failed(format!("the mailbox's state: {what}")),
+        _ => Step::Store.failed("the mailbox's state is too large to keep"),
+    }
+}
+
+fn folder_key(folder: &str) -> String {
+    blake3::hash(folder.as_bytes()).to_hex()[..32].to_owned()
+}
+
+async fn readers(notes: &dyn Notes, own: &Account) -> Result<Readers, Failure> {
+    let note = notes.read(own.tenant, AccountId::NONE).await.map_err(failed)?;
+    Ok(note.and_then(|note| serde_json::from_slice(&note).ok()).unwrap_or_default())
 }
 
 fn seal(secret: &Secret, token: &str) -> String {

@@ -153,6 +153,42 @@ async fn a_mailbox_is_tested_created_changed_and_deleted_without_losing_or_repea
     assert_not_below(&site.path("data"), "-horse");
 }
 
+#[test]
+fn a_suspended_tenants_mail_waits_in_its_folder_and_the_mailbox_stays_healthy() {
+    let (servers, site) = (MailServers::start(), site(LOOPBACK));
+    let (node, mut mailbox) = (site.start(), at(&servers));
+    (mailbox["settings"]["password_file"], mailbox["secrets"]["password"]) = (json!("password"), json!(PASSWORD));
+    ok(&node, ADMIN, "PUT", MAILBOX, mailbox);
+    servers.put(1, letter(WEI, "1", &[], "Before.").as_bytes(), false);
+    await_status(&node, "/inbound/stored", 1);
+    ok(&node, ADMIN, "POST", "~/suspend", json!({}));
+    servers.put(2, letter(WEI, "2", &[], "During.").as_bytes(), false);
+    await_status(&node, "/inbound/deferred", 1);
+    ok(&node, ADMIN, "POST", "~/resume", json!({}));
+    let status = await_status(&node, "/inbound/stored", 2);
+    assert_eq!(json!([status["state"], status["last_error"]]), json!(["ok", null]), "{status}");
+}
+
+#[test]
+fn a_mailbox_that_is_created_again_takes_only_what_came_since() {
+    let (servers, site) = (MailServers::start(), site(LOOPBACK));
+    let (node, mut mailbox) = (site.start(), at(&servers));
+    (mailbox["settings"]["password_file"], mailbox["secrets"]["password"]) = (json!("password"), json!(PASSWORD));
+    let mut all = Vec::new();
+    for (number, existing) in [(1, "unread"), (2, "unread"), (3, "all")] {
+        let text = format!("Letter {number}.");
+        servers.put(number, letter(WEI, &number.to_string(), &[], &text).as_bytes(), false);
+        all.push(vec![format!("Order\n\n{text}")]);
+        mailbox["settings"]["imap"]["existing"] = json!(existing);
+        let account = ok(&node, ADMIN, "PUT", MAILBOX, mailbox.clone())["settings"]["account"].take();
+        let note = site.path(&format!("data/accounts/1-{account}.note"));
+        let position = format!("\"next_uid\":{}", number + 1);
+        eventually("its position", || String::from_utf8_lossy(&std::fs::read(&note).ok()?).contains(&position).then_some(()));
+        assert_eq!(letters(&node, 1), all);
+        ok(&node, ADMIN, "DELETE", MAILBOX, Value::Null);
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reply_that_is_being_sent_during_a_change_leaves_once() {
     let (relay, site) = (Relay::start(), site(LOOPBACK));
