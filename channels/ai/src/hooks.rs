@@ -17,8 +17,8 @@ pub trait Hooks: Send + Sync {
     /// Asked once for each contact.
     fn class_rules(&self, class: ClassName) -> BoxFuture<ClassRules>;
 
-    /// A queue of the active policy that people serve, if it has one. Asked when the agent's own handover queue is gone.
-    fn fallback_queue(&self) -> BoxFuture<Option<QueueName>>;
+    /// Where a hand-over goes: the first of `wanted` in which somebody can take it, or else another queue. None if there is none.
+    fn hand_over_queue(&self, wanted: [QueueName; 2]) -> BoxFuture<Option<QueueName>>;
 
     /// Somebody has signed the seat out. Must not block.
     fn signed_out(&self);

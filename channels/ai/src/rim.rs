@@ -26,7 +26,7 @@ const MAIL_MAX: usize = 1_024;
 /// Pause before a port that failed is asked again.
 const PAUSE: Millis = Millis(500);
 /// Commands that may follow a hand-over to a queue that is gone. Each has a number of its own.
-const FALLBACKS: u64 = 3;
+const FALLBACKS: u64 = 2;
 
 /// Why a seat serves no more.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -216,8 +216,7 @@ pub(crate) async fn run(
     ports.act(number + 1, SeatAct::LinkDown).await.map(drop).map_err(AiError::Closed)
 }
 
-/// Hands over to `queue`. If the policy no longer has it, tries `people`, then any queue that people serve, and ends the contact
-/// as missed if there is none.
+/// Hands over to `queue`, or else to `people` or where the server says. Ends the contact as missed if the policy has no such queue.
 async fn hand_over(
     ports: Ports,
     hooks: Option<Arc<dyn Hooks>>,
@@ -227,25 +226,19 @@ async fn hand_over(
     [queue, people]: [QueueName; 2],
     why: HandOver,
 ) -> Came {
-    let is_gone = |outcome: &Result<Outcome, PortError>| matches!(outcome, Ok(Outcome::Refused(Refusal::UnknownQueue)));
-    let mut outcome = ports.command(number, Command::HandOver(claim, queue, why)).await;
-    if is_gone(&outcome) {
-        let (tenant, seat) = (ports.tenant.0, ports.seat);
-        tracing::warn!(tenant, %seat, "an AI agent's handover queue no longer exists; the contact goes to another queue or ends");
-        if people != queue {
-            outcome = ports.command(number + 1, Command::HandOver(claim, people, why)).await;
+    for (number, wanted) in (number..).zip([queue, people]) {
+        let chosen = match &hooks {
+            Some(hooks) => hooks.hand_over_queue([wanted, people]).await,
+            None => Some(wanted),
+        };
+        let Some(chosen) = chosen else { break };
+        let outcome = ports.command(number, Command::HandOver(claim, chosen, why)).await;
+        if !matches!(outcome, Ok(Outcome::Refused(Refusal::UnknownQueue))) {
+            return Came::Command(Some(conversation), Command::HandOver(claim, queue, why), outcome);
         }
+        tracing::warn!(tenant = ports.tenant.0, seat = %ports.seat, "a hand-over was refused, because the policy lacks its queue");
     }
-    if is_gone(&outcome)
-        && let Some(hooks) = hooks
-        && let Some(other) = hooks.fallback_queue().await
-    {
-        outcome = ports.command(number + 2, Command::HandOver(claim, other, why)).await;
-    }
-    if is_gone(&outcome) {
-        return end_unanswered(ports, number + FALLBACKS, conversation, claim).await;
-    }
-    Came::Command(Some(conversation), Command::HandOver(claim, queue, why), outcome)
+    end_unanswered(ports, number + FALLBACKS, conversation, claim).await
 }
 
 /// Ends a chat that timed out as missed. The router reads no text, so it takes "I am not sure" for an answer.

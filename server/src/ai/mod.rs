@@ -5,6 +5,7 @@
 
 mod agents;
 mod beside;
+mod hand_over;
 pub mod judged;
 pub mod learning;
 mod minds;

@@ -4,6 +4,7 @@
 //! on this node or a new leader, reads their transcripts and goes on.
 
 use super::AiConfig;
+use super::hand_over;
 use super::minds::Current;
 use crate::system::random;
 use std::sync::Arc;
@@ -11,7 +12,6 @@ use std::time::Duration;
 use tidegate_ai::internal::{ClassRules, Hooks, hand_over_all, serve_within};
 use tidegate_ai::rim::give_back;
 use tidegate_ai::{AiAgent, AiError, Ports};
-use tidegate_model::policy::{AI_SKILL, Policy, Queue};
 use tidegate_model::port::{BoxFuture, Ingress as _, PortError};
 use tidegate_model::{ClassName, QueueName, SeatId, TenantId};
 use tidegate_router::node::Cells;
@@ -49,6 +49,7 @@ pub(super) struct Seat {
 struct SeatHooks {
     cells: Cells,
     tenant: TenantId,
+    seat: SeatId,
     signed_out: Notify,
 }
 
@@ -63,26 +64,13 @@ impl Hooks for SeatHooks {
         Box::pin(async move { rules.await.ok().flatten().unwrap_or_default() })
     }
 
-    fn fallback_queue(&self) -> BoxFuture<Option<QueueName>> {
-        let queue = self.cells.of(self.tenant).query(self.tenant, |machine| machine.base_policy().and_then(queue_of_people));
-        Box::pin(async move { queue.await.ok().flatten() })
+    fn hand_over_queue(&self, wanted: [QueueName; 2]) -> BoxFuture<Option<QueueName>> {
+        hand_over::queue(&self.cells, self.tenant, self.seat, wanted)
     }
 
     fn signed_out(&self) {
         self.signed_out.notify_one();
     }
-}
-
-/// A queue that people serve. Those that exclude AI agents come first, and among equals the default queue.
-fn queue_of_people(policy: &Policy) -> Option<QueueName> {
-    let admits_people = |queue: &Queue| {
-        queue.steps.iter().flat_map(|step| &step.any_of).any(|way| way.requires.iter().all(|need| need.skill != AI_SKILL))
-    };
-    let admits_ai = |queue: &Queue| {
-        queue.steps.iter().flat_map(|step| &step.any_of).any(|way| way.without.iter().all(|need| need.skill != AI_SKILL))
-    };
-    let served = policy.queues.iter().filter(|queue| admits_people(queue));
-    served.min_by_key(|queue| (admits_ai(queue), queue.name != policy.default_queue)).map(|queue| QueueName::of(&queue.name))
 }
 
 async fn ordered_away(mut orders: watch::Receiver<Order>) {
@@ -116,7 +104,11 @@ impl Place<'_> {
     async fn hand_over(&self, people: QueueName) {
         let hand_over = async {
             // The seat may be a person's by now.
-            if self.generation().await.is_some() { hand_over_all(&self.ports(), people).await } else { Ok(()) }
+            if self.generation().await.is_none() {
+                return Ok(());
+            }
+            let queue = hand_over::queue(self.cells, self.tenant, self.seat, [people; 2]).await;
+            hand_over_all(&self.ports(), queue.unwrap_or(people)).await
         };
         if !matches!(timeout(SIGN_OFF_MAX, hand_over).await, Ok(Ok(()))) {
             tracing::warn!(tenant = self.tenant.0, seat = %self.seat, "a deleted AI agent's contacts go back to their own queues");
@@ -177,7 +169,7 @@ impl Seat {
                 () = ordered_away(orders.clone()) => return,
                 generation = self.usable() => generation,
             };
-            let hooks = Arc::new(SeatHooks { cells: self.cells.clone(), tenant: self.tenant, signed_out: Notify::new() });
+            let hooks = Arc::new(SeatHooks { cells: self.cells.clone(), tenant: self.tenant, seat, signed_out: Notify::new() });
             // A task of its own for its panics, which ends with this one.
             let mut run = JoinSet::new();
             let (mind, until) = (Arc::new(self.mind.clone()), ordered_away(orders.clone()));

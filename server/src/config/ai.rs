@@ -162,26 +162,32 @@ fn read_faqs(ai: &Ai, check: &mut Check<'_>) -> Vec<Faq> {
     faqs
 }
 
-/// A person who takes over must be one: a queue that offers its contacts to the AI agent again would send customers in a circle.
 fn check_queues(ai: &Ai, policy: &Policy, check: &mut Check<'_>) {
-    let names: Vec<&str> = policy.queues.iter().map(|queue| queue.name.as_str()).collect();
-    let has = |skill: &str, level: Level| skill == AI_SKILL || ai.skills.get(skill).is_some_and(|own| Level(*own) >= level);
-    let people = ai.queues.iter().map(|(about, queue)| (format!("queues.{about}"), queue));
-    for (key, name) in people.chain([("people".to_owned(), &ai.people)]) {
-        match policy.queues.iter().find(|queue| queue.name == *name) {
-            None => check.error(&key, unknown(name, &names)),
-            Some(queue) => {
-                if let Some(step) = queue.steps.iter().find(|step| step.admits(has)) {
-                    let problem = format!(
-                        "step \"{}\" of queue \"{name}\" would offer its contacts to the AI agent again; write who = \"not ai\" there",
-                        step.name
-                    );
-                    check.error(&key, problem);
-                }
-            }
-        }
+    let has = |skill: &str, level: Level| has_skill(ai, skill, level);
+    for (key, problem) in hand_over_problems(ai, policy) {
+        check.error(&key, problem);
     }
     if !policy.queues.iter().flat_map(|queue| &queue.steps).any(|step| step.admits(has)) {
         check.error("seat", "no queue in the policy offers contacts to this AI agent; add a step with who = \"ai\"");
     }
+}
+
+fn has_skill(ai: &Ai, skill: &str, level: Level) -> bool {
+    skill == AI_SKILL || ai.skills.get(skill).is_some_and(|own| Level(*own) >= level)
+}
+
+/// Each hand-over queue that the policy lacks, or that would offer its contacts to the AI agent again, with the key that names it.
+pub(crate) fn hand_over_problems(ai: &Ai, policy: &Policy) -> Vec<(String, String)> {
+    let problem = |name: &String| {
+        let Some(queue) = policy.queues.iter().find(|queue| queue.name == *name) else {
+            return Some(unknown(name, &policy.queues.iter().map(|queue| queue.name.as_str()).collect::<Vec<_>>()));
+        };
+        let step = &queue.steps.iter().find(|step| step.admits(|skill, level| has_skill(ai, skill, level)))?.name;
+        Some(format!(
+            "step \"{step}\" of queue \"{name}\" would offer its contacts to the AI agent again; write who = \"not ai\" there"
+        ))
+    };
+    let specialists = ai.queues.iter().map(|(about, queue)| (format!("queues.{about}"), queue));
+    let all = specialists.chain([("people".to_owned(), &ai.people)]);
+    all.filter_map(|(key, name)| Some((key, problem(name)?))).collect()
 }

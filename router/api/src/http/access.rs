@@ -102,6 +102,18 @@ impl Api {
         }
     }
 
+    /// Refuses to take its seat from an AI agent that was made over the API.
+    pub(super) async fn check_not_of_resource(&self, tenant: TenantId, seat: SeatId) -> Result<(), Problem> {
+        let is_ai = self.node(tenant).query(tenant, move |machine| machine.is_ai(seat)).await;
+        let (Ok(true), Ok(resources)) = (is_ai, self.resources()) else { return Ok(()) };
+        let mut all = resources.list(tenant).await.into_iter();
+        let Some(owner) = all.find(|one| one.source == "api" && one.settings.get("seat").is_some_and(|own| *own == seat.0)) else {
+            return Ok(());
+        };
+        let detail = format!("the seat belongs to the resource {}/{}; change or delete that instead", owner.kind, owner.name);
+        Err(Problem::of("resource-in-use", detail))
+    }
+
     /// Who may use a seat, and whether the roster has it.
     pub(super) async fn seat_access(&self, tenant: TenantId, seat: SeatId) -> Result<(SeatAccess, bool), Problem> {
         self.people().seat_access(tenant, seat).await.map_err(to_problem)
@@ -114,6 +126,7 @@ pub(super) async fn remove(Path((tenant, agent)): Path<(String, String)>, asked:
     let seat = SeatId(checks::id("agent", &agent)?);
     let _editing = asked.api.people().editing(tenant).await;
     super::roster::check_condition(&asked.api, tenant, seat, &asked.headers).await?;
+    asked.api.check_not_of_resource(tenant, seat).await?;
     let (access, _) = asked.api.seat_access(tenant, seat).await?;
     asked.api.change_access(tenant, seat, access.removals, AccessChange::Remove).await?;
     Ok(Json(json!({ "seat": seat.0.to_string() })))

@@ -137,18 +137,18 @@ pub(super) fn operations() -> Vec<Op> {
             .reads("PutAgent", shape::object(&agent))
             .shape("AgentWritten", roster::agent_written())
             .answer(200, "The change is logged and in effect.", json("AgentWritten"))
-            .problems(&["contradictory", "limit-reached", "no-policy"]),
+            .problems(&["contradictory", "limit-reached", "no-policy", "resource-in-use"]),
         conditional(delete(AGENT, access::remove))
             .audited("agent.remove")
             .named("agents", "removeAgent", "Remove an agent")
             .says(
                 "Signs the agent out, requeues their contacts and ends their tokens and connections. The id can be given to another \
-                 agent; earlier tokens stay invalid.",
+                 agent; earlier tokens stay invalid. An AI agent that was made as a resource goes only with that resource.",
             )
             .needs(Permission::WriteRoster)
             .shape("AgentRemoved", shape::open_object(&[("seat", shape::any_text())]))
             .answer(200, "The agent is removed.", json("AgentRemoved"))
-            .problems(&["unknown-agent", "unknown-parameter", "contradictory", "unfit"]),
+            .problems(&["unknown-agent", "unknown-parameter", "contradictory", "unfit", "resource-in-use"]),
         listing(get("/v1/tenants/{tenant}/seats", seats::list))
             .named("seats", "listSeats", "List seats with presence and capacity")
             .answers::<seats::SeatPage>(200, "One page of results."),

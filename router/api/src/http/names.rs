@@ -94,7 +94,7 @@ impl Names {
 /// Something that was accepted but is probably a mistake.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Warning {
-    /// `unknown-skill`, `unknown-queue` or `rules-unavailable`.
+    /// `unknown-skill`, `unknown-queue`, `rules-unavailable` or `resource-affected`.
     code: &'static str,
     /// The field of the request, as a JSON pointer.
     field: String,
@@ -186,6 +186,22 @@ pub(super) async fn warn_of_account(api: &Api, tenant: TenantId, queue: &str, re
     }
     let problem = format!("the active policy has no queue \"{queue}\", so contacts go to the default queue");
     warned(response, vec![Warning::unknown("unknown-queue", "/queue".into(), &problem, queue, &declared)])
+}
+
+/// The response to a changed policy, with a warning for each resource that the policy no longer suits.
+pub(super) async fn warn_of_resources(api: &Api, tenant: TenantId, response: Value) -> Value {
+    let Ok(resources) = api.resources() else { return response };
+    // The change stands even if this node cannot get the new policy now.
+    let _or_behind = tidegate_model::port::Ingress::catch_up(api.cells(), tenant).await;
+    let mut warnings = Vec::new();
+    for resource in resources.list(tenant).await {
+        for warning in &resource.warnings {
+            let detail = mask_text(&format!("resource {}/{}: {warning}", resource.kind, resource.name));
+            warnings.push(Warning { code: "resource-affected", field: String::new(), detail });
+        }
+    }
+    warnings.truncate(super::roster::SKILLS_MAX);
+    warned(response, warnings)
 }
 
 fn warned(mut response: Value, warnings: Vec<Warning>) -> Value {

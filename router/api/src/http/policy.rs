@@ -102,6 +102,7 @@ async fn activate(
         api.people().record_activation(tenant, before, &done, by).await;
     }
     let body = json!({ "name": done.name, "hash": hex(&done.hash), "activated": done.activated, "dry_run": dry_run });
+    let body = if dry_run { body } else { super::names::warn_of_resources(api, tenant, body).await };
     Ok(Answer { status: StatusCode::OK, etag: Some(etag(&done.hash)), body })
 }
 
@@ -237,7 +238,8 @@ async fn swap_effect(api: &Api, tenant: TenantId, policy: &Policy) -> Result<Swa
     let names = super::names::Names::read(api, tenant).await?;
     super::conversations::each(api, tenant, |view| {
         let Some(contact) = view.contact.filter(|c| matches!(c.role, OwnerRole::Waiting | OwnerRole::Offered)) else { return };
-        effect.waiting += 1;
+        // A scheduled task needs its queue, but does not wait yet.
+        effect.waiting += u64::from(contact.requested_at.is_some() || contact.role == OwnerRole::Offered);
         match new.get(&contact.queue) {
             None => effect.queues_gone += 1,
             Some(steps) => {
@@ -252,12 +254,12 @@ async fn swap_effect(api: &Api, tenant: TenantId, policy: &Policy) -> Result<Swa
 
 /// What an activation is answered with.
 pub(super) fn activated_shape() -> RefOr<Schema> {
-    shape::open_object(&[
+    super::names::with_warnings(shape::open_object(&[
         ("name", shape::any_text()),
         ("hash", shape::any_text()),
         ("activated", shape::switch()),
         ("dry_run", shape::switch()),
-    ])
+    ]))
 }
 
 pub(super) fn hex(hash: &[u8; 32]) -> String {

@@ -30,7 +30,7 @@ use tidegate_model::internal::since;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::name::{Level, QueueName};
 use tidegate_model::output::{Outcome, Presence, Refusal};
-use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Requirement};
+use tidegate_model::policy::{AI_SKILL, AccountProfile, AgentProfile, Delivery, Requirement};
 use tidegate_model::time::Millis;
 use tidegate_people::internal::AgentKey;
 use utoipa::ToSchema;
@@ -67,6 +67,9 @@ pub(super) async fn agent(Path((tenant, id)): Path<(String, String)>, sent: Sent
         let takes_turn = details.login.is_some() || details.disabled.is_some() || Condition::read(&ready.headers)?.is_given();
         let _editing = if takes_turn { Some(ready.api.people().editing(tenant).await) } else { None };
         check_condition(&ready.api, tenant, SeatId(id), &ready.headers).await?;
+        if profile.skills.iter().all(|skill| skill.skill != AI_SKILL) {
+            ready.api.check_not_of_resource(tenant, SeatId(id)).await?;
+        }
         write_agent(&ready.api, tenant, SeatId(id), &profile, details).await?;
         let written = json!({ "seat": id.to_string(), "name": profile.name });
         Ok(Answer::of(StatusCode::OK, &super::names::warn_of_agent(&ready.api, tenant, &profile, written).await))
@@ -178,7 +181,7 @@ fn read_agent(body: &[u8]) -> Result<(AgentProfile, Details), Problem> {
     ))
 }
 
-fn read_attributes(value: Value) -> Result<Map<String, Value>, Problem> {
+pub(super) fn read_attributes(value: Value) -> Result<Map<String, Value>, Problem> {
     match (value.to_string().len(), value) {
         (..=ATTRIBUTES_BYTES_MAX, Value::Object(attributes)) => Ok(attributes),
         (bytes, Value::Object(_)) => {

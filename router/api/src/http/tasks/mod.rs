@@ -241,6 +241,7 @@ async fn log_task(
 }
 
 async fn log(api: &Api, tenant: TenantId, key: Key, target: Target, act: InboundAct<'_>) -> Result<Outcome, Problem> {
+    api.check_active(tenant)?;
     let (account, conversation, customer) = target;
     let inbound = Inbound { account, conversation, event: key.event(), customer, known_n: 0, act };
     api.node(tenant).accept(tenant, inbound).await.map_err(|error| Problem::of_port(&error))
@@ -267,6 +268,9 @@ async fn taken(api: &Api, tenant: TenantId, conversation: ConversationId, outcom
         (Outcome::Refused(Refusal::NotOpen), true) => Err(conversations::unknown_contact()),
         (Outcome::Refused(Refusal::Unfit), true) => {
             Err(Problem::of("not-waiting", "the contact is not in a queue; nothing was changed"))
+        }
+        (Outcome::Refused(Refusal::Rule(reason)), _) if reason == ReasonName::of("blocked") => {
+            Err(Problem::of("refused-by-rule", "this customer is blocked; unblock them in the customer directory"))
         }
         (Outcome::Refused(Refusal::Rule(_)), true) => {
             Err(Problem::of("refused-by-rule", "the new queue is closed or full; nothing was changed"))

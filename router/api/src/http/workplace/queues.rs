@@ -7,6 +7,7 @@ use crate::http::conditions::{Condition, Etag};
 use crate::http::errors::to_problem;
 use crate::http::idempotency::Answer;
 use crate::http::json::{Fields, VALUES_MAX};
+use crate::http::names::warn_of_resources;
 use crate::http::op::{Declare, Op, delete, get, put};
 use crate::http::request::{Asked, Sent, once};
 use crate::http::{shape, shown};
@@ -45,7 +46,7 @@ pub(super) fn operations() -> Vec<Op> {
             .says(
                 "The keys are those of `[[queue]]` in a policy, with durations such as `20s`. A key that is left out gets its \
                  default. Skills in a step's `requires`, and those in `declare_skills`, are added to the policy's skills. Waiting \
-                 contacts keep their place.",
+                 contacts keep their place. The response has `warnings` if a queue no longer suits an account or an AI agent that names it.",
             )
             .header("If-None-Match", shape::pattern("^\\*$"), "`*`: only create the queue.")
             .shape("QueuePreference", shape::object(&[("who", true, shape::any_text()), ("weight", true, shape::any_text())]))
@@ -58,7 +59,10 @@ pub(super) fn operations() -> Vec<Op> {
         editing(delete(PATH, remove))
             .audited("queue.remove")
             .named("queues", "removeQueue", "Remove a queue")
-            .says("Refused while contacts wait in it, or the rest of the policy refers to it. Its desk settings go with it.")
+            .says(
+                "Refused while contacts wait in it or are scheduled for it, or the rest of the policy refers to it. Its desk settings \
+                 go with it. The response has `warnings` if an account or an AI agent names it.",
+            )
             .answer(200, "The queue that was removed.", queue())
             .problems(&["unknown-queue"]),
     ]
@@ -126,6 +130,8 @@ fn read_body(body: &[u8], name: &str) -> Result<QueueDefinition, Problem> {
     let declared = Fields::read(body)?.texts("declare_skills", VALUES_MAX, 1..=NAME_BYTES_MAX)?;
     let mut keys: Map<String, Value> = serde_json::from_slice(body).map_err(|error| Problem::malformed(error.to_string()))?;
     keys.remove("declare_skills");
+    // A response may be sent back as it is.
+    keys.remove("warnings");
     QueueDefinition::new(name, keys, declared.unwrap_or_default()).map_err(to_problem)
 }
 
@@ -134,7 +140,8 @@ async fn write(Path((tenant, name)): Path<(String, String)>, sent: Sent) -> Resu
     let (condition, queue) = (Condition::read(&ready.headers)?, read_body(&ready.body, &name)?);
     let change = async {
         let is_new = ready.api.people().put_queue(tenant, &queue, condition.0, &ready.grant.name).await.map_err(to_problem)?;
-        Ok(tagged(if is_new { StatusCode::CREATED } else { StatusCode::OK }, queue.as_json()))
+        let answer = tagged(if is_new { StatusCode::CREATED } else { StatusCode::OK }, queue.as_json());
+        Ok(Answer { body: warn_of_resources(&ready.api, tenant, answer.body).await, ..answer })
     };
     ready.once(&format!("{}/queues/{name}", tenant.0), change).await
 }
@@ -145,7 +152,7 @@ async fn remove(Path((tenant, name)): Path<(String, String)>, asked: Asked) -> R
     let condition = Condition::read(&asked.headers)?;
     let change = async {
         let queue = asked.api.people().remove_queue(tenant, &name, condition.0, &grant.name).await.map_err(to_problem)?;
-        Ok(Answer::of(StatusCode::OK, &queue))
+        Ok(Answer::of(StatusCode::OK, &warn_of_resources(&asked.api, tenant, queue).await))
     };
     let claim = asked.api.answers(grant.tenant).claim(&asked.headers, &grant.name, &format!("{}/queues/{name}", tenant.0), &[])?;
     once(&asked.api, &grant, claim, change).await
