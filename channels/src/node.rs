@@ -2,7 +2,7 @@
 
 use tidegate_model::call::CallView;
 use tidegate_model::port::{BoxFuture, PortError};
-use tidegate_model::{ConversationId, NodeId, SeatId, TenantId};
+use tidegate_model::{ClaimId, ConversationId, NodeId, SeatId, TenantId};
 
 /// This node, and its way to the others. A call stays on the node that answered it.
 #[doc(hidden)]
@@ -12,6 +12,11 @@ pub trait Node: Send + Sync + 'static {
 
     /// Whether it takes inputs, and has caught up with the log.
     fn is_ready(&self, tenant: TenantId) -> bool;
+
+    /// Resolves once the changes of tenants and accounts that it missed while it was down are in force.
+    fn caught_up(&self) -> BoxFuture<()> {
+        Box::pin(std::future::ready(()))
+    }
 
     /// Whether it decides for a tenant.
     fn leads(&self, tenant: TenantId) -> bool;
@@ -27,6 +32,12 @@ pub trait Node: Send + Sync + 'static {
 
     /// Has `engaged` told the conversation of every offer and assignment; once. It must not block.
     fn on_engaged(&self, engaged: std::sync::Arc<dyn Fn(TenantId, ConversationId) + Send + Sync>);
+
+    /// Has `sent` told the claim and the number of every message that an agent sends through this node; once. The agent is answered
+    /// when it resolves.
+    fn on_sent(&self, sent: Box<dyn Fn(TenantId, SeatId, ClaimId, u32) -> BoxFuture<()> + Send + Sync>) {
+        drop(sent);
+    }
 
     /// Keeps a seat signed in without a desk.
     fn hold_seat(&self, tenant: TenantId, seat: SeatId);

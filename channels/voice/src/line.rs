@@ -20,8 +20,18 @@ use tidegate_model::call::CALLS_SINCE;
 use tidegate_model::{AccountId, SeatId, TenantId};
 
 /// What a line counts.
-const COUNTS: [&str; 9] =
-    ["answered", "dialled", "web", "refused_full", "refused_overload", "refused_login", "refused_offer", "crashed", "lost"];
+const COUNTS: [&str; 10] = [
+    "answered",
+    "dialled",
+    "web",
+    "refused_full",
+    "refused_overload",
+    "refused_login",
+    "refused_offer",
+    "refused_suspended",
+    "crashed",
+    "lost",
+];
 /// The parameter of a registered contact that names a confined line's tenant.
 pub(crate) const TENANT_PARAMETER: &str = "tidegate-tenant";
 
@@ -58,7 +68,9 @@ impl Line {
             let registration = before().find(|known| known.binding == binding && known.is_of(&wanted)).cloned();
             let registration = registration.unwrap_or_else(|| {
                 let registrar = before().filter(|known| known.binding == binding).find_map(|known| known.host());
-                Arc::new(Registration::start(&listener, binding, wanted, registrar, Arc::clone(&health)))
+                // The line may have been deleted while this node was down.
+                let caught_up = host.node.as_ref().map(|node| node.caught_up());
+                Arc::new(Registration::start(&listener, binding, wanted, registrar, Arc::clone(&health), caught_up))
             });
             registrations.insert(at, registration);
         }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::provider::Health;
 use tidegate_channels::provider::health::Operation;
+use tidegate_model::port::BoxFuture;
 use tokio::sync::{oneshot, watch};
 
 /// How long a carrier may take to remove a binding. Otherwise it expires.
@@ -25,13 +26,15 @@ pub(crate) struct Registration {
 }
 
 impl Registration {
-    /// `host` is that of the registration which this one replaces: the carrier goes on sending calls meanwhile.
+    /// `host` is that of the registration which this one replaces: the carrier goes on sending calls meanwhile. It begins once
+    /// `may_begin` resolves.
     pub(crate) fn start(
         listener: &Arc<Listener>,
         binding: Binding,
         account: (Target, Login),
         host: Option<IpAddr>,
         health: Arc<Health>,
+        may_begin: Option<BoxFuture<()>>,
     ) -> Self {
         let mut registrant = Registrant::new(Arc::clone(&listener.stack), binding.clone(), account.0.clone(), account.1.clone());
         let (host, (end, asked), (alive, ended)) = (Arc::new(Mutex::new(host)), oneshot::channel(), watch::channel(()));
@@ -48,6 +51,9 @@ impl Registration {
         listener.stack.spawn(async move {
             let _held = (open, alive);
             let renewing = async {
+                if let Some(may_begin) = may_begin {
+                    may_begin.await;
+                }
                 // A late removal would take the new binding with it.
                 for mut ended in earlier {
                     let _closed = ended.changed().await;
@@ -55,8 +61,10 @@ impl Registration {
                 registrant.keep(report).await;
             };
             let unregisters = tokio::select! {
-                () = renewing => false,
+                // A line that was removed meanwhile must not begin.
+                biased;
                 asked = asked => asked.is_ok(),
+                () = renewing => false,
             };
             if unregisters {
                 let _expires_otherwise = tokio::time::timeout(UNREGISTER_MAX, registrant.unregister()).await;

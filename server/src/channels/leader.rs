@@ -369,6 +369,10 @@ fn response(passed: Passed) -> Option<Response> {
 async fn follow(cell: Weak<Cell>, cluster: Cluster, kinds: Vec<Arc<dyn Kind>>) {
     let Some((node, mut host)) = cell.upgrade().map(|cell| (cell.node.clone(), cell.shared.host.clone())) else { return };
     host.ports.ingress = Arc::new(node.clone());
+    // A node may lead at once after its start, with accounts that were changed or deleted while it was down.
+    if let Some(this) = &host.node {
+        this.caught_up().await;
+    }
     let (mut reign, mut residents, mut has_failed) = (None, node.residents(), false);
     // Before the first look, a tenant may have come since the cell was opened.
     let mut known: Vec<TenantId> = Vec::new();

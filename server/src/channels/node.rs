@@ -5,9 +5,10 @@ use tidegate_channels::host::Node;
 use tidegate_model::call::CallView;
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
-use tidegate_model::{CellId, ConversationId, Millis, NodeId, SeatId, TenantId};
+use tidegate_model::{CellId, ClaimId, ConversationId, Millis, NodeId, SeatId, TenantId};
 use tidegate_router::cluster::Transport;
 use tidegate_router::node::Cells;
+use tokio::sync::watch;
 
 /// How long another node may take to answer.
 const PATIENCE: Millis = Millis(5_000);
@@ -15,6 +16,8 @@ const PATIENCE: Millis = Millis(5_000);
 pub struct ThisNode {
     pub cells: Cells,
     pub transport: Option<Arc<dyn Transport>>,
+    /// See [`Node::caught_up`].
+    pub caught_up: watch::Receiver<bool>,
 }
 
 struct Answers(Box<dyn Fn(Vec<u8>) -> BoxFuture<Vec<u8>> + Send + Sync>);
@@ -33,6 +36,16 @@ impl Node for ThisNode {
 
     fn is_ready(&self, tenant: TenantId) -> bool {
         self.cells.of(tenant).is_ready()
+    }
+
+    fn caught_up(&self) -> BoxFuture<()> {
+        let mut caught_up = self.caught_up.clone();
+        Box::pin(async move {
+            // The node has stopped before it caught up.
+            if caught_up.wait_for(|is_so| *is_so).await.is_err() {
+                std::future::pending::<()>().await;
+            }
+        })
     }
 
     fn leads(&self, tenant: TenantId) -> bool {
@@ -59,6 +72,10 @@ impl Node for ThisNode {
             let engaged = Arc::clone(&engaged);
             cell.live().on_engaged(move |tenant, conversation| engaged(tenant, conversation));
         }
+    }
+
+    fn on_sent(&self, sent: Box<dyn Fn(TenantId, SeatId, ClaimId, u32) -> BoxFuture<()> + Send + Sync>) {
+        tidegate_router::internal::report_sent_to(&self.cells, sent);
     }
 
     fn hold_seat(&self, tenant: TenantId, seat: SeatId) {

@@ -37,7 +37,8 @@ impl Archive for NodeArchive {
     }
 
     fn is_loaded(&self) -> bool {
-        let Some(joined) = self.host.joined() else { return false };
+        // A node that was down may have a shorter retention than the one in force.
+        let Some(joined) = self.host.joined().filter(|joined| *joined.caught_up.borrow()) else { return false };
         let mut cells = joined.cells.all().iter().zip(self.history.cursors());
         cells.all(|(node, cursor)| cursor.is_some_and(|cursor| cursor.seq >= node.cell().status().snapshot))
     }

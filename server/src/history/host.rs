@@ -21,6 +21,8 @@ const MISSING_MAIL_WAIT: Millis = Millis(86_400_000);
 pub(super) struct Joined {
     pub cells: Cells,
     pub transport: Option<Arc<dyn Transport>>,
+    /// Whether the tenants' retention on this node is the one in force.
+    pub caught_up: tokio::sync::watch::Receiver<bool>,
 }
 
 pub(super) struct NodeHost {

@@ -53,6 +53,7 @@ impl Running {
         transport: Option<Arc<dyn Transport>>,
         accounts: &Accounts,
         audit: Audit,
+        caught_up: tokio::sync::watch::Receiver<bool>,
     ) -> anyhow::Result<()> {
         self.account_names.add(accounts);
         let history = &self.history;
@@ -60,7 +61,7 @@ impl Running {
             transport.serve(ServiceId::History, Arc::new(peers::Lender::new(history.clone(), &self.dir)));
         }
         let trust = upkeep::trust_clock(Arc::clone(&self.host), cells.clone(), self.dir.parent().unwrap_or(&self.dir));
-        self.host.join(Some(Joined { cells: cells.clone(), transport }));
+        self.host.join(Some(Joined { cells: cells.clone(), transport, caught_up }));
         cells.archive_in(
             &(Arc::new(archive::NodeArchive { history: history.clone(), host: self.host.clone() }) as Arc<dyn Archive>),
         );

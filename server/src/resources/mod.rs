@@ -9,14 +9,18 @@
 //! `stored` is their durable form.
 
 mod catalogue;
+mod closing;
 mod commit;
+mod drift;
 mod export;
 mod kinds;
 mod oauth;
+mod references;
 mod stored;
 mod write;
 
 pub(crate) use catalogue::{Catalogue, Declared};
+pub(crate) use closing::Closer;
 pub(crate) use oauth::MailSignIns;
 
 use crate::ai::AiConfig;
@@ -42,6 +46,9 @@ use tokio::task::JoinHandle;
 
 /// Before a tenant with something unfinished is looked at again.
 const RETRY: Duration = Duration::from_secs(2);
+
+/// Between two looks at whether a node that has just started has the others' documents.
+const LOOK: Duration = Duration::from_millis(20);
 
 /// What is in force for one tenant.
 #[derive(Default)]
@@ -135,6 +142,15 @@ impl Resources {
             Box::pin(async move { this?.answer_commit(&request).await })
         });
         *self.watching.lock() = Some(tokio::spawn(watch(Arc::downgrade(self), Arc::clone(&self.changed))));
+    }
+
+    /// Sets `done` once the changes that this node missed while it was down are in force. That needs a majority of its cluster.
+    pub(crate) async fn catch_up_after_start(self: Arc<Self>, done: tokio::sync::watch::Sender<bool>) {
+        while self.cells.first().cluster().is_some_and(|cluster| !cluster.knows_grants()) {
+            tokio::time::sleep(LOOK).await;
+        }
+        self.catch_up().await;
+        done.send_replace(true);
     }
 
     /// Changes nothing from now on.

@@ -9,16 +9,29 @@ use tidegate_model::Millis;
 use tidegate_model::port::PortError;
 use tidegate_router::cluster::Cluster;
 use tidegate_router::http::Problem;
+use tokio::sync::watch;
 use tokio::time::timeout;
 
 /// Paths that read a tenant's state without naming a position in it.
 const PATHS: [&str; 7] = ["/v1/tenants", "/v1/users", "/v1/tokens", "/v1/desk/", "/v1/auth/", "/v1/voice/", "/v1/web/files"];
 /// Paths whose writes give access. On an old copy of a user or token, they would undo its removal.
 const GRANTS: [&str; 5] = ["/v1/users", "/v1/tokens", "/v1/auth/password", "/v1/auth/invitation", "/v1/auth/oidc/callback"];
+/// Paths of inboxes and mailboxes. A node that has just started may still have some that were deleted.
+const ACCOUNTS: [&str; 2] = ["/v1/web/", "/v1/mail/"];
 /// After this, as during an election, the node answers from what it has.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
-pub(super) async fn catch_up(State(cluster): State<Cluster>, request: Request, next: Next) -> Response {
+/// `started` is true once the resources that changed while the node was down are in force.
+pub(super) async fn catch_up(
+    State((cluster, mut started)): State<(Cluster, watch::Receiver<bool>)>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let busy = || Problem::of_port(&PortError::Busy { retry_after: Millis(1_000) }).into_response();
+    let must_wait = !*started.borrow() && ACCOUNTS.iter().any(|path| request.uri().path().starts_with(path));
+    if must_wait && !timeout(WAIT_MAX, started.wait_for(|is_so| *is_so)).await.is_ok_and(|seen| seen.is_ok()) {
+        return busy();
+    }
     if !PATHS.iter().any(|path| request.uri().path().starts_with(path)) {
         return next.run(request).await;
     }
@@ -28,7 +41,6 @@ pub(super) async fn catch_up(State(cluster): State<Cluster>, request: Request, n
     let all = async { cluster.catch_up_all().await.is_ok() && cluster.catch_up_on_documents(false).await };
     let users = async { !grants || timeout(WAIT_MAX, cluster.catch_up_on_documents(true)).await == Ok(true) };
     let (is_current, may_run) = tokio::join!(timeout(WAIT_MAX, all), users);
-    let busy = || Problem::of_port(&PortError::Busy { retry_after: Millis(1_000) }).into_response();
     if !may_run {
         return busy();
     }

@@ -28,7 +28,7 @@ use crate::limits::Limits;
 use crate::listener::{self, Admission, Screen};
 use crate::live_review::LiveReview;
 use crate::names::Names;
-use crate::resources::{Catalogue, Declared, Follower, MailSignIns, Resources, Surrounding};
+use crate::resources::{Catalogue, Closer, Declared, Follower, MailSignIns, Resources, Surrounding};
 use crate::system::{random, wall_ms};
 use anyhow::Context;
 use apply::FromFile;
@@ -126,9 +126,10 @@ pub struct Server {
     api: http::Api,
     applier: Option<Arc<apply::Applier>>,
     /// Seat adoption, shedding and quotas hold it weakly.
-    _sockets: Arc<tidegate_channels::Handle>,
+    sockets: Arc<tidegate_channels::Handle>,
     channels: Arc<Channels>,
     resources: Arc<Resources>,
+    closer: Arc<Closer>,
     ai: Arc<Agents>,
     reviews: Vec<LiveReview>,
     history: history::Running,
@@ -180,7 +181,8 @@ impl Server {
         let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history, &naming).await?;
         let mut clocks = clock::follow_corrections(&cells).await;
         let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
-        history.start(&cells, transport.clone(), &accounts, guard.1.clone())?;
+        let (catching_up, caught_up) = tokio::sync::watch::channel(cluster.is_none());
+        history.start(&cells, transport.clone(), &accounts, guard.1.clone(), caught_up.clone())?;
         followers.push(history.account_names());
         naming.start(&cells, &history.history, &mut clocks).await;
         let is_controlled = file.is_some() || !parts.admission.weights.is_empty();
@@ -208,7 +210,7 @@ impl Server {
         history.erase_in(&host);
         host.ai_seats.clone_from(&machines);
         host.inboxes = accounts.of::<Web>().into_iter().map(|(inbox, _)| ((inbox.tenant, inbox.account), inbox.name)).collect();
-        host.node = Some(Arc::new(channels::node::ThisNode { cells: cells.clone(), transport }));
+        host.node = Some(Arc::new(channels::node::ThisNode { cells: cells.clone(), transport, caught_up: caught_up.clone() }));
         let (assistant, (web, desk)) = (Some(ai.assistant()), parts.sockets);
         let sockets = channels::Sockets::new(&accounts, &host, names, |config| {
             config.assistant = assistant;
@@ -284,6 +286,12 @@ impl Server {
         };
         ai.start(&cells, log_dir);
         resources.start(followers).await;
+        let closer = Closer::open(&resources, wire.as_ref().map(|link| link.carrier.clone() as _), dir);
+        if applier.is_some() {
+            closer.follow(&configured).await;
+            clocks.spawn(Arc::clone(&closer).run());
+        }
+        clocks.spawn(Arc::clone(&resources).catch_up_after_start(catching_up));
         let listener = listener::bind(&listen).await.with_context(|| format!("cannot listen on {listen}; is it in use?"))?;
         let address = listener.local_addr().context("the listener has no address")?;
         let (stop, stopped) = oneshot::channel();
@@ -292,7 +300,7 @@ impl Server {
         let routes = routes.merge(pages).fallback_service(channels.routes_before(http::router(api.clone())));
         let routes = if applier.is_none() { tidegate_console::internal::mark_as_demonstration(routes) } else { routes };
         let routes = match cells.first().cluster() {
-            Some(cluster) => routes.layer(axum::middleware::from_fn_with_state(cluster.clone(), catch_up::catch_up)),
+            Some(cluster) => routes.layer(axum::middleware::from_fn_with_state((cluster.clone(), caught_up), catch_up::catch_up)),
             None => routes,
         };
         let data = dir.to_owned();
@@ -323,9 +331,10 @@ impl Server {
             applier,
             reloader: None,
             tracker: None,
-            _sockets: sockets,
+            sockets,
             channels,
             resources,
+            closer,
             ai,
             reviews,
             history,

@@ -1,10 +1,13 @@
 //! New tenants spread over the cells, and a deletion reaches every node, also one that was down.
 
 use super::cells::stand;
+use super::stand::Stand;
 use crate::serve::resources::post;
-use crate::serve::tenancy::lifecycle::{await_deleted, fill, stores_with};
+use crate::serve::tenancy::lifecycle::{await_deleted, fill, stores_with, tenants_with_events};
 use crate::serve::workplace::{ask, ok};
 use crate::support::sip::until;
+use crate::voice::line;
+use crate::voice::phone::Phone;
 use serde_json::{Value, json};
 
 fn contact_rows(dir: &std::path::Path, tenant: u32) -> i64 {
@@ -57,6 +60,38 @@ fn a_deletion_survives_its_leader_and_reaches_a_node_that_was_down() {
     (0..3).for_each(|at| stand.kill(at));
     for dir in (0..3).map(|at| stand.directory(at)) {
         assert_eq!((stores_with(&dir, 7), contact_rows(&dir, 7)), (Vec::new(), 0), "{}", dir.display());
+        assert_eq!(tenants_with_events(&dir).range(7..).collect::<Vec<_>>(), [&8, &9]);
         assert_eq!((stores_with(&dir, 9), contact_rows(&dir, 9)), (["documents", "keys", "tokens"].map(String::from).to_vec(), 1));
     }
+}
+
+#[test]
+fn a_node_that_missed_a_deletion_neither_registers_the_trunk_nor_serves_the_inbox() {
+    let mut carrier = Phone::new(0.0);
+    let server = carrier.socket.local_addr().expect("bound");
+    let trunk =
+        format!("[[tenant.voice.trunk]]\nserver = 'sip:{server}'\nregister = true\nusername = 'shop'\npassword_file = 'pw'\n");
+    let mut stand = Stand::with(&line("", &trunk), &[("pw", "a-password")]);
+    let (leader, admin) = (stand.leader(), std::fs::read_to_string(stand.token_file()).expect("a token").trim().to_owned());
+    carrier.expect("REGISTER");
+    let (down, third) = ((leader + 1) % 3, (leader + 2) % 3);
+    let session = |stand: &Stand| ask(stand.node(down), "", "POST", "web/sessions", json!({ "inbox": "shop" })).status;
+    assert!(session(&stand) < 300);
+    stand.kill(down);
+    until("the deletion to begin", || (stand.ask(leader, "DELETE", "/v1/tenants/1", &json!({})).status == 202).then_some(()));
+    stand.kill(leader);
+    stand.kill(third);
+    while carrier.has("REGISTER") {
+        carrier.expect("REGISTER");
+    }
+
+    // Alone, it cannot learn of the deletion.
+    stand.restart(down);
+    assert_eq!(session(&stand), 503);
+    assert!(!carrier.has("REGISTER"));
+    stand.restart(leader);
+    stand.restart(third);
+    await_deleted(stand.node(down), &admin, 1);
+    until("the inbox to be gone", || (session(&stand) == 404).then_some(()));
+    assert!(!carrier.has("REGISTER"));
 }
