@@ -15,11 +15,15 @@ fn bearer(headers: &HeaderMap) -> &str {
 }
 
 impl Host {
-    /// The agent whose token a request bears.
+    /// The agent whose token a request bears. A suspended tenant's agent is refused, unless they are in a call.
     pub async fn agent(&self, headers: &HeaderMap) -> Result<AgentGrant, Problem> {
         let refused = || Problem::of("unauthorised", "send Authorization: Bearer with a valid agent's token");
         let (grant, generation) = self.authority.agent_with_generation(bearer(headers)).map_err(|_| refused())?;
         let status = self.seats.status(grant.tenant, grant.seat).await.map_err(|error| Problem::of_port(&error))?;
+        match self.ports.ingress.check_active(grant.tenant) {
+            Err(PortError::Suspended) if status.is_in_call => {}
+            checked => checked.map_err(|error| Problem::of_port(&error))?,
+        }
         if generation.is_some_and(|own| own < status.generation) { Err(refused()) } else { Ok(grant) }
     }
 

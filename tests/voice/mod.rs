@@ -11,6 +11,7 @@ pub mod phone;
 mod signalling;
 mod situations;
 mod speech;
+mod suspension;
 mod tenants;
 
 use crate::serve::configured::Site;
@@ -129,12 +130,23 @@ impl Centre {
         self.node.admin_request("GET", path, Site::ADMIN, "", "").json()
     }
 
+    /// A request below the tenant, with a new idempotency key.
+    fn post(&self, path: &str, body: &Value) -> Answer {
+        let kind = format!("application/json\r\nidempotency-key: {}", UNIX_EPOCH.elapsed().expect("a time").as_nanos());
+        self.node.admin_request("POST", &format!("/v1/tenants/1/{path}"), Site::ADMIN, &kind, &body.to_string())
+    }
+
     #[track_caller]
     fn act(&self, seat: u64, command: &Value) {
-        let path = format!("/v1/tenants/1/seats/{seat}/commands");
-        let kind = format!("application/json\r\nidempotency-key: {}", UNIX_EPOCH.elapsed().expect("a time").as_nanos());
-        let answer = self.node.admin_request("POST", &path, Site::ADMIN, &kind, &command.to_string());
+        let answer = self.post(&format!("seats/{seat}/commands"), command);
         assert_eq!(answer.status, 200, "{command}: {}", answer.text);
+    }
+
+    /// Suspends or resumes the tenant.
+    #[track_caller]
+    fn switch(&self, verb: &str) {
+        let answer = self.post(verb, &json!({}));
+        assert_eq!(answer.status, 200, "{verb}: {}", answer.text);
     }
 
     fn ready(&self, seat: u64) {

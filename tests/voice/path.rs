@@ -209,7 +209,8 @@ fn after_a_crash_or_a_drain_a_waiting_caller_is_a_callback_and_a_drain_waits_for
     let since = centre.contacts()[0]["waiting_since_ms"].as_u64().expect("a time");
     centre.node.kill();
     let centre = Centre::of(centre.site);
-    assert_eq!(centre.told("ended failed")[3..], ["ended abandoned_waiting", "ended failed"]);
+    // The contact's end, and then the call's.
+    until("the failure", || (centre.told("ended failed")[3..] == ["ended failed"; 2]).then_some(()));
     let first = centre.conversations().remove(0);
     until("the callback", || (super::story(&centre.items(&first))[3..] == ["callback_asked", "ended failed"]).then_some(()));
     assert_eq!(centre.contacts()[0]["waiting_since_ms"], since);

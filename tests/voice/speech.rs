@@ -119,6 +119,25 @@ async fn a_caller_reaches_a_person_by_key_or_when_the_speech_service_fails() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_ai_agent_finishes_a_call_while_the_tenant_is_suspended() {
+    let ((url, said), mut agent) = (service().await, Phone::new(AGENT));
+    let site = with_assistant(&url, &agent);
+    prompt(&site, "prompts/en/assistant", 1_900.0, 1_000);
+    let centre = Centre::of(site);
+    centre.ready(1);
+    let caller = centre.call_from(Phone::new(0.0));
+    caller.hears(&[1_900.0]);
+    centre.switch("suspend");
+    says(&caller, CALLER);
+    until("the answer", || said.lock().expect("not poisoned").concat().contains("within 48 hours").then_some(()));
+    says(&caller, SUPERVISOR);
+    agent.answers();
+    caller.hears(&[AGENT]);
+    let story = centre.told("handed_over");
+    assert!(!story.iter().any(|line| line.starts_with("undelivered")), "{story:?}");
+}
+
 struct Bot(WebSocket<TcpStream>);
 
 impl Bot {

@@ -144,7 +144,9 @@ impl Mailbox {
             (Ok(is_new), _) => self.count_inbound(if *is_new { "stored" } else { "duplicate" }),
             (Err(error), _) => {
                 self.count_inbound("deferred");
-                self.shared.health.note(format!("a message was deferred: {error}"));
+                if !matches!(error, Deferred::Port(PortError::Suspended)) {
+                    self.shared.health.note(format!("a message was deferred: {error}"));
+                }
             }
         }
         stored.map(drop)
@@ -152,6 +154,7 @@ impl Mailbox {
 
     /// Whether it was new.
     async fn try_store(&self, incoming: &Incoming, envelope: &Envelope) -> Result<bool, Deferred> {
+        self.host.ports.ingress.check_active(self.account.tenant)?;
         let Incoming { raw, message, unreadable, key, released_key } = incoming;
         // One of our own replies has come back, as a copy to this mailbox.
         if message.id.as_ref().is_some_and(|id| self.signer.find(id).or_else(|| self.chat_signer.find(id)).is_some())

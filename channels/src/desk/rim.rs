@@ -226,8 +226,9 @@ async fn run<P: Pipe>(desk: &Arc<DeskService>, pipe: &mut P, hold: &mut Option<H
             // Not while binding: the letter box is registered before the connection holds the seat.
             () = sink.rung(), if hold.is_some() => {
                 let mail = sink.take(!machine.wants_notices());
-                if mail.check_access
-                    && let Some(hold) = hold
+                // A suspended tenant's desk stays open for a call, and closes with the notice of its end.
+                if let Some(hold) = hold
+                    && (mail.check_access || shared.ingress.check_active(hold.grant.tenant).is_err())
                     && let Err(problem) = shared.check_generation(&hold.grant, hold.generation).await
                 {
                     // An agent who was disabled gets no lease: the seat may be another agent's by now.

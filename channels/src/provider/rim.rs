@@ -311,6 +311,10 @@ fn respond(answer: Answer) -> Response {
 /// Makes one event durable; false when there was no time, or nothing is taken any more.
 async fn take(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: Event, until: Instant) -> bool {
     let account = provider.account();
+    // The log takes a suspended tenant's files, for the sake of those that come after their callback was answered.
+    if event.said.is_there() && shared.ports.ingress.check_active(account.tenant).is_err() {
+        return false;
+    }
     let _lane = Lane::enter(shared, account.tenant, event.conversation).await;
     if let Some(name) = &event.name {
         shared.ports.ingress.introduce(account.tenant, event.conversation, name);

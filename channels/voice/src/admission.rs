@@ -106,6 +106,11 @@ impl Owner for Admission {
                 _ => invite.refuse(404, ""),
             };
         };
+        if exchange.host.ports.ingress.check_active(line.account.tenant).is_err() {
+            line.count("refused_suspended");
+            // After a 503, a carrier may keep the other tenants' calls from this node too.
+            return invite.refuse(480, "");
+        }
         let conversation = Host::conversation(&line.account, invite.message.header("Call-ID"));
         let (number, name) = caller(&invite.message);
         let customer = line.config.settings.customer(line.account.tenant, &number);

@@ -7,7 +7,7 @@ use crate::config::Config;
 use crate::line::{Line, LineId};
 use crate::listener::Listener;
 use crate::sip::Challenger;
-use crate::{Task, admission, prompts, routes, settings, sweep};
+use crate::{Task, admission, prompts, routes, settings, sweep, text};
 use parking_lot::{Mutex, RwLock};
 use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
 use std::collections::{BTreeMap, BTreeSet};
@@ -245,6 +245,16 @@ impl Exchange {
                 None => {}
             }
         }));
+        let sending = Arc::downgrade(self);
+        self.node.on_sent(Box::new(move |tenant, seat, claim, n| {
+            let exchange = sending.upgrade();
+            Box::pin(async move {
+                let Some(exchange) = exchange else { return };
+                if let Err(error) = text::mark_undelivered(&exchange, tenant, seat, claim, n).await {
+                    tracing::warn!(%tenant, ?error, "could not check whether a message was sent on a telephone line");
+                }
+            })
+        }));
         self.node.answer_with(Box::new(move |request| Box::pin(routes::answer_node(asked.upgrade(), request))));
         *self.sweeping.lock() = Some(Task::spawn(sweep::run(Arc::clone(self))));
     }
@@ -323,8 +333,10 @@ impl Exchange {
         self.is_finishing.load(Ordering::Relaxed)
     }
 
-    /// A place for a call; none at a limit, while the node drains or is not ready, or if the conversation has a call here.
+    /// A place for a call; none at a limit, while the node drains or is not ready, for a tenant that is not served, or if the
+    /// conversation has a call here.
     pub fn reserve(self: &Arc<Self>, line: &Arc<Line>, conversation: ConversationId) -> Option<Slot> {
+        self.host.ports.ingress.check_active(line.account.tenant).ok()?;
         let (key, is_open) = ((line.account.tenant, conversation), !self.is_finishing() && self.node.is_ready(line.account.tenant));
         let mut calls = self.calls.lock();
         if !is_open || calls.contains_key(&key) || load(&calls, line).any(|(used, most)| used >= most) {

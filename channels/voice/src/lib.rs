@@ -34,6 +34,7 @@ pub mod settings;
 mod sip;
 mod speech;
 mod sweep;
+mod text;
 
 pub use config::Config;
 pub use openapi::describe;

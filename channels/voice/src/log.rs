@@ -7,6 +7,7 @@ use tidegate_channels::channel::Host;
 use tidegate_channels::host::Node;
 use tidegate_model::call::{Call, CallEvent, CallView};
 use tidegate_model::input::{Inbound, InboundAct, SeatAct, SeatInput};
+use tidegate_model::internal::since;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::{AccountId, CommandId, ConversationId, CustomerId, EventId, NodeId, SeatId, TenantId};
@@ -64,6 +65,12 @@ impl Log {
 
     pub async fn event(&self, event: CallEvent, seat: SeatId, text: &str) -> Result<Outcome, PortError> {
         self.inbound(InboundAct::Call(Call::new(event, self.holder, seat, text.as_bytes()))).await
+    }
+
+    /// Ends the contact of a call that the node has cut. Until every node is upgraded, it can only end as if its caller had left.
+    pub async fn fail(&self) -> Result<(), PortError> {
+        let version = insist(|| self.host.ports.ingress.logic_version(self.tenant)).await?;
+        self.inbound(if version >= since::FAILED_CALLS { InboundAct::Fail } else { InboundAct::Leave }).await.map(drop)
     }
 
     /// A command in an agent's name.

@@ -202,13 +202,14 @@ struct Offer {
 
 async fn start_web_call(State(exchange): Shared, request: Request) -> Answer {
     let customer = current_customer(&exchange.host, request.headers()).await?;
+    exchange.host.ports.ingress.check_active(customer.tenant).map_err(port)?;
     let (line, Offer { sdp }) = (line_of(&exchange, &customer).ok_or_else(unknown)?, body(request).await?);
     if exchange.holds((customer.tenant, customer.conversation)) {
         return Err(Problem::of("already-open", "this conversation has a call"));
     }
     let slot = exchange.has_room_for_web(&line).then(|| exchange.reserve(&line, customer.conversation)).flatten();
-    let (slot, port) = slot.and_then(|slot| Some((slot, line.port()?))).ok_or_else(unavailable)?;
-    let (browser, answer) = Browser::answer(port, &sdp).map_err(|error| Problem::field("/sdp", error.to_string()))?;
+    let (slot, audio) = slot.and_then(|slot| Some((slot, line.port()?))).ok_or_else(unavailable)?;
+    let (browser, answer) = Browser::answer(audio, &sdp).map_err(|error| Problem::field("/sdp", error.to_string()))?;
     call::open(Opening::new(slot, Origin::Web(browser, customer), String::new(), String::new())).await?;
     Ok(Json(json!({ "sdp": answer })))
 }

@@ -231,7 +231,7 @@ pub async fn rescue(exchange: &Exchange, log: &Log, line: Option<&Line>, view: &
             return Ok(());
         }
         None if view.is_waiting && may_dial => InboundAct::CallBack { after: Millis(0) },
-        _ => InboundAct::Leave,
+        _ => return log.fail().await,
     };
     log.inbound(act).await.map(drop)
 }

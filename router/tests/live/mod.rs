@@ -14,6 +14,7 @@ mod policies;
 mod restart;
 mod sealed;
 mod support;
+mod suspension;
 mod traces;
 mod views;
 mod webhooks;

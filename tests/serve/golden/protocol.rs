@@ -158,6 +158,7 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
         A::RequestAgent { request },
         A::Message { body: BODY },
         A::Leave,
+        A::Fail,
         A::File { file: FILE, late_s: 42 },
         A::CallBack { after: Millis(43) },
         A::Address { address: BODY },

@@ -36,7 +36,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 use tidegate_http::Egress;
-use tidegate_model::port::{BoxFuture, Delivery, FileFacts, Promise, PushAnswer, Undelivered};
+use tidegate_model::port::{BoxFuture, Delivery, FileFacts, PortError, Promise, PushAnswer, Undelivered};
 use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tokio::sync::{Notify, OnceCell};
 use tokio::time::{Instant, sleep, timeout};
@@ -312,8 +312,15 @@ impl Puller {
             let _saved = bell.keep(ports, |note| note.first_start_s = Some((ports.clock)())).await;
         }
         let mut pause = PAUSE_FIRST;
+        let (ingress, tenant) = (Arc::clone(&ports.ingress), self.kefu.config.account.tenant);
+        let is_suspended = || ingress.check_active(tenant) == Err(PortError::Suspended);
         loop {
+            // WeCom keeps the messages meanwhile.
+            while is_suspended() {
+                sleep(Duration::from_secs(1)).await;
+            }
             match self.page().await {
+                Err(_) if is_suspended() => {}
                 Ok(true) => pause = PAUSE_FIRST,
                 Ok(false) => {
                     pause = PAUSE_FIRST;

@@ -100,6 +100,9 @@ impl Call {
                     self.log.inbound(InboundAct::Leave).await?;
                 }
             }
+            (Cause::Shutdown | Cause::Failed, _) => self.log.fail().await?,
+            // The queue had no room, so the caller was turned away from the menu.
+            (Cause::Busy, _) if !self.view.is_waiting && self.view.owner().is_none() => self.log.fail().await?,
             _ => {
                 // A caller who was told that we are closed, and left no message, counts as refused.
                 if !self.view.is_waiting && self.view.owner().is_none() && self.is_closed().await == Some(true) {

@@ -201,7 +201,11 @@ impl Actor for CallActor {
     async fn handle(&self, me: ActorRef<Msg>, message: Msg, state: &mut Self::State) -> Result<(), ActorProcessingErr> {
         // While the handler has the call, a panic or an error drops it, which hangs up.
         let Some(mut call) = state.take() else { return Ok(()) };
-        Box::pin(call.take(message)).await.map_err(|error| format!("the log did not take an event: {error:?}"))?;
+        match Box::pin(call.take(message)).await {
+            // A deletion cuts its tenant's calls.
+            Err(PortError::Deleted) => call.is_over = true,
+            taken => taken.map_err(|error| format!("the log did not take an event: {error:?}"))?,
+        }
         if call.is_over {
             me.stop(None);
         } else {
@@ -273,7 +277,10 @@ impl Call {
         if let Some(shown) = [shown.trim(), name].into_iter().find(|shown| (1..=NAME_BYTES_MAX).contains(&shown.len())) {
             self.log.host.ports.ingress.introduce(self.log.tenant, self.log.conversation, shown);
         }
-        let outcome = self.log.event(event, seat, format!("{}\n{name}", self.number).trim_end()).await?;
+        let outcome = match self.log.event(event, seat, format!("{}\n{name}", self.number).trim_end()).await {
+            Err(error @ PortError::Suspended) => return Ok(Err(Problem::of_port(&error))),
+            outcome => outcome?,
+        };
         let Some(n) = number(outcome) else { return Ok(Err(Problem::of_outcome(outcome).unwrap_or_else(unavailable))) };
         (self.n, self.view) = (n, self.log.view(n).await?);
         self.line.count(count);

@@ -169,6 +169,7 @@ async fn decide(
     (account, conversation, event): (AccountId, ConversationId, EventId),
     act: InboundAct<'_>,
 ) -> Result<(), Problem> {
+    api.check_active(tenant)?;
     let inbound = Inbound { account, conversation, event, customer: CustomerId::NONE, known_n: 0, act };
     match api.node(tenant).submit(tenant, &Input::Inbound(inbound)).await.map_err(|error| Problem::of_port(&error))? {
         Outcome::Done { .. } | Outcome::Duplicate { .. } => Ok(()),

@@ -504,6 +504,7 @@ async fn sign_in(api: &Api, tenant: TenantId) -> Result<SeatAct<'static>, Proble
 /// POST a command of a seat.
 pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
     let (grant, tenant) = sent.api.allow_at_seat(&sent.headers, sent.need, (&tenant, &seat)).await?;
+    sent.api.check_active(tenant)?;
     let is_supervisor = grant.role.may(sent.need);
     let key = idempotency::required(&sent.headers, &grant.name, &format!("{}/seats/{seat}/commands", tenant.0))?;
     let ready = sent.json(grant, ACT_BYTES_MAX).await?;

@@ -27,6 +27,7 @@ mod ports;
 pub(crate) mod removal;
 mod returning;
 mod seat_views;
+pub(crate) mod sent;
 mod tasks;
 mod tenants;
 mod watchers;
@@ -161,6 +162,7 @@ struct Inner {
     forget_files: OnceLock<ForgetFiles>,
     remove_files: OnceLock<removal::RemoveFiles>,
     check_active: OnceLock<lifecycle::CheckActive>,
+    on_sent: OnceLock<sent::OnSent>,
     accounts: OnceLock<accounts::Reporter>,
     admission: OnceLock<Arc<Admission>>,
     archive: OnceLock<Arc<dyn Archive>>,
@@ -278,6 +280,7 @@ fn start_with(
             forget_files: OnceLock::new(),
             remove_files: OnceLock::new(),
             check_active: OnceLock::new(),
+            on_sent: OnceLock::new(),
             accounts: OnceLock::new(),
             admission: OnceLock::new(),
             archive: OnceLock::new(),

@@ -27,6 +27,21 @@ use tidegate_model::time::{Millis, Timestamp};
 const READ_AGAIN: Millis = Millis(50);
 
 impl NodeHandle {
+    pub(super) fn accept_allowed(&self, tenant: TenantId, inbound: Inbound<'_>) -> BoxFuture<Result<Outcome, PortError>> {
+        if self.blocks_input(tenant, &inbound) {
+            return Box::pin(std::future::ready(Ok(super::blocking::BLOCKED)));
+        }
+        self.timed(self.submit(tenant, &Input::Inbound(inbound)))
+    }
+
+    pub(super) fn command_allowed(&self, tenant: TenantId, input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>> {
+        let taken = self.timed(match self.cluster() {
+            Some(cluster) => cluster.command(tenant, input),
+            None => self.submit(tenant, &Input::Seat(input)),
+        });
+        self.report_sent(tenant, &input, taken)
+    }
+
     /// Lets admission control see how long an answer takes.
     fn timed<T: 'static>(&self, answer: BoxFuture<T>) -> BoxFuture<T> {
         let Some(timing) = self.admission().and_then(|admission| admission.time_input()) else { return answer };
@@ -75,8 +90,8 @@ impl Ingress for NodeHandle {
 
     fn accept(&self, tenant: TenantId, inbound: Inbound<'_>) -> BoxFuture<Result<Outcome, PortError>> {
         match check_inbound(&inbound).and_then(|()| self.check_inbound_allowed(tenant, &inbound.act)) {
-            Ok(()) if self.blocks_input(tenant, &inbound) => Box::pin(std::future::ready(Ok(super::blocking::BLOCKED))),
-            Ok(()) => self.timed(self.submit(tenant, &Input::Inbound(inbound))),
+            Ok(()) => self.accept_allowed(tenant, inbound),
+            Err(PortError::Suspended) => self.submit_for_call(tenant, &Input::Inbound(inbound)),
             Err(error) => Box::pin(std::future::ready(Err(error))),
         }
     }
@@ -187,10 +202,8 @@ impl Ingress for NodeHandle {
 impl SeatPort for NodeHandle {
     fn command(&self, tenant: TenantId, input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>> {
         match check_seat(&input).and_then(|()| self.check_command_allowed(tenant, &input.act)) {
-            Ok(()) => self.timed(match self.cluster() {
-                Some(cluster) => cluster.command(tenant, input),
-                None => self.submit(tenant, &Input::Seat(input)),
-            }),
+            Ok(()) => self.command_allowed(tenant, input),
+            Err(PortError::Suspended) => self.submit_for_call(tenant, &Input::Seat(input)),
             Err(error) => Box::pin(std::future::ready(Err(error))),
         }
     }
@@ -203,6 +216,7 @@ impl SeatPort for NodeHandle {
             let access = machine.seat_access(seat);
             let mut status = SeatStatus::new(access.generation, machine.is_linked(seat));
             status.removals = access.removals;
+            status.is_in_call = super::lifecycle::is_in_call(machine, seat);
             status.with_away(machine.is_away(seat))
         }))
     }
