@@ -124,7 +124,7 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
     };
     let text = || Some(String::from_utf8_lossy(&item.body)).filter(|_| !item.is_erased());
     if let Item::FromSeat { seat } | Item::Assigned { seat } | Item::Whispered { seat } = item.item {
-        frame.ai = names.is_ai(tenant, seat) && (conversation.is_some() || !matches!(item.item, Item::Whispered { .. }));
+        frame.ai = names.was_ai(tenant, seat, item.at) && (conversation.is_some() || !matches!(item.item, Item::Whispered { .. }));
     }
     match item.item {
         Item::Began { contact } => {

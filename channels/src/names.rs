@@ -6,15 +6,21 @@
 //! is told so. Lookups are for display only; no decision reads them.
 
 use dashmap::{DashMap, DashSet};
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tidegate_model::name::symbol;
 use tidegate_model::output::{Outcome, Refusal};
-use tidegate_model::{ReasonName, SeatId, TenantId};
+use tidegate_model::{ReasonName, SeatId, TenantId, Timestamp};
 
 /// Names that the table holds at most, beside those that it was made with.
 pub const NAMES_MAX: usize = 4_096;
+
+#[derive(Debug)]
+struct Timeline {
+    is_ai_now: bool,
+    changes: Vec<Timestamp>,
+}
 
 #[derive(Debug)]
 struct Learned {
@@ -22,6 +28,9 @@ struct Learned {
     /// The table's count of uses when it was last shown or learned.
     used: AtomicU64,
 }
+
+/// For each seat: whether it is an AI agent's now, and when that changed, oldest first.
+pub(crate) type AiTimelines = BTreeMap<SeatId, (bool, Vec<Timestamp>)>;
 
 /// Text of symbols.
 #[derive(Debug, Default)]
@@ -33,6 +42,7 @@ pub struct NameTable {
     learned: DashMap<u64, Learned>,
     uses: AtomicU64,
     ai: DashSet<(TenantId, SeatId)>,
+    timelines: DashMap<TenantId, Box<[(SeatId, Timeline)]>>,
 }
 
 impl NameTable {
@@ -122,6 +132,25 @@ impl NameTable {
     /// Whether a seat is an AI agent's.
     pub fn is_ai(&self, tenant: TenantId, seat: SeatId) -> bool {
         self.ai.contains(&(tenant, seat))
+    }
+
+    pub(crate) fn set_ai_timelines(&self, tenant: TenantId, seats: AiTimelines) {
+        if seats.is_empty() {
+            self.timelines.remove(&tenant);
+        } else {
+            let seats = seats.into_iter().map(|(seat, (is_ai_now, changes))| (seat, Timeline { is_ai_now, changes }));
+            self.timelines.insert(tenant, seats.collect());
+        }
+    }
+
+    /// Whether an AI agent had the seat when it wrote an item of this time.
+    pub(crate) fn was_ai(&self, tenant: TenantId, seat: SeatId, at: Timestamp) -> bool {
+        let known = self.timelines.get(&tenant).and_then(|seats| {
+            let (_, timeline) = &seats[seats.binary_search_by_key(&seat, |(seat, _)| *seat).ok()?];
+            let later = timeline.changes.iter().filter(|change| **change >= at).count();
+            Some(timeline.is_ai_now != (later % 2 == 1))
+        });
+        known.unwrap_or_else(|| self.is_ai(tenant, seat))
     }
 
     /// How many names it holds.

@@ -240,7 +240,7 @@ function item(said) {
   state.n = said.n;
   state.items.push(said);
   begun();
-  if (said.kind === "agent" || said.kind === "ai") state.typing = 0;
+  if (["agent", "ai"].includes(said.kind)) state.typing = 0;
   if (said.kind === "customer") {
     // Ours, most likely: its acknowledgement comes later, or was lost.
     const same = (one) => one.path === "message" && !one.shown && (one.n === said.n || (one.unsure && same_body(one.body, said)));
@@ -250,7 +250,7 @@ function item(said) {
   }
   if (["assigned", "ended", "transferred", "began"].includes(said.kind)) state.standing = null;
   if (said.kind === "survey") import("./chat-embed-survey.js").then((forms) => ((state.forms = forms), update()));
-  if (said.reason === "closed" || said.kind === "queued") hours();
+  if (["queued", "ended"].includes(said.kind)) hours();
   update();
 }
 
@@ -267,7 +267,11 @@ async function startCall() {
   state.calls.call(caller);
 }
 
-const about = (path) => get(api(site.queue ? `${path}?queue=${encodeURIComponent(site.queue)}` : path));
+/** Asks about the queue of the open contact, or else that of a new one. */
+function about(path) {
+  const queue = state.items.findLast((one) => ["queued", "ended"].includes(one.kind))?.queue || site.queue;
+  return get(api(queue ? `${path}?queue=${encodeURIComponent(queue)}` : path));
+}
 
 let staffTimer;
 /** Asks whether an agent is online, and again for as long as none is or the customer waits. */
@@ -302,9 +306,8 @@ const asks = () => ({ class: (state.elder && state.facts.elder_class) || undefin
 /** Where the contact stands: none, bot, waiting, serving, ended. */
 function stage() {
   const stages = { began: "bot", queued: "waiting", assigned: "serving", transferred: "waiting", ended: "ended" };
-  const last = state.items.findLast((one) => stages[one.kind]);
   if (state.outbox.some((one) => one.path === "begin")) return "waiting";
-  return last ? stages[last.kind] : "none";
+  return stages[state.items.findLast((one) => stages[one.kind])?.kind] ?? "none";
 }
 async function attach(input) {
   const file = input.files[0];
@@ -420,7 +423,6 @@ function Page() {
     if (items[i].exit === "refused" && items[i + 1].kind === "customer" && items[i + 1].at === items[i].at) items.splice(i, 2, items[i + 1], items[i]);
   }
   const { closed } = state;
-  const nobody = state.nobody && !closed && at !== "serving";
   const first = state.elder || state.facts.human_first;
   const human_button = human && html`<button class="human" onClick=${call}>${t("human")}</button>`;
   return html`<main class=${state.elder ? "elder" : ""} data-stage=${at} data-link=${link_state} data-n=${state.n}>
@@ -440,7 +442,7 @@ function Page() {
       <span>${t(closed.takes_messages ? "closed-leave-message" : "closed-come-back")}</span>
       ${embed?.byEmail()}
     </section>`}
-    ${nobody && html`<section class="closed nobody" role="status">${t("nobody")}${embed?.byEmail()}</section>`}
+    ${state.nobody && !closed && at !== "serving" && html`<section class="closed nobody" role="status">${t("nobody")}${embed?.byEmail()}</section>`}
     ${at === "waiting" && html`<section class="standing" aria-live="polite">
       <strong>${state.standing ? t("waiting-position", { position: state.standing.position, waiting: state.standing.waiting }) : t("waiting")}</strong>
       <span>${!closed && t(...waitWords(state.standing?.wait_ms))}</span><small>${t("wait-kept")}</small>

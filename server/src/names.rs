@@ -1,14 +1,17 @@
 //! Keeps the channels' table of names up to date, so that desks and transcripts show what a policy adds while the node runs.
 //!
 //! A name is learned from its log entry, before the entry is answered. A task then has the table hold on to all names of that
-//! tenant; it does the same for tenants that come from a snapshot or from another cell.
+//! tenant; it does the same for tenants that come from a snapshot or from another cell. It also tells the table when each seat was an
+//! AI agent's.
 
 use parking_lot::Mutex;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::NameTable;
+use tidegate_channels::internal::set_ai_timelines;
 use tidegate_core::Tenant;
+use tidegate_core::internal::ai_timelines;
 use tidegate_core::policy::WholePolicy;
 use tidegate_history::History;
 use tidegate_model::codec::{self, Precedence};
@@ -94,6 +97,7 @@ impl Names {
         for tenant in tenants {
             if !cells.of(tenant).has_tenant(tenant) {
                 tidegate_channels::internal::declare_names(&self.table, tenant, &[]);
+                set_ai_timelines(&self.table, tenant, BTreeMap::new());
             } else if self.read(cells.of(tenant), tenant).await.is_none() {
                 self.stale.lock().tenants.insert(tenant);
                 is_done = false;
@@ -107,7 +111,8 @@ impl Names {
             let undeclared = machine.kept_names().map(|(_, text)| text.to_owned());
             machine.base_policy().into_iter().flat_map(declared_in).cloned().chain(undeclared).collect()
         };
-        let mut names = node.query(tenant, question).await.ok()?;
+        let (mut names, timelines) = node.query(tenant, move |machine| (question(machine), ai_timelines(machine))).await.ok()?;
+        set_ai_timelines(&self.table, tenant, timelines);
         // A deleted tenant has no names, and no desk.
         if !names.is_empty() {
             let desk = node.desk(tenant).await?;
@@ -117,7 +122,12 @@ impl Names {
         Some(())
     }
 
-    fn learn_from(&self, entry: &[u8]) {
+    fn read_again(&self, tenant: TenantId) {
+        self.stale.lock().tenants.insert(tenant);
+        self.wanted.notify_one();
+    }
+
+    fn learn_from(&self, tenant: TenantId, entry: &[u8]) {
         match codec::decode(entry).map(|entry| entry.input) {
             Ok(Input::Admin(Admin::Policy { plan, .. })) => {
                 WholePolicy::decode(plan)
@@ -128,6 +138,7 @@ impl Names {
             Ok(Input::Admin(Admin::Names { names })) => {
                 names.split(|byte| *byte == 0xff).for_each(|name| self.table.learn(&String::from_utf8_lossy(name)));
             }
+            Ok(Input::Admin(Admin::Agent { .. })) => self.read_again(tenant),
             _ => {}
         }
     }
@@ -145,13 +156,10 @@ impl Follower for Listener {
             match *output {
                 Output::Reply { seq, outcome: Outcome::Done { .. } } => {
                     if let Some(entry) = (step.entry)(seq).filter(|entry| codec::precedence(entry) == Precedence::First) {
-                        self.names.learn_from(entry);
+                        self.names.learn_from(step.tenant, entry);
                     }
                 }
-                Output::PolicyActive { .. } | Output::Moved(Moved::Came | Moved::Left) => {
-                    self.names.stale.lock().tenants.insert(step.tenant);
-                    self.names.wanted.notify_one();
-                }
+                Output::PolicyActive { .. } | Output::Moved(Moved::Came | Moved::Left) => self.names.read_again(step.tenant),
                 _ => {}
             }
         }

@@ -203,7 +203,8 @@ impl Part {
         Ok((Edit { changes: spelled_out, moved: (from != to).then_some((list, from, to)) }, found.is_none()))
     }
 
-    /// Gives each fault within this element of the edited `text` the JSON pointer of its field.
+    /// Gives each fault of the edited `text` the JSON pointer of its field in this element. A fault of the whole element or of its
+    /// list, such as one element too many, points at the element's name.
     fn locate(&self, faults: &mut [FileFault], text: &str) {
         let Ok(policy) = EditedText::new(text, &[]).map(|edited| edited.to_json()) else { return };
         let Some(at) = self.kind.find(&self.kind.list(&policy).elements, &self.name) else { return };
@@ -216,7 +217,10 @@ impl Part {
                 Some("") if fault.field.contains("\".") => {
                     fault.field = format!("/{}", fault.field.rsplit("\".").next().unwrap_or_default());
                 }
-                _ => {}
+                _ => {
+                    fault.problem = format!("{}: {}", fault.field, fault.problem);
+                    fault.field = format!("/{}", self.kind.key());
+                }
             }
         }
     }

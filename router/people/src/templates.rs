@@ -7,13 +7,14 @@ macro_rules! policy {
             $name,
             "\"\ndefault_queue = \"",
             $default_queue,
-            "\"\ndefault_class = \"normal\"\n\n[[class]]\nname = \"normal\"\n\n[[class]]\nname = \"high\"\nhead_start = \"5min\"\n",
+            "\"\ndefault_class = \"normal\"\nskills = [\"ai\"]\n",
+            "\n[[class]]\nname = \"normal\"\n\n[[class]]\nname = \"high\"\nhead_start = \"5min\"\n",
             $queues
         )
     };
 }
 
-/// A built-in policy. Each has the classes `normal` and `high`, and asks for no skills, so any agent can serve it.
+/// A built-in policy. Each has the classes `normal` and `high`. Any person can serve its queues, and no AI agent.
 #[derive(Clone, Copy)]
 pub struct Template {
     /// What a request calls it.
@@ -35,6 +36,7 @@ pub const TEMPLATES: [Template; 4] = [
             r#"
 [[queue]]
 name = "default"
+step = [{ name = "people", who = "not ai" }]
 "#
         ),
     },
@@ -48,10 +50,12 @@ name = "default"
 [[queue]]
 name = "support"
 async = true
+step = [{ name = "people", who = "not ai" }]
 
 [[queue]]
 name = "billing"
 async = true
+step = [{ name = "people", who = "not ai" }]
 "#
         ),
     },
@@ -65,10 +69,12 @@ async = true
 [[queue]]
 name = "pre-sales"
 offer_timeout = "15s"
+step = [{ name = "people", who = "not ai" }]
 
 [[queue]]
 name = "after-sales"
 async = true
+step = [{ name = "people", who = "not ai" }]
 "#
         ),
     },
@@ -84,12 +90,14 @@ name = "support"
 exclusive = true
 offer_timeout = "20s"
 wrap_up = "30s"
+step = [{ name = "people", who = "not ai" }]
 
 [[queue]]
 name = "sales"
 exclusive = true
 offer_timeout = "20s"
 wrap_up = "30s"
+step = [{ name = "people", who = "not ai" }]
 "#
         ),
     },

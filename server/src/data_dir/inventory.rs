@@ -27,9 +27,10 @@ pub const ACCEPT_LOSS: &str = "accept-loss";
 const REFRESH: Duration = Duration::from_secs(10);
 
 /// What is listed in each cell's directory (a final slash means every file in it), and what its loss means.
-const WATCHED: [(&str, &str); 13] = [
+const WATCHED: [(&str, &str); 14] = [
     ("tokens.json", "API tokens are no longer accepted"),
     ("configuration.json", "edits to the configuration file count as conflicts"),
+    ("file-accounts.json", "an account that has left the configuration file may keep its open contacts"),
     ("placement", "a change of a tenant's cell may go unnoticed"),
     ("audit/", "the audit log is incomplete"),
     ("accounts/", "the channel account has lost its position at the provider"),

@@ -11,7 +11,7 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tidegate_cipher::{Secret, TAG};
-use tidegate_model::TenantId;
+use tidegate_model::{AccountId, TenantId};
 use tidegate_router::documents::{Document, Documents};
 
 const NONCE: usize = 12;
@@ -60,6 +60,9 @@ pub(super) struct Numbers {
     /// Numbers that people chose.
     pub(super) chosen_accounts: BTreeSet<u64>,
     pub(super) chosen_seats: BTreeSet<u64>,
+    /// Accounts that a configuration file has taken away. Only a file may have them again.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) dropped_accounts: BTreeSet<u64>,
     /// Deleted resources that the roster may still have.
     pub(super) retired: Vec<Retired>,
 }
@@ -78,6 +81,16 @@ pub(super) enum Place {
     Inbox(u32),
     /// With the number of agents that had it before.
     Seat(u64, u32),
+}
+
+impl Place {
+    /// Its number, and the key of the settings that has it.
+    pub(super) fn number(self) -> (&'static str, u64) {
+        match self {
+            Self::Account(account) | Self::Inbox(account) => ("account", account.into()),
+            Self::Seat(seat, _) => ("seat", seat),
+        }
+    }
 }
 
 impl Document for Stored {
@@ -118,6 +131,10 @@ impl Stored {
 
     pub(super) fn key(&self) -> String {
         key(&self.kind, &self.name)
+    }
+
+    pub(super) fn account(&self) -> Option<AccountId> {
+        self.settings["account"].as_u64()?.try_into().ok().map(AccountId)
     }
 
     /// Says nothing about the secrets, because each encryption of them differs.

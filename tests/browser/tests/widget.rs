@@ -231,6 +231,23 @@ async fn the_pre_chat_form_fills_a_phone_and_a_wrong_identity_can_be_replaced() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_waiting_visitor_hears_of_the_queue_that_they_are_in() {
+    let unstaffed = "[[queue]]\nname = 'experts'\nstep = [{ name = 's', requires = { english = 10 } }]\n";
+    let node = node(&(patient() + unstaffed)).await;
+    let site = shop(&node, "", "").await;
+    let browser = Browser::start(1100, 860, AWAKE).await;
+    browser.go(site.base()).await;
+    open(&browser).await;
+    browser.keys("#field", &format!("Where is my order?{ENTER}")).await;
+    let (mut desk, offer) = accept(&node, 0).await;
+    browser.until("document.querySelector('main[data-stage=serving]')").await;
+    desk.transfer_to_queue(&offer.offer, "experts").await.expect("transferred");
+    browser.until("performance.getEntriesByType('resource').some((one) => one.name.endsWith('availability?queue=experts'))").await;
+    browser.until(&says(".nobody", "No agent is online")).await;
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_visitor_hears_that_nobody_is_online_and_keeps_the_chat_on_signing_in() {
     let node = node(&patient()).await;
     let site = shop(&node, "", "").await;

@@ -225,3 +225,15 @@ fn simultaneous_writes_at_three_nodes_all_take_effect_and_one_conditional_write_
         until("all rules", || (stand.get(at, RULES)["items"].as_array().map(Vec::len) == Some(10)).then_some(()));
     }
 }
+
+#[test]
+fn an_element_too_many_is_refused_at_its_name() {
+    let site = Site::new();
+    let node = site.start();
+    for list in ["pause-reasons", "decline-reasons", "dispositions"] {
+        let mut answers = (0..17).map(|n| part(&node, "PUT", &format!("{list}/c{n}"), json!({ "en": "C" })));
+        let problem = answers.find(|answer| answer.status != 201).expect("a limit").problem(422, "policy-invalid");
+        assert_eq!(problem["field"], "/code", "{problem}");
+        assert!(text(&problem["detail"]).contains("at most 15"), "{problem}");
+    }
+}
