@@ -10,6 +10,7 @@ use crate::index::hash;
 use alloc::vec;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
+use tidegate_matcher::internal::release_zeroes;
 use tidegate_matcher::primitive::{prefetch_slice, prefetch_whole};
 use tidegate_matcher::room::touch;
 
@@ -45,7 +46,9 @@ impl Dedup {
     /// Keeps `events` ids, rounded up to a power of two.
     pub(crate) fn new(events: u32) -> Self {
         let buckets = (events as usize / WAYS).next_power_of_two().max(1);
-        Self { buckets: vec![[[0; WAYS]; 2]; buckets], oldest: vec![0; buckets] }
+        let mut new = Self { buckets: vec![[[0; WAYS]; 2]; buckets], oldest: vec![0; buckets] };
+        release_zeroes(new.buckets.as_flattened_mut().as_flattened_mut());
+        new
     }
 
     fn place(&self, key: u128) -> (usize, u64) {

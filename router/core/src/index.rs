@@ -6,6 +6,7 @@
 
 use alloc::vec;
 use alloc::vec::Vec;
+use tidegate_matcher::internal::release_zeroes;
 use tidegate_matcher::primitive::prefetch_slice;
 use tidegate_matcher::room::touch;
 use tidegate_model::name::mix;
@@ -24,7 +25,9 @@ impl Index {
     /// Room for `limit` entries at a load of at most one half.
     pub(crate) fn new(limit: u32) -> Self {
         let bits = (u64::from(limit.max(8)) * 2).next_power_of_two().trailing_zeros();
-        Self { words: vec![0; 1 << bits], bits }
+        let mut words = vec![0; 1 << bits];
+        release_zeroes(&mut words);
+        Self { words, bits }
     }
 
     fn home(&self, tag: u32) -> usize {

@@ -63,6 +63,7 @@ mod timers;
 pub mod internal {
     pub use crate::compat::{NewerExits, exit_totals};
     pub use crate::policy::text::parse_with_desk;
+    pub use crate::tenant::ai_changes::ai_timelines;
 
     /// The latest entry that a tenant has begun to handle.
     pub const fn latest_seq(tenant: &crate::Tenant) -> tidegate_model::Seq {

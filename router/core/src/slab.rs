@@ -7,6 +7,7 @@ use crate::fields::{Fields, Malformed};
 use alloc::vec::Vec;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use tidegate_matcher::internal::reserved;
 use tidegate_matcher::primitive::prefetch_whole;
 use tidegate_matcher::room::touch_spare;
 
@@ -20,7 +21,7 @@ pub(crate) struct Slab<T> {
 
 impl<T> Slab<T> {
     pub(crate) fn new(limit: u32) -> Self {
-        Self { slots: Vec::with_capacity(limit as usize), free: Vec::with_capacity(limit as usize), limit }
+        Self { slots: reserved(limit as usize), free: reserved(limit as usize), limit }
     }
 
     /// Reads what was serialised into a slab that is empty.

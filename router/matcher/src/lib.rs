@@ -45,12 +45,14 @@ extern crate std;
 // The market.
 mod compat;
 pub mod market;
+mod pages;
 pub mod room;
 
 /// Shared with other Tidegate crates only; not covered by the compatibility promise.
 #[doc(hidden)]
 pub mod internal {
     pub use crate::market::scoring::Scoring;
+    pub use crate::pages::{release_zeroes, reserved};
 }
 
 // The edges.

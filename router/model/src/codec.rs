@@ -160,6 +160,7 @@ mod kind {
     pub const RECORDING: u8 = 81;
     pub const ANNOTATE: u8 = 82;
     pub const TASK: u8 = 83;
+    pub const FAIL: u8 = 84;
     // Seats' acts go on here.
     pub const FORWARD_MAIL: u8 = 96;
     pub const SNOOZE: u8 = 97;
@@ -310,6 +311,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 InboundAct::RequestAgent { .. } => (kind::REQUEST_AGENT, 0),
                 InboundAct::Message { .. } => (kind::MESSAGE, 0),
                 InboundAct::Leave => (kind::LEAVE, 0),
+                InboundAct::Fail => (kind::FAIL, 0),
                 InboundAct::Task(_) => (kind::TASK, 0),
                 InboundAct::File { late_s, .. } => (kind::FILE, late_s),
                 InboundAct::CallBack { .. } => (kind::CALL_BACK, 0),
@@ -336,7 +338,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 InboundAct::Message { body } | InboundAct::Address { address: body } | InboundAct::Annotate { body, .. } => {
                     w.out.extend_from_slice(body)
                 }
-                InboundAct::Leave => {}
+                InboundAct::Leave | InboundAct::Fail => {}
                 InboundAct::Task(task) => w.task(task),
                 InboundAct::Mail { mail, request, retry_minutes, .. } => {
                     w.request(request);
@@ -539,7 +541,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
     let id = r.u128()?;
     let argument = r.u64()?;
     let input = match kind {
-        kind::BEGIN..=kind::FLAG | kind::CALL..=kind::TASK => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
+        kind::BEGIN..=kind::FLAG | kind::CALL..=kind::FAIL => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
         kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL | kind::FORWARD_MAIL..=kind::SIGN_IN_WITHOUT_DESK => {
             Input::Seat(seat::decode(&mut r, kind, key, id, argument)?)
         }
@@ -650,6 +652,7 @@ fn inbound<'a>(r: &mut Reader<'a>, kind: u8, small: u16, key: u128, id: u128, ar
             InboundAct::Annotate { kind, body: r.rest() }
         }
         kind::LEAVE => InboundAct::Leave,
+        kind::FAIL => InboundAct::Fail,
         kind::TASK => InboundAct::Task(r.task()?),
         other => return Err(CodecError::Kind(other)),
     };

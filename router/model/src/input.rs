@@ -222,6 +222,8 @@ pub enum InboundAct<'a> {
     },
     /// A platform creates, changes or cancels a contact, from [`TASKS_SINCE`](crate::task::TASKS_SINCE) on.
     Task(crate::task::Task<'a>),
+    /// The contact ends as failed, because a node has cut its call. From version 10 of the deciding code on.
+    Fail,
 }
 
 /// Who has a contact when it begins.

@@ -333,12 +333,14 @@ pub struct SeatStatus {
     pub removals: u32,
     /// Whether the agent is away, so that their conversations wake for anyone.
     pub is_away: bool,
+    /// Whether the agent is in a call in progress, or is offered one. Such an agent is still served while the tenant is suspended.
+    pub is_in_call: bool,
 }
 
 impl SeatStatus {
     /// A status.
     pub const fn new(generation: u32, linked: bool) -> Self {
-        Self { generation, linked, removals: 0, is_away: false }
+        Self { generation, linked, removals: 0, is_away: false, is_in_call: false }
     }
 
     /// The same, away or not.

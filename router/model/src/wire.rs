@@ -32,6 +32,8 @@ pub enum ServiceId {
     Channel = 6,
     /// Copies of the history database, for a node that lacks it.
     History = 7,
+    /// Whether a node still serves an account that another has lost.
+    Accounts = 8,
 }
 
 impl ServiceId {
@@ -45,6 +47,7 @@ impl ServiceId {
             5 => Self::Control,
             6 => Self::Channel,
             7 => Self::History,
+            8 => Self::Accounts,
             _ => return None,
         })
     }

@@ -77,7 +77,7 @@ pub use what_if::{Forecaster, WhatIf, WhatIfError};
 #[doc(hidden)]
 pub use workplace::{ConfiguredAccount, FaqEntry, Workplace};
 
-pub(crate) use workplace::resources;
+pub(crate) use workplace::{declared, resources};
 
 use arc_swap::ArcSwap;
 use axum::Router;

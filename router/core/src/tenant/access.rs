@@ -125,6 +125,9 @@ impl Tenant {
             AccessChange::Remove => {
                 access.disabled = false;
                 access.removals += 1;
+                if self.is_ai(id) {
+                    self.note_ai_change(id);
+                }
                 self.remove_assignee(id);
                 self.seat_index.remove(u128::from(id.0), slot);
                 self.seats.remove(slot);

@@ -133,7 +133,13 @@ impl Tenant {
             }
             Change::PeakPlan { plan, lasts } => self.peak.switch(plan, lasts, self.at),
             Change::Clock { offset_ms } => self.correct_clock(offset_ms),
-            Change::Agent { seat, profile } => self.put_agent(seat, &profile),
+            Change::Agent { seat, profile } => {
+                let (was_ai, had_agent) = (self.is_ai(seat), self.seat_slot(seat).is_some() || self.seat_access(seat).removals > 0);
+                self.put_agent(seat, &profile);
+                if had_agent && self.is_ai(seat) != was_ai {
+                    self.note_ai_change(seat);
+                }
+            }
             Change::Access { seat, change } => self.commit_access(seat, change),
             Change::Account { account, profile } => {
                 let row = Account {

@@ -88,6 +88,7 @@ pub(super) fn content_of(inbound: &Inbound<'_>) -> u32 {
             chain.bytes(body);
         }
         InboundAct::Task(task) => chain.word(34 | u64::from(task.fingerprint) << 8),
+        InboundAct::Fail => chain.word(35),
         _ => chain.word(5),
     }
     (chain.0 >> 32) as u32

@@ -145,6 +145,10 @@ impl Tenant {
         self.assignments.fold(&mut chain);
         self.schedule.fold(&mut chain);
         self.deskless.iter().for_each(|seat| chain.word(seat.0));
+        for (seat, changes) in &self.ai_changes {
+            chain.word(seat.0);
+            changes.iter().for_each(|at| chain.word(at.0));
+        }
         self.market.fold(&mut chain);
         chain.0
     }

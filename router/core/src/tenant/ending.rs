@@ -32,6 +32,18 @@ impl Tenant {
         }
     }
 
+    /// Ends an open contact as failed, whoever has it.
+    pub(super) fn fail_contact(&mut self, slot: u32) {
+        let Some((owner, engagement)) = self.conversations.get(slot).map(|c| (c.owner, c.engagement)) else { return };
+        if owner == Owner::Offer {
+            self.withdraw_offers(slot, tidegate_model::output::Rescind::CustomerLeft);
+        }
+        self.exit(slot, Exit::Failed);
+        if owner == Owner::Seat {
+            self.end_segment(engagement);
+        }
+    }
+
     /// The contact leaves by this exit: its record is written, its conversation stays for what may come.
     pub(super) fn exit(&mut self, slot: u32, exit: Exit) {
         let exit = self.true_exit(slot, exit);

@@ -73,6 +73,7 @@ enum Act {
         is_voicemail: bool,
     },
     Leave,
+    Fail,
     CallBack {
         after: Millis,
     },
@@ -222,6 +223,9 @@ impl Tenant {
             },
             InboundAct::Leave if owner == Owner::Nobody => Err(Refusal::NotOpen),
             InboundAct::Leave => Ok(Act::Leave),
+            InboundAct::Fail if self.version < since::FAILED_CALLS => Err(Refusal::Malformed),
+            InboundAct::Fail if owner == Owner::Nobody => Err(Refusal::NotOpen),
+            InboundAct::Fail => Ok(Act::Fail),
             // Acts of a later model.
             _ => Err(Refusal::Malformed),
         };
@@ -370,6 +374,7 @@ impl Tenant {
                 self.rearm(slot);
             }
             Act::Leave => self.customer_leaves(slot),
+            Act::Fail => self.fail_contact(slot),
             Act::CallBack { after } => self.call_back(slot, self.at + after),
             Act::Annotate(kind) => {
                 self.item(slot, Item::Annotated { kind });

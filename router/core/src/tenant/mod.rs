@@ -13,6 +13,7 @@
 mod access;
 mod accounts;
 mod admin;
+pub(crate) mod ai_changes;
 mod assignment;
 mod assignment_view;
 mod beside;
@@ -83,6 +84,7 @@ use alloc::vec::Vec;
 use beside::Beside;
 use residence::Residence;
 use state::{Account, Conversation, Customer, EffectRow, Engagement, Extra, HeldBack, LaneSet, NOWHERE, Owner, Seat, Step};
+use tidegate_matcher::internal::reserved;
 use tidegate_matcher::market::{CROWD, Market, MarketLimits};
 use tidegate_matcher::primitive::prefetch_whole;
 use tidegate_model::codec;
@@ -154,6 +156,8 @@ pub struct Tenant {
     schedule: schedule::Schedule,
     /// Agents who are signed in without a desk.
     deskless: BTreeSet<SeatId>,
+    /// When each seat began or ceased to be an AI agent's.
+    ai_changes: BTreeMap<SeatId, Vec<Timestamp>>,
     peak: Peak,
     clock_offset_ms: i64,
     steps: VecDeque<Step>,
@@ -228,7 +232,7 @@ impl Tenant {
             customer_index: Index::new(limits.customers),
             customer_hand: 0,
             market: Market::new(market_limits),
-            ticket_owner: Vec::with_capacity(limits.tickets as usize),
+            ticket_owner: reserved(limits.tickets as usize),
             lane_sets: Vec::new(),
             lane_set_index: BTreeMap::new(),
             queue_lengths: Vec::new(),
@@ -251,10 +255,11 @@ impl Tenant {
             assignments: assignment::Assignments::default(),
             schedule: schedule::Schedule::default(),
             deskless: BTreeSet::new(),
+            ai_changes: BTreeMap::new(),
             peak: Peak::default(),
             clock_offset_ms: 0,
             steps: VecDeque::new(),
-            backlog: VecDeque::with_capacity(limits.pending_inputs as usize),
+            backlog: reserved(limits.pending_inputs as usize).into(),
             outputs: VecDeque::new(),
             output_chain: Chain::default(),
             decision_chain: Chain::default(),

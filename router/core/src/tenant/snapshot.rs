@@ -45,6 +45,7 @@ const DIALOGUES: u8 = 14;
 const ASSIGNMENTS: u8 = 15;
 const SCHEDULE: u8 = 16;
 const DESKLESS: u8 = 17;
+const AI_CHANGES: u8 = 18;
 
 /// Why bytes are no snapshot of a tenant.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -102,6 +103,7 @@ impl Tenant {
         sections.value_if(!self.assignments.is_empty(), ASSIGNMENTS, &self.assignments);
         sections.value_if(!self.schedule.is_empty(), SCHEDULE, &self.schedule);
         sections.value_if(!self.deskless.is_empty(), DESKLESS, &self.deskless);
+        sections.value_if(!self.ai_changes.is_empty(), AI_CHANGES, &self.ai_changes);
         sections.end();
     }
 
@@ -137,6 +139,7 @@ impl Tenant {
         t.restore_assignments(sections.value_or_default(ASSIGNMENTS)?)?;
         t.restore_schedule(sections.value_or_default(SCHEDULE)?)?;
         t.deskless = sections.value_or_default(DESKLESS)?;
+        t.ai_changes = sections.value_or_default(AI_CHANGES)?;
         sections.end().map_err(|_| unreadable("cut short, or an unknown section"))?;
         if records.0.is_empty() { Ok(t) } else { Err(unreadable("records")) }
     }

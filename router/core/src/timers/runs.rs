@@ -9,6 +9,7 @@ use super::{Entry, Timed};
 use alloc::vec::Vec;
 use serde::ser::SerializeSeq;
 use serde::{Serialize, Serializer};
+use tidegate_matcher::internal::reserved;
 use tidegate_matcher::primitive::prefetch_slice;
 use tidegate_matcher::room::touch_spare;
 use tidegate_model::Timestamp;
@@ -49,13 +50,7 @@ struct Heap(Vec<Mark>);
 
 impl Runs {
     pub(super) fn new(room: usize) -> Self {
-        Self {
-            firsts: Heap(Vec::with_capacity(room)),
-            links: Vec::with_capacity(room),
-            free: END,
-            lasts: [Mark::NONE; OPEN],
-            len: 0,
-        }
+        Self { firsts: Heap(reserved(room)), links: reserved(room), free: END, lasts: [Mark::NONE; OPEN], len: 0 }
     }
 
     pub(super) fn reserve(&mut self, room: usize) {

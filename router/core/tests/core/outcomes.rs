@@ -130,6 +130,24 @@ fn a_hang_up_with_a_bot_is_in_a_menu_only_on_a_call() {
 }
 
 #[test]
+fn a_call_that_is_cut_has_failed_in_a_menu_in_a_queue_in_an_offer_and_with_an_agent() {
+    for (with, seats, accepts) in
+        [(FirstOwner::Bot, 0, false), (FirstOwner::Queue, 0, false), (FirstOwner::Queue, 1, false), (FirstOwner::Queue, 1, true)]
+    {
+        let mut floor = Floor::help_desk(PLAIN, seats);
+        call(&mut floor, CallEvent::Started, 0);
+        floor.customer(WEB, 1, InboundAct::Begin { with, request: ContactRequest::default() });
+        if accepts {
+            floor.accept(1);
+        }
+        floor.customer(WEB, 1, InboundAct::Fail);
+        assert_eq!((floor.tenant.check(), floor.ended()), (Ok(()), vec![Exit::Failed]));
+        floor.customer(WEB, 1, InboundAct::Fail);
+        assert_eq!(floor.ended(), [], "nothing is left to end");
+    }
+}
+
+#[test]
 fn an_agent_closes_spam_but_cannot_call_an_inbound_contact_not_connected() {
     let mut floor = Floor::help_desk(PLAIN, 1);
     floor.write(1);

@@ -12,6 +12,7 @@ use super::lanes::LaneTerms;
 use super::need::Need;
 use super::set::Set;
 use super::{Market, REQUIRES_MAX, Skill};
+use crate::pages;
 use crate::primitive::prefetch_slice;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -118,9 +119,9 @@ pub(super) struct Eligible {
 
 impl Eligible {
     pub(super) fn reserve(&mut self, lanes: usize, classes: usize) {
-        self.lanes.reserve_exact(lanes.saturating_sub(self.lanes.len()));
-        self.signatures.reserve_exact(lanes.saturating_sub(self.signatures.len()));
-        self.lists.reserve_exact(classes.saturating_sub(self.lists.len()));
+        pages::reserve(&mut self.lanes, lanes);
+        pages::reserve(&mut self.signatures, lanes);
+        pages::reserve(&mut self.lists, classes);
     }
 
     /// Classes whose lists have room reserved.

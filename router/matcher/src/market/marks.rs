@@ -9,6 +9,7 @@
 
 use super::lanes::LaneHead;
 use super::select::{CAP_MS, Threshold, UNSCORED};
+use crate::pages;
 use alloc::vec::Vec;
 
 /// Lanes that are compared together: a word has a bit for each.
@@ -39,10 +40,9 @@ pub(super) struct Marks {
 
 impl Marks {
     pub(super) fn reserve(&mut self, lanes: usize) {
-        let more = lanes.saturating_sub(self.values.len());
-        self.values.reserve_exact(more);
-        self.slopes.reserve_exact(more);
-        self.weights.reserve_exact(more);
+        pages::reserve(&mut self.values, lanes);
+        pages::reserve(&mut self.slopes, lanes);
+        pages::reserve(&mut self.weights, lanes);
     }
 
     /// The lane `at` is a new one, or the next. O(lanes).

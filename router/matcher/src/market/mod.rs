@@ -52,6 +52,7 @@ pub use types::{
 };
 pub use walk::CROWD;
 
+use crate::pages;
 use crate::room::touch_spare;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -203,7 +204,7 @@ impl Market {
     /// Room by the limits, at once: growth would copy a million tickets inside one input. Untouched pages cost nothing.
     fn reserve(&mut self) {
         fn to<T>(values: &mut Vec<T>, limit: u32) {
-            values.reserve_exact((limit.min(RESERVED_MAX) as usize).saturating_sub(values.len()));
+            pages::reserve(values, limit.min(RESERVED_MAX) as usize);
         }
         let MarketLimits { tickets, seats, lanes, classes } = self.limits;
         to(&mut self.tickets, tickets);

@@ -12,6 +12,7 @@
 
 use super::REQUIRES_MAX;
 use super::eligible::Mask;
+use crate::pages;
 use crate::primitive::{prefetch_read, prefetch_slice};
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
@@ -170,7 +171,7 @@ pub(super) struct Ranks {
 
 impl Ranks {
     pub(super) fn reserve(&mut self, seats: usize) {
-        self.spots.reserve_exact(seats.saturating_sub(self.spots.len()));
+        pages::reserve(&mut self.spots, seats);
     }
 
     /// How many ranks have a seat.

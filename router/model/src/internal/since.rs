@@ -84,3 +84,7 @@ pub const DESKLESS_AGENTS: u32 = 10;
 pub const TASK_TIMES: u32 = 10;
 /// An AI agent's exclusion after a transfer lapses if nobody else on the roster could serve the contact.
 pub const SOLE_AI: u32 = 10;
+/// The tenant remembers when a seat passed between a person and an AI agent.
+pub const AI_CHANGES: u32 = 10;
+/// A contact whose call a node cuts ends as failed, not as abandoned.
+pub const FAILED_CALLS: u32 = 10;
