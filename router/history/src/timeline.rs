@@ -92,7 +92,10 @@ impl Timeline {
             line.carries_first = earlier.awaits_first_response();
         }
         let (mut has_agent, mut is_callback, mut is_voicemail) = (false, false, false);
+        // A scheduled task has waited since its start, even if the node was down then and queued it later.
+        let mut start = contact.requested_at.filter(|_| began_at < Some(contact.began_at));
         for &TranscriptItem { n, at, item, .. } in items {
+            let at = start.take_if(|_| matches!(item, Item::Queued { .. })).map_or(at, |start| start.min(at));
             match item {
                 Item::Assigned { .. } => (has_agent, line.queued_at) = (true, None),
                 Item::Pending { .. } => (has_agent, line.queued_at) = (false, None),
