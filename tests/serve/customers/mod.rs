@@ -209,7 +209,8 @@ fn erasure_cancels_contacts_destroys_every_record_and_keeps_the_block() {
     ask(&node, ADMIN, "POST", "~/customers/wei/erase", json!({})).problem(404, "unknown-customer");
 
     for id in ["wei", "work"] {
-        post(&node, ADMIN, "~/contacts", json!({ "account": 1, "customer": id })).problem(403, "refused-by-rule");
+        let refusal = post(&node, ADMIN, "~/contacts", json!({ "account": 1, "customer": id })).problem(403, "refused-by-rule");
+        assert!(refusal["detail"].to_string().contains("is blocked"), "{refusal}");
     }
     assert_eq!((refused(&node), &read(&node, "/wei")["blocked"], &read(&node, "/wei")["name"]), (2, &json!(true), &json!("")));
     change(&node, "DELETE", "wei/block", Value::Null);
