@@ -7,6 +7,7 @@
 //! The submodules do the same for whole data directories, and for the messages between nodes: see `docs/contributing/golden-data.md`.
 
 mod deployment;
+mod documents;
 mod fixed_date;
 mod protocol;
 mod read_back;

@@ -26,12 +26,12 @@ inbox = [{ name = "shop", account = 1 }]
 agent = [{ seat = 1, name = "Lin", skills = { sales = 8 } }, { seat = 2, name = "Chen", skills = { support = 9 } }]
 "#;
 
-fn write(site: &Deployment, name: &str, text: &str) {
+pub(super) fn write(site: &Deployment, name: &str, text: &str) {
     fs::write(site.dir().join(name), text).expect("written");
 }
 
 /// An empty deployment of the binary to record from.
-async fn recorder(size: usize) -> Deployment {
+pub(super) async fn recorder(size: usize) -> Deployment {
     let program = std::env::var_os("TIDEGATE_BINARY").unwrap_or_else(|| env!("CARGO_BIN_EXE_tidegate").into());
     let mut site = Deployment::new(program.into(), size).await;
     site.set_clock(MARCH_2021);
@@ -40,14 +40,14 @@ async fn recorder(size: usize) -> Deployment {
     site
 }
 
-fn pack(mut site: Deployment, archive: &Path) {
+pub(super) fn pack(mut site: Deployment, archive: &Path) {
     site.kill();
     let options = ["--sort=name", "--owner=0", "--group=0", "--numeric-owner", "--exclude=spare-*", "-czf"];
     output(Command::new("tar").args(options).arg(archive).arg("-C").arg(site.dir()).arg("."));
 }
 
 /// Starts the binary under test on a recording, an hour after it was made.
-async fn unpack(archive: &Path, size: usize) -> Deployment {
+pub(super) async fn unpack(archive: &Path, size: usize) -> Deployment {
     let mut site = Deployment::new(env!("CARGO_BIN_EXE_tidegate").into(), size).await;
     output(Command::new("tar").args(["--no-same-owner", "-xzf"]).arg(archive).arg("-C").arg(site.dir()));
     site.set_clock(MARCH_2021 + HOUR_S);
@@ -55,7 +55,7 @@ async fn unpack(archive: &Path, size: usize) -> Deployment {
     site
 }
 
-fn stored(name: &str) -> PathBuf {
+pub(super) fn stored(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name)
 }
 

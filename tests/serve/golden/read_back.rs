@@ -119,7 +119,7 @@ fn verify_journals(site: &Deployment) {
 }
 
 /// Compares two values. An object may have gained fields since the recording; nothing else may differ.
-fn matches(recorded: &Value, actual: &Value) -> Result<(), String> {
+pub(super) fn matches(recorded: &Value, actual: &Value) -> Result<(), String> {
     match (recorded, actual) {
         (Value::Object(recorded), Value::Object(actual)) => recorded.iter().try_for_each(|(name, recorded)| {
             let actual = actual.get(name).ok_or_else(|| format!(".{name} is missing"))?;
