@@ -3,8 +3,8 @@
 use super::failure::Checked;
 use super::tenant::Tenant;
 use super::world::World;
-use super::{agents, calls, customers, managers};
-use Run::{Agent, Call, Customer, Global};
+use super::{agents, calls, customers, lifecycle, managers, resources, tasks};
+use Run::{Agent, Customer, Global, Timed};
 
 /// An action's function. It gets a free `choice`, which it reduces to one of the things that are there.
 #[derive(Clone, Copy)]
@@ -13,8 +13,8 @@ pub(crate) enum Run {
     Customer(fn(&mut Tenant, u32, u32) -> Checked<bool>),
     /// The same with a seat.
     Agent(fn(&mut Tenant, u32, u32) -> Checked<bool>),
-    /// The same, with the place of the tenant before it. Time passes during a call.
-    Call(fn(&mut World, usize, u32, u32) -> Checked<bool>),
+    /// The same, with the place of the tenant before it. Time passes meanwhile, as during a call.
+    Timed(fn(&mut World, usize, u32, u32) -> Checked<bool>),
     /// Its choice is in minutes, if it takes time.
     Global(fn(&mut World, u32) -> Checked),
 }
@@ -36,10 +36,10 @@ pub(crate) static ACTIONS: &[Action] = &[
     action("supplier_writes", 4, Customer(customers::supplier_writes)),
     action("bounce", 5, Customer(customers::bounce)),
     action("sign_in_to_site", 3, Customer(customers::sign_in_to_site)),
-    action("hang_up_in_menu", 2, Call(calls::hang_up_in_menu)),
-    action("abandon_call", 3, Call(calls::abandon_call)),
-    action("answer_call", 5, Call(calls::answer_call)),
-    action("dial", 5, Call(calls::dial)),
+    action("hang_up_in_menu", 2, Timed(calls::hang_up_in_menu)),
+    action("abandon_call", 3, Timed(calls::abandon_call)),
+    action("answer_call", 5, Timed(calls::answer_call)),
+    action("dial", 5, Timed(calls::dial)),
     action("accept", 4, Agent(agents::accept)),
     action("decline", 3, Agent(agents::decline)),
     action("reply", 20, Agent(agents::reply)),
@@ -71,6 +71,15 @@ pub(crate) static ACTIONS: &[Action] = &[
     action("block", 2, Customer(managers::block)),
     action("unblock", 3, Customer(managers::unblock)),
     action("erase", 3, Customer(managers::erase)),
+    action("schedule_task", 9, Customer(tasks::schedule_task)),
+    action("merge_attributes", 5, Agent(tasks::merge_attributes)),
+    action("change_resource", 6, Customer(resources::change_resource)),
+    action("replace_resource", 2, Customer(resources::replace_resource)),
+    action("shorten_retention", 2, Customer(resources::shorten_retention)),
+    action("change_policy_part", 4, Customer(resources::change_policy_part)),
+    action("suspend", 1, Timed(lifecycle::suspend)),
+    action("suspend_over_restart", 1, Timed(lifecycle::suspend_over_restart)),
+    action("delete_tenant", 2, Timed(lifecycle::delete_tenant)),
     action("wait", 28, Global(World::wait)),
     action("restart", 2, Global(World::restart)),
     action("audit", 5, Global(World::audit)),

@@ -2,7 +2,7 @@
 
 use super::customers::{self, SUPPLIER};
 use super::failure::Checked;
-use super::ledger::{Channel, Contact, Direction, HORIZON_MS, Text, name_of};
+use super::ledger::{Channel, Contact, Direction, Text, name_of};
 use super::site::{DAY_MS, HOUR_MS, MINUTE_MS, QUEUES, SEATS, list, text};
 use super::tenant::{Claim, Tenant, choose};
 use serde_json::{Value, json};
@@ -28,8 +28,7 @@ fn any_claim(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<Option<Clai
 fn last_letter(tenant: &Tenant, contact: &Contact) -> Option<usize> {
     let texts = &tenant.ledger.texts;
     let place = texts.iter().rposition(|text| text.is_from_customer && text.conversation == contact.conversation)?;
-    let is_kept = texts[place].erased_ms.is_none() && tenant.now_ms() < texts[place].at_ms + HORIZON_MS;
-    (is_kept && Channel::of(contact.customer) == Channel::Mail).then_some(place)
+    (texts[place].is_kept(tenant.now_ms()) && Channel::of(contact.customer) == Channel::Mail).then_some(place)
 }
 
 fn has_letter(tenant: &Tenant, contact: &Contact) -> bool {
@@ -48,6 +47,11 @@ fn record(tenant: &mut Tenant, contact: usize, word: String) -> &mut Text {
 /// Records an answer to the customer. Their next e-mail in that thread answers it in turn.
 fn record_reply(tenant: &mut Tenant, contact: usize, word: String) -> Checked<&mut Text> {
     tenant.site.settle(tenant.id)?;
+    // A deleted account delivers nothing, so an answer is owed, as after a bounce.
+    if tenant.ledger.is_gone(tenant.ledger.contacts[contact - 1].customer) {
+        tenant.ledger.contact(contact).is_owed = true;
+        return Ok(record(tenant, contact, word));
+    }
     tenant.ledger.contact(contact).reply(tenant.site.now_ms());
     let Contact { conversation, customer: who, .. } = tenant.ledger.contact(contact).clone();
     let (name, channel, customer) = (name_of(who), Channel::of(who), tenant.ledger.customer(who));
@@ -64,7 +68,7 @@ fn record_reply(tenant: &mut Tenant, contact: usize, word: String) -> Checked<&m
 
 fn send_mail(tenant: &Tenant, seat: u32, word: &str, mut body: Value) -> Checked<Value> {
     (body["id"], body["text"]) = (json!(tenant.site.new_word()), json!(word));
-    tenant.site.demand(tenant.token(seat), "POST", &format!("/v1/desk/mailboxes/mail{}/messages", tenant.id), body)
+    tenant.site.demand(tenant.token(seat), "POST", &format!("/v1/desk/mailboxes/mail{}/messages", tenant.setup.label), body)
 }
 
 fn answer(tenant: &mut Tenant, claim: &Claim) -> Checked {
@@ -263,9 +267,11 @@ pub(crate) fn reopen(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<boo
     let (ledger, now_ms) = (&tenant.ledger, tenant.now_ms());
     let recent = ledger.contacts.iter().filter(|one| one.seat == seat && one.ended_ms.is_some_and(|at| now_ms < at + DAY_MS));
     let newest = recent.filter(|one| ledger.last_in(&one.conversation).is_some_and(|last| last.id == one.id));
+    // A deleted account leaves the roster by the system's clock, and its contacts can be reopened only until then.
+    let newest = newest.filter(|one| !ledger.is_gone(one.customer));
     // What an erased thread leaves has no address to answer.
     let readable =
-        newest.filter(|one| ledger.texts.iter().any(|text| text.conversation == one.conversation && text.erased_ms.is_none()));
+        newest.filter(|one| ledger.texts.iter().any(|text| text.conversation == one.conversation && text.is_kept(now_ms)));
     let Some(ended) = choose(readable, choice).cloned() else { return Ok(false) };
     let is_done =
         tenant.try_command(seat, json!({ "act": "take", "conversation": ended.conversation, "contact": ended.id.to_string() }))?;

@@ -1,7 +1,8 @@
 //! A customer's talk with the AI agent. It acts by itself, so each turn waits until it has done what the manual promises.
 
 use super::failure::Checked;
-use super::site::{AI_QUEUE, AI_SEAT, FAQ};
+use super::setup::QUESTIONS;
+use super::site::AI_QUEUE;
 use super::tenant::Tenant;
 use super::wait::wait_for;
 use serde_json::Value;
@@ -29,7 +30,7 @@ impl Turn {
     /// Only a customer who says no more than that it is solved ends the contact.
     pub(crate) fn text(self, word: &str) -> String {
         match self {
-            Self::Question(place) => format!("{} {word}", FAQ[place].0),
+            Self::Question(place) => format!("{} {word}", QUESTIONS[place]),
             Self::AskForPerson => format!("I want to talk to a person. {word}"),
             Self::Solved => "That solved it, thanks".to_owned(),
         }
@@ -43,7 +44,7 @@ impl Turn {
             Self::Question(_) if !is_with_ai()? => return Ok(()),
             Self::Question(place) => wait_for("the AI agent's answer", || {
                 let items = tenant.transcript(conversation)?;
-                Ok(items.split_once(word).filter(|(_, later)| later.contains(FAQ[place].1)).map(drop))
+                Ok(items.split_once(word).filter(|(_, later)| later.contains(&tenant.setup.answer(place))).map(drop))
             })?,
             _ => wait_for("the AI agent to let go", || Ok((!is_with_ai()?).then_some(())))?,
         }
@@ -63,7 +64,7 @@ impl Turn {
 /// It signs in by itself after a start.
 pub(crate) fn await_ready(tenant: &Tenant) -> Checked {
     wait_for("the AI agent", || {
-        let seat = tenant.admin("GET", &format!("seats/{AI_SEAT}"), Value::Null)?;
+        let seat = tenant.admin("GET", &format!("seats/{}", tenant.setup.ai_seat), Value::Null)?;
         Ok((seat["presence"] == "ready" && seat["linked"] == true).then_some(()))
     })
 }

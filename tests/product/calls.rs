@@ -19,7 +19,7 @@ const RESPONSES: [(u16, Option<&str>); 6] =
     [(486, Some("busy")), (200, None), (480, Some("no_answer")), (200, None), (603, Some("rejected")), (404, Some("invalid"))];
 
 fn phone(tenant: &Tenant, seat: u32) -> Option<String> {
-    Some(format!("seat{}{seat}", tenant.id))
+    Some(format!("seat{}{seat}", tenant.setup.label))
 }
 
 fn send(tenant: &Tenant, dialog: &mut Dialog, method: &str, body: &str) -> Checked {
@@ -52,7 +52,7 @@ fn await_end(tenant: &mut Tenant, id: usize, outcome: &'static str) -> Checked<b
 /// A customer calls and hears the menu. Returns the contact, unless they are blocked.
 fn enter_menu(world: &mut World, place: usize, choice: u32) -> Checked<Option<(Dialog, usize)>> {
     let (tenant, who) = (&mut world.tenants[place], Channel::Phone.customer(choice / 12));
-    let (site, number) = (tenant.site.clone(), format!("+1555010{}", tenant.id));
+    let (site, number) = (tenant.site.clone(), format!("+1555010{}", tenant.setup.label));
     let (dialog, status) = site.peers.switchboard.call(site.sip(), site.new_word(), &name_of(who), &number)?;
     let expected = if tenant.ledger.is_blocked(who) { 603 } else { 200 };
     Check::Removal.require(status == expected, || format!("{} called and got {status}, not {expected}", name_of(who)))?;
@@ -121,7 +121,7 @@ pub(crate) fn dial(world: &mut World, place: usize, seat: u32, choice: u32) -> C
     let (site, (status, reason)) = (tenant.site.clone(), choose(RESPONSES, choice).expect("a response"));
     tenant.arrive(seat)?;
     let (path, body) =
-        (format!("/v1/desk/lines/line{}/calls", tenant.id), json!({ "id": site.new_word(), "number": name_of(who) }));
+        (format!("/v1/desk/lines/line{}/calls", tenant.setup.label), json!({ "id": site.new_word(), "number": name_of(who) }));
     let conversation = text(&site.demand(tenant.token(seat), "POST", &path, body)?["conversation"]);
     tenant.entrust(seat, &conversation);
     tenant.ledger.customer(who);

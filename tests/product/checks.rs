@@ -3,8 +3,10 @@
 use super::agents::SNOOZE_MAX_MS;
 use super::customers::page;
 use super::failure::{Check, Checked};
-use super::ledger::{Channel, HORIZON_MS, name_of};
+use super::ledger::{Channel, name_of};
 use super::peers::Delivery;
+use super::removal::Deleted;
+use super::secrets;
 use super::site::{ADMIN, SEATS, list, text, words};
 use super::tenant::{Tenant, id_of};
 use serde_json::Value;
@@ -13,13 +15,13 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The recent transcripts and the pages of the customers who `count`.
 fn stored(tenant: &Tenant, count: impl Fn(u32) -> bool) -> Checked<Vec<Delivery>> {
     let ledger = &tenant.ledger;
-    let recent = ledger.texts.iter().filter(|text| count(text.customer) && tenant.now_ms() < text.at_ms + HORIZON_MS);
+    let recent = ledger.texts.iter().filter(|text| count(text.customer) && tenant.now_ms() < text.kept_until_ms);
     let threads: BTreeSet<_> = recent.map(|text| (&text.conversation, text.customer)).collect();
     let mut found = Vec::new();
     for (conversation, who) in threads.into_iter().filter(|(conversation, _)| !conversation.is_empty()) {
-        found.push(Delivery { tenant: tenant.id, to: conversation.clone(), text: tenant.transcript(conversation)? });
-        if Channel::of(who).is_web() {
-            found.push(Delivery { tenant: tenant.id, to: name_of(who), text: page(tenant, &ledger.customers[&who].key)? });
+        found.push(Delivery { tenant: tenant.setup.label, to: conversation.clone(), text: tenant.transcript(conversation)? });
+        if Channel::of(who).is_web() && !ledger.is_gone(who) {
+            found.push(Delivery { tenant: tenant.setup.label, to: name_of(who), text: page(tenant, &ledger.customers[&who].key)? });
         }
     }
     Ok(found)
@@ -34,23 +36,26 @@ fn holds_nothing_erased(tenant: &Tenant, stored: &[Delivery]) -> Checked {
 }
 
 /// Each text is with all the parties that its sender chose, with nobody else, and in no other tenant.
-pub(crate) fn texts_reach_their_parties(tenants: &[Tenant]) -> Checked {
+pub(crate) fn texts_reach_their_parties(tenants: &[Tenant], deleted: &[Deleted]) -> Checked {
     let mut everything = tenants[0].site.peers.deliveries();
     for tenant in tenants {
         let own = stored(tenant, |_| true)?;
         holds_nothing_erased(tenant, &own)?;
+        let left = own.iter().flat_map(|place| words(&place.text)).find(|word| deleted.iter().any(|one| one.words.contains(*word)));
+        Check::Removal.require(left.is_none(), || format!("tenant {} has {left:?} of a deleted tenant", tenant.id))?;
         everything.extend(own);
     }
     let mut holders = BTreeMap::<&str, BTreeSet<(u32, &str)>>::new();
     for place in &everything {
+        secrets::are_not_in(&place.to, &place.text)?;
         words(&place.text).for_each(|word| _ = holders.entry(word).or_default().insert((place.tenant, place.to.as_str())));
     }
     for (tenant, text) in tenants.iter().flat_map(|tenant| tenant.ledger.texts.iter().map(move |text| (tenant, text))) {
         let holders = holders.remove(&*text.word).unwrap_or_default();
         let is_chosen =
-            |(id, to): &(u32, &str)| *id == tenant.id && (text.must_reach.contains(*to) || text.may_reach.contains(*to));
-        let may_be_gone = text.erased_ms.is_some() || tenant.now_ms() >= text.at_ms + HORIZON_MS;
-        let has_arrived = may_be_gone || text.must_reach.iter().all(|to| holders.contains(&(tenant.id, to.as_str())));
+            |(id, to): &(u32, &str)| *id == tenant.setup.label && (text.must_reach.contains(*to) || text.may_reach.contains(*to));
+        let may_be_gone = !text.is_kept(tenant.now_ms());
+        let has_arrived = may_be_gone || text.must_reach.iter().all(|to| holders.contains(&(tenant.setup.label, to.as_str())));
         Check::Delivery.require(has_arrived && holders.iter().all(is_chosen), || {
             format!("{} of tenant {} is for {:?}, and is with {holders:?}", text.word, tenant.id, text.must_reach)
         })?;
@@ -71,6 +76,7 @@ pub(crate) fn unanswered_are_listed(tenant: &Tenant) -> Checked {
         let assignment = rows.get(&contact.id).map_or(&Value::Null, |row| &row["assignment"]);
         let is_seen = match &*contact.status {
             "pending" => false,
+            "scheduled" => contact.starts_ms.is_some(),
             "snoozed" => assignment["until_ms"].as_u64().is_some_and(|at| at <= tenant.now_ms() + SNOOZE_MAX_MS),
             // Only the supervisor lists a live queue, and an agent's list needs them signed in.
             "waiting" if !is_staffed || !tenant.ledger.policy.is_async(&contact.queue) => true,
@@ -115,6 +121,5 @@ pub(crate) fn erased_are_nowhere(tenant: &Tenant, customers: &[u32]) -> Checked 
 pub(crate) fn is_forgotten(tenant: &Tenant, who: u32) -> Checked {
     let mut kept =
         tenant.ledger.texts.iter().filter(|text| text.customer == who && text.erased_ms.is_none() && !text.must_reach.is_empty());
-    Check::Removal
-        .require(kept.all(|text| tenant.now_ms() >= text.at_ms + HORIZON_MS), || format!("customer {who} cannot be erased"))
+    Check::Removal.require(kept.all(|text| !text.is_kept(tenant.now_ms())), || format!("customer {who} cannot be erased"))
 }

@@ -3,7 +3,8 @@
 use super::assistant::Turn;
 use super::failure::{Check, Checked};
 use super::ledger::{Channel, Contact, Direction, LATE_MS, name_of};
-use super::site::{ADMIN, WECHAT_KEY, text};
+use super::setup::WECHAT_KEY;
+use super::site::{ADMIN, text};
 use super::sockets::Owner;
 use super::tenant::{Tenant, choose};
 use serde_json::{Value, json};
@@ -16,26 +17,38 @@ pub(crate) const SUPPLIER: &str = "supplier@partner.example";
 pub(crate) const NEW_THREAD: u32 = 3;
 
 fn post_mail(tenant: &Tenant, from: &str, answers: Option<&str>, word: &str) -> Checked<String> {
-    let (id, message_id) = (tenant.id, format!("<{}@customer.example>", word.replace("zq", "id")));
+    let (id, message_id) = (tenant.setup.label, format!("<{}@customer.example>", word.replace("zq", "id")));
     let thread =
         answers.map_or_else(|| "Subject: Order".to_owned(), |earlier| format!("Subject: Re: Order\r\nIn-Reply-To: {earlier}"));
     let mail = format!("From: {from}\r\nTo: support{id}@shop.example\r\nMessage-ID: {message_id}\r\n{thread}\r\n\r\n{word}\r\n");
-    tenant.site.demand(ADMIN, "POST", &format!("/v1/mail/mail{id}"), mail.into()).map(|_| message_id)
+    tenant.site.demand(&tenant.setup.secret(Channel::Mail), "POST", &format!("/v1/mail/mail{id}"), mail.into()).map(|_| message_id)
 }
 
 /// WeChat calls back, in safe mode. Each message is of a later second, which renews the replies that are allowed.
 fn post_wechat(tenant: &Tenant, who: u32, mut fields: Value) -> Checked {
-    let (id, now_s) = (tenant.id, system_clock()());
+    let (id, now_s) = (tenant.setup.label, system_clock()());
     (fields["FromUserName"], fields["CreateTime"]) = (json!(name_of(who)), json!(now_s + tenant.site.new_number()));
-    let key = crypto::Key::new(ADMIN, WECHAT_KEY, &format!("wx{id}")).expect("a key");
+    let key = crypto::Key::new(&tenant.setup.secret(Channel::WeChat), WECHAT_KEY, &format!("wx{id}")).expect("a key");
     let sealed = key.seal([0; 16], &now_s.to_string(), "1", fields.to_string().as_bytes());
     let path = format!("/v1/callbacks/wechat{id}?timestamp={now_s}&nonce=1&encrypt_type=aes&msg_signature={}", sealed.signature);
     tenant.site.demand("", "POST", &path, json!({ "Encrypt": sealed.encrypt }))?;
-    tenant.site.flush(id)
+    tenant.site.flush(tenant.id)
 }
 
 fn inbox(tenant: &Tenant, who: u32) -> String {
-    format!("{}{}", Channel::of(who).queue(), tenant.id)
+    format!("{}{}", Channel::of(who).queue(), tenant.setup.label)
+}
+
+/// What the site signs for a customer who has signed in.
+fn identity(tenant: &Tenant, who: u32, user: &str) -> String {
+    let keys = KeyRing::new(vec![Key::new("k1", tenant.setup.secret(Channel::of(who)))]).expect("a key");
+    sign_identity(&keys, &inbox(tenant, who), user, system_clock()() + 3_000).expect("signed")
+}
+
+/// The status with which a customer's inbox answers a signed identity. It is that of somebody who never writes.
+pub(crate) fn try_identity(tenant: &Tenant, who: u32) -> Checked<u16> {
+    let body = json!({ "inbox": inbox(tenant, who), "identity": identity(tenant, who, "onlooker") });
+    tenant.site.request("", "POST", "/v1/web/sessions", body).map(|(status, _)| status)
 }
 
 /// Sends a text by the customer's channel. Returns its conversation, if the channel or the ledger knows it.
@@ -57,7 +70,12 @@ fn send(tenant: &mut Tenant, who: u32, word: &str) -> Checked<Option<String>> {
         Channel::Mail => _ = post_mail(tenant, &name, Some(&customer.key), word)?,
         Channel::Provider => {
             let body = json!({ "id": site.new_word(), "user": name, "text": word });
-            site.demand("", "POST", &format!("/v1/callbacks/provider{id}?key={ADMIN}"), body)?;
+            site.demand(
+                "",
+                "POST",
+                &format!("/v1/callbacks/provider{}?key={}", tenant.setup.label, tenant.setup.secret(Channel::Provider)),
+                body,
+            )?;
             site.flush(id)?;
         }
         Channel::WeChat => post_wechat(tenant, who, json!({ "MsgType": "text", "MsgId": site.new_number(), "Content": word }))?,
@@ -73,8 +91,17 @@ fn send(tenant: &mut Tenant, who: u32, word: &str) -> Checked<Option<String>> {
     Ok(conversation)
 }
 
+/// Writes what must be refused and must never arrive. Returns the response's status.
+pub(crate) fn write_in_vain(tenant: &mut Tenant, who: u32) -> Checked<u16> {
+    let word = tenant.site.new_word();
+    let status = send(tenant, who, &word).map(|_| 200).or_else(|failure| failure.status.ok_or(failure))?;
+    tenant.ledger.add_text(word, "", who, tenant.site.now_ms()).must_reach.clear();
+    Ok(status)
+}
+
 /// Writes a message, or creates a task. One e-mail in four starts a new thread.
 pub(crate) fn write(tenant: &mut Tenant, who: u32, choice: u32) -> Checked<bool> {
+    let who = tenant.ledger.current(who);
     let (word, now_ms, channel) = (tenant.site.new_word(), tenant.now_ms(), Channel::of(who));
     if channel == Channel::Phone {
         return Ok(false);
@@ -118,9 +145,7 @@ pub(crate) fn sign_in_to_site(tenant: &mut Tenant, _: u32, choice: u32) -> Check
     let chatting = ledger.open().map(|contact| contact.customer).filter(|who| !ledger.is_blocked(*who));
     let anonymous = chatting.filter_map(|who| Some((who, ledger.customers[&who].visitor.clone()?)));
     let Some((who, visitor)) = choose(anonymous, choice) else { return Ok(false) };
-    let (keys, inbox) = (KeyRing::new(vec![Key::new("k1", ADMIN)]).expect("a key"), inbox(tenant, who));
-    let identity = sign_identity(&keys, &inbox, &name_of(who), system_clock()() + 3_000).expect("signed");
-    let body = json!({ "inbox": inbox, "identity": identity, "from_visitor": visitor });
+    let body = json!({ "inbox": inbox(tenant, who), "identity": identity(tenant, who, &name_of(who)), "from_visitor": visitor });
     let (session, customer) = (tenant.site.demand("", "POST", "/v1/web/sessions", body)?, tenant.ledger.customer(who));
     let is_kept = session["kept"] == true && session["conversation"].as_str() == customer.conversation.as_deref();
     Check::Visibility.require(is_kept, || format!("customer {who} signed in and lost the chat: {session}"))?;
@@ -138,7 +163,7 @@ pub(crate) fn bounce(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> 
     let is_recent = |contact: &&Contact| {
         let mut texts = ledger.texts.iter().filter(|text| text.conversation == contact.conversation);
         let letter = texts.clone().rfind(|text| text.is_from_customer).or_else(|| texts.next());
-        letter.is_some_and(|text| text.erased_ms.is_none() && now_ms < text.at_ms + LATE_MS)
+        letter.is_some_and(|text| text.is_kept(now_ms) && now_ms < text.at_ms + LATE_MS)
     };
     let sent = ledger.contacts.iter().filter(|contact| contact.last_mail.as_ref().is_some_and(|(at, _)| now_ms < at + LATE_MS));
     let newest = sent.filter(|contact| ledger.last_in(&contact.conversation).is_some_and(|last| last.id == contact.id));
@@ -152,7 +177,7 @@ pub(crate) fn bounce(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> 
     } else {
         tenant.ledger.begin(&conversation, who, Direction::Internal, now_ms).is_owed = true;
     }
-    let (id, number, to) = (tenant.id, tenant.site.new_number(), name_of(who));
+    let (id, number, to) = (tenant.setup.label, tenant.site.new_number(), name_of(who));
     let report = format!(
         "From: MAILER-DAEMON@customer.example\nTo: support{id}@shop.example\nMessage-ID: <report{number}@customer.example>\n\
          Subject: Undelivered\nContent-Type: multipart/report; boundary=b\n\n--b\n\nNot delivered.\n\
@@ -160,7 +185,10 @@ pub(crate) fn bounce(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> 
          Final-Recipient: rfc822; {to}\nAction: failed\nStatus: 5.1.1\n\
          --b\nContent-Type: text/rfc822-headers\n\nMessage-ID: {message_id}\n--b--\n"
     );
-    tenant.site.demand(ADMIN, "POST", &format!("/v1/mail/mail{id}"), report.replace('\n', "\r\n").into()).map(|_| true)
+    tenant
+        .site
+        .demand(&tenant.setup.secret(Channel::Mail), "POST", &format!("/v1/mail/mail{id}"), report.replace('\n', "\r\n").into())
+        .map(|_| true)
 }
 
 /// A customer in a chat leaves it, or unsubscribes on WeChat.

@@ -9,8 +9,16 @@ pub(crate) enum Check {
     Visibility,
     /// Reports equal the ledger.
     Reports,
-    /// A removed agent gets nothing more, and an erased customer is nowhere.
+    /// A removed agent gets nothing more, and an erased customer or a deleted tenant is nowhere.
     Removal,
+    /// A resource or a part of the policy is in force as it was last set.
+    Settings,
+    /// No response, frame, delivery or file has a secret.
+    Secrets,
+    /// A suspended tenant serves nobody.
+    Suspension,
+    /// A task keeps its times, its attributes and its agent.
+    Tasks,
     /// Nothing grows with time, and nothing expires while it is in use.
     Lifetime,
     /// The server starts, stops and answers.
@@ -21,13 +29,15 @@ pub(crate) enum Check {
 pub(crate) struct Failure {
     pub check: Check,
     pub detail: String,
+    /// Of the response that was not expected.
+    pub status: Option<u16>,
 }
 
 pub(crate) type Checked<T = ()> = Result<T, Failure>;
 
 impl Check {
     pub(crate) fn failed(self, detail: impl std::fmt::Display) -> Failure {
-        Failure { check: self, detail: detail.to_string() }
+        Failure { check: self, detail: detail.to_string(), status: None }
     }
 
     pub(crate) fn require(self, holds: bool, detail: impl FnOnce() -> String) -> Checked {

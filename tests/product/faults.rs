@@ -13,6 +13,15 @@ pub(crate) enum Fault {
     SpamIsAnOrdinaryEnd,
     ErasureIsDropped,
     PageTokenExpires,
+    ChangeKeepsTheSecret,
+    SecretIsInTheSettings,
+    RetentionIsIgnored,
+    RuleIsIgnored,
+    SuspensionIsDropped,
+    DeletionIsDropped,
+    StartIsIgnored,
+    TimeoutIsIgnored,
+    MergeReplaces,
 }
 
 impl Fault {
@@ -22,8 +31,12 @@ impl Fault {
             Self::NoteIsSent => Check::Delivery,
             Self::SnoozeCloses => Check::Visibility,
             Self::SpamIsAnOrdinaryEnd => Check::Reports,
-            Self::ErasureIsDropped => Check::Removal,
+            Self::ErasureIsDropped | Self::DeletionIsDropped => Check::Removal,
             Self::PageTokenExpires => Check::Lifetime,
+            Self::ChangeKeepsTheSecret | Self::RetentionIsIgnored | Self::RuleIsIgnored => Check::Settings,
+            Self::SecretIsInTheSettings => Check::Secrets,
+            Self::SuspensionIsDropped => Check::Suspension,
+            Self::StartIsIgnored | Self::TimeoutIsIgnored | Self::MergeReplaces => Check::Tasks,
         }
     }
 }
@@ -39,7 +52,8 @@ impl Proxy {
     }
 
     /// May change a request's body, or answer it with a status instead of passing it on.
-    pub(crate) fn intercept(&mut self, path: &str, token: &str, body: &mut Value, now_ms: u64) -> Option<u16> {
+    pub(crate) fn intercept(&mut self, method: &str, path: &str, token: &str, body: &mut Value, now_ms: u64) -> Option<u16> {
+        let take = |body: &mut Value, key: &str| body.as_object_mut().and_then(|all| all.remove(key));
         match self.fault? {
             Fault::NoteIsSent if body["act"] == "whisper" => body["act"] = json!("send"),
             Fault::SnoozeCloses if body["act"] == "snooze" && !body["for_ms"].is_null() => {
@@ -51,6 +65,18 @@ impl Proxy {
                 let age_ms = now_ms - *self.first_used_ms.entry(token.to_owned()).or_insert(now_ms);
                 return (age_ms > TOKEN_LIFE_MS).then_some(401);
             }
+            // The first edition is the only one that comes with a number.
+            Fault::ChangeKeepsTheSecret if body["settings"]["account"].is_null() => _ = take(body, "secrets"),
+            Fault::SecretIsInTheSettings if body["settings"]["face"].is_object() => {
+                body["settings"]["face"]["display"]["zh"] = body["secrets"]["key"].clone();
+            }
+            Fault::RetentionIsIgnored if !body["settings"]["messages_days"].is_null() => return Some(200),
+            Fault::RuleIsIgnored if body["attributes"]["type"] == "refund" => body["queue"] = json!("office"),
+            Fault::SuspensionIsDropped if path.ends_with("/suspend") => return Some(200),
+            Fault::DeletionIsDropped if method == "DELETE" && path.matches('/').count() == 3 => return Some(202),
+            Fault::StartIsIgnored => _ = take(body, "start_in_ms"),
+            Fault::TimeoutIsIgnored => _ = take(body, "timeout_ms"),
+            Fault::MergeReplaces if method == "PATCH" => *body = json!({ "attributes": body["merge_attributes"] }),
             _ => {}
         }
         None

@@ -1,7 +1,7 @@
 //! Measures the server's tables and memory, and finds what grows under a steady load.
 
 use super::failure::{Check, Checked};
-use super::site::{DAY_MS, RETENTION_DAYS, Site, TENANTS};
+use super::site::{DAY_MS, RETENTION_DAYS, Site};
 use super::wait::wait_for;
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ pub(crate) type Sample = BTreeMap<String, u64>;
 const SLACK: u64 = 16;
 
 /// Waits for retention first, which runs once a second of real time.
-pub(crate) fn measure(site: &Site) -> Checked<Sample> {
+pub(crate) fn measure(site: &Site, tenants: impl Iterator<Item = u32>) -> Checked<Sample> {
     let history = rusqlite::Connection::open(site.path("data/history/history.sqlite")).expect("the history");
     let count = |rows: &str| {
         let found = history.query_row(&format!("SELECT count(*) FROM {rows}"), [], |row| row.get::<_, i64>(0));
@@ -26,7 +26,7 @@ pub(crate) fn measure(site: &Site) -> Checked<Sample> {
     for table in tables.query_map([], |row| row.get::<_, String>(0)).expect("tables").flatten() {
         sample.insert(format!("rows of {table}"), count(&table)?);
     }
-    for tenant in TENANTS {
+    for tenant in tenants {
         let sizes = site.inspect(tenant, |machine| {
             let used = machine.pressure().into_iter().map(|(name, used, _)| (name.to_owned(), used));
             let room = machine.room().into_iter().map(|(name, room)| (format!("room for {name}"), room as u64));

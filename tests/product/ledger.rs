@@ -4,6 +4,7 @@
 //! users did, by the rules in the manual.
 
 use super::site::{AI_QUEUE, DAY_MS, FOLLOW_UP_MS, PHONE_QUEUE, Policy, RETENTION_DAYS};
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Nothing this young has expired, so it is checked in full.
@@ -12,8 +13,11 @@ pub(crate) const HORIZON_MS: u64 = (RETENTION_DAYS - 1) * DAY_MS;
 /// A bounce, or a letter to a merged thread, comes no later than this. Retention may have removed what a later one refers to.
 pub(crate) const LATE_MS: u64 = 14 * DAY_MS;
 
-/// The values are the accounts' numbers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The customers of an account's successor have numbers that are so much larger. It keeps their channel.
+const GENERATION: u32 = 1_000 * Channel::OF_CUSTOMERS.len() as u32;
+
+/// The values are the numbers of the first accounts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Channel {
     Chat = 1,
     LiveChat = 2,
@@ -134,6 +138,11 @@ pub(crate) struct Contact {
     pub status: String,
     /// The agent who has it, or had it last.
     pub seat: u32,
+    /// A task's start, unless it has reached that.
+    pub starts_ms: Option<u64>,
+    /// When a task ends if no agent has accepted it.
+    pub times_out_ms: Option<u64>,
+    pub attributes: Option<Value>,
 }
 
 impl Contact {
@@ -143,7 +152,11 @@ impl Contact {
 
     /// Whether it waits for an agent, even if no reply is owed.
     pub(crate) fn is_waiting(&self) -> bool {
-        self.status != "active" && !self.is_pending()
+        self.status != "active" && !self.is_pending() && self.starts_ms.is_none()
+    }
+
+    pub(crate) fn is_past_timeout(&self, now_ms: u64) -> bool {
+        self.accepted_ms.is_none() && self.times_out_ms.is_some_and(|at| at <= now_ms)
     }
 
     pub(crate) fn reply(&mut self, now_ms: u64) {
@@ -152,6 +165,10 @@ impl Contact {
     }
 
     pub(crate) fn end(&mut self, outcome: &'static str, now_ms: u64) {
+        // A task that ends before its start has not waited.
+        if self.starts_ms.is_some() {
+            self.began_ms = now_ms;
+        }
         (self.outcome, self.ended_ms) = (Some(outcome), Some(now_ms));
     }
 
@@ -173,6 +190,14 @@ pub(crate) struct Text {
     /// Who may have it in a quote.
     pub may_reach: BTreeSet<String>,
     pub erased_ms: Option<u64>,
+    /// Retention may remove it from then on.
+    pub kept_until_ms: u64,
+}
+
+impl Text {
+    pub(crate) fn is_kept(&self, now_ms: u64) -> bool {
+        self.erased_ms.is_none() && now_ms < self.kept_until_ms
+    }
 }
 
 #[derive(Default)]
@@ -185,9 +210,26 @@ pub(crate) struct Ledger {
     pub texts: Vec<Text>,
     /// The thread that an e-mail thread was merged into, and when.
     pub merged_threads: BTreeMap<String, (String, u64)>,
+    /// The numbers of the accounts that have replaced a channel's first one, in order.
+    pub later_accounts: BTreeMap<Channel, Vec<u64>>,
 }
 
 impl Ledger {
+    /// The customer who has this one's place at their channel's current account.
+    pub(crate) fn current(&self, customer: u32) -> u32 {
+        customer % GENERATION + GENERATION * self.later_accounts.get(&Channel::of(customer)).map_or(0, Vec::len) as u32
+    }
+
+    /// Whether their account was deleted.
+    pub(crate) fn is_gone(&self, customer: u32) -> bool {
+        self.current(customer) != customer
+    }
+
+    pub(crate) fn account(&self, customer: u32) -> u64 {
+        let (channel, later) = (Channel::of(customer), (customer / GENERATION).checked_sub(1));
+        later.map_or(channel as u64, |place| self.later_accounts[&channel][place as usize])
+    }
+
     pub(crate) fn customer(&mut self, number: u32) -> &mut Customer {
         self.customers.entry(number).or_default()
     }
@@ -248,6 +290,7 @@ impl Ledger {
             let contact = self.begin(conversation, customer, Direction::Inbound, now_ms);
             contact.is_follow_up = is_follow_up;
             if !is_follow_up && Policy::refuses(channel.queue(), now_ms) {
+                contact.queue = channel.queue().to_owned();
                 contact.end("refused", now_ms);
             }
             contact.id
@@ -268,6 +311,7 @@ impl Ledger {
             must_reach: BTreeSet::from([conversation.to_owned()]),
             may_reach: BTreeSet::new(),
             erased_ms: None,
+            kept_until_ms: at_ms + HORIZON_MS,
         });
         self.texts.last_mut().expect("it was just added")
     }

@@ -30,10 +30,12 @@ pub(crate) fn assign(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<boo
     Ok(is_done)
 }
 
-/// Cancels a waiting task.
+/// Cancels a waiting or scheduled task.
 pub(crate) fn cancel(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> {
-    let tasks =
-        tenant.ledger.open().filter(|contact| Channel::of(contact.customer) == Channel::Task && contact.status == "waiting");
+    let tasks = tenant
+        .ledger
+        .open()
+        .filter(|contact| Channel::of(contact.customer) == Channel::Task && ["waiting", "scheduled"].contains(&&*contact.status));
     let Some(id) = choose(tasks.map(|contact| contact.id), choice) else { return Ok(false) };
     tenant.admin("POST", &format!("contacts/{id}/cancel"), json!({ "reason": "withdrawn" }))?;
     tenant.ledger.contact(id).end("cancelled", tenant.site.now_ms());
@@ -54,6 +56,7 @@ pub(crate) fn replace_agent(tenant: &mut Tenant, seat: u32, _: u32) -> Checked<b
 
 pub(crate) fn change_policy(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> {
     tenant.ledger.policy = Policy(choice);
+    tenant.setup.parts.clear();
     tenant.admin("PUT", "policy", json!({ "text": Policy(choice).text() })).map(|_| true)
 }
 

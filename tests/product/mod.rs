@@ -12,16 +12,22 @@ mod failure;
 mod faults;
 mod growth;
 mod ledger;
+mod lifecycle;
 mod managers;
 mod nightly;
 mod peers;
 mod pushes;
+mod removal;
 mod reports;
+mod resources;
 mod script;
+mod secrets;
+mod setup;
 mod shrink;
 mod site;
 mod sockets;
 mod switchboard;
+mod tasks;
 mod tenant;
 mod wait;
 mod world;
@@ -57,7 +63,10 @@ fn assert_passes(name: &str, script: &[Step]) -> BTreeSet<&'static str> {
 /// The first generated script that a planted fault breaks, up to its failure.
 fn assert_found(fault: Fault) -> Vec<Step> {
     let failing = |script: Vec<Step>| run(&script, Some(fault)).err().map(|(count, failure)| (script[..count].to_vec(), failure));
-    let (script, failure) = (1..=10).map(week).find_map(failing).expect("a seed finds the fault");
+    // These take seconds and remove evidence. A guest's note that is sent as a reply is refused by the server itself.
+    let left_out = ["delete_tenant", "replace_resource", "suspend", "suspend_over_restart", "consult"];
+    let script_of = |seed| week(seed).into_iter().filter(|step| !left_out.contains(&step.action.name)).collect();
+    let (script, failure) = (1..=10).map(script_of).find_map(failing).expect("a seed finds the fault");
     assert_eq!(failure.check, fault.check(), "{}", failure.detail);
     script
 }
@@ -68,7 +77,8 @@ fn random_weeks() {
         assert_passes("the script", &parse(&script));
         return;
     }
-    let seeds = std::env::var("TIDEGATE_SEED").map_or(vec![1, 2], |seed| vec![seed.parse().expect("a number")]);
+    // Between them, they replace resources, suspend a tenant and delete one, with and without a restart.
+    let seeds = std::env::var("TIDEGATE_SEED").map_or(vec![8, 21], |seed| vec![seed.parse().expect("a number")]);
     for seed in seeds {
         assert_passes(&format!("seed {seed}"), &week(seed));
     }
@@ -84,7 +94,8 @@ fn every_action_has_an_effect() {
          change_policy 1 0 7; merge 1 2; block 1 2; write 1 0; unblock; audit; erase 1 2; write 1 2; wait 1 0 90; audit
          finish; finish 1 2; finish 1 3; hang_up_in_menu; abandon_call; answer_call; dial; dial 1 1 1; sign_out 1 2; sign_out 1 3
          finish; finish; write 1 6; reply_past_limit; finish; write 1 7; merge_threads; finish; bounce; write 1 1; sign_in_to_site
-         merge 1 6; unmerge; audit",
+         merge 1 6; unmerge; audit; change_policy_part; schedule_task 1 1 2; merge_attributes; change_resource; replace_resource 1 1 1
+         suspend; suspend_over_restart; catch_up; wait 1 0 1500; shorten_retention; delete_tenant; audit",
     );
     let effective = assert_passes("the tour", &script);
     let idle = actions::ACTIONS.iter().filter(|action| action.weight > 0 && !effective.contains(action.name));
@@ -96,6 +107,47 @@ fn the_ai_agent_answers_ends_and_hands_over() {
     let script =
         "write 1 5; write 1 5 2; write 1 5 1; write 1 14; restart; write 1 14; audit; finish; write 1 5; audit; rest; audit";
     assert_passes("the talks", &parse(script));
+}
+
+#[test]
+fn conversations_go_on_or_end_cleanly_when_their_resources_change() {
+    let script = "write 1 0; write 1 3; write 1 5; write 1 6; accept; change_resource 1 1 0; change_resource 1 1 1; change_resource 1 1 2
+        change_resource 1 1 3; change_resource 1 1 11; reply 1 1 0; reply 1 1 1; reply 1 1 2; audit; write 1 14
+        replace_resource 1 1 2; replace_resource 1 1 1; replace_resource 1 1 0; write 1 0; write 1 3; reply; audit; restart; rest; audit";
+    assert_passes("the changes", &parse(script));
+}
+
+#[test]
+fn a_busy_tenant_is_deleted_over_a_restart_and_its_successor_serves_every_channel() {
+    let script = "write 1 0; write 1 2; write 1 3; write 1 5; write 1 6; schedule_task 1 1 1; reply; audit; write 2 0; accept 2
+        delete_tenant 1 1 19; write 1 0; write 1 2; write 1 3; write 1 5; write 1 6; change_resource 1 1 5; change_resource 1 1 6
+        answer_call; finish; audit; delete_tenant 1 1 20; audit";
+    assert_passes("the deletions", &parse(script));
+}
+
+#[test]
+fn tasks_keep_their_times_attributes_and_agent_over_restarts() {
+    let script = "schedule_task 1 1 8; accept 1 3; merge_attributes; schedule_task 1 1 0; schedule_task 1 1 9; schedule_task 1 1 10
+        schedule_task 1 1 23; merge_attributes 1 1 3; restart 1 0 45; merge_attributes 1 1 1; audit; restart 1 0 700; audit; rest; audit";
+    assert_passes("the tasks", &parse(script));
+}
+
+#[test]
+fn faults_in_resources_tenants_and_tasks_are_found() {
+    for (fault, script) in [
+        (Fault::ChangeKeepsTheSecret, "change_resource 1 1 1"),
+        (Fault::SecretIsInTheSettings, ""),
+        (Fault::RetentionIsIgnored, "write 1 0; finish; wait 1 0 1500; shorten_retention"),
+        (Fault::RuleIsIgnored, "change_policy_part; schedule_task"),
+        (Fault::SuspensionIsDropped, "suspend"),
+        (Fault::DeletionIsDropped, "delete_tenant"),
+        (Fault::StartIsIgnored, "schedule_task 1 1 1"),
+        (Fault::TimeoutIsIgnored, "schedule_task; wait 1 0 10; write"),
+        (Fault::MergeReplaces, "schedule_task; merge_attributes"),
+    ] {
+        let failure = run(&parse(script), Some(fault)).err().map(|(_, failure)| failure);
+        assert_eq!(failure.as_ref().map(|failure| failure.check), Some(fault.check()), "{fault:?}: {failure:?}");
+    }
 }
 
 #[test]

@@ -14,7 +14,7 @@ use tokio::runtime::Runtime;
 /// A text that somebody has.
 #[derive(Clone)]
 pub(crate) struct Delivery {
-    /// The tenant that it came from.
+    /// The label of the tenant that it came from.
     pub tenant: u32,
     pub to: String,
     pub text: String,

@@ -2,6 +2,7 @@
 
 use super::failure::{Check, Checked};
 use super::ledger::{HORIZON_MS, Text, name_of};
+use super::secrets;
 use super::sockets::{Owner, Socket};
 use super::tenant::Tenant;
 use super::wait::wait_for;
@@ -37,19 +38,22 @@ impl Tenant {
     pub(crate) fn disconnect_all(&mut self) -> Checked {
         while let Some(&owner) = self.sockets.keys().next() {
             self.disconnect(owner)?;
-            if let Owner::Desk(seat) = owner {
-                let is_gone = |desk: Value| (desk["linked"] == false || desk["presence"] == "signed_out").then_some(());
-                wait_for("a desk's link to drop", || self.desk(seat).map(is_gone))?;
-            }
+            self.await_unlinked(owner)?;
         }
         self.observe(false)
+    }
+
+    pub(crate) fn await_unlinked(&self, owner: Owner) -> Checked {
+        let Owner::Desk(seat) = owner else { return Ok(()) };
+        let is_gone = |desk: Value| (desk["linked"] == false || desk["presence"] == "signed_out").then_some(());
+        wait_for("a desk's link to drop", || self.admin("GET", &format!("seats/{seat}"), Value::Null).map(is_gone))
     }
 
     /// Each socket gets all that is meant for it, and nothing else. Visitors without an open contact then close their pages.
     pub(crate) fn audit_sockets(&mut self) -> Checked {
         for (&owner, socket) in &self.sockets {
             let kept = self.ledger.texts.iter().rev().take_while(|text| self.now_ms() < text.at_ms + HORIZON_MS);
-            for text in kept.filter(|text| text.erased_ms.is_none() && self.must_show(owner, text)) {
+            for text in kept.filter(|text| text.is_kept(self.now_ms()) && self.must_show(owner, text)) {
                 let has_it = || socket.received().words.iter().any(|(word, _)| *word == text.word);
                 wait_for("a frame", || Ok((socket.is_closed() || has_it()).then_some(()))).unwrap_or(());
                 Check::Delivery.require(has_it(), || format!("{} was not pushed to {owner:?}", text.word))?;
@@ -72,6 +76,7 @@ impl Tenant {
     }
 
     fn holds_only_its_own(&self, owner: Owner, socket: &Socket) -> Checked {
+        secrets::are_not_in("a frame", &socket.received().with_secret)?;
         socket.received().words.iter().try_for_each(|(word, conversation)| {
             let is_meant = |text: &&Text| match owner {
                 Owner::Visitor(_) => self.must_show(owner, text),

@@ -14,7 +14,7 @@ const WITHIN_S: u64 = 600;
 type Column = (&'static str, fn(&Contact) -> u64);
 
 const SUMS: [Column; 16] = [
-    ("open", |c| c.outcome.is_none().into()),
+    ("open", |c| (c.outcome.is_none() && c.starts_ms.is_none()).into()),
     ("contacts", |c| c.outcome.is_some().into()),
     ("offered", |c| is_offered(c).into()),
     ("answered", |c| is_answered(c).into()),
@@ -41,7 +41,9 @@ const RATES: [[&str; 3]; 4] = [
 const RESPONSES: [Column; 3] = [
     ("contacts", |_| 1),
     ("first_response_count", |c| (first_response_ms(c).is_some() && c.outcome != Some("cancelled")).into()),
-    ("awaiting", |c| (has_asked(c) && c.outcome.is_none() && c.is_owed && c.first_reply_ms.is_none()).into()),
+    ("awaiting", |c| {
+        (has_asked(c) && c.outcome.is_none() && c.starts_ms.is_none() && c.is_owed && c.first_reply_ms.is_none()).into()
+    }),
 ];
 const STAYS: [Column; 1] = [("transferred_out", |c| c.transfers)];
 const AGENTS: [Column; 1] = [("transfers", |c| c.transfers)];
@@ -59,11 +61,13 @@ fn is_offered(contact: &Contact) -> bool {
 }
 
 fn is_answered(contact: &Contact) -> bool {
-    is_offered(contact) && matches!(contact.outcome, Some("served" | "customer_left" | "timed_out"))
+    let was_never_accepted = contact.ended_ms.is_some_and(|at| contact.is_past_timeout(at));
+    is_offered(contact) && !was_never_accepted && matches!(contact.outcome, Some("served" | "customer_left" | "timed_out"))
 }
 
 fn wait_ms(contact: &Contact) -> Option<u64> {
-    contact.accepted_ms.or(contact.ended_ms).filter(|_| has_asked(contact)).map(|at| at - contact.began_ms - contact.menu_ms)
+    let has_waited = has_asked(contact) && contact.starts_ms.is_none();
+    contact.accepted_ms.or(contact.ended_ms).filter(|_| has_waited).map(|at| at - contact.began_ms - contact.menu_ms)
 }
 
 fn first_response_ms(contact: &Contact) -> Option<u64> {
@@ -142,9 +146,10 @@ pub(crate) fn equal_the_ledger(tenant: &Tenant) -> Checked {
         // A thread that an agent starts is in no queue until it wakes or ends.
         compare(queue, row, &SUMS, &contacts, |one| one.queue == queue && (one.has_entered_queue || one.outcome.is_some()))?;
     }
-    for channel in Channel::OF_CUSTOMERS {
-        let row = list(&channels["rows"]).iter().find(|row| id_of(&row["account"]) == channel as usize);
-        compare(&format!("{channel:?}"), row, &SUMS, &contacts, |contact| Channel::of(contact.customer) == channel)?;
+    let later_accounts = tenant.ledger.later_accounts.values().flatten().copied();
+    for account in Channel::OF_CUSTOMERS.map(|channel| channel as u64).into_iter().chain(later_accounts) {
+        let row = list(&channels["rows"]).iter().find(|row| id_of(&row["account"]) as u64 == account);
+        compare(&format!("account {account}"), row, &SUMS, &contacts, |one| tenant.ledger.account(one.customer) == account)?;
     }
     compare("responses", Some(&report("responses", "")?["total"]), &RESPONSES, &contacts, |_| true)?;
     // These two count by the time of the stay or the offer, which is in the range only if no contact is older.
@@ -155,6 +160,7 @@ pub(crate) fn equal_the_ledger(tenant: &Tenant) -> Checked {
 
     let overdue = tenant.site.get_current(ADMIN, &tenant.path("reports/overdue?within_s=0"))?;
     let listed: BTreeSet<_> = list(&overdue["rows"]).iter().map(|row| id_of(&row["contact"])).collect();
-    let owed: BTreeSet<_> = tenant.ledger.open().filter(|one| one.is_owed || one.is_waiting()).map(|contact| contact.id).collect();
+    let started = tenant.ledger.open().filter(|one| one.starts_ms.is_none());
+    let owed: BTreeSet<_> = started.filter(|one| one.is_owed || one.is_waiting()).map(|contact| contact.id).collect();
     Check::Reports.require(listed == owed, || format!("the overdue list has {listed:?}, and the ledger {owed:?}"))
 }

@@ -36,8 +36,13 @@ impl Step {
         let place = self.tenant as usize - 1;
         let had_effect = match self.action.run {
             Run::Global(run) => return run(world, self.choice).map(|()| true),
+            // One step in four is about the customer of the first account, which may be deleted.
+            Run::Customer(run) if self.choice < 18 => {
+                let tenant = &mut world.tenants[place];
+                run(tenant, tenant.ledger.current(self.who), self.choice)?
+            }
             Run::Customer(run) | Run::Agent(run) => run(&mut world.tenants[place], self.who, self.choice)?,
-            Run::Call(run) => run(world, place, self.who, self.choice)?,
+            Run::Timed(run) => run(world, place, self.who, self.choice)?,
         };
         // A new policy can make a timer due at once.
         world.tenants[place].observe(self.action.name == "change_policy").map(|()| had_effect)
@@ -82,7 +87,7 @@ fn seven_days(seed: u64, cohort: u32) -> Vec<Step> {
         // One tenant is busy, and the other quiet.
         let (tenant, choice) = (1 + random.below(5) / 4, random.below(24));
         let (who, choice) = match action.run {
-            Run::Agent(_) | Run::Call(_) => (1 + random.below(SEATS), choice),
+            Run::Agent(_) | Run::Timed(_) => (1 + random.below(SEATS), choice),
             Run::Customer(_) => {
                 let number = random.below(CUSTOMERS);
                 (if number < CUSTOMERS / 2 { number } else { number + cohort * CUSTOMERS / 2 }, choice)
@@ -103,10 +108,13 @@ pub(crate) fn week(seed: u64) -> Vec<Step> {
     [seven_days(seed, 0), parse("audit; rest; audit")].concat()
 }
 
-/// Fifty-two weeks with new and regular customers. It has no restart, which would hide a leak.
+/// Fifty-two weeks with new and regular customers. It has no restart and no deletion of a tenant, which would hide a leak.
 pub(crate) fn year() -> Vec<Step> {
     let weeks = (0..52).flat_map(|week| [seven_days(1_000 + u64::from(week), week), parse("catch_up; audit; measure")].concat());
-    weeks.filter(|step| step.action.name != "restart").chain(parse("compare_sizes; rest")).collect()
+    weeks
+        .filter(|step| !["restart", "suspend_over_restart", "delete_tenant"].contains(&step.action.name))
+        .chain(parse("compare_sizes; rest"))
+        .collect()
 }
 
 /// Runs a script on a new server. Returns the actions that had an effect, or the number of steps up to a failure.

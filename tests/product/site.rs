@@ -2,11 +2,11 @@
 //!
 //! Log time stands still unless [`Site::set_time`] moves it, so a script gives the same result on a fast and on a loaded machine.
 
-use super::failure::{Check, Checked};
+use super::failure::{Check, Checked, Failure};
 use super::faults::{Fault, Proxy};
 use super::peers::Peers;
+use super::secrets;
 use super::wait::{PATIENCE, wait_for};
-use crate::support::sip::wav;
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
 use std::net::SocketAddr;
@@ -31,31 +31,15 @@ pub(crate) const HOUR_MS: u64 = 60 * MINUTE_MS;
 pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
 /// Monday, 1 January 2035, 09:00 UTC.
 pub(crate) const START_MS: u64 = 2_051_222_400_000 + 9 * HOUR_MS;
-pub(crate) const TENANTS: [u32; 2] = [1, 2];
 pub(crate) const SEATS: u32 = 3;
-pub(crate) const AI_SEAT: u32 = 9;
 pub(crate) const AI_QUEUE: &str = "assistant";
 pub(crate) const PHONE_QUEUE: &str = "phone";
 /// The queues that agents transfer to.
 pub(crate) const QUEUES: [&str; 4] = ["chat", "live", "mail", "office"];
 pub(crate) const RETENTION_DAYS: u64 = 30;
 pub(crate) const FOLLOW_UP_MS: u64 = 3 * DAY_MS;
-/// The administrator's token, and the secret of the mailboxes, the providers and the site.
+/// The administrator's token.
 pub(crate) const ADMIN: &str = "0123456789abcdef0123456789abcdef";
-pub(crate) const WECHAT_KEY: &str = "abcdefghijklmnopqrstuvwxyz0123456789ABCDEFG";
-
-/// The FAQ's questions and answers.
-pub(crate) const FAQ: [(&str, &str); 2] =
-    [("Where is my refund?", "It takes three working days."), ("When will my order ship?", "It leaves within two days.")];
-
-const PROFILE: &str = "name = 'parcels'
-title = 'Parcels'
-secrets = ['key']
-checks = ['query.key == {secret.key}']
-settings = { api = '' }
-event = [{ when = ['json.user'], id = ['{json.id}'], customer = ['{json.user}'], text = ['{json.text}'] }]
-send = { url = '{setting.api}', json = { user = '{customer}', text = '{text}' }, per_second = 1000, text_bytes = 4096 }
-";
 
 /// One of sixteen policies.
 #[derive(Clone, Copy, Default)]
@@ -97,81 +81,6 @@ impl Policy {
     }
 }
 
-/// Tokens, leases, WeChat's reply window and the timers of calls and of the AI agent run on the system's clock, so they are made to outlast a run.
-fn configuration(peers: &Peers) -> String {
-    let (Peers { smtp, provider, .. }, switchboard) = (peers, peers.switchboard.address);
-    let tenant = |id: u32| {
-        let phone = |seat: u32| format!("{{ seat = {seat}, address = 'sip:seat{id}{seat}@{switchboard}' }}");
-        let phones = Vec::from_iter((1..=SEATS).map(phone)).join(", ");
-        format!(
-            "[[tenant]]
-            id = {id}
-            policy = 'policy.toml'
-            retention.records_days = {RETENTION_DAYS}
-            inbox = [
-                {{ name = 'chat{id}', account = 1, queue = 'chat', identity_key_files = {{ k1 = 'admin.token' }} }},
-                {{ name = 'live{id}', account = 2, queue = 'live', identity_key_files = {{ k1 = 'admin.token' }} }},
-                {{ name = 'tasks{id}', account = 5, queue = 'office' }},
-                {{ name = 'assistant{id}', account = 6, queue = '{AI_QUEUE}', identity_key_files = {{ k1 = 'admin.token' }} }},
-            ]
-            ai = [{{ seat = {AI_SEAT}, name = 'Assistant', faq = ['faq.toml'], people = 'chat', silence_minutes = 1440 }}]
-            [[tenant.email]]
-            name = 'mail{id}'
-            account = 3
-            address = 'support{id}@shop.example'
-            queue = 'mail'
-            post_token_file = 'admin.token'
-            verify.trusted_header = 'mx.shop.example'
-            send = {{ server = 'smtp+plain://{smtp}', username = '', per_minute = 65535 }}
-            [[tenant.channel]]
-            name = 'provider{id}'
-            account = 4
-            queue = 'chat'
-            profile = 'parcels.toml'
-            settings = {{ api = 'http://{provider}/{id}' }}
-            secret_files = {{ key = 'admin.token' }}
-            [[tenant.wechat]]
-            name = 'wechat{id}'
-            account = 7
-            queue = 'chat'
-            app_id = 'wx{id}'
-            app_secret_file = 'admin.token'
-            callback_keys_file = 'wechat.keys'
-            api = 'http://{provider}/{id}'
-            answer_hours = 720
-            per_second = 10000
-            [[tenant.voice]]
-            name = 'line{id}'
-            account = 8
-            queue = '{PHONE_QUEUE}'
-            numbers = ['+1555010{id}']
-            dial = ['+1555*']
-            connect_s = 120
-            sip = {{ listen = '127.0.0.1:0', media_timeout_s = 600, drain_s = 0 }}
-            trunk = [{{ addresses = ['127.0.0.1'], server = 'sip:{switchboard}' }}]
-            phone = [{phones}]
-            menu.main = {{ prompt = 'menu.wav', timeout_s = 60, keys.1.queue = '{PHONE_QUEUE}' }}
-            "
-        )
-    };
-    let head = "listen = '127.0.0.1:0'
-        data_dir = 'data'
-        segment_mib = 1
-        admission.min_per_second = 1000000
-        web = { session_life_s = 604800, frames_per_second = 100000, frames_burst = 100000 }
-        desk.lease_s = 3600
-        admin = [{ name = 'ops', scope = 'admin', token_file = 'admin.token' }]
-        ";
-    head.to_owned() + &TENANTS.map(tenant).concat()
-}
-
-fn faq() -> String {
-    let entry = |(question, answer): (&str, &str)| {
-        format!("[[entry]]\nid = 'faq{}'\nquestions = ['{question}']\nanswer = '{answer}'\n", question.len())
-    };
-    FAQ.map(entry).concat()
-}
-
 /// Milliseconds since the Unix epoch.
 struct Clock(AtomicU64);
 
@@ -209,7 +118,7 @@ pub(crate) struct Site {
 }
 
 impl Site {
-    pub(crate) fn open(fault: Option<Fault>) -> Checked<Self> {
+    pub(crate) fn open(fault: Option<Fault>, files: fn(&Peers) -> Vec<(&'static str, Vec<u8>)>) -> Checked<Self> {
         let site = Self {
             running: RefCell::new(None),
             peers: Peers::start(),
@@ -218,14 +127,8 @@ impl Site {
             proxy: RefCell::new(Proxy::new(fault)),
             last_number: Cell::new(0),
         };
-        let (config, policy) = (configuration(&site.peers), Policy::default().text());
-        let files = [("tidegate.toml", &*config), ("policy.toml", &*policy), ("parcels.toml", PROFILE), ("admin.token", ADMIN)];
-        for (name, content) in files {
+        for (name, content) in files(&site.peers) {
             std::fs::write(site.path(name), content).expect("written");
-        }
-        let more = [("faq.toml", faq().into()), ("wechat.keys", format!("{ADMIN} {WECHAT_KEY}").into())];
-        for (name, content) in more.into_iter().chain([("menu.wav", wav(&[0; 8_000]))]) {
-            std::fs::write::<_, Vec<u8>>(site.path(name), content).expect("written");
         }
         site.start().map(|()| site)
     }
@@ -257,9 +160,10 @@ impl Site {
         Check::Server.require(matches!(drained, Ok(Ok(()))), || format!("the drain failed: {drained:?}"))
     }
 
-    pub(crate) fn restart(&self, downtime_ms: u64) -> Checked {
+    pub(crate) fn restart(&self, downtime_ms: u64, while_stopped: impl FnOnce() -> Checked) -> Checked {
         self.stop()?;
         wait_for("the data directory to be free", || Ok(tidegate_journal::RealDisk::open(self.path("data/keys")).ok().map(drop)))?;
+        while_stopped()?;
         self.clock.0.fetch_add(downtime_ms, Ordering::SeqCst);
         self.start()
     }
@@ -339,7 +243,7 @@ impl Site {
 
     /// A body that is a string is an e-mail.
     pub(crate) fn request(&self, token: &str, method: &str, path: &str, mut body: Value) -> Checked<(u16, Value)> {
-        if let Some(status) = self.proxy.borrow_mut().intercept(path, token, &mut body, self.now_ms()) {
+        if let Some(status) = self.proxy.borrow_mut().intercept(method, path, token, &mut body, self.now_ms()) {
             return Ok((status, Value::Null));
         }
         let address = &*self.address();
@@ -359,6 +263,7 @@ impl Site {
         if std::env::var_os("TIDEGATE_TRACE").is_some() {
             eprintln!("{} ms: {method} {path} {body}: {} {}", self.now_ms() - START_MS, response.status, response.body);
         }
+        secrets::are_not_in(path, &format!("{}{}", response.head, response.body))?;
         Ok((response.status, serde_json::from_str(&response.body).unwrap_or_default()))
     }
 
@@ -374,7 +279,7 @@ impl Site {
             (status, _) if refusals.contains(&status) => Ok(None),
             (status, answer) => {
                 let check = if [401, 404, 410].contains(&status) { Check::Lifetime } else { Check::Server };
-                Err(check.failed(format!("{method} {path} {body}: {status} {answer}")))
+                Err(Failure { status: Some(status), ..check.failed(format!("{method} {path} {body}: {status} {answer}")) })
             }
         }
     }

@@ -1,6 +1,7 @@
 //! The WebSocket of a desk or of a visitor's page. It only listens: commands go over HTTP.
 
 use super::failure::{Check, Checked};
+use super::secrets;
 use super::site::{Site, text, words};
 use super::wait::wait_for;
 use futures_util::{SinkExt, StreamExt};
@@ -21,6 +22,8 @@ pub(crate) struct Received {
     is_welcome: bool,
     /// Each with the conversation that its frame names.
     pub words: BTreeSet<(String, String)>,
+    /// The frames that have a secret.
+    pub with_secret: String,
 }
 
 /// Dropping it cuts the connection.
@@ -61,6 +64,9 @@ impl Socket {
 impl Received {
     fn add(&mut self, message: &Message) {
         let Message::Text(frame) = message else { return };
+        if secrets::are_not_in("a frame", frame).is_err() {
+            self.with_secret += frame.as_str();
+        }
         let frame: Value = serde_json::from_str(frame.as_str()).unwrap_or_default();
         self.is_welcome |= frame["type"] == "welcome";
         // Tokens and ids in other fields may look like words.

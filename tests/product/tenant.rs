@@ -1,7 +1,8 @@
 //! One [`Tenant`]'s users and ledger, and what all their actions share.
 
 use super::failure::{Check, Checked};
-use super::ledger::{Ledger, name_of};
+use super::ledger::{Contact, Ledger, name_of};
+use super::setup::Setup;
 use super::site::{ADMIN, SEATS, Site, list, text};
 use super::sockets::{Owner, Socket};
 use serde_json::{Value, json};
@@ -29,6 +30,8 @@ pub(crate) struct Tenant {
     pub id: u32,
     pub site: Rc<Site>,
     pub ledger: Ledger,
+    pub setup: Setup,
+    pub is_suspended: bool,
     pub agents: BTreeMap<u32, Agent>,
     /// The seats and tokens of removed agents.
     pub removed: Vec<(u32, String)>,
@@ -45,10 +48,19 @@ pub(crate) fn choose<T>(all: impl IntoIterator<Item = T>, choice: u32) -> Option
     (choice as usize).checked_rem(all.len()).map(|place| all.swap_remove(place))
 }
 
+/// It is scheduled until its start, only an open offer outlasts its timeout, and it has the attributes that were last merged.
+fn task_is_as_it_was_made(task: &Contact, row: &Value, now_ms: u64) -> Checked {
+    let is_in_time =
+        (task.status == "scheduled") == task.starts_ms.is_some() && !(task.is_past_timeout(now_ms) && row["offer"].is_null());
+    let has_attributes =
+        task.attributes.as_ref().is_none_or(|all| *all == row["attributes"] && row["began_at_ms"] == task.began_ms);
+    Check::Tasks.require(is_in_time && has_attributes, || format!("at {now_ms}, {task:?} is {row}"))
+}
+
 impl Tenant {
-    pub(crate) fn new(id: u32, site: Rc<Site>) -> Checked<Self> {
-        let mut tenant =
-            Self { id, site, ledger: Ledger::default(), agents: BTreeMap::new(), removed: Vec::new(), sockets: BTreeMap::new() };
+    pub(crate) fn new(id: u32, label: u32, site: Rc<Site>) -> Checked<Self> {
+        let (ledger, agents, removed, sockets) = Default::default();
+        let mut tenant = Self { id, site, ledger, setup: Setup::new(id, label), is_suspended: false, agents, removed, sockets };
         (1..=SEATS).try_for_each(|seat| tenant.hire(seat))?;
         Ok(tenant)
     }
@@ -182,7 +194,14 @@ impl Tenant {
     pub(crate) fn observe(&mut self, has_time_passed: bool) -> Checked {
         let (mut rows, now_ms, policy) = (self.open_contacts()?, self.now_ms(), self.ledger.policy);
         for contact in self.ledger.contacts.iter_mut().filter(|contact| contact.outcome.is_none()) {
+            if let Some(start_ms) = contact.starts_ms.take_if(|at| *at <= now_ms) {
+                contact.began_ms = start_ms;
+            }
             let Some(row) = rows.remove(&contact.id).filter(|row| row["conversation"] == *contact.conversation) else {
+                if contact.is_past_timeout(now_ms) {
+                    contact.end("timed_out", now_ms);
+                    continue;
+                }
                 // An agent in a live queue had it before their eyes until it timed out.
                 let is_live = contact.status == "active" && !policy.is_async(&contact.queue);
                 if !has_time_passed || (contact.is_owed && !is_live) {
@@ -193,11 +212,12 @@ impl Tenant {
             };
             (contact.queue, contact.status) = (text(&row["queue"]), text(&row["assignment"]["status"]));
             contact.was_kept |= contact.is_pending();
-            contact.has_entered_queue |= !contact.is_pending();
+            contact.has_entered_queue |= !contact.is_pending() && contact.starts_ms.is_none();
             if contact.status == "active" {
                 contact.seat = id_of(&row["seat"]) as u32;
                 contact.accepted_ms.get_or_insert(now_ms);
             }
+            task_is_as_it_was_made(contact, &row, now_ms)?;
         }
         Check::Reports.require(rows.is_empty(), || format!("contacts that should not be open: {rows:?}"))
     }

@@ -78,7 +78,7 @@ mod reload;
 mod resources;
 pub mod talk;
 mod tasks;
-mod tenancy;
+pub(crate) mod tenancy;
 mod traces;
 mod trust;
 mod tuned;
