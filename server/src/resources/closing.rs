@@ -1,14 +1,15 @@
 //! Closes the accounts that the configuration file takes away, as a delete over the API does.
 //!
-//! The file takes an account away by dropping it, by renumbering it, or by hiding a stored one. Each node notes its file's accounts
+//! The file takes an account away by dropping it, by renumbering it, or by hiding a stored one. Visitors find their chats by an
+//! inbox's name, so a number that passes to another name is closed too, and then opened afresh. Each node notes its file's accounts
 //! and the hidden ones in [`FILE`], so it also notices what changed while it was stopped. Nodes' files may differ, so a node first
 //! asks the others, and the last one to lose an account closes it. An account that fails its check still counts as served.
 
 use super::Resources;
 use super::catalogue::Entry;
-use super::commit::Change;
+use super::commit::{Change, Dropped};
 use super::kinds::Config;
-use super::stored::{Place, Stored};
+use super::stored::{Numbers, Place, Stored};
 use crate::channels::web::Web;
 use anyhow::{Context, anyhow, ensure};
 use futures_util::future::join_all;
@@ -42,9 +43,10 @@ type Key = (TenantId, AccountId);
 type Record = BTreeMap<u32, BTreeMap<u32, Known>>;
 
 /// An account that the file declares or hides, or did.
-#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 struct Known {
-    is_inbox: bool,
+    /// Its name, if it is an inbox.
+    inbox: Option<String>,
     /// Whether it is hidden, and nothing is left to do until it returns.
     is_released: bool,
 }
@@ -54,7 +56,7 @@ struct Known {
 struct Question {
     tenant: u32,
     account: u32,
-    is_inbox: bool,
+    inbox: Option<String>,
 }
 
 /// Follows the accounts of the file in force.
@@ -78,15 +80,19 @@ struct Answers(Weak<Resources>);
 impl Service for Answers {
     fn serve(&self, _: NodeId, request: Request) -> BoxFuture<Result<Vec<u8>, Refused>> {
         let question = serde_json::from_slice::<Question>(&request.body).map_err(|error| Refused::Invalid(error.to_string()));
-        let answer = question.and_then(|Question { tenant, account, is_inbox }| {
+        let answer = question.and_then(|Question { tenant, account, inbox }| {
             let resources = self.0.upgrade().ok_or(Refused::Closing)?;
-            Ok(vec![u8::from(resources.serving((TenantId(tenant), AccountId(account)), is_inbox).is_some())])
+            Ok(vec![u8::from(resources.serving((TenantId(tenant), AccountId(account)), inbox.as_deref()).is_some())])
         });
         Box::pin(std::future::ready(answer))
     }
 }
 
 impl Entry {
+    fn inbox(&self) -> Option<String> {
+        (self.kind == Web::SECTION).then(|| self.name.clone())
+    }
+
     fn account(&self) -> Option<AccountId> {
         match &self.config {
             Some(Config::Account(one)) => Some(one.account.account),
@@ -96,20 +102,22 @@ impl Entry {
 }
 
 impl Resources {
-    /// The resource that has an account on this node, in force or not; the file's first. Only an inbox continues an inbox.
-    fn serving(&self, (tenant, account): Key, is_inbox: bool) -> Option<Entry> {
+    /// The resource that has an account on this node, in force or not; the file's first. With `inbox`, only that inbox.
+    fn serving(&self, (tenant, account): Key, inbox: Option<&str>) -> Option<Entry> {
         let entries = self.catalogue.entries(tenant);
-        let own = entries.iter().filter(|entry| entry.account() == Some(account) && (!is_inbox || entry.kind == Web::SECTION));
+        let own = entries
+            .iter()
+            .filter(|entry| entry.account() == Some(account) && (inbox.is_none() || entry.inbox().as_deref() == inbox));
         own.min_by_key(|entry| entry.stored.is_some()).cloned()
     }
 
-    /// The accounts of stored resources that the file hides, each with whether it is an inbox's.
-    fn hidden(&self, tenant: TenantId) -> Vec<(AccountId, bool)> {
+    /// The accounts of stored resources that the file hides, each with its name if it is an inbox's.
+    fn hidden(&self, tenant: TenantId) -> Vec<(AccountId, Option<String>)> {
         let entries = self.catalogue.entries(tenant);
         let declared: BTreeSet<_> = entries.iter().filter(|entry| entry.stored.is_none()).map(Entry::key).collect();
         let stored = if declared.is_empty() { Vec::new() } else { self.catalogue.documents.list::<Stored>(tenant) };
         let hidden = stored.iter().filter(|one| declared.contains(&one.key()));
-        hidden.filter_map(|one| Some((one.account()?, one.kind == Web::SECTION))).collect()
+        hidden.filter_map(|one| Some((one.account()?, (one.kind == Web::SECTION).then(|| one.name.clone())))).collect()
     }
 }
 
@@ -156,9 +164,13 @@ impl Closer {
         loop {
             let before = std::mem::take(&mut failures);
             for (key, known) in self.note_accounts() {
-                match self.settle(key, known).await {
-                    Ok(next) if next == Some(known) => {}
-                    Ok(next) => self.set(key, next),
+                match self.settle(key, &known).await {
+                    Ok(next) if next.as_ref() == Some(&known) => {}
+                    Ok(next) => {
+                        self.set(key, next);
+                        // What has the number now may need a look too.
+                        self.changed.notify_one();
+                    }
                     Err(error) => {
                         let count = before.get(&key).map_or(1, |count| count.saturating_add(1));
                         // The first try often comes before the cluster has a leader.
@@ -182,21 +194,21 @@ impl Closer {
     /// Adds to the record what the file declares and hides now, and returns all that it has.
     fn note_accounts(&self) -> Vec<(Key, Known)> {
         let (catalogue, mut record) = (&self.resources.catalogue, self.record.lock());
-        for tenant in catalogue.tenants() {
+        for tenant in catalogue.tenants().into_iter().filter(|tenant| !catalogue.is_deleted(*tenant)) {
+            for (account, inbox) in self.resources.hidden(tenant) {
+                record.entry(tenant.0).or_default().entry(account.0).or_insert(Known { inbox, is_released: false });
+            }
             for entry in catalogue.entries(tenant).iter().filter(|entry| entry.stored.is_none()) {
                 let Some(account) = entry.account() else { continue };
                 let known = record.entry(tenant.0).or_default().entry(account.0).or_default();
-                // An inbox whose number another channel has taken stays one until it is closed.
-                let is_inbox = entry.kind == Web::SECTION || known.is_inbox && !known.is_released;
-                *known = Known { is_inbox, is_released: false };
-            }
-            for (account, is_inbox) in self.resources.hidden(tenant) {
-                record.entry(tenant.0).or_default().entry(account.0).or_insert(Known { is_inbox, is_released: false });
+                // An inbox whose number another resource has taken stays noted until it is closed.
+                let inbox = known.inbox.take().filter(|_| !known.is_released).or_else(|| entry.inbox());
+                *known = Known { inbox, is_released: false };
             }
         }
         let mut all = Vec::new();
         for (tenant, accounts) in record.iter() {
-            all.extend(accounts.iter().map(|(account, known)| ((TenantId(*tenant), AccountId(*account)), *known)));
+            all.extend(accounts.iter().map(|(account, known)| ((TenantId(*tenant), AccountId(*account)), known.clone())));
         }
         all
     }
@@ -225,13 +237,13 @@ impl Closer {
     }
 
     /// Returns what the record says of the account from now on.
-    async fn settle(&self, key: Key, known: Known) -> anyhow::Result<Option<Known>> {
+    async fn settle(&self, key: Key, known: &Known) -> anyhow::Result<Option<Known>> {
         let (resources, (tenant, account)) = (&self.resources, key);
         if resources.catalogue.is_deleted(tenant) {
             return Ok(None);
         }
-        match resources.serving(key, known.is_inbox) {
-            Some(entry) if entry.stored.is_none() => Ok(Some(known)),
+        match resources.serving(key, known.inbox.as_deref()) {
+            Some(entry) if entry.stored.is_none() => Ok(Some(known.clone())),
             // It is hidden no more.
             Some(entry) => {
                 let Some(Config::Account(one)) = entry.config else { return Err(anyhow!("{} is not in force", entry.key())) };
@@ -244,11 +256,18 @@ impl Closer {
                 if !known.is_released && self.is_on_roster(key).await? && !self.is_served_elsewhere(key, known).await? {
                     self.close(key, known).await?;
                 }
-                if resources.serving(key, false).is_some() {
-                    return Ok(Some(Known::default()));
+                // The file may give the number to another resource, or to an account without a channel.
+                let profile = self.profiles.lock().get(&key).cloned();
+                if let Some(profile) = profile.filter(|_| !known.is_released)
+                    && !self.is_on_roster(key).await?
+                {
+                    self.write(key, profile).await?;
+                }
+                if let Some(successor) = resources.serving(key, None) {
+                    return Ok(Some(Known { inbox: successor.inbox(), is_released: false }));
                 }
                 let is_hidden = resources.hidden(tenant).iter().any(|(hidden, _)| *hidden == account);
-                Ok(is_hidden.then_some(Known { is_released: true, ..known }))
+                Ok(is_hidden.then(|| Known { is_released: true, ..known.clone() }))
             }
         }
     }
@@ -270,11 +289,11 @@ impl Closer {
     }
 
     /// A node that has the account closes it when it loses it in turn.
-    async fn is_served_elsewhere(&self, key: Key, Known { is_inbox, .. }: Known) -> anyhow::Result<bool> {
+    async fn is_served_elsewhere(&self, key: Key, known: &Known) -> anyhow::Result<bool> {
         let Some((cluster, transport)) = self.resources.cells.first().cluster().zip(self.transport.as_ref()) else {
             return Ok(false);
         };
-        let body = serde_json::to_vec(&Question { tenant: key.0.0, account: key.1.0, is_inbox })?;
+        let body = serde_json::to_vec(&Question { tenant: key.0.0, account: key.1.0, inbox: known.inbox.clone() })?;
         let request = Request { service: ServiceId::Accounts, cell: CellId::NONE, body };
         let others = cluster.standings().into_iter().map(|standing| standing.node).filter(|node| *node != cluster.me());
         let asked: Vec<_> = others.map(|node| transport.request(node, request.clone(), ANSWER_WITHIN)).collect();
@@ -290,27 +309,44 @@ impl Closer {
         Ok(false)
     }
 
-    async fn close(&self, key: Key, Known { is_inbox, .. }: Known) -> anyhow::Result<()> {
-        let (resources, (tenant, account)) = (&self.resources, key);
+    async fn close(&self, key: Key, known: &Known) -> anyhow::Result<()> {
+        let (resources, (tenant, account), inbox) = (&self.resources, key, known.inbox.as_deref());
         // A reload may have brought it back meanwhile.
-        let is_kept = || resources.serving(key, is_inbox).is_some() || !is_inbox && self.profiles.lock().contains_key(&key);
-        if is_kept() {
+        let is_kept = || resources.serving(key, inbox).is_some() || inbox.is_none() && self.profiles.lock().contains_key(&key);
+        resources.up_to_date().await.map_err(|_| anyhow!("this node cannot reach a majority of the cluster"))?;
+        let successor = resources.serving(key, None).and_then(|entry| entry.inbox());
+        let numbers = resources.catalogue.documents.get::<Numbers>(tenant, "").unwrap_or_default();
+        // A node that comes late to a change of name must not cancel the contacts of the new one.
+        if is_kept() || successor.is_some() && numbers.reopened_for.get(&account.0) == successor.as_ref() {
             return Ok(());
         }
-        let dropped = Some(if is_inbox { Place::Inbox(account.0) } else { Place::Account(account.0) });
-        let change = Change { tenant, key: String::new(), expected: None, next: None, dropped };
-        ensure!(resources.commit(change).await.is_ok(), "its removal was not stored");
-        if is_inbox && !is_kept() {
+        let place = if inbox.is_some() { Place::Inbox(account.0) } else { Place::Account(account.0) };
+        self.note_dropped(tenant, Dropped { place, successor: None }).await?;
+        if inbox.is_some() && !is_kept() {
             let is_gone = resources.cells.of(tenant).remove_account(tenant, account, true).await;
             ensure!(is_gone == Ok(true), "its contacts are not cancelled yet");
-            // The file may give the number to another channel, or to none.
             let profile = self.profiles.lock().get(&key).cloned();
             if let Some(profile) = profile {
                 self.write(key, profile).await?;
             }
+            if successor.is_some() {
+                self.note_dropped(tenant, Dropped { place, successor }).await?;
+            }
         }
-        let what = if is_inbox { "its open contacts are cancelled" } else { "replies to its contacts are marked as undelivered" };
-        tracing::warn!("tenant {}: account {} was dropped or hidden by the configuration file; {what}", tenant.0, account.0);
+        let what = inbox.map_or_else(
+            || "replies to its contacts are marked as undelivered".to_owned(),
+            |name| format!("the open contacts of inbox \"{name}\" are cancelled"),
+        );
+        tracing::warn!(
+            "tenant {}: account {} was dropped, renamed or hidden by the configuration file; {what}",
+            tenant.0,
+            account.0
+        );
         Ok(())
+    }
+
+    async fn note_dropped(&self, tenant: TenantId, dropped: Dropped) -> anyhow::Result<()> {
+        let change = Change { tenant, key: String::new(), expected: None, next: None, dropped: Some(dropped) };
+        self.resources.commit(change).await.map_err(|_| anyhow!("its removal was not stored"))
     }
 }

@@ -53,7 +53,15 @@ pub(super) struct Change {
     pub(super) next: Option<Stored>,
     /// In place of all that: an account that the configuration file has taken away.
     #[serde(default)]
-    pub(super) dropped: Option<Place>,
+    pub(super) dropped: Option<Dropped>,
+}
+
+/// An account that the configuration file has taken away.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Dropped {
+    pub(super) place: Place,
+    /// The inbox that has the number now, once the account was closed for it.
+    pub(super) successor: Option<String>,
 }
 
 /// Why a change was not made. Problems are JSON, because they pass between nodes.
@@ -124,7 +132,7 @@ impl Resources {
         match (&mut next, &before) {
             (Some(next), _) => self.admit(tenant, next, before.is_none(), &mut numbers).await?,
             (None, Some(before)) => self.retire(tenant, before, &mut numbers).await?,
-            (None, None) => return self.note_dropped(tenant, change.dropped, numbers).await,
+            (None, None) => return self.note_dropped(tenant, change.dropped.clone(), numbers).await,
         }
         if numbers != old_numbers {
             store_document(&self.api, tenant, "", Some(numbers)).await?;
@@ -137,8 +145,12 @@ impl Resources {
     }
 
     /// Keeps the account's number from the API. Any account but an inbox's leaves the roster when its contacts have ended.
-    async fn note_dropped(&self, tenant: TenantId, dropped: Option<Place>, mut numbers: Numbers) -> Result<(), Refusal> {
-        let Some(place @ (Place::Account(account) | Place::Inbox(account))) = dropped else { return Ok(()) };
+    async fn note_dropped(&self, tenant: TenantId, dropped: Option<Dropped>, mut numbers: Numbers) -> Result<(), Refusal> {
+        let Some(Dropped { place: place @ (Place::Account(account) | Place::Inbox(account)), successor }) = dropped else {
+            return Ok(());
+        };
+        numbers.reopened_for.remove(&account);
+        numbers.reopened_for.extend(successor.map(|name| (account, name)));
         numbers.dropped_accounts.insert(account.into());
         if matches!(place, Place::Account(_)) && numbers.retired.iter().all(|one| one.place != place) {
             numbers.retired.push(Retired { place, at_ms: self.catalogue.documents.now_ms() });

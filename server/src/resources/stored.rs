@@ -63,6 +63,9 @@ pub(super) struct Numbers {
     /// Accounts that a configuration file has taken away. Only a file may have them again.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) dropped_accounts: BTreeSet<u64>,
+    /// Accounts that were closed because they passed to another inbox, with that inbox's name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) reopened_for: BTreeMap<u32, String>,
     /// Deleted resources that the roster may still have.
     pub(super) retired: Vec<Retired>,
 }

@@ -65,21 +65,76 @@ async fn an_inbox_that_the_file_takes_away_in_any_way_has_its_contacts_cancelled
     }
     let (kept, stopped) = (waiting(&node, ADMIN, "kept").await, waiting(&node, ADMIN, "stopped").await);
     let bare = "[[tenant.account]]\naccount = 5\n".to_owned();
-    configure(&site, &[inbox("renumbered", 12), inbox("renamed", 3), inbox("stopped", 4), inbox("hidden", 6), bare].concat());
-    reload(&node, "account 1001 was dropped or hidden");
+    configure(&site, &[inbox("renumbered", 12), inbox("kept", 3), inbox("stopped", 4), inbox("hidden", 6), bare].concat());
+    reload(&node, "account 1001 was dropped");
     gone.iter().for_each(|transcript| await_cancelled(&node, ADMIN, transcript));
     assert!(!is_cancelled(&node, ADMIN, &kept) && !is_cancelled(&node, ADMIN, &stopped));
     get(&node, ADMIN, "~/accounts/5");
     ask(&node, ADMIN, "PUT", "~/resources/inbox/heir", json!({ "settings": { "account": 1 } })).problem(409, "already-taken");
     node.terminate();
 
-    configure(&site, &[inbox("renamed", 3), inbox("dropped", 1)].concat());
+    configure(&site, &[inbox("kept", 3), inbox("dropped", 1)].concat());
     let node = site.start();
     await_cancelled(&node, ADMIN, &stopped);
     until("the inbox that was hidden", || (ask(&node, ADMIN, "GET", "~/accounts/1001", Value::Null).status == 200).then_some(()));
     for transcript in [kept, waiting(&node, ADMIN, "hidden").await, waiting(&node, ADMIN, "dropped").await] {
         assert!(!is_cancelled(&node, ADMIN, &transcript));
     }
+}
+
+#[tokio::test]
+async fn a_number_that_passes_to_another_inbox_is_closed_and_opened_afresh() {
+    let site = site(&[inbox("a", 1), inbox("b", 2), inbox("old", 3)].concat());
+    let (mut node, mut names) = (site.start(), ["a", "b", "old"]);
+    // A swap and a new name: by a reload, and back while the node is stopped.
+    for (next, is_stopped) in [(["b", "a", "new"], false), (["a", "b", "old"], true)] {
+        let mut open = Vec::new();
+        for name in names {
+            open.push(waiting(&node, ADMIN, name).await);
+        }
+        configure(&site, &(1..).zip(next).map(|(account, name)| inbox(name, account)).collect::<String>());
+        if is_stopped {
+            node.terminate();
+            node = site.start();
+        } else {
+            reload(&node, "reloaded:");
+        }
+        node.says("account 3 was dropped, renamed");
+        assert!(open.iter().all(|transcript| is_cancelled(&node, ADMIN, transcript)));
+        names = next;
+    }
+    meet(&mut node.customer_of("old").await, &mut node.desk("Lin").await).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_that_comes_late_to_a_new_name_cancels_nothing() {
+    let mut stand = Stand::with(&format!("\n{}", inbox("before", 40)), &[]);
+    let token = fs::read_to_string(stand.token_file()).expect("a token").trim().to_owned();
+    let leader = stand.leader();
+    let late = (leader + 1) % 3;
+    stand.until(leader, "the account", |_| stand.ask(leader, "GET", "/v1/tenants/1/accounts/40", &json!({})).status == 200);
+    let record = |stand: &Stand, at: usize| stand.directory(at).join("file-accounts.json");
+    let has_settled = |stand: &Stand, at: usize| {
+        until("the new name", || fs::read_to_string(record(stand, at)).ok()?.contains("after").then_some(()));
+    };
+    let (earlier, old_record) =
+        (waiting(stand.node(leader), &token, "before").await, fs::read(record(&stand, late)).expect("read"));
+    for at in 0..3 {
+        let renamed = stand.configuration(at).replace("'before'", "'after'");
+        fs::write(stand.directory(at).with_extension("toml"), renamed).expect("written");
+        stand.reload(&[at]);
+        has_settled(&stand, at);
+    }
+    await_cancelled(stand.node(leader), &token, &earlier);
+    stand.until(leader, "the account", |_| stand.ask(leader, "GET", "/v1/tenants/1/accounts/40", &json!({})).status == 200);
+    let later = waiting(stand.node(leader), &token, "after").await;
+
+    // As if it had been down for long, and the others had gone on without it.
+    stand.kill(late);
+    fs::write(record(&stand, late), old_record).expect("written");
+    stand.restart(late);
+    has_settled(&stand, late);
+    assert!(!is_cancelled(stand.node(leader), &token, &later));
 }
 
 #[tokio::test]
