@@ -1,5 +1,5 @@
 //! Removes what only the server holds of deleted tenants: history rows, a standalone node's account notes, policy texts and
-//! verdicts on drafts. The router removes the rest, and decides when.
+//! verdicts on drafts. The router removes the rest, and decides when. Also tells the node's other parts who is deleted.
 
 use crate::ai::judged;
 use crate::data_dir;
@@ -9,9 +9,27 @@ use std::path::Path;
 use std::sync::Arc;
 use tidegate_history::History;
 use tidegate_model::TenantId;
+use tidegate_router::documents::Documents;
 use tidegate_router::files;
 use tidegate_router::http::Api;
+use tidegate_router::internal::{Lifecycle, lifecycle_of};
 use tidegate_router::replicated::tenant_of_file;
+use tokio::sync::watch;
+
+/// Whether this node knows of a tenant's deletion.
+pub(crate) fn is_deleted(documents: &Arc<Documents>) -> impl Fn(TenantId) -> bool + Send + Sync + use<> {
+    let documents = Arc::clone(documents);
+    move |tenant| matches!(lifecycle_of(&documents, tenant), Lifecycle::Deleting | Lifecycle::Deleted)
+}
+
+/// Also true for every tenant until the node has caught up, because it may have missed a deletion while it was down.
+pub(crate) fn may_be_deleted(
+    documents: &Arc<Documents>,
+    caught_up: &watch::Receiver<bool>,
+) -> impl Fn(TenantId) -> bool + Send + Sync + use<> {
+    let (is_deleted, caught_up) = (is_deleted(documents), caught_up.clone());
+    move |tenant| !*caught_up.borrow() || is_deleted(tenant)
+}
 
 /// Carries out suspensions and deletions on this node, until it is dropped.
 pub(crate) fn run(api: Api, history: History, dir: &Path) -> impl Future<Output = ()> + Send + use<> {

@@ -3,6 +3,7 @@
 use crate::serve::access::{call, done};
 use crate::serve::configured::Site;
 use crate::serve::talk::{desk_items, page_items, soon, take};
+use crate::serve::tasks::events::first;
 use crate::support::node::{Node, Serve};
 use crate::support::run::tidegate;
 use crate::support::sip::until;
@@ -183,6 +184,9 @@ async fn an_idle_chat_counts_as_answered_only_if_the_ai_agent_had_an_answer() {
     assert_eq!(json!(figures), json!([2, 1, 1, 1]));
     let figures = ["unanswered", "ai_first_response_count", "ai_resolution_count"].map(|name| &responses["total"][name]);
     assert_eq!(json!(figures), json!([1, 1, 1]));
+    // The disposition is the intent of the FAQ entry.
+    assert_eq!(first(&node, &node.admin(), "claim.disposition")["code"], "order");
+    assert_eq!(report("queues")["total"]["dispositions"], json!({ "order": 1 }));
     let row = until("the wall", || {
         let stream = Request::new("a", "GET", "/v1/wall/events").bearer(&node.admin()).open(&node.address()).expect("sent");
         let frame = stream.lines().find_map(|line| line.expect("text").strip_prefix("data:").map(str::to_owned));

@@ -20,6 +20,9 @@ pub trait Hooks: Send + Sync {
     /// Where a hand-over goes: the first of `wanted` in which somebody can take it, or else another queue. None if there is none.
     fn hand_over_queue(&self, wanted: [QueueName; 2]) -> BoxFuture<Option<QueueName>>;
 
+    /// Records the text of a disposition before it is used, so that events and reports can show it.
+    fn keep_name(&self, text: String) -> BoxFuture<()>;
+
     /// Somebody has signed the seat out. Must not block.
     fn signed_out(&self);
 }

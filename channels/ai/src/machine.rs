@@ -121,6 +121,8 @@ pub struct Machine {
     /// Questions that wait for the gate.
     waiting: VecDeque<(ConversationId, u32, Question, Timestamp)>,
     opens: Option<Timestamp>,
+    /// The FAQ topics that were given as dispositions.
+    topics: BTreeMap<ReasonName, String>,
 }
 
 impl Machine {
@@ -137,6 +139,7 @@ impl Machine {
             told: None,
             waiting: VecDeque::new(),
             opens: None,
+            topics: BTreeMap::new(),
         }
     }
 
@@ -148,6 +151,11 @@ impl Machine {
     /// Whether the customer of a conversation has had no answer to any question.
     pub(crate) fn is_unanswered(&self, conversation: ConversationId) -> bool {
         self.talks.get(&conversation).is_some_and(Talk::is_unanswered)
+    }
+
+    /// The text of a disposition that it gave.
+    pub(crate) fn topic(&self, code: ReasonName) -> Option<String> {
+        self.topics.get(&code).cloned()
     }
 
     /// As [`Self::class`], with what the policy says about the class.
@@ -292,8 +300,9 @@ impl Machine {
     }
 
     fn wrap_up(&mut self, claim: ClaimId) {
-        let about =
-            self.talks.values().find(|talk| talk.claim == claim).and_then(Talk::about).map_or(ReasonName::NONE, ReasonName::of);
+        let topic = self.talks.values().find(|talk| talk.claim == claim).and_then(Talk::about);
+        let about = topic.map_or(ReasonName::NONE, ReasonName::of);
+        self.topics.extend(topic.map(|topic| (about, topic.to_owned())));
         self.talks.retain(|_, talk| talk.claim != claim);
         self.acts.push_back(Act::Command(None, Command::WrapUp(claim, about)));
     }

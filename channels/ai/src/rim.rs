@@ -171,6 +171,17 @@ pub(crate) async fn run(
                     number += FALLBACKS;
                     Box::pin(hand_over(ports.clone(), hooks.clone(), first, conversation, claim, [queue, people], why))
                 }
+                Act::Command(None, command @ Command::WrapUp(_, code)) => {
+                    let named = hooks.as_ref().zip(machine.topic(code)).map(|(hooks, topic)| hooks.keep_name(topic));
+                    let ports = ports.clone();
+                    Box::pin(async move {
+                        if let Some(named) = named {
+                            named.await;
+                        }
+                        let outcome = ports.command(number, command.clone()).await;
+                        Came::Command(None, command, outcome)
+                    })
+                }
                 act => begin(&ports, &mind, hooks.as_ref(), number, act),
             });
         }

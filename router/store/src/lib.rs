@@ -25,6 +25,14 @@ pub mod internal {
     pub use crate::events::store::remove_events;
     pub use crate::keys::records::{Opened, customer_of, is_record_key, open_record, record_key, seal_record};
 
+    /// Tells the keys which tenants are deleted: their texts count as erased if a key is missing, not as damaged. Once.
+    pub fn know_deleted_tenants(
+        keys: &crate::keys::Keys,
+        is_deleted: impl Fn(tidegate_model::TenantId) -> bool + Send + Sync + 'static,
+    ) {
+        keys.know_deleted(Box::new(is_deleted));
+    }
+
     /// Gives a tenant another file quota than the store's own. Files that it has already stay.
     pub fn set_file_quota<D: tidegate_journal::Disk>(
         store: &crate::blobs::Store<D>,

@@ -41,6 +41,10 @@ pub trait EventSource: Send + Sync {
     fn render(&self, event: Event, names: Arc<Names>, with_body: bool) -> BoxFuture<String>;
     /// False while another node may have become the leader.
     fn may_send(&self) -> bool;
+    /// True for a tenant that is deleted, or may be.
+    fn is_withheld(&self, _: TenantId) -> bool {
+        false
+    }
 }
 
 /// Wakes a reader when there may be more events.
@@ -648,7 +652,7 @@ fn start(inner: &Arc<Inner>, hook: &Arc<Hook>, reading: &Reading, sends: &mut Jo
         return None;
     }
     // A node that stood still and goes on: another one may deliver by now.
-    if !inner.node.may_send() {
+    if !inner.node.may_send() || inner.node.is_withheld(state.subscription.tenant) {
         return Some(inner.now_ms() + UNSURE_MS);
     }
     loop {
@@ -669,6 +673,10 @@ fn start(inner: &Arc<Inner>, hook: &Arc<Hook>, reading: &Reading, sends: &mut Jo
 
 async fn send(inner: &Inner, subscription: &Subscription, event: &Event, names: Arc<Names>) -> Answer {
     let body = inner.node.render(*event, names, subscription.include_bodies).await;
+    // The tenant may have been deleted meanwhile. Removing its subscription ends this task.
+    while inner.node.is_withheld(subscription.tenant) {
+        tokio::time::sleep(AGAIN).await;
+    }
     // Without a full stop, which joins the signed parts; the same for every attempt.
     let id = format!("msg_{:x}_{}", subscription.id, event.no);
     let message = Message { url: &subscription.url, id: &id, body, secrets: &subscription.secrets, now_ms: inner.now_ms() };

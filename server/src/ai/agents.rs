@@ -122,13 +122,13 @@ impl Agents {
         self.beside.clone()
     }
 
-    /// Signs the seats in. `log` is where the node's log lies.
-    pub(crate) fn start(self: &Arc<Self>, cells: &Cells, log: PathBuf) {
+    /// Signs the seats in, once the node has caught up. `log` is where the node's log lies.
+    pub(crate) fn start(self: &Arc<Self>, cells: &Cells, log: PathBuf, caught_up: &watch::Receiver<bool>) {
         let mut state = self.state.lock();
         state.cells = Some(cells.clone());
         state.background.spawn(learning::keep(self.pupils.subscribe(), cells.clone(), log));
         for (place, node) in cells.all().iter().enumerate() {
-            state.background.spawn(follow_leadership(Arc::downgrade(self), place, node.clone()));
+            state.background.spawn(follow_leadership(Arc::downgrade(self), place, node.clone(), caught_up.clone()));
         }
         state.place_all();
     }
@@ -235,8 +235,12 @@ impl State {
     }
 }
 
-async fn follow_leadership(agents: Weak<Agents>, place: usize, node: NodeHandle) {
+async fn follow_leadership(agents: Weak<Agents>, place: usize, node: NodeHandle, mut caught_up: watch::Receiver<bool>) {
     let Some(cluster) = node.cluster() else { return };
+    // A node may lead at once after its start, with agents that were deleted while it was down.
+    if caught_up.wait_for(|is_so| *is_so).await.is_err() {
+        return;
+    }
     let mut reign = None;
     loop {
         let tenants = node.residents();

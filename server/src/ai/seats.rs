@@ -12,6 +12,9 @@ use std::time::Duration;
 use tidegate_ai::internal::{ClassRules, Hooks, hand_over_all, serve_within};
 use tidegate_ai::rim::give_back;
 use tidegate_ai::{AiAgent, AiError, Ports};
+use tidegate_core::tenant::NAMES_SINCE;
+use tidegate_model::input::{Admin, Input};
+use tidegate_model::name::symbol;
 use tidegate_model::port::{BoxFuture, Ingress as _, PortError};
 use tidegate_model::{ClassName, QueueName, SeatId, TenantId};
 use tidegate_router::node::Cells;
@@ -66,6 +69,16 @@ impl Hooks for SeatHooks {
 
     fn hand_over_queue(&self, wanted: [QueueName; 2]) -> BoxFuture<Option<QueueName>> {
         hand_over::queue(&self.cells, self.tenant, self.seat, wanted)
+    }
+
+    fn keep_name(&self, text: String) -> BoxFuture<()> {
+        let (node, tenant, symbol) = (self.cells.of(self.tenant).clone(), self.tenant, symbol(&text));
+        Box::pin(async move {
+            let is_new = node.query(tenant, move |machine| machine.version() >= NAMES_SINCE && !machine.is_recent_name(symbol));
+            if is_new.await == Ok(true) {
+                let _tried_again_next_time = node.submit(tenant, &Input::Admin(Admin::Names { names: text.as_bytes() })).await;
+            }
+        })
     }
 
     fn signed_out(&self) {
@@ -130,7 +143,10 @@ impl Seat {
     pub(super) async fn serve(self, orders: watch::Receiver<Order>) {
         let too_late = async {
             ordered_away(orders.clone()).await;
-            sleep(SIGN_OFF_MAX).await;
+            // A deleted tenant's agent asks its model nothing more.
+            if self.cells.check_active(self.tenant) != Err(PortError::Deleted) {
+                sleep(SIGN_OFF_MAX).await;
+            }
         };
         tokio::select! {
             () = self.keep_serving(&orders) => {}

@@ -178,10 +178,11 @@ impl Server {
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
         let mut history = history::Running::new(parts.history, dir, &secret, cells.len());
         let naming = Names::new(Arc::clone(&names));
-        let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history, &naming).await?;
+        let (catching_up, caught_up) = tokio::sync::watch::channel(cluster.is_none());
+        let cells = cells.into_iter().map(|cell| cell.with_withholding(crate::deletion::may_be_deleted(&documents, &caught_up))).collect();
+        let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history, &naming, &documents).await?;
         let mut clocks = clock::follow_corrections(&cells).await;
         let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
-        let (catching_up, caught_up) = tokio::sync::watch::channel(cluster.is_none());
         history.start(&cells, transport.clone(), &accounts, guard.1.clone(), caught_up.clone())?;
         followers.push(history.account_names());
         naming.start(&cells, &history.history, &mut clocks).await;
@@ -284,7 +285,7 @@ impl Server {
             Some(file) => Some(apply::Applier::start(file, &cells, &api, dir).await),
             None => None,
         };
-        ai.start(&cells, log_dir);
+        ai.start(&cells, log_dir, &caught_up);
         resources.start(followers).await;
         let closer = Closer::open(&resources, wire.as_ref().map(|link| link.carrier.clone() as _), dir);
         if applier.is_some() {
@@ -428,6 +429,7 @@ async fn start_cells(
     dir: &Path,
     history: &history::Running,
     names: &Arc<Names>,
+    documents: &Arc<Documents>,
 ) -> anyhow::Result<(Cells, Option<cluster::Link>)> {
     let mut cells = Vec::new();
     for ((cell, config), follower) in (1..).map(CellId).zip(configs).zip(history.history.followers()) {
@@ -438,6 +440,7 @@ async fn start_cells(
         let keys = sealed.then(|| keys::open(&home, membership.is_some())).transpose().context("the node did not start")?;
         if let Some(keys) = &keys {
             keys.on_destroy(history.on_destroy());
+            tidegate_router::internal::know_deleted_tenants(keys, crate::deletion::is_deleted(documents));
         }
         cells.push((config.with_keys(keys).map_cell(|cell| cell.with_follower(names.before(follower))), disk));
     }

@@ -5,7 +5,9 @@
 
 use super::stand::Stand;
 use crate::serve::talk::soon;
+use crate::serve::tenancy::lifecycle::{await_deleted, fill};
 use crate::support::node::PATIENCE;
+use crate::support::sip::until;
 use axum::http::{HeaderMap, StatusCode};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,6 +70,33 @@ impl Receiver {
         let came = || self.taken.lock().expect("no panic").len();
         timeout(PATIENCE, all).await.unwrap_or_else(|_| panic!("{count} events are missed; {} deliveries came", came()))
     }
+}
+
+#[test]
+fn a_deleted_tenants_pending_webhooks_are_not_sent_after_all_nodes_crash() {
+    let mut stand = Stand::with("\n[webhooks]\nallow_inside = true\n", &[]);
+    let (leader, admin) = (stand.leader(), std::fs::read_to_string(stand.token_file()).expect("a token").trim().to_owned());
+    // Nobody listens at these until the nodes are killed.
+    let addresses = [7, 8].map(|id| {
+        let (address, path) = (tidegate_harness::lease_address(), format!("/v1/tenants/{id}"));
+        until("a tenant", || (stand.ask(leader, "PUT", &path, &json!({ "size": "small" })).status < 300).then_some(()));
+        let (hook, path) = (json!({ "url": format!("http://{address}/") }), format!("{path}/webhooks"));
+        until("a webhook", || (stand.ask(leader, "POST", &path, &hook).status == 201).then_some(()));
+        fill(stand.node(leader), &admin, id);
+        address
+    });
+    until("the deletion to begin", || (stand.ask(leader, "DELETE", "/v1/tenants/7", &json!({})).status == 202).then_some(()));
+    (0..3).for_each(|next| stand.kill((leader + next) % 3));
+
+    let [deleted, kept] = addresses.map(|address| {
+        let listener = std::net::TcpListener::bind(address).expect("a leased port");
+        listener.set_nonblocking(true).expect("a socket");
+        listener
+    });
+    stand.restart_all();
+    until("the other tenant's webhook", || kept.accept().ok());
+    (0..3).for_each(|at| await_deleted(stand.node(at), &admin, 7));
+    assert_eq!(deleted.accept().map(drop).map_err(|error| error.kind()), Err(std::io::ErrorKind::WouldBlock));
 }
 
 /// What a node's stream tells from its beginning up to an event.

@@ -5,7 +5,7 @@
 //! its slot as it is for the next start.
 
 use arc_swap::ArcSwapOption;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use tidegate_cell::cell::CellHandle;
 use tidegate_cluster::Cluster;
 use tidegate_core::Tenant;
@@ -16,9 +16,12 @@ use tidegate_model::output::Effect;
 use tidegate_model::port::{SeatSnapshot, TranscriptItem};
 use tidegate_model::time::Timestamp;
 
+/// Whether nothing may be sent out for a tenant now. It must not wait for a disk.
+pub(crate) type Withhold = Arc<dyn Fn(TenantId) -> bool + Send + Sync>;
+
 /// The way back to the cell; empty until the cell stands, and again when its node has gone.
 #[derive(Clone, Default)]
-pub(crate) struct Back(Arc<ArcSwapOption<CellHandle>>, Arc<ArcSwapOption<Cluster>>);
+pub(crate) struct Back(Arc<ArcSwapOption<CellHandle>>, Arc<ArcSwapOption<Cluster>>, Arc<OnceLock<Withhold>>);
 
 impl Back {
     /// Attaches the cell.
@@ -34,6 +37,16 @@ impl Back {
     /// Whether an effect may leave from here now.
     pub(crate) fn leads(&self) -> bool {
         self.0.load().as_ref().is_some_and(|cell| cell.may_emit())
+    }
+
+    /// Names who decides [`Self::is_withheld`]; once.
+    pub(crate) fn withhold_with(&self, withhold: Withhold) {
+        let _already = self.2.set(withhold);
+    }
+
+    /// Whether a tenant is deleted, or may be, so that nothing is sent out for it.
+    pub(crate) fn is_withheld(&self, tenant: TenantId) -> bool {
+        self.2.get().is_some_and(|withhold| withhold(tenant)) || self.0.load().as_ref().is_some_and(|cell| cell.is_deleted(tenant))
     }
 
     /// Lets the cell go: its own sink holds this way back, so that nobody else would ever be the last to hold it.

@@ -36,6 +36,7 @@ pub(crate) use seat::DeskMemory;
 use crate::queue_position::Standings;
 use crate::statistics::Tallies;
 use cell_port::Back;
+pub(crate) use cell_port::Withhold;
 use conversation::Conversations;
 use outbox::Outboxes;
 use root::{Tree, Warden};
@@ -265,6 +266,16 @@ impl Live {
         let tree = self.inner.tree.clone();
         self.inner.warden.get_or_try_init(|| Warden::start(tree)).await.map_err(|error| LiveError::Tree(Box::new(error)))?;
         Ok(())
+    }
+
+    /// Has `withhold` say for which tenants nothing may be sent out; once.
+    pub(crate) fn withhold_with(&self, withhold: Withhold) {
+        self.inner.back.withhold_with(withhold);
+    }
+
+    /// Whether nothing may be sent out for a tenant now.
+    pub(crate) fn is_withheld(&self, tenant: TenantId) -> bool {
+        self.inner.back.is_withheld(tenant)
     }
 
     /// The node is one of several.

@@ -295,8 +295,8 @@ async fn try_once(mut attempt: Attempt, back: Back, patience: Duration) {
         attempt: row.attempts,
         valid_until: row.valid_until,
     };
-    if !back.leads() {
-        // A node that stood still and goes on: another one leads by now, and the row is its own.
+    if !back.leads() || back.is_withheld(key.tenant) {
+        // Another node leads by now and the row is its own, or the tenant may be deleted.
         attempt.answer = PushAnswer::Later { after: tidegate_model::time::Millis(0) };
         return;
     }

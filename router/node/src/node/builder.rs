@@ -1,7 +1,7 @@
 //! [`NodeBuilder`]: what a node starts with, and the ways to start one that is not part of a cluster.
 
 use super::{NodeError, NodeHandle, TenantConfig, start_with};
-use crate::actors::{LiveConfig, OutboxKey, PushChannel};
+use crate::actors::{LiveConfig, OutboxKey, PushChannel, Withhold};
 use crate::traces::TracesConfig;
 use crate::webhook::WebhooksConfig;
 use std::path::PathBuf;
@@ -9,6 +9,7 @@ use std::sync::Arc;
 use tidegate_cell::cell::MemoryLog;
 use tidegate_cell::internal::CellBuilder;
 use tidegate_journal::Disk;
+use tidegate_model::TenantId;
 use tidegate_store::events::EventsConfig;
 use tidegate_store::keys::Keys;
 
@@ -25,13 +26,26 @@ pub struct NodeBuilder {
     pub(crate) webhooks: Option<WebhooksConfig>,
     pub(crate) traces: Option<TracesConfig>,
     pub(crate) keys: Option<Keys>,
+    pub(crate) withhold: Option<Withhold>,
 }
 
 impl NodeBuilder {
     /// A node with these tenants, and without events, webhooks, traces or keys.
     pub fn new(name: String, cell: CellBuilder, tenants: Vec<TenantConfig>) -> Self {
-        let (live, push) = (LiveConfig::default(), Vec::new());
-        Self { name, cell, live, tenants, push, policy_texts: None, events: None, webhooks: None, traces: None, keys: None }
+        let (live, push, withhold) = (LiveConfig::default(), Vec::new(), None);
+        Self {
+            name,
+            cell,
+            live,
+            tenants,
+            push,
+            policy_texts: None,
+            events: None,
+            webhooks: None,
+            traces: None,
+            keys: None,
+            withhold,
+        }
     }
 
     /// Changes the cell's configuration.
@@ -67,6 +81,11 @@ impl NodeBuilder {
     /// The keys that encrypt messages, if any.
     pub fn with_keys(self, keys: Option<Keys>) -> Self {
         Self { keys, ..self }
+    }
+
+    /// Holds back a tenant's webhooks and replies while `withhold` is true for it, from the node's first moment.
+    pub fn with_withholding(self, withhold: impl Fn(TenantId) -> bool + Send + Sync + 'static) -> Self {
+        Self { withhold: Some(Arc::new(withhold)), ..self }
     }
 
     /// The cell's configuration.

@@ -94,6 +94,10 @@ impl EventSource for WeakNode {
     fn may_send(&self) -> bool {
         self.upgrade().is_none_or(|node| node.cluster().is_none() || node.cell().may_emit())
     }
+
+    fn is_withheld(&self, tenant: TenantId) -> bool {
+        self.upgrade().is_none_or(|node| node.live().is_withheld(tenant))
+    }
 }
 
 impl Signal for News {

@@ -196,7 +196,7 @@ fn start_with(
     let handle = runtime.clone();
     // On the given runtime from the first step: actors are spawned where the node lives.
     let starting = runtime.spawn(async move {
-        let NodeBuilder { name, cell, live, tenants, push, policy_texts, events, webhooks, traces, keys } = config;
+        let NodeBuilder { name, cell, live, tenants, push, policy_texts, events, webhooks, traces, keys, withhold } = config;
         let mut cell =
             cell.with_tenants(tenants.iter().map(|tenant| TenantSeed { id: tenant.id, limits: tenant.limits }).collect());
         let (cluster, sealer, tenants) = match member {
@@ -220,6 +220,9 @@ fn start_with(
             gauges.register("keys", u64::from(KEYS_MAX), move || Some(counted.len()));
         }
         let live = Live::new(live, &gauges);
+        if let Some(withhold) = withhold {
+            live.withhold_with(withhold);
+        }
         for (key, channel) in push {
             live.register_push(key, channel);
         }

@@ -16,7 +16,13 @@ pub(super) const UPLOAD_HOLD_MS: u64 = 3_600_000;
 /// Receives the conversations of a tenant whose keys are being destroyed; see [`Keys::on_destroy`].
 pub type DestroyHook = Arc<dyn Fn(TenantId, &[ConversationId]) + Send + Sync>;
 
+pub(crate) type IsDeleted = Box<dyn Fn(TenantId) -> bool + Send + Sync>;
+
 impl Keys {
+    pub(crate) fn know_deleted(&self, is_deleted: IsDeleted) {
+        let _already = self.inner.is_deleted.set(is_deleted);
+    }
+
     /// Sets the hook that runs whenever keys are destroyed on this node: by erasure, by retention or by another node. Only the first
     /// call has an effect.
     ///

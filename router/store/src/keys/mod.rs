@@ -100,6 +100,7 @@ struct Inner {
     /// What only a node among others has.
     shared: Option<shared::Shared>,
     on_destroy: OnceLock<DestroyHook>,
+    is_deleted: OnceLock<expiry::IsDeleted>,
 }
 
 #[derive(Default)]
@@ -182,6 +183,7 @@ impl Keys {
             has_told: AtomicBool::new(false),
             shared,
             on_destroy: OnceLock::new(),
+            is_deleted: OnceLock::new(),
         };
         let keys = Self { inner: Arc::new(inner), table };
         let found = Found { keys: keys.len(), broken: keys.damaged_files().iter().map(|(_, slots)| slots).sum() };
@@ -554,7 +556,7 @@ impl Sealer for Keys {
         self.inner.shared.as_ref().is_some_and(|shared| self.is_elsewhere(shared, (tenant, conversation), item, body))
     }
 
-    fn open(&self, _: TenantId, item: &Item, body: Arc<[u8]>) -> Arc<[u8]> {
+    fn open(&self, tenant: TenantId, item: &Item, body: Arc<[u8]>) -> Arc<[u8]> {
         let unsealed = if item.is_file() {
             let Ok(file) = FileRef::decode(&body, 0) else { return body };
             match self.unseal_name(file.name) {
@@ -577,6 +579,7 @@ impl Sealer for Keys {
         match unsealed {
             Unsealed::Text(text) => text.into(),
             Unsealed::Erased => Arc::from(ERASED),
+            _ if self.inner.is_deleted.get().is_some_and(|is_deleted| is_deleted(tenant)) => Arc::from(ERASED),
             Unsealed::Broken | Unsealed::Elsewhere => {
                 if !self.inner.has_told.swap(true, Ordering::Relaxed) {
                     tracing::error!(

@@ -39,6 +39,19 @@ fn sealed(keys: &Keys, number: u32) -> Vec<u8> {
     text
 }
 
+#[test]
+fn a_missing_key_is_reported_unless_its_tenant_is_deleted() {
+    let (one, other) = (tempdir().expect("a directory"), tempdir().expect("a directory"));
+    let (text, keys) = (sealed(&open(&one, SMALL), 1), open_shared(&other));
+    keys.know_deleted(Box::new(|tenant| tenant == TENANT));
+    let read = |tenant| {
+        let body = Sealer::open(&keys, tenant, &Item::FromCustomer, text.clone().into());
+        (body.to_vec(), keys.inner.has_told.load(Ordering::Relaxed))
+    };
+    assert_eq!(read(TENANT), (ERASED.to_vec(), false));
+    assert_eq!(read(TenantId(2)), (Vec::new(), true));
+}
+
 fn id(number: u32) -> ConversationId {
     ConversationId(number.into())
 }
