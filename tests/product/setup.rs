@@ -6,7 +6,7 @@
 use super::ledger::Channel;
 use super::peers::Peers;
 use super::secrets::secret;
-use super::site::{ADMIN, Policy, RETENTION_DAYS, SEATS};
+use super::site::{ADMIN, Files, Policy, RETENTION_DAYS, SEATS};
 use crate::support::sip::wav;
 use data_encoding::BASE64;
 use serde_json::{Value, json};
@@ -208,7 +208,7 @@ fn tenant_table(id: u32, peers: &Peers) -> String {
 }
 
 /// The configuration and the files that it names.
-pub(crate) fn node_files(peers: &Peers) -> Vec<(&'static str, Vec<u8>)> {
+pub(crate) fn node_files(peers: &Peers) -> Files {
     let head = format!(
         "listen = '127.0.0.1:0'
         data_dir = 'data'

@@ -107,6 +107,9 @@ pub(crate) fn list(value: &Value) -> &[Value] {
     value.as_array().map(Vec::as_slice).unwrap_or_default()
 }
 
+/// Names and contents.
+pub(crate) type Files = Vec<(&'static str, Vec<u8>)>;
+
 pub(crate) struct Site {
     /// The server has a runtime of its own, whose end closes all its files.
     running: RefCell<Option<(Server, Runtime)>>,
@@ -118,7 +121,7 @@ pub(crate) struct Site {
 }
 
 impl Site {
-    pub(crate) fn open(fault: Option<Fault>, files: fn(&Peers) -> Vec<(&'static str, Vec<u8>)>) -> Checked<Self> {
+    pub(crate) fn open(fault: Option<Fault>, files: fn(&Peers) -> Files) -> Checked<Self> {
         let site = Self {
             running: RefCell::new(None),
             peers: Peers::start(),
