@@ -18,6 +18,7 @@ impl Tenant {
                 changes.drain(..2);
             }
             changes.push(self.at);
+            self.lift_exclusions_of(seat);
         }
     }
 }

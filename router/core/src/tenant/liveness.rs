@@ -125,6 +125,19 @@ impl Tenant {
         }
     }
 
+    /// The seat has another agent now. An AI agent's exclusions have no deadline, so they would pass to that agent. O(conversations).
+    pub(super) fn lift_exclusions_of(&mut self, seat: SeatId) {
+        for conversation in 0..self.conversations.end() {
+            let Some(c) = self.conversations.get(conversation).filter(|c| c.ticket != NOWHERE) else { continue };
+            let (ticket, contact) = (TicketSlot(c.ticket), c.contact);
+            if self.market.ticket_excludes(ticket, seat) {
+                self.liveness.exclusions.lift(&mut self.market, ticket, seat);
+                self.dirty_conversations.mark(conversation);
+                self.steps.push_back(Step::FindSeat { conversation, contact });
+            }
+        }
+    }
+
     /// Whether a seat is an AI agent's. O(its skills).
     pub fn is_ai(&self, seat: SeatId) -> bool {
         self.seat_slot(seat).and_then(|slot| self.seats.get(slot)).is_some_and(Seat::is_ai)

@@ -4,6 +4,7 @@ use crate::scenario::{Floor, PLAIN, WEB};
 use crate::support::guard;
 use tidegate_core::Tenant;
 use tidegate_core::rig::liveness::check_diversion;
+use tidegate_core::tenant::AccessChange;
 use tidegate_model::call::{Call, CallEvent};
 use tidegate_model::input::{Admin, ContactRequest, InboundAct, Input, SeatAct, TransferTo};
 use tidegate_model::output::{HandOver, Item, Outcome, Output, Refusal};
@@ -182,6 +183,24 @@ fn a_customer_whom_an_ai_agent_hands_to_a_closed_queue_is_told_that_it_is_closed
     let claim = floor.accept(1);
     floor.seat(1, SeatAct::HandOver { claim, queue: QueueName::of("evening"), why: HandOver::Asked });
     assert_eq!(floor.exits()[0].exit, Exit::Refused(ReasonName::of("closed")));
+}
+
+#[test]
+fn a_person_on_an_ai_agents_former_seat_is_offered_what_it_handed_over() {
+    for is_removed in [false, true] {
+        let mut floor = floor(10, &clinic(""), &[(&["reception", "ai"], 1)]);
+        let contact = floor.begin(1);
+        let claim = floor.accept(1);
+        floor.seat(1, SeatAct::HandOver { claim, queue: QueueName::of("reception"), why: HandOver::Asked });
+        assert_eq!(offers(&floor, 1), []);
+        if is_removed {
+            floor.change_access(1, AccessChange::Remove);
+        }
+        floor.agent(1, &[("reception", 5)], 1);
+        floor.seat(1, SeatAct::SignIn);
+        floor.seat(1, SeatAct::Ready);
+        assert_eq!(offers(&floor, 1), [contact], "removed: {is_removed}");
+    }
 }
 
 fn call(floor: &mut Floor, conversation: u128, event: CallEvent, seat: u64) -> Outcome {
