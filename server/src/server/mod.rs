@@ -179,7 +179,8 @@ impl Server {
         let mut history = history::Running::new(parts.history, dir, &secret, cells.len());
         let naming = Names::new(Arc::clone(&names));
         let (catching_up, caught_up) = tokio::sync::watch::channel(cluster.is_none());
-        let cells = cells.into_iter().map(|cell| cell.with_withholding(crate::deletion::may_be_deleted(&documents, &caught_up))).collect();
+        let cells =
+            cells.into_iter().map(|cell| cell.with_withholding(crate::deletion::may_be_deleted(&documents, &caught_up))).collect();
         let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history, &naming, &documents).await?;
         let mut clocks = clock::follow_corrections(&cells).await;
         let transport = wire.as_ref().map(|link| link.carrier.clone() as _);

@@ -110,16 +110,18 @@ impl Subject {
         match *input {
             Input::Inbound(Inbound { conversation, act: InboundAct::Begin { .. } | InboundAct::RequestAgent { .. }, .. })
             | Input::Seat(SeatInput { act: SeatAct::Assign { conversation }, .. }) => Some(Self::Conversation(conversation)),
-            Input::Seat(SeatInput { seat, act, .. }) => match act {
-                SeatAct::Send { claim, .. }
-                | SeatAct::SendFile { claim, .. }
-                | SeatAct::Whisper { claim, .. }
-                | SeatAct::Transfer { claim, .. }
-                | SeatAct::Invite { claim, .. }
-                | SeatAct::Order { claim, .. }
-                | SeatAct::TimeOut { claim } => Some(Self::Claim(seat, claim)),
-                _ => None,
-            },
+            Input::Seat(SeatInput {
+                seat,
+                act:
+                    SeatAct::Send { claim, .. }
+                    | SeatAct::SendFile { claim, .. }
+                    | SeatAct::Whisper { claim, .. }
+                    | SeatAct::Transfer { claim, .. }
+                    | SeatAct::Invite { claim, .. }
+                    | SeatAct::Order { claim, .. }
+                    | SeatAct::TimeOut { claim },
+                ..
+            }) => Some(Self::Claim(seat, claim)),
             _ => None,
         }
     }

@@ -14,7 +14,6 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::mpsc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 use tidegate_cell::cell::{EntryTap, Machines, TapError};
@@ -23,6 +22,7 @@ use tidegate_journal::{Disk, Journal, OnDamage, OpenError, Options, RealDisk, Ve
 use tidegate_matcher::ring::spsc;
 use tidegate_model::output::Output;
 use tidegate_model::{Millis, Seq, TenantId, Timestamp};
+use tokio::sync::oneshot;
 
 /// How a node keeps its events.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -210,7 +210,7 @@ pub(crate) struct Progress {
 pub(crate) struct Redaction {
     pub segment: u32,
     pub tenants: BTreeSet<TenantId>,
-    pub done: mpsc::SyncSender<Result<(), String>>,
+    pub done: oneshot::Sender<Result<(), String>>,
 }
 
 /// What egress and replay put in.
@@ -468,7 +468,7 @@ pub fn remove_events(events: &Events, tenants: &BTreeSet<TenantId>) -> Result<()
         shelf.segments_with(tenants).map_err(|error| EventsError::Unreadable { what: tidegate_journal::chain(&error) })?;
     // One at a time, so that new events are written in between.
     for segment in segments {
-        let (done, result) = mpsc::sync_channel(1);
+        let (done, result) = oneshot::channel();
         let mut progress = shared.progress.lock();
         if progress.ended {
             return Err(EventsError::Closed);
@@ -476,7 +476,7 @@ pub fn remove_events(events: &Events, tenants: &BTreeSet<TenantId>) -> Result<()
         progress.redactions.push(Redaction { segment, tenants: tenants.clone(), done });
         drop(progress);
         events.wake_writer();
-        result.recv().map_err(|_| EventsError::Closed)?.map_err(|why| EventsError::Failed { why })?;
+        result.blocking_recv().map_err(|_| EventsError::Closed)?.map_err(|why| EventsError::Failed { why })?;
     }
     Ok(())
 }

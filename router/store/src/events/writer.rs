@@ -251,7 +251,7 @@ pub(super) fn run<D: Disk>(mut writer: Writer<D>, shelf: &Shelved<D>, mut ring: 
     let mut pen = Pen { last: shelf.last, upto: shelf.last, newest: Timestamp(0), since_mark: MARK_EVERY, segment: 0 };
     loop {
         let redactions = std::mem::take(&mut shared.progress.lock().redactions);
-        redactions.into_iter().for_each(|redaction| redact(&mut writer, &redaction));
+        redactions.into_iter().for_each(|redaction| redact(&mut writer, redaction));
         let mut batches = Vec::new();
         let mut is_over = false;
         match ring.poll_pop(&mut parker.context()) {
@@ -289,7 +289,7 @@ pub(super) fn run<D: Disk>(mut writer: Writer<D>, shelf: &Shelved<D>, mut ring: 
     }
 }
 
-fn redact<D: Disk>(writer: &mut Writer<D>, Redaction { segment, tenants, done }: &Redaction) {
+fn redact<D: Disk>(writer: &mut Writer<D>, Redaction { segment, tenants, done }: Redaction) {
     let blank = |group, payload: &mut [u8]| {
         let is_gone = tenants.contains(&TenantId(group));
         if is_gone {
@@ -297,7 +297,7 @@ fn redact<D: Disk>(writer: &mut Writer<D>, Redaction { segment, tenants, done }:
         }
         is_gone
     };
-    let result = tidegate_journal::internal::redact(writer, *segment, blank);
+    let result = tidegate_journal::internal::redact(writer, segment, blank);
     let _or_gave_up = done.send(result.map_err(|fault| chain(&fault)));
 }
 
