@@ -1,7 +1,7 @@
 //! An administrator changes a tenant's resources and the parts of its policy, while its conversations go on.
 
 use super::failure::{Check, Checked};
-use super::ledger::{Channel, Contact, Text, name_of};
+use super::ledger::{Channel, Contact, HORIZON_MS, Text, name_of};
 use super::setup::Resource;
 use super::site::{ADMIN, AI_QUEUE, DAY_MS, RETENTION_DAYS, list, text};
 use super::sockets::Owner;
@@ -199,7 +199,7 @@ pub(crate) fn shorten_retention(tenant: &mut Tenant, _: u32, _: u32) -> Checked<
         if !transcripts.contains_key(&text.conversation) {
             transcripts.insert(&text.conversation, tenant.transcript(&text.conversation)?);
         }
-        let (age_ms, is_shown) = (now_ms - text.at_ms, transcripts[&text.conversation].contains(&text.word));
+        let (age_ms, is_shown) = (now_ms + HORIZON_MS - text.kept_until_ms, transcripts[&text.conversation].contains(&text.word));
         Check::Settings.require(age_ms == days * DAY_MS || is_shown == (age_ms < days * DAY_MS), || {
             format!("messages are kept for {days} days; {} is {age_ms} ms old, and shown: {is_shown}", text.word)
         })?;

@@ -108,9 +108,12 @@ pub(crate) fn week(seed: u64) -> Vec<Step> {
     [seven_days(seed, 0), parse("audit; rest; audit")].concat()
 }
 
-/// Fifty-two weeks with new and regular customers. It has no restart and no deletion of a tenant, which would hide a leak.
+/// Fifty-two weeks with new and regular customers. Every quarter has the same load, so that their sizes can be compared.
+///
+/// It has no restart and no deletion of a tenant, which would hide a leak.
 pub(crate) fn year() -> Vec<Step> {
-    let weeks = (0..52).flat_map(|week| [seven_days(1_000 + u64::from(week), week), parse("catch_up; audit; measure")].concat());
+    let weeks =
+        (0..52).flat_map(|week| [seven_days(1_000 + u64::from(week % 13), week), parse("catch_up; audit; measure")].concat());
     weeks
         .filter(|step| !["restart", "suspend_over_restart", "delete_tenant"].contains(&step.action.name))
         .chain(parse("compare_sizes; rest"))

@@ -1,7 +1,7 @@
 //! A platform's tasks with a start time, a timeout and merged attributes. `Tenant::observe` judges their times at every deadline.
 
 use super::failure::{Check, Checked};
-use super::ledger::{Channel, Direction, name_of};
+use super::ledger::{Channel, Direction, HORIZON_MS, name_of};
 use super::resources::RULES;
 use super::site::{ADMIN, DAY_MS, HOUR_MS, MINUTE_MS, SEATS, list, text};
 use super::tenant::{Tenant, choose, id_of};
@@ -60,6 +60,11 @@ pub(crate) fn merge_attributes(tenant: &mut Tenant, seat: u32, choice: u32) -> C
     let patch = json!({ "order": { &key: (!removes).then_some(number) } });
     let token = if task.status == "active" { tenant.token(task.seat) } else { ADMIN };
     tenant.site.demand(token, "PATCH", &path, json!({ "merge_attributes": patch }))?;
+    // A merge writes all the attributes again, and that copy expires later.
+    let kept_until_ms = tenant.now_ms() + HORIZON_MS;
+    if let Some(note) = tenant.ledger.texts.iter_mut().find(|text| text.conversation == task.conversation) {
+        note.kept_until_ms = kept_until_ms;
+    }
     let order = tenant.ledger.contact(task.id).attributes.as_mut().and_then(|all| all["order"].as_object_mut()).expect("an order");
     if removes {
         order.remove(&key);
