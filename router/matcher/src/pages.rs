@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 use core::mem::MaybeUninit;
 
 /// Makes room for `room` elements in all, and releases the pages of the unused part. O(pages).
-pub fn reserve<T>(values: &mut Vec<T>, room: usize) {
+pub(crate) fn reserve<T>(values: &mut Vec<T>, room: usize) {
     values.reserve_exact(room.saturating_sub(values.len()));
     release(values.spare_capacity_mut());
 }
