@@ -1,13 +1,10 @@
-//! What channels with routes of their own ask of their [`Host`], and the [`Node`] that holds calls.
+//! What channels with routes of their own ask of their [`Host`].
 
 use crate::channel::Host;
 use axum::http::{HeaderMap, header};
 use tidegate_http::Problem;
 use tidegate_model::port::{AgentGrant, Authenticator, CustomerGrant, PortError, TranscriptItem};
 use tidegate_model::{ConversationId, TenantId};
-
-#[doc(hidden)]
-pub use crate::node::Node;
 
 fn bearer(headers: &HeaderMap) -> &str {
     let value = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());

@@ -13,6 +13,7 @@ pub use crate::channel::check::{Confinement, Uses};
 pub use crate::chat_mail::{ChatNote, Withheld};
 pub use crate::desk::service::DeskService;
 pub use crate::files::service::FileService;
+pub use crate::node::Node;
 pub use crate::provider_accounts::{ProviderAccounts, ProviderConfig};
 pub use crate::shared::Shared;
 pub use crate::shared::inboxes::{Inboxes, LiveInbox};

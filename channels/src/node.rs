@@ -1,11 +1,10 @@
-//! The [`Node`] that holds calls, as the voice channel sees it. [`crate::host`] exports it.
+//! The [`Node`] that holds calls, as the voice channel sees it.
 
 use tidegate_model::call::CallView;
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::{ClaimId, ConversationId, NodeId, SeatId, TenantId};
 
 /// This node, and its way to the others. A call stays on the node that answered it.
-#[doc(hidden)]
 pub trait Node: Send + Sync + 'static {
     /// Its number.
     fn id(&self) -> NodeId;

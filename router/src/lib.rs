@@ -83,7 +83,7 @@ pub mod internal {
     pub use tidegate_api::internal::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
     pub use tidegate_api::internal::{allow_drills, declared, resources};
     pub use tidegate_api::internal::{enforce_blocks, first_administrator_code, has_record};
-    pub use tidegate_cell::internal::CellBuilder;
+    pub use tidegate_cell::internal::{CellBuilder, policy_hashes};
     pub use tidegate_cluster::internal::config_for_cell;
     pub use tidegate_node::internal::NodeBuilder;
     pub use tidegate_node::internal::{create_tenant_in, report_sent_to, set_admission_share};

@@ -12,7 +12,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use tidegate_channels::channel::{Channel as _, Host, Running};
 use tidegate_channels::gauges::Gauge;
-use tidegate_channels::host::Node;
+use tidegate_channels::internal::Node;
 use tidegate_model::call::{CallEvent, CallView, party};
 use tidegate_model::output::Item;
 use tidegate_model::port::{BoxFuture, PortError};

@@ -17,7 +17,7 @@ use std::sync::{Arc, Once};
 use std::time::Duration;
 use tidegate_channels::channel::Host;
 use tidegate_channels::gauges::Gauge;
-use tidegate_channels::host::Node;
+use tidegate_channels::internal::Node;
 use tidegate_channels::internal::has_inbox;
 use tidegate_channels::provider::Account;
 use tidegate_model::{AccountId, ConversationId, TenantId};

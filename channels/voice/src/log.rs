@@ -4,7 +4,7 @@ use crate::exchange::Exchange;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::channel::Host;
-use tidegate_channels::host::Node;
+use tidegate_channels::internal::Node;
 use tidegate_model::call::{Call, CallEvent, CallView};
 use tidegate_model::input::{Inbound, InboundAct, SeatAct, SeatInput};
 use tidegate_model::internal::since;

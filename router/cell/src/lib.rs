@@ -18,4 +18,5 @@ pub mod transcript;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::cell::config::CellBuilder;
+    pub use crate::cell::handle::policy_hashes;
 }

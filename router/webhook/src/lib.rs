@@ -24,4 +24,10 @@ pub use run::Webhooks;
 pub use tidegate_store::webhook::*;
 
 #[doc(hidden)]
-pub use run::{EventSource, Signal};
+pub use run::Signal;
+
+/// Shared with Tidegate's other crates, and not part of the interface.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::run::EventSource;
+}

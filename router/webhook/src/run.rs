@@ -30,14 +30,16 @@ const AGAIN: Duration = Duration::from_secs(1);
 const UNSURE_MS: u64 = 50;
 
 /// What delivery needs of its node. `None` means that the node has stopped.
-#[doc(hidden)]
 pub trait EventSource: Send + Sync {
     /// The oldest retained event and the newest.
     fn range(&self, tenant: TenantId) -> Option<(EventNo, EventNo)>;
+    /// What wakes a reader of the tenant's events.
     fn signal(&self, tenant: TenantId) -> Option<Box<dyn Signal>>;
+    /// The next events, and the cursor after them.
     fn page(&self, cursor: Cursor, tenant: TenantId) -> BoxFuture<Option<Result<(Cursor, Page), ReadEventsError>>>;
     /// Adds the active policy's names; also gives whether the policy could be read.
     fn names(&self, tenant: TenantId, known: Arc<Names>) -> BoxFuture<(Arc<Names>, Option<bool>)>;
+    /// An event's JSON.
     fn render(&self, event: Event, names: Arc<Names>, with_body: bool) -> BoxFuture<String>;
     /// False while another node may have become the leader.
     fn may_send(&self) -> bool;

@@ -1,7 +1,7 @@
 //! The node as channels that hold calls see it.
 
 use std::sync::Arc;
-use tidegate_channels::host::Node;
+use tidegate_channels::internal::Node;
 use tidegate_model::call::CallView;
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};

@@ -122,7 +122,7 @@ impl Upkeep {
             // One query for each cell. With one for each tenant, a single busy tenant would make all idle ones cost CPU.
             let mut policies = BTreeMap::new();
             for node in self.cells.all().iter().filter(|node| quiet_rounds < 2 && node.is_ready()).collect::<Vec<_>>() {
-                let Ok(hashes) = node.cell().policy_hashes().await else {
+                let Ok(hashes) = tidegate_router::internal::policy_hashes(node.cell()).await else {
                     quiet_rounds = 0;
                     continue;
                 };

@@ -371,19 +371,6 @@ impl CellHandle {
         }
     }
 
-    /// The hash of the active policy of each tenant that is here and has one, in one query. O(tenants).
-    pub fn policy_hashes(&self) -> impl Future<Output = Result<BTreeMap<TenantId, [u8; 32]>, PortError>> + Send + use<> {
-        let (sender, receiver) = tokio::sync::oneshot::channel();
-        let pushed = self.push(Query(Box::new(move |machines| {
-            let here = machines.iter().filter(|(_, machine)| machine.abode() != Abode::Away);
-            let _gone = sender.send(here.filter_map(|(id, machine)| Some((id, machine.policy_hash()?))).collect::<Vec<_>>());
-        })));
-        async move {
-            pushed?;
-            receiver.await.map(BTreeMap::from_iter).map_err(|_| PortError::Closed)
-        }
-    }
-
     /// Whether nothing is known here against a tenant's being decided by this cell, behind so many moves.
     #[doc(hidden)]
     pub fn has_after(&self, tenant: TenantId, moves: usize) -> bool {
@@ -550,6 +537,19 @@ fn machine_of(machines: &Machines, tenant: TenantId) -> Result<&Tenant, PortErro
         Abode::Away if machine.is_deleted() => Err(PortError::Deleted),
         Abode::Away => Err(PortError::AskAgain { leader: None }),
         _ => Ok(machine),
+    }
+}
+
+/// The hash of the active policy of each tenant that is here and has one, in one query. O(tenants).
+pub fn policy_hashes(cell: &CellHandle) -> impl Future<Output = Result<BTreeMap<TenantId, [u8; 32]>, PortError>> + Send + use<> {
+    let (sender, receiver) = tokio::sync::oneshot::channel();
+    let pushed = cell.push(Query(Box::new(move |machines| {
+        let here = machines.iter().filter(|(_, machine)| machine.abode() != Abode::Away);
+        let _gone = sender.send(here.filter_map(|(id, machine)| Some((id, machine.policy_hash()?))).collect::<Vec<_>>());
+    })));
+    async move {
+        pushed?;
+        receiver.await.map(BTreeMap::from_iter).map_err(|_| PortError::Closed)
     }
 }
 

@@ -47,7 +47,7 @@ mod egress;
 mod explain;
 mod fair;
 mod follow;
-mod handle;
+pub(crate) mod handle;
 mod ingress;
 mod leader_term;
 mod log;

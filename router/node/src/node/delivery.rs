@@ -5,7 +5,8 @@
 //! numbers. It refuses to know what a subscription is.
 
 use super::{News, NodeHandle, WeakNode};
-use crate::webhook::{EventSource, Files, HookError, Signal, Webhooks, WebhooksConfig};
+use crate::webhook::internal::EventSource;
+use crate::webhook::{Files, HookError, Signal, Webhooks, WebhooksConfig};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_cell::cell::chain;
