@@ -29,6 +29,9 @@ mod nightly {
 /// once and in order.
 async fn replace_every_node(mut stand: Stand) {
     stand.leader();
+    for at in 0..3 {
+        block_in_place(|| stand.until(at, "the old node to serve", |status| status["ready"] == true));
+    }
     let crowd = Crowd::begin(&stand).await;
     stand.renew();
     for at in 0..3 {
