@@ -1,0 +1,32 @@
+// What the browser remembers. Where storage is forbidden, pages work until they are reloaded.
+
+export interface Store {
+  get(key: string): string | null;
+  /** Null removes the key. */
+  set(key: string, value: string | null): void;
+}
+
+function over(storage: () => Storage): Store {
+  const memory = new Map<string, string | null>();
+  return {
+    get(key) {
+      try {
+        return memory.has(key) ? (memory.get(key) ?? null) : storage().getItem(`tidegate.${key}`);
+      } catch {
+        return null;
+      }
+    },
+    set(key, value) {
+      try {
+        if (value === null) storage().removeItem(`tidegate.${key}`);
+        else storage().setItem(`tidegate.${key}`, value);
+        memory.delete(key);
+      } catch {
+        memory.set(key, value);
+      }
+    },
+  };
+}
+
+export const browserStore = over(() => localStorage);
+export const tabStore = over(() => sessionStorage);

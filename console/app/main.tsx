@@ -1,0 +1,13 @@
+// The workplace's entry point. Each address has its own HTML file, which names the page.
+
+import "./ui/tokens.css";
+import "./lib/theme";
+import { render } from "preact";
+import Workplace from "./shell";
+import SignIn from "./sign-in";
+import Start from "./start";
+import Wall from "./wall";
+
+const root = document.getElementById("page");
+const View = { start: Start, "sign-in": SignIn, wall: Wall }[root?.dataset.page ?? ""] ?? Workplace;
+if (root) render(<View />, root);
