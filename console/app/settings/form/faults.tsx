@@ -1,0 +1,67 @@
+// Why a form was not saved, and which field each fault belongs to.
+
+import { createContext, type VNode } from "preact";
+import { ApiError } from "../../api/client";
+import { visible } from "../../lib/text";
+import { Problem } from "../../ui/feedback";
+import { t } from "./messages";
+
+export interface Fault {
+  /** A JSON pointer, or a path such as `queue[2].wrap_up`. */
+  field: string;
+  problem: string;
+  remedy?: string;
+  line?: number;
+}
+
+/** A refusal that the page words itself. `text` is a function, so that it follows a change of language. */
+export class Refusal extends Error {
+  constructor(readonly text: () => string, readonly faults: Fault[] = []) {
+    super(text());
+  }
+}
+
+/** Both `/a/0/b` and `a[0].b` as `/a/0/b`. */
+export const pointerOf = (field: string): string =>
+  field.startsWith("/") ? field : field.split(/[.[\]]+/).filter(Boolean).map((part) => `/${part}`).join("");
+
+export function faultsOf(error: unknown): Fault[] {
+  if (error instanceof Refusal) return error.faults;
+  if (!(error instanceof ApiError)) return [];
+  const { faults, field, detail } = error.problem;
+  if (Array.isArray(faults)) return faults.map((one: Partial<Fault>) => ({ ...one, field: one.field ?? "", problem: one.problem ?? "" }));
+  return field ? [{ field, problem: detail ?? "" }] : [];
+}
+
+export const faultText = ({ problem, remedy }: Fault): string => visible([problem, remedy].filter(Boolean).join("; "));
+
+/** The faults at a pointer or below it. */
+export const faultsAt = (faults: Fault[], pointer: string): Fault[] => faults.filter((one) => `${pointerOf(one.field)}/`.startsWith(`${pointer}/`));
+
+export const FormFaults = createContext<Fault[]>([]);
+
+export function FaultList({ faults, onLine }: { faults: Fault[]; onLine?(line: number): void }): VNode | null {
+  if (faults.length === 0) return null;
+  return (
+    <ul class="form-fault-list">
+      {faults.map(({ line, ...fault }) => (
+        <li>
+          {onLine && !!line && <button type="button" class="button small" data-line={line} onClick={() => onLine(line)}>{t("line", { line })}</button>}{" "}
+          <code>{visible(fault.field)}</code> <span lang="en">{faultText(fault)}</span>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+/** Why an action failed; nothing without an error. With `onLine`, each fault leads to its line. */
+export function Failure({ error, onLine }: { error?: unknown; onLine?(line: number): void }): VNode | null {
+  const isListed = error instanceof ApiError && Array.isArray(error.problem.faults);
+  if (!(error instanceof Refusal) && !isListed) return <Problem error={error} />;
+  return (
+    <div class="faults notice bad" role="alert">
+      <p>{error instanceof Refusal ? error.text() : t("not-accepted")}</p>
+      <FaultList faults={faultsOf(error)} onLine={onLine} />
+    </div>
+  );
+}
