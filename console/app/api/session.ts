@@ -1,6 +1,7 @@
 // Who is signed in. A person may have two grants at once: one to supervise or administer, and one to take conversations.
 
 import { signal } from "@preact/signals";
+import { browserStore } from "../lib/storage";
 import { client, type Schemas } from "./client";
 
 export interface Grant {
@@ -38,3 +39,33 @@ export function setClock(nodeMs: number): void {
 
 /** The node's time in milliseconds, whatever this computer's clock says. */
 export const now = (): number => clockOffsetMs + performance.now();
+
+/** What the inbox tells the shell. */
+export interface DeskStatus {
+  link?: string;
+  presence?: string;
+  /** The agent's name. */
+  name?: string;
+  /** Offers and unread conversations. */
+  waiting?: number;
+  /** Whether signing out would give conversations back or lose drafts. */
+  hasOpenWork?: boolean;
+}
+
+export const deskStatus = signal<DeskStatus>({});
+
+/** Set it to sign out. The shell asks first if the agent has open work. */
+export const wantsSignOut = signal(false);
+
+/** The page on which to choose another team or role; null if there is nothing to choose. */
+export const switchAddress = signal<string | null>(null);
+
+/** The key of `browserStore` under which something is kept for the signed-in agent alone. */
+export function ownKey(name: string): string {
+  const own = `desk.${name}.${deskGrant.peek()?.me.person ?? ""}`;
+  // What an older release stored for nobody in particular goes to the first agent who looks.
+  const unowned = browserStore.get(`desk.${name}`);
+  if (unowned !== null && browserStore.get(own) === null) browserStore.set(own, unowned);
+  browserStore.set(`desk.${name}`, null);
+  return own;
+}

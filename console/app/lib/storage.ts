@@ -4,6 +4,7 @@ export interface Store {
   get(key: string): string | null;
   /** Null removes the key. */
   set(key: string, value: string | null): void;
+  keys(): string[];
 }
 
 function over(storage: () => Storage): Store {
@@ -23,6 +24,14 @@ function over(storage: () => Storage): Store {
         memory.delete(key);
       } catch {
         memory.set(key, value);
+      }
+    },
+    keys() {
+      try {
+        const stored = Object.keys(storage()).flatMap((key) => /^tidegate\.(.*)$/s.exec(key)?.[1] ?? []);
+        return [...stored, ...memory.keys()];
+      } catch {
+        return [...memory.keys()];
       }
     },
   };
