@@ -53,6 +53,8 @@ export function withMails(items: Item[]): Item[] {
     items[at]?.kind === "mail" && (items[at].seat ? ["agent", "to_third_party"] : ["customer", "from_third_party"]).includes(items[at + 1]?.kind);
   return items.flatMap((item, at) => {
     if (item.kind === "sent" || hasText(at - 1)) return [];
-    return item.kind === "mail" ? { ...item, why: states.get(item.n) ?? "waiting", text: hasText(at) ? items[at + 1].text : "" } : item;
+    if (item.kind !== "mail") return item;
+    const body = hasText(at) ? items[at + 1] : undefined;
+    return { ...item, why: states.get(item.n) ?? "waiting", text: body ? body.text : "", isThirdParty: body?.kind.endsWith("third_party") };
   });
 }

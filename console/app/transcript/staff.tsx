@@ -1,7 +1,16 @@
 // A transcript as agents and supervisors read it.
 
+import { Bot, Mail } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
+import { itemText, visibleName } from "../lib/text";
+import { Entries, type Entry } from "./entries";
+import { AudioButton } from "./file";
 import type { FetchFile, Item, Outgoing } from "./item";
+import { shared } from "./messages";
+import { asWritten, deliveries, withMails } from "./order";
+import { rowKind } from "./rows";
+import { eventText, t } from "./sentences";
+import { Transcript } from "./transcript";
 
 export interface StaffItemsProps {
   /** As the server sent them. Pass a new array when they change. */
@@ -42,5 +51,80 @@ export interface StaffTranscriptProps extends StaffItemsProps {
   onEarlier?(): void;
 }
 
-export const StaffItems = (props: StaffItemsProps): VNode => <>{props.items.length}</>;
-export const StaffTranscript = (props: StaffTranscriptProps): VNode => <ol>{props.items.length}</ol>;
+const MESSAGES = ["customer", "agent", "ai", "whisper", "mail", "from_third_party", "to_third_party", "recording", "voicemail"];
+const WARNINGS = ["in_doubt", "not_emailed", "order_warned", "callback_missed", "flagged"];
+const FAILURES = ["undelivered", "order_late"];
+
+/** A handover note opens with the reason's code, which the `handed_over` item after it puts into words. */
+const withoutReasonCode = (text?: string): string | undefined => text?.replace(/^.+?: [a-z]+(\n|$)/, "");
+
+function entriesOf(props: StaffItemsProps): Entry[] {
+  const { items, agentName, isOwn, queueName = visibleName, fetchAudio, renderItem, arrange, match } = props;
+  const customer = props.customer || visibleName(items.findLast((item) => item.kind === "profile")?.profile?.name);
+  const states = deliveries(items);
+  const evidence = new Set(items.flatMap((item) => item.messages ?? []));
+  const agent = ({ ai, seat, at }: Item): string => (ai ? shared("ai") : seat ? agentName(seat, at) : shared("agent"));
+
+  function event(item: Item): Entry | undefined {
+    const text = eventText(item, { agent, queue: queueName });
+    const hasAudio = !item.erased && (item.kind === "voicemail" || (item.event === "recording_started" && !item.seat));
+    const tone = FAILURES.includes(item.kind) ? "bad" : WARNINGS.includes(item.kind) ? "warn" : undefined;
+    const extra = hasAudio && fetchAudio && <AudioButton load={() => fetchAudio(item)} label={shared("play")} failure={t("no-audio")} />;
+    return text ? { type: "event", item, text, tone, extra, hasTime: true } : undefined;
+  }
+
+  function message(item: Item): Entry | undefined {
+    const { kind, seat, at, n } = item;
+    const isAi = kind === "ai" || item.ai;
+    const isNote = kind === "whisper";
+    const text = isNote && isAi ? withoutReasonCode(item.text) : itemText(item);
+    if (isNote && isAi && text === "") return undefined;
+    const isOutgoing = !!seat || ["agent", "ai", "whisper"].includes(kind);
+    const isThirdParty = item.isThirdParty || kind.endsWith("third_party");
+    const isStranger = isThirdParty && !isOutgoing;
+    const name = isAi ? shared("ai") : isOutgoing ? agent(item) : isStranger || kind === "recording" ? "" : customer;
+    const author = isStranger ? t("from-third-party") : kind === "recording" ? t("label-recording") : !isAi && seat && isOwn?.(seat, at) ? shared("you") : name || t("customer");
+    const label = isNote && isAi ? "handover" : isThirdParty && isOutgoing ? "to-third-party" : kind === "recording" ? "" : kind;
+    // An e-mail stands for the item with its text, too.
+    const numbers = item.isMerged ? [] : kind === "mail" && item.text ? [n, n + 1] : [n];
+    const delivery = item.isMerged ? undefined : states.get(n);
+    return {
+      type: "message",
+      item,
+      text,
+      author,
+      isOutgoing,
+      isNote,
+      class: isOutgoing ? "mine" : "theirs",
+      avatar: { name, icon: isAi ? Bot : isStranger ? Mail : undefined },
+      label: t.has(`label-${label}`) ? t(`label-${label}`) : undefined,
+      flag: numbers.some((one) => evidence.has(one)) ? t("flagged") : undefined,
+      isMatch: match !== undefined && numbers.includes(match),
+      status: delivery === "sent" ? shared("sent") : delivery && t(delivery === "in_doubt" ? "unconfirmed" : "not-delivered"),
+      hasFailed: !!delivery && delivery !== "sent",
+    };
+  }
+
+  function entry(item: Item): Entry | undefined {
+    const node = renderItem?.(item);
+    if (node !== undefined) return node ? { type: "custom", item, node, isIncoming: item.kind === "mail" && !item.seat } : undefined;
+    // Where whole calls can be played, the parts of a recording are not listed.
+    if (fetchAudio && item.kind === "recording") return undefined;
+    const made = MESSAGES.includes(item.kind) && !(fetchAudio && item.kind === "voicemail") ? message(item) : event(item);
+    return made && { ...made, rowKind: rowKind(item.kind) };
+  }
+
+  const ordered = withMails(asWritten(items));
+  return (arrange?.(ordered) ?? ordered).flatMap((item) => entry(item) ?? []);
+}
+
+/** Only the `li` elements, for an `<ol class="transcript-list">`. */
+export function StaffItems(props: StaffItemsProps): VNode {
+  return <Entries entries={entriesOf(props)} fetchFile={props.fetchFile} filesOnRequest={props.filesOnRequest} unreadAfter={props.unreadAfter} />;
+}
+
+/** The scrolling list. Give it a `key` for each conversation. */
+export function StaffTranscript(props: StaffTranscriptProps): VNode {
+  const typing = props.typing ? `${props.customer || t("customer")} ${shared("typing")}` : undefined;
+  return <Transcript {...props} entries={entriesOf(props)} label={t("transcript")} typing={typing} ownClass="mine" />;
+}
