@@ -1,0 +1,23 @@
+// Requests to the customer directory.
+
+import { ApiError, ok } from "../api/client";
+import { inTenant, staff } from "../api/session";
+import type { PageOf } from "../ui/paged";
+import { type Customer, lookUpOf } from "./record";
+
+export const at = (customer: string) => ({ params: { path: inTenant({ customer }) } });
+
+/** Saved customers that match, after the one who has exactly this address or number. */
+export async function findCustomers(text: string, blocked: boolean, after?: string): Promise<PageOf<Customer>> {
+  const list = (query: object) => ok(staff.GET("/v1/tenants/{tenant}/customers", { params: { path: inTenant(), query } }));
+  const lookUp = after ? undefined : lookUpOf(text);
+  const [page, exact] = await Promise.all([
+    list({ q: text || undefined, blocked: blocked || undefined, after }),
+    lookUp && list(lookUp).catch((error) => {
+      // A number that is still being typed is not valid yet.
+      if (!(error instanceof ApiError && [400, 404, 422].includes(error.problem.status ?? 0))) throw error;
+    }),
+  ]);
+  const others = (exact?.customers ?? []).filter((one) => (one.blocked || !blocked) && !page.customers.some(({ id }) => id === one.id));
+  return { rows: [...others, ...page.customers], next: page.next };
+}
