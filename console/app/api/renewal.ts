@@ -1,9 +1,9 @@
-// Keeps a session alive while a page is open.
+// Checks, renews and ends sessions.
 //
 // Tabs need not take turns: renewing never ends an older token early.
 
 import { type ReadonlySignal, signal } from "@preact/signals";
-import { ApiError, client, ok } from "./client";
+import { ApiError, client, ok, type Schemas } from "./client";
 import { savedSignIn, watchOtherTabs } from "./saved";
 
 const LOOK_MS = 1_000;
@@ -32,6 +32,18 @@ export function keepRenewing(renew: () => Promise<number | null | undefined>, fi
   look();
   return stop;
 }
+
+/** How long the node may take to say whose a token is. */
+const IDENTIFY_MS = 10_000;
+const SIGN_OUT_MS = 3_000;
+
+/** The holder of a token, or null if the node refuses it. Rejects if the node cannot say. */
+export const holderOf = (token: string): Promise<Schemas["Me"] | null> =>
+  ok(client(() => token).GET("/v1/auth/me", { signal: AbortSignal.timeout(IDENTIFY_MS) })).catch((error) => (isRefusal(error) ? null : Promise.reject(error)));
+
+/** Ends a session at the node. Without a connection, forgetting its token is all that can be done. */
+export const endSession = (token: string): Promise<unknown> =>
+  client(() => token).POST("/v1/auth/sign-out", { body: {}, keepalive: true, signal: AbortSignal.timeout(SIGN_OUT_MS) }).catch(() => {});
 
 export const renewSession = (token: string) => ok(client(() => token).POST("/v1/auth/renew", { body: {} }));
 

@@ -10,6 +10,7 @@ export interface SavedSignIn {
   id: string;
   /** Changes when the person switches to another team or role. */
   choice?: string;
+  teamName?: string;
   staff?: string;
   desk?: string;
   /** Set if there are other teams or roles to choose. */
@@ -103,3 +104,9 @@ export function claimDeskData(person?: string | null): void {
   if (!person || tabStore.get(PERSON) !== person) forgetDeskData();
   tabStore.set(PERSON, person ?? null);
 }
+
+const ASKED = "asked";
+
+/** Remembers a page with its fragment, such as `console/#/reports`, until this tab has signed in. */
+export const rememberAsked = (address: string | null): void => tabStore.set(ASKED, address);
+export const asked = (): string | null => tabStore.get(ASKED);

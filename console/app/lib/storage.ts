@@ -39,3 +39,12 @@ function over(storage: () => Storage): Store {
 
 export const browserStore = over(() => localStorage);
 export const tabStore = over(() => sessionStorage);
+
+/** Whether what a tab stores outlasts its page. */
+export function hasStorage(): boolean {
+  try {
+    return sessionStorage.length >= 0;
+  } catch {
+    return false;
+  }
+}

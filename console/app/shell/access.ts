@@ -1,0 +1,254 @@
+// From a link or a saved sign-in to grants, and back to the sign-in page when they end.
+
+import { batch, computed, signal } from "@preact/signals";
+import { base, ok } from "../api/client";
+import { endSession, holderOf, keepRenewing, renewSession } from "../api/renewal";
+import {
+  announceSignOut, claimDeskData, forgetDeskData, forgetSignIn, rememberAsked, type SavedSignIn, savedSignIn, saveSignIn, updateSignIn, watchOtherTabs,
+} from "../api/saved";
+import { beforeSignOut, deskGrant, type Grant, now, refusedToken, setClock, staff, staffGrant, switchAddress } from "../api/session";
+import { freshId } from "../lib/text";
+import { toast } from "../ui/feedback";
+import { t } from "./messages";
+
+const RECHECK_MS = 4_000;
+const RETRY_MS = 2_000;
+const FINISH_MS = 2_000;
+const SEAT_TOKEN_S = 3_600;
+const CLOCK_DRIFT_MS = 2_000;
+
+export const page = document.getElementById("page")?.dataset.page === "desk" ? "desk" : "console";
+
+export const stage = signal<"opening" | "open" | "bad-link" | "leaving">("opening");
+/** Why the workplace or the inbox has not opened yet. */
+export const failure = signal<unknown>(null);
+export const teamName = signal<string | undefined>(undefined);
+
+/** An agent's grant. It becomes the `deskGrant` when the inbox is opened, because only one tab can be connected to a seat. */
+const agent = signal<Grant | null>(null);
+const ownSeat = computed(() => {
+  const me = staffGrant.value?.me;
+  return me?.seat && me.tenant && me.permissions.includes("issue_seat_tokens") ? { tenant: String(me.tenant), seat: me.seat } : null;
+});
+export const hasInbox = computed(() => agent.value !== null || ownSeat.value !== null);
+export const me = computed(() => (staffGrant.value ?? agent.value)?.me);
+
+let signIn: SavedSignIn;
+/** Whether the agent's token was issued with the staff token, and so ends with it. */
+let isSeatToken = false;
+let stopRenewingDesk = (): void => {};
+
+const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+
+function setAgent(grant: Grant | null): void {
+  batch(() => {
+    agent.value = grant;
+    if (deskGrant.peek()) deskGrant.value = grant;
+  });
+}
+
+function clearScreen(): void {
+  batch(() => {
+    stage.value = "leaving";
+    staffGrant.value = null;
+    setAgent(null);
+  });
+}
+
+function toSignIn(hasEnded: boolean): void {
+  clearScreen();
+  rememberAsked(`${page}/${location.hash}`);
+  location.replace(`${base}sign-in/${location.search}${hasEnded ? "#ended" : ""}`);
+}
+
+/** At once, because an address is copied, logged and looked at over shoulders. */
+function takeLink(): void {
+  if (location.hash.startsWith("#/")) return;
+  const fragment = new URLSearchParams(location.hash.slice(1));
+  const given = fragment.get("token");
+  if (!given) return;
+  history.replaceState(null, "", location.pathname + location.search);
+  saveSignIn({ id: freshId(), given, isLink: fragment.get("session") !== "1" });
+}
+
+async function grantOf(token?: string): Promise<Grant | null> {
+  const holder = token && (await holderOf(token));
+  return holder ? { token, me: holder } : null;
+}
+
+async function open(): Promise<void> {
+  const saved = savedSignIn();
+  if (!saved) return toSignIn(false);
+  const grants = await Promise.all([saved.given, saved.staff, saved.desk].map(grantOf));
+  const [ofStaff, ofAgent] = [false, true].map((isAgent) => grants.find((one) => one && (one.me.role === "agent") === isAgent) ?? null);
+  const first = ofStaff ?? ofAgent;
+  if (!first) {
+    if (saved.given && saved.isLink && page === "desk") return void (stage.value = "bad-link");
+    forgetSignIn(saved.id);
+    return toSignIn(true);
+  }
+  signIn = saved;
+  if (saved.given) updateSignIn(signIn, { given: undefined, staff: ofStaff?.token, desk: ofAgent?.token });
+  setClock(first.me.at_ms);
+  batch(() => {
+    staffGrant.value = ofStaff;
+    agent.value = ofAgent;
+    teamName.value = saved.teamName;
+    switchAddress.value = saved.switchToken ? `${base}sign-in/${location.search}#switch` : null;
+    failure.value = null;
+    stage.value = "open";
+  });
+  keepAccess();
+}
+
+export async function startAccess(): Promise<void> {
+  takeLink();
+  addEventListener("hashchange", () => location.hash.startsWith("#token=") && location.reload());
+  for (;;) {
+    try {
+      return await open();
+    } catch (error) {
+      failure.value = error;
+      await pause(RETRY_MS);
+    }
+  }
+}
+
+function keepAccess(): void {
+  watchOtherTabs(signIn, { signedOut: signOut, switched: () => location.reload() });
+  keepRenewing(async () => {
+    const grant = staffGrant.peek();
+    if (!grant) return null;
+    const { token, expires_in_s } = await renewSession(grant.token);
+    if (token !== grant.token && staffGrant.peek()) {
+      staffGrant.value = { ...grant, token };
+      updateSignIn(signIn, { staff: token });
+    }
+    return expires_in_s;
+  });
+  stopRenewingDesk = keepRenewing(async () => {
+    const grant = agent.peek();
+    if (!grant) return null;
+    const { token, expires_in_s } = await renewSession(grant.token);
+    if (token !== grant.token && agent.peek()) {
+      setAgent({ ...grant, token });
+      updateSignIn(signIn, { desk: token });
+    }
+    return expires_in_s;
+  });
+  refusedToken.subscribe((token) => {
+    if (!token) return;
+    refusedToken.value = null;
+    recheck();
+  });
+  // What is on screen must go when its grant ends, even if the page asks for nothing.
+  const look = (): unknown => document.hidden || recheck();
+  setInterval(look, RECHECK_MS);
+  document.addEventListener("visibilitychange", look);
+}
+
+let isChecking = false;
+
+async function recheck(): Promise<void> {
+  if (isChecking || stage.peek() !== "open") return;
+  isChecking = true;
+  // A node that cannot be reached ends nothing. The next check asks again.
+  await checkStaff().then(checkAgent).catch(() => {});
+  isChecking = false;
+}
+
+async function checkStaff(): Promise<void> {
+  const grant = staffGrant.peek();
+  if (!grant) return;
+  const holder = await holderOf(grant.token);
+  if (staffGrant.peek() !== grant || stage.peek() !== "open") return;
+  if (!holder) return lose("staff");
+  if (Math.abs(holder.at_ms - now()) > CLOCK_DRIFT_MS) setClock(holder.at_ms);
+  if (JSON.stringify({ ...holder, at_ms: 0 }) !== JSON.stringify({ ...grant.me, at_ms: 0 })) staffGrant.value = { ...grant, me: holder };
+}
+
+async function checkAgent(): Promise<void> {
+  const grant = agent.peek();
+  if (!grant || (await holderOf(grant.token))) return;
+  // This tab may have slept past its token's end while another renewed the session.
+  const newest = isSeatToken ? await seatGrant().catch(() => null) : await grantOf(savedSignIn()?.desk);
+  if (agent.peek() !== grant || stage.peek() !== "open") return;
+  if (newest && newest.me.person === grant.me.person) setAgent(newest);
+  else lose("desk");
+}
+
+function lose(which: "staff" | "desk"): void {
+  const saved = savedSignIn();
+  if (saved?.id === signIn.id && saved.choice !== signIn.choice) return location.reload();
+  const other = which === "desk" ? staffGrant.peek() : !isSeatToken && agent.peek();
+  if (!other) {
+    forgetSignIn(signIn.id);
+    return toSignIn(true);
+  }
+  updateSignIn(signIn, { [which]: undefined });
+  if (which === "staff") staffGrant.value = null;
+  else {
+    stopRenewingDesk();
+    failure.value = new Error();
+    setAgent(null);
+  }
+  toast(t(`ended-${which}`), "warn");
+}
+
+async function seatGrant(): Promise<Grant | null> {
+  const path = ownSeat.peek();
+  if (!path) return null;
+  const issued = await ok(staff.POST("/v1/tenants/{tenant}/seats/{seat}/token", { params: { path }, body: { life_s: SEAT_TOKEN_S } }));
+  return grantOf(issued.token);
+}
+
+/** For a supervisor who has a seat but no agent's session. */
+async function takeOwnSeat(): Promise<void> {
+  const first = await seatGrant();
+  if (!first) throw new Error();
+  if (stage.peek() !== "open") return;
+  isSeatToken = true;
+  agent.value = first;
+  stopRenewingDesk();
+  stopRenewingDesk = keepRenewing(async () => {
+    const next = await seatGrant();
+    if (!next || !agent.peek() || next.me.person !== first.me.person) return null;
+    setAgent(next);
+    return SEAT_TOKEN_S;
+  }, SEAT_TOKEN_S * 500);
+}
+
+let isOpeningInbox = false;
+
+export async function openInbox(): Promise<void> {
+  if (isOpeningInbox || deskGrant.peek() || !hasInbox.peek()) return;
+  isOpeningInbox = true;
+  failure.value = null;
+  try {
+    if (!agent.peek()) await takeOwnSeat();
+    const grant = agent.peek();
+    if (grant) claimDeskData(grant.me.person);
+    deskGrant.value = grant;
+  } catch (error) {
+    failure.value = error;
+  }
+  isOpeningInbox = false;
+}
+
+/** Ends the sign-in in this tab, at the node and in the other tabs. */
+export async function signOut(): Promise<void> {
+  if (stage.peek() !== "open") return;
+  stage.value = "leaving";
+  if (!signIn.isLink) announceSignOut(signIn.id);
+  await Promise.race([Promise.allSettled([...beforeSignOut].map(async (finish) => finish())), pause(FINISH_MS)]);
+  // Ending a desk token ends all links to that desk, so a link's is only forgotten.
+  const tokens = [staffGrant.peek()?.token, !signIn.isLink && agent.peek()?.token];
+  clearScreen();
+  forgetSignIn(signIn.id);
+  rememberAsked(null);
+  await Promise.all(tokens.map((token) => token && endSession(token)));
+  forgetDeskData();
+  // Added last, so it runs after anything that saves while the page closes.
+  addEventListener("pagehide", forgetDeskData);
+  location.replace(`${base}sign-in/${location.search}`);
+}

@@ -1,0 +1,112 @@
+// The workplace: the navigation, and the section that the address names.
+
+import { computed, useSignalEffect } from "@preact/signals";
+import { Link2Off, Lock, PlugZap } from "lucide-preact";
+import type { FunctionComponent, VNode } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { ApiError, base } from "../api/client";
+import { deskGrant, deskStatus, tenant, wantsSignOut } from "../api/session";
+import Conversations from "../conversations";
+import Customers from "../customers";
+import Inbox from "../inbox";
+import { hrefOf } from "../lib/route";
+import Live from "../live";
+import Peak from "../peak";
+import Reports from "../reports";
+import Settings from "../settings";
+import { Button } from "../ui/button";
+import { Empty, Loading, Problem, Toasts } from "../ui/feedback";
+import { failure, me, openInbox, stage, startAccess } from "./access";
+import { SignOutQuestion } from "./account";
+import { Boundary } from "./boundary";
+import { t } from "./messages";
+import { Rail, waiting } from "./rail";
+import { allowedSections, home, section } from "./sections";
+import { followTenants, tenantLabel } from "./tenants";
+import "./shell.css";
+
+const VIEWS: Record<string, FunctionComponent> = {
+  live: Live, peak: Peak, reports: Reports, conversations: Conversations, customers: Customers, settings: Settings,
+};
+
+// Computed, so that a renewed token or a new message does not redraw the section.
+const hasDesk = computed(() => deskGrant.value !== null);
+const link = computed(() => (hasDesk.value ? deskStatus.value.link : undefined));
+const presence = computed(() => (hasDesk.value ? deskStatus.value.presence : undefined));
+const isSignedIn = computed(() => me.value !== undefined);
+const shown = computed(() => allowedSections.value.find((one) => one === section.value)?.name);
+
+function Refused(): VNode {
+  return (
+    <div class="shell-middle" id="refused" role="alert">
+      <Empty icon={Lock} title={t("refused")}>
+        {home.value && <a class="button" href={hrefOf([home.value.name])}>{t("go-to", { section: t(`section-${home.value.name}`) })}</a>}
+      </Empty>
+    </div>
+  );
+}
+
+function OpeningInbox(): VNode {
+  // After a failure, the person decides whether to try again.
+  useLayoutEffect(() => void (failure.peek() || openInbox()), []);
+  if (!failure.value) return <div class="shell-middle"><Loading /></div>;
+  return (
+    <div class="shell-middle" id="inbox-closed">
+      <Empty icon={PlugZap} title={t("inbox-closed")}>
+        {failure.value instanceof ApiError && <Problem error={failure.value} />}
+        <Button kind="primary" onClick={openInbox}>{t("retry")}</Button>
+      </Empty>
+    </div>
+  );
+}
+
+function Sections(): VNode {
+  const main = useRef<HTMLElement>(null);
+  const [name, isInbox] = [shown.value, shown.value === "inbox"];
+  const View = VIEWS[name ?? ""];
+  useLayoutEffect(() => main.current?.scrollTo(0, 0), [name]);
+  return (
+    <main class="shell-main" ref={main} tabindex={-1} data-link={link} data-presence={presence}>
+      {hasDesk.value && <Boundary isShown={isInbox}><Inbox isActive={isInbox} /></Boundary>}
+      {isInbox && !hasDesk.value && <OpeningInbox />}
+      {View && <Boundary key={`${name} ${tenant.value}`}><View /></Boundary>}
+      {!name && <Refused />}
+    </main>
+  );
+}
+
+function BadLink(): VNode {
+  return (
+    <main class="shell-middle" data-link="refused">
+      <h1 class="unseen">{t("product")}</h1>
+      <Empty icon={Link2Off} title={t("bad-link")}>
+        <p role="alert">{t("bad-link-lead")}</p>
+        <a class="button primary" id="sign-in" href={`${base}sign-in/${location.search}`}>{t("sign-in")}</a>
+      </Empty>
+    </main>
+  );
+}
+
+export default function Workplace(): VNode {
+  useLayoutEffect(() => {
+    followTenants();
+    startAccess();
+  }, []);
+  useSignalEffect(() => {
+    const parts = [section.value && t(`section-${section.value.name}`), tenantLabel.value, t("product")];
+    document.title = (waiting.value ? `(${waiting.value}) ` : "") + parts.filter(Boolean).join(" · ");
+  });
+  if (stage.value === "bad-link") return <BadLink />;
+  if (!isSignedIn.value) {
+    return <div class="shell-middle">{stage.value === "opening" && failure.value ? <Problem error={failure.value} /> : <Loading />}</div>;
+  }
+  return (
+    <div class="shell" inert={stage.value === "leaving"}>
+      <button type="button" class="shell-skip button" onClick={() => document.querySelector("main")?.focus()}>{t("skip")}</button>
+      <Rail />
+      <Sections />
+      {wantsSignOut.value && <SignOutQuestion />}
+      <Toasts />
+    </div>
+  );
+}

@@ -1,0 +1,40 @@
+// The navigation: a rail at the side, or a bar at the bottom of a phone.
+
+import { computed } from "@preact/signals";
+import { Languages, LogOut, Tv } from "lucide-preact";
+import type { VNode } from "preact";
+import { deskGrant, deskStatus, may } from "../api/session";
+import { toggleLanguage } from "../lib/language";
+import { hrefOf } from "../lib/route";
+import { IconButton } from "../ui/button";
+import { Account, askToSignOut, wallLink } from "./account";
+import { t } from "./messages";
+import { allowedSections, section } from "./sections";
+import { TenantPicker } from "./tenants";
+
+export const waiting = computed(() => (deskGrant.value && deskStatus.value.waiting) || 0);
+
+export function Rail(): VNode {
+  return (
+    <header class="rail">
+      <TenantPicker />
+      <nav aria-label={t("sections")}>
+        {allowedSections.value.map((one) => (
+          <a key={one.name} href={hrefOf([one.name])} data-section={one.name} aria-current={one === section.value ? "page" : undefined}>
+            <span class="rail-icon"><one.icon size={20} aria-hidden /></span>
+            <span class="rail-label">{t(`section-${one.name}`)}</span>
+            {one.name === "inbox" && waiting.value > 0 && <span class="rail-count">{waiting.value > 99 ? "99+" : waiting.value}</span>}
+          </a>
+        ))}
+      </nav>
+      <div class="rail-tools">
+        {may("read_figures") && (
+          <a id="open-wall" class="button quiet icon" title={t("wallboard")} aria-label={t("wallboard")} {...wallLink()}><Tv size={16} aria-hidden /></a>
+        )}
+        <IconButton id="language" icon={Languages} label={t("language")} onClick={toggleLanguage} />
+        <IconButton id="sign-out" icon={LogOut} label={t("sign-out")} onClick={askToSignOut} />
+      </div>
+      <Account />
+    </header>
+  );
+}

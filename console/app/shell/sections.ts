@@ -1,0 +1,33 @@
+// The sections of the workplace, who may open each, and which one is on screen.
+
+import { computed } from "@preact/signals";
+import { Activity, ChartColumn, Inbox, type LucideIcon, MessagesSquare, Settings, Users, Waves } from "lucide-preact";
+import { may } from "../api/session";
+import { route } from "../lib/route";
+import { hasInbox, page } from "./access";
+
+export interface Section {
+  name: string;
+  icon: LucideIcon;
+  isAllowed(): boolean;
+}
+
+const SECTIONS: Section[] = [
+  { name: "inbox", icon: Inbox, isAllowed: () => hasInbox.value },
+  { name: "live", icon: Activity, isAllowed: () => may("read_floor") },
+  { name: "peak", icon: Waves, isAllowed: () => may("simulate") },
+  { name: "reports", icon: ChartColumn, isAllowed: () => may("read_figures") },
+  { name: "conversations", icon: MessagesSquare, isAllowed: () => may("read_transcripts") },
+  { name: "customers", icon: Users, isAllowed: () => may("read_transcripts") },
+  { name: "settings", icon: Settings, isAllowed: () => may("read_policy") },
+];
+
+export const allowedSections = computed(() => SECTIONS.filter((one) => one.isAllowed()));
+
+/** Where an address without a section leads: the desk's to the inbox, and the console's past it. */
+export const home = computed<Section | undefined>(
+  () => allowedSections.value.find((one) => page === "desk" || one.name !== "inbox") ?? allowedSections.value[0],
+);
+
+/** It may be one that the role cannot open. */
+export const section = computed(() => SECTIONS.find((one) => one.name === route.value.section) ?? home.value);
