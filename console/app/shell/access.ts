@@ -6,7 +6,8 @@ import { endSession, holderOf, keepRenewing, renewSession } from "../api/renewal
 import {
   announceSignOut, claimDeskData, forgetDeskData, forgetSignIn, rememberAsked, type SavedSignIn, savedSignIn, saveSignIn, updateSignIn, watchOtherTabs,
 } from "../api/saved";
-import { beforeSignOut, deskGrant, type Grant, now, refusedToken, setClock, staff, staffGrant, switchAddress } from "../api/session";
+import { beforeSignOut, deskGrant, deskStatus, type Grant, now, refusedToken, setClock, staff, staffGrant, switchAddress } from "../api/session";
+import { tabStore } from "../lib/storage";
 import { freshId } from "../lib/text";
 import { toast } from "../ui/feedback";
 import { t } from "./messages";
@@ -16,6 +17,8 @@ const RETRY_MS = 2_000;
 const FINISH_MS = 2_000;
 const SEAT_TOKEN_S = 3_600;
 const CLOCK_DRIFT_MS = 2_000;
+/** The sign-in whose inbox this tab is connected to. A reload in another section must not drop its conversations. */
+const CONNECTED = "desk.connected";
 
 export const page = document.getElementById("page")?.dataset.page === "desk" ? "desk" : "console";
 
@@ -99,6 +102,8 @@ async function open(): Promise<void> {
     stage.value = "open";
   });
   keepAccess();
+  if (tabStore.get(CONNECTED) === signIn.id) openInbox();
+  deskStatus.subscribe(({ link }) => (link === "live" || link === "replaced") && tabStore.set(CONNECTED, link === "live" ? signIn.id : null));
 }
 
 export async function startAccess(): Promise<void> {

@@ -5,11 +5,11 @@ import { Link2Off, Lock, PlugZap } from "lucide-preact";
 import type { FunctionComponent, VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { ApiError, base } from "../api/client";
-import { deskGrant, deskStatus, tenant, wantsSignOut } from "../api/session";
+import { deskGrant, tenant, wantsSignOut } from "../api/session";
 import Conversations from "../conversations";
 import Customers from "../customers";
 import Inbox from "../inbox";
-import { hrefOf } from "../lib/route";
+import { hrefOf, navigate, route } from "../lib/route";
 import Live from "../live";
 import Peak from "../peak";
 import Reports from "../reports";
@@ -19,6 +19,7 @@ import { Empty, Loading, Problem, Toasts } from "../ui/feedback";
 import { failure, me, openInbox, stage, startAccess } from "./access";
 import { SignOutQuestion } from "./account";
 import { Boundary } from "./boundary";
+import { useShellCommands } from "./commands";
 import { t } from "./messages";
 import { Rail, waiting } from "./rail";
 import { allowedSections, home, section } from "./sections";
@@ -31,8 +32,6 @@ const VIEWS: Record<string, FunctionComponent> = {
 
 // Computed, so that a renewed token or a new message does not redraw the section.
 const hasDesk = computed(() => deskGrant.value !== null);
-const link = computed(() => (hasDesk.value ? deskStatus.value.link : undefined));
-const presence = computed(() => (hasDesk.value ? deskStatus.value.presence : undefined));
 const isSignedIn = computed(() => me.value !== undefined);
 const shown = computed(() => allowedSections.value.find((one) => one === section.value)?.name);
 
@@ -65,13 +64,20 @@ function Sections(): VNode {
   const [name, isInbox] = [shown.value, shown.value === "inbox"];
   const View = VIEWS[name ?? ""];
   useLayoutEffect(() => main.current?.scrollTo(0, 0), [name]);
+  useShellCommands();
+  // The inbox reads its part of the address, so the address must name it.
+  useSignalEffect(() => void (shown.value === "inbox" && route.value.section !== "inbox" && !location.hash.startsWith("#token=") && navigate(hrefOf(["inbox"]), "replace")));
   return (
-    <main class="shell-main" ref={main} tabindex={-1} data-link={link} data-presence={presence}>
+    <div class="shell-content">
       {hasDesk.value && <Boundary isShown={isInbox}><Inbox isActive={isInbox} /></Boundary>}
-      {isInbox && !hasDesk.value && <OpeningInbox />}
-      {View && <Boundary key={`${name} ${tenant.value}`}><View /></Boundary>}
-      {!name && <Refused />}
-    </main>
+      {!(isInbox && hasDesk.value) && (
+        <main class="shell-main" ref={main} tabindex={-1}>
+          {isInbox && <OpeningInbox />}
+          {View && <Boundary key={`${name} ${tenant.value}`}><View /></Boundary>}
+          {!name && <Refused />}
+        </main>
+      )}
+    </div>
   );
 }
 
@@ -102,7 +108,6 @@ export default function Workplace(): VNode {
   }
   return (
     <div class="shell" inert={stage.value === "leaving"}>
-      <button type="button" class="shell-skip button" onClick={() => document.querySelector("main")?.focus()}>{t("skip")}</button>
       <Rail />
       <Sections />
       {wantsSignOut.value && <SignOutQuestion />}

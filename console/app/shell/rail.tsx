@@ -14,9 +14,16 @@ import { TenantPicker } from "./tenants";
 
 export const waiting = computed(() => (deskGrant.value && deskStatus.value.waiting) || 0);
 
+function skipToContent(): void {
+  const main = document.querySelector("main");
+  main?.setAttribute("tabindex", "-1");
+  main?.focus();
+}
+
 export function Rail(): VNode {
   return (
     <header class="rail">
+      <button type="button" class="shell-skip button" onClick={skipToContent}>{t("skip")}</button>
       <TenantPicker />
       <nav aria-label={t("sections")}>
         {allowedSections.value.map((one) => (
