@@ -1,0 +1,27 @@
+import { expect, test } from "vitest";
+import type { Item } from "../transcript/item";
+import { readable } from "./brand";
+import { forCustomer, stageOf } from "./contact";
+
+const numbered = (...items: Partial<Item>[]): Item[] => items.map((item, at) => ({ n: at + 1, at: 5, kind: "customer", ...item }));
+const numbers = (items: Item[]): number[] => items.map((item) => item.n);
+
+test("the stage follows the last item that changes it", () => {
+  const items = numbered({ kind: "began" }, { kind: "queued" }, { kind: "assigned" }, {}, { kind: "transferred" }, { kind: "ended" });
+  expect([0, 1, 2, 3, 4, 5, 6].map((count) => stageOf(items.slice(0, count)))).toEqual(["none", "bot", "waiting", "serving", "serving", "waiting", "ended"]);
+});
+
+test("waking is no news unless another agent takes the conversation", () => {
+  const [queued, lin] = [{ kind: "queued" }, { kind: "assigned", seat: "1" }];
+  expect(numbers(forCustomer(numbered({ kind: "began" }, queued, lin, queued, lin, queued, { kind: "assigned", seat: "2" })))).toEqual([1, 2, 3, 7]);
+});
+
+test("a refusal stands after the message that it answers", () => {
+  expect(numbers(forCustomer(numbered({ kind: "ended", exit: "refused" }, {}, { at: 9 })))).toEqual([2, 1, 3]);
+});
+
+test("a brand colour changes only where it could not be read", () => {
+  expect([readable("#00677f", false), readable("#ffcc00", true)]).toEqual(["#00677f", "#ffcc00"]);
+  expect(readable("#ffffff", false)).toMatch(/^#([56].)\1\1$/);
+  expect(readable("#000000", true)).toMatch(/^#(a.)\1\1$/);
+});

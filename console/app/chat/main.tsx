@@ -1,0 +1,36 @@
+// The entry point of the customer's chat.
+
+import "../ui/tokens.css";
+import { options, render } from "preact";
+import { anonymous, ok } from "../api/client";
+import { firstLanguage, language } from "../lib/language";
+import { browserStore } from "../lib/storage";
+import { isComposing } from "../lib/text";
+import { watchOtherChats } from "./availability";
+import { applyBrand } from "./brand";
+import { Page } from "./page";
+import { inbox, joinSite, site, tellSite } from "./site";
+import { type Face, face, isElder, outbox } from "./state";
+import { startSync } from "./sync";
+
+// A reconnection replays many items, each in a task of its own. They are drawn together.
+options.debounceRendering = (draw) => void setTimeout(draw);
+
+async function start(root: HTMLElement): Promise<void> {
+  // Without the inbox's own words, the page has its standard ones.
+  const asked = ok(anonymous.GET("/v1/web/inbox", { params: { query: { inbox } }, cache: "default" })).catch(() => ({}));
+  await joinSite();
+  face.value = (await asked) as Face;
+  language.value = firstLanguage(face.value.languages);
+  isElder.value = face.value.elder_mode !== false && (new URLSearchParams(location.search).get("elder") ?? browserStore.get("elder")) === "1";
+  outbox.recall();
+  applyBrand();
+  render(<Page />, root);
+  startSync();
+  if (site.peek().visitor.identity) watchOtherChats();
+  addEventListener("keydown", (event) => event.key === "Escape" && !isComposing(event) && tellSite({ type: "close" }));
+  tellSite({ type: "ready" });
+}
+
+const root = document.getElementById("page");
+if (root) start(root);

@@ -1,0 +1,139 @@
+// The customer's commands. Each stays in the browser's storage until the server has answered, under an id by which it counts once.
+
+import { signal } from "@preact/signals";
+import type { Store } from "../lib/storage";
+import { freshId } from "../lib/text";
+import type { Item } from "../transcript/item";
+
+export type CommandType = "begin" | "request_agent" | "message" | "call_back" | "leave" | "answer";
+
+export interface Body {
+  text?: string;
+  file?: string;
+  name?: string;
+  queue?: string;
+  class?: string;
+  contact?: Item["contact"];
+  question?: string;
+  value?: number;
+}
+
+/** This is the stored form, too. */
+export interface Command {
+  id: string;
+  order: number;
+  path: CommandType;
+  body: Body;
+  /** On the current connection. */
+  sent?: boolean;
+  /** It may have reached the server. */
+  unsure?: boolean;
+  /** Acknowledged, with `n` as its item's number. */
+  done?: boolean;
+  n?: number;
+  /** Its item has come. */
+  shown?: boolean;
+  /** The type of the problem that refused it. */
+  failed?: string;
+}
+
+const hasBody = ({ body }: Command, item: Item): boolean => (body.file ? body.file === item.file?.file : body.text === item.text);
+
+export class Outbox {
+  readonly commands = signal<Command[]>([]);
+
+  constructor(private readonly store: Store, private readonly items: () => Item[]) {}
+
+  /** Reads what earlier page views left. */
+  recall(): void {
+    const stored = this.store.keys().filter((key) => key.startsWith("out.")).flatMap((key): Command[] => {
+      try {
+        return [{ ...JSON.parse(this.store.get(key) ?? ""), sent: false }];
+      } catch {
+        return [];
+      }
+    });
+    this.commands.value = stored.filter((one) => one.id && one.body).sort((a, b) => a.order - b.order);
+  }
+
+  add(path: CommandType, body: Body = {}): void {
+    const all = this.commands.peek();
+    const command = { id: freshId(), order: Math.max(0, ...all.map((one) => one.order)) + 1, path, body };
+    this.save(command);
+    this.commands.value = [...all, command];
+  }
+
+  /** What to send now, in order. The rest waits behind a `begin`: if that is refused, a message would open a contact in another queue. */
+  due(): Command[] {
+    const all = this.commands.peek();
+    const barrier = all.findIndex((one) => one.path === "begin");
+    return all.slice(0, barrier < 0 ? undefined : barrier + 1).filter((one) => !one.sent && !one.failed);
+  }
+
+  markSent(command: Command): void {
+    command.sent = command.unsure = true;
+    this.changed();
+  }
+
+  /** Everything goes out again, as on a new connection. */
+  rewind(): void {
+    for (const command of this.commands.peek()) command.sent = false;
+    this.changed();
+  }
+
+  acknowledge(id: string, n: number): void {
+    const command = this.find(id);
+    if (!command) return;
+    Object.assign(command, { done: true, n });
+    if (command.path === "begin") return this.settleBegin();
+    this.erase(command);
+    // A message is shown from here until its item comes.
+    if (command.path !== "message" || command.shown || n <= this.newest()) this.remove(command);
+  }
+
+  /** A refused message stays, to be sent again. Of anything else, what was wanted is already so. */
+  refuse(id: string | undefined, problemType = "other"): Command | undefined {
+    const command = this.find(id);
+    if (command?.path === "message") {
+      Object.assign(command, { failed: problemType, shown: false });
+      this.save(command);
+      this.changed();
+    } else if (command) this.remove(command);
+    return command;
+  }
+
+  /** Call it once the item is among `items`. */
+  receive(item: Item): void {
+    this.settleBegin();
+    if (item.kind !== "customer") return;
+    // Most likely ours, whose acknowledgement comes later or was lost.
+    const isIt = (one: Command): boolean | undefined => (one.done ? one.n === item.n : one.unsure && hasBody(one, item));
+    const command = this.commands.peek().find((one) => one.path === "message" && !one.shown && !one.failed && isIt(one));
+    if (command?.done) return this.remove(command);
+    if (command) command.shown = true;
+    this.changed();
+  }
+
+  remove(command: Command): void {
+    this.erase(command);
+    this.commands.value = this.commands.peek().filter((one) => one.id !== command.id);
+  }
+
+  private settleBegin(): void {
+    const begin = this.commands.peek().find((one) => one.path === "begin");
+    if (!begin?.done || (begin.n ?? 0) > this.newest()) return;
+    if (this.items().find((item) => item.n === begin.n)?.exit === "refused") {
+      for (const held of this.commands.peek()) if (held.order > begin.order) this.refuse(held.id, "refused-by-rule");
+    }
+    this.remove(begin);
+  }
+
+  private readonly newest = (): number => this.items().at(-1)?.n ?? 0;
+  private readonly find = (id?: string): Command | undefined => this.commands.peek().find((one) => one.id === id);
+  private readonly save = (command: Command): void => this.store.set(`out.${command.order}.${command.id}`, JSON.stringify(command));
+  private readonly erase = (command: Command): void => this.store.set(`out.${command.order}.${command.id}`, null);
+
+  private changed(): void {
+    this.commands.value = [...this.commands.peek()];
+  }
+}
