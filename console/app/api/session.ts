@@ -46,6 +46,7 @@ export interface DeskStatus {
   presence?: string;
   /** The agent's name. */
   name?: string;
+  chats?: number;
   /** Offers and unread conversations. */
   waiting?: number;
   /** Whether signing out would give conversations back or lose drafts. */

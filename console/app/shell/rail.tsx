@@ -15,7 +15,7 @@ import { TenantPicker } from "./tenants";
 export const waiting = computed(() => (deskGrant.value && deskStatus.value.waiting) || 0);
 
 function skipToContent(): void {
-  const main = document.querySelector("main");
+  const main = document.querySelector<HTMLElement>(".shell-section") ?? document.querySelector("main");
   main?.setAttribute("tabindex", "-1");
   main?.focus();
 }
@@ -25,7 +25,7 @@ export function Rail(): VNode {
     <header class="rail">
       <button type="button" class="shell-skip button" onClick={skipToContent}>{t("skip")}</button>
       <TenantPicker />
-      <nav aria-label={t("sections")}>
+      <div class="rail-sections" role="navigation" aria-label={t("sections")}>
         {allowedSections.value.map((one) => (
           <a key={one.name} href={hrefOf([one.name])} data-section={one.name} aria-current={one === section.value ? "page" : undefined}>
             <span class="rail-icon"><one.icon size={20} aria-hidden /></span>
@@ -33,7 +33,7 @@ export function Rail(): VNode {
             {one.name === "inbox" && waiting.value > 0 && <span class="rail-count">{waiting.value > 99 ? "99+" : waiting.value}</span>}
           </a>
         ))}
-      </nav>
+      </div>
       <div class="rail-tools">
         {may("read_figures") && (
           <a id="open-wall" class="button quiet icon" title={t("wallboard")} aria-label={t("wallboard")} {...wallLink()}><Tv size={16} aria-hidden /></a>

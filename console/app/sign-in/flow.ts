@@ -58,7 +58,7 @@ export function readAddress(): void {
   else if (given.has("switch") || place.mode === "choose") chooseAgain(savedSignIn(), given.has("switch") || place.isSwitching);
 }
 
-function enter(saved: SavedSignIn): void {
+export function enter(saved: SavedSignIn): void {
   const [page, fragment] = destination(asked(), saved);
   rememberAsked(null);
   const search = new URLSearchParams(location.search).has("lang") ? `?lang=${language.peek()}` : "";

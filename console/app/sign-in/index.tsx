@@ -4,12 +4,14 @@ import { ChevronRight, Eye, EyeOff, KeyRound, Languages } from "lucide-preact";
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { anonymous, base, ok, type Schemas } from "../api/client";
+import { holderOf } from "../api/renewal";
+import { savedSignIn } from "../api/saved";
 import { submitted, useLoad } from "../lib/hooks";
 import { toggleLanguage } from "../lib/language";
 import { visibleName } from "../lib/text";
 import { Avatar } from "../ui/avatar";
 import { Button, IconButton } from "../ui/button";
-import { choose, readAddress, step, submit, type Totp, turnTo } from "./flow";
+import { choose, enter, readAddress, step, submit, type Totp, turnTo } from "./flow";
 import { t } from "./messages";
 import { type Choice, type FieldName, FIELDS } from "./rules";
 import "./sign-in.css";
@@ -99,13 +101,33 @@ function Choices({ choices }: { choices: Choice[] }): VNode {
   );
 }
 
+/** Offers the sign-in that this browser already has, for example from another tab. */
+function Continue(): VNode | null {
+  const { data, reload } = useLoad(async () => {
+    const saved = savedSignIn();
+    const token = saved?.staff ?? saved?.desk;
+    return saved && token && (await holderOf(token)) ? saved : null;
+  }, []);
+  useLayoutEffect(() => {
+    addEventListener("storage", reload);
+    return () => removeEventListener("storage", reload);
+  }, []);
+  if (!data) return null;
+  return (
+    <div class="notice accent row">
+      <span class="grow">{t("signed-in")}</span>
+      <Button id="continue" small onClick={() => enter(data)}>{t("continue")}</Button>
+    </div>
+  );
+}
+
 export default function SignIn(): VNode | null {
   const methods = useLoad(() => ok(anonymous.GET("/v1/auth/methods")), []);
   useLayoutEffect(() => {
     readAddress();
     addEventListener("hashchange", readAddress);
   }, []);
-  const { mode, totp, choices, invitation, isSwitching } = step.value;
+  const { mode, totp, choices, invitation, isSwitching, isBusy } = step.value;
   const [title, isPlain, oidc] = [t(`title-${mode}`), mode === "password", methods.data?.oidc];
   useLayoutEffect(() => void (document.title = `${title} · ${t("product")}`), [title]);
   if (!methods.data && !methods.error) return null;
@@ -139,6 +161,7 @@ export default function SignIn(): VNode | null {
         </div>
       </div>
       {!invitation && mode !== "choose" && <p id="forgotten" class="hint">{t(mode === "code" ? "lost-app" : "forgotten")}</p>}
+      {isPlain && !isBusy && <Continue />}
     </main>
   );
 }

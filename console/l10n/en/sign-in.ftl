@@ -56,3 +56,5 @@ lead-password = One sign-in for your inbox, reports and settings.
 or = or
 show-password = Show the password
 hide-password = Hide the password
+signed-in = This browser is already signed in.
+continue = Continue

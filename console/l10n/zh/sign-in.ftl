@@ -56,3 +56,5 @@ lead-password = 登录一次，即可使用工作台、报表和设置。
 or = 或
 show-password = 显示密码
 hide-password = 隐藏密码
+signed-in = 此浏览器已登录。
+continue = 继续

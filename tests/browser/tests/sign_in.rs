@@ -181,19 +181,49 @@ async fn a_weak_password_is_refused_and_an_authenticator_app_is_set_up() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn somebody_with_two_roles_chooses_one_and_switches() {
-    let user = r#"{"role":"supervisor","other_roles":["agent"],"tenant":1,"seat":"1"}"#;
-    let (node, link) = invited("totp = 'off'", user).await;
+    let (node, link) = invited("totp = 'off'", r#"{"role":"supervisor","other_roles":["planner"],"tenant":1}"#).await;
     let browser = Browser::start(1000, 900, AWAKE).await;
     visit(&browser, &link, "invitation").await;
     submit(&browser, &[("new", PASSWORD), ("repeat", PASSWORD)]).await;
     browser.until("document.querySelectorAll('#memberships button').length === 2").await;
     look(&browser, "sign-in-choose").await;
     browser.press("[data-role=supervisor]").await;
-    browser.until(&format!("{AT_CONSOLE} && document.querySelector('#switch')")).await;
+    browser.until(&format!("{AT_CONSOLE} && document.querySelector('[data-section=conversations]')")).await;
+    browser.press("#account").await;
     browser.press("#switch").await;
-    browser.until("document.querySelector('#memberships [data-role=agent]')").await;
-    browser.press("[data-role=agent]").await;
-    browser.until(&format!("location.pathname === '/desk/' && {LIVE}")).await;
-    assert!(node.ask("/v1/tokens").await["tokens"][0]["revoked_ms"].is_u64(), "the console's session has ended");
+    browser.press("#memberships [data-role=planner]").await;
+    browser.press("#account").await;
+    browser.until(&says("#me", "Planner")).await;
+    assert_eq!(browser.ask("document.querySelector('[data-section=conversations]')").await, json!(null));
+    let tokens = node.ask("/v1/tokens").await;
+    let mut sessions = tokens["tokens"].as_array().expect("tokens").iter();
+    assert!(sessions.any(|token| token["role"] == "supervisor" && token["revoked_ms"].is_u64()), "{tokens}");
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_team_lead_signs_in_once_for_the_inbox_the_reports_and_every_tab() {
+    let user = r#"{"role":"supervisor","other_roles":["agent"],"tenant":1,"seat":"1"}"#;
+    let (node, link) = invited("totp = 'off'", user).await;
+    let browser = Browser::start(1280, 900, AWAKE).await;
+    visit(&browser, &format!("{}/console/#/reports/agents", node.base()), "password").await;
+    visit(&browser, &link, "invitation").await;
+    submit(&browser, &[("new", PASSWORD), ("repeat", PASSWORD)]).await;
+    browser.until(&format!("{AT_CONSOLE} && location.hash === '#/reports/agents'")).await;
+    browser.press("[data-section=inbox]").await;
+    browser.until(LIVE).await;
+    let first = browser.window().await;
+
+    browser.another(true).await;
+    browser.go(&format!("{}/wall/", node.base())).await;
+    browser.until(LIVE).await;
+    browser.go(&format!("{}/console/#/reports", node.base())).await;
+    browser.until("document.querySelector('#report')").await;
+    assert_eq!(browser.ask(LIVE).await, false, "a tab with a report took the inbox over");
+    browser.press("#sign-out").await;
+    browser.until("location.pathname === '/sign-in/'").await;
+    browser.switch(&first).await;
+    browser.until("location.pathname === '/sign-in/'").await;
+    assert_eq!(node.ask("/v1/tenants/1/agents/1").await["presence"], "signed_out");
     browser.end().await;
 }

@@ -1,0 +1,15 @@
+import { render } from "@testing-library/preact";
+import { expect, test } from "vitest";
+import { ApiError } from "../api/client";
+import { Problem, problemText } from "./feedback";
+
+test("a problem is worded by its type, then by its status", () => {
+  expect(problemText(new ApiError({ type: "/problems/not-signed-in", status: 409 }))).toBe("The agent is not signed in.");
+  expect(problemText(new ApiError({ type: "/problems/new-kind", status: 403 }))).toBe("Your role may not do this.");
+  expect(problemText(new TypeError())).toBe("The request failed.");
+});
+
+test("the server's detail stays text", () => {
+  const { container } = render(<Problem error={new ApiError({ status: 400, detail: "<img src=x>" })} />);
+  expect([container.querySelector("small")?.textContent, container.querySelector("img")]).toEqual(["<img src=x>", null]);
+});
