@@ -1,0 +1,47 @@
+// What the AI assistant would answer, for the agent to send, change or dismiss; and what asks for care.
+
+import { Sparkles, TriangleAlert } from "lucide-preact";
+import type { VNode } from "preact";
+import { visible, visibleName } from "../../lib/text";
+import { Button } from "../../ui/button";
+import { toast } from "../../ui/feedback";
+import { cannotRead } from "../phone/lines";
+import { dismissHint, sendReply } from "../state/actions";
+import type { Chat } from "../state/chat";
+import { fieldElement, insertText } from "./field";
+import { t } from "./messages";
+import { writesMail } from "./submit";
+
+function alertText(alert: string): string {
+  if (t.has(`alert-${alert}`)) return t(`alert-${alert}`);
+  return t("alert-topic", { topic: t.has(`topic-${alert}`) ? t(`topic-${alert}`) : visibleName(alert) });
+}
+
+export function Suggestion({ chat }: { chat: Chat }): VNode | null {
+  const hint = chat.hint.value;
+  if (!hint || !chat.isServed.value || chat.internal.value || !(hint.text || hint.alert)) return null;
+  const { n, text, source, alert } = hint;
+  function use(action: () => void): void {
+    chat.editedHint = n;
+    action();
+    fieldElement()?.focus();
+  }
+  const send = (reply: string): void => (cannotRead(chat) ? toast(t("caller-cannot-read"), "warn") : sendReply(chat, reply));
+  return (
+    <section class="draft compose-suggestion" aria-label={t("draft")} data-n={n}>
+      {alert && <p class="compose-alert" role="alert"><TriangleAlert size={15} aria-hidden />{alertText(alert)}</p>}
+      {text && (
+        <>
+          <small><Sparkles size={14} aria-hidden />{t("draft")}{source && <bdi class="ellipsis">· {visibleName(source)}</bdi>}</small>
+          <p dir="auto" tabindex={0}>{visible(text)}</p>
+          <div class="compose-line">
+            {/* An e-mail goes through its envelope, whose recipients may not be the customer. */}
+            {!writesMail(chat) && <Button small kind="primary" id="draft-send" onClick={() => use(() => send(text))}>{t("draft-send")}</Button>}
+            <Button small id="draft-edit" onClick={() => use(() => insertText(text))}>{t("draft-edit")}</Button>
+            <Button small kind="quiet" id="draft-dismiss" onClick={() => (dismissHint(chat), fieldElement()?.focus())}>{t("draft-dismiss")}</Button>
+          </div>
+        </>
+      )}
+    </section>
+  );
+}
