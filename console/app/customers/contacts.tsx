@@ -20,8 +20,8 @@ type Contact = Schemas["PastContact"];
 
 const PAGE = 20;
 
-function opening({ items = [], call, reference }: Contact): string {
-  const first = items.find((row) => ["from_customer", "from_seat"].includes(row.item));
+function opening({ items, call, reference }: Contact): string {
+  const first = items?.find((row) => ["from_customer", "from_seat"].includes(row.item));
   return visibleName(first?.erased ? t("message-erased") : first?.text || first?.file?.name || reference || t(call ? "phone-call" : "no-messages"));
 }
 

@@ -1,0 +1,127 @@
+// Sound and browser notifications for offers, messages and mentions.
+
+import { signal } from "@preact/signals";
+import { hrefOf, navigate } from "../lib/route";
+import { browserStore } from "../lib/storage";
+import { t } from "./list/messages";
+import { startLists } from "./list/sources";
+import { mentions } from "./list/summary";
+import type { Chat } from "./state/chat";
+import { isInboxShown, isLookingAt, select } from "./state/screen";
+import { alerts, catalogue, chatOf, chats, frames, hasClaim, isOwn } from "./state/store";
+import type { Frame } from "./state/types";
+
+type Kind = "offer" | "message" | "mention";
+
+/** A conversation's items arrive together when it returns. Only what is still unread after this long is news. */
+const SETTLE_MS = 250;
+const SOUND_GAP_MS = 1_000;
+const TONES_HZ = { offer: [660, 880], message: [587], mention: [784, 587] };
+
+export const hasSound = signal(browserStore.get("desk.sound") !== "0");
+const wantsNotices = signal(browserStore.get("desk.notices") !== "0");
+export const permission = signal<NotificationPermission | "unsupported">(globalThis.Notification?.permission ?? "unsupported");
+export const hasNotices = (): boolean => permission.value === "granted" && wantsNotices.value;
+
+let audio: AudioContext | undefined;
+let soundedAt = -SOUND_GAP_MS;
+const shown = new Map<Kind, Notification>();
+
+function sound(kind: Kind): void {
+  if (!hasSound.peek() || (kind !== "offer" && performance.now() - soundedAt < SOUND_GAP_MS)) return;
+  soundedAt = performance.now();
+  try {
+    const context = (audio ??= new AudioContext());
+    // Tones that waited for the first click would all play at once.
+    if (context.state === "suspended" && !navigator.userActivation?.hasBeenActive) return;
+    context.resume();
+    TONES_HZ[kind].forEach((hz, at) => {
+      const [tone, gain, start] = [context.createOscillator(), context.createGain(), context.currentTime + at * 0.14];
+      tone.frequency.value = hz;
+      gain.gain.setValueAtTime(0.08, start);
+      gain.gain.exponentialRampToValueAtTime(0.0001, start + 0.35);
+      tone.connect(gain).connect(context.destination);
+      tone.start(start);
+      tone.stop(start + 0.4);
+    });
+  } catch {
+    // Without a sound device, the page still shows everything.
+  }
+}
+
+function notice(kind: Kind, chat?: Chat): void {
+  permission.value = globalThis.Notification?.permission ?? "unsupported";
+  if (!hasNotices()) return;
+  try {
+    shown.get(kind)?.close();
+    // Never a customer's name or words: it shows on locked screens.
+    const notification = new Notification(t(`notice-${kind}`), { tag: `tidegate-${kind}` });
+    notification.onclick = () => {
+      focus();
+      notification.close();
+      if (chat && chats.peek().includes(chat)) select(chat);
+      else if (!isInboxShown.peek()) navigate(hrefOf(["inbox"]));
+    };
+    shown.set(kind, notification);
+  } catch {
+    // Phones allow notifications only from a service worker.
+  }
+}
+
+function announce(kind: Kind, chat?: Chat): void {
+  sound(kind);
+  if (document.hidden || !document.hasFocus()) notice(kind, chat);
+}
+
+function closeNotices(): void {
+  for (const notification of shown.values()) notification.close();
+  shown.clear();
+}
+
+export function toggleSound(): void {
+  hasSound.value = !hasSound.peek();
+  browserStore.set("desk.sound", hasSound.peek() ? "1" : "0");
+  sound("offer");
+}
+
+export async function toggleNotices(): Promise<void> {
+  const isOn = !hasNotices();
+  if (isOn && permission.peek() !== "unsupported") permission.value = await Notification.requestPermission();
+  wantsNotices.value = isOn;
+  browserStore.set("desk.notices", isOn ? "1" : "0");
+}
+
+/** Returns the function that stops them. */
+export function startNotifications(): () => void {
+  let isStopped = false;
+  const settled = (action: () => unknown): unknown => setTimeout(() => isStopped || action(), SETTLE_MS);
+  const mentioned = new WeakMap<Chat, number>();
+
+  function onAlert(kind: "offer" | "message", chat?: Chat): void {
+    if (kind === "offer" || !chat) announce(kind, chat);
+    else settled(() => chat.unread.peek() > 0 && !isLookingAt(chat) && announce("message", chat));
+  }
+
+  function onFrame(frame: Frame): void {
+    if (frame.type !== "item" || frame.kind !== "whisper" || isOwn(frame.seat) || !mentions(frame.text, catalogue.peek().agent)) return;
+    const chat = chatOf(frame.conversation);
+    if (!chat || frame.n <= (mentioned.get(chat) ?? 0)) return;
+    mentioned.set(chat, frame.n);
+    settled(() => {
+      if (!hasClaim(chat) || frame.n <= chat.seen) return;
+      // It counts as unread, and so in the tab's title.
+      chat.unread.value += 1;
+      announce("mention", chat);
+    });
+  }
+
+  // Only the lists know of a woken conversation without a claim, so they run in every section too.
+  const stops = [alerts.on(onAlert), frames.on(onFrame), startLists()];
+  addEventListener("focus", closeNotices);
+  return () => {
+    isStopped = true;
+    for (const stop of stops) stop();
+    removeEventListener("focus", closeNotices);
+    closeNotices();
+  };
+}

@@ -1,0 +1,73 @@
+// The customer's conversations on other channels, above the thread. The node decides at every read which of them may be shown.
+
+import { Link2 } from "lucide-preact";
+import type { VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { ok } from "../../api/client";
+import { desk } from "../../api/session";
+import { dateTime } from "../../lib/dates";
+import { useLoad } from "../../lib/hooks";
+import { visibleName } from "../../lib/text";
+import type { Item } from "../../transcript/item";
+import { StaffItems } from "../../transcript/staff";
+import { Button } from "../../ui/button";
+import { fullId } from "../list/model";
+import type { Chat } from "../state/chat";
+import { agentName, wasMe } from "../state/people";
+import { nameOf, queueName } from "../state/store";
+import { t } from "./messages";
+import { filesOf } from "./past";
+import { linksOf } from "./record";
+import "./linked.css";
+
+interface Other {
+  conversation: string;
+  channel?: string;
+  by: string[];
+  n: number;
+  at?: number;
+}
+
+/** Items that the node gives at once. */
+const PAGE = 100;
+
+/** The API document leaves the members of this response untyped. */
+const ask = async (chat: Chat, more: { of?: string; after?: number } = {}) =>
+  (await ok(desk.GET("/v1/desk/history", { params: { query: { conversation: fullId(chat.conversation), ...more } } }))) as { others?: Other[]; items?: Item[] };
+
+function Conversation({ chat, other, onRefused }: { chat: Chat; other: Other; onRefused(): void }): VNode {
+  const [read, setRead] = useState<{ items: Item[]; from: number }>();
+  const until = read?.from ?? other.n;
+  async function further(): Promise<void> {
+    const from = Math.max(0, until - PAGE);
+    const { items = [] } = await ask(chat, { of: other.conversation, after: from });
+    setRead({ from, items: [...items.filter(({ n }) => n <= until), ...(read?.items ?? [])] });
+  }
+  return (
+    <li class="past" data-past={other.conversation} data-channel={other.channel}>
+      <div class="past-head">
+        <Link2 size={16} aria-hidden />
+        <h3 class="grow">
+          <bdi>{visibleName(other.channel) || t("other-conversation")}</bdi>{" "}
+          <small class="hint">{[other.at && dateTime(other.at), ...other.by.map((by) => t(`known-${by}`))].filter(Boolean).join(" · ")}</small>
+        </h3>
+        {until > 0 && <Button small onClick={() => further().catch(onRefused)}>{read ? t("earlier") : t("past-read", { count: other.n })}</Button>}
+      </div>
+      {read && (
+        <ol class="transcript-list">
+          <StaffItems items={read.items} customer={nameOf(chat)} agentName={agentName} isOwn={wasMe} queueName={queueName} fetchFile={filesOf(other.conversation)} filesOnRequest />
+        </ol>
+      )}
+    </li>
+  );
+}
+
+/** `li` elements for the top of the transcript. */
+export function Linked({ chat }: { chat: Chat }): VNode {
+  const isServed = chat.isServed.value;
+  const links = linksOf(chat);
+  const { data, reload } = useLoad(async () => (isServed ? ((await ask(chat).catch(() => undefined))?.others ?? []) : []), [chat, isServed]);
+  // What was read stays open for as long as it is still this customer's.
+  useEffect(() => void (links && reload()), [links]);
+  return <>{data?.map((other) => <Conversation key={other.conversation} chat={chat} other={other} onRefused={reload} />)}</>;
+}
