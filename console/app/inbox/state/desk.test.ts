@@ -1,0 +1,229 @@
+// The desk's state against a scripted node: who gets a text, the outbox, and what a reload keeps.
+
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import type { Schemas } from "../../api/client";
+import { deskGrant } from "../../api/session";
+import { navigate } from "../../lib/route";
+import { accept, endChat, maySend, retryUnsent, sendNote, sendReply, transfer, wrote, writeTo } from "./actions";
+import type { Chat } from "./chat";
+import { connect, disconnect } from "./connection";
+import { pendingOf } from "./outbox";
+import { firstUnread, isChoosing, isInboxShown, select, selected } from "./screen";
+import { statusOf } from "./status";
+import { chatOf, chats, claimed, offers } from "./store";
+
+interface Sent {
+  type: string;
+  command_id?: string;
+  [field: string]: unknown;
+}
+
+class Socket {
+  static OPEN = 1;
+  static last: Socket;
+  readyState = 1;
+  sent: Sent[] = [];
+  onopen?: () => void;
+  onmessage?: (event: { data: string }) => void;
+  onclose?: (event: { code: number }) => void;
+  constructor() {
+    Socket.last = this;
+  }
+  send(text: string): void {
+    this.sent.push(JSON.parse(text));
+  }
+  close(): void {}
+}
+
+const tell = (frame: object): void => Socket.last.onmessage?.({ data: JSON.stringify(frame) });
+const sent = (type: string): Sent[] => Socket.last.sent.filter((one) => one.type === type);
+const claim = (id: number): object => ({ claim: `c${id}`, contact: id, conversation: `a${id}` });
+const item = (id: number, n: number, kind: string, more: object = {}): void => tell({ type: "item", conversation: `a${id}`, n, at: 1_000 + n, kind, ...more });
+const offer = (id: number): void => tell({ type: "offered", ...claim(id), offer: `c${id}`, now: 1_000, deadline: 21_000, timeout_ms: 20_000 });
+const chat = (id: number): Chat => chatOf(`a${id}`) as Chat;
+
+function assign(id: number): Chat {
+  tell({ type: "assigned", ...claim(id) });
+  return chat(id);
+}
+
+async function welcome(claims: number[] = [], seat = "1"): Promise<void> {
+  await vi.advanceTimersByTimeAsync(200);
+  Socket.last.onopen?.();
+  tell({ type: "welcome", seat, resume: "r" });
+  tell({ type: "snapshot", at: 1_000, presence: "ready", offers: [], claims: claims.map(claim) });
+}
+
+async function reload(claims: number[], seat?: string): Promise<void> {
+  disconnect();
+  connect();
+  await welcome(claims, seat);
+}
+
+beforeEach(async () => {
+  vi.useFakeTimers();
+  vi.stubGlobal("WebSocket", Socket);
+  vi.stubGlobal("fetch", async () => new Response("{}", { status: 404 }));
+  sessionStorage.clear();
+  navigate("#/inbox");
+  deskGrant.value = { token: "t", me: { person: "p" } as Schemas["Me"] };
+  isInboxShown.value = true;
+  connect();
+  await welcome();
+});
+
+afterEach(() => {
+  disconnect();
+  vi.useRealTimers();
+});
+
+describe("what arrives", () => {
+  it("neither switches the chat nor moves its draft", () => {
+    wrote(assign(1), "Your refund");
+    assign(2);
+    item(2, 1, "customer", { text: "Hello" });
+    tell({ type: "released", claim: "c1" });
+    expect([selected.value?.contact, chat(1).draft.value, chat(2).draft.value]).toEqual(["1", "Your refund", ""]);
+    expect(maySend(chat(1))).toBe(false);
+  });
+
+  it("hands the keys to the dispositions only after the agent ended the chat", () => {
+    assign(1);
+    tell({ type: "wrap_up", claim: "c1", until: 9_000 });
+    expect(isChoosing.value).toBe(false);
+    select(assign(2));
+    endChat(chat(2));
+    tell({ type: "wrap_up", claim: "c2", until: 9_000 });
+    expect(isChoosing.value).toBe(true);
+  });
+
+  it("keeps a chat open when a message crosses the press on End", () => {
+    assign(1);
+    item(1, 1, "agent", { seat: "1", text: "Anything else?" });
+    item(1, 2, "customer", { text: "Yes" });
+    endChat(chat(1));
+    expect(sent("end")).toEqual([]);
+  });
+
+  it("asks again for items that it has missed", () => {
+    assign(1);
+    item(1, 1, "began");
+    item(1, 3, "customer");
+    expect([chat(1).n.value, sent("follow")]).toEqual([1, [{ type: "follow", conversation: "a1", after: 1 }]]);
+  });
+
+  it("orders chats by the longest wait, and keeps their numbers", () => {
+    [1, 2, 3].forEach(assign);
+    item(3, 1, "customer");
+    expect(claimed.value.map((one) => [one.contact, one.number.value])).toEqual([["3", 3], ["1", 1], ["2", 2]]);
+  });
+
+  it("counts as unread only what follows the agent's last reply", () => {
+    [1, 2].forEach(assign);
+    item(2, 1, "customer");
+    item(2, 2, "agent", { seat: "1" });
+    item(2, 3, "customer");
+    item(2, 4, "customer");
+    expect(chat(2).unread.value).toBe(2);
+    select(chat(2));
+    expect([firstUnread.value, chat(2).unread.value, location.hash]).toEqual([3, 0, "#/inbox/a2"]);
+  });
+
+  it("knows a snoozed conversation from its items", () => {
+    assign(1);
+    tell({ type: "released", claim: "c1" });
+    item(1, 1, "pending", { seat: "1", due: 5_000 });
+    expect(statusOf(chat(1))).toEqual({ name: "snoozed", seat: "1", until: 5_000 });
+  });
+});
+
+describe("accepting an offer", () => {
+  it("takes along what is typed afterwards", () => {
+    assign(1);
+    offer(2);
+    accept(offers.value[0]);
+    wrote(chat(1), "Hel");
+    expect(maySend(chat(1))).toBe(false);
+    assign(2);
+    expect([selected.value?.contact, chat(1).draft.value, chat(2).draft.value]).toEqual(["2", "", "Hel"]);
+  });
+
+  it("leaves half a sentence with its customer", () => {
+    wrote(assign(1), "Your parcel");
+    offer(2);
+    accept(offers.value[0]);
+    assign(2);
+    expect([selected.value?.contact, chat(1).draft.value]).toEqual(["1", "Your parcel"]);
+  });
+
+  it("asks once before a greeting goes to another customer", () => {
+    assign(1);
+    offer(2);
+    accept(offers.value[0]);
+    tell({ type: "rescinded", offer: "c2", why: "customer_left" });
+    tell({ type: "error", command_id: sent("accept")[0].command_id, problem: { type: "/problems/offer-gone" } });
+    expect([maySend(chat(1)), maySend(chat(1))]).toEqual([false, true]);
+  });
+});
+
+describe("the outbox", () => {
+  it("resends a command with its id after a cut and after a reload", async () => {
+    sendReply(assign(1), "Hello");
+    const first = sent("send");
+    Socket.last.onclose?.({ code: 1006 });
+    await welcome([1]);
+    expect([sent("sign_in")[0].resume, sent("send")]).toEqual(["r", first]);
+    await reload([1]);
+    expect(sent("send")).toEqual(first);
+  });
+
+  it("shows a message until its item comes, whichever answer is first", () => {
+    sendReply(assign(1), "One");
+    sendReply(chat(1), "Two");
+    tell({ type: "ack", command_id: sent("send")[0].command_id, n: 1 });
+    expect(pendingOf(chat(1)).length).toBe(2);
+    item(1, 1, "agent", { seat: "1", text: "One" });
+    item(1, 2, "agent", { seat: "1", text: "Two" });
+    expect(pendingOf(chat(1))).toEqual([]);
+  });
+
+  it("retries a refused note as a note", () => {
+    sendNote(assign(1), "Haggles");
+    tell({ type: "error", command_id: sent("whisper")[0].command_id, problem: { type: "/problems/busy" } });
+    retryUnsent(chat(1), chat(1).unsent.value[0]);
+    expect([sent("whisper").length, sent("send").length, chat(1).unsent.value]).toEqual([2, 0, []]);
+  });
+
+  it("transfers only once the note is stored", () => {
+    assign(1).handover.value = "Wants a refund";
+    transfer(chat(1), { queue: "support" });
+    expect(sent("transfer")).toEqual([]);
+    tell({ type: "ack", command_id: sent("whisper")[0].command_id, n: 1 });
+    expect(sent("transfer")).toMatchObject([{ claim: "c1", to: { queue: "support" } }]);
+  });
+});
+
+describe("a reload", () => {
+  it("keeps both drafts, their reader and the chat on screen", async () => {
+    assign(1);
+    select(assign(2));
+    wrote(chat(2), "For the customer");
+    writeTo(chat(2), true);
+    wrote(chat(2), "For the team");
+    navigate("#/inbox");
+    await reload([1, 2]);
+    expect([selected.value?.contact, chat(2).draft.value, chat(2).drafts.reply.value]).toEqual(["2", "For the team", "For the customer"]);
+  });
+
+  it("gives way to the next chat if the one in the address has gone", async () => {
+    select(assign(1));
+    await reload([2]);
+    await vi.waitFor(() => expect([selected.value?.contact, location.hash]).toEqual(["2", "#/inbox"]));
+  });
+
+  it("gives nobody else's drafts to the next agent", async () => {
+    wrote(assign(1), "Private");
+    await reload([], "2");
+    expect(chats.value).toEqual([]);
+  });
+});

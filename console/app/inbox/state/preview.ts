@@ -1,0 +1,107 @@
+// Conversations that are opened without a claim: kept, waiting, ended, or a colleague's.
+
+import { batch } from "@preact/signals";
+import { ApiError, ok, type Schemas } from "../../api/client";
+import { desk, inTenant, may, staff } from "../../api/session";
+import { fromRow } from "../../transcript/rows";
+import { Chat } from "./chat";
+import { hexSeat } from "./people";
+import { select } from "./screen";
+import { isAssignee } from "./status";
+import { chatOf, chats, frames, hasClaim } from "./store";
+import type { Item, Listed } from "./types";
+
+const KEPT_PAGE = 100;
+const ENDED_PAGES = 3;
+const STAFF_PAGE = 1_000;
+
+async function readKept(conversation: string, after: number): Promise<Item[]> {
+  const query = { conversation, of: conversation, after };
+  const { items = [] } = (await ok(desk.GET("/v1/desk/history", { params: { query } }))) as { items?: Item[] };
+  return items.length < KEPT_PAGE ? items : [...items, ...(await readKept(conversation, items.at(-1)?.n ?? after))];
+}
+
+const fromRows = (rows: Schemas["TranscriptRow"][]): Item[] => rows.map(fromRow).map((item) => (item.seat ? { ...item, seat: hexSeat(item.seat) } : item));
+
+/** One of the contacts that the agent ended lately. */
+async function readEnded({ contact }: Chat): Promise<Item[] | null> {
+  let after: string | undefined;
+  for (let pages = 0; pages < ENDED_PAGES && (!pages || after); pages++) {
+    const page = await ok(desk.GET("/v1/desk/contacts", { params: { query: { after } } }));
+    const found = page.contacts.find((one) => one.contact === contact);
+    if (found) return fromRows(found.items ?? []);
+    after = page.next ?? undefined;
+  }
+  return null;
+}
+
+async function readAsStaff(conversation: string, after: number): Promise<Item[]> {
+  const params = { path: inTenant({ conversation }), query: { after, max: STAFF_PAGE } };
+  const page = await ok(staff.GET("/v1/tenants/{tenant}/conversations/{conversation}/transcript", { params }));
+  const items = fromRows(page.items);
+  return items.length < STAFF_PAGE ? items : [...items, ...(await readAsStaff(conversation, items.at(-1)?.n ?? after))];
+}
+
+const isRefusal = (error: unknown): boolean => error instanceof ApiError && [400, 403, 404, 409, 410].includes(error.problem.status ?? 0);
+
+/** The items after `after`, or null if this person may not read them. */
+async function read(chat: Chat, after: number): Promise<Item[] | null> {
+  const [isPreview, listed] = [chat.phase.peek() === "preview", chat.listed.peek()];
+  const orNull = (error: unknown): null | Promise<never> => (isRefusal(error) ? null : Promise.reject(error));
+  const mayBeKept = chat.source === "desk" && (isAssignee(chat) || (isPreview && !listed));
+  const kept = mayBeKept ? await readKept(chat.conversation, after).catch(orNull) : null;
+  if (kept || !isPreview) return kept;
+  const source = may("read_transcripts") ? "staff" : listed && !listed.assignment ? "history" : null;
+  const items = source && (await (source === "staff" ? readAsStaff(chat.conversation, after) : readEnded(chat)).catch(orNull));
+  if (source && items) chat.source = source;
+  return items;
+}
+
+/** Reads what is new in a chat without a claim. */
+export async function refreshPreview(chat: Chat): Promise<void> {
+  const fresh = await read(chat, chat.n.peek()).catch(() => undefined);
+  if (hasClaim(chat)) return;
+  batch(() => {
+    const added = fresh?.filter((item) => item.n > chat.n.peek()) ?? [];
+    if (added.length) chat.items.value = [...chat.items.peek(), ...added];
+    chat.contact ||= String(chat.items.peek().findLast((item) => item.kind === "began")?.contact ?? "");
+    const isReadable = fresh || chat.items.peek().length > 0 || chat.phase.peek() === "ended";
+    chat.reading.value = isReadable ? "loaded" : fresh === null ? "hidden" : "failed";
+  });
+}
+
+/** The chat for a list's row. One without a claim is read now. */
+export function chatFor(row: Listed): Chat {
+  const chat = chatOf(row.conversation) ?? new Chat(row.conversation, row.contact ?? "");
+  if (!chats.peek().includes(chat)) {
+    chat.reading.value = "loading";
+    chats.value = [...chats.peek(), chat];
+  }
+  if (row.contact) chat.listed.value = row;
+  if (!hasClaim(chat) && (chat.phase.peek() === "preview" || (row.n ?? 0) > chat.n.peek())) refreshPreview(chat);
+  return chat;
+}
+
+/** The agent opens a list's row, with or without a claim. */
+export function openConversation(row: Listed): void {
+  batch(() => select(chatFor(row)));
+}
+
+/** A list has read these rows again. Call it on every load: banners, names and Snooze follow from them. */
+export function updateListed(rows: Listed[]): void {
+  batch(() => {
+    for (const row of rows) {
+      const chat = chatOf(row.conversation);
+      const merged = { ...chat?.listed.peek(), ...row };
+      if (!chat || JSON.stringify(chat.listed.peek()) === JSON.stringify(merged)) continue;
+      chat.listed.value = merged;
+      chat.contact ||= row.contact ?? "";
+      if (!hasClaim(chat) && (row.n ?? 0) > chat.n.peek()) refreshPreview(chat);
+    }
+  });
+}
+
+frames.on((frame) => {
+  const chat = frame.type === "assignment" ? chatOf(frame.conversation) : undefined;
+  if (chat?.phase.peek() === "preview") refreshPreview(chat);
+});
