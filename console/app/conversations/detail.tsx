@@ -64,7 +64,7 @@ export function Detail({ id, catalog, match, back }: Props): VNode {
   useLayoutEffect(() => panel.current?.focus({ preventScroll: true }), []);
   const { data: contact, error } = useLoad(() => readContact(id), [id]);
   const items = contact?.items ?? [];
-  const [name, number] = [visibleName(profileOf(items)?.name || contact?.sender), t("contact-numbered", { id })];
+  const [name, number] = [visibleName(profileOf(items)?.name), t("contact-numbered", { id })];
   function copyLink(): void {
     navigator.clipboard.writeText(`${base}console/${hrefOf(["conversations", id])}`).then(() => toast(t("copied")), () => toast(t("failure-other"), "bad"));
   }

@@ -36,7 +36,8 @@ export async function search(filter: Filter, after?: string): Promise<Schemas["H
   const given = Object.fromEntries(Object.entries(filter).filter(([, value]) => value));
   let found: Schemas["HistoryPage"] = { contacts: [], next: after, current: true };
   for (let asked = 0; asked < REQUESTS_MAX && found.contacts.length < ROWS; asked++) {
-    const query = { ...given, zone, after: found.next ?? undefined, max: ROWS - found.contacts.length } as Query;
+    // Only the transcripts have the customers' names.
+    const query = { ...given, zone, items: true, after: found.next ?? undefined, max: ROWS - found.contacts.length } as Query;
     const page = await ok(staff.GET("/v1/tenants/{tenant}/history", { params: { path: inTenant(), query } }));
     found = { ...page, contacts: [...found.contacts, ...page.contacts] };
     if (!found.next) break;

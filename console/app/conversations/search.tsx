@@ -18,11 +18,15 @@ import { Filters } from "./filters";
 import { type Contact, type Filter, filterIn, search } from "./history";
 import { t } from "./messages";
 import { Outcome } from "./outcome";
+import { profileOf } from "./transcript";
+
+const PREVIEW_MAX = 300;
 
 function Result({ contact, catalog, href, isChosen }: { contact: Contact; catalog?: Catalog; href: string; isChosen: boolean }): VNode {
-  const { began_ms, queue, agent, account, snippet } = contact;
+  const { began_ms, queue, agent, account, snippet, items = [] } = contact;
   const Icon = channelIcon(contact.call ? "voice" : (catalog?.channels.find((one) => String(one.account) === account)?.kind ?? "web"));
-  const name = visibleName(contact.sender);
+  const name = visibleName(profileOf(items)?.name);
+  const preview = (snippet ?? items.find((row) => row.item === "from_customer" && row.text))?.text;
   const about = [queue && queueName(catalog, queue), agent && agentName(contact.agent_name, agent)].filter(Boolean);
   return (
     <li>
@@ -35,7 +39,7 @@ function Result({ contact, catalog, href, isChosen }: { contact: Contact; catalo
           <span class="grow ellipsis">{about.map((part, at) => <>{at > 0 && " · "}<bdi>{part}</bdi></>)}</span>
           <Outcome outcome={contact.outcome} />
         </span>
-        {snippet && <span class="history-snippet" dir="auto">{visible(snippet.text)}</span>}
+        {preview && <span class="history-snippet" dir="auto">{visible(preview.slice(0, PREVIEW_MAX))}</span>}
       </a>
     </li>
   );

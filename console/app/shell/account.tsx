@@ -4,7 +4,7 @@ import { ArrowLeftRight, KeyRound, Languages, LogOut, Monitor, Moon, Sun, Tv } f
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { base } from "../api/client";
-import { deskGrant, deskStatus, may, staffGrant, switchAddress, tenant, wantsSignOut } from "../api/session";
+import { deskGrant, deskStatus, may, staffGrant, switchAddress, wantsSignOut } from "../api/session";
 import { language, toggleLanguage } from "../lib/language";
 import { visibleName } from "../lib/text";
 import { chooseTheme, theme } from "../lib/theme";
@@ -18,11 +18,7 @@ import { tenantLabel } from "./tenants";
 const THEMES = [["light", Sun], ["dark", Moon], ["system", Monitor]] as const;
 
 /** The new tab is given a copy of this one's sign-in, so no token is in the address. */
-export function wallLink(): { href: string; target: string; rel: string } {
-  const query = new URLSearchParams(location.search);
-  query.set("tenant", String(tenant.value));
-  return { href: `${base}wall/?${query}`, target: "_blank", rel: "opener" };
-}
+export const wallLink = (): { href: string; target: string; rel: string } => ({ href: `${base}wall/${location.search}`, target: "_blank", rel: "opener" });
 
 export const askToSignOut = (): unknown => (wantsSignOut.value = true);
 

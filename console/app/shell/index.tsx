@@ -5,7 +5,7 @@ import { Link2Off, Lock, PlugZap } from "lucide-preact";
 import type { FunctionComponent, VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { ApiError, base } from "../api/client";
-import { deskGrant, deskStatus, tenant, wantsSignOut } from "../api/session";
+import { deskGrant, tenant, wantsSignOut } from "../api/session";
 import Conversations from "../conversations";
 import Customers from "../customers";
 import Inbox from "../inbox";
@@ -19,7 +19,7 @@ import { Empty, Loading, Problem, Toasts } from "../ui/feedback";
 import { failure, me, openInbox, stage, startAccess } from "./access";
 import { SignOutQuestion } from "./account";
 import { Boundary } from "./boundary";
-import { useSectionCommands } from "./commands";
+import { useShellCommands } from "./commands";
 import { t } from "./messages";
 import { Rail, waiting } from "./rail";
 import { allowedSections, home, section } from "./sections";
@@ -32,9 +32,6 @@ const VIEWS: Record<string, FunctionComponent> = {
 
 // Computed, so that a renewed token or a new message does not redraw the section.
 const hasDesk = computed(() => deskGrant.value !== null);
-const link = computed(() => deskStatus.value.link);
-const presence = computed(() => deskStatus.value.presence);
-const chats = computed(() => deskStatus.value.chats);
 const isSignedIn = computed(() => me.value !== undefined);
 const shown = computed(() => allowedSections.value.find((one) => one === section.value)?.name);
 
@@ -63,24 +60,24 @@ function OpeningInbox(): VNode {
 }
 
 function Sections(): VNode {
-  const scroller = useRef<HTMLDivElement>(null);
+  const main = useRef<HTMLElement>(null);
   const [name, isInbox] = [shown.value, shown.value === "inbox"];
   const View = VIEWS[name ?? ""];
-  useLayoutEffect(() => scroller.current?.scrollTo(0, 0), [name]);
-  useSectionCommands();
+  useLayoutEffect(() => main.current?.scrollTo(0, 0), [name]);
+  useShellCommands();
   // The inbox reads its part of the address, so the address must name it.
   useSignalEffect(() => void (shown.value === "inbox" && route.value.section !== "inbox" && !location.hash.startsWith("#token=") && navigate(hrefOf(["inbox"]), "replace")));
   return (
-    <main class="shell-main" data-link={link} data-presence={presence} data-chats={chats}>
+    <div class="shell-content">
       {hasDesk.value && <Boundary isShown={isInbox}><Inbox isActive={isInbox} /></Boundary>}
       {!(isInbox && hasDesk.value) && (
-        <div class="shell-section" ref={scroller} tabindex={-1}>
+        <main class="shell-main" ref={main} tabindex={-1}>
           {isInbox && <OpeningInbox />}
           {View && <Boundary key={`${name} ${tenant.value}`}><View /></Boundary>}
           {!name && <Refused />}
-        </div>
+        </main>
       )}
-    </main>
+    </div>
   );
 }
 

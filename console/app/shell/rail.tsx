@@ -15,8 +15,7 @@ import { TenantPicker } from "./tenants";
 export const waiting = computed(() => (deskGrant.value && deskStatus.value.waiting) || 0);
 
 function skipToContent(): void {
-  const main = document.querySelector<HTMLElement>(".shell-section") ?? document.querySelector("main");
-  main?.setAttribute("tabindex", "-1");
+  const main = document.querySelector("main");
   main?.focus();
 }
 

@@ -33,3 +33,5 @@ ended-desk = Your access to the inbox has ended.
 crashed = This page ran into a problem.
 crashed-lead = The other sections still work. If it happens again, send this message to your administrator:
 reload = Reload
+use-light = Use the light theme
+use-dark = Use the dark theme

@@ -33,3 +33,5 @@ ended-desk = 您的工作台权限已失效。
 crashed = 此页面出现了问题。
 crashed-lead = 其他栏目仍可使用。如果再次出现，请将以下信息发给管理员：
 reload = 重新加载
+use-light = 使用浅色外观
+use-dark = 使用深色外观
