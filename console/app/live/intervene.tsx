@@ -1,0 +1,90 @@
+// What a supervisor can do to a watched contact: whisper, barge in and reassign.
+
+import { Lock, Megaphone } from "lucide-preact";
+import type { VNode } from "preact";
+import { ok } from "../api/client";
+import { deskGrant, inTenant, staff, staffGrant, tenant } from "../api/session";
+import { submitted, useAction, useFields } from "../lib/hooks";
+import { Button } from "../ui/button";
+import { Notice, Problem } from "../ui/feedback";
+import { Field } from "../ui/layout";
+import { type Agent, AgentField, type LiveView, QueueField } from "../ui/names";
+import { agentOf, commandSeat, type Contact, isKept, stageOf } from "./contact";
+import { DeskSignedOut, type Guest, type Role, type SeatPort } from "./guest";
+import { t } from "./messages";
+
+/** At three bytes each, as in Chinese, this many characters fit into a message. */
+const CHARACTERS_MAX = 1300;
+
+/** The reader's own seat in the tenant on screen. */
+export function ownSeat(): string | undefined {
+  return [staffGrant.value?.me, deskGrant.value?.me].find((me) => me?.seat && me.tenant === tenant.value)?.seat ?? undefined;
+}
+
+export function seatPort(seat: string): SeatPort {
+  // Fixed now: the reader may have chosen another tenant by the time the seat leaves.
+  const params = { path: inTenant({ seat }) };
+  return {
+    read: () => ok(staff.GET("/v1/tenants/{tenant}/seats/{seat}", { params })),
+    send: (body) => commandSeat(seat, body, params.path),
+    hasOwnDesk: () => isDeskOpen(seat, params.path.tenant),
+  };
+}
+
+function isDeskOpen(seat: string, tenantId: string): boolean {
+  const me = deskGrant.peek()?.me;
+  return me?.seat === seat && String(me.tenant) === tenantId;
+}
+
+export function Speak({ guest, reload }: { guest: Guest; reload(): Promise<void> }): VNode {
+  // One draft for each role, so that an internal message cannot slip to the customer.
+  const [drafts, bind, set] = useFields({ whisper: "", barge: "" });
+  const { busy, error, run } = useAction();
+  const role = guest.claim?.role;
+  const act = (work: () => Promise<unknown>): Promise<void> => run(() => work().finally(reload));
+  const send = (as: Role): unknown => busy || act(() => guest.say(as, drafts[as]).then(() => set({ [as]: "" })));
+  return (
+    <div class="stack">
+      <div class="row">
+        <Button id="whisper" icon={Lock} aria-pressed={role === "whisper"} disabled={busy} onClick={() => act(() => guest.join("whisper"))}>{t("join-whisper")}</Button>
+        <Button id="barge" icon={Megaphone} aria-pressed={role === "barge"} disabled={busy} onClick={() => act(() => guest.join("barge"))}>{t("join-barge")}</Button>
+        {role && <Button id="leave" kind="quiet" disabled={busy} onClick={() => act(guest.leave)}>{t("leave")}</Button>}
+      </div>
+      {(role === "whisper" || role === "barge") && (
+        <form class={`watch-speak ${role}`} onSubmit={submitted(() => send(role))}>
+          <Field label={t(`speak-${role}`)}><input id="say" required dir="auto" autocomplete="off" maxlength={CHARACTERS_MAX} readonly={busy} {...bind(role)} /></Field>
+          <Button kind="primary" type="submit" disabled={busy}>{t("send")}</Button>
+        </form>
+      )}
+      {error instanceof DeskSignedOut ? <Notice>{t("desk-signed-out")} <a href="#/inbox">{t("open-inbox")}</a></Notice> : <Problem error={error} />}
+    </div>
+  );
+}
+
+export function Reassign({ view, contact, reload }: { view: LiveView; contact: Contact; reload(): Promise<void> }): VNode {
+  const [{ agent, queue }, bind, set] = useFields({ agent: "", queue: "" });
+  const { busy, error, run } = useAction();
+  const stage = stageOf(contact);
+  const isServed = stage === "in_service";
+  const isAsleep = stage === "pending" || stage === "snoozed";
+  const reassign = (): Promise<void> => run(async () => {
+    if (isServed) await commandSeat(contact.seat ?? "", { act: "transfer", claim: contact.offer ?? "", to: agent ? { seat: agent } : { queue } });
+    else await commandSeat(agent, { act: "assign", conversation: contact.conversation });
+    set({ agent: "", queue: "" });
+    await reload();
+  });
+  const usable = (one: Agent): boolean => one.seat !== agentOf(contact) && !(one.ai && isKept(stage)) && (isAsleep || one.state !== "signed_out");
+  const toQueue = isServed && !agent;
+  return (
+    <form id="reassign" class="stack" aria-label={t("reassign")} onSubmit={submitted(reassign)}>
+      <div class="watch-reassign">
+        <AgentField field={bind("agent")} empty={t("choose")} usable={usable} />
+        {toQueue && <QueueField catalog={view} field={bind("queue")} empty={t("choose")} />}
+        <Button type="submit" disabled={busy || !(agent || (toQueue && queue))}>{t("reassign")}</Button>
+      </div>
+      {isAsleep && <p class="hint">{t("reassign-kept")}</p>}
+      {isServed && agent && <p class="hint">{t("reassign-served")}</p>}
+      <Problem error={error} />
+    </form>
+  );
+}

@@ -1,0 +1,123 @@
+// Live's figures: the headlines with their trends, the queues, the last hour and the channels.
+
+import type { VNode } from "preact";
+import { tenant } from "../api/session";
+import { count, duration, percent, UNKNOWN } from "../lib/format";
+import { useLoad } from "../lib/hooks";
+import { readLastHour } from "../reports/requests";
+import { channelIcon } from "../ui/channel";
+import { Chart, Sparkline } from "../ui/chart";
+import { Badge, Loading, problemText } from "../ui/feedback";
+import { Card, type Column, Table, Tile, Tiles } from "../ui/layout";
+import { channelName, type LiveQueue, type LiveView, queueName, term } from "../ui/names";
+import { type Grade, gradeOf, isLate, longestWait, overallLevel, shareOf, totalWaiting } from "../ui/service-level";
+import { type Trend, valuesOf, withSample } from "../ui/trend";
+import { t } from "./messages";
+
+const TREND_STEP_MS = 2_000;
+const TREND_STEPS = 300;
+/** A trend starts this wide, so that its first seconds are not stretched. */
+const TREND_STEPS_MIN = 15;
+const LAST_HOUR_POLL_MS = 30_000;
+
+const WRITE = { "waiting": count, "longest-wait": duration, "level-hour": percent, "in-service": count, "pending": count, "agents-ready": count };
+type Headline = keyof typeof WRITE;
+
+/** By tenant. They outlive a visit to another section. */
+const trends = new Map<number | null, Trend<Headline>>();
+
+export function Headlines({ view }: { view: LiveView }): VNode {
+  const level = overallLevel(view.queues);
+  const values = {
+    "waiting": totalWaiting(view.queues),
+    "longest-wait": longestWait(view.queues),
+    "level-hour": shareOf(level),
+    "in-service": view.channels.reduce((sum, channel) => sum + channel.in_service, 0),
+    "pending": view.channels.reduce((sum, channel) => sum + channel.pending, 0),
+    "agents-ready": view.states.ready ?? null,
+  };
+  const trend = withSample(trends.get(tenant.value), view.at_ms, values, TREND_STEP_MS, TREND_STEPS);
+  trends.set(tenant.value, trend);
+  const grades: Partial<Record<Headline, Grade>> = { "longest-wait": view.queues.some(isLate) ? "warn" : "plain", "level-hour": gradeOf(level) };
+  return (
+    <Tiles>
+      {(Object.keys(WRITE) as Headline[]).map((name) => (
+        <Tile key={name} name={name} label={t(name)} value={WRITE[name](values[name])} tone={grades[name]}>
+          <Sparkline values={valuesOf(trend, name, TREND_STEPS_MIN)} isShare={name === "level-hour"} />
+        </Tile>
+      ))}
+    </Tiles>
+  );
+}
+
+function Level({ queue: { service_level: level } }: { queue: LiveQueue }): VNode {
+  if (!level?.offered) return <>{UNKNOWN}</>;
+  const target = t("level-target", { percent: level.target_percent, seconds: level.within_ms / 1000 });
+  return (
+    <span class="live-level" data-grade={gradeOf(level)} title={target}>
+      <span class="chart-meter" aria-hidden>
+        <i style={{ width: percent(shareOf(level)) }} />
+        <b style={{ left: `${level.target_percent}%` }} />
+      </span>
+      {percent(shareOf(level))}
+      <span class="unseen">{target}</span>
+    </span>
+  );
+}
+
+export function Queues({ view, onShow }: { view: LiveView; onShow(queue: string): void }): VNode {
+  const name = (queue: LiveQueue): VNode => (
+    <>
+      <button type="button" class="live-link" title={t("show-queue")} onClick={() => onShow(queue.name)}><bdi>{queueName(view, queue.name)}</bdi></button>
+      {queue.waiting > 0 && queue.ready === 0 && <> <Badge tone="bad">{t("nobody-ready")}</Badge></>}
+    </>
+  );
+  const columns: Column<LiveQueue>[] = [
+    { label: t("queue"), cell: name },
+    { label: t("waiting"), number: true, cell: ({ waiting }) => (waiting ? <b>{count(waiting)}</b> : "0") },
+    { label: t("longest-wait"), number: true, cell: (queue) => <span data-grade={isLate(queue) ? "warn" : undefined}>{duration(queue.oldest_wait_ms)}</span> },
+    { label: t("agents-free"), number: true, cell: (queue) => `${count(queue.free)} / ${count(queue.ready)}` },
+    { label: t("metric-service_level"), number: true, cell: (queue) => <Level queue={queue} /> },
+    { label: t("answered-hour"), number: true, cell: (queue) => count(queue.service_level?.served) },
+    { label: t("completed"), number: true, cell: (queue) => count(queue.served) },
+    { label: t("metric-abandoned"), number: true, cell: (queue) => count(queue.abandoned) },
+  ];
+  return (
+    <Card id="queues" title={t("queues")} lead={t("queues-lead")}>
+      <Table caption={t("queues")} columns={columns} rows={view.queues} attributes={(queue) => ({ "key": queue.name, "data-queue": queue.name })} />
+    </Card>
+  );
+}
+
+export function LastHour(): VNode {
+  const { data, error } = useLoad(readLastHour, [], LAST_HOUR_POLL_MS);
+  return (
+    <Card title={t("last-hour")} lead={t("last-hour-lead")}>
+      {!!error && <p class="hint">{problemText(error)}</p>}
+      {!data && !error && <Loading />}
+      {data && (
+        <Chart label={t("last-hour")} x={data.times} unit="count" text={count} series={[
+          { label: t("metric-contacts"), values: data.sums("contacts"), color: "--series-1", kind: "bars" },
+          { label: t("metric-answered"), values: data.sums("answered"), color: "--series-4" },
+          { label: t("metric-abandoned"), values: data.sums("abandoned"), color: "--series-5" },
+        ]} />
+      )}
+    </Card>
+  );
+}
+
+export function Channels({ view }: { view: LiveView }): VNode {
+  type Channel = LiveView["channels"][number];
+  function name({ account, kind }: Channel): VNode {
+    const Icon = channelIcon(kind);
+    return <span class="live-who"><Icon size={16} aria-hidden /><span><bdi>{channelName(view, account)}</bdi><small class="hint">{term("kind", kind)}</small></span></span>;
+  }
+  const columns: Column<Channel>[] = [
+    { label: t("channel"), cell: name },
+    { label: t("waiting"), number: true, cell: (channel) => count(channel.waiting) },
+    { label: t("in-service"), number: true, cell: (channel) => count(channel.in_service) },
+    { label: t("pending"), number: true, cell: (channel) => count(channel.pending) },
+    { label: t("other-open"), number: true, cell: (channel) => count(channel.other) },
+  ];
+  return <Card title={t("channels")}><Table id="channels" caption={t("channels")} columns={columns} rows={view.channels} /></Card>;
+}

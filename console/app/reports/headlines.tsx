@@ -1,0 +1,56 @@
+// A report's headline figures, against the period before.
+
+import { ArrowDownRight, ArrowUpRight, Equal } from "lucide-preact";
+import type { VNode } from "preact";
+import { Sparkline } from "../ui/chart";
+import { Badge } from "../ui/feedback";
+import { Tile, Tiles } from "../ui/layout";
+import { metricLabel, t } from "./messages";
+import { changeOf, type Metric, WRITE } from "./metrics";
+import { numberIn, type Report, type Timeline } from "./timeline";
+
+function Comparison({ metric, value, before }: { metric: Metric; value: number | null; before: number | null }): VNode {
+  const change = changeOf(metric, value, before);
+  const write = WRITE[metric.unit];
+  if (before === null) return <span class="report-change">{t("no-comparison")}</span>;
+  const Icon = change?.direction === 1 ? ArrowUpRight : change?.direction === -1 ? ArrowDownRight : Equal;
+  return (
+    <span class="report-change">
+      {change && (
+        <Badge tone={change.tone}>
+          <Icon size={13} role="img" aria-label={t(`change${change.direction}`)} />
+          {metric.unit === "share" ? t("points", { n: change.size }) : write(change.size)}
+        </Badge>
+      )}
+      <span>{t("was", { value: write(before) })}</span>
+    </span>
+  );
+}
+
+interface HeadlinesProps {
+  metrics: Metric[];
+  report: Report;
+  before?: Report;
+  /** Given only where it counts the same things as the report. */
+  timeline?: Timeline;
+}
+
+export function Headlines({ metrics, report, before, timeline }: HeadlinesProps): VNode {
+  // A period without any rows may lie before the history begins, so it is not a period of zeros.
+  const earlier = before?.rows.length ? before.total : undefined;
+  return (
+    <Tiles id="headlines">
+      {metrics.map((metric) => {
+        const { name, unit, over } = metric;
+        const value = numberIn(report.total, name);
+        const trend = unit === "count" ? timeline?.sums(name) : over && timeline?.means(name, over);
+        return (
+          <Tile key={name} name={name} label={metricLabel(name)} value={WRITE[unit](value)}>
+            <Comparison metric={metric} value={value} before={numberIn(earlier, name)} />
+            {trend && <Sparkline values={trend} isShare={unit === "share"} />}
+          </Tile>
+        );
+      })}
+    </Tiles>
+  );
+}

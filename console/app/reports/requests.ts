@@ -1,0 +1,40 @@
+// Reads and exports the reports.
+
+import { ok } from "../api/client";
+import { inTenant, now, staff } from "../api/session";
+import { download } from "../lib/download";
+import { zone } from "../lib/format";
+import { type Interval, nextStart, type Report, type Timeline, timelineOf } from "./timeline";
+
+export type Route = "queues" | "agents" | "channels" | "responses" | "stays" | "tags" | "overdue" | "contacts";
+export type Format = "csv" | "xlsx";
+export type Query = Partial<Record<"from" | "to" | "queue" | "channel" | "agent" | "interval", string>>;
+
+const FIVE_MINUTES_MS = 300_000;
+
+function request(route: Route, query: Query & { format?: Format }) {
+  const given = Object.fromEntries(Object.entries(query).filter(([, value]) => value));
+  // The routes take the same parameters, so one of them stands for all.
+  const path = `/v1/tenants/{tenant}/reports/${route}` as "/v1/tenants/{tenant}/reports/queues";
+  return [path, { params: { path: inTenant(), query: { ...given, zone } } }] as const;
+}
+
+export async function readReport(route: Route, query: Query): Promise<Report> {
+  const [path, options] = request(route, query);
+  return (await ok(staff.GET(path, options))) as Report;
+}
+
+export async function readTimeline(route: Route, query: Query, interval: Interval): Promise<Timeline> {
+  return timelineOf(await readReport(route, { ...query, interval }), interval, now());
+}
+
+/** All queues over the last hour, in steps of five minutes up to the one that is running. */
+export function readLastHour(): Promise<Timeline> {
+  const end = nextStart(Math.floor(now()), "5m");
+  return readTimeline("queues", { from: new Date(Math.max(0, end - 13 * FIVE_MINUTES_MS)).toISOString(), to: new Date(end).toISOString() }, "5m");
+}
+
+export async function saveReport(route: Route, query: Query, format: Format): Promise<void> {
+  const [path, options] = request(route, { ...query, format });
+  download(await ok(staff.GET(path, { ...options, parseAs: "blob" })), `${[route, query.from].filter(Boolean).join("-")}.${format}`);
+}

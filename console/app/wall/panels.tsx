@@ -1,0 +1,121 @@
+// The wallboard's panels: headline figures, queues, the trend of waiting contacts, and agents.
+
+import type { ComponentChildren, VNode } from "preact";
+import { dateTime, hourMinute } from "../lib/dates";
+import { count, duration, type Metric, UNKNOWN } from "../lib/format";
+import { visibleName } from "../lib/text";
+import { Chart } from "../ui/chart";
+import { AGENT_STATES, labelOf } from "../ui/names";
+import { type Grade, gradeOf, isLate, longestWait, overallLevel, type QueueRow, shareOf, totalWaiting } from "../ui/service-level";
+import { StateBar, StateDot } from "../ui/states";
+import { valuesOf } from "../ui/trend";
+import { t } from "./messages";
+import { trend, TREND_STEP_MS, TREND_STEPS } from "./stream";
+import type { WallView } from "./view";
+
+const QUEUES_SHOWN = 8;
+const LIST_ROWS = 6;
+const MINUTE_MS = 60_000;
+
+const whole = (value: Metric): string => (typeof value === "number" ? String(value) : UNKNOWN);
+const wholePercent = (share: Metric): string => (typeof share === "number" ? `${Math.round(share * 100)}%` : UNKNOWN);
+const inSeconds = (ms: number): number => (ms < 1000 ? ms / 1000 : Math.round(ms / 1000));
+
+function Headline({ name, label, value, grade, children }: { name: string; label: string; value: string; grade?: Grade; children?: ComponentChildren }): VNode {
+  return <div class="wall-card"><span class="wall-soft">{label}</span><b data-figure={name} data-grade={grade}>{value}</b>{children}</div>;
+}
+
+export function Headlines({ view: { queues, totals } }: { view: WallView }): VNode {
+  const level = overallLevel(queues);
+  const levelLabel = level.within_ms ? t("level", { seconds: inSeconds(level.within_ms) }) : t("metric-service_level");
+  return (
+    <section class="wall-headlines">
+      <Headline name="waiting" label={t("waiting")} value={whole(totalWaiting(queues))} />
+      <Headline name="oldest" label={t("longest-wait")} value={duration(longestWait(queues))} grade={queues.some(isLate) ? "warn" : "plain"} />
+      <Headline name="level" label={levelLabel} value={wholePercent(shareOf(level))} grade={gradeOf(level)}>
+        <small class="wall-soft">{level.served_within} / {level.offered}</small>
+      </Headline>
+      <Headline name="in-service" label={t("in-service")} value={whole(totals?.in_service)} />
+      <Headline name="served" label={t("completed")} value={whole(totals?.served)} />
+      <Headline name="abandoned" label={t("metric-abandoned")} value={whole(totals?.abandoned)} />
+    </section>
+  );
+}
+
+function QueueLine({ queue }: { queue: QueueRow }): VNode {
+  const level = queue.service_level;
+  return (
+    <tr data-queue={queue.name}>
+      <td class="ellipsis"><bdi>{labelOf(queue, queue.name)}</bdi></td>
+      <td>{queue.waiting}</td>
+      <td data-grade={isLate(queue) ? "warn" : undefined}>{duration(queue.oldest_wait_ms)}</td>
+      <td data-grade={gradeOf(level)}>{wholePercent(shareOf(level))}{!!level?.offered && <small class="wall-soft"> · {level.served_within}/{level.offered}</small>}</td>
+      <td class="wall-soft">{level ? `${level.target_percent}/${inSeconds(level.within_ms)}` : UNKNOWN}</td>
+      <td>{whole(queue.served)}</td>
+      <td>{whole(queue.abandoned)}</td>
+    </tr>
+  );
+}
+
+export function Queues({ view }: { view: WallView }): VNode {
+  // Rows keep their places, unless the longest queues must be picked from too many.
+  const longest = view.queues.toSorted((a, b) => b.waiting - a.waiting);
+  const rest = longest.slice(QUEUES_SHOWN);
+  const refused = Object.entries(view.refused ?? {}).filter(([, times]) => times > 0);
+  const headings = ["queue", "waiting", "longest-wait", "metric-service_level", "target", "completed", "metric-abandoned"];
+  return (
+    <section class="wall-card wall-queues" tabindex={0} aria-label={t("queues")}>
+      <table>
+        <thead><tr>{headings.map((id) => <th scope="col">{t(id)}</th>)}</tr></thead>
+        <tbody>{view.queues.filter((queue) => !rest.includes(queue)).map((queue) => <QueueLine key={`${queue.tenant} ${queue.name}`} queue={queue} />)}</tbody>
+      </table>
+      {rest.length > 0 && <p class="wall-soft" id="more">{t("more-queues", { count: rest.length, waiting: totalWaiting(rest) })}</p>}
+      {refused.length > 0 && (
+        <p class="wall-refused" data-grade="warn">{refused.map(([why, times]) => <span key={why}>{t(`refused-${why}`)} <b data-figure={why}>{times}</b></span>)}</p>
+      )}
+      {!!view.counted_since && <p class="wall-soft">{t("counted", { since: dateTime(view.counted_since), minutes: 60 })}</p>}
+    </section>
+  );
+}
+
+export function Waiting({ view: { rates } }: { view: WallView }): VNode {
+  const minutes = (TREND_STEPS * TREND_STEP_MS) / MINUTE_MS;
+  const values = trend.value ? valuesOf(trend.value, "waiting", TREND_STEPS) : [];
+  const x = values.map((_, at) => ((at + 1 - values.length) * TREND_STEP_MS) / MINUTE_MS);
+  const ago = (at: number): string => (at === 0 ? t("now") : t("minutes-ago", { minutes: Math.round(-at * 10) / 10 }));
+  const title = t("last-minutes", { minutes });
+  return (
+    <section class="wall-card wall-trend">
+      <h2>{title}{rates && <span class="wall-soft">{t("rates", { came: rates.in_per_min, left: rates.out_per_min })}</span>}</h2>
+      <Chart label={title} x={x} tick={ago} heading={ago} unit="count" text={count} series={[{ label: t("waiting"), values, color: "--series-1", kind: "area" }]} />
+    </section>
+  );
+}
+
+function List({ title, rows }: { title: string; rows: [string, ComponentChildren][] }): VNode | null {
+  if (rows.length === 0) return null;
+  return (
+    <>
+      <h2>{title}</h2>
+      <dl class="wraps">{rows.slice(0, LIST_ROWS).map(([name, value]) => <div><dt class="ellipsis"><bdi>{name}</bdi></dt><dd>{value}</dd></div>)}</dl>
+    </>
+  );
+}
+
+export function Agents({ view: { agents, evenness, classes = [], findings = [], wrap_ups = [] } }: { view: WallView }): VNode {
+  const named = (name: string | null): string => (name ? visibleName(name) : t("other"));
+  const severe = (severity: string): Grade => (["critical", "major"].includes(severity) ? "bad" : "plain");
+  const waits = classes.length > 1 ? classes.toSorted((a, b) => b.n - a.n) : [];
+  return (
+    <section class="wall-card wall-agents">
+      <h2>{t("agents")}</h2>
+      <StateBar counts={agents} />
+      <dl>{AGENT_STATES.map((state) => <div><dt class="ellipsis"><StateDot state={state} />{t(`state-${state}`)}</dt><dd data-agents={state}>{whole(agents[state])}</dd></div>)}</dl>
+      {typeof evenness?.jain === "number" && <p class="wall-soft">{t("evenness", { jain: evenness.jain.toFixed(2), gap: duration(evenness.idle_gap_ms) })}</p>}
+      <List title={t("class-waits")} rows={waits.map((one) => [named(one.name), `${duration(one.p50_ms)} · ${duration(one.p95_ms)}`])} />
+      <List title={t("findings")}
+        rows={findings.map((one) => [named(one.rule), <><b data-finding={one.rule} data-grade={severe(one.severity)}>{one.count}</b> · {hourMinute(one.last_ms)}</>])} />
+      <List title={t("wrap-ups")} rows={wrap_ups.map((one) => [one.code ? labelOf(one, one.code) : t("other"), <span data-code={one.code}>{one.count}</span>])} />
+    </section>
+  );
+}

@@ -1,0 +1,120 @@
+// The wallboard's connection. An old figure must never look like a new one, so silence is a state of its own.
+
+import { batch, signal } from "@preact/signals";
+import { ApiError, base, client, ok } from "../api/client";
+import { signedInStaffToken } from "../api/renewal";
+import { tabStore } from "../lib/storage";
+import { totalWaiting } from "../ui/service-level";
+import { type Trend, withSample } from "../ui/trend";
+import type { WallView } from "./view";
+
+const TOKEN = "wall.token";
+const LOST_MS = 5_000;
+const RETRY_MS = 5_000;
+export const TREND_STEP_MS = 1_000;
+export const TREND_STEPS = 600;
+
+export const link = signal<"signed-out" | "connecting" | "live" | "lost" | "refused">("signed-out");
+export const view = signal<WallView | null>(null);
+export const trend = signal<Trend<"waiting"> | undefined>(undefined);
+export const silentSeconds = signal(0);
+
+let events: EventSource | undefined;
+let heardAt = 0;
+let retry: number | undefined;
+let stopFollowing: (() => void) | undefined;
+
+function take(event: MessageEvent<string>): void {
+  const next: WallView = JSON.parse(event.data);
+  heardAt = performance.now();
+  batch(() => {
+    view.value = next;
+    link.value = "live";
+    trend.value = withSample(trend.peek(), heardAt, { waiting: totalWaiting(next.queues) }, TREND_STEP_MS, TREND_STEPS);
+  });
+}
+
+/** An event source does not say why it was closed: a busy server and a proxy's error look like a refusal. */
+async function isRefused(token: string): Promise<boolean> {
+  if (!/^[!-~]+$/.test(token)) return true;
+  try {
+    return !(await ok(client(() => token).GET("/v1/auth/me"))).permissions.includes("read_figures");
+  } catch (error) {
+    return error instanceof ApiError && [400, 401, 403].includes(error.problem.status ?? 0);
+  }
+}
+
+function disconnect(): void {
+  clearTimeout(retry);
+  events?.close();
+  events = undefined;
+}
+
+function clear(state: "signed-out" | "refused"): void {
+  batch(() => {
+    view.value = null;
+    trend.value = undefined;
+    link.value = state;
+  });
+}
+
+function listen(token: string): void {
+  disconnect();
+  if (link.peek() === "signed-out") link.value = "connecting";
+  const mine = (events = new EventSource(`${base}v1/wall/events?${new URLSearchParams({ token })}`));
+  mine.addEventListener("wall", take);
+  mine.onerror = async () => {
+    // A lost stream comes back by itself; a closed one does not.
+    if (mine.readyState !== EventSource.CLOSED) return;
+    const refused = await isRefused(token);
+    if (mine !== events) return;
+    retry = setTimeout(() => listen(token), RETRY_MS);
+    if (refused) clear("refused");
+  };
+}
+
+/** Connects with a token of its own, which this tab then keeps. */
+export function openWith(token: string): void {
+  stopFollowing?.();
+  stopFollowing = undefined;
+  tabStore.set(TOKEN, token);
+  listen(token);
+}
+
+function followSignIn(token: string | null): void {
+  if (token) return listen(token);
+  disconnect();
+  clear("signed-out");
+}
+
+/** Forgets a refused token, so that a sign-in can take its place. */
+export const forgetToken = (): void => tabStore.set(TOKEN, null);
+
+/** Connects with the token in the address, this tab's last one, or that of whoever is signed in. Returns what stops it. */
+export function start(): () => void {
+  function takeFromAddress(): boolean {
+    const given = new URLSearchParams(location.hash.slice(1)).get("token");
+    if (!given) return false;
+    history.replaceState(null, "", location.pathname + location.search);
+    openWith(given);
+    return true;
+  }
+  const kept = tabStore.get(TOKEN);
+  if (!takeFromAddress()) {
+    if (kept) listen(kept);
+    else stopFollowing = signedInStaffToken().subscribe(followSignIn);
+  }
+  addEventListener("hashchange", takeFromAddress);
+  const watchdog = setInterval(() => {
+    const silentMs = performance.now() - heardAt;
+    if (!view.peek() || silentMs <= LOST_MS) return;
+    silentSeconds.value = Math.round(silentMs / 1000);
+    link.value = "lost";
+  }, 1_000);
+  return () => {
+    removeEventListener("hashchange", takeFromAddress);
+    clearInterval(watchdog);
+    stopFollowing?.();
+    disconnect();
+  };
+}
