@@ -1,0 +1,75 @@
+// Creates a tenant from a template or from another tenant's policy, or renames one.
+
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { ApiError, ok, type Schemas } from "../../api/client";
+import { staff } from "../../api/session";
+import { visibleName } from "../../lib/text";
+import { Advanced, binder, Editor, NumberField, type Option, Refusal, SelectField, TextField } from "../form";
+import { FormPage, type Place } from "../team/list";
+import { t } from "./messages";
+
+export type Tenant = Schemas["TenantRow"];
+type Body = Schemas["PutTenant"];
+
+const TEMPLATES = ["default", "help-desk", "shop", "call-centre"] as const;
+const ID_MAX = 4_294_967_295;
+/** How many numbers are tried when the next ones belonged to deleted tenants. */
+const ATTEMPTS = 20;
+
+export const tenantName = ({ name, tenant }: Tenant): string => (name ? visibleName(name) : t("tenant-number", { number: String(tenant) }));
+export const tenantPath = (tenant: number) => ({ params: { path: { tenant: String(tenant) } } });
+export const readTenants = async (): Promise<Tenant[]> => (await ok(staff.GET("/v1/tenants"))).tenants;
+const write = (tenant: number, body: Body): Promise<Tenant> => ok(staff.PUT("/v1/tenants/{tenant}", { ...tenantPath(tenant), body }));
+
+/** `begun` keeps the number of a creation that failed half-way, which is finished by repeating it. */
+async function create(body: Body, wanted: number | undefined, begun: { tenant?: number }): Promise<void> {
+  // Writing an existing tenant would rename it.
+  const taken = (await readTenants()).map(({ tenant }) => tenant).filter((tenant) => tenant !== begun.tenant);
+  if (wanted && taken.includes(wanted)) throw new Refusal(() => t("number-taken", { number: String(wanted) }));
+  const first = wanted ?? begun.tenant ?? Math.max(0, ...taken) + 1;
+  for (let tenant = first; ; tenant += 1) {
+    try {
+      begun.tenant = tenant;
+      return void (await write(tenant, body));
+    } catch (error) {
+      if (wanted || tenant - first === ATTEMPTS || !(error instanceof ApiError && error.slug === "tenant-deleted")) throw error;
+    }
+  }
+}
+
+export function TenantForm({ entry, all, place, saved }: { entry?: Tenant; all: Tenant[]; place: Place; saved(): Promise<void> }): VNode {
+  const [draft, setDraft] = useState<{ name?: string; source: string; number?: number; size: string }>({ name: entry?.name ?? undefined, source: "default", size: "large" });
+  const [begun] = useState({});
+  const bind = binder(draft, setDraft, "", "");
+  const template = TEMPLATES.find((one) => one === draft.source);
+  const title = entry ? tenantName(entry) : t("add-tenant");
+  async function save(): Promise<void> {
+    const name = draft.name?.trim();
+    if (entry) await write(entry.tenant, { name });
+    else await create({ name, size: draft.size as Body["size"], ...(template ? { template } : { copy_policy_from: Number(draft.source) }) }, draft.number, begun);
+    await saved();
+  }
+  const sources: Option[] = [
+    ...TEMPLATES.map((one): Option => [one, t(`template-${one}`)]),
+    ...all.map((one): Option => [String(one.tenant), t("copy-of", { name: tenantName(one) })]),
+  ];
+  return (
+    <FormPage title={title} back={t("tab-tenants")} place={place}>
+      <Editor title={title} save={save} close={place.close} saveLabel={entry ? undefined : t("create")}>
+        <section class="card fields">
+          <TextField label={t("name")} required pattern=".*\S.*" bytes={64} {...bind("name")} />
+          {!entry && <SelectField label={t("start-from")} hint={t(template ? `template-${template}-hint` : "copy-hint")} options={sources} {...bind("source")} />}
+        </section>
+        {!entry && (
+          <Advanced>
+            <div class="fields">
+              <NumberField label={t("tenant-id")} hint={t("tenant-id-hint")} min={1} max={ID_MAX} {...bind("number")} />
+              <SelectField label={t("size")} hint={t("size-hint")} options={["small", "large"].map((one) => [one, t(`size-${one}`)])} {...bind("size")} />
+            </div>
+          </Advanced>
+        )}
+      </Editor>
+    </FormPage>
+  );
+}

@@ -1,0 +1,114 @@
+// Everybody in the team, with their roles, skills and whether they can sign in.
+
+import { Bot, KeyRound, Users } from "lucide-preact";
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { may, now } from "../../api/session";
+import { date, dateTime } from "../../lib/dates";
+import { useLoad } from "../../lib/hooks";
+import { visibleName } from "../../lib/text";
+import { Avatar } from "../../ui/avatar";
+import { IconButton } from "../../ui/button";
+import { Badge } from "../../ui/feedback";
+import { type Column, Page, Table } from "../../ui/layout";
+import type { PageProps } from "../form";
+import { readPolicy } from "../routing/policy";
+import { LevelBadges } from "./levels";
+import { actionColumn, AddButton, EditButton, FormPage, ListCard, Pending, placeOf, usePages, useRowActions } from "./list";
+import { t } from "./messages";
+import { PersonForm } from "./person";
+import { AI_SKILL, type Invitation, invite, isAi, isSelf, peopleOf, type Person, readAgents, readUsers, removePerson, rolesOf, type User } from "./roster";
+import { Secret } from "./secret";
+
+async function read(): Promise<{ people: Person[]; skills: string[] }> {
+  const [agents, users, policy] = await Promise.all([readAgents(), readUsers(), readPolicy().catch(() => null)]);
+  return { people: peopleOf(agents, users), skills: policy?.document.skills?.filter((skill) => skill !== AI_SKILL) ?? [] };
+}
+
+const loginOf = ({ user, agent }: Person): string | undefined => user?.login ?? agent?.login ?? undefined;
+const takes = (person: Person): boolean => !!person.agent && rolesOf(person).includes("agent");
+
+function rolesText(person: Person): string {
+  if (isAi(person.agent)) return t("ai-agent");
+  return rolesOf(person).map((role) => t(`role-${role}`)).join(" · ");
+}
+
+function Identity({ person }: { person: Person }): VNode {
+  return (
+    <div class="entry-person">
+      <Avatar name={person.name} icon={isAi(person.agent) ? Bot : undefined} size={36} />
+      <div class="entry-name">
+        <div class="entry-chips"><b><bdi data-agent={person.agent?.seat}>{visibleName(person.name)}</bdi></b>{isSelf(person) && <Badge tone="accent">{t("you")}</Badge>}</div>
+        {person.agent && <div class="hint">{loginOf(person)}</div>}
+      </div>
+    </div>
+  );
+}
+
+function statusOf({ agent, user }: Person): VNode | null {
+  if (agent?.disabled) return <Badge tone="bad">{t("disabled")}</Badge>;
+  if (!user) return agent?.login || isAi(agent) ? null : <Badge>{t("no-login")}</Badge>;
+  if (user.has_password) return <Badge tone="good">{t(user.has_totp ? "has-totp" : "has-password")}</Badge>;
+  const until = user.invited_until_ms ?? 0;
+  return until > now() ? <Badge tone="accent">{t("invited", { until: date(until) })}</Badge> : <Badge tone="warn">{t("not-invited")}</Badge>;
+}
+
+export function People({ writable, parts }: PageProps): VNode {
+  const { data, error, reload } = useLoad(read, []);
+  const [invitation, setInvitation] = useState<Invitation>();
+  const actions = useRowActions(error);
+  const pages = usePages("agents", data?.people ?? [], (one) => [one.name, loginOf(one), rolesText(one), ...Object.keys(one.agent?.skills ?? {})].join(" "));
+  const place = placeOf(["people"], parts);
+  if (!data) return <Pending title={t("tab-people")} error={error} />;
+  function saved(made?: Invitation): Promise<void> {
+    setInvitation(made);
+    return reload();
+  }
+  if (writable && place.open !== undefined) {
+    const person = data.people.find((one) => one.key === place.open);
+    if (place.open && !person) return <FormPage title={t("tab-people")} back={t("tab-people")} place={place} />;
+    return <PersonForm key={place.open} person={person} skills={data.skills} place={place} saved={saved} />;
+  }
+
+  function resetButton(user: User): VNode {
+    const [action, text] = user.has_password ? [t("reset"), t("ask-reset", { login: user.login })] : [t("invite-again"), t("ask-invite")];
+    const label = t("action-for", { action, name: user.login });
+    const ask = (): void => actions.ask({ title: label, text, action, act: () => invite(user).then(saved) });
+    return <IconButton small icon={KeyRound} data-reset={user.login} title={action} label={label} onClick={ask} />;
+  }
+  function buttons(person: Person): VNode {
+    const { agent, user, name } = person;
+    const id = user && (!agent || user.role !== "agent") ? user.login : (agent?.seat ?? "");
+    const isOther = !isSelf(person);
+    return (
+      <>
+        {user && isOther && resetButton(user)}
+        {(isOther || agent) && <EditButton id={id} name={name} open={() => place.edit(person.key)} />}
+        {isOther && actions.removeButton(id, name, () => removePerson(person).finally(saved), t(agent ? "remove-agent-text" : "remove-user-text"))}
+      </>
+    );
+  }
+  const columns: Column<Person>[] = [
+    { label: t("person-name"), cell: (person) => <Identity person={person} /> },
+    { label: t("role"), cell: (person) => <>{rolesText(person)}{takes(person) && <div class="hint">{t("at-once", { count: person.agent?.units ?? 0 })}</div>}</> },
+    { label: t("tab-skills"), cell: (person) => <LevelBadges levels={person.agent?.skills} /> },
+    { label: t("status"), cell: statusOf },
+    ...(writable ? [actionColumn(buttons)] : []),
+  ];
+  return (
+    <Page title={t("tab-people")} lead={t(may("manage_tokens") ? "people-lead" : "people-lead-agents")} actions={writable && <AddButton label={t("add-person")} place={place} />}>
+      {invitation && (
+        <Secret
+          id="invitation" data-invited={invitation.login} label={t("invitation", { login: invitation.login })} text={invitation.link}
+          hint={t("invitation-hint", { until: dateTime(invitation.expiresMs) })} dismiss={() => setInvitation(undefined)}
+        />
+      )}
+      {actions.view}
+      <ListCard count={data.people.length} icon={Users} none={t("no-people")} hint={t("no-people-hint")}>
+        {pages.search}
+        <Table caption={t("tab-people")} columns={columns} rows={pages.rows} attributes={({ key }) => ({ key })} empty={t("no-match")} />
+        {pages.pager}
+      </ListCard>
+    </Page>
+  );
+}
