@@ -5,7 +5,7 @@ import { Link2Off, Lock, PlugZap } from "lucide-preact";
 import type { FunctionComponent, VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { ApiError, base } from "../api/client";
-import { deskGrant, tenant, wantsSignOut } from "../api/session";
+import { deskGrant, deskStatus, tenant, wantsSignOut } from "../api/session";
 import Conversations from "../conversations";
 import Customers from "../customers";
 import Inbox from "../inbox";
@@ -32,6 +32,9 @@ const VIEWS: Record<string, FunctionComponent> = {
 
 // Computed, so that a renewed token or a new message does not redraw the section.
 const hasDesk = computed(() => deskGrant.value !== null);
+const link = computed(() => deskStatus.value.link);
+const presence = computed(() => deskStatus.value.presence);
+const chats = computed(() => deskStatus.value.chats);
 const isSignedIn = computed(() => me.value !== undefined);
 const shown = computed(() => allowedSections.value.find((one) => one === section.value)?.name);
 
@@ -60,24 +63,24 @@ function OpeningInbox(): VNode {
 }
 
 function Sections(): VNode {
-  const main = useRef<HTMLElement>(null);
+  const scroller = useRef<HTMLDivElement>(null);
   const [name, isInbox] = [shown.value, shown.value === "inbox"];
   const View = VIEWS[name ?? ""];
-  useLayoutEffect(() => main.current?.scrollTo(0, 0), [name]);
+  useLayoutEffect(() => scroller.current?.scrollTo(0, 0), [name]);
   useShellCommands();
   // The inbox reads its part of the address, so the address must name it.
   useSignalEffect(() => void (shown.value === "inbox" && route.value.section !== "inbox" && !location.hash.startsWith("#token=") && navigate(hrefOf(["inbox"]), "replace")));
   return (
-    <div class="shell-content">
+    <main class="shell-main" data-link={link} data-presence={presence} data-chats={chats}>
       {hasDesk.value && <Boundary isShown={isInbox}><Inbox isActive={isInbox} /></Boundary>}
       {!(isInbox && hasDesk.value) && (
-        <main class="shell-main" ref={main} tabindex={-1}>
+        <div class="shell-section" ref={scroller} tabindex={-1}>
           {isInbox && <OpeningInbox />}
           {View && <Boundary key={`${name} ${tenant.value}`}><View /></Boundary>}
           {!name && <Refused />}
-        </main>
+        </div>
       )}
-    </div>
+    </main>
   );
 }
 

@@ -15,7 +15,8 @@ import { TenantPicker } from "./tenants";
 export const waiting = computed(() => (deskGrant.value && deskStatus.value.waiting) || 0);
 
 function skipToContent(): void {
-  const main = document.querySelector("main");
+  const main = document.querySelector<HTMLElement>(".shell-section") ?? document.querySelector("main");
+  main?.setAttribute("tabindex", "-1");
   main?.focus();
 }
 
