@@ -28,7 +28,7 @@ export const pointerOf = (field: string): string =>
 export function faultsOf(error: unknown): Fault[] {
   if (error instanceof Refusal) return error.faults;
   if (!(error instanceof ApiError)) return [];
-  const { faults, field, detail } = error.problem;
+  const { errors: faults, field, detail } = error.problem;
   if (Array.isArray(faults)) return faults.map((one: Partial<Fault>) => ({ ...one, field: one.field ?? "", problem: one.problem ?? "" }));
   return field ? [{ field, problem: detail ?? "" }] : [];
 }
@@ -56,7 +56,7 @@ export function FaultList({ faults, onLine }: { faults: Fault[]; onLine?(line: n
 
 /** Why an action failed; nothing without an error. With `onLine`, each fault leads to its line. */
 export function Failure({ error, onLine }: { error?: unknown; onLine?(line: number): void }): VNode | null {
-  const isListed = error instanceof ApiError && Array.isArray(error.problem.faults);
+  const isListed = error instanceof ApiError && Array.isArray(error.problem.errors);
   if (!(error instanceof Refusal) && !isListed) return <Problem error={error} />;
   return (
     <div class="faults notice bad" role="alert">

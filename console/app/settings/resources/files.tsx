@@ -1,0 +1,112 @@
+// Files of a resource: choosing, replacing and removing them.
+
+import { FileText, Upload, X } from "lucide-preact";
+import type { ComponentChildren, VNode } from "preact";
+import { useContext, useRef } from "preact/hooks";
+import { useAction } from "../../lib/hooks";
+import { bytesText, visibleName } from "../../lib/text";
+import { Button, IconButton } from "../../ui/button";
+import { Failure, Refusal } from "../form";
+import { faultsAt, faultText, FormFaults } from "../form/faults";
+import { type Form, useForm } from "./context";
+import { type Draft, type FileBody, fileBody } from "./draft";
+import { below, freeName, getAt, setAt, textOf, textsIn, textsOf } from "./json";
+import { t } from "./messages";
+
+const FILE_BYTES_MAX = 4 << 20;
+
+/** A name that the server accepts for an entry of `files`. */
+export function entryName(name: string): string {
+  const [, stem = "", ending = ""] = /^(.*?)(\.\w+)?$/s.exec(name) ?? [];
+  return (stem.replace(/[^\w-]+/g, "-").replace(/^-+|-+$/g, "").slice(0, 48) || "file") + ending.toLowerCase();
+}
+
+interface PickerProps {
+  label: string;
+  accept?: string;
+  multiple?: boolean;
+  id: string;
+  take(draft: Draft, name: string, body: FileBody): Draft;
+}
+
+export function Picker({ label, accept, multiple, id, take }: PickerProps): VNode | null {
+  const [form, input, { error, run }] = [useForm(), useRef<HTMLInputElement>(null), useAction()];
+  async function read(field: HTMLInputElement): Promise<void> {
+    const files = [...(field.files ?? [])];
+    field.value = "";
+    for (const file of files) {
+      if (file.size > FILE_BYTES_MAX) throw new Refusal(() => t("file-too-large", { name: visibleName(file.name) }));
+      const body = await fileBody(file);
+      form.change((draft) => take(draft, file.name, body));
+    }
+  }
+  if (form.disabled) return null;
+  return (
+    <>
+      <input type="file" hidden ref={input} data-upload={id} accept={accept} multiple={multiple} onChange={({ currentTarget }) => run(() => read(currentTarget))} />
+      <Button small icon={Upload} onClick={() => input.current?.click()}>{label}</Button>
+      <Failure error={error} />
+    </>
+  );
+}
+
+export function FileChip({ name, remove }: { name: string; remove(): void }): VNode {
+  const { draft, saved, disabled } = useForm();
+  const bytes = saved?.files[name];
+  return (
+    <span class="resource-file" data-file={name}>
+      <FileText size={16} aria-hidden />
+      <bdi class="ellipsis">{visibleName(name)}</bdi>
+      <span class="hint">{draft.files[name] ? t("file-new") : bytes !== undefined && bytesText(bytes)}</span>
+      {!disabled && <IconButton small icon={X} label={t("remove-named", { name })} onClick={remove} />}
+    </span>
+  );
+}
+
+export function FileFrame({ at, label, hint, children }: { at: string; label: string; hint?: string; children: ComponentChildren }): VNode {
+  useForm().shown.add(at);
+  const faults = faultsAt(useContext(FormFaults), `/settings${at}`);
+  return (
+    <div class="field form-wide" role="group" aria-label={label}>
+      <span>{label}</span>
+      <div class="row">{children}</div>
+      {faults.map((fault) => <small class="field-error" lang="en">{faultText(fault)}</small>)}
+      {hint && <small class="hint">{hint}</small>}
+    </div>
+  );
+}
+
+const namesIn = (draft: Draft, form: Form): string[] => [...textsIn(draft.settings), ...Object.keys(form.saved?.files ?? {})];
+
+/** A setting that names one file. */
+export function FileField({ accept, ...frame }: { at: string; label: string; hint?: string; accept?: string }): VNode {
+  const [form, { at }] = [useForm(), frame];
+  const current = textOf(form.get(at));
+  function take(draft: Draft, given: string, body: FileBody): Draft {
+    const name = freeName(entryName(given), namesIn(draft, form));
+    return { ...draft, settings: setAt(draft.settings, at, name), files: { ...draft.files, [name]: body } };
+  }
+  return (
+    <FileFrame {...frame}>
+      {current ? <FileChip name={current} remove={() => form.set(at, undefined)} /> : form.disabled && <span class="hint">{t("not-set")}</span>}
+      <Picker id={at} accept={accept} label={t(current ? "file-replace" : "file-choose")} take={take} />
+    </FileFrame>
+  );
+}
+
+/** A setting that names several files. One that is chosen again replaces its namesake. */
+export function FileList({ accept, except, ...frame }: { at: string; label: string; hint?: string; accept?: string; except?: string }): VNode {
+  const [form, { at }] = [useForm(), frame];
+  function take(draft: Draft, given: string, body: FileBody): Draft {
+    const names = textsOf(getAt(draft.settings, at));
+    // A name that had to be changed may equal that of an unrelated file.
+    const name = entryName(given) === given && given !== except ? given : freeName(entryName(given), [...names, except ?? ""]);
+    return { ...draft, settings: setAt(draft.settings, at, [...new Set([...names, name])]), files: { ...draft.files, [name]: body } };
+  }
+  return (
+    <FileFrame {...frame}>
+      {textsOf(form.get(at)).map((name, index) => name !== except && <FileChip key={name} name={name} remove={() => form.set(below(at, index), undefined)} />)}
+      <Picker id={at} accept={accept} multiple label={t("file-add")} take={take} />
+    </FileFrame>
+  );
+}

@@ -1,0 +1,31 @@
+// The health of every channel account.
+
+import type { VNode } from "preact";
+import type { Schemas } from "../../api/client";
+import { dateTime } from "../../lib/dates";
+import { useLoad } from "../../lib/hooks";
+import { visible, visibleName } from "../../lib/text";
+import { Problem } from "../../ui/feedback";
+import { Card, type Column, Page, Table } from "../../ui/layout";
+import { listChannels } from "./api";
+import { optional, t } from "./messages";
+import { Health } from "./status";
+
+const REFRESH_MS = 5_000;
+
+export function ChannelHealth(): VNode {
+  const { data, error } = useLoad(listChannels, [], REFRESH_MS);
+  const columns: Column<Schemas["ChannelRow"]>[] = [
+    { label: t("name"), cell: (row) => <strong>{visibleName(row.name)}</strong> },
+    { label: t("channel"), cell: (row) => optional(`kind-${row.kind}`) ?? optional(`variant-${row.kind}`) ?? visibleName(row.kind) },
+    { label: t("state"), cell: (row) => <Health channel={row} /> },
+    { label: t("last-error"), cell: ({ last_error: last }) => last && <><span lang="en">{visible(last.message)}</span><div class="hint">{dateTime(last.at_s * 1000)}</div></> },
+    { label: t("account"), cell: (row) => row.account, number: true },
+  ];
+  return (
+    <Page title={t("page-channels")} lead={t("page-channels-hint")}>
+      <Problem error={error} />
+      <Card><Table caption={t("page-channels")} columns={columns} rows={data} /></Card>
+    </Page>
+  );
+}

@@ -1,0 +1,124 @@
+// An AI agent: what it knows, where it answers and hands over, and its language model.
+
+import { Bot } from "lucide-preact";
+import type { VNode } from "preact";
+import { may } from "../../../api/session";
+import { hrefOf } from "../../../lib/route";
+import { visibleName } from "../../../lib/text";
+import { binder, CheckField, LinesField, plain, Section, TextField } from "../../form";
+import { changePolicy, queueOptions, type Surroundings } from "../api";
+import { type Form, useForm } from "../context";
+import { DocumentRows } from "../document";
+import { type Draft, draftOf, randomSecret } from "../draft";
+import { FileList } from "../files";
+import { Part, Switched } from "../groups";
+import { getAt, listOf, setAt, type Table, textOf, textsOf } from "../json";
+import type { Listing } from "../list";
+import { t } from "../messages";
+import { Setting } from "../setting";
+import { addAiQueue, aiQueuesOf } from "./ai-queue";
+
+/** The FAQ that is written in this form. Uploaded ones are kept as they are. */
+const OWN_FAQ = "answers.toml";
+
+interface Entry {
+  questions?: string[];
+  answer?: string;
+  person?: boolean;
+}
+
+const newEntry = (): Table => ({ id: `answer-${randomSecret(6).toLowerCase()}` });
+
+function Answers(): VNode {
+  const form = useForm();
+  const files = textsOf(form.get("/faq"));
+  const changed = (rows: number): void => form.set("/faq", rows === 0 ? files.filter((name) => name !== OWN_FAQ) : [...new Set([...files, OWN_FAQ])]);
+  const title = (row: Table, number: number): string => visibleName(textsOf(row.questions)[0] ?? t("answer-numbered", { number }));
+  return (
+    <Section id="ai-answers" title={t("ai-answers")} lead={<>{t("ai-answers-hint")} <a href={hrefOf(["settings", "faq"])}>{t("ai-shared-faq")}</a></>}>
+      <div class="fields">
+        {!form.disabled && (
+          <DocumentRows file={OWN_FAQ} list="entry" title={title} addLabel={t("answer-add")} first={newEntry} changed={changed} isUsed={files.includes(OWN_FAQ)}>
+            {(row, set, index) => {
+              const bind = binder<Entry>(row, (entry) => set({ ...entry }), `entry-${index}-`);
+              return (
+                <>
+                  <LinesField label={t("answer-questions")} hint={t("answer-questions-hint")} required wide={false} {...bind("questions")} />
+                  <TextField label={t("answer-text")} rows={3} required wide={false} bytes={3072} {...bind("answer")} />
+                  <CheckField label={t("answer-person")} wide {...bind("person")} />
+                </>
+              );
+            }}
+          </DocumentRows>
+        )}
+        <FileList at="/faq" label={t("ai-files")} hint={t("ai-files-hint")} accept=".csv,.toml" except={form.disabled ? undefined : OWN_FAQ} />
+      </div>
+    </Section>
+  );
+}
+
+function Reach(): VNode {
+  const { policy, draft, change, disabled } = useForm();
+  const queues = aiQueuesOf(policy);
+  const labels = queueOptions(policy).filter(([name]) => queues.includes(name)).map(([, label]) => label);
+  const isDefault = queues.includes(String(policy.default_queue));
+  return (
+    <>
+      <p class="form-wide" id="ai-queues">{queues.length === 0 ? t("ai-queue-new") : t(isDefault ? "ai-queue-default" : "ai-queue-some", { queues: labels.join(", ") })}</p>
+      {!isDefault && !disabled && may("write_policy") && (
+        <CheckField
+          wide name="answers-first" label={t("ai-first")} hint={t("ai-first-hint")}
+          value={draft.choices.first} set={(first) => change((now) => ({ ...now, choices: setAt(now.choices, "/first", first || undefined) as Draft["choices"] }))}
+        />
+      )}
+    </>
+  );
+}
+
+const Fields = (): VNode => (
+  <>
+    <Answers />
+    <Part id="conversations">
+      <Reach />
+      <Setting at="/mode" label="ai-mode" />
+      <Setting at="/people" label="ai-people" required />
+      <Setting at="/silence_minutes" label="ai-silence" />
+    </Part>
+    <Part id="ai-model">
+      <Switched at="/model" label="model-use">
+        <Setting at="/model/address" label="model-address" required placeholder="https://api.example.com/v1" tidy={(typed) => plain(typed).replace(/\/(chat\/completions\/?)?(?=\?|$)/, "")} />
+        <Setting at="/model/model" label="model-name" required tidy={plain} />
+        <Setting at="/model/key_file" label="model-key" />
+        <Setting at="/model/mode" label="model-mode" />
+      </Switched>
+    </Part>
+  </>
+);
+
+function start({ policy }: Surroundings): Draft {
+  const [ai, names] = [aiQueuesOf(policy), listOf(policy.queue).map((queue) => getAt(queue, "/name"))];
+  const people = [policy.default_queue, ...names].find((name) => !ai.includes(String(name)));
+  return { ...draftOf({ faq: [OWN_FAQ], people }, { [OWN_FAQ]: { entry: [newEntry()] } }), choices: ai.length === 0 ? { first: true } : {} };
+}
+
+async function beforeSave({ saved, get }: Form): Promise<void> {
+  if (!saved) await changePolicy((policy) => addAiQueue(policy, String(get("/people")), { en: t("ai-queue-en"), zh: t("ai-queue-zh") }));
+}
+
+async function afterSave({ draft }: Form): Promise<void> {
+  if (draft.choices.first) await changePolicy((policy) => aiQueuesOf(policy).slice(0, 1).map((value) => ({ path: "/default_queue", value })));
+}
+
+export const aiAgents: Listing = {
+  id: "ai",
+  icon: Bot,
+  kinds: {
+    ai: {
+      Fields, beforeSave, afterSave,
+      fileOnly: ["/trust", "/learns"],
+      testable: ({ saved, policy }) => !!saved || aiQueuesOf(policy).length > 0,
+      summary: (settings) => [t(`option-${settings.mode ?? "alone"}`), textOf(getAt(settings, "/model/model"))].filter(Boolean).join(" · "),
+    },
+  },
+  variants: [{ id: "ai", kind: "ai", icon: Bot, name: "Assistant", start }],
+};

@@ -1,0 +1,91 @@
+// A web inbox: its brand, its sites and its visitors' options.
+
+import { MessageCircle } from "lucide-preact";
+import type { VNode } from "preact";
+import { route } from "../../../lib/route";
+import { visibleName } from "../../../lib/text";
+import { type Option, Section, SelectField, TextField } from "../../form";
+import { queueOptions, type Surroundings } from "../api";
+import { placed, useForm } from "../context";
+import { type Draft, draftOf } from "../draft";
+import { Choices, Part } from "../groups";
+import { getAt, textOf, textsOf } from "../json";
+import type { Listing } from "../list";
+import { t } from "../messages";
+import { Setting } from "../setting";
+import { Install, LookFields } from "./install";
+import { Preview } from "./preview";
+import { lookOf, originOf } from "./snippet";
+
+/** A text in both languages. The server needs the English one, so a Chinese text alone stands for both. */
+function Words({ at, label, rows, sample }: { at: string; label: string; rows?: number; sample?: string }): VNode {
+  const form = useForm();
+  const [en, zh] = ["en", "zh"].map((one) => textOf(form.get(`${at}/${one}`)));
+  const ownEn = en === zh ? undefined : en;
+  const put = (english?: string, chinese?: string): void => form.set(at, english || chinese ? { en: english ?? chinese, zh: chinese } : undefined);
+  const field = (code: string) => ({ ...placed(form, `${at}/${code}`), rows, wide: false, label: t(`in-${code}`, { label: t(label) }) });
+  return (
+    <div class="fields form-wide">
+      <TextField {...field("en")} placeholder={zh ?? (sample && t(`${sample}-en`))} value={ownEn} set={(to) => put(to, zh)} />
+      <TextField {...field("zh")} placeholder={en ?? (sample && t(`${sample}-zh`))} value={zh} set={(to) => put(ownEn, to)} />
+    </div>
+  );
+}
+
+function Fields(): VNode {
+  const form = useForm();
+  const mailboxes = form.resources.filter((one) => one.kind === "email").map(({ name, settings }): Option => [name, visibleName(settings.address)]);
+  const languages: Option[] = [["", t("languages-both")], ["zh,en", t("languages-zh-first")], ["en", t("option-en")], ["zh", t("option-zh")]];
+  const mailbox = textOf(form.get("/email/mailbox"));
+  if (!mailbox) form.shown.add("/email");
+  return (
+    <>
+      <Part id="inbox-brand">
+        <Words at="/face/display" label="inbox-display" />
+        <Words at="/face/title" label="inbox-title" sample="sample-title" />
+        <Words at="/face/greeting" label="inbox-greeting" sample="sample-greeting" rows={2} />
+        <SelectField
+          {...placed(form, "/face/languages")} label={t("inbox-languages")} options={languages}
+          value={textsOf(form.get("/face/languages")).join().replace("en,zh", "")} set={(to) => form.set("/face/languages", to?.split(","))}
+        />
+      </Part>
+      <Part id="origins">
+        <Setting at="/origins" label="inbox-origins" placeholder="https://www.example.com" tidy={originOf} />
+      </Part>
+      <Section title={t("inbox-look")}>
+        <LookFields inbox={form.name} policy={form.policy} resource={form.saved} prefix="look-" />
+      </Section>
+      <Part id="conversations">
+        <Setting at="/queue" label="queue" unset={t("default-queue")} />
+        <SelectField
+          {...placed(form, "/email/mailbox")} label={t("inbox-mailbox")} hint={t(mailboxes.length > 0 ? "inbox-mailbox-hint" : "inbox-mailbox-none")}
+          options={[["", t("off")], ...mailboxes]} value={mailbox} set={(to) => form.set(to ? "/email/mailbox" : "/email", to)}
+        />
+        {mailbox && <Setting at="/email/delay_s" label="inbox-delay" />}
+        <Choices at="/allow/queues" label="inbox-queues" options={queueOptions(form.policy)} />
+        <Setting at="/face/elder_mode" label="inbox-elder" assumed wide />
+        <Setting at="/face/human_first" label="inbox-human-first" wide />
+      </Part>
+    </>
+  );
+}
+
+function Aside(): VNode {
+  const form = useForm();
+  return <Preview face={form.get("/face")} look={lookOf(form.name)} />;
+}
+
+/** A copy of the inbox that the address names, without what belongs to that one alone. */
+function start({ resources }: Surroundings): Draft {
+  const original = resources.find((one) => one.kind === "inbox" && one.name === route.peek().query.get("from"));
+  const own = ["name", "account", "identity_key_files", "verified_only"];
+  return draftOf(Object.fromEntries(Object.entries(original?.settings ?? {}).filter(([key]) => !own.includes(key))));
+}
+
+export const inboxes: Listing = {
+  id: "widget",
+  icon: MessageCircle,
+  kinds: { inbox: { Fields, Aside, summary: (settings) => [getAt(settings, "/face/display/en"), ...textsOf(settings.origins)].filter(Boolean).join(" · ") || t("no-sites") } },
+  variants: [{ id: "inbox", kind: "inbox", icon: MessageCircle, name: "website", start }],
+  More: Install,
+};

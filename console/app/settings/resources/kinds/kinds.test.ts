@@ -1,0 +1,30 @@
+import { expect, test } from "vitest";
+import { addAiQueue, aiQueuesOf } from "./ai-queue";
+import { presetOf, PRESETS, serverOf } from "./mail-presets";
+import { inkOn, originOf, snippetOf } from "./snippet";
+
+test("the snippet has only what was chosen, and no value can leave its attribute", () => {
+  expect(snippetOf("https://a.example/", 'x"><b', { name: true, email: true, silent: false, discreet: true }))
+    .toBe('<script src="https://a.example/widget.js" data-inbox="x&#34;&#62;&#60;b" data-pre-chat="name,email" data-preview="off" async></script>');
+});
+
+test.each([["Shop.example/cart?x", "https://shop.example"], ["localhost:3000", "http://localhost:3000"], ["http://a.example/", "http://a.example"], ["*", "*"]])(
+  "the site %s has the origin %s", (typed, origin) => expect(originOf(typed)).toBe(origin),
+);
+
+test("text on the brand's colour is readable", () => expect([inkOn("#00677f"), inkOn("#ffd400")]).toEqual(["white", "black"]));
+
+test("a mail server is never reached without encryption unless that is spelled out", () => {
+  expect(["m.example", "m.example:587", "smtp+plain://m.example"].map(serverOf("smtp"))).toEqual(["smtps://m.example", "smtp://m.example:587", "smtp+plain://m.example"]);
+});
+
+test("a saved mailbox is recognised by its preset", () => expect(Object.values(PRESETS).map(presetOf)).toEqual(Object.keys(PRESETS)));
+
+test("the AI agent's queue is added once, and falls back on the people's steps", () => {
+  const support = { name: "support", async: true, step: [{ name: "people", who: "thai and not ai" }] };
+  const policy = { skills: ["ai"], queue: [support] };
+  expect(aiQueuesOf(policy)).toEqual([]);
+  const [added] = addAiQueue(policy, "support", { en: "AI", zh: "AI" });
+  expect(added.value).toMatchObject({ name: "assistant", async: true, step: [{ who: "ai", skip_if: "no-seat" }, support.step[0]] });
+  expect(addAiQueue({ ...policy, queue: [support, added.value] }, "support", { en: "AI", zh: "AI" })).toEqual([]);
+});

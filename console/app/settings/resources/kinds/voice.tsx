@@ -1,0 +1,124 @@
+// A telephone line: numbers, trunks, keypad menus, waiting, desk phones and prompts.
+
+import { Phone } from "lucide-preact";
+import type { VNode } from "preact";
+import { visibleName } from "../../../lib/text";
+import { type Option, plain } from "../../form";
+import { useForm } from "../context";
+import { type Draft, draftOf, type FileBody } from "../draft";
+import { FileChip, FileFrame, Picker } from "../files";
+import { AddButton, Choices, Entries, Part, Rows, structureOf, Switched } from "../groups";
+import { tableOf, textOf, textsOf } from "../json";
+import type { Listing } from "../list";
+import { t } from "../messages";
+import { Setting } from "../setting";
+
+const KEYS = [..."1234567890*#"];
+
+const numberOf = (typed: string): string => plain(typed).replace(/[\s().-]/g, "");
+const sipOf = (typed: string): string => (/^sips?:/.test(plain(typed)) ? plain(typed) : `sip:${plain(typed)}`);
+
+function Menus(): VNode {
+  const form = useForm();
+  const names = Object.keys(tableOf(form.get("/menu")));
+  const title = (name: string): string => (name === "main" ? t("menu-main") : t("menu-named", { name }));
+  if (names.length === 0) {
+    form.shown.add(structureOf("/menu"));
+    return <AddButton id="/menu" label={t("menu-add")} add={() => form.set("/menu/main", { keys: {} })} />;
+  }
+  const others = (own: string): Option[] => names.filter((name) => name !== own).map((name) => [name, title(visibleName(name))]);
+  return (
+    <Entries at="/menu" title={title} keyLabel={t("menu-another")} first={{ keys: {} }}>
+      {(menu, name) => (
+        <>
+          <Setting at={`${menu}/prompt`} label="menu-prompt" />
+          <Setting at={`${menu}/say`} label="menu-say" wide />
+          <Entries at={`${menu}/keys`} title={(key) => t("menu-key", { key })} keyLabel={t("menu-add-key")} keys={KEYS} first={{}}>
+            {(at) => (
+              <>
+                <Setting at={`${at}/queue`} label="send-to-queue" />
+                {names.length > 1 && <Setting at={`${at}/menu`} label="menu-next" options={others(name)} unset={t("off")} />}
+                <Setting at={`${at}/language`} label="menu-language" />
+                <Setting at={`${at}/voicemail`} label="menu-voicemail" wide />
+              </>
+            )}
+          </Entries>
+        </>
+      )}
+    </Entries>
+  );
+}
+
+/** Recordings that replace built-in prompts: the files below the directory that `prompts` names. */
+function Prompts(): VNode {
+  const form = useForm();
+  const directory = textOf(form.get("/prompts")) ?? "prompts";
+  const namesIn = (draft: Draft): string[] => Object.keys({ ...form.saved?.files, ...draft.files }).filter((name) => name.startsWith(`${directory}/`) && draft.files[name] !== null);
+  function put(draft: Draft, name: string, body: FileBody | null): Draft {
+    const changed = { ...draft, files: { ...draft.files, [name]: body } };
+    return { ...changed, settings: { ...draft.settings, prompts: namesIn(changed).length > 0 ? directory : undefined } };
+  }
+  return (
+    <FileFrame at="/prompts" label={t("voice-prompts")} hint={t("voice-prompts-hint")}>
+      {namesIn(form.draft).map((name) => <FileChip key={name} name={name} remove={() => form.change((draft) => put(draft, name, null))} />)}
+      {["en", "zh"].map((code) => (
+        <Picker id={`prompts-${code}`} multiple accept=".wav" label={t(`prompts-${code}`)} take={(draft, name, body) => put(draft, `${directory}/${code}/${name.toLowerCase()}`, body)} />
+      ))}
+      <Picker id="music" accept=".wav" label={t("prompts-music")} take={(draft, _, body) => put(draft, `${directory}/music.wav`, body)} />
+    </FileFrame>
+  );
+}
+
+function Fields(): VNode {
+  const { resources } = useForm();
+  const inboxes = resources.filter((one) => one.kind === "inbox").map(({ name }): Option => [name, visibleName(name)]);
+  const keys = KEYS.map((key): Option => [key, key]);
+  return (
+    <>
+      <Part id="voice-line">
+        <Setting at="/numbers" label="voice-numbers" required wide={false} placeholder="+15550100" tidy={numberOf} />
+        <Setting at="/dial" label="voice-dial" wide={false} placeholder="+1555*" tidy={numberOf} />
+        <Setting at="/queue" label="voice-queue" unset={t("default-queue")} />
+        <Setting at="/language" label="voice-language" />
+        <Setting at="/record" label="voice-record" wide />
+        <Choices at="/click_to_call" label="voice-click" options={inboxes} />
+      </Part>
+      <Part id="voice-trunks">
+        <Rows at="/trunk" title={(number) => t("trunk", { number })} addLabel={t("trunk-add")}>
+          {(at) => (
+            <>
+              <Setting at={`${at}/server`} label="trunk-server" placeholder="sip.example.net" tidy={sipOf} />
+              <Setting at={`${at}/username`} label="key-username" />
+              <Setting at={`${at}/password_file`} label="password" />
+              <Setting at={`${at}/register`} label="trunk-register" wide />
+              <Setting at={`${at}/addresses`} label="trunk-addresses" placeholder="192.0.2.0/24" tidy={plain} />
+            </>
+          )}
+        </Rows>
+      </Part>
+      <Part id="voice-menus"><Menus /></Part>
+      <Part id="voice-waiting">
+        <Setting at="/callback_key" label="voice-callback" options={keys} unset={t("off")} />
+        <Setting at="/announce_s" label="voice-announce" />
+        <Switched at="/voicemail" label="voicemail">
+          <Setting at="/voicemail/key" label="voicemail-key" options={keys} unset={t("off")} />
+          <Setting at="/voicemail/queue" label="voicemail-queue" />
+          <Setting at="/voicemail/length_s" label="voicemail-length" />
+        </Switched>
+        <Prompts />
+      </Part>
+      <Part id="voice-phones">
+        <Rows at="/phone" title={(number) => t("phone", { number })} addLabel={t("phone-add")}>
+          {(at) => <><Setting at={`${at}/seat`} label="key-seat" required /><Setting at={`${at}/address`} label="phone-address" required tidy={plain} /></>}
+        </Rows>
+      </Part>
+    </>
+  );
+}
+
+export const lines: Listing = {
+  id: "voice",
+  icon: Phone,
+  kinds: { voice: { Fields, fileOnly: ["/sip"], testable: () => true, summary: (settings) => textsOf(settings.numbers).join(", ") } },
+  variants: [{ id: "voice", kind: "voice", icon: Phone, name: "hotline", start: () => draftOf({ trunk: [{ register: true }] }) }],
+};
