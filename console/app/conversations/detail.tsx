@@ -74,7 +74,7 @@ export function Detail({ id, catalog, match, back }: Props): VNode {
         <a class="button quiet icon" id="back-to-results" href={back} title={t("back-to-results")} aria-label={t("back-to-results")}><ArrowLeft size={16} aria-hidden /></a>
         <Avatar name={name} size={36} />
         <div class="grow">
-          <h2 class="ellipsis"><bdi>{name || number}</bdi></h2>
+          <h2><bdi>{name || number}</bdi></h2>
           {contact && <p class="hint">{name && `${number} `}<Outcome outcome={contact.outcome} /></p>}
         </div>
         {contact && contact.direction !== "internal" && (

@@ -36,7 +36,7 @@ function Chips({ filter, catalog, onSearch }: Props): VNode | null {
   const applied = FILTERS.filter((name) => filter[name] && name !== "q" && name !== "agent_at");
   if (applied.length === 0) return null;
   return (
-    <div class="row history-chips">
+    <div class="row archive-chips">
       {applied.map((name) => {
         const text = t("filter-value", { name: labelOf(name), value: valueOf(name, filter[name]) });
         return (
@@ -74,9 +74,9 @@ export function Filters({ filter, catalog, onSearch }: Props): VNode {
     </Field>
   );
   return (
-    <form class="history-search" role="search" onSubmit={submitted(send)}>
+    <form class="archive-search" role="search" onSubmit={submitted(send)}>
       <div class="row">
-        <label class="history-words grow">
+        <label class="archive-words grow">
           <Search size={16} aria-hidden />
           <input id="search" type="search" aria-label={t("search-words")} placeholder={t("search-words")} {...bind("q")} />
         </label>
@@ -84,7 +84,7 @@ export function Filters({ filter, catalog, onSearch }: Props): VNode {
         <Button type="submit" kind="primary">{t("search")}</Button>
       </div>
       {isOpen && (
-        <div class="card history-fields">
+        <div class="card archive-fields">
           {day("from")}
           {day("to")}
           <QueueField catalog={catalog} field={choice("queue")} empty={t("all")} />

@@ -23,7 +23,8 @@ import { profileOf } from "./transcript";
 const PREVIEW_MAX = 300;
 
 function Result({ contact, catalog, href, isChosen }: { contact: Contact; catalog?: Catalog; href: string; isChosen: boolean }): VNode {
-  const { began_ms, queue, agent, account, snippet, items = [] } = contact;
+  const { began_ms, queue, agent, account, snippet } = contact;
+  const items = contact.items ?? [];
   const Icon = channelIcon(contact.call ? "voice" : (catalog?.channels.find((one) => String(one.account) === account)?.kind ?? "web"));
   const name = visibleName(profileOf(items)?.name);
   const preview = (snippet ?? items.find((row) => row.item === "from_customer" && row.text))?.text;
@@ -34,12 +35,12 @@ function Result({ contact, catalog, href, isChosen }: { contact: Contact; catalo
         <Avatar name={name} size={36} />
         <b class="ellipsis"><bdi>{name || t("contact-numbered", { id: contact.contact })}</bdi></b>
         <time class="hint" title={dateTime(began_ms)}>{isoDay(began_ms) !== isoDay(now()) && `${monthDay(began_ms)} `}{hourMinute(began_ms)}</time>
-        <span class="history-about hint">
+        <span class="archive-about hint">
           <Icon size={13} role="img" aria-label={channelName(catalog, account)} />
           <span class="grow ellipsis">{about.map((part, at) => <>{at > 0 && " · "}<bdi>{part}</bdi></>)}</span>
           <Outcome outcome={contact.outcome} />
         </span>
-        {preview && <span class="history-snippet" dir="auto">{visible(preview.slice(0, PREVIEW_MAX))}</span>}
+        {preview && <span class="archive-snippet" dir="auto">{visible(preview.slice(0, PREVIEW_MAX))}</span>}
       </a>
     </li>
   );
@@ -59,11 +60,11 @@ export function Search(): VNode {
     setTurn(turn + 1);
   }
   return (
-    <div class="history" data-chosen={chosen !== undefined}>
+    <div class="archive" data-chosen={chosen !== undefined}>
       <Filters filter={filter} catalog={catalog} onSearch={searchFor} />
       <Problem error={error} />
       {data?.current === false && <Notice>{t("history-behind")}</Notice>}
-      <div class="history-panes">
+      <div class="archive-panes">
         <section id="results" aria-label={t("results")} data-for={data && filter.q}>
           {!data && !error && <Loading />}
           {data?.contacts.length === 0 && (
@@ -87,7 +88,7 @@ export function Search(): VNode {
           <Detail key={chosen} id={chosen} catalog={catalog} back={hrefOf(["conversations"], filter)} match={data?.contacts.find((one) => one.contact === chosen)?.snippet?.n} />
         )}
         {!chosen && data?.contacts.length !== 0 && (
-          <div class="history-none"><Empty icon={MessagesSquare} title={t("choose-contact")}><p>{t("choose-contact-lead")}</p></Empty></div>
+          <div class="archive-none"><Empty icon={MessagesSquare} title={t("choose-contact")}><p>{t("choose-contact-lead")}</p></Empty></div>
         )}
       </div>
     </div>

@@ -144,7 +144,7 @@ function keepAccess(): void {
   refusedToken.subscribe((token) => {
     if (!token) return;
     refusedToken.value = null;
-    recheck();
+    recheck(true);
   });
   // What is on screen must go when its grant ends, even if the page asks for nothing.
   const look = (): unknown => document.hidden || recheck();
@@ -154,11 +154,13 @@ function keepAccess(): void {
 
 let isChecking = false;
 
-async function recheck(): Promise<void> {
+async function recheck(wasRefused = false): Promise<void> {
   if (isChecking || stage.peek() !== "open") return;
   isChecking = true;
   // A node that cannot be reached ends nothing. The next check asks again.
-  await checkStaff().then(checkAgent).catch(() => {});
+  await checkStaff().catch(() => {});
+  // The node itself closes a desk's socket when its token ends, so thousands of connected agents need not ask.
+  if (wasRefused || deskStatus.peek().link !== "live") await checkAgent().catch(() => {});
   isChecking = false;
 }
 
