@@ -39,7 +39,7 @@ export default function Live(): VNode {
           <div class={error ? "live-grid stale" : "live-grid"}>
             <Headlines view={view} />
             <Queues view={view} onShow={(queue) => reveal({ queue })} />
-            <LastHour />
+            {!watched && <LastHour />}
             <Contacts view={view} {...shown} onShow={show} watched={watched} />
             <div class="stack">
               <Agents view={view} filter={filter} onFilter={setFilter} onShow={(agent) => reveal({ agent })} />

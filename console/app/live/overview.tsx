@@ -16,8 +16,6 @@ import { t } from "./messages";
 
 const TREND_STEP_MS = 2_000;
 const TREND_STEPS = 300;
-/** A trend starts this wide, so that its first seconds are not stretched. */
-const TREND_STEPS_MIN = 15;
 const LAST_HOUR_POLL_MS = 30_000;
 
 const WRITE = { "waiting": count, "longest-wait": duration, "level-hour": percent, "in-service": count, "pending": count, "agents-ready": count };
@@ -43,7 +41,7 @@ export function Headlines({ view }: { view: LiveView }): VNode {
     <Tiles>
       {(Object.keys(WRITE) as Headline[]).map((name) => (
         <Tile key={name} name={name} label={t(name)} value={WRITE[name](values[name])} tone={grades[name]}>
-          <Sparkline values={valuesOf(trend, name, TREND_STEPS_MIN)} isShare={name === "level-hour"} />
+          <Sparkline values={valuesOf(trend, name)} />
         </Tile>
       ))}
     </Tiles>

@@ -5,8 +5,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { hourMinute } from "../lib/dates";
 import { percent } from "../lib/format";
-import { useFields, useLoad } from "../lib/hooks";
-import { visibleName } from "../lib/text";
+import { useLoad } from "../lib/hooks";
 import { readLastHour } from "../reports/requests";
 import { Button } from "../ui/button";
 import { Chart, paletteColor, type Series } from "../ui/chart";
@@ -24,7 +23,9 @@ const STEPS_AHEAD = 12;
 const PARTS = { service_level: "answered_within", abandonment: "abandoned" };
 const UNITS = { service_level: "share", abandonment: "share", mean_wait_s: "seconds", waiting_at_end: "count" } as const;
 
-function banded(label: string, color: string, ranges: (Range | null | undefined)[]): Series {
+type Ranges = (Range | null | undefined)[];
+
+function banded(label: string, color: string, ranges: Ranges): Series {
   const edge = (name: keyof Range): (number | null)[] => ranges.map((range) => range?.[name] ?? null);
   return { label, color, values: edge("median"), band: { low: edge("low"), high: edge("high") } };
 }
@@ -34,27 +35,29 @@ function MetricChoice<Name extends string>({ names, value, onChoose }: { names: 
   return <div><Segments label={t("metric")} options={options} value={value} onChoose={onChoose} /></div>;
 }
 
-export const planColor = (plans: Plan[], plan: Plan): string => paletteColor(1 + (plans.findIndex(({ name }) => name === plan.name) % 4));
+/** The hour as things are, and with the plan switched the other way. */
+function scenarios(plan: Plan | undefined, current: Ranges, proposed: Ranges): Series[] {
+  return [banded(t("effect-now"), paletteColor(0), current), ...(plan ? [{ ...banded(scenarioName(plan), paletteColor(1), proposed), dashed: true }] : [])];
+}
 
 /** A forecast is one range for the whole hour, so its band is level: the chart invents no course within the hour. */
-export function HourChart({ outlook, forecast, plans }: { outlook: Outlook; forecast: Forecast; plans: Plan[] }): VNode {
+export function HourChart({ outlook, forecast, plan, actions }: { outlook: Outlook; forecast: Forecast; plan?: Plan; actions?: VNode | false }): VNode {
   const [name, choose] = useState<keyof typeof PARTS>("service_level");
   const { atMs } = outlook;
   const past = useLoad(readLastHour, [atMs]).data;
   const behind = past?.times.filter((time) => time < atMs) ?? [];
   const ahead = Array.from({ length: STEPS_AHEAD + 1 }, (_, at) => atMs + at * STEP_MS);
-  const level = (label: string, color: string, range?: Range | null): Series =>
-    ({ ...banded(label, color, [...behind.map(() => null), ...ahead.map(() => range)]), dashed: true });
+  const level = (range?: Range | null): Ranges => [...behind.map(() => null), ...ahead.map(() => range)];
+  const proposed = outlook.plans.find((one) => one.plan.name === plan?.name)?.forecast.proposed;
   const measured = past?.shares(PARTS[name], "offered").slice(0, behind.length);
   const series = [
     ...(measured ? [{ label: t("measured"), color: "--soft", values: [...measured, ...ahead.map(() => null)] }] : []),
-    level(t("effect-now"), paletteColor(0), forecast.current.total[name]),
-    ...outlook.plans.map(({ plan, forecast }) => level(scenarioName(plan), planColor(plans, plan), forecast.proposed?.total[name])),
+    ...scenarios(plan, level(forecast.current.total[name]), level(proposed?.total[name])),
   ];
   const heading = (time: number): string =>
     t("range", time < atMs ? { low: hourMinute(time), high: hourMinute(time + STEP_MS) } : { low: hourMinute(atMs), high: hourMinute(atMs + STEPS_AHEAD * STEP_MS) });
   return (
-    <Card id="hour" title={t("next-hour")} lead={t("next-hour-lead")}>
+    <Card id="hour" title={t("next-hour")} lead={t("next-hour-lead")} actions={actions}>
       <MetricChoice names={PARTS} value={name} onChoose={choose} />
       <Chart tall label={`${t("next-hour")}: ${t(`metric-${name}`)}`} x={[...behind, ...ahead]} series={series} unit="share" text={percent} heading={heading}
         marker={{ x: atMs, label: t("forecast-from", { time: hourMinute(atMs) }) }} />
@@ -62,23 +65,15 @@ export function HourChart({ outlook, forecast, plans }: { outlook: Outlook; fore
   );
 }
 
-export function CurveChart({ traffic, plans, isQuick }: { traffic: Traffic; plans: Plan[]; isQuick?: boolean }): VNode {
+export function CurveChart({ traffic, plan, isQuick }: { traffic: Traffic; plan?: Plan; isQuick?: boolean }): VNode {
   const [name, choose] = useState<keyof typeof UNITS>("service_level");
   const [isAsked, ask] = useState(false);
-  const [fields, bind] = useFields({ plan: plans[0]?.name ?? "" });
-  const plan = plans.find((one) => one.name === fields.plan);
   const isWanted = isQuick || isAsked;
   const { points, isRunning, error } = useCurve(traffic, plan, isWanted);
   const ranges = (variant: "current" | "proposed") => LEVELS.map((level) => points.get(level)?.[variant]?.total[name]);
-  const series = [
-    banded(t("effect-now"), paletteColor(0), ranges("current")),
-    ...(plan ? [banded(scenarioName(plan), planColor(plans, plan), ranges("proposed"))] : []),
-  ];
-  const choice = plans.length > 1 && (
-    <select aria-label={t("plan")} {...bind("plan")}>{plans.map((one) => <option value={one.name}>{visibleName(one.name)}</option>)}</select>
-  );
+  const series = scenarios(plan, ranges("current"), ranges("proposed"));
   return (
-    <Card id="curve" title={t("curve")} lead={isWanted && isRunning ? t("forecasting") : t("curve-lead")} actions={choice}>
+    <Card id="curve" title={t("curve")} lead={isWanted && isRunning ? t("forecasting") : t("curve-lead")}>
       {isWanted ? (
         <>
           <MetricChoice names={UNITS} value={name} onChoose={choose} />

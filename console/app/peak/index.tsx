@@ -5,14 +5,15 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { ok } from "../api/client";
 import { inTenant, staff } from "../api/session";
-import { useLoad } from "../lib/hooks";
+import { useFields, useLoad } from "../lib/hooks";
+import { visibleName } from "../lib/text";
 import { Empty, Problem } from "../ui/feedback";
 import { Card, Page } from "../ui/layout";
 import { useCatalog } from "../ui/names";
 import { CurveChart, HourChart } from "./charts";
 import type { Traffic } from "./forecast";
 import { t } from "./messages";
-import { planStates, useOutlook } from "./outlook";
+import { PLANS_COMPARED, planStates, useOutlook } from "./outlook";
 import { NoForecast } from "./parts";
 import { PlanCard } from "./plan";
 import { Comparison, Details, Headlines } from "./tables";
@@ -31,6 +32,12 @@ export default function Peak(): VNode {
   const outlook = useOutlook(traffic, data?.plans, turn);
   const { result } = outlook;
   const forecast = result?.forecast;
+  const [fields, bind] = useFields({ charted: "" });
+  const compared = plans.slice(0, PLANS_COMPARED);
+  const charted = compared.find(({ name }) => name === fields.charted) ?? compared[0];
+  const choice = compared.length > 1 && (
+    <select aria-label={t("plan")} {...bind("charted")} value={charted?.name}>{compared.map(({ name }) => <option value={name}>{visibleName(name)}</option>)}</select>
+  );
   return (
     <Page title={t("title")} lead={t("lead")}>
       <TrafficForm catalog={catalog} onApply={(traffic) => assume({ traffic, turn: turn + 1 })} />
@@ -41,8 +48,8 @@ export default function Peak(): VNode {
         <div class="stack peak-forecast">
           <Headlines forecast={forecast} catalog={catalog} />
           <div class="columns">
-            <HourChart outlook={outlook} forecast={forecast} plans={plans} />
-            <CurveChart key={outlook.atMs} traffic={traffic} plans={plans} isQuick={outlook.isQuick} />
+            <HourChart outlook={outlook} forecast={forecast} plan={charted} actions={choice} />
+            <CurveChart key={outlook.atMs} traffic={traffic} plan={charted} isQuick={outlook.isQuick} />
           </div>
           {plans.length > 0 && <Comparison outlook={outlook} forecast={forecast} planCount={plans.length} />}
         </div>
@@ -50,7 +57,7 @@ export default function Peak(): VNode {
       {data && (
         <div class="stack">
           <h2>{t("plans")}</h2>
-          {plans.length === 0 && <Card><Empty icon={Zap} title={t("no-plans")}>{t("no-plans-lead")}<a href="#/settings/peak">{t("to-settings")}</a></Empty></Card>}
+          {plans.length === 0 && <Card><Empty icon={Zap} title={t("no-plans")}>{t("no-plans-lead")}<a href="#/settings/plans">{t("to-settings")}</a></Empty></Card>}
           {plans.map((plan) => (
             <PlanCard key={plan.name} plan={plan} catalog={catalog} traffic={traffic} atMs={data.at_ms} situation={JSON.stringify(planStates(plans))} reload={reload} />
           ))}

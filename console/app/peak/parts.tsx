@@ -8,7 +8,8 @@ import { Badge, Empty } from "../ui/feedback";
 import type { Metric, Plan, Range, Result, Verdict } from "./forecast";
 import { t } from "./messages";
 
-export const rangeText = (range: Range, text: Metric["text"]): string => t("range", { low: text(range.low), high: text(range.high) });
+export const rangeText = (range: Range, text: Metric["text"]): string =>
+  (text(range.low) === text(range.high) ? text(range.low) : t("range", { low: text(range.low), high: text(range.high) }));
 
 export function Ranged({ range, text }: { range?: Range | null; text: Metric["text"] }): VNode {
   return range ? <span class="peak-ranged"><b>{text(range.median)}</b> <small class="hint">{rangeText(range, text)}</small></span> : <>{UNKNOWN}</>;

@@ -31,8 +31,18 @@ function RankingCard({ title, rows, text = count }: { title: string; rows: Ranke
   return rows.some(({ value }) => value > 0) ? <Card title={title}><Ranking rows={rows} text={text} /></Card> : null;
 }
 
+/** The tenant's dispositions, and those that queues have for themselves. */
+async function readDispositions(): Promise<{ code?: string; en: string; zh?: string }[]> {
+  const params = { path: inTenant() };
+  const [shared, queues] = await Promise.all([
+    ok(staff.GET("/v1/tenants/{tenant}/policy/dispositions", { params })),
+    ok(staff.GET("/v1/tenants/{tenant}/policy/desk-queues", { params })),
+  ]);
+  return [...shared.items, ...queues.items.flatMap((queue) => queue.wrap_up ?? [])];
+}
+
 function Dispositions({ report }: { report: Report }): VNode | null {
-  const codes = useLoad(() => ok(staff.GET("/v1/tenants/{tenant}/policy/dispositions", { params: { path: inTenant() } })), []).data?.items;
+  const codes = useLoad(readDispositions, []).data;
   const counts = Object.entries((report.total.dispositions ?? {}) as Record<string, number>);
   return <RankingCard title={t("chart-dispositions")} rows={counts.map(([code, value]) => ({ label: labelOf(codes?.find((one) => one.code === code), code), value }))} />;
 }

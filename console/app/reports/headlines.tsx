@@ -47,7 +47,7 @@ export function Headlines({ metrics, report, before, timeline }: HeadlinesProps)
         return (
           <Tile key={name} name={name} label={metricLabel(name)} value={WRITE[unit](value)}>
             <Comparison metric={metric} value={value} before={numberIn(earlier, name)} />
-            {trend && <Sparkline values={trend} isShare={unit === "share"} />}
+            {trend && <Sparkline values={trend} />}
           </Tile>
         );
       })}

@@ -49,7 +49,7 @@ function seriesOptions(one: Series, color: string, isBare: boolean): Plot.Series
   if (one.kind === "bars") return { fill: `${color}55`, width: 0, points: { show: false }, paths: Plot.paths.bars?.({ size: [0.7, 48], radius: 0.15 }) };
   function filter(plot: Plot, at: number): number[] | null {
     const values = plot.data[at] ?? [];
-    return isBare || one.dashed || values.length > POINTS_SHOWN_MAX ? lonePoints(values) : [...Array(values.length).keys()];
+    return isBare || one.band || values.length > POINTS_SHOWN_MAX ? lonePoints(values) : [...Array(values.length).keys()];
   }
   return {
     stroke: color,
@@ -68,7 +68,7 @@ export function optionsOf(newest: () => Drawing, style: CSSStyleDeclaration): Om
   const fontPx = Math.round(parseFloat(style.fontSize) * 0.85);
   const axis = { show: !isBare, stroke: color("--soft"), font: `${fontPx}px ${style.fontFamily}`, ticks: { show: false } };
   const banded = series.filter((one) => one.band);
-  const edge: Plot.Series = { stroke: "transparent", width: 1, points: { show: false } };
+  const edge = (one: Series): Plot.Series => ({ stroke: `${color(one.color)}66`, width: 1, points: { show: false } });
 
   function xRange(): Plot.Range.MinMax {
     const { x } = newest();
@@ -100,7 +100,7 @@ export function optionsOf(newest: () => Drawing, style: CSSStyleDeclaration): Om
     cursor: { show: !isBare, y: false, drag: { x: false, y: false }, points: { show: false } },
     scales: {
       x: { time: !tick && !isBare, range: xRange },
-      y: { range: (_, __, high) => [0, unit === "share" ? 1 : Math.max(isBare ? 1 : 4, (high ?? 0) * 1.1)] },
+      y: { range: (_, __, high) => [0, unit === "share" ? 1 : isBare ? high * 1.2 || 1 : Math.max(4, high * 1.1 || 0)] },
     },
     axes: [
       {
@@ -112,8 +112,8 @@ export function optionsOf(newest: () => Drawing, style: CSSStyleDeclaration): Om
         values: (_, ticks) => ticks.map((value) => newest().text(value)),
       },
     ],
-    series: [{}, ...series.map((one) => seriesOptions(one, color(one.color), isBare)), ...banded.flatMap(() => [{ ...edge }, { ...edge }])],
-    bands: banded.map((one, at) => ({ series: [series.length + 2 * at + 1, series.length + 2 * at + 2], fill: `${color(one.color)}2e` })),
+    series: [{}, ...series.map((one) => seriesOptions(one, color(one.color), isBare)), ...banded.flatMap((one) => [edge(one), edge(one)])],
+    bands: banded.map((one, at) => ({ series: [series.length + 2 * at + 1, series.length + 2 * at + 2], fill: `${color(one.color)}24` })),
     hooks: { draw: [drawMarker] },
   };
 }

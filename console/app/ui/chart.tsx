@@ -102,27 +102,28 @@ export function Chart({ label, heading = dateTime, onPick, tall, ...drawing }: C
 }
 
 /** A trend without axes, beside the figure that it belongs to. */
-export function Sparkline({ values, color = "--series-1", isShare }: { values: (number | null)[]; color?: string; isShare?: boolean }): VNode {
-  const series: Series[] = [{ label: "", values, color, kind: "area" }];
-  const box = usePlot({ x: values.map((_, at) => at), series, text: String, unit: isShare ? "share" : "count", isBare: true });
+export function Sparkline({ values }: { values: (number | null)[] }): VNode {
+  const series: Series[] = [{ label: "", values, color: paletteColor(0), kind: "area" }];
+  const box = usePlot({ x: values.map((_, at) => at), series, text: String, unit: "count", isBare: true });
   return <div class="sparkline" ref={box} aria-hidden />;
 }
 
 export interface Ranked {
   label: string;
   value: number;
-  href?: string;
 }
 
+const RANKED_MAX = 8;
+
 /** Named values as horizontal bars, largest first. */
-export function Ranking({ rows, text, most, max = 8 }: { rows: Ranked[]; text(value: number): string; most?: number; max?: number }): VNode {
-  const shown = rows.toSorted((a, b) => b.value - a.value).slice(0, max);
-  const full = most ?? (shown[0]?.value || 1);
+export function Ranking({ rows, text }: { rows: Ranked[]; text(value: number): string }): VNode {
+  const shown = rows.toSorted((a, b) => b.value - a.value).slice(0, RANKED_MAX);
+  const full = shown[0]?.value || 1;
   return (
     <ol class="chart-ranking">
-      {shown.map(({ label, value, href }) => (
+      {shown.map(({ label, value }) => (
         <li>
-          <bdi class="ellipsis" title={label}>{href ? <a href={href}>{label}</a> : label}</bdi>
+          <bdi class="ellipsis" title={label}>{label}</bdi>
           <span class="chart-meter"><i style={{ width: `${(100 * value) / full}%` }} /></span>
           <b>{text(value)}</b>
         </li>

@@ -10,7 +10,7 @@ import { type Grade, gradeOf, isLate, longestWait, overallLevel, type QueueRow, 
 import { StateBar, StateDot } from "../ui/states";
 import { valuesOf } from "../ui/trend";
 import { t } from "./messages";
-import { trend, TREND_STEP_MS, TREND_STEPS } from "./stream";
+import { trend, TREND_STEP_MS } from "./stream";
 import type { WallView } from "./view";
 
 const QUEUES_SHOWN = 8;
@@ -79,10 +79,11 @@ export function Queues({ view }: { view: WallView }): VNode {
 }
 
 export function Waiting({ view: { rates } }: { view: WallView }): VNode {
-  const minutes = (TREND_STEPS * TREND_STEP_MS) / MINUTE_MS;
-  const values = trend.value ? valuesOf(trend.value, "waiting", TREND_STEPS) : [];
+  // The chart widens by the minute, as the page sees more.
+  const minutes = Math.max(1, Math.ceil(((trend.value?.samples.length ?? 0) * TREND_STEP_MS) / MINUTE_MS));
+  const values = trend.value ? valuesOf(trend.value, "waiting", (minutes * MINUTE_MS) / TREND_STEP_MS) : [];
   const x = values.map((_, at) => ((at + 1 - values.length) * TREND_STEP_MS) / MINUTE_MS);
-  const ago = (at: number): string => (at === 0 ? t("now") : t("minutes-ago", { minutes: Math.round(-at * 10) / 10 }));
+  const ago = (at: number): string => (at === 0 ? t("now") : `−${duration(-at * MINUTE_MS)}`);
   const title = t("last-minutes", { minutes });
   return (
     <section class="wall-card wall-trend">

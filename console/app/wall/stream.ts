@@ -12,7 +12,7 @@ const TOKEN = "wall.token";
 const LOST_MS = 5_000;
 const RETRY_MS = 5_000;
 export const TREND_STEP_MS = 1_000;
-export const TREND_STEPS = 600;
+const TREND_STEPS = 600;
 
 export const link = signal<"signed-out" | "connecting" | "live" | "lost" | "refused">("signed-out");
 export const view = signal<WallView | null>(null);

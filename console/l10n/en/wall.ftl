@@ -15,7 +15,10 @@ refused-queue_full = Refused by a full queue
 refused-rule = Refused by a rule
 rates = Per minute: { $came } in · { $left } out
 speed = × { $speed }
-last-minutes = Waiting, last { $minutes } minutes
+last-minutes = Waiting, last { $minutes ->
+    [one] minute
+   *[other] { $minutes } minutes
+  }
 link-signed-out = Enter a viewer token, or sign in.
 link-connecting = Connecting…
 link-live = Live
@@ -26,7 +29,6 @@ theme = Light or dark
 full-screen = Full screen
 other = Other
 now = Now
-minutes-ago = −{ $minutes } min
 status-normal = Normal
 status-busy = Busy
 status-below-target = Below target

@@ -26,7 +26,6 @@ theme = 切换深浅色
 full-screen = 全屏
 other = 其他
 now = 现在
-minutes-ago = { $minutes } 分钟前
 status-normal = 正常
 status-busy = 繁忙
 status-below-target = 未达标

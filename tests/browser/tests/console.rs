@@ -154,6 +154,8 @@ async fn during_a_drill_an_operator_previews_a_plan_switches_it_on_and_sees_it_e
     fill(&browser, "[name='rate support']", "100").await;
     browser.press("#traffic button").await;
     has(&browser, "[data-forecast=service_level]").await;
+    has(&browser, "#hour canvas").await;
+    sees(&browser, "#comparison tbody", "With rush").await;
     click(&browser, "[data-plan=rush] [data-preview]").await;
     sees(&browser, "[data-effect=abandonment]", "Better").await;
     inspect(&browser, "peak").await;
@@ -213,6 +215,7 @@ async fn a_supervisor_steps_into_a_chat_and_later_finds_it() {
     has(&browser, "[data-agent='1'][data-state=busy]").await;
     click(&browser, "[data-agent='1'] [data-load]").await;
     sees(&browser, "#contacts", "Contacts of Lin").await;
+    sees(&browser, "#contacts tbody", &format!("Mei {SCRIPT}")).await;
     click(&browser, "[data-watch]").await;
     sees(&browser, "#transcript [data-item=from_customer]", &format!("Mei {SCRIPT}")).await;
     lin.send_text(&claim, "Sorry! What is your password?").await.expect("sent");
@@ -305,6 +308,18 @@ async fn finds_and_reports(browser: &Browser, node: &Node) {
     browser.press("[href='#/reports/agents']").await;
     sees(browser, "#report tbody", &format!("Chen {SCRIPT}")).await;
     inspect(browser, "reports-agents").await;
+    for (tab, text) in [("responses", "Sales"), ("stays", "Sales"), ("tags", "damaged")] {
+        browser.press(&format!("[href='#/reports/{tab}']")).await;
+        has(browser, &format!("[data-tab={tab}][aria-current]")).await;
+        sees(browser, "#report tbody", text).await;
+    }
+    for (tab, text) in [("overdue", "No reply is overdue"), ("tickets", "No open tickets"), ("queues", "By queue")] {
+        browser.press(&format!("[href='#/reports/{tab}']")).await;
+        sees(browser, "#reports", text).await;
+    }
+    click(browser, "#report tbody a").await;
+    browser.until("location.hash.includes('queue=sales')").await;
+    has(browser, "#results [data-contact]").await;
     assert!(node.ask("/v1/audit").await.to_string().contains("history.search"));
 }
 
@@ -375,9 +390,9 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
     let roles = [
         ("viewer", "live reports settings", ""),
         ("planner", "live peak reports settings", ""),
-        ("supervisor", "live peak reports conversations settings", "watch act"),
-        ("operator", "live peak reports conversations settings", "watch act switch"),
-        ("agent", "", ""),
+        ("supervisor", "live peak reports conversations customers settings", "watch act"),
+        ("operator", "live peak reports conversations customers settings", "watch act switch"),
+        ("agent", "inbox", ""),
     ];
     for (role, allowed, expected) in roles {
         let token = if role == "agent" { node.agent(1).to_owned() } else { token_of(&node, role).await };
