@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { waitMessage } from "../lib/text";
 import type { Item } from "../transcript/item";
 import { readable } from "./brand";
 import { forCustomer, stageOf } from "./contact";
@@ -24,4 +25,16 @@ test("a brand colour changes only where it could not be read", () => {
   expect([readable("#00677f", false), readable("#ffcc00", true)]).toEqual(["#00677f", "#ffcc00"]);
   expect(readable("#ffffff", false)).toMatch(/^#([56].)\1\1$/);
   expect(readable("#000000", true)).toMatch(/^#(a.)\1\1$/);
+});
+
+test.each([
+  [null, ["wait-unknown"]],
+  [{ p50: 1_000, p90: 60_000 }, ["wait-soon"]],
+  [{ p50: 1_000, p90: 60_001 }, ["wait-within", { to: 2 }]],
+  [{ p50: 59_999, p90: 120_000 }, ["wait-within", { to: 2 }]],
+  [{ p50: 60_000, p90: 120_000 }, ["wait-between", { from: 1, to: 2 }]],
+  [{ p50: 120_000, p90: 120_000 }, ["wait-between", { from: 2, to: 3 }]],
+  [{ p50: 95_000, p90: 210_000 }, ["wait-between", { from: 1, to: 4 }]],
+])("a wait is rounded outwards, or not told: %j", (wait, message) => {
+  expect(waitMessage(wait)).toEqual(message);
 });

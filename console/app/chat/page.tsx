@@ -26,7 +26,12 @@ function Footer(): VNode {
     if (isWanted || hasLostFocus) box.current?.querySelector<HTMLElement>("input:not([type=file]), textarea")?.focus();
     if (isWanted) wantsFocus.value = false;
   });
-  return <div ref={box} class="chat-footer">{form ? <DetailsForm key={form.kind} {...form} /> : <Composer />}</div>;
+  return (
+    <div ref={box} class="chat-footer">
+      {note.value && <div class="chat-card chat-note note" role="alert">{note.value}</div>}
+      {form ? <DetailsForm key={form.kind} {...form} /> : <Composer />}
+    </div>
+  );
 }
 
 function ConfirmLeave({ onClose }: { onClose(): void }): VNode {
@@ -74,7 +79,6 @@ export function Page(): VNode {
       <Notices />
       <Conversation />
       {isLeaving && <ConfirmLeave onClose={() => setLeaving(false)} />}
-      {note.value && <div class="chat-card chat-note note" role="alert">{note.value}</div>}
       <Footer />
       {isDropping && <div class="chat-drop">{t("file-drop")}</div>}
     </main>

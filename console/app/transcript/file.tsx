@@ -29,7 +29,11 @@ export function useBlobAddress(blob?: Blob): string | undefined {
 
 function Enlarged({ address, name, onSave, onClose }: { address: string; name: string; onSave(): void; onClose(): void }): VNode {
   const element = useRef<HTMLDialogElement>(null);
-  useLayoutEffect(() => element.current?.showModal(), []);
+  useLayoutEffect(() => {
+    element.current?.showModal();
+    // Browsers ignore `autofocus` in the widget's frame.
+    element.current?.querySelector<HTMLElement>("[data-close]")?.focus();
+  }, []);
   const close = (): void => element.current?.close();
   // Keys stay here: outside, Esc would also decline an offer or close the widget.
   return (
@@ -37,7 +41,7 @@ function Enlarged({ address, name, onSave, onClose }: { address: string; name: s
       <div class="transcript-enlarged-bar">
         <bdi class="grow ellipsis">{name}</bdi>
         <IconButton icon={Download} label={shared("download")} onClick={onSave} />
-        <IconButton icon={X} label={shared("close")} autofocus onClick={close} />
+        <IconButton icon={X} label={shared("close")} data-close onClick={close} />
       </div>
       <img src={address} alt={name} onClick={close} />
     </dialog>

@@ -231,6 +231,32 @@ async fn the_pre_chat_form_fills_a_phone_and_a_wrong_identity_can_be_replaced() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_chat_outlives_the_body_of_its_page_and_previews_a_reply() {
+    let node = node(&patient()).await;
+    let site = shop(&node, "", "").await;
+    let browser = Browser::start(1100, 860, AWAKE).await;
+    browser.go(site.base()).await;
+    open(&browser).await;
+    browser.keys("#field", &format!("Where is my order?{ENTER}")).await;
+    let (mut agent, offer) = accept(&node, 0).await;
+    browser.ask("window.isEarlier = true").await;
+    browser.leave_frame().await;
+    browser.ask("document.body.replaceWith(document.createElement('body'))").await;
+    browser.ask("tidegate.close()").await;
+    is_closed(&browser).await;
+
+    agent.send_text(&offer.offer, "See https://shop.example/track.").await.expect("sent");
+    let preview = format!("{ROOT}.querySelector('div button')");
+    browser.until(&format!("{preview}.offsetWidth && {preview}.textContent.includes('shop.example/track')")).await;
+    browser.ask(&format!("{preview}.click()")).await;
+    has_unread(&browser, 0).await;
+    enter(&browser).await;
+    assert_eq!(browser.ask("window.isEarlier").await, true, "the frame was not loaded again");
+    browser.until("document.querySelector('[data-unread] + li a')?.href === 'https://shop.example/track'").await;
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_waiting_visitor_hears_of_the_queue_that_they_are_in() {
     let unstaffed = "[[queue]]\nname = 'experts'\nstep = [{ name = 's', requires = { english = 10 } }]\n";
     let node = node(&(patient() + unstaffed)).await;
