@@ -2,10 +2,11 @@
 
 use crate::support::{AWAKE, ENTER, LIVE, pictures, says};
 use serde_json::{Value, json};
-use tidegate_browser::{Browser, Node, Site};
+use tidegate_browser::{Browser, CONFIG, Node, Site, patient};
 
-const TABS: [&str; 11] =
-    ["people", "skills", "queues", "hours", "replies", "faq", "widget", "policy", "channels", "status", "audit"];
+/// The pages that every role can read, and those that a viewer does not see.
+const TABS: &str = "people skills codes queues hours rules plans tickets surveys replies faq widget policy channels status";
+const ADMIN_TABS: &str = "tokens webhooks tenants audit";
 const SCRIPT: &str = "<img src=x onerror=window.hacked=1>";
 const PASSWORD: &str = "a long enough password";
 
@@ -71,16 +72,16 @@ async fn policy(node: &Node) -> Value {
 }
 
 /// Changes the policy as another administrator would, behind the page's back.
-pub async fn change_elsewhere(browser: &Browser, node: &Node, path: &str, value: &str) {
+pub async fn change_elsewhere(node: &Node, path: &str, value: &str) {
     let changes = json!({ "changes": [{ "path": path, "value": value }] });
     let edited = node.say("POST", "/v1/tenants/1/policy/edit", &changes.to_string()).await;
-    let put = "return import('./console-api.js').then(({ api }) => api('PUT', '~/policy', arguments[0]))";
-    assert_eq!(browser.run(put, vec![edited["text"].clone()]).await["activated"], true);
+    let source = json!({ "text": edited["text"] }).to_string();
+    assert_eq!(node.say("PUT", "/v1/tenants/1/policy", &source).await["activated"], true);
 }
 
-/// Adds a user through the form that `button` opens, and returns their invitation link.
-async fn invite(browser: &Browser, button: &str, login: &str, fields: &[(&str, &str)]) -> String {
-    browser.press(button).await;
+/// Adds a person, and returns their invitation link.
+async fn invite(browser: &Browser, login: &str, fields: &[(&str, &str)]) -> String {
+    browser.press("#add").await;
     fill(browser, fields).await;
     fill(browser, &[("login", login)]).await;
     save(browser).await;
@@ -137,7 +138,7 @@ async fn forms_change_the_policy_and_keep_what_others_changed() {
     tab(&browser, "hours").await;
     browser.press("#add").await;
     browser.press("#add-exception").await;
-    fill(&browser, &[("name", "office"), ("zone", "Asia/Shanghai"), ("sat", "10:00-12:00")]).await;
+    fill(&browser, &[("name", "office"), ("zone", "Asia/Shanghai"), ("sat", "10-12")]).await;
     fill(&browser, &[("except-0-from", "2031-10-01"), ("except-0-to", "2031-10-07")]).await;
     browser.assert_accessible().await;
     pictures(&browser, "settings-hours-form").await;
@@ -148,13 +149,16 @@ async fn forms_change_the_policy_and_keep_what_others_changed() {
     browser.press("#add-step").await;
     browser.press("#add-step").await;
     fill(&browser, &[("name", "returns"), ("en", SCRIPT), ("zh", "退货"), ("offer_timeout", "soon"), ("hours", "office")]).await;
-    fill(&browser, &[("answer_percent", "90"), ("step-0-lasts", "45s"), ("step-0-requires", "returns")]).await;
+    fill(&browser, &[("answer_percent", "90"), ("step-0-lasts", "45秒"), ("step-0-requires", "returns")]).await;
     set(&browser, "[data-skill=returns]", "4").await;
     browser.press("[name=default]").await;
-    save_is_refused(&browser, "queue.offer_timeout").await;
+    browser.press("#save").await;
+    browser.until(&says("label:has([name=offer_timeout][aria-invalid])", "Write a number and a unit")).await;
+    fill(&browser, &[("offer_timeout", "1 minute"), ("step-1-who", "unknown")]).await;
+    save_is_refused(&browser, "queue.step.who").await;
     browser.assert_accessible().await;
     pictures(&browser, "settings-queue-form").await;
-    fill(&browser, &[("offer_timeout", "1min")]).await;
+    fill(&browser, &[("step-1-who", "")]).await;
     save(&browser).await;
     browser.until(&says("tbody", SCRIPT)).await;
     assert_eq!(browser.ask(&there("tbody img")).await, false);
@@ -172,9 +176,9 @@ async fn forms_change_the_policy_and_keep_what_others_changed() {
     browser.press("[data-edit=sales]").await;
     fill(&browser, &[("wrap_up", "7s")]).await;
     browser.press("[data-step='1'] [data-remove-step]").await;
-    change_elsewhere(&browser, &node, "/queue/0/overdue_after", "11min").await;
-    change_elsewhere(&browser, &node, "/queue/0/wrap_up", "8s").await;
-    save_is_refused(&browser, "Someone else changed the same fields meanwhile: wrap_up.").await;
+    change_elsewhere(&node, "/queue/0/overdue_after", "11min").await;
+    change_elsewhere(&node, "/queue/0/wrap_up", "8s").await;
+    save_is_refused(&browser, "Someone else changed the same fields meanwhile: Wrap-up time.").await;
     assert_eq!(value(&browser, "[name=wrap_up]").await, "7s");
     save(&browser).await;
     remove(&browser, "support").await;
@@ -204,7 +208,7 @@ async fn the_policy_text_is_validated_compared_and_rolled_back() {
     set(&browser, "#policy-text", &changed).await;
     let diff = "[...document.querySelectorAll('.diff :is(ins, del)')].map((line) => line.textContent)";
     assert_eq!(browser.ask(diff).await, json!(["- preferred_for = \"15s\"", "+ preferred_for = \"16s\""]));
-    change_elsewhere(&browser, &node, "/name", "theirs").await;
+    change_elsewhere(&node, "/name", "theirs").await;
     browser.press("#activate").await;
     browser.until(&says(".faults", "Someone else activated a policy")).await;
     browser.until(&says("#draft-diff del", "theirs")).await;
@@ -239,13 +243,13 @@ async fn people_and_answers_are_managed_and_script_in_them_stays_text() {
     browser.press("#agents-next").await;
     browser.until(&says("tbody", "Wang")).await;
     set(&browser, "#agents-search", "img").await;
-    let link = invite(&browser, "#add", "ann", &[("name", SCRIPT), ("skills", "sales"), ("units", "2")]).await;
+    let link = invite(&browser, "ann", &[("name", SCRIPT), ("skills", "sales"), ("units", "2")]).await;
     browser.until(&says(&format!("[data-agent='{seat}']"), SCRIPT)).await;
     assert_eq!(browser.ask("document.querySelectorAll('[data-agent]').length").await, 1);
     assert_eq!(browser.ask(&there("tbody img")).await, false);
 
-    browser.press("#add-staff").await;
-    fill(&browser, &[("login", "Ann")]).await;
+    browser.press("#add").await;
+    fill(&browser, &[("role", "viewer"), ("login", "Ann")]).await;
     save_is_refused(&browser, "The login ann is already in use.").await;
     browser.press("#cancel").await;
     browser.press(&format!("[data-edit='{seat}']")).await;
@@ -288,21 +292,131 @@ async fn people_and_answers_are_managed_and_script_in_them_stays_text() {
     browser.end().await;
 }
 
+async fn add(browser: &Browser, fields: &[(&str, &str)]) {
+    browser.press("#add").await;
+    fill(browser, fields).await;
+    browser.assert_accessible().await;
+    save(browser).await;
+}
+
+async fn items(node: &Node, list: &str) -> Value {
+    node.ask(&format!("/v1/tenants/1/policy/{list}")).await["items"].clone()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_team_lead_is_invited_in_one_step() {
+    let node = Node::start().await;
+    let browser = Browser::start(1280, 1100, AWAKE).await;
+    console(&browser, &node, node.admin()).await;
+    tab(&browser, "people").await;
+    browser.press("#add").await;
+    fill(&browser, &[("name", "Sue"), ("login", "sue"), ("role", "operator")]).await;
+    browser.press("[name=takes]").await;
+    browser.press("[data-new-skill]").await;
+    browser.keys("[name=skills-new]", &format!("returns{ENTER}")).await;
+    save(&browser).await;
+    assert!(value(&browser, "#invitation").await.contains("/sign-in/#invitation="));
+    let user = &node.ask("/v1/tenants/1/users").await["users"][0];
+    assert_eq!((&user["role"], &user["other_roles"]), (&json!("operator"), &json!(["agent"])));
+    let agent = node.ask(&format!("/v1/tenants/1/agents/{}", user["seat"].as_str().expect("a seat"))).await;
+    assert_eq!((&agent["name"], &agent["skills"]), (&json!("Sue"), &json!({ "returns": 1 })));
+    assert!(policy(&node).await["document"]["skills"].to_string().contains("returns"));
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rules_codes_surveys_tickets_and_plans_have_forms() {
+    let node = Node::start().await;
+    let browser = Browser::start(1280, 1100, AWAKE).await;
+    console(&browser, &node, node.admin()).await;
+    tab(&browser, "rules").await;
+    add(&browser, &[("name", "one"), ("when-0-attribute", "type"), ("when-0-text", "refund, 5"), ("queue", "support")]).await;
+    add(&browser, &[("name", "two"), ("when-0-attribute", "tier"), ("when-0-operator", "exists"), ("queue", "sales")]).await;
+    browser.press("[data-move='up/two']").await;
+    browser.until(&there("[data-move='up/two']:disabled")).await;
+    let first = json!({ "name": "two", "when": { "tier": { "exists": true } }, "queue": "sales" });
+    let second = json!({ "name": "one", "when": { "type": ["refund", 5] }, "queue": "support" });
+    assert_eq!(items(&node, "routing-rules").await, json!([first, second]));
+    browser.press("[data-edit=one]").await;
+    node.say("PUT", "/v1/tenants/1/policy/routing-rules/one", r#"{"when":{"type":"repair"},"queue":"support"}"#).await;
+    fill(&browser, &[("queue", "sales")]).await;
+    save_is_refused(&browser, "Somebody else changed this first").await;
+    browser.press("#cancel").await;
+
+    tab(&browser, "codes").await;
+    browser.press("[data-tab=pause-reasons]").await;
+    browser.until(&says("#add", "Add pause reason")).await;
+    add(&browser, &[("en", "Team meeting"), ("zh", SCRIPT)]).await;
+    browser.until(&says("tbody", SCRIPT)).await;
+    remove(&browser, "team-meeting").await;
+
+    tab(&browser, "surveys").await;
+    add(&browser, &[("percent", "50%")]).await;
+    assert_eq!(items(&node, "surveys").await, json!([{ "asks": ["solved", "satisfied"], "percent": 50 }]));
+    tab(&browser, "tickets").await;
+    add(&browser, &[("name", "refund"), ("due", "2天")]).await;
+    assert_eq!(items(&node, "ticket-kinds").await, json!([{ "name": "refund", "queue": "sales", "due": "2d" }]));
+    tab(&browser, "plans").await;
+    add(&browser, &[("name", "sale"), ("rule-0-action", "overflow"), ("rule-0-to", "support")]).await;
+    let rule = json!({ "queue": "sales", "wait_over": "2min", "action": "overflow", "to": "support" });
+    assert_eq!(items(&node, "peak-plans").await, json!([{ "name": "sale", "rule": [rule] }]));
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn tokens_webhooks_and_tenants_are_managed() {
+    let node = Node::with("127.0.0.1:0", &format!("{CONFIG}\n[webhooks]\nallow_inside = true\n"), &patient(), &[]).await;
+    let receiver = Site::serve("").await;
+    let browser = Browser::start(1280, 1100, AWAKE).await;
+    console(&browser, &node, node.admin()).await;
+    tab(&browser, "tokens").await;
+    add(&browser, &[("name", "crm")]).await;
+    let token = value(&browser, "#token").await;
+    confirm(&browser, "[data-rotate]").await;
+    browser.until(&format!("!{}", there("dialog"))).await;
+    assert_ne!(value(&browser, "#token").await, token);
+    confirm(&browser, "[data-revoke]").await;
+    browser.until(&says("tbody", "Revoked")).await;
+
+    tab(&browser, "webhooks").await;
+    add(&browser, &[("url", receiver.base())]).await;
+    assert!(value(&browser, "#webhook-secret").await.starts_with("whsec_"));
+    browser.press("[data-pause]").await;
+    browser.until(&says("[data-pause]", "Resume")).await;
+    assert_eq!(node.ask("/v1/tenants/1/webhooks").await["webhooks"][0]["paused"], true);
+    confirm(&browser, "[data-remove]").await;
+    browser.until(&says(".settings .empty", "No webhooks yet")).await;
+
+    tab(&browser, "tenants").await;
+    add(&browser, &[("name", "Acme"), ("source", "shop"), ("size", "small")]).await;
+    assert_eq!(node.ask("/v1/tenants/2/queues/after-sales").await["async"], true);
+    confirm(&browser, "[data-suspend='2']").await;
+    browser.press("[data-resume='2']").await;
+    browser.until(&there("[data-suspend='2']")).await;
+    browser.press("[data-remove='2']").await;
+    browser.until(&there("[data-confirm]:disabled")).await;
+    fill(&browser, &[("confirmation", "Acme")]).await;
+    browser.press("[data-confirm]").await;
+    browser.until(&says("#deletion", "has been deleted")).await;
+    assert_eq!(node.ask("/v1/tenants/2/deletion").await["state"], "deleted");
+    browser.end().await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn every_tab_is_accessible_and_a_viewer_only_reads() {
     let node = Node::start().await;
     let browser = Browser::start(1280, 900, AWAKE).await;
     console(&browser, &node, node.admin()).await;
-    for name in TABS {
+    for name in TABS.split(' ').chain(ADMIN_TABS.split(' ')) {
         tab(&browser, name).await;
         browser.assert_accessible().await;
         pictures(&browser, &format!("settings-{name}")).await;
     }
     let viewer = node.say("POST", "/v1/tokens", r#"{"name":"viewer","role":"viewer"}"#).await;
     console(&browser, &node, viewer["token"].as_str().expect("a token")).await;
-    for name in &TABS[..10] {
+    for name in TABS.split(' ') {
         tab(&browser, name).await;
-        let offered = there("#add, #add-staff, [data-remove], #activate, [data-tab=audit], [role=alert]");
+        let offered = there("#add, [data-remove], [data-move], #activate, [data-tab=audit], [data-tab=tokens], [role=alert]");
         assert_eq!(browser.ask(&offered).await, false, "{name}");
     }
     tab(&browser, "queues").await;
@@ -348,9 +462,9 @@ async fn set_up_a_team(browser: &Browser, node: &Node) -> [String; 4] {
     fill(browser, &[("name", "returns"), ("en", "Returns"), ("zh", "退货"), ("offer_timeout", "10min")]).await;
     save(browser).await;
     tab(browser, "people").await;
-    let ann = invite(browser, "#add", "ann", &[("name", "Ann")]).await;
-    let bob = invite(browser, "#add", "bob", &[("name", "Bob")]).await;
-    let sue = invite(browser, "#add-staff", "sue", &[("name", "Sue")]).await;
+    let ann = invite(browser, "ann", &[("name", "Ann")]).await;
+    let bob = invite(browser, "bob", &[("name", "Bob")]).await;
+    let sue = invite(browser, "sue", &[("name", "Sue"), ("role", "supervisor")]).await;
     pictures(browser, "journey-people").await;
     tab(browser, "widget").await;
     fill(browser, &[("queue", "returns")]).await;

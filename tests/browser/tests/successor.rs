@@ -76,12 +76,13 @@ async fn settings_act_only_on_what_they_show() {
     fill(&browser, &[("role", "supervisor")]).await;
     save_is_refused(&browser, "Somebody else changed this first").await;
     assert_eq!(node.ask("/v1/tenants/1/agents").await, agents);
+    browser.press("#cancel").await;
 
     tab(&browser, "queues").await;
     let name = browser.until("document.querySelector('[data-remove]')?.dataset.remove").await;
     let policy = node.say("POST", "/v1/tenants/1/policy/edit", "{}").await;
     let at = policy["document"]["queue"].as_array().expect("queues").iter().position(|queue| queue["name"] == name);
-    change_elsewhere(&browser, &node, &format!("/queue/{}/wrap_up", at.expect("the queue")), "77s").await;
+    change_elsewhere(&node, &format!("/queue/{}/wrap_up", at.expect("the queue")), "77s").await;
     confirm(&browser, "[data-remove]").await;
     browser.until(&says("[role=alert]", "Somebody else changed this first")).await;
 

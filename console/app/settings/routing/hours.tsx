@@ -50,7 +50,7 @@ function HoursForm({ policy, entry, writable, place, saved }: { policy: Policy; 
       <Editor title={title} writable={writable} dirty={!same(first, draft)} save={save} close={place.close}>
         <Section title={t("basics")}>
           <div class="fields">
-            <TextField label={t("name")} hint={t("identifier-hint")} required bytes={64} disabled={!!before} {...bind("name")} />
+            <TextField label={t("name")} hint={t("fixed-name")} required bytes={64} disabled={!!before} {...bind("name")} />
             <TextField label={t("field-zone")} required list="zones" {...bind("zone")} />
           </div>
           <datalist id="zones">{Intl.supportedValuesOf("timeZone").map((one) => <option value={one} />)}</datalist>

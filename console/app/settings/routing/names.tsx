@@ -18,15 +18,23 @@ export const identifierOf = ({ en, zh }: Labels): string =>
 
 export const labelOf = (labels: Labels, otherwise = ""): string => visibleName(labels[language.value] ?? labels.en ?? labels.zh ?? otherwise);
 
+interface LabelProps<T> {
+  value: T;
+  set(value: T): void;
+  required?: boolean;
+  placeholder?: string;
+  prefix?: string;
+}
+
 /** The name in the reader's language, then the other. One of them is needed if it is `required`. */
-export function LabelFields<T extends Labels>({ value, set, required, prefix = "" }: { value: T; set(value: T): void; required?: boolean; prefix?: string }): VNode {
+export function LabelFields<T extends Labels>({ value, set, required, placeholder, prefix = "" }: LabelProps<T>): VNode {
   const order = language.value === "zh" ? (["zh", "en"] as const) : (["en", "zh"] as const);
   return (
     <>
       {order.map((code, at) => (
         <TextField
           key={code} label={t(at === 0 ? "name" : `name-in-${code}`)} name={prefix + code} bytes={128} required={required && at === 0 && !value[order[1]]}
-          value={value[code]} set={(text) => set({ ...value, [code]: text })}
+          placeholder={placeholder} value={value[code]} set={(text) => set({ ...value, [code]: text })}
         />
       ))}
     </>

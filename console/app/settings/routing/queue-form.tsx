@@ -116,7 +116,7 @@ export function QueueForm({ policy, agents, entry, writable, place, saved }: Que
     <FormPage title={title} back={t("tab-queues")} place={place}>
       <Editor title={title} writable={writable} dirty={!same(first, draft)} save={save} close={place.close}>
         <Section title={t("basics")}>
-          <div class="fields"><LabelFields required={!queue.name} value={desk} set={setDesk} /></div>
+          <div class="fields"><LabelFields required={!queue.name} placeholder={queue.name} value={desk} set={setDesk} /></div>
           <Mode queue={queue} set={setQueue} />
           <CheckField
             label={t("make-default")} name="default" disabled={first.isDefault} value={draft.isDefault} set={(isDefault) => setDraft({ ...draft, isDefault })}

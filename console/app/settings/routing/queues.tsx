@@ -15,8 +15,6 @@ import { t } from "./messages";
 import { changePolicy, named, type Queue, queueLabel, readPolicy, removeEntry } from "./policy";
 import { QueueForm } from "./queue-form";
 
-const SEARCHED_FROM = 8;
-
 export function Queues({ writable, parts }: PageProps): VNode {
   const { data, error, reload } = useLoad(async () => {
     const [{ document: policy }, agents] = await Promise.all([readPolicy(), readAgents()]);
@@ -62,7 +60,7 @@ export function Queues({ writable, parts }: PageProps): VNode {
     <Page title={title} lead={t("queues-lead")} actions={writable && <AddButton label={t("add-queue")} place={place} />}>
       {actions.view}
       <ListCard count={policy.queue.length} icon={Layers} none={t("none")}>
-        {policy.queue.length >= SEARCHED_FROM && pages.search}
+        {pages.search}
         <Table caption={title} columns={columns} rows={pages.rows} attributes={({ name }) => ({ key: name })} empty={t("no-match")} />
         {pages.pager}
       </ListCard>

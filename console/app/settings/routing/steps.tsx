@@ -2,6 +2,7 @@
 
 import { ArrowUp, Trash2 } from "lucide-preact";
 import type { VNode } from "preact";
+import { useRef } from "preact/hooks";
 import { IconButton } from "../../ui/button";
 import { binder, CheckField, DurationField, SelectField, TextField } from "../form";
 import { Faces } from "../team/faces";
@@ -29,6 +30,9 @@ function StepCard({ at, steps, set, skills, agents }: StepsProps & { at: number 
   const bind = binder(step, (changed) => set(steps.with(at, changed)), `step-${at}-`);
   const [fitting, isLast] = [eligible(agents, [step]), at === steps.length - 1];
   const isPlain = !step.who || step.who === PEOPLE_ONLY;
+  // An expression is never hidden, and its field does not close while it is being emptied.
+  const hadExpression = useRef(false);
+  hadExpression.current ||= !isPlain;
   const title = t(at > 0 ? "step-then" : isLast ? "step-only" : "step-first");
   return (
     <li class="queue-step stack" data-step={at}>
@@ -48,7 +52,7 @@ function StepCard({ at, steps, set, skills, agents }: StepsProps & { at: number 
           <SelectField label={t("step-skip")} options={[["", t("default")], ...SKIPS.map((one) => [one, t(`skip-${one}`)] as const)]} {...bind("skip_if")} />
         </div>
       )}
-      <details open={!isPlain || undefined}>
+      <details open={hadExpression.current || undefined}>
         <summary>{t("step-more")}</summary>
         <div class="fields">
           <TextField label={t("step-name")} required bytes={64} {...bind("name")} />

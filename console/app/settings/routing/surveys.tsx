@@ -51,7 +51,7 @@ const SURVEYS: ListKind<Survey> = {
     { label: t("questions"), cell: ({ asks }) => <div class="entry-chips">{asks.map((one) => <Badge>{t(`question-${one}`)}</Badge>)}</div> },
     { label: t("survey-who"), cell: ({ percent = 100 }) => t("share-asked", { percent }) },
   ],
-  draftOf: (survey) => survey ?? { queue: ALL_OTHERS, asks: ["solved", "satisfied"] },
+  draftOf: (survey) => ({ queue: ALL_OTHERS, asks: ["solved", "satisfied"], ...survey }),
   itemOf(survey) {
     if (survey.asks.length === 0) throw new Refusal(() => t("no-questions"));
     return survey;

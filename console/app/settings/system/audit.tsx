@@ -72,15 +72,15 @@ function FilterBar({ apply }: { apply(filters: Filters): void }): VNode {
   const [filters, setFilters] = useState<Filters>({});
   const bind = binder(filters, setFilters);
   return (
-    <form class="stack" id="audit-filters" onSubmit={submitted(() => apply({ ...filters }))}>
-      <div class="fields system-filters">
+    <form class="row system-filters" id="audit-filters" onSubmit={submitted(() => apply({ ...filters }))}>
+      <div class="fields grow">
         <TextField label={t("action")} placeholder="token" {...bind("action")} />
         <TextField label={t("who")} placeholder="user:ada" {...bind("actor")} />
         <SelectField label={t("outcome")} options={[["", t("any")], ...FILTERED.map((one) => [one, t(`outcome-${one}`)] as const)]} {...bind("outcome")} />
         <TextField label={t("from")} type="date" {...bind("from")} />
         <TextField label={t("to")} type="date" min={filters.from} {...bind("to")} />
       </div>
-      <div><Button type="submit" id="filter">{t("filter")}</Button></div>
+      <Button type="submit" id="filter">{t("filter")}</Button>
     </form>
   );
 }

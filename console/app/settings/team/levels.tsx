@@ -55,7 +55,7 @@ export function LevelsField({ label, name, skills, value = {}, set }: LevelsProp
           </span>
         ))}
         {others.length > 0 && (
-          <select key={`add/${others.length}`} name={name} aria-label={t("add-skill")} value="" onChange={({ currentTarget: { value: skill } }) => skill && change(skill, 1)}>
+          <select name={name} aria-label={t("add-skill")} value="" onChange={({ currentTarget: { value: skill } }) => skill && change(skill, 1)}>
             <option value="">{t("add-skill")}</option>
             {others.map((skill) => <option value={skill}>{visibleName(skill)}</option>)}
           </select>

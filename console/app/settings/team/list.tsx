@@ -15,6 +15,8 @@ import { t } from "./messages";
 import "./list.css";
 
 const PAGE_ROWS = 25;
+/** A shorter list needs no search field. */
+const SEARCHED_FROM = 8;
 
 export interface Place {
   /** The entry whose form is open: null for a new one, undefined in the list. */
@@ -120,14 +122,14 @@ export function useRowActions(loadError?: unknown): RowActions {
 }
 
 /** Search and paging over a list. */
-export function usePages<Row>(id: string, all: Row[], textOf: (row: Row) => string): { rows: Row[]; search: VNode; pager: VNode | false } {
+export function usePages<Row>(id: string, all: Row[], textOf: (row: Row) => string): { rows: Row[]; search: VNode | false; pager: VNode | false } {
   const [{ query, wanted }, set] = useState({ query: "", wanted: 0 });
   const found = all.filter((row) => textOf(row).toLowerCase().includes(query.trim().toLowerCase()));
   const last = Math.max(0, Math.ceil(found.length / PAGE_ROWS) - 1);
   const page = Math.min(wanted, last);
   return {
     rows: found.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS),
-    search: (
+    search: (all.length >= SEARCHED_FROM || !!query) && (
       <input
         type="search" class="entry-search" id={`${id}-search`} aria-label={t("search")} placeholder={t("search")} value={query}
         onInput={(event) => set({ query: event.currentTarget.value, wanted: 0 })}
@@ -143,9 +145,15 @@ export function usePages<Row>(id: string, all: Row[], textOf: (row: Row) => stri
   };
 }
 
+/** A click anywhere in a row does what its Edit button does, unless it selects text. */
+function openRow({ target }: MouseEvent): void {
+  if (!(target instanceof Element) || target.closest("button, a, .entry-actions") || getSelection()?.toString()) return;
+  target.closest("tr")?.querySelector<HTMLElement>("[data-edit]")?.click();
+}
+
 /** The card of a list, or what to do while it has no entries. */
 export function ListCard({ count, icon, none, hint, children }: { count: number; icon: LucideIcon; none: string; hint?: string; children: ComponentChildren }): VNode {
-  return <section class="card stack entry-list">{count > 0 ? children : <Empty icon={icon} title={none}>{hint && <p>{hint}</p>}</Empty>}</section>;
+  return <section class="card stack entry-list" onClick={openRow}>{count > 0 ? children : <Empty icon={icon} title={none}>{hint && <p>{hint}</p>}</Empty>}</section>;
 }
 
 /** One of several like parts of a form, such as a step or a condition. */

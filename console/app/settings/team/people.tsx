@@ -17,7 +17,9 @@ import { LevelBadges } from "./levels";
 import { actionColumn, AddButton, EditButton, FormPage, ListCard, Pending, placeOf, usePages, useRowActions } from "./list";
 import { t } from "./messages";
 import { PersonForm } from "./person";
-import { AI_SKILL, type Invitation, invite, isAi, isSelf, peopleOf, type Person, readAgents, readUsers, removePerson, rolesOf, type User } from "./roster";
+import {
+  AI_SKILL, draftOf, type Invitation, invite, isAi, isSelf, peopleOf, type Person, readAgents, readUsers, removePerson, rolesOf, takesConversations, type User,
+} from "./roster";
 import { Secret } from "./secret";
 
 async function read(): Promise<{ people: Person[]; skills: string[] }> {
@@ -26,7 +28,7 @@ async function read(): Promise<{ people: Person[]; skills: string[] }> {
 }
 
 const loginOf = ({ user, agent }: Person): string | undefined => user?.login ?? agent?.login ?? undefined;
-const takes = (person: Person): boolean => !!person.agent && rolesOf(person).includes("agent");
+const takes = (person: Person): boolean => !!person.agent && takesConversations(draftOf(person));
 
 function rolesText(person: Person): string {
   if (isAi(person.agent)) return t("ai-agent");

@@ -9,7 +9,7 @@ import { same } from "../routing/policy";
 import { LevelsField } from "./levels";
 import { FormPage, type Place } from "./list";
 import { t } from "./messages";
-import { draftOf, type Invitation, isAi, isSelf, needsAgent, type Person, type Role, ROLES, savePerson, type Stored, takesConversations } from "./roster";
+import { draftOf, type Invitation, isAi, isSelf, type Person, type Role, ROLES, savePerson, type Stored, takesByRole, takesConversations } from "./roster";
 
 const LOGIN = /^[a-z0-9][a-z0-9._@+-]{0,57}$/i;
 
@@ -29,7 +29,7 @@ export function PersonForm({ person, skills, place, saved }: PersonProps): VNode
   const takes = takesConversations(draft);
   const login = draft.login?.trim();
   const title = person ? visibleName(person.name) : t("add-person");
-  const isNarrowed = draft.role === "admin" && draft.takes && !staffGrant.value?.me.tenant;
+  const isNarrowed = draft.role === "admin" && takes && !staffGrant.value?.me.tenant;
   const loginHint = stored.user ? undefined : t(draft.role === "agent" ? "login-hint-optional" : "login-hint");
   return (
     <FormPage title={title} back={t("tab-people")} place={place}>
@@ -39,7 +39,7 @@ export function PersonForm({ person, skills, place, saved }: PersonProps): VNode
       >
         <Section title={t("profile")} lead={isOwn && t("own-user")}>
           <div class="fields">
-            {(needsAgent(draft) || stored.agent) && (
+            {(takes || stored.agent) && (
               <TextField label={t("person-name")} hint={t("person-name-hint")} required={!person?.user || !!stored.agent} bytes={64} {...bind("name")} />
             )}
             {hasAccess && (
@@ -52,12 +52,10 @@ export function PersonForm({ person, skills, place, saved }: PersonProps): VNode
           {hasAccess && (
             <div class="fields">
               <SelectField
-                label={t("role")} hint={t(`may-${draft.role}`)} name="role" disabled={isOwn} options={ROLES.map((role) => [role, t(`role-${role}`)])}
+                label={t("role")} hint={t(isNarrowed ? "may-admin-here" : `may-${draft.role}`)} name="role" disabled={isOwn} options={ROLES.map((role) => [role, t(`role-${role}`)])}
                 value={draft.role} set={(role) => setDraft({ ...draft, role: role as Role })}
               />
-              {draft.role !== "agent" && (
-                <CheckField wide label={t("takes")} hint={t(isNarrowed ? "takes-narrows" : "takes-hint")} disabled={isOwn} {...bind("takes")} />
-              )}
+              {!takesByRole(draft) && <CheckField wide label={t("takes")} hint={t("takes-hint")} disabled={isOwn} {...bind("takes")} />}
             </div>
           )}
         </Section>

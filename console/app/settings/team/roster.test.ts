@@ -14,7 +14,7 @@ it("lists everybody once, by name, with AI agents last", () => {
   ]);
 });
 
-it("does not take a supervisor's record for working as an agent", () => {
+it("does not give a supervisor the role of an agent just for their record", () => {
   const [person] = peopleOf([agent("2", "Sue")], [user("sue", "supervisor", 1, "2")]);
   expect(draftOf(person).takes).toBe(false);
   expect(draftOf({ ...person, user: undefined }).takes).toBe(true);
@@ -26,5 +26,6 @@ it("widens or narrows a user's reach only with their role", () => {
   expect(reach("admin", true)).toBe(7);
   expect(reach("admin", false, user("a", "admin", 7))).toBe(7);
   expect(reach("viewer", false, user("v", "viewer", null))).toBeNull();
+  expect(tenantFor({ role: "admin", takes: false, hasAgent: true }, user("s", "supervisor", 7, "2"), 7, null)).toBe(7);
   expect(reach("supervisor", false, user("a", "admin", null))).toBe(7);
 });

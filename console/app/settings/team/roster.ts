@@ -28,8 +28,9 @@ export interface Draft {
   name?: string;
   login?: string;
   role: Role;
-  /** Whether somebody with another role works as an agent too. */
+  /** Whether somebody with another role has the role `agent` too. */
   takes: boolean;
+  hasAgent?: boolean;
   skills?: Record<string, number>;
   units?: number;
   disabled?: boolean;
@@ -45,9 +46,10 @@ const DEFAULT_UNITS = 3;
 export const isAi = (agent?: Agent): boolean => !!agent && Object.hasOwn(agent.skills, AI_SKILL);
 export const isSelf = ({ user }: Person): boolean => !!user && user.login === staffGrant.value?.me.login;
 export const rolesOf = ({ user }: Person): string[] => (user ? [user.role, ...user.other_roles] : ["agent"]);
-export const takesConversations = (draft: Draft): boolean => draft.role === "agent" || draft.takes;
-/** A supervisor needs an agent's record to whisper and barge. */
-export const needsAgent = (draft: Draft): boolean => takesConversations(draft) || draft.role === "supervisor";
+/** A supervisor always has an agent's record, to whisper and barge. Whoever may issue desk tokens can open the desk of their own. */
+export const takesByRole = ({ role, hasAgent }: Draft): boolean =>
+  role === "agent" || role === "supervisor" || (!!hasAgent && (role === "operator" || role === "admin"));
+export const takesConversations = (draft: Draft): boolean => draft.takes || takesByRole(draft);
 
 export async function readAgents(): Promise<Agent[]> {
   const agents: Agent[] = [];
@@ -81,13 +83,13 @@ export function draftOf(person?: Person): Draft {
   const { agent, user } = person ?? {};
   return {
     name: agent?.name, login: user?.login, role: (user?.role ?? "agent") as Role, takes: !!person && rolesOf(person).includes("agent"),
-    skills: agent?.skills, units: agent?.units ?? DEFAULT_UNITS, disabled: agent?.disabled,
+    hasAgent: !!agent, skills: agent?.skills, units: agent?.units ?? DEFAULT_UNITS, disabled: agent?.disabled,
   };
 }
 
 /** The tenant that a user belongs to after a save. An administrator reaches as far as whoever appoints them; an agent's record belongs to one tenant. */
 export function tenantFor(draft: Draft, user: User | undefined, here: number | null, own: number | null): number | null {
-  if (needsAgent(draft) && (user?.role !== draft.role || takesConversations(draft))) return here;
+  if (takesConversations(draft)) return here;
   if (user?.role === draft.role) return user.tenant ?? null;
   return draft.role === "admin" ? own : here;
 }
@@ -152,7 +154,7 @@ export async function savePerson(draft: Draft, stored: Stored): Promise<Invitati
   const kept = (user?.other_roles ?? []).filter((role) => role !== "agent" && role !== draft.role) as Role[];
   const roles = { role: draft.role, other_roles: draft.takes && draft.role !== "agent" ? [...kept, "agent" as const] : kept };
   const to = tenantFor(draft, user, tenant.peek(), staffGrant.peek()?.me.tenant ?? null);
-  const isAgentNew = !stored.agent && needsAgent(draft) && to !== null;
+  const isAgentNew = !stored.agent && takesConversations(draft);
   // Writing a user ends their sessions, so one who has not changed is left alone.
   const isUserWritten = !!login && (!user || user.role !== draft.role || !same(user.other_roles.toSorted(), roles.other_roles.toSorted()) ||
     isAgentNew || (!!stored.agent && !!to && user.seat !== stored.agent.seat));

@@ -20,6 +20,8 @@ export function Skills({ writable }: PageProps): VNode {
   const actions = useRowActions(error);
   if (!data) return <Pending title={t("tab-skills")} error={error} />;
   const [{ document: policy }, agents] = data;
+  // AI agents get their skill by themselves.
+  const listed = policy.skills?.filter((skill) => skill !== AI_SKILL) ?? [];
   const save = (change: (skills: string[]) => string[]): Promise<void> => changePolicy(({ skills }) => difference("/skills", skills, change(skills ?? []))).then(reload);
   async function add(name: string): Promise<void> {
     await save((skills) => {
@@ -31,9 +33,9 @@ export function Skills({ writable }: PageProps): VNode {
   const queuesOf = (skill: string): string[] =>
     policy.queue.filter((queue) => queue.step?.some((step) => skillsNamed(step).includes(skill))).map((queue) => queueLabel(policy, queue.name));
   const columns: Column<string>[] = [
-    { label: t("name"), cell: (skill) => <Named name={skill}>{skill === AI_SKILL && t("ai-skill")}</Named> },
+    { label: t("name"), cell: (skill) => <Named name={skill} /> },
     { label: t("tab-people"), cell: (skill) => <Faces agents={agents.filter((agent) => Object.hasOwn(agent.skills, skill))} none={t("nobody")} /> },
-    { label: t("required-by"), cell: (skill) => queuesOf(skill).join(t("comma")) },
+    { label: t("used-by"), cell: (skill) => queuesOf(skill).join(t("comma")) },
     ...(writable ? [actionColumn((skill: string) => actions.removeButton(skill, skill, () => save((skills) => skills.filter((one) => one !== skill))))] : []),
   ];
   return (
@@ -45,8 +47,8 @@ export function Skills({ writable }: PageProps): VNode {
         </form>
       )}
       {actions.view}
-      <ListCard count={policy.skills?.length ?? 0} icon={Award} none={t("no-skills")} hint={t("no-skills-hint")}>
-        <Table caption={t("tab-skills")} columns={columns} rows={policy.skills} attributes={(key) => ({ key })} />
+      <ListCard count={listed.length} icon={Award} none={t("no-skills")} hint={t("no-skills-hint")}>
+        <Table caption={t("tab-skills")} columns={columns} rows={listed} attributes={(key) => ({ key })} />
       </ListCard>
     </Page>
   );
