@@ -3,7 +3,7 @@
 import { ApiError, ok } from "../api/client";
 import { inTenant, staff } from "../api/session";
 import type { PageOf } from "../ui/paged";
-import { type Customer, lookUpOf } from "./record";
+import { type Customer, lookUpOf, withLastingId } from "./record";
 
 export const at = (customer: string) => ({ params: { path: inTenant({ customer }) } });
 
@@ -19,5 +19,5 @@ export async function findCustomers(text: string, blocked: boolean, after?: stri
     }),
   ]);
   const others = (exact?.customers ?? []).filter((one) => (one.blocked || !blocked) && !page.customers.some(({ id }) => id === one.id));
-  return { rows: [...others, ...page.customers], next: page.next };
+  return { rows: [...others.map(withLastingId), ...page.customers], next: page.next };
 }

@@ -21,7 +21,7 @@ import { EraseDialog } from "./erase";
 import { CustomerForm } from "./form";
 import { MergeDialog } from "./merge";
 import { t } from "./messages";
-import { attributesOf, type Customer, type CustomerRecord, titleOf } from "./record";
+import { attributesOf, type Customer, type CustomerRecord, titleOf, withLastingId } from "./record";
 
 function Details({ record }: { record: CustomerRecord }): VNode {
   const all: [string, string[]][] = [
@@ -40,7 +40,8 @@ function Details({ record }: { record: CustomerRecord }): VNode {
   );
 }
 
-function Loaded({ customer, show }: { customer: Customer; show(id: string): void }): VNode {
+/** `show` reads the customer again, under the id that a change has given them. */
+function Loaded({ customer, show }: { customer: Customer; show(id?: string): void }): VNode {
   const [open, setOpen] = useState<"edit" | "merge" | "block" | "remove" | "erase">();
   const { busy, error, run } = useAction();
   const close = (): void => setOpen(undefined);
@@ -95,7 +96,7 @@ function Loaded({ customer, show }: { customer: Customer; show(id: string): void
         </div>
         <Contacts customer={customer} />
       </div>
-      {open === "edit" && <CustomerForm customer={customer} onClose={() => (close(), show(customer.id))} onSaved={show} />}
+      {open === "edit" && <CustomerForm customer={customer} onClose={() => (close(), show())} onSaved={show} />}
       {open === "merge" && <MergeDialog customer={customer} onClose={close} onMerged={show} />}
       {open === "erase" && <EraseDialog customer={customer} onClose={close} />}
       {open === "block" && <Confirm title={t("block-title", { name })} action={t("block")} onConfirm={block} onClose={close}><p>{t("block-lead")}</p></Confirm>}
@@ -106,8 +107,8 @@ function Loaded({ customer, show }: { customer: Customer; show(id: string): void
 
 /** `id` is any id that finds the customer, such as one of their conversations. */
 export function CustomerPage({ id }: { id: string }): VNode {
-  const { data, error, reload } = useLoad(() => ok(staff.GET("/v1/tenants/{tenant}/customers/{customer}", at(id))), [id]);
-  const show = (now: string): unknown => (now === id || now === data?.id ? reload() : navigate(hrefOf(["customers", now]), "replace"));
+  const { data, error, reload } = useLoad(() => ok(staff.GET("/v1/tenants/{tenant}/customers/{customer}", at(id))).then(withLastingId), [id]);
+  const show = (now?: string): unknown => (!now || now === id ? reload() : navigate(hrefOf(["customers", now]), "replace"));
   const isUnknown = !data && error instanceof ApiError && error.problem.status === 404;
   return (
     <div class="page stack" id="customer-page" data-customer={data?.id}>

@@ -1,4 +1,4 @@
-import { bodyOf, draftOf, faultsOf, lookUpOf } from "./record";
+import { bodyOf, type Customer, draftOf, faultsOf, lookUpOf, withLastingId } from "./record";
 
 test("only a whole address, an international number or a conversation is looked up exactly", () => {
   expect(lookUpOf("wei@example.com")).toEqual({ email: "wei@example.com" });
@@ -22,6 +22,11 @@ test("a national number needs a country", () => {
 test("no attribute is lost silently", () => {
   expect(faultsOf(draftOf(), [["plan", "a"], ["plan", "b"]])).toEqual({ attributes: "fault-attributes" });
   expect(faultsOf(draftOf(), [["", "a"]])).toEqual({ attributes: "fault-attributes" });
+});
+
+test("an unsaved customer goes by their address or number", () => {
+  const idOf = (fields: Partial<Customer>): string => withLastingId({ id: "1f", state: "unsaved", emails: [], phones: [], ...fields } as Customer).id;
+  expect([idOf({ emails: ["a@x.org"] }), idOf({ phones: ["+4420"] }), idOf({}), idOf({ state: "saved", emails: ["a@x.org"] })]).toEqual(["a@x.org", "tel:+4420", "1f", "1f"]);
 });
 
 test("limits count bytes", () => {

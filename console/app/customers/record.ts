@@ -31,6 +31,12 @@ export const titleOf = (record: CustomerRecord): string =>
 export const identities = (customer: Customer, kind: "emails" | "phones" | "external_ids"): string[] =>
   [...new Set([customer, ...customer.merged].flatMap((record) => record[kind]))];
 
+/** Tidegate's own id of an unsaved customer does not carry their address or number, which saving them would then lose. */
+export function withLastingId(customer: Customer): Customer {
+  const [[email], [phone]] = [customer.emails, customer.phones];
+  return customer.state === "unsaved" && (email || phone) ? { ...customer, id: email ?? `tel:${phone}` } : customer;
+}
+
 /** The exact look-up that also finds somebody who was never saved, if the text allows one. */
 export function lookUpOf(text: string): { email: string } | { phone: string } | { conversation: string } | undefined {
   if (EMAIL.test(text)) return { email: text };

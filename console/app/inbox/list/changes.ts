@@ -16,7 +16,7 @@ import { tick } from "./filters";
 import { t } from "./messages";
 import { isOwed, type Row, statusOf } from "./model";
 import { readKept } from "./previews";
-import { refreshLists } from "./sources";
+import { refreshLists, sources } from "./sources";
 import { summarise } from "./summary";
 
 type Answer = Promise<Problem | null>;
@@ -63,8 +63,10 @@ function until<T>(find: () => T | undefined | false): Promise<T | undefined> {
 async function withClaim(row: Row, act: (chat: Chat, isFresh: boolean) => Answer): Answer {
   const served = (): Chat | undefined => [chatOf(row.conversation)].find((chat) => chat?.isServed.value);
   const held = served();
-  // The customer has written since the row was chosen.
-  if (held && !row.chat?.isServed.peek()) return { type: "unfit" };
+  const listed = sources.mine.entries.find(({ conversation }) => conversation === row.conversation);
+  const wasAsleep = row.entry?.status === "pending" || row.entry?.status === "snoozed";
+  // It has woken since the row was chosen, so it may hold a message that the agent has not seen.
+  if (held ? wasAsleep || held !== row.chat : wasAsleep && listed?.status === "reserved") return { type: "unfit" };
   if (held) return act(held, false);
   const { conversation, entry } = row;
   const refusal = await command(entry?.isMine ? "take" : "pick", entry?.isMine ? { conversation, contact: entry.contact } : { conversation }, { quiet: true });
@@ -78,8 +80,7 @@ const onClaim = (chat: Chat, type: string, fields: object = {}): Answer => comma
 async function settleWrapUp(chat: Chat, code: string): Answer {
   await until(() => !chat.isServed.value);
   wrapUp(chat, code);
-  await until(() => chat.phase.value === "ended");
-  return null;
+  return (await until(() => chat.phase.value === "ended")) ? null : { type: "other" };
 }
 
 const asProblem = (pending: Promise<unknown>): Answer => pending.then(() => null, (error) => (error instanceof ApiError ? error.problem : { type: "other" }));

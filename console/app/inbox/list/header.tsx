@@ -36,7 +36,7 @@ export function SearchField(): VNode {
     <div class="list-search" role="search">
       <Search size={15} aria-hidden />
       <input id="list-search" type="search" autocomplete="off" maxlength={64} value={filters.search.value} aria-label={t("search-hint")}
-        placeholder={t("search-hint")} onInput={(event) => (filters.search.value = event.currentTarget.value)} onKeyDown={onKeyDown} />
+        placeholder={t("search")} onInput={(event) => (filters.search.value = event.currentTarget.value)} onKeyDown={onKeyDown} />
     </div>
   );
 }

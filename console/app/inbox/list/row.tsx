@@ -6,12 +6,13 @@ import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 import { dateTime, monthDay, weekdayTime } from "../../lib/dates";
 import { duration } from "../../lib/format";
+import { hrefOf } from "../../lib/route";
 import { visibleName } from "../../lib/text";
 import { Avatar } from "../../ui/avatar";
 import { channelIcon } from "../../ui/channel";
 import { everyMinute, everySecond, now } from "../state/clock";
 import { agentName, hexSeat } from "../state/people";
-import { hrefOfConversation, selected } from "../state/screen";
+import { selected } from "../state/screen";
 import { catalogue, queueName, riskOf } from "../state/store";
 import { ticked } from "./filters";
 import { t } from "./messages";
@@ -25,7 +26,7 @@ const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 /** Follows a value that the clock changes, and redraws only when the value does. */
 const useFollowed = <T,>(read: () => T, row: Row): T => useMemo(() => computed(read), [row]).value;
 
-export function shortAge(ms: number): string {
+function shortAge(ms: number): string {
   if (ms < MINUTE) return t("age-now");
   return ms < HOUR ? t("age-minutes", { n: Math.floor(ms / MINUTE) }) : ms < DAY ? t("age-hours", { n: Math.floor(ms / HOUR) }) : t("age-days", { n: Math.floor(ms / DAY) });
 }
@@ -111,7 +112,7 @@ export function ListRow({ row, place, of, top, isTabStop, onTick, onMenu }: RowP
   }
   return (
     <li style={{ top: `${top}px` }} data-key={row.key} data-ticked={isTicked || undefined} aria-posinset={place + 1} aria-setsize={of}>
-      <a class="row" href={hrefOfConversation(row.conversation)} tabindex={tabindex} draggable={false} aria-current={isCurrent} onClick={open}
+      <a class="row" href={hrefOf(["inbox", row.conversation])} tabindex={tabindex} draggable={false} aria-current={isCurrent} onClick={open}
         data-claim={chat?.claim.value} data-conversation={chat?.conversation ?? row.conversation} data-risk={risk} data-n={chat?.n.value ?? entry?.n}
         data-ended={chat?.phase.value === "ended" || undefined} data-status={status} data-unread={unread > 0 || undefined}>
         <span class="face">

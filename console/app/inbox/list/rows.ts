@@ -50,13 +50,20 @@ export const channelLabel = (channel: string): string => (/^#?\d+$/.test(channel
 
 export const kindOf = (row: Row): string | undefined => kindOfChannel(channelOf(row)) ?? summaryOf(row)?.kind;
 
-export const mineRows = computed(() => joinRows(ownChats.value, sources.mine.entries));
+let lastChats: Chat[] = [];
+/** The same array for as long as it holds the same chats, so that opening a conversation does not rebuild a thousand rows. */
+const steadyChats = computed(() => {
+  const chats = ownChats.value;
+  return (lastChats = chats.length === lastChats.length && chats.every((chat, at) => chat === lastChats[at]) ? lastChats : chats);
+});
+
+export const mineRows = computed(() => joinRows(steadyChats.value, sources.mine.entries));
 
 export const tabRows = computed((): Row[] => {
   const entries = shownSources().flatMap((source) => source.entries);
   if (showsEnded()) return joinRows([], entries);
-  if (filters.list.value !== "unassigned") return joinRows(ownChats.value, entries);
-  const served = new Set(ownChats.value.filter((chat) => chat.isServed.value).map((chat) => fullId(chat.conversation)));
+  if (filters.list.value !== "unassigned") return joinRows(steadyChats.value, entries);
+  const served = new Set(steadyChats.value.filter((chat) => chat.isServed.value).map((chat) => fullId(chat.conversation)));
   return joinRows([], entries.filter(({ conversation }) => !served.has(conversation)));
 });
 

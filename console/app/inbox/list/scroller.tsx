@@ -3,7 +3,7 @@
 import { useSignalEffect } from "@preact/signals";
 import { MessageSquare } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { isComposing } from "../../lib/text";
 import { type Anchor, Menu } from "../../ui/overlay";
 import { afterDraw, isInboxShown, selected } from "../state/screen";
@@ -64,14 +64,14 @@ export function Scroller({ children }: { children: ComponentChildren }): VNode {
   });
   useLayoutEffect(() => box.current?.scrollTo(0, 0), Object.values(filters).map((one) => one.value));
 
-  function onTick(row: Row, isRange: boolean): void {
+  // These two keep their identity, so that scrolling redraws only the rows that come into sight.
+  const onTick = useCallback((row: Row, isRange: boolean): void => {
     const keys = shownRows.peek().map(({ key }) => key);
     const [to, from] = [keys.indexOf(row.key), isRange ? keys.indexOf(lastTicked.current ?? "") : -1];
     tick(from < 0 ? [row.key] : keys.slice(Math.min(from, to), Math.max(from, to) + 1), !ticked.peek().has(row.key));
     lastTicked.current = row.key;
-  }
-
-  const onMenu = (row: Row, anchor: Anchor): void => setMenu({ anchor, rows: ticked.peek().has(row.key) ? tickedRows.peek() : [row] });
+  }, []);
+  const onMenu = useCallback((row: Row, anchor: Anchor): void => setMenu({ anchor, rows: ticked.peek().has(row.key) ? tickedRows.peek() : [row] }), []);
 
   function onContextMenu(event: MouseEvent): void {
     const row = rowAt(event.target);
