@@ -254,6 +254,7 @@ mail-imap = Incoming server (IMAP)
 mail-imap-hint = Add :143 if it uses STARTTLS.
 mail-smtp = Outgoing server (SMTP)
 mail-smtp-hint = Add :587 if it uses STARTTLS.
+mail-no-login = The outgoing server needs no login
 mail-existing = Import existing mail
 option-unread = Only unread
 option-all = All

@@ -251,6 +251,7 @@ mail-imap = 收件服务器（IMAP）
 mail-imap-hint = 使用 STARTTLS 时请加上 :143。
 mail-smtp = 发件服务器（SMTP）
 mail-smtp-hint = 使用 STARTTLS 时请加上 :587。
+mail-no-login = 发件服务器无需登录
 mail-existing = 导入已有邮件
 option-unread = 仅未读邮件
 option-all = 全部

@@ -47,7 +47,7 @@ export function FaultList({ faults, onLine }: { faults: Fault[]; onLine?(line: n
       {faults.map(({ line, ...fault }) => (
         <li>
           {onLine && !!line && <button type="button" class="button small" data-line={line} onClick={() => onLine(line)}>{t("line", { line })}</button>}{" "}
-          <code>{visible(fault.field)}</code> <span lang="en">{faultText(fault)}</span>
+          <code>{visible(fault.field.replace(/^\/settings\/?/, ""))}</code> <span lang="en">{faultText(fault)}</span>
         </li>
       ))}
     </ul>
@@ -56,7 +56,7 @@ export function FaultList({ faults, onLine }: { faults: Fault[]; onLine?(line: n
 
 /** Why an action failed; nothing without an error. With `onLine`, each fault leads to its line. */
 export function Failure({ error, onLine }: { error?: unknown; onLine?(line: number): void }): VNode | null {
-  const isListed = error instanceof ApiError && Array.isArray(error.problem.errors);
+  const isListed = error instanceof ApiError && Array.isArray(error.problem.errors) && error.problem.errors.length > 0;
   if (!(error instanceof Refusal) && !isListed) return <Problem error={error} />;
   return (
     <div class="faults notice bad" role="alert">

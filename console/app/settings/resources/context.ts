@@ -16,6 +16,8 @@ export interface Form extends Surroundings {
   draft: Draft;
   dirty: boolean;
   disabled: boolean;
+  /** Takes note of a newer version that differs only in its secrets. */
+  adopt(newer: Resource): void;
   get(pointer: string): unknown;
   set(pointer: string, value: unknown): void;
   change(edit: (draft: Draft) => Draft): void;

@@ -12,9 +12,9 @@ import { hrefOf, navigate } from "../../lib/route";
 import { visible, visibleName } from "../../lib/text";
 import { Button } from "../../ui/button";
 import { Loading, Notice, Problem, toast } from "../../ui/feedback";
-import { Page } from "../../ui/layout";
+import { Card, Page } from "../../ui/layout";
 import { Confirm } from "../../ui/overlay";
-import { Editor, plain, Section, TextField } from "../form";
+import { Editor, plain, TextField } from "../form";
 import { AdvancedSettings } from "./advanced";
 import { deleteResource, editPolicy, listChannels, readSurroundings, type Surroundings, testResource } from "./api";
 import { type Form, FormContext, type Kind, ShownContext, type Variant } from "./context";
@@ -64,6 +64,7 @@ function Loaded({ page, kind, definition, writable, variant, single, around, fou
   const form: Form = {
     ...around, policy, kind, saved, draft, disabled, change, name: found?.name ?? name,
     dirty: !same(draft, state.clean) || typedName !== firstName,
+    adopt: (newer) => setState((now) => (same(now.saved?.settings, newer.settings) ? { ...now, saved: newer } : now)),
     get: (pointer) => getAt(draft.settings, pointer),
     set: (pointer, value) => change((now) => ({ ...now, settings: setAt(now.settings, pointer, value) })),
   };
@@ -97,7 +98,11 @@ function Loaded({ page, kind, definition, writable, variant, single, around, fou
   const actions = saved && (
     <>
       {!single && <Health resource={saved} channel={channel} />}
-      {writable && kind === "inbox" && <a class="button" id="duplicate" href={hrefOf(["settings", page, "new", kind], { from: saved.name })}><Copy size={16} aria-hidden />{t(isInFile ? "copy-editable" : "duplicate")}</a>}
+      {writable && kind === "inbox" && (
+        <a class="button" id="duplicate" href={hrefOf(["settings", page, "new", kind], { from: saved.name })}>
+          <Copy size={16} aria-hidden />{t(isInFile ? "copy-editable" : "duplicate")}
+        </a>
+      )}
       {!disabled && <Button kind="danger" icon={Trash2} data-remove={saved.name} onClick={() => setDeleting(true)}>{t(single ? "reset" : "delete")}</Button>}
     </>
   );
@@ -115,14 +120,15 @@ function Loaded({ page, kind, definition, writable, variant, single, around, fou
           <Notice tone="bad">{t("failing-since", { time: dateTime(channel.last_error.at_s * 1000) })}<small lang="en">{visible(channel.last_error.message)}</small></Notice>
         )}
         <Warnings warnings={saved?.warnings ?? []} />
-        <div class={definition.Aside ? "resource-split" : undefined}>
+        <div class={definition.Aside ? "resource-form resource-split" : "resource-form"}>
           <Editor title={title} writable={!disabled} browsable dirty={form.dirty} save={save} saveLabel={saved || single ? undefined : t("create")} actions={testButton} error={testing.error}>
             {!found && !single && (
-              <Section title={t("name")}>
-                <div class="fields">
-                  <TextField label={t(kind === "ai" ? "ai-name" : "own-name")} hint={t(kind === "ai" ? "ai-name-hint" : "own-name-hint")} name="name" pointer="/settings/name" required bytes={64} disabled={disabled || !!saved} value={typedName} set={setName} />
-                </div>
-              </Section>
+              <Card>
+                <TextField
+                  label={t(kind === "ai" ? "ai-name" : "own-name")} hint={t(kind === "ai" ? "ai-name-hint" : "own-name-hint")}
+                  name="name" pointer="/settings/name" required bytes={64} disabled={disabled || !!saved} value={typedName} set={setName}
+                />
+              </Card>
             )}
             <ShownContext.Provider value={shown}>
               <definition.Fields key={state.writes} />

@@ -42,7 +42,7 @@ function List({ listing: { id, icon, kinds, variants, More }, writable }: { list
     return (
       <li key={`${kind}/${name}`}>
         <a href={hrefOf(["settings", id, kind, name])} data-edit={name}>
-          <Avatar name={name} icon={own ?? icon} size={38} />
+          <Avatar icon={own ?? icon} size={38} />
           <span class="grow"><strong class="ellipsis">{visibleName(name)}</strong><span class="hint ellipsis">{visibleName(kinds[kind].summary?.(settings))}</span></span>
           {source === "file" && <Badge><Lock size={12} aria-hidden />{t("from-file")}</Badge>}
           <Health resource={resource} channel={channels?.find((one) => one.account === settings.account)} />

@@ -2,12 +2,12 @@
 
 import { ExternalLink, KeyRound, LogIn, Mail, Server } from "lucide-preact";
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { base, type Schemas } from "../../../api/client";
 import { useAction, useLoad } from "../../../lib/hooks";
 import { Button } from "../../../ui/button";
 import { Badge, Problem } from "../../../ui/feedback";
-import { Copy, plain, Section } from "../../form";
+import { CheckField, Copy, plain, Section } from "../../form";
 import { authorizeMailbox, readResource } from "../api";
 import { useForm } from "../context";
 import { draftOf } from "../draft";
@@ -26,12 +26,13 @@ function SignIn(): VNode {
   const { saved } = form;
   const [begun, setBegun] = useState<Schemas["MailAuthorization"] & { etag?: string }>();
   const { busy, error, run } = useAction();
-  const latest = useLoad(() => (begun ? readResource("email", form.name) : undefined), [begun], begun && POLL_MS).data ?? saved;
-  const hasToken = saved?.source === "file" || !!latest?.secrets.includes(String(form.get("/oauth/refresh_token_file")));
-  const isWaiting = !!begun && (!hasToken || latest?.etag === begun.etag);
+  const hasToken = saved?.source === "file" || !!saved?.secrets.includes(String(form.get("/oauth/refresh_token_file")));
+  const isWaiting = !!begun && (!hasToken || saved?.etag === begun.etag);
+  const latest = useLoad(() => (isWaiting ? readResource("email", form.name) : undefined), [isWaiting], isWaiting ? POLL_MS : undefined).data;
+  useEffect(() => latest && form.adopt(latest), [latest?.etag]);
   const isReady = !!saved && !form.dirty;
   form.shown.add("/oauth/refresh_token_file");
-  const begin = async (): Promise<void> => setBegun({ ...(await authorizeMailbox(form.name)), etag: latest?.etag });
+  const begin = async (): Promise<void> => setBegun({ ...(await authorizeMailbox(form.name)), etag: saved?.etag });
   return (
     <div class="stack">
       <Copy id="redirect" rows={1} label={t("mail-redirect")} hint={t("mail-redirect-hint")} text={begun?.redirect_uri ?? `${base}v1/auth/email/callback`} />
@@ -72,6 +73,12 @@ function Fields(): VNode {
             </>
           )}
           {form.get("/imap/server") !== undefined && <Setting at="/imap/existing" label="mail-existing" />}
+          {preset === "imap" && (
+            <CheckField
+              wide label={t("mail-no-login")} name="no-login" disabled={form.disabled}
+              value={form.get("/send/username") === ""} set={(on) => form.set("/send/username", on ? "" : undefined)}
+            />
+          )}
         </div>
         {signsIn && <SignIn />}
       </Section>

@@ -2,27 +2,32 @@
 
 import { MessageCircle } from "lucide-preact";
 import type { VNode } from "preact";
+import { useState } from "preact/hooks";
 import { route } from "../../../lib/route";
 import { visibleName } from "../../../lib/text";
 import { type Option, Section, SelectField, TextField } from "../../form";
 import { queueOptions, type Surroundings } from "../api";
-import { placed, useForm } from "../context";
+import { type Form, placed, useForm } from "../context";
 import { type Draft, draftOf } from "../draft";
 import { Choices, Part } from "../groups";
-import { getAt, textOf, textsOf } from "../json";
+import { getAt, type Table, textOf, textsOf } from "../json";
 import type { Listing } from "../list";
 import { t } from "../messages";
 import { Setting } from "../setting";
 import { Install, LookFields } from "./install";
 import { Preview } from "./preview";
-import { lookOf, originOf } from "./snippet";
+import { keepLook, lookOf, originOf } from "./snippet";
 
 /** A text in both languages. The server needs the English one, so a Chinese text alone stands for both. */
 function Words({ at, label, rows, sample }: { at: string; label: string; rows?: number; sample?: string }): VNode {
   const form = useForm();
   const [en, zh] = ["en", "zh"].map((one) => textOf(form.get(`${at}/${one}`)));
-  const ownEn = en === zh ? undefined : en;
-  const put = (english?: string, chinese?: string): void => form.set(at, english || chinese ? { en: english ?? chinese, zh: chinese } : undefined);
+  const [isBorrowed, setBorrowed] = useState(en === zh);
+  const ownEn = isBorrowed && en === zh ? undefined : en;
+  function put(english?: string, chinese?: string): void {
+    setBorrowed(!english);
+    form.set(at, english || chinese ? { en: english ?? chinese, zh: chinese } : undefined);
+  }
   const field = (code: string) => ({ ...placed(form, `${at}/${code}`), rows, wide: false, label: t(`in-${code}`, { label: t(label) }) });
   return (
     <div class="fields form-wide">
@@ -30,6 +35,15 @@ function Words({ at, label, rows, sample }: { at: string; label: string; rows?: 
       <TextField {...field("zh")} placeholder={en ?? (sample && t(`${sample}-zh`))} value={zh} set={(to) => put(ownEn, to)} />
     </div>
   );
+}
+
+/** A new inbox's name may still change, so its look is kept without one until it is saved. */
+const lookName = ({ saved }: Form): string => saved?.name ?? "";
+
+async function afterSave({ saved, name }: Form): Promise<void> {
+  if (saved) return;
+  keepLook(name, lookOf(""));
+  keepLook("", {});
 }
 
 function Fields(): VNode {
@@ -53,7 +67,7 @@ function Fields(): VNode {
         <Setting at="/origins" label="inbox-origins" placeholder="https://www.example.com" tidy={originOf} />
       </Part>
       <Section title={t("inbox-look")}>
-        <LookFields inbox={form.name} policy={form.policy} resource={form.saved} prefix="look-" />
+        <LookFields inbox={form.name} keptAs={lookName(form)} policy={form.policy} resource={form.saved} prefix="look-" />
       </Section>
       <Part id="conversations">
         <Setting at="/queue" label="queue" unset={t("default-queue")} />
@@ -72,7 +86,7 @@ function Fields(): VNode {
 
 function Aside(): VNode {
   const form = useForm();
-  return <Preview face={form.get("/face")} look={lookOf(form.name)} />;
+  return <Preview face={form.get("/face")} look={lookOf(lookName(form))} />;
 }
 
 /** A copy of the inbox that the address names, without what belongs to that one alone. */
@@ -82,10 +96,12 @@ function start({ resources }: Surroundings): Draft {
   return draftOf(Object.fromEntries(Object.entries(original?.settings ?? {}).filter(([key]) => !own.includes(key))));
 }
 
+const summary = (settings: Table): string => [getAt(settings, "/face/display/en"), ...textsOf(settings.origins)].filter(Boolean).join(" · ") || t("no-sites");
+
 export const inboxes: Listing = {
   id: "widget",
   icon: MessageCircle,
-  kinds: { inbox: { Fields, Aside, summary: (settings) => [getAt(settings, "/face/display/en"), ...textsOf(settings.origins)].filter(Boolean).join(" · ") || t("no-sites") } },
+  kinds: { inbox: { Fields, Aside, afterSave, summary } },
   variants: [{ id: "inbox", kind: "inbox", icon: MessageCircle, name: "website", start }],
   More: Install,
 };

@@ -22,6 +22,8 @@ function allows({ settings, source }: Resource, queue: string): boolean {
 
 interface LookProps {
   inbox: string;
+  /** The name under which the browser keeps the choices. */
+  keptAs?: string;
   policy: Table;
   resource?: Resource;
   /** Of the fields' names. */
@@ -29,9 +31,9 @@ interface LookProps {
   children?: ComponentChildren;
 }
 
-export function LookFields({ inbox, policy, resource, prefix, children }: LookProps): VNode {
-  const look = lookOf(inbox);
-  const bind = binder(look, (changed) => keepLook(inbox, changed), prefix);
+export function LookFields({ inbox, keptAs = inbox, policy, resource, prefix, children }: LookProps): VNode {
+  const look = lookOf(keptAs);
+  const bind = binder(look, (changed) => keepLook(keptAs, changed), prefix);
   const options = (codes: string[]): Option[] => [["", t("default")], ...codes.map((code): Option => [code, t(`option-${code}`)])];
   const isRefused = !!look.queue && !!resource && !allows(resource, look.queue);
   return (

@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { visibleName } from "../../../lib/text";
-import { binder, DurationField, LinesField, NumberField, type Option, SelectField, TextField } from "../../form";
+import { Advanced, binder, DurationField, LinesField, NumberField, type Option, SelectField, TextField } from "../../form";
 import { type Kind, useForm } from "../context";
 import { DocumentRows } from "../document";
 import { FileField } from "../files";
@@ -65,18 +65,22 @@ function Fields(): VNode {
   const named = textOf(form.get("/rules"));
   const file = named ?? "rules.toml";
   const first = (rows: Table[]): Table => ({ name: freeName("rule", rows.map((row) => String(row.name))), severity: "major", forbid: { by: "agent" } });
+  const isEditable = !form.disabled && !form.draft.files[file];
+  const upload = <FileField at="/rules" label={t("review-file")} hint={t("review-file-hint")} accept=".toml" />;
   return (
-    <Part id="review-rules">
-      {!form.disabled && !form.draft.files[file] && (
-        <DocumentRows
-          file={file} list="rule" addLabel={t("add-rule")} first={first} isUsed={!!named} changed={() => form.set("/rules", file)}
-          title={(row, number) => visibleName(row.about ?? row.name ?? t("rule", { number }))}
-        >
-          {(row, set, index) => <RuleFields rule={row} set={set} index={index} />}
-        </DocumentRows>
-      )}
-      <FileField at="/rules" label={t("review-file")} hint={t("review-file-hint")} accept=".toml" />
-    </Part>
+    <>
+      <Part id="review-rules">
+        {isEditable ? (
+          <DocumentRows
+            file={file} list="rule" addLabel={t("add-rule")} first={first} isUsed={!!named} changed={() => form.set("/rules", file)}
+            title={(row, number) => visibleName(row.about ?? t("rule", { number }))}
+          >
+            {(row, set, index) => <RuleFields rule={row} set={set} index={index} />}
+          </DocumentRows>
+        ) : upload}
+      </Part>
+      {isEditable && <Advanced id="advanced">{upload}</Advanced>}
+    </>
   );
 }
 
