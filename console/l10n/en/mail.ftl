@@ -58,6 +58,7 @@ mail-delivery-in_doubt = Delivery is unconfirmed
 failure-too-large = The message or file is too large.
 attach = Attach files
 mail-checks = Sender checks
+mail-answers-third-party = Third party
 mail-copies = Cc, Bcc
 mail-forward = Forward
 mail-forward-title = Forward e-mail

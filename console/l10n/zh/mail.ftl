@@ -58,6 +58,7 @@ mail-delivery-in_doubt = 无法确认是否已发出
 failure-too-large = 消息或文件过大。
 attach = 添加附件
 mail-checks = 发件人验证
+mail-answers-third-party = 第三方
 mail-copies = 抄送、密送
 mail-forward = 转发
 mail-forward-title = 转发邮件

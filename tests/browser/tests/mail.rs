@@ -87,6 +87,32 @@ async fn ten_exchanges_keep_one_thread_with_chinese_text_attachments_and_our_sig
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_forward_takes_the_chosen_attachments_and_leaves_the_reply_alone() {
+    let servers = MailServers::start();
+    let (_node, browser) = start(&servers).await;
+    let attachments = json!({ "a.png": hex(PIXEL), "b.png": hex(PIXEL) });
+    servers.send(&json!({ "text": "The lamp is broken.", "headers": { "Subject": "Lamp" }, "attachments": attachments }));
+    accept(&browser).await;
+    browser.keys("#field", "Dear Wei").await;
+    browser.press("#mail-forward").await;
+    browser.until(&says(".new-mail blockquote", "The lamp is broken.")).await;
+    browser.keys("#new-to", "li@customer.example").await;
+    browser.keys("#new-text", "Do you have a spare?").await;
+    browser.press(".new-mail [data-part='2']").await;
+    pictures(&browser, "desk-mail-forward").await;
+    browser.press("#new-send").await;
+    browser.until(&format!("!document.querySelector('.new-mail') && {}", count(".mail.out[data-delivery=sent]", 1))).await;
+    let forward = servers.read("li@customer.example", 1);
+    assert_eq!(forward["headers"]["subject"], "Fwd: Lamp");
+    assert_eq!(forward["attachments"], json!({ "a.png": hex(PIXEL) }));
+    let text = forward["text"].as_str().expect("text");
+    assert!(text.starts_with("Do you have a spare?") && text.contains("The lamp is broken."), "{text}");
+    let reply = browser.ask("['#field', '#mail-to'].map((one) => document.querySelector(one).value)").await;
+    assert_eq!(reply, json!(["Dear Wei", WEI]));
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn html_is_inert_and_a_new_mail_that_is_refused_is_reported() {
     let rule = "smtpd_recipient_restrictions = check_recipient_access inline:{ { gone@customer.example = 550 5.1.1 Unknown } }";
     let servers = MailServers::with(&[rule]);

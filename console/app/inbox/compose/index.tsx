@@ -8,6 +8,7 @@ import { charactersLeft } from "../../lib/text";
 import { Button, IconButton } from "../../ui/button";
 import { sending } from "../mail/drafts";
 import { ReplyEnvelope, ReplyExtras, ReplyModes } from "../mail/envelope";
+import { isMailThread } from "../mail/thread";
 import { writeTo } from "../state/actions";
 import { advises, type Chat } from "../state/chat";
 import { useCommands } from "../state/commands";
@@ -47,7 +48,7 @@ function beginMention(): void {
 /** Key it by the chat. */
 export function Composer({ chat }: { chat: Chat }): VNode {
   const form = useRef<HTMLFormElement>(null);
-  const [emojiAt, setEmojiAt] = useState<Element | null>(null);
+  const [hasEmoji, setEmoji] = useState(false);
   const [reader, isMail, isServed, isNote] = [readerOf(chat), writesMail(chat), chat.isServed.value, Boolean(chat.internal.value)];
   const kind = isNote ? "note" : "reply";
   const hasEnvelope = isMail && reader === "customer";
@@ -65,7 +66,7 @@ export function Composer({ chat }: { chat: Chat }): VNode {
   useLayoutEffect(() => () => void (dialog.peek() === QUICK_REPLIES && (dialog.value = null)), []);
 
   function closeEmoji(symbol?: string): void {
-    setEmojiAt(null);
+    setEmoji(false);
     if (symbol) insertText(symbol);
     else if (document.activeElement?.closest(".emoji-picker")) fieldElement()?.focus();
   }
@@ -78,19 +79,23 @@ export function Composer({ chat }: { chat: Chat }): VNode {
         {mentions.list}
         <div class="compose-head" hidden={!isServed}>
           <div class="compose-tabs" title={`${t("key-internal")} (Alt N)`}>
-            <button type="button" id="reply" aria-pressed={reader === "customer"} disabled={advises(chat.role.value)} onClick={() => writeTo(chat, false)}>{t("reply")}</button>
+            <button type="button" id="reply" aria-pressed={reader === "customer"} disabled={advises(chat.role.value)} onClick={() => writeTo(chat, false)}>
+              {t(isMailThread(chat) ? "reply-mail" : "reply")}
+            </button>
             <button type="button" id="whisper" aria-pressed={reader === "colleagues"} onClick={() => writeTo(chat, true)}><Lock size={13} aria-hidden />{t("whisper")}</button>
           </div>
           <Audience chat={chat} />
           {hasEnvelope && <ReplyModes chat={chat} />}
         </div>
-        {hasEnvelope && <ReplyEnvelope chat={chat} onSend={() => submit(chat)} />}
-        <TextField key={kind} chat={chat} kind={kind} mentions={mentions} />
-        {hasEnvelope && <ReplyExtras chat={chat} />}
-        {!isNote && <Tray files={uploadsOf(chat)} onRemove={(id) => (removeUpload(id), fieldElement()?.focus())} onRetry={(id) => startUpload(chat, id)} />}
+        <div class="compose-body">
+          {hasEnvelope && <ReplyEnvelope chat={chat} onSend={() => submit(chat)} />}
+          <TextField key={kind} chat={chat} kind={kind} mentions={mentions} />
+          {hasEnvelope && <ReplyExtras chat={chat} />}
+          {!isNote && <Tray files={uploadsOf(chat)} onRemove={(id) => (removeUpload(id), fieldElement()?.focus())} onRetry={(id) => startUpload(chat, id)} />}
+        </div>
         <div class="compose-tools">
-          <IconButton small id="emoji" icon={Smile} label={t("emoji")} disabled={!isServed} aria-haspopup="dialog" aria-expanded={Boolean(emojiAt)}
-            onClick={(event) => setEmojiAt(emojiAt ? null : event.currentTarget)} />
+          <IconButton small id="emoji" icon={Smile} label={t("emoji")} disabled={!isServed} aria-haspopup="dialog" aria-expanded={hasEmoji}
+            onClick={() => setEmoji(!hasEmoji)} />
           {takesFiles(chat) && <AttachButton onFiles={(files) => (addFiles(chat, files), fieldElement()?.focus())} />}
           {reader === "colleagues" && <IconButton small id="mention" icon={AtSign} label={t("mention")} onClick={beginMention} />}
           <IconButton small id="canned" icon={Zap} label={t("canned")} title={`${t("canned")} (/)`} disabled={!isServed} aria-haspopup="dialog" aria-expanded={isListOpen}
@@ -103,7 +108,7 @@ export function Composer({ chat }: { chat: Chat }): VNode {
         </div>
         {isDropping && takesFiles(chat) && <DropHint />}
       </form>
-      {emojiAt && <EmojiPicker anchor={emojiAt} onPick={closeEmoji} onClose={() => closeEmoji()} />}
+      {hasEmoji && form.current && <EmojiPicker anchor={form.current} onPick={closeEmoji} onClose={() => closeEmoji()} />}
     </div>
   );
 }

@@ -115,14 +115,18 @@ export function replyTo(chat: Chat, item: Item | undefined): Omit<Draft, "id" | 
   return { ...placeOf(item), quote: true, mailbox: mailboxOf(chat, mail), to: mail.reply.to.join(", "), cc: "", bcc: "", subject: mail.reply.subject };
 }
 
+/** While a new e-mail loads, the envelope on screen stays, and so does the focus in it. */
+const lastDefaults = new WeakMap<Chat, Draft>();
+
 /** The reply to the customer's last e-mail. Its id is empty until it is stored. */
 function defaultReply(chat: Chat): Draft | undefined {
   // That e-mail may be in a merged thread.
-  if (threadOf(chat) && !threadOf(chat)?.data) return undefined;
+  if (threadOf(chat) && !threadOf(chat)?.data) return lastDefaults.get(chat);
   const fits = (item: Item): boolean => !mailOf(item).data?.is_third_party;
   const all = answerable(chat);
   const reply = replyTo(chat, all.findLast((item) => !item.seat && fits(item)) ?? all.findLast(fits));
-  return reply && { id: "", files: [], ...reply };
+  if (reply) lastDefaults.set(chat, { id: "", files: [], ...reply });
+  return lastDefaults.get(chat);
 }
 
 /** Undefined until the answered e-mail has loaded. */

@@ -7,6 +7,7 @@ import { dateTime } from "../../lib/dates";
 import { visible, visibleName } from "../../lib/text";
 import type { Item } from "../../transcript/item";
 import { Button } from "../../ui/button";
+import { Badge } from "../../ui/feedback";
 import type { Chat } from "../state/chat";
 import { focusOn } from "../state/screen";
 import { openForward } from "./dialog";
@@ -29,9 +30,15 @@ export function ReplyModes({ chat }: { chat: Chat }): VNode | null {
   }
   return (
     <div class="envelope-modes">
-      <Button small kind="quiet" id="mail-reply" icon={Reply} aria-pressed={!draft.cc} onClick={() => address([])}>{t("mail-reply")}</Button>
-      <Button small kind="quiet" id="mail-reply-all" icon={ReplyAll} aria-pressed={Boolean(draft.cc)} disabled={!reply.cc.length} onClick={() => address(reply.cc)}>{t("mail-reply-all")}</Button>
-      <Button small kind="quiet" id="mail-forward" icon={Forward} onClick={() => openForward(chat, item)}>{t("mail-forward")}</Button>
+      <Button small kind="quiet" id="mail-reply" icon={Reply} aria-pressed={!draft.cc} onClick={() => address([])}>
+        <span>{t("mail-reply")}</span>
+      </Button>
+      <Button small kind="quiet" id="mail-reply-all" icon={ReplyAll} aria-pressed={Boolean(draft.cc)} disabled={!reply.cc.length} onClick={() => address(reply.cc)}>
+        <span>{t("mail-reply-all")}</span>
+      </Button>
+      <Button small kind="quiet" id="mail-forward" icon={Forward} onClick={() => openForward(chat, item)}>
+        <span>{t("mail-forward")}</span>
+      </Button>
     </div>
   );
 }
@@ -41,10 +48,11 @@ export function ReplyEnvelope({ chat, onSend }: { chat: Chat; onSend(): void }):
   const draft = draftOf(chat);
   if (!draft) return <p class="envelope envelope-extras hint">{t("mail-not-loaded")}</p>;
   const choices = answerable(chat).filter((item) => mailOf(item).data?.reply);
+  const item = chosen(chat, choiceOf(draft));
   return (
     <div class="envelope" onKeyDown={mailKeys(onSend)}>
       {choices.length > 1 && (
-        <Line label={t("mail-answers")}>
+        <Line label={t("mail-answers")} after={item && mailOf(item).data?.is_third_party && <Badge tone="warn">{t("mail-answers-third-party")}</Badge>}>
           <select id="mail-answers" value={choiceOf(draft)} onChange={(event) => change(chat, replyTo(chat, chosen(chat, event.currentTarget.value)) ?? {})}>
             {choices.map((item) => {
               const value = choiceOf(placeOf(item));

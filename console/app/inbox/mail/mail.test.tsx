@@ -6,6 +6,7 @@ import { addresses } from "./addresses";
 import { change, draftOf, holdRecipients } from "./drafts";
 import { formatted } from "./formatted";
 import { requestOf, sendMailReply } from "./send";
+import { mailOf } from "./thread";
 
 const senders = new Map<string, string>();
 const answer = (data: unknown, status = 200) => ({ data, response: new Response(null, { status }) });
@@ -23,7 +24,7 @@ async function arrives(chat: Chat, from: string): Promise<void> {
   const [n, conversation] = [chat.n.value + 1, chat.conversation];
   senders.set(`${conversation}/${n}`, from);
   chat.items.value = [...chat.items.value, { n, at: n, kind: "mail", conversation }, { n: n + 1, at: n, kind: "customer", conversation }];
-  draftOf(chat);
+  mailOf(chat.items.value[n - 1]);
   await new Promise((done) => setTimeout(done));
 }
 
@@ -42,6 +43,15 @@ test("from the first word on, no e-mail changes the recipient", async () => {
   chat.setDraft("");
   expect(draftOf(chat)?.to).toBe("wei@work.example");
   chat.setDraft("I");
+  expect(draftOf(chat)?.to).toBe("wei@work.example");
+});
+
+test("the envelope stays while a new e-mail loads", async () => {
+  const chat = await thread();
+  expect(draftOf(chat)?.to).toBe("wei@home.example");
+  const loading = arrives(chat, "wei@work.example");
+  expect(draftOf(chat)?.to).toBe("wei@home.example");
+  await loading;
   expect(draftOf(chat)?.to).toBe("wei@work.example");
 });
 
