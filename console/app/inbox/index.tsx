@@ -7,6 +7,7 @@ import { useLayoutEffect } from "preact/hooks";
 import { Button } from "../ui/button";
 import { Empty } from "../ui/feedback";
 import { ListPane } from "./list";
+import { wokenCount } from "./list/sources";
 import { MailOverlays } from "./mail";
 import { startNotifications } from "./notify";
 import { CustomerPanel } from "./panel";
@@ -15,6 +16,7 @@ import { MicrophoneBanner, Phone } from "./phone";
 import { registerCommands } from "./state/commands";
 import { connect, disconnect, linkState, refusal } from "./state/connection";
 import { isDetailsOpen, isInboxShown, phonePane, selected } from "./state/screen";
+import { reserved } from "./state/store";
 import { t, whyText } from "./state/text";
 import { Bar } from "./thread/bar";
 import { guardClicks } from "./thread/clicks";
@@ -49,7 +51,8 @@ function Gone({ state }: { state: string }): VNode {
 export default function Inbox({ isActive }: { isActive: boolean }): VNode {
   useLayoutEffect(() => void (isInboxShown.value = isActive), [isActive]);
   useLayoutEffect(() => {
-    const stops = [registerCommands(deskCommands), bindKeys(), guardClicks(), startNotifications(), disconnect];
+    const stopCounting = wokenCount.subscribe((count) => (reserved.value = count));
+    const stops = [registerCommands(deskCommands, "first"), bindKeys(), guardClicks(), startNotifications(), stopCounting, disconnect];
     connect();
     return () => stops.forEach((stop) => stop());
   }, []);

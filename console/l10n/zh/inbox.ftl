@@ -76,7 +76,7 @@ copy-failed = 浏览器不允许复制。
 window-closed = 回复时限已过。客户再次发来消息前，该渠道无法送达回复。
 window-spent = 回复次数已用完。客户再次发来消息前，该渠道无法送达回复。
 window-last = 客户再次发来消息前，该渠道只能再回复一条。
-inbox = 收件箱
+inbox = 工作台
 
 ## Snoozing, reopening and closing
 
@@ -183,6 +183,8 @@ key-send-mail = 发送邮件
 tag-add = 添加标签
 history = 历史会话
 palette-none = 没有匹配的命令。
+key-search = 搜索会话列表
+key-list = 转到会话列表，按空格勾选
 keys-offers = 新会话与状态
 keys-writing = 撰写
 keys-conversation = 当前会话

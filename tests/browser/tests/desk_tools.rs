@@ -92,7 +92,9 @@ async fn a_named_visitor_is_handed_over_with_notes_that_only_agents_see() {
     browser.press("#end").await;
 
     browser.switch(&lin).await;
-    browser.until(&format!("{} && {}", says(".log", "Internal note · Chen"), says(".log", "Chen left"))).await;
+    let authors = "[...document.querySelectorAll('.log [data-kind=whisper] .who')].map((one) => one.textContent)";
+    browser.until(&format!("{authors}.some((one) => one.includes('Chen') && one.includes('Internal note'))")).await;
+    browser.until(&says(".log", "Chen left")).await;
     browser.until(&says("#customer-presence", "Online")).await;
     check(&browser, "desk-internal").await;
     browser.press("#transfer").await;
@@ -195,6 +197,7 @@ async fn a_phone_shows_images_links_and_every_script() {
     let mut document = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1".to_vec();
     document.resize(1024, 0);
     browser.keys(".attach input", &node.file("terms.doc", &document)).await;
+    browser.press("#send").await;
     browser.until(&says(".log .mine[data-n] .file", "terms.doc")).await;
     check(&browser, "desk-phone").await;
     browser.press("#details").await;

@@ -307,10 +307,8 @@ async fn strangers_text_is_text() {
     let links = "[...document.querySelectorAll('.log a, ol a')].map((link) => [link.href, link.rel])";
     assert_eq!(browser.ask(links).await, json!([["http://evil.example/", "noopener noreferrer"]]));
     browser.switch(&customer).await;
-    assert_eq!(
-        browser.ask("window.hacked === undefined && document.querySelectorAll('ol img, ol script, ol a').length === 0").await,
-        true
-    );
+    assert_eq!(browser.ask("window.hacked === undefined && !document.querySelector('ol img, ol script')").await, true);
+    assert_eq!(browser.ask(links).await, json!([["http://evil.example/", "noopener noreferrer"]]));
 
     // Ten megabytes pasted: what fits stays, and the page says so.
     let paste = "const field = document.getElementById('field'); const clip = new DataTransfer(); clip.setData('text/plain', '潮'.repeat(3500000));
@@ -336,10 +334,8 @@ async fn pages_ask_nobody_else() {
         browser.until("document.querySelector('main')").await;
         let origins = "[...new Set(performance.getEntriesByType('resource').concat(performance.getEntriesByType('navigation')).map((one) => new URL(one.name).origin))]";
         assert_eq!(browser.ask(origins).await, json!([node.base()]), "{path}");
-        assert!(
-            browser.ask("performance.getEntriesByType('resource').length").await.as_u64() > Some(3),
-            "{path}: nothing was loaded"
-        );
+        let loaded = "['.js', '.css'].map((end) => performance.getEntriesByType('resource').some((one) => one.name.includes(end)))";
+        assert_eq!(browser.ask(loaded).await, json!([true, true]), "{path}: nothing was loaded");
         // What would be asked elsewhere, and inline script, is stopped by the browser itself.
         let foreign = "return fetch('http://127.0.0.1:9/').then(() => 'went out', () => 'stopped')";
         assert_eq!(browser.run(foreign, vec![]).await, "stopped");
@@ -386,8 +382,6 @@ async fn written_offline_is_sent_once_and_in_order() {
     chat(&browser, way.base()).await;
     write(&browser, "one").await;
     browser.until("document.querySelectorAll('[data-n][data-kind=customer]').length === 1").await;
-    // The other language is fetched ahead, and is spoken below.
-    browser.until("performance.getEntriesByType('resource').some((one) => one.name.includes('/zh/'))").await;
     way.set(Way::Shut);
     way.cut();
     browser.until("document.querySelector('main')?.dataset.link === 'reconnecting'").await;

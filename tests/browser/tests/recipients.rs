@@ -312,3 +312,43 @@ async fn a_woken_conversation_takes_neither_the_focus_nor_the_draft() {
     assert_eq!([sent_to(&node, 1).await, sent_to(&node, 2).await], [vec!["Which order?", "Or the date?", "4711"], vec!["Hello"]]);
     browser.end().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_conversation_is_picked_snoozed_resumed_ended_reopened_and_closed_as_spam() {
+    let policy = patient().replace("wrap_up = \"10min\"", "").replacen("offer_timeout", "async = true\noffer_timeout", 1);
+    let (node, browser) = (Node::with("127.0.0.1:0", CONFIG, &policy, &[]).await, Browser::start(1440, 900, AWAKE).await);
+    let chats = async |count: usize| {
+        browser.until(&format!("document.querySelector('main').dataset.chats === '{count}'")).await;
+    };
+    desk(&browser, node.base(), node.agent(0)).await;
+    waits(&node).await;
+    press(&browser, "Unassigned").await;
+    browser.press("a.row").await;
+    press(&browser, "Assign to me").await;
+    chats(1).await;
+    browser.keys(FIELD, &format!("Which order?{ENTER}")).await;
+    let address = browser.ask("location.hash").await;
+
+    browser.press("#snooze").await;
+    browser.press("[data-snooze=tomorrow]").await;
+    chats(0).await;
+    browser.run("location.hash = arguments[0]", vec![address]).await;
+    browser.until(&says("[data-banner=snoozed]", "Snoozed until")).await;
+    browser.reload().await;
+    browser.until(&says(".log", "Which order?")).await;
+    browser.assert_accessible().await;
+    press(&browser, "Resume now").await;
+    browser.until("document.querySelector('#snooze')").await;
+
+    press(&browser, "End").await;
+    press(&browser, "Reopen the last").await;
+    browser.until("document.querySelector('#end')").await;
+    browser.press("#more").await;
+    press(&browser, "Close as spam").await;
+    chats(0).await;
+    browser.press("#pause").await;
+    press(&browser, "Set to away").await;
+    browser.until(&says(".presence", "Away")).await;
+    assert_eq!(node.ask("/v1/tenants/1/contacts").await["contacts"].as_array().map(Vec::len), Some(0));
+    browser.end().await;
+}

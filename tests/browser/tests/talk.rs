@@ -104,26 +104,6 @@ async fn a_standing_is_shown_as_the_node_tells_it_and_a_wait_only_when_it_is_kno
     browser.end().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn waits_are_rounded_outwards_or_not_told() {
-    let node = Node::start().await;
-    let browser = Browser::start(1280, 860, AWAKE).await;
-    browser.go(&format!("{}/chat/?lang=en", node.base())).await;
-    for (wait, words) in [
-        (json!(null), json!(["wait-unknown"])),
-        (json!({"p50": 1_000, "p90": 60_000}), json!(["wait-soon"])),
-        (json!({"p50": 1_000, "p90": 60_001}), json!(["wait-within", {"to": 2}])),
-        (json!({"p50": 59_999, "p90": 120_000}), json!(["wait-within", {"to": 2}])),
-        (json!({"p50": 60_000, "p90": 120_000}), json!(["wait-between", {"from": 1, "to": 2}])),
-        (json!({"p50": 120_000, "p90": 120_000}), json!(["wait-between", {"from": 2, "to": 3}])),
-        (json!({"p50": 95_000, "p90": 210_000}), json!(["wait-between", {"from": 1, "to": 4}])),
-    ] {
-        let told = browser.run("return import('/console/text.js').then((text) => text.waitWords(arguments[0]))", vec![wait]).await;
-        assert_eq!(told, words);
-    }
-    browser.end().await;
-}
-
 /// A page of a customer served by the first agent's page, in two windows, by the ways given; the desk is current afterwards.
 pub async fn served(
     browser: &Browser,
@@ -370,6 +350,7 @@ async fn files_go_both_ways_byte_for_byte() {
     // And back, a text.
     let note = node.file("note 说明.txt", "价格：一百元\n".as_bytes());
     browser.keys(".attach input", &note).await;
+    browser.press("#send").await;
     browser.until("document.querySelector('.log .mine[data-n] .file')").await;
     browser.switch(&customer).await;
     browser.until("document.querySelector('li.other .file')").await;

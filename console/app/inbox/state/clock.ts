@@ -41,4 +41,6 @@ function ticker(everyMs: number): () => number {
 
 /** Log time. Whatever reads it follows once a second, so read it only in a small component or a `computed`. */
 export const everySecond = ticker(1_000);
+/** For times that many rows show at once. */
+export const everyFiveSeconds = ticker(5_000);
 export const everyMinute = ticker(60_000);

@@ -18,8 +18,8 @@ export type CommandSource = () => (InboxCommand | false | null | undefined)[];
 const sources = signal<CommandSource[]>([]);
 
 /** Returns the function that removes them. */
-export function registerCommands(source: CommandSource): () => void {
-  sources.value = [...sources.peek(), source];
+export function registerCommands(source: CommandSource, place: "first" | "last" = "last"): () => void {
+  sources.value = place === "first" ? [source, ...sources.peek()] : [...sources.peek(), source];
   return () => void (sources.value = sources.peek().filter((one) => one !== source));
 }
 

@@ -156,6 +156,8 @@ function apply(frame: Frame): unknown {
     case "away":
       return (isAway.value = frame.away);
     case "offered":
+      // Picking and reopening pass through an offer that the node accepts itself.
+      if (sameId(intent.taking, frame.conversation)) return offered({ ...frame, returned: false });
       offered(frame);
       return alerts.emit("offer");
     case "rescinded":

@@ -4,7 +4,7 @@ import { computed, signal } from "@preact/signals";
 import { language } from "../../lib/language";
 import { visibleName } from "../../lib/text";
 import { type Chat, sameId } from "./chat";
-import { everySecond, now } from "./clock";
+import { everyFiveSeconds, now } from "./clock";
 import { events } from "./events";
 import { t } from "./text";
 import type { About, Catalogue, Choice, Frame, Invitation, Offer, Presence, Profile } from "./types";
@@ -59,8 +59,11 @@ export const claimed = computed(() => {
 /** `claimed`, then the ended chats that are on screen or hold unsent text. No previews. */
 export const ownChats = computed(() => [...claimed.value, ...chats.value.filter((chat) => chat.phase.value === "ended")]);
 
-/** Offers, and chats with unread messages. */
-export const attention = computed(() => offers.value.length + claimed.value.filter((chat) => chat.unread.value > 0).length);
+/** How many conversations have woken and wait for this agent. Only the list knows them. */
+export const reserved = signal(0);
+
+/** Offers, reserved conversations, and chats with unread messages. */
+export const attention = computed(() => offers.value.length + reserved.value + claimed.value.filter((chat) => chat.unread.value > 0).length);
 
 export const chatOfClaim = (claim?: string): Chat | undefined => (claim ? chats.value.find((chat) => chat.claim.value === claim) : undefined);
 
@@ -120,7 +123,7 @@ export function riskOf(chat: Chat): Risk {
   if (since === null || chat.items.value.some((item) => item.kind === "mail" || item.kind === "call")) return "calm";
   const { warn_ms, breach_ms } = catalogue.value;
   if (now() - since >= breach_ms) return "breach";
-  return everySecond() - since >= warn_ms ? "warn" : "calm";
+  return everyFiveSeconds() - since >= warn_ms ? "warn" : "calm";
 }
 
 /** Whether signing out would return chats to the queue or discard text. */

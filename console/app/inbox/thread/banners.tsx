@@ -9,7 +9,7 @@ import { Button } from "../../ui/button";
 import type { Tone } from "../../ui/feedback";
 import { dismiss } from "../state/actions";
 import { advises, type Chat } from "../state/chat";
-import { everySecond } from "../state/clock";
+import { everyFiveSeconds } from "../state/clock";
 import { isAsked } from "../state/outbox";
 import { agentName } from "../state/people";
 import { statusOf } from "../state/status";
@@ -56,7 +56,7 @@ export function Handover({ chat }: { chat: Chat }): VNode | null {
 function ReplyWindow({ chat }: { chat: Chat }): VNode | null {
   const state = useComputed(() => {
     const { left, until_ms } = chat.replies.value ?? about(chat).replies ?? {};
-    if (until_ms && until_ms <= everySecond()) return "closed";
+    if (until_ms && until_ms <= everyFiveSeconds()) return "closed";
     return left === 0 ? "spent" : left === 1 ? "last" : null;
   }).value;
   return state && <Banner name={`window-${state}`} icon={TriangleAlert} tone={state === "last" ? "warn" : "bad"} text={t(`window-${state}`)} />;

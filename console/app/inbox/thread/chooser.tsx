@@ -31,7 +31,7 @@ interface ChooserProps {
   search?: { hint: string; text: string; onInput(text: string): void };
   /** Why there is nothing left to act on. The dialog stays open, or its keys would go elsewhere. */
   outdated?: string | false;
-  /** Shown above the list. Fields in it keep their keys. */
+  /** Shown above the search and the list. Fields in it keep their keys. */
   children?: ComponentChildren;
   footer?: ComponentChildren;
 }
@@ -89,13 +89,13 @@ export function Chooser({ name, title, options, search, outdated, children, foot
     <Dialog title={title} onClose={closeDialog}>
       <div class="sheet chooser" ref={sheet} data-open={name} tabindex={-1}>
         <p class="notice warn" role="status" hidden={!outdated}>{outdated}</p>
+        {children}
         {search && (
           <div class="chooser-search">
             <Search size={16} aria-hidden />
             <input id="search" type="text" autocomplete="off" maxlength={64} value={search.text} aria-label={search.hint} placeholder={search.hint} onInput={onSearch} />
           </div>
         )}
-        {children}
         <ul class="choices">
           {list.map((option, at) => (
             <li>

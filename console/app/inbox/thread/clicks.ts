@@ -1,9 +1,12 @@
 // Drops clicks that were aimed at something which has just gone.
 
-import { frames } from "../state/store";
+import { isPhone } from "../state/screen";
+import { frames, offers } from "../state/store";
 
+/** A click or an Enter that was meant for something else must not answer an offer that has just slid under it. */
+export const OFFER_SETTLES_MS = 400;
 const DOUBLE_CLICK_MS = 300;
-/** For so long after an offer has vanished, a click on the next offer or on the thread's actions was meant for it. */
+/** For so long after an offer has vanished, a click on the next offer or on End below it was meant for it. */
 const SHIFT_MS = 1_000;
 /** Buttons whose first click puts something else in their place. */
 const GUARDED = ".desk-bar button, .thread-actions button, .thread-footer button, #send";
@@ -22,8 +25,10 @@ export function guardClicks(): () => void {
     // The next offer moves into the place of the last, and some browsers then count clicks anew.
     const isAgain = isOnOffer && event.timeStamp - last.at < DOUBLE_CLICK_MS && event.clientX === last.x && event.clientY === last.y;
     if (isOnOffer) last = { at: event.timeStamp, x: event.clientX, y: event.clientY };
-    const hasMoved = event.timeStamp - shiftedAt < SHIFT_MS && Boolean(button.closest(".offer, .thread-actions, .desk-agent"));
-    if (event.detail < 2 && !isAgain && !hasMoved) return;
+    const hasMoved = event.timeStamp - shiftedAt < SHIFT_MS && Boolean(button.closest(isPhone.peek() ? ".desk-bar, #end" : ".offer, #end"));
+    // On a phone, offers take the place of the presence buttons.
+    const isFresh = isOnOffer && isPhone.peek() && performance.now() - (offers.peek()[0]?.seenAt ?? 0) < OFFER_SETTLES_MS;
+    if (event.detail < 2 && !isAgain && !hasMoved && !isFresh) return;
     event.preventDefault();
     event.stopPropagation();
   }

@@ -46,9 +46,9 @@ function screenCommands(chat: Chat): Commands {
   const isWrappingUp = chat.phase.value === "wrap-up";
   const dispositions = isWrappingUp ? dispositionsOf(chat) : [];
   return [
-    chat.isServed.value && { label: t(chat.role.value ? "leave-chat" : "end"), keys: "Alt E", icon: CircleCheck, run: () => endChat(chat) },
     claimCommand(chat),
     ...chatCommands(chat),
+    chat.isServed.value && { label: t(chat.role.value ? "leave-chat" : "end"), keys: "Alt E", icon: CircleCheck, run: () => endChat(chat) },
     !hasClaim(chat) && { label: t(chat.hasLeftovers.value ? "discard" : "close"), keys: "Alt E", icon: X, run: () => dismiss(chat) },
     isWrappingUp && { label: t("wrap-up"), keys: "Alt W", icon: ClipboardCheck, run: chooseDisposition },
     ...dispositions.map((one) => ({ label: `${t("in-wrap-up")}: ${labelOf(one, "wrap")}`, icon: ClipboardCheck, run: () => wrapUp(chat, one.code) })),

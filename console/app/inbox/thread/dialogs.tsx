@@ -26,8 +26,8 @@ const SHORTCUTS: Record<string, [keys: string[], message: string][]> = {
     [["Alt E"], "key-end"], [["Alt S"], "snooze"], [["Alt T"], "key-transfer"], [["Alt I"], "invite-to"], [["Alt G"], "tag-add"], [["Alt W", "1–9"], "key-wrap"],
   ],
   moving: [
-    [["Alt 1–9", "Alt ↓", "Alt ↑"], "key-chats"], [["Alt J"], "key-overdue"], [["Alt H"], "history"], [["Ctrl K"], "key-palette"], [["F1", "?"], "key-help"],
-    [["Esc"], "key-close"],
+    [["Alt 1–9", "Alt ↓", "Alt ↑"], "key-chats"], [["Alt J"], "key-overdue"], [["Alt K"], "key-search"], [["Alt L"], "key-list"],
+    [["Alt H"], "history"], [["Ctrl K"], "key-palette"], [["F1", "?"], "key-help"], [["Esc"], "key-close"],
   ],
 };
 

@@ -7,13 +7,12 @@ import { possibleCommands } from "../state/commands";
 import { closeDialog, dialog, intent, isChoosing, isDetailsOpen, isInboxShown, openDialog, select, selected } from "../state/screen";
 import { dispositionsOf, offers, ownChats } from "../state/store";
 import { t } from "../state/text";
+import { OFFER_SETTLES_MS } from "./clicks";
 import { askWhyDeclined } from "./dialogs";
 
-/** An Enter that was meant for something else must not accept an offer that has just slid under it. */
-const OFFER_SETTLES_MS = 400;
 const NAMED_CODES: Record<string, string> = { Slash: "/", ArrowDown: "↓", ArrowUp: "↑" };
 /** These are the desk's even when they have nothing to act on, or the browser would open a menu. */
-const RESERVED = /^Key[EGHIJNPRSTW]$/;
+const RESERVED = /^Key[EGHIJKLNPRSTW]$/;
 
 type Meaning = (() => unknown) | undefined;
 

@@ -37,7 +37,7 @@ function OfferCard({ offer }: { offer: Offer }): VNode {
         {seconds < 100 ? seconds : `${Math.ceil(seconds / 60)}′`}
       </span>
       <div class="grow" title={[titleOf(offer), ...facts].join(" · ")}>
-        <div class="offer-title ellipsis"><bdi>{titleOf(offer)}</bdi>{offer.returned && <em>{t("offer-returned")}</em>}</div>
+        <div class="offer-title ellipsis"><bdi>{titleOf(offer)}</bdi>{offer.returned && !role && <em>{t("offer-returned")}</em>}</div>
         <div class="offer-facts ellipsis">
           {!role && <span class="soft" aria-live="off">{t("offer-waited", { time: duration(waitedMs) })}</span>}
           {facts.map((fact) => <span><bdi>{fact}</bdi></span>)}
@@ -60,7 +60,7 @@ export function Offers(): VNode {
       <div class="offers" role="region" aria-label={t("offer")} aria-live="assertive">
         {all.map((offer) => <OfferCard key={offer.offer} offer={offer} />)}
       </div>
-      {all.length > 1 && <span class="badge accent offers-total" title={t("offers-count", { count: all.length })}>{all.length}</span>}
+      <span class="badge accent offers-total" title={t("offers-count", { count: all.length })}>{all.length > 1 && all.length}</span>
     </>
   );
 }
