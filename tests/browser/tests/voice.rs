@@ -92,6 +92,13 @@ async fn sipp_is_answered_in_the_browser_and_heard_before_and_after_hold_reload_
     browser.until(&says("body", "a caller cannot read text")).await;
     assert_eq!(browser.ask("document.querySelector('#field').value").await, "We will refund you");
 
+    browser.run("location.hash = '#/reports'", vec![]).await;
+    browser.until("document.querySelector('.phone-dock [data-state=live]')").await;
+    hears(&browser, CALLER).await;
+    caller.audio.hears(&[AGENT]);
+    browser.press(".phone-dock [data-control=open]").await;
+    both_hear().await;
+
     browser.press("#call-hold").await;
     browser.until(&format!("document.querySelector('.call[data-state=held]') && !window.hears({CALLER})")).await;
     caller.audio.hears_music();

@@ -108,7 +108,8 @@ export function CallBar({ chat }: { chat: Chat }): VNode | null {
     return (
       <div class="call phone-bar" data-state="over">
         <span class="phone-sign"><PhoneOff size={16} aria-hidden /></span>
-        <strong class="grow">{t("call-item-ended")}</strong>
+        <strong>{t("call-item-ended")}</strong>
+        {/* Not where Hang up was: the customer may end the call just before that click. */}
         <Button id="call-dial" icon={Phone} onClick={() => control(chat, { action: "dial" })}>{t("call-dial")}</Button>
       </div>
     );

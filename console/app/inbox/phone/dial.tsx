@@ -27,8 +27,10 @@ export function DialDialog(): VNode {
   // Trying the same number again after a lost answer does not ring twice.
   const id = useMemo(freshId, [line, number]);
   const { busy, error, run } = useAction();
+  const [tried, setTried] = useState("");
 
   async function dial(): Promise<void> {
+    setTried(id);
     const { conversation } = await ok(desk.POST("/v1/desk/lines/{line}/calls", { params: { path: { line } }, body: { id, number: number.normalize("NFKC").trim() } }));
     if (dialog.peek() !== DIAL) return;
     closeDialog();
@@ -52,7 +54,7 @@ export function DialDialog(): VNode {
           <small class="hint">{t("dial-hint")}</small>
         </div>
         <Keypad keys={[..."123456789+0#"]} onKey={(key) => setNumber((before) => (before + key).slice(0, NUMBER_MAX))} />
-        {Boolean(error) && <p class="notice bad" role="alert">{error instanceof ApiError && error.slug === "refused-by-rule" ? t("dial-refused") : reason(error)}</p>}
+        {Boolean(error) && tried === id && <p class="notice bad" role="alert">{error instanceof ApiError && error.slug === "refused-by-rule" ? t("dial-refused") : reason(error)}</p>}
         <Button type="submit" id="dial-call" class="phone-answer" icon={Phone} disabled={busy}>{t("dial")}</Button>
       </form>
     </Dialog>
