@@ -89,7 +89,7 @@ function Message({ entry, isGrouped, fetchFile, filesOnRequest }: Omit<EntriesPr
   return (
     <li
       class={classes("transcript-message", entry.class, entry.isMatch && "match")}
-      data-n={item.n} data-kind={item.kind} data-item={entry.rowKind}
+      data-n={item.n} data-kind={item.kind} data-item={entry.rowKind} data-match={entry.isMatch || undefined}
       data-side={entry.isOutgoing ? "end" : "start"} data-grouped={isGrouped || undefined} data-note={isNote || undefined}
     >
       {avatar && <Avatar {...avatar} size={28} />}
