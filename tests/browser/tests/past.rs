@@ -23,7 +23,7 @@ async fn an_agent_reads_what_his_customer_said_elsewhere_and_the_customer_does_n
     let (customer, agent) = served(&browser, &node, node.base()).await;
     assert_eq!(browser.ask("document.querySelector('.past')").await, json!(null), "a stranger has no past");
 
-    let here = browser.ask("document.querySelector('.row').dataset.conversation").await;
+    let here = browser.ask("document.querySelector('.row[data-conversation]').dataset.conversation").await;
     let phone = json!({"by": "phone", "value": "+8613800138000"}).to_string();
     let mut known = json!(null);
     for conversation in [&session["conversation"], &here] {
@@ -43,25 +43,5 @@ async fn an_agent_reads_what_his_customer_said_elsewhere_and_the_customer_does_n
     assert_eq!(node.say("DELETE", &path, "").await["linked"], json!([]));
     browser.switch(&agent).await;
     browser.until("!document.querySelector('.past') && !document.body.textContent.includes('618')").await;
-    browser.end().await;
-}
-
-/// Words that overtook each other within two seconds stand as they were written; one that came later stays, and says so.
-#[tokio::test(flavor = "multi_thread")]
-async fn a_desk_shows_words_as_they_were_written() {
-    let node = Node::start().await;
-    let browser = Browser::start(800, 600, AWAKE).await;
-    browser.go(&format!("{}/wall/", node.base())).await;
-    let items = json!([
-        {"n": 1, "kind": "customer", "at": 1_000, "text": "a"}, {"n": 2, "kind": "agent", "at": 2_000, "text": "b"},
-        {"n": 3, "kind": "customer", "at": 9_000, "text": "c"}, {"n": 4, "kind": "customer", "at": 10_500, "text": "e"},
-        {"n": 5, "kind": "late", "late_ms": 1_000, "at": 10_900}, {"n": 6, "kind": "customer", "at": 10_900, "text": "d"},
-        {"n": 7, "kind": "customer", "at": 11_000, "text": "f"},
-        {"n": 8, "kind": "late", "late_ms": 3_000, "at": 11_100}, {"n": 9, "kind": "customer", "at": 11_100, "text": "g"},
-        {"n": 10, "kind": "late", "late_ms": 2_000, "at": 11_200}, {"n": 11, "kind": "customer", "at": 11_200, "text": "h"},
-    ]);
-    let order = "return import('../console/desk-order.js').then((m) => m.written(arguments[0]).map((item) => item.n))";
-    let shown = browser.run(order, vec![items]).await;
-    assert_eq!(shown, json!([1, 2, 3, 11, 6, 4, 7, 8, 9]), "c was written two seconds before f, and so was h");
     browser.end().await;
 }

@@ -10,7 +10,7 @@ import { hrefOf } from "../../lib/route";
 import { visibleName } from "../../lib/text";
 import { Avatar } from "../../ui/avatar";
 import { channelIcon } from "../../ui/channel";
-import { everyMinute, everySecond, now } from "../state/clock";
+import { everyFiveSeconds, everyMinute, now } from "../state/clock";
 import { agentName, hexSeat } from "../state/people";
 import { selected } from "../state/screen";
 import { catalogue, queueName, riskOf } from "../state/store";
@@ -43,7 +43,7 @@ function stateText(row: Row): string {
     const since = chat.owedSince.value;
     if (chat.parked.value) return t(chat.parked.value === "quiet" ? "parked-quiet" : "parked-interrupted");
     if (since === null) return summaryOf(row)?.last ? t("answered") : "";
-    return now() - since < HOUR ? duration(everySecond() - since) : shortAge(everyMinute() - since);
+    return now() - since < HOUR ? duration(everyFiveSeconds() - since) : shortAge(everyMinute() - since);
   }
   if (chat?.phase.value === "ended" && chat.hasLeftovers.value) return t("unsent");
   const until = entry?.assignment?.until_ms;
