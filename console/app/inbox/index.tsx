@@ -61,7 +61,7 @@ export default function Inbox({ isActive }: { isActive: boolean }): VNode {
   return (
     <>
       <div class="desk" data-active={isActive ? "" : undefined}>
-        {isActive && <h1 class="unseen">{t("inbox")}</h1>}
+        {isActive && <div class="unseen" role="heading" aria-level={1}>{t("inbox")}</div>}
         {!gone && <Bar isActive={isActive} />}
         {isActive && !gone && <MicrophoneBanner />}
         {isActive && (gone ? <Gone state={gone} /> : <Columns />)}
