@@ -48,11 +48,12 @@ export function HourChart({ outlook, forecast, plan, actions }: { outlook: Outlo
   const behind = past?.times.filter((time) => time < atMs) ?? [];
   const ahead = Array.from({ length: STEPS_AHEAD + 1 }, (_, at) => atMs + at * STEP_MS);
   const level = (range?: Range | null): Ranges => [...behind.map(() => null), ...ahead.map(() => range)];
-  const proposed = outlook.plans.find((one) => one.plan.name === plan?.name)?.forecast.proposed;
+  // Both bands come from one forecast, so that they meet the same customers.
+  const { current, proposed } = outlook.plans.find((one) => one.plan.name === plan?.name)?.forecast ?? forecast;
   const measured = past?.shares(PARTS[name], "offered").slice(0, behind.length);
   const series = [
     ...(measured ? [{ label: t("measured"), color: "--soft", values: [...measured, ...ahead.map(() => null)] }] : []),
-    ...scenarios(plan, level(forecast.current.total[name]), level(proposed?.total[name])),
+    ...scenarios(plan, level(current.total[name]), level(proposed?.total[name])),
   ];
   const heading = (time: number): string =>
     t("range", time < atMs ? { low: hourMinute(time), high: hourMinute(time + STEP_MS) } : { low: hourMinute(atMs), high: hourMinute(atMs + STEPS_AHEAD * STEP_MS) });

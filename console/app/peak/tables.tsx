@@ -34,17 +34,28 @@ interface Scenario {
   name: string;
   total?: Schemas["ForecastMetrics"];
   change?: Schemas["ForecastMetrics"];
+  /** The hour as things are, with the same simulated customers. */
+  baseline?: Schemas["ForecastMetrics"];
 }
 
 export function Comparison({ outlook, forecast, planCount }: { outlook: Outlook; forecast: Forecast; planCount: number }): VNode {
   const rows: Scenario[] = [
     { name: t("effect-now"), total: forecast.current.total },
-    ...outlook.plans.map(({ plan, forecast }) => ({ name: scenarioName(plan), total: forecast.proposed?.total, change: forecast.change?.total })),
+    ...outlook.plans.map(({ plan, forecast }) =>
+      ({ name: scenarioName(plan), total: forecast.proposed?.total, change: forecast.change?.total, baseline: forecast.current.total })),
   ];
   const column = (metric: Metric): Column<Scenario> => ({
     label: t(`metric-${metric.name}`),
-    cell: ({ total, change }) => (
-      <span class="row"><Ranged range={total?.[metric.name]} text={metric.text} />{change && <VerdictBadge verdict={verdictOf(metric, change[metric.name])} />}</span>
+    cell: ({ total, change, baseline }) => (
+      <span class="row">
+        <Ranged range={total?.[metric.name]} text={metric.text} />
+        {change && (
+          <span class="peak-ranged">
+            <span><VerdictBadge verdict={verdictOf(metric, change[metric.name])} /></span>
+            <small class="hint">{t("against", { value: metric.text(baseline?.[metric.name]?.median) })}</small>
+          </span>
+        )}
+      </span>
     ),
   });
   const columns = [{ label: t("plan"), cell: ({ name }: Scenario) => name }, ...METRICS.filter((metric) => metric.better).map(column)];

@@ -65,6 +65,7 @@ plan = Plan
 plans = Peak plans
 comparison = Plans compared
 comparison-lead = Each plan is switched for the whole hour, and judged against the same customers without the switch.
+against = against { $value }
 comparison-first = These are the first { $count } plans. Preview the others below.
 pooled = { $time } (all queues)
 no-plans = No peak plans yet

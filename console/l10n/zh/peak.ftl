@@ -65,6 +65,7 @@ plan = 预案
 plans = 高峰预案
 comparison = 预案对比
 comparison-lead = 每个预案按整小时切换，并与同一批客户在不切换时的结果比较。
+against = 对照：{ $value }
 comparison-first = 这里是前 { $count } 个预案，其余的可在下方预览。
 pooled = { $time }（全部技能组）
 no-plans = 还没有预案
