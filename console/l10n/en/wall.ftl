@@ -1,43 +1,38 @@
-# The wall: a large screen for a floor.
+# The wallboard.
 title = Wallboard
-language = 中文
-state-connecting = Enter a viewer token
-state-live = Live
-state-lost = No update for { $seconds } s
-state-refused = Access denied. Enter a valid viewer token.
 token = Viewer token
 open = Open
-waiting = Waiting
-oldest = Longest wait
-level-own = Service level
-level-column = Service level
 target = Target % / s
 evenness = Workload balance { $jain } · longest idle { $gap }
 class-waits = Wait by class, p50 · p95
 findings = Quality alerts, count · latest
 wrap-ups = Dispositions
-wrap-ups-other = Other
 more-queues = Queues not shown: { $count }, with { $waiting } waiting.
 counted = Totals since { $since }. Service level over the last { $minutes } minutes.
 level = Service level ({ $seconds } s)
-served = Completed
-abandoned = Abandoned
 refused-closed = Refused while closed
 refused-queue_full = Refused by a full queue
 refused-rule = Refused by a rule
-in-service = In progress
-agents = Agents
-ready = Ready
-busy = Busy
-paused = Paused
-wrap_up = Wrap-up
-not_responding = Not responding
-signed_out = Signed out
 rates = Per minute: { $came } in · { $left } out
-log-time = Time
 speed = × { $speed }
-queue = Queue
-last-minutes = Waiting, last { $minutes } minutes
-calm = Normal
-busy-floor = Busy
-storm = Overloaded
+last-minutes = Waiting, last { $minutes ->
+    [one] minute
+   *[other] { $minutes } minutes
+  }
+link-signed-out = Enter a viewer token, or sign in.
+link-connecting = Connecting…
+link-live = Live
+link-lost = No update for { $seconds } s
+link-refused = Access denied. Enter a valid viewer token, or sign in.
+sign-in = Sign in
+theme = Light or dark
+full-screen = Full screen
+other = Other
+now = Now
+status-normal = Normal
+status-busy = Busy
+status-below-target = Below target
+status-far-below-target = Far below target
+status-overloaded = Overloaded
+status-unstaffed = No agents at work
+status-unknown = Out of date
