@@ -67,8 +67,12 @@ pub fn assert_is_no_longer(shown: &Value, since: Instant) {
 }
 
 /// Words of controls and headings that do not fit where they stand, and a page that is wider than its window.
+///
+/// Two things are cut on purpose: what only screen readers get (`.unseen`), and a user's text (`bdi`) that ends in an ellipsis.
 const CLIPPED: &str = "[...document.querySelectorAll('button, h1, h2, h3, th, td, dt, dd, .pill, .tag, .standing *, .figures *')]
     .filter((one) => one.getClientRects().length && one.scrollWidth > one.clientWidth + 1 && getComputedStyle(one).display !== 'inline')
+    .filter((one) => !one.closest('.unseen'))
+    .filter((one) => !(getComputedStyle(one).textOverflow === 'ellipsis' && (one.closest('bdi') || one.querySelector('bdi'))))
     .map((one) => one.outerHTML).concat(document.documentElement.scrollWidth > innerWidth ? ['the page'] : [])";
 
 /// Takes a picture, if pictures are asked for; whatever is asked for, nothing may be clipped.
@@ -83,15 +87,20 @@ pub async fn picture(browser: &Browser, name: &str) {
 
 /// A picture in each language, of a page that speaks English before and after.
 pub async fn pictures(browser: &Browser, name: &str) {
-    let other = "document.getElementById('language').click()";
     picture(browser, &format!("{name}-en.png")).await;
-    browser.run(other, vec![]).await;
-    browser.until("document.documentElement.lang === 'zh-CN'").await;
-    // Drawn with the next frame, or a little later where there are none.
-    browser.run("return new Promise((done) => setTimeout(done, 250))", vec![]).await;
+    switch_language(browser, "zh-CN").await;
     picture(browser, &format!("{name}-zh.png")).await;
-    browser.run(other, vec![]).await;
-    browser.until("document.documentElement.lang === 'en'").await;
+    switch_language(browser, "en").await;
+}
+
+/// Uses the page's language switch, even if a dialog covers it, and waits until the page is drawn again. The focus stays.
+async fn switch_language(browser: &Browser, to: &str) {
+    browser.until("document.getElementById('language')").await;
+    // A window in the background gets no frames.
+    let switch = "document.getElementById('language').click();
+        return new Promise((done) => { requestAnimationFrame(() => requestAnimationFrame(() => done())); setTimeout(done, 250); })";
+    browser.run(switch, vec![]).await;
+    assert_eq!(browser.ask("document.documentElement.lang").await, to);
 }
 
 /// Writes and sends on the page of the current window.

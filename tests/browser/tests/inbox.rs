@@ -1,0 +1,1 @@
+//! The inbox: its lists, the panel beside a conversation, and the customers.

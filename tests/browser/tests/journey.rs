@@ -1,0 +1,1 @@
+//! A team goes from an empty server to its first report without editing a file.

@@ -1,0 +1,1 @@
+//! Markup in names, mails, file names and settings stays text.
