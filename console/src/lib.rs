@@ -1,7 +1,7 @@
 //! The pages that people look at, embedded: the widget and its chat, the desk, the console, sign-in, the wall and the start page.
 //!
-//! Files are what they are in `console/`: plain ES modules, style sheets, Fluent texts and vendored libraries, without any
-//! build step. They are packed once at start, answered with an entity tag, and hold no state. This crate refuses to know what
+//! The files are those in `dist/`, which `npm run build` makes from the TypeScript in `app/`. They are committed, so building this
+//! crate needs no npm. They are packed once, answered with an entity tag, and hold no state. This crate refuses to know what
 //! the pages say to the node (`docs/reference/protocol.md` does) and who may see what: pages are public, what they fetch is not.
 //!
 //! Drive it: mount [`routes`] on the node's listener; every path that it does not know is somebody else's.

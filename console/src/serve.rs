@@ -57,7 +57,7 @@ struct Ready {
 
 impl Ready {
     fn of(file: File) -> Self {
-        let plain = Bytes::from(file.served());
+        let plain = Bytes::from_static(file.bytes);
         let hash = Sha256::digest(&plain);
         let tag = data_encoding::HEXLOWER.encode(&hash[..16]);
         let tag = HeaderValue::from_str(&format!("\"{tag}\"")).unwrap_or(HeaderValue::from_static("\"\""));
@@ -79,7 +79,7 @@ impl Ready {
         if self.file.kind == Kind::Page {
             headers.insert("cross-origin-opener-policy", HeaderValue::from_static("same-origin"));
             let features = match self.file.name {
-                "chat.html" | "desk.html" => "camera=(), geolocation=(), microphone=(self)",
+                "chat.html" | "console.html" | "desk.html" => "camera=(), geolocation=(), microphone=(self)",
                 _ => "camera=(), geolocation=(), microphone=()",
             };
             headers.insert("permissions-policy", HeaderValue::from_static(features));

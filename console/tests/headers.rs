@@ -63,14 +63,14 @@ async fn every_file_has_its_headers() {
 
 #[tokio::test]
 async fn packed_for_those_who_ask() {
-    let answer = ask("/console/desk.js", &[("accept-encoding", "br, gzip;q=0.5")]).await;
+    let answer = ask("/console/chat.js", &[("accept-encoding", "br, gzip;q=0.5")]).await;
     assert_eq!(header(&answer, "content-encoding"), "gzip");
     assert_eq!(header(&answer, "vary"), "accept-encoding");
     let mut plain = Vec::new();
     GzDecoder::new(&bytes(answer).await[..]).read_to_end(&mut plain).expect("gzip");
-    assert_eq!(plain, FILES.iter().find(|file| file.name == "desk.js").expect("it").served());
+    assert_eq!(plain, FILES.iter().find(|file| file.name == "chat.js").expect("it").served());
     for refused in ["gzip;q=0", "br", "xgzip"] {
-        assert_eq!(header(&ask("/console/desk.js", &[("accept-encoding", refused)]).await, "content-encoding"), "", "{refused}");
+        assert_eq!(header(&ask("/console/chat.js", &[("accept-encoding", refused)]).await, "content-encoding"), "", "{refused}");
     }
 }
 
@@ -90,9 +90,7 @@ async fn what_is_known_is_not_sent_again() {
 
 #[tokio::test]
 async fn paths_that_are_nobodys_are_not_ours() {
-    for path in
-        ["/console/x", "/console/../Cargo.toml", "/console/desk.js/", "/chat/x", "/console/vendor/htm-preact.js", "/%2e%2e/", "//"]
-    {
+    for path in ["/console/x", "/console/../Cargo.toml", "/console/app.js/", "/chat/x", "/console/app/main.tsx", "/%2e%2e/", "//"] {
         assert_eq!(ask(path, &[]).await.status(), StatusCode::NOT_FOUND, "{path}");
     }
     let answer = ask("/desk", &[]).await;
@@ -115,4 +113,11 @@ async fn only_an_inboxs_own_origins_may_frame_its_chat() {
         assert!(header(&answer, "content-security-policy").ends_with(&format!("frame-ancestors {framed_by}")), "{path}");
     }
     assert_eq!(header(&ask("/widget.js", &[]).await, "cross-origin-resource-policy"), "cross-origin");
+}
+
+#[tokio::test]
+async fn only_pages_that_make_calls_may_use_the_microphone() {
+    for (path, allowed) in [("/chat/", true), ("/desk/", true), ("/console/", true), ("/wall/", false), ("/sign-in/", false)] {
+        assert_eq!(header(&ask(path, &[]).await, "permissions-policy").contains("microphone=(self)"), allowed, "{path}");
+    }
 }

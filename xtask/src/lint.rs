@@ -1,6 +1,6 @@
 //! Linters and type checkers for JavaScript, Python and shell.
 //!
-//! Every file is linted unless `.ci/lint-exempt.txt` lists it or it is vendored; files outside `tests` directories are also
+//! Every file is linted unless `.ci/lint-exempt.txt` lists it or the part `pages` checks it; files outside `tests` directories are also
 //! type-checked. Each tool first has to reject a planted fault, so a broken set-up cannot pass for a clean tree.
 
 use std::fs;
@@ -33,7 +33,7 @@ pub fn run() -> Result<()> {
     let listed = command("git", "ls-files -z --cached --others --exclude-standard").read()?;
     let files: Vec<_> = listed
         .split_terminator('\0')
-        .filter(|path| !exempt.lines().any(|line| line == *path) && !is_in(path, "vendor") && !is_in(path, "corpus"))
+        .filter(|path| !exempt.lines().any(|line| line == *path) && !path.starts_with("console/") && !is_in(path, "corpus"))
         .filter_map(|path| Some((path, language(path, &fs::read_to_string(root().join(path)).ok()?)?)))
         .collect();
     let mut failed = Vec::new();

@@ -9,6 +9,7 @@ mod lint;
 mod options;
 mod outcome;
 mod packages;
+mod pages;
 mod parts;
 mod peers;
 mod process;

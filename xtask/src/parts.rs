@@ -7,7 +7,7 @@ use anyhow::Result;
 
 use crate::filters::{self, BALANCED, BROWSER, CLUSTER, FUZZ, MODEL_SERVER, NODES, PRODUCT, SPEECH, STALE_LEADER, UPGRADE};
 use crate::process::{Run, cargo};
-use crate::{checks, lint, packages, peers, python, releases, suites};
+use crate::{checks, lint, packages, pages, peers, python, releases, suites};
 
 /// The first tier in which a part runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -134,13 +134,14 @@ pub const PARTS: &[Part] = &[
     part("fuzz", Commit, Tests, 1, "each fuzz target on its corpus and 500 mutations", Nextest(|| FUZZ.into(), |mut nextest| nextest.run())),
     part("nodes", Commit, Tests, 6, "single nodes on the real clock, with real mail, SIP and database peers", Nextest(|| NODES.into(), suites::nodes)),
     part("cluster", Commit, Tests, 3, "clusters of real processes under faults", Nextest(|| CLUSTER.into(), suites::heavy_nodes)),
-    part("browser", Commit, Tests, 4, "the pages in Chromium against a real node", Nextest(|| BROWSER.into(), suites::heavy_nodes)),
+    part("browser", Commit, Tests, 4, "the pages in Chromium and Firefox against a real node", Nextest(|| BROWSER.into(), suites::heavy_nodes)),
     part("demo", Commit, Waiting, 1, "the built-in day through the binary: ledger and parity", Check(checks::demo)),
     part("demo-trace", Commit, Waiting, 1, "the bank's real 23 May 1999 through the binary", Check(checks::demo_trace)),
     part("contract", Commit, Waiting, 4, "Schemathesis: a real node answers as openapi.json declares", Check(|| checks::contract(15))),
     part("helm", Commit, Waiting, 1, "the Helm chart is valid, and what it renders runs three nodes on loopback", Check(packages::helm)),
     part("python", Commit, Waiting, 1, "the Python package: frames, Ctrl-C, a local Dask cluster", Work::Tests(python::in_place)),
     part("doctests", Quick, Compiler, 2, "examples in the API documentation", Work::Tests(|| cargo("test --locked --workspace --doc --no-fail-fast").run())),
+    part("pages", Quick, Compiler, 2, "the TypeScript application: types, lints, unit tests; the committed bundle is current", Check(pages::run)),
     part("clippy", Quick, Compiler, 3, "Rust lints; the released Rust API still compiles", Check(checks::clippy)),
     part("rustdoc", Commit, Compiler, 2, "the API documentation builds without warnings; new public items are on the reviewed list", Check(checks::rustdoc)),
     part("loom", Commit, Models, 1, "the lock-free code under every schedule of a small model", Work::Tests(|| suites::loom(false))),

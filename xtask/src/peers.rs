@@ -23,6 +23,7 @@ const PEERS: &[(&str, Install)] = &[
     ("TIDEGATE_WECHATPY", provider_sdks),
     ("TIDEGATE_WECOM_CRYPTO", || npm("wecom-crypto", "@wecom/crypto@1.0.1")),
     ("TIDEGATE_AXE", || npm("axe-core", "axe-core@4.14.1")),
+    ("TIDEGATE_GECKODRIVER", || tools::rust_program("geckodriver", "0.36.0")),
     ("TIDEGATE_PYTHON_GENERATOR", || {
         constrained_venv("python-generator", "openapi-python-client jsonschema", ".ci/generator-constraints.txt")
     }),

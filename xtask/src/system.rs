@@ -16,7 +16,7 @@ pub const MAY_INSTALL: &str = "TIDEGATE_INSTALL";
 /// The Debian packages of the parts that run on every commit.
 pub const PACKAGES: &str = "git curl jq openssl strace iproute2 nftables python3-venv nodejs npm shellcheck nginx postgresql pgbouncer \
                             postfix dovecot-imapd dovecot-lmtpd swaks libnet-ssleay-perl python3-dkim sip-tester baresip-core \
-                            kamailio chromium chromium-headless-shell chromium-driver fonts-noto-cjk";
+                            kamailio chromium chromium-headless-shell chromium-driver firefox-esr fonts-noto-cjk";
 
 /// Something that is not installed, and that this run may not install.
 #[derive(Debug)]

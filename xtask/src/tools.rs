@@ -26,16 +26,19 @@ pub fn cargo_tool(name: &str, version: &str) -> Result<()> {
     cargo(&format!("install --locked {name} --version {version}")).env_remove("CARGO_TARGET_DIR").envs(profile).run()
 }
 
-/// The path of cargo-deny: conda-forge's build where micromamba is at hand, since compiling it takes minutes.
 pub fn cargo_deny() -> Result<PathBuf> {
-    const VERSION: &str = "0.19.0";
-    if !on_path("cargo-deny") && on_path("micromamba") {
-        match conda("cargo-deny", &format!("cargo-deny={VERSION}")) {
-            Ok(programs) => return Ok(programs.join("cargo-deny")),
-            Err(error) => println!("{error:#}; compiling cargo-deny instead"),
+    rust_program("cargo-deny", "0.19.0")
+}
+
+/// The path of a program from crates.io: conda-forge's build where micromamba is at hand, since compiling it takes minutes.
+pub fn rust_program(name: &str, version: &str) -> Result<PathBuf> {
+    if !on_path(name) && on_path("micromamba") {
+        match conda(name, &format!("{name}={version}")) {
+            Ok(programs) => return Ok(programs.join(name)),
+            Err(error) => println!("{error:#}; compiling {name} instead"),
         }
     }
-    cargo_tool("cargo-deny", VERSION).map(|()| "cargo-deny".into())
+    cargo_tool(name, version).map(|()| name.into())
 }
 
 /// Installs a package of conda-forge. Returns its directory of programs.

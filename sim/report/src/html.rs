@@ -131,7 +131,7 @@ pub fn visible_name(name: &str) -> String {
 fn push_visible(to: &mut String, c: char) {
     match u32::from(c) {
         code @ 0..0x20 => to.extend(char::from_u32(0x2400 + code)),
-        // The list of `console/pages/text.js`; joiners are shown too, because a name needs none to be told from another.
+        // The list of `console/app/lib/text.ts`; joiners are shown too, because a name needs none to be told from another.
         code @ (0x7f..=0x9f
         | 0xad
         | 0x34f

@@ -1,0 +1,51 @@
+//! The TypeScript application in `console/`: types, lints, unit tests, and that the committed bundle is what the sources build.
+//!
+//! It all runs on a copy below the target directory, so the packages stay installed and the checkout is not written to.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Result, ensure};
+
+use crate::process::{Run, command, root, target};
+use crate::{system, tools};
+
+pub fn run() -> Result<()> {
+    system::require("nodejs npm")?;
+    let lock = fs::read_to_string(root().join("console/package-lock.json"))?;
+    let copy = tools::once("pages", &lock, |copy| {
+        copy_sources(copy)?;
+        let mut install = command("npm", "ci --silent --no-audit --no-fund --ignore-scripts --cache");
+        install.arg(target("verify/npm-cache")).current_dir(copy.join("console")).run()
+    })?;
+    copy_sources(&copy)?;
+    let script = |name: &str| command("npm", "run --silent").arg(name).current_dir(copy.join("console")).run();
+    script("schema")?;
+    let mut failed: Vec<_> = ["types", "lint", "test", "build"].into_iter().filter(|name| script(name).is_err()).collect();
+    if contents(&copy.join("console/dist"))? != contents(&root().join("console/dist"))? {
+        failed.push("console/dist is out of date; run `npm run build` in console/");
+    }
+    ensure!(failed.is_empty(), "failed: {}", failed.join(", "));
+    Ok(())
+}
+
+fn copy_sources(to: &Path) -> Result<()> {
+    for directory in ["app", "l10n", "static"].map(|name| to.join("console").join(name)) {
+        if directory.exists() {
+            fs::remove_dir_all(directory)?;
+        }
+    }
+    let listed = command("git", "ls-files -z --cached --others --exclude-standard console docs/api/openapi.json").read()?;
+    for path in listed.split_terminator('\0').filter(|path| root().join(path).is_file()) {
+        fs::create_dir_all(to.join(path).parent().unwrap_or(to))?;
+        fs::copy(root().join(path), to.join(path))?;
+    }
+    Ok(())
+}
+
+fn contents(directory: &Path) -> Result<BTreeMap<OsString, Vec<u8>>> {
+    let read = |entry: fs::DirEntry| Ok((entry.file_name(), fs::read(entry.path())?));
+    fs::read_dir(directory)?.map(|entry| read(entry?)).collect()
+}
