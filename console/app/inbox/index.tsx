@@ -6,6 +6,7 @@ import type { VNode } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 import { Button } from "../ui/button";
 import { Empty } from "../ui/feedback";
+import { ignoreStrayDrops } from "./compose/tray";
 import { ListPane } from "./list";
 import { wokenCount } from "./list/sources";
 import { MailOverlays } from "./mail";
@@ -52,7 +53,7 @@ export default function Inbox({ isActive }: { isActive: boolean }): VNode {
   useLayoutEffect(() => void (isInboxShown.value = isActive), [isActive]);
   useLayoutEffect(() => {
     const stopCounting = wokenCount.subscribe((count) => (reserved.value = count));
-    const stops = [registerCommands(deskCommands, "first"), bindKeys(), guardClicks(), startNotifications(), stopCounting, disconnect];
+    const stops = [registerCommands(deskCommands, "first"), bindKeys(), guardClicks(), ignoreStrayDrops(), startNotifications(), stopCounting, disconnect];
     connect();
     return () => stops.forEach((stop) => stop());
   }, []);

@@ -13,6 +13,7 @@ mod clocks;
 mod console;
 mod controls;
 mod desk_tools;
+mod desk_work;
 mod face;
 mod floor;
 mod inbox;

@@ -273,7 +273,7 @@ async fn a_merged_letter_is_shown_in_its_place_and_is_the_one_answered() {
     let id = sent.as_ref().and_then(|raw| raw.lines().find(|line| line.starts_with("Message-ID:"))).expect("the reply");
     browser.until(&says(&format!("{row} .when"), "Replied")).await;
     press(&browser, "History").await;
-    browser.until(&says(".choices [data-contact]", "Wei Zhang")).await;
+    browser.until(&says(".history-results [data-contact]", "Wei Zhang")).await;
 
     // After a bounce the customer waits again.
     let report = format!(

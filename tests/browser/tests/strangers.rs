@@ -36,13 +36,13 @@ async fn names_are_text_wherever_a_desk_shows_them() {
         let token = session["token"].as_str().expect("a token");
         crate::talk::post(&node, token, "begin", &json!({"client_msg_id": "b"})).await;
         browser.until("document.querySelector('.offer')").await;
-        let tags = "[...document.querySelectorAll('.offer .tag')].map((tag) => tag.textContent)";
+        let tags = "[...document.querySelectorAll('.offer-title bdi')].map((tag) => tag.textContent)";
         browser.until(&format!("{tags}.includes({})", json!(seen))).await;
         if at == 1 {
             picture(&browser, "desk-hostile-name-en.png").await;
         }
         browser.run("document.querySelector('.offer .accept').click()", vec![]).await;
-        browser.until(&format!("document.querySelector('.bar h2')?.textContent === {}", json!(seen))).await;
+        browser.until(&format!("document.querySelector('h2#customer-name')?.textContent === {}", json!(seen))).await;
         let named = format!("document.querySelector('.row .name bdi').textContent === {}", json!(seen));
         assert_eq!(browser.ask(&named).await, true, "{name:?}");
         let claim = browser.ask("document.querySelector('.row').dataset.claim").await;

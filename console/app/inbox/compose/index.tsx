@@ -22,7 +22,7 @@ import { QUICK_REPLIES, QuickReplies } from "./quick-replies";
 import { addFiles, readerOf, submit, takesFiles, writesMail } from "./submit";
 import { Suggestion } from "./suggestion";
 import { TextField } from "./text-field";
-import { AttachButton, DropHint, Tray, useDrop } from "./tray";
+import { AttachButton, DropHint, onPasteFiles, Tray, useDrop } from "./tray";
 import { removeUpload, startUpload, uploadsOf } from "./uploads";
 import "./composer.css";
 
@@ -54,10 +54,17 @@ export function Composer({ chat }: { chat: Chat }): VNode {
   const hasEnvelope = isMail && reader === "customer";
   const isListOpen = dialog.value === QUICK_REPLIES;
   const mentions = useMentions(reader === "colleagues");
-  const isDropping = useDrop(form, ".chat", (files) => {
+  function attach(files: File[]): void {
     addFiles(chat, files);
     fieldElement()?.focus();
-  });
+  }
+  const isDropping = useDrop(form, ".chat", attach);
+  useLayoutEffect(() => {
+    const paste = onPasteFiles(attach);
+    const onPaste = (event: ClipboardEvent): unknown => event.target instanceof Element && event.target.matches("body, .chat *") && !event.target.closest("dialog") && paste(event);
+    addEventListener("paste", onPaste);
+    return () => removeEventListener("paste", onPaste);
+  }, []);
 
   useCommands(() => [
     isServed && { label: t("canned"), keys: "Alt /", icon: Zap, run: () => openDialog(QUICK_REPLIES) },
@@ -96,7 +103,7 @@ export function Composer({ chat }: { chat: Chat }): VNode {
         <div class="compose-tools">
           <IconButton small id="emoji" icon={Smile} label={t("emoji")} disabled={!isServed} aria-haspopup="dialog" aria-expanded={hasEmoji}
             onClick={() => setEmoji(!hasEmoji)} />
-          {takesFiles(chat) && <AttachButton onFiles={(files) => (addFiles(chat, files), fieldElement()?.focus())} />}
+          {takesFiles(chat) && <AttachButton onFiles={attach} />}
           {reader === "colleagues" && <IconButton small id="mention" icon={AtSign} label={t("mention")} onClick={beginMention} />}
           <IconButton small id="canned" icon={Zap} label={t("canned")} title={`${t("canned")} (/)`} disabled={!isServed} aria-haspopup="dialog" aria-expanded={isListOpen}
             onClick={() => (isListOpen ? closeDialog() : openDialog(QUICK_REPLIES))} />

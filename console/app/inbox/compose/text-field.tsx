@@ -12,8 +12,7 @@ import { openDialog } from "../state/screen";
 import type { Mentions } from "./mentions";
 import { t } from "./messages";
 import { QUICK_REPLIES } from "./quick-replies";
-import { addFiles, hasFiles, submit, writesMail } from "./submit";
-import { onPasteFiles } from "./tray";
+import { hasFiles, submit, writesMail } from "./submit";
 
 /** Key it by `kind`, so that Undo never brings a note's text into a reply. */
 export function TextField({ chat, kind, mentions }: { chat: Chat; kind: "reply" | "note"; mentions: Mentions }): VNode {
@@ -66,6 +65,6 @@ export function TextField({ chat, kind, mentions }: { chat: Chat; kind: "reply" 
   return (
     <textarea ref={element} id="field" dir="auto" rows={2} aria-label={t(kind === "note" ? "whisper" : "field")} placeholder={t(hint)}
       aria-controls={mentions.list ? "mentions" : undefined} aria-activedescendant={mentions.active}
-      onInput={onInput} onKeyDown={onKeyDown} onClick={mentions.close} onBlur={mentions.close} onPaste={onPasteFiles((files) => addFiles(chat, files))} />
+      onInput={onInput} onKeyDown={onKeyDown} onClick={mentions.close} onBlur={mentions.close} />
   );
 }

@@ -104,4 +104,16 @@ export function useDrop(inside: RefObject<HTMLElement | null>, area: string, onF
   return isOver;
 }
 
+/** Keeps the browser from opening a file that is dropped where nothing takes it. Returns the function that stops this. */
+export function ignoreStrayDrops(): () => void {
+  function ignore(event: DragEvent): void {
+    if (event.defaultPrevented || event.target instanceof HTMLInputElement || !event.dataTransfer?.types.includes("Files")) return;
+    event.preventDefault();
+    event.dataTransfer.dropEffect = "none";
+  }
+  const stop = new AbortController();
+  for (const type of ["dragover", "drop"] as const) addEventListener(type, ignore, { signal: stop.signal });
+  return () => stop.abort();
+}
+
 export const DropHint = (): VNode => <div class="tray-drop"><Paperclip size={18} aria-hidden />{t("files-drop")}</div>;
