@@ -41,6 +41,21 @@ fn queues_are_edited_in_the_policy_and_survive_a_restart() {
 }
 
 #[test]
+fn the_api_document_lists_every_key_of_a_queue() {
+    let site = Site::new();
+    let node = site.start();
+    let document = get(&node, ADMIN, "openapi.json");
+    let documented = &document["components"]["schemas"]["QueueDefinition"]["properties"];
+    // The parser answers an unknown key with the keys that it knows, each in backquotes.
+    let refusal = ask(&node, ADMIN, "PUT", "~/queues/x", json!({ "zzzzzz": 1 })).text;
+    let known: Vec<_> = refusal.split('`').skip(1).step_by(2).filter(|key| *key != "zzzzzz").collect();
+    assert!(known.contains(&"assignee_wait"), "{refusal}");
+    for key in known {
+        assert!(documented.get(key).is_some(), "{key} is not in the API document");
+    }
+}
+
+#[test]
 fn the_skill_ai_is_declared_like_any_other() {
     let people = json!({ "step": [{ "name": "a", "who": "not ai" }] });
     for body in [json!({ "declare_skills": ["ai"] }), json!({ "step": [{ "name": "a", "requires": { "ai": 1 } }] })] {
