@@ -77,6 +77,22 @@ pub use tidegate_channels::provider::Account;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    /// Has the first start on a data directory create a web inbox.
+    pub fn request_first_inbox(dir: &std::path::Path, name: &str) -> std::io::Result<()> {
+        crate::resources::request_first_inbox(dir, name)
+    }
+
+    /// The names of a tenant's web inboxes, from the file and from the API.
+    pub fn inbox_names(server: &crate::Server, tenant: tidegate_model::TenantId) -> Vec<String> {
+        server.inbox_names(tenant)
+    }
+
+    /// Has `tap` hear the outputs of every entry. Configured traces take its place.
+    pub fn with_tap(mut builder: crate::Builder, tap: std::sync::Arc<dyn tidegate_router::cell::PassageTap>) -> crate::Builder {
+        builder.tap = Some(tap);
+        builder
+    }
+
     /// Stores an invitation for the first administrator in a data directory, and returns its code and expiry.
     pub fn invite_first_administrator(dir: &std::path::Path) -> anyhow::Result<(String, u64)> {
         crate::data_dir::secret::invite_first_administrator(dir)

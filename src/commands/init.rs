@@ -8,9 +8,11 @@ use clap::Args;
 use serde_json::json;
 use std::fs::{self, DirBuilder, File};
 use std::io::Write;
+use std::net::SocketAddr;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use tidegate_router::files::{PRIVATE, SHARED};
+use tidegate_server::channel::Egress;
 use tidegate_server::system::random_token;
 
 /// `tidegate init`.
@@ -21,6 +23,12 @@ pub(crate) struct Init {
     /// Port to listen on, at 127.0.0.1.
     #[arg(long, default_value_t = 8080, value_parser = clap::value_parser!(u16).range(1..))]
     port: u16,
+    /// Address for SIP, which opens only once a telephone line is added. The default is every interface, 3000 below the port.
+    #[arg(long, value_name = "ADDRESS")]
+    sip: Option<SocketAddr>,
+    /// A private address or network that mailboxes, telephone lines and AI models may be in, such as 10.1.0.0/16. Can be repeated.
+    #[arg(long, value_name = "NETWORK")]
+    allow_network: Vec<String>,
     /// Print the result as JSON.
     #[arg(long)]
     json: bool,
@@ -30,6 +38,28 @@ const CONFIG: &str = "tidegate.toml";
 const POLICY: &str = "policy.toml";
 const TOKEN: &str = "admin.token";
 const DATA: &str = "data";
+/// The first web inbox, and the policy's queue.
+const INBOX: &str = "support";
+/// From the HTTP port to the SIP port, so that nodes on one machine differ in both.
+const SIP_PORT_DISTANCE: u16 = 3_000;
+
+impl Init {
+    fn listen(&self) -> String {
+        format!("127.0.0.1:{}", self.port)
+    }
+
+    fn sip(&self) -> SocketAddr {
+        let below = self.port.checked_sub(SIP_PORT_DISTANCE).filter(|port| *port >= 1_024);
+        self.sip.unwrap_or_else(|| ([0, 0, 0, 0], below.unwrap_or_else(|| self.port + SIP_PORT_DISTANCE)).into())
+    }
+
+    fn config(&self, lang: Lang) -> String {
+        lang.say(include_str!("init/tidegate.en.toml"), include_str!("init/tidegate.zh.toml"))
+            .replacen("127.0.0.1:8080", &self.listen(), 1)
+            .replacen("0.0.0.0:5080", &self.sip().to_string(), 1)
+            .replacen("networks = []", &format!("networks = {}", json!(self.allow_network)), 1)
+    }
+}
 
 pub(super) fn run(args: &Init, lang: Lang) -> Result<(), Failure> {
     let dir = &args.dir;
@@ -38,8 +68,12 @@ pub(super) fn run(args: &Init, lang: Lang) -> Result<(), Failure> {
     {
         return Err(Failure::Input(anyhow!("{} already exists; move it away, or choose another directory", path.display())));
     }
-    let (listen, mut created) = (format!("127.0.0.1:{}", args.port), Vec::new());
-    let (code, expires_ms) = create(dir, &listen, lang, &mut created).map_err(|error| {
+    if let Err(at) = Egress::only(true, &args.allow_network) {
+        let network = &args.allow_network[at];
+        return Err(Failure::Input(anyhow!("\"{network}\" is not an IP address or a network such as 10.1.0.0/16")));
+    }
+    let (listen, mut created) = (args.listen(), Vec::new());
+    let (code, expires_ms) = create(dir, args.config(lang), lang, &mut created).map_err(|error| {
         // So that the command can be repeated.
         for path in &created {
             let _ = fs::remove_file(path).or_else(|_| fs::remove_dir_all(path));
@@ -67,23 +101,19 @@ pub(super) fn run(args: &Init, lang: Lang) -> Result<(), Failure> {
     );
     println!("\n{invite}\n  {link}");
     let closed = lang.say(
-        "Only this machine can reach the node, and no other site can embed its chat. The configuration says how to change that.",
-        "目前只有本机能访问该节点，其他网站也不能嵌入其聊天。更改方法见配置文件。",
+        "Only this machine can reach the node's pages. The configuration says how to change that.",
+        "目前只有本机能访问该节点的页面。更改方法见配置文件。",
     );
-    println!("\n{closed}");
+    let sip = lang.say("Once you add a telephone line, the node listens for SIP at", "添加电话线路后，节点的 SIP 监听地址为");
+    println!("\n{closed}\n{sip} {}", args.sip());
     Ok(())
 }
 
 /// Adds each path to `created` once it exists. Returns the first administrator's code, and its expiry.
-fn create(dir: &Path, listen: &str, lang: Lang, created: &mut Vec<PathBuf>) -> anyhow::Result<(String, u64)> {
+fn create(dir: &Path, config: String, lang: Lang, created: &mut Vec<PathBuf>) -> anyhow::Result<(String, u64)> {
     fs::create_dir_all(dir).with_context(|| format!("{} cannot be created", dir.display()))?;
-    let config = lang.say(include_str!("init/tidegate.en.toml"), include_str!("init/tidegate.zh.toml"));
     let policy = lang.say(include_str!("init/policy.en.toml"), include_str!("init/policy.zh.toml"));
-    let files = [
-        (CONFIG, SHARED, config.replacen("127.0.0.1:8080", listen, 1)),
-        (POLICY, SHARED, policy.to_owned()),
-        (TOKEN, PRIVATE, format!("{}\n", random_token()?)),
-    ];
+    let files = [(CONFIG, SHARED, config), (POLICY, SHARED, policy.to_owned()), (TOKEN, PRIVATE, format!("{}\n", random_token()?))];
     for (name, mode, text) in files {
         let path = dir.join(name);
         let written = File::options().write(true).create_new(true).mode(mode).open(&path).and_then(|mut file| {
@@ -96,6 +126,8 @@ fn create(dir: &Path, listen: &str, lang: Lang, created: &mut Vec<PathBuf>) -> a
     let data = dir.join(DATA);
     DirBuilder::new().mode(0o700).create(&data).with_context(|| format!("{} cannot be created", data.display()))?;
     created.push(data.clone());
+    tidegate_server::internal::request_first_inbox(&data, INBOX)
+        .with_context(|| format!("{} cannot be written", data.display()))?;
     tidegate_server::internal::invite_first_administrator(&data)
 }
 

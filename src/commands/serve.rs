@@ -93,7 +93,8 @@ async fn serve(
     let machines: Vec<_> = checked.ai.iter().map(|ai| (ai.tenant, ai.seat)).collect();
     let seats = checked.tenants.iter().flat_map(|t| t.agents.iter().map(|(seat, p)| (t.id, *seat, p.name.clone())));
     let seats: Vec<_> = seats.filter(|(tenant, seat, _)| !machines.contains(&(*tenant, *seat))).collect();
-    let inboxes: Vec<String> = checked.accounts.of::<Web>().into_iter().map(|(account, _)| account.name).collect();
+    let first_tenant = checked.tenants.first().map(|tenant| tenant.id);
+    let mut inboxes: Vec<String> = checked.accounts.of::<Web>().into_iter().map(|(account, _)| account.name).collect();
     let tenants = checked.tenants.iter().map(|t| t.id).collect();
     let mut terminate = signal(SignalKind::terminate()).context("signals")?;
     let mut hang_up = signal(SignalKind::hangup()).context("signals")?;
@@ -108,6 +109,9 @@ async fn serve(
         builder = builder.config_file(path).on_log_level(move |level| logs.set(level));
     }
     let server = builder.checked(checked).start().await?;
+    if let Some(tenant) = first_tenant.filter(|_| inboxes.is_empty()) {
+        inboxes = tidegate_server::internal::inbox_names(&server, tenant);
+    }
     let base = server.base();
     if let Some(platform) = &platform {
         platform.introduce(&base).await?;

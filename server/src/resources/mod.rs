@@ -13,6 +13,7 @@ mod closing;
 mod commit;
 mod drift;
 mod export;
+mod first;
 mod kinds;
 mod oauth;
 mod references;
@@ -21,6 +22,7 @@ mod write;
 
 pub(crate) use catalogue::{Catalogue, Declared};
 pub(crate) use closing::Closer;
+pub(crate) use first::request_first_inbox;
 pub(crate) use oauth::MailSignIns;
 
 use crate::ai::AiConfig;

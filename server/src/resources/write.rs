@@ -19,7 +19,9 @@ use tidegate_channels::internal::Confinement;
 use tidegate_http::Problem;
 use tidegate_model::{Millis, TenantId};
 use tidegate_router::http::ConfiguredAccount;
-use tidegate_router::internal::resources::{Draft, Export, Kind, Resource, ResourceService, Target, TestResult, store_document};
+use tidegate_router::internal::resources::{
+    Draft, Export, Kind, Resource, ResourceService, StoredFile, Target, TestResult, store_document,
+};
 use tidegate_router::node::IfActive;
 
 const SECRETS_BYTES_MAX: usize = 16 << 10;
@@ -334,6 +336,25 @@ impl Resources {
         Err(contended())
     }
 
+    async fn read_files(&self, target: &Target, name: Option<String>) -> Result<Vec<StoredFile>, Problem> {
+        self.up_to_date().await?;
+        let Some(stored) = self.entry(target).ok_or_else(|| unknown(target))?.stored else { return Ok(Vec::new()) };
+        let (tenant, catalogue) = (target.tenant, Arc::clone(&self.catalogue));
+        let read = move || {
+            let files = catalogue.vault.files(&catalogue.documents, tenant, &stored).map_err(|error| match error {
+                Unreadable::Incomplete => Problem::of("busy", error.to_string()).after(Millis(1_000)),
+                Unreadable::OtherKey => Problem::of("contradictory", error.to_string()),
+            })?;
+            let table = |bytes: &[u8]| {
+                let table: toml::Table = toml::from_str(std::str::from_utf8(bytes).ok()?).ok()?;
+                serde_json::to_value(table).ok()?.as_object().cloned()
+            };
+            let wanted = files.into_iter().filter(|(own, _)| name.as_ref().is_none_or(|name| name == own));
+            Ok(wanted.map(|(name, bytes)| StoredFile::new(name, &bytes, table(&bytes))).collect())
+        };
+        tokio::task::spawn_blocking(read).await.map_err(|_| Problem::internal("the check panicked"))?
+    }
+
     /// Replaces one secret of a resource that was made over the API.
     pub(crate) async fn store_secret(
         &self,
@@ -449,6 +470,10 @@ impl ResourceService for Resources {
 
     fn test<'a>(&'a self, target: &'a Target, draft: Draft) -> BoxFuture<'a, Result<TestResult, Problem>> {
         Box::pin(async move { self.try_out(target, &draft).await })
+    }
+
+    fn files<'a>(&'a self, target: &'a Target, name: Option<String>) -> BoxFuture<'a, Result<Vec<StoredFile>, Problem>> {
+        Box::pin(self.read_files(target, name))
     }
 
     fn export(&self, tenant: TenantId, is_operator: bool) -> BoxFuture<'_, Result<Export, Problem>> {

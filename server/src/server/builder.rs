@@ -13,9 +13,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::channel::Channel;
-use tidegate_model::{CellId, Millis};
+use tidegate_model::{CellId, Millis, TenantId};
 use tidegate_router::actors::LiveConfig;
 use tidegate_router::auth::Role;
+use tidegate_router::cell::PassageTap;
 use tidegate_router::events::EventsConfig;
 use tidegate_router::http::RateLimits;
 use tidegate_router::internal::{CellBuilder, NodeBuilder};
@@ -41,6 +42,7 @@ pub struct Builder {
     tokens: Vec<(String, Role, String)>,
     set_log_level: Option<SetLogLevel>,
     clock: Option<Arc<dyn ClockSource>>,
+    pub(crate) tap: Option<Arc<dyn PassageTap>>,
 }
 
 impl Builder {
@@ -129,9 +131,13 @@ impl Builder {
         let token_key = checked.cluster.is_none().then(|| secret::fingerprint(&secret));
         inventory::report(dir)?;
         let count = checked.cluster.as_ref().map_or(1, |cluster| cluster.cells);
+        let tapped = |node: NodeBuilder| match self.tap.clone() {
+            Some(tap) => node.map_cell(|cell| cell.with_passages(tap)),
+            None => node,
+        };
         let parts = Parts {
             listen: self.listen.unwrap_or_else(|| checked.listen.clone()),
-            cells: (1..=count).map(|cell| cell_of(&checked, dir, CellId(cell), self.clock.as_ref())).collect(),
+            cells: (1..=count).map(|cell| tapped(cell_of(&checked, dir, CellId(cell), self.clock.as_ref()))).collect(),
             cluster: checked.cluster.clone(),
             sealed: true,
             registry: registry.clone(),
@@ -152,10 +158,18 @@ impl Builder {
         };
         let mut server = Server::assemble_boxed(parts, dir, (checked.tables.clone(), checked.bounds.clone())).await?;
         super::clock::warn_if_behind(&server.cells);
+        server.resources.create_first_inbox(dir).await?;
         server.tracker = Some(inventory::Tracker::start(dir, token_key)?);
         let reloader = |path| Reloader { path, environment, current: checked, drawn: tokens, registry, set_log_level }.into();
         server.reloader = file.map(reloader);
         Ok(server)
+    }
+}
+
+impl Server {
+    /// The names of a tenant's web inboxes.
+    pub(crate) fn inbox_names(&self, tenant: TenantId) -> Vec<String> {
+        self.resources.inbox_names(tenant)
     }
 }
 

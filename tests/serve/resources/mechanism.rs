@@ -66,6 +66,24 @@ async fn a_secret_is_kept_over_a_restart_and_shown_nowhere() {
 }
 
 #[tokio::test]
+async fn files_are_read_back_by_the_tenants_administrator_without_the_secrets() {
+    let (site, path) = (Site::new(), "tenants/7/resources/inbox/acme");
+    let node = site.start();
+    let (own, other, mut inbox) = (tenant(&node, 7), tenant(&node, 8), signed_inbox());
+    inbox["files"] =
+        json!({ "a/b.toml": { "text": "[[entry]]\nid = 1" }, "c.bin": { "base64": "/w==" }, "d.txt": { "text": "a b" } });
+    ok(&node, &own, "PUT", path, inbox);
+    let toml = json!({ "name": "a/b.toml", "text": "[[entry]]\nid = 1", "document": { "entry": [{ "id": 1 }] } });
+    let all = json!([toml, { "name": "c.bin", "base64": "/w==" }, { "name": "d.txt", "text": "a b" }]);
+    for (query, files) in [("", all), ("?file=a%2Fb.toml", json!([toml])), ("?file=key", json!([]))] {
+        assert_eq!(get(&node, &own, &format!("{path}/files{query}"))["files"], files);
+    }
+    let operator = text(&ok(&node, ADMIN, "POST", "tokens", json!({ "name": "o", "role": "operator", "tenant": 7 }))["token"]);
+    assert_eq!([&operator, &other].map(|token| ask(&node, token, "GET", &format!("{path}/files"), Value::Null).status), [403, 404]);
+    ask(&node, &own, "GET", "tenants/7/resources/inbox/none/files", Value::Null).problem(404, "unknown-resource");
+}
+
+#[tokio::test]
 async fn names_and_numbers_have_one_holder_and_a_number_is_never_used_again() {
     let site = Site::new();
     let node = site.start();

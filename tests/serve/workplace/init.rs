@@ -69,6 +69,39 @@ fn a_new_installation_is_empty_and_closed_and_its_link_works_once() {
 }
 
 #[test]
+fn the_first_inbox_a_line_and_a_private_mailbox_need_no_file_edit() {
+    let dirs = [(); 2].map(|()| tempfile::tempdir().expect("a directory"));
+    tidegate(["init", path(dirs[0].path()), "--allow-network", "intranet"]).ends(3, &["intranet", "10.1.0.0/16"]);
+    assert_eq!(fs::read_dir(&dirs[0]).expect("listed").count(), 0);
+    tidegate(["init", path(dirs[1].path()), "--port", "8081"]).ends(0, &[]);
+    assert!(fs::read_to_string(dirs[1].path().join("tidegate.toml")).expect("read").contains("\"0.0.0.0:5081\""));
+
+    let (dir, port) = (dirs[0].path(), tidegate_harness::lease_ports(1).to_string());
+    tidegate(["init", path(dir), "--port", &port, "--sip", "127.0.0.1:0", "--allow-network", "127.0.0.1"]).ends(0, &[]);
+    let start = || {
+        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_tidegate"));
+        command.args(["serve", "--json", "--config"]).arg(dir.join("tidegate.toml"));
+        Serve { command }.start()
+    };
+    let (node, token) = (start(), fs::read_to_string(dir.join("admin.token")).expect("read"));
+    let (token, inbox) = (token.trim(), "~/resources/inbox/support");
+    assert_eq!((&node.line["inboxes"], &node.line["sip"]), (&json!(["support"]), &Value::Null), "no SIP without a line");
+    assert_eq!(get(&node, token, inbox)["source"], "api");
+    ok(&node, token, "PUT", inbox, json!({ "settings": { "origins": ["https://shop.example"] } }));
+    let line = |trunk: &str| json!({ "settings": { "numbers": ["+15550100"], "trunk": [{ "addresses": [trunk] }] } });
+    ask(&node, token, "PUT", "~/resources/voice/hotline", line("127.0.0.2")).problem(422, "invalid-resource");
+    assert_eq!(ok(&node, token, "PUT", "~/resources/voice/hotline", line("127.0.0.1"))["error"], Value::Null);
+    node.kill();
+
+    let node = start();
+    assert!(node.line["sip"].is_string());
+    assert_eq!(get(&node, token, inbox)["settings"]["origins"], json!(["https://shop.example"]));
+    ok(&node, token, "DELETE", inbox, Value::Null);
+    node.kill();
+    assert_eq!(start().line["inboxes"], json!([]), "a deleted inbox stays deleted");
+}
+
+#[test]
 fn init_overwrites_nothing_and_speaks_chinese() {
     for name in ["tidegate.toml", "policy.toml", "admin.token", "data"] {
         let dir = tempfile::tempdir().expect("a directory");

@@ -57,6 +57,8 @@ pub trait ResourceService: Send + Sync {
     fn remove<'a>(&'a self, target: &'a Target, condition: IfActive) -> BoxFuture<'a, Result<Resource, Problem>>;
     /// Tries a draft without saving it.
     fn test<'a>(&'a self, target: &'a Target, draft: Draft) -> BoxFuture<'a, Result<TestResult, Problem>>;
+    /// The files of one, or only the one with this name.
+    fn files<'a>(&'a self, target: &'a Target, name: Option<String>) -> BoxFuture<'a, Result<Vec<StoredFile>, Problem>>;
     /// The tenant as configuration files.
     fn export(&self, tenant: TenantId, is_operator: bool) -> BoxFuture<'_, Result<Export, Problem>>;
 }
@@ -175,6 +177,26 @@ struct ExportedFile {
     base64: Option<String>,
 }
 
+/// A file of a resource. It has either `text` or `base64`.
+#[derive(Serialize, ToSchema)]
+#[schema(as = ResourceFile)]
+pub struct StoredFile {
+    name: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    base64: Option<String>,
+    /// Its content as JSON, if it is TOML.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<HashMap<String, Value>>)]
+    document: Option<Map<String, Value>>,
+}
+
+#[derive(Serialize, ToSchema)]
+struct ResourceFileList {
+    files: Vec<StoredFile>,
+}
+
 #[derive(Serialize, ToSchema)]
 struct ResourceKindList {
     kinds: Vec<Kind>,
@@ -193,11 +215,25 @@ impl TestResult {
     }
 }
 
+impl StoredFile {
+    /// `document` is what the bytes say, if they are TOML.
+    pub fn new(name: String, bytes: &[u8], document: Option<Map<String, Value>>) -> Self {
+        let ExportedFile { text, base64 } = ExportedFile::of(bytes);
+        Self { name, text, base64, document }
+    }
+}
+
+impl ExportedFile {
+    fn of(bytes: &[u8]) -> Self {
+        let text = std::str::from_utf8(bytes).ok().map(str::to_owned);
+        Self { base64: text.is_none().then(|| BASE64.encode(bytes)), text }
+    }
+}
+
 impl Export {
     /// Adds a file.
     pub fn add(&mut self, path: &str, bytes: &[u8]) {
-        let text = std::str::from_utf8(bytes).ok().map(str::to_owned);
-        self.files.insert(path.to_owned(), ExportedFile { base64: text.is_none().then(|| BASE64.encode(bytes)), text });
+        self.files.insert(path.to_owned(), ExportedFile::of(bytes));
     }
 
     /// Notes something else that is left out.
@@ -281,6 +317,13 @@ pub(super) fn operations() -> Vec<Op> {
             .answers::<Resource>(200, "The resource, without the values of its secrets.")
             .with_header("ETag", "For `If-Match`.")
             .problems(&["unknown-resource"]),
+        get("/v1/tenants/{tenant}/resources/{kind}/{name}/files", files)
+            .named("resources", "listResourceFiles", "Get the files of a resource")
+            .says("A resource that the configuration file declares has none. Secrets are never returned.")
+            .needs(Permission::WriteAccounts)
+            .query("file", shape::any_text(), "Only the file with this name.")
+            .answers::<ResourceFileList>(200, "The complete list, by name.")
+            .problems(&["bad-parameter", "unknown-resource", "contradictory"]),
         conditions::conditional(put(PATH, write))
             .audited("resource.write")
             .named("resources", "putResource", "Create or change a resource")
@@ -410,6 +453,12 @@ async fn read(Path((tenant, kind, name)): Named, asked: Asked) -> Result<Respons
     let found = asked.api.resources()?.list(tenant).await.into_iter().find(|one| one.kind == kind && one.name == name);
     let resource = found.ok_or_else(|| Problem::of("unknown-resource", "the tenant has no resource of this kind and name"))?;
     Ok(shown(tagged(StatusCode::OK, &resource), false))
+}
+
+async fn files(Path((tenant, kind, name)): Named, asked: Asked) -> Result<Json<ResourceFileList>, Problem> {
+    let (tenant, query) = asked.read_at(&tenant, &["file"])?;
+    let (file, target) = (query.text("file")?, Target { tenant, kind, name, is_operator: false });
+    Ok(Json(ResourceFileList { files: asked.api.resources()?.files(&target, file).await? }))
 }
 
 async fn write(Path((tenant, kind, name)): Named, sent: Sent) -> Result<Response, Problem> {
