@@ -261,6 +261,51 @@ fn peak_plans_are_played_whether_proposed_or_already_on() {
 }
 
 #[test]
+fn compared_plans_share_one_baseline_and_the_steps_follow_a_surge() {
+    let plan = "[[peak_plan]]\nname = 'later'\nrule = [{ queue = 'sales', wait_over = '10s', action = 'callback' }]\n";
+    let snapshot = Snapshot { policy: WholePolicy::parse("policy", &format!("{POLICY}{plan}")).expect("a policy"), ..overloaded() };
+    let traffic = Traffic { from_ms: HORIZON_MS / 2, factor: 2.5, ..Traffic::default() };
+    let proposal = Some(Proposal { peak_plans_ms: [("later".to_owned(), HORIZON_MS)].into(), ..Proposal::default() });
+    let compared_plans_ms = vec![("later".to_owned(), HORIZON_MS), ("later".to_owned(), 0)];
+    let forecast = ask(&snapshot, &Question { traffic, proposal, compared_plans_ms, seed: 1 }).expect("a forecast");
+    let [on, off] = &forecast.peak_plans[..] else { panic!("two plans") };
+    assert_eq!((Some(&on.proposed), Some(&on.change)), (forecast.proposed.as_ref(), forecast.change.as_ref()));
+    assert_eq!(off.proposed, forecast.current);
+
+    let (steps, range) = (&forecast.current.steps, |range: Option<Range>| range.expect("there are contacts"));
+    assert!(steps.iter().map(|step| step.until_s).eq((1..=12).map(|step| step * 300)));
+    assert_eq!(steps[11].waiting, forecast.current.total.waiting_at_end);
+    assert!(range(steps[5].waiting).high < range(steps[8].waiting).low, "{steps:?}");
+    assert!(range(steps[5].mean_wait_s).median < range(steps[8].mean_wait_s).low, "{steps:?}");
+    assert!(range(steps[8].service_level).high < 0.2 && range(steps[8].abandonment).low > 0.4, "{steps:?}");
+    assert!(range(steps[11].deferred).high == 0.0 && range(on.proposed.steps[11].deferred).low > 0.0);
+}
+
+#[test]
+fn the_steps_cover_what_then_happens() {
+    let (centre, mut covered) = (Centre { agents: 10, load: 1.2, arrivals: "" }, [0; 3]);
+    for hour in 0..20 {
+        let lives = centre.live(2_000_000 + hour);
+        let forecast = ask(&centre.snapshot(&lives, NOW), &Question { seed: hour, ..Question::default() }).expect("a forecast");
+        for step in &forecast.current.steps {
+            let (end, left) = (NOW + step.until_s * 1_000, |life: &Life| life.met.min(life.abandoned));
+            let during = |time: fn(&Life) -> u64| lives.iter().filter(move |life| (end - 300_000..end).contains(&time(life)));
+            let mean = |values: Vec<f64>| values.iter().sum::<f64>() / values.len() as f64;
+            let decided = during(|life| life.met.min(life.abandoned).min(life.asked + WITHIN_MS));
+            let found = [
+                lives.iter().filter(|life| life.asked <= end && left(life) > end).count() as f64,
+                mean(decided.map(|life| f64::from(life.met - life.asked <= WITHIN_MS)).collect()),
+                mean(during(left).map(|life| (left(life) - life.asked) as f64 / 1_000.0).collect()),
+            ];
+            for (at, range) in [step.waiting, step.service_level, step.mean_wait_s].into_iter().enumerate() {
+                covered[at] += u64::from(range.is_some_and(|range| (range.low..=range.high).contains(&found[at])));
+            }
+        }
+    }
+    assert!(covered.iter().all(|steps| (197..240).contains(steps)), "of 240 steps: {covered:?}");
+}
+
+#[test]
 fn the_backlog_and_its_age_count() {
     let mut snapshot = overloaded();
     let kind = snapshot.queues[0].mix[0];

@@ -75,7 +75,13 @@ async fn a_forecast_starts_from_the_live_state_and_changes_nothing() {
     assert!(planned["change"]["total"]["abandonment"]["high"].as_f64() < Some(0.0), "{planned}");
     assert_eq!(node.get("/v1/tenants/1/policy").text, policy);
 
+    let steps = planned["current"]["steps"].as_array().expect("steps");
+    assert_eq!((steps.len(), &steps[11]["waiting"]), (12, &planned["current"]["total"]["waiting_at_end"]));
+    assert!(planned["proposed"]["steps"][11]["deferred"]["low"].as_f64() > Some(100.0), "{planned}");
+
     for (body, status, kind, field) in [
+        (json!({ "compare_peak_plans": { "rush": 60 } }), 422, "bad-field", json!("/compare_peak_plans")),
+        (json!({ "compare_peak_plans": { "rush": 60 }, "proposal": {} }), 422, "bad-field", json!("/compare_peak_plans")),
         (json!({ "traffic": { "percent": 10_001 } }), 422, "bad-field", json!("/traffic/percent")),
         (json!({ "traffic": { "per_hour": { "sale": 1 } } }), 422, "bad-field", json!("/traffic/per_hour")),
         (json!({ "proposal": { "agent": {} } }), 422, "unknown-field", json!("/proposal/agent")),

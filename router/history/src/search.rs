@@ -11,6 +11,8 @@ use crate::sql::{Db, Dialect, Value, params};
 use crate::words::{Query, Term, hashes_text, wanted_hashes};
 use crate::{Error, History, Shared};
 use std::ops::Range;
+use tidegate_model::annotation::{self, Annotation};
+use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, QueueName, SeatId, TenantId, Timestamp};
@@ -21,6 +23,37 @@ const CHECKED_MAX: usize = 2_000;
 const MAIL_COST: usize = 10;
 /// Clauses with alternatives that the index is asked for. Further ones are only checked.
 const CHOICES_MAX: usize = 8;
+const TAGS: Item = Item::Annotated { kind: Annotation::Tags };
+
+/// A count of the reports. A search for it finds exactly the contacts that it counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Counted {
+    /// `contacts` of the reports by queue and channel.
+    Ended,
+    /// Their `open`.
+    Open,
+    /// Their `tickets`.
+    Tickets,
+    /// Their `offered`.
+    Offered,
+    /// Their `answered`.
+    Answered,
+    /// Their `abandoned`.
+    Abandoned,
+    /// Their `missed`.
+    Missed,
+    /// Their `cancelled`.
+    Cancelled,
+    /// `contacts` of the reports of response times and tags.
+    Begun,
+    /// `handled` of an agent's row.
+    Handled,
+}
+
+/// Narrows a search to what a report counts, and to contacts with a tag.
+pub fn narrow_search(search: &mut Search, counted: Option<Counted>, tag: Option<String>) {
+    (search.counted, search.tag) = (counted, tag);
+}
 
 /// Which contacts are wanted. Every part that is given must hold.
 #[derive(Clone, Debug, Default)]
@@ -59,6 +92,64 @@ pub struct Search {
     pub max: usize,
     /// Whether to return their transcripts.
     pub with_items: bool,
+    pub(crate) counted: Option<Counted>,
+    pub(crate) tag: Option<String>,
+}
+
+impl Search {
+    /// The range in which its contacts began. An agent's contacts count by the time of their offer instead.
+    fn began(&self) -> (Option<Timestamp>, Option<Timestamp>) {
+        if self.counted == Some(Counted::Handled) { (None, self.to) } else { (self.from, self.to) }
+    }
+
+    /// Adds the filters by queue, account and agent as the report applies them, and the count's own condition.
+    fn add_counted(&self, counted: Counted, wanted: &mut Conditions) {
+        const ENDED: &str = "ticket_due_ms IS NULL AND ended_ms + 0 IS NOT NULL";
+        const OFFERED: &str = "ticket_due_ms IS NULL AND ended_ms + 0 IS NOT NULL AND requested_ms IS NOT NULL";
+        let (condition, more) = match counted {
+            Counted::Ended => (ENDED, ""),
+            Counted::Open => (
+                "ticket_due_ms IS NULL AND ended_ms + 0 IS NULL",
+                " AND NOT (direction = 'inbound' AND queue <> 0 AND requested_ms IS NULL AND assigned_ms IS NULL)",
+            ),
+            Counted::Tickets => ("ticket_due_ms IS NOT NULL", ""),
+            Counted::Offered => (OFFERED, " AND outcome <> 'cancelled'"),
+            Counted::Answered => (
+                OFFERED,
+                " AND (outcome IN ('served', 'customer_left') OR (outcome = 'timed_out' AND assigned_ms IS NOT NULL AND is_waiting = 0))",
+            ),
+            Counted::Abandoned => (OFFERED, " AND outcome = 'abandoned_waiting'"),
+            Counted::Missed => (OFFERED, " AND outcome = 'missed'"),
+            Counted::Cancelled => (ENDED, " AND outcome = 'cancelled'"),
+            Counted::Begun => ("ticket_due_ms IS NULL", ""),
+            Counted::Handled => ("direction <> 'outbound'", " AND id IN (SELECT contact FROM segment WHERE tenant = ?1"),
+        };
+        wanted.sql += &format!(" AND {condition}{more}");
+        wanted.queue_and_accounts(self.queue, self.accounts.as_deref()).and("agent = {}", self.agent.map(|agent| agent.0));
+        if self.tenure.is_some() {
+            let accepted = "COALESCE((SELECT max(s.accepted_ms) FROM segment s
+                                      WHERE s.tenant = ?1 AND s.contact = c.id AND s.agent = c.agent), began_ms)";
+            let seated = if counted == Counted::Handled { "offered_ms" } else { accepted };
+            wanted.sql += &format!(" AND {}", within(seated, self.tenure.as_ref()));
+        }
+        if counted == Counted::Handled {
+            let range = self.from.unwrap_or_default()..self.to.unwrap_or(Timestamp(i64::MAX.cast_unsigned())).max(Timestamp(1));
+            let [offered, first] = ["o.offered_ms", "min(offered_ms)"].map(|time| within(time, Some(&range)));
+            wanted.sql += &format!(
+                " AND contact IN (SELECT o.contact FROM segment o WHERE o.tenant = ?1 AND {offered})
+                  AND role = '' AND accepted_ms IS NOT NULL GROUP BY contact, agent HAVING {first} AND count(released_ms) > 0)"
+            );
+        }
+    }
+
+    /// Whether the newest tags among a contact's items hold the wanted one.
+    fn fits_tag(&self, items: &[TranscriptItem]) -> bool {
+        let newest = || items.iter().rfind(|item| item.item == TAGS).filter(|item| !item.is_erased());
+        let holds = |item: &TranscriptItem, tag: &String| {
+            annotation::tags(&String::from_utf8_lossy(&item.body)).into_iter().any(|one| one == *tag)
+        };
+        self.tag.as_ref().is_none_or(|tag| newest().is_some_and(|item| holds(item, tag)))
+    }
 }
 
 /// A contact that was found.
@@ -187,17 +278,24 @@ impl Shared {
         wanted
             .and("customer = {} AND customer <> ''", search.customer.map(customer_text))
             .and("conversation = {}", search.conversation.map(conversation_text))
-            .and("began_ms + 0 >= {}", search.from)
-            .and("began_ms + 0 < {}", search.to)
+            .and("began_ms + 0 >= {}", search.began().0)
+            .and("began_ms + 0 < {}", search.began().1)
             .and("outcome = {}", search.outcome.map(Exit::slug))
             .and("direction = {}", search.direction.map(Direction::slug))
-            .queue_and_accounts(search.queue, search.accounts.as_deref())
             .and(
+                "EXISTS (SELECT 1 FROM item i WHERE i.tenant = ?1 AND i.contact = c.id AND i.item = {})",
+                search.tag.as_ref().and_then(|_| serde_json::to_string(&TAGS).ok()),
+            );
+        if let Some(counted) = search.counted {
+            search.add_counted(counted, &mut wanted);
+        } else {
+            wanted.queue_and_accounts(search.queue, search.accounts.as_deref()).and(
                 &format!(
                     "EXISTS (SELECT 1 FROM segment s WHERE s.tenant = ?1 AND s.contact = c.id AND s.agent = {{}} AND {accepted})"
                 ),
                 search.agent.map(|agent| agent.0),
             );
+        }
         if search.reference.is_some() {
             wanted.sql += " AND ended_ms + 0 IS NOT NULL";
         }
@@ -231,16 +329,16 @@ impl History {
         let reference = search.reference.as_deref().map(|reference| vec![vec![Term::reference(reference)]]);
         let indexed: Vec<_> = query.iter().flat_map(|query| query.clauses.iter().cloned()).chain(reference).collect();
         self.read(|db| {
-            let mut ids = ids_within(db, tenant, search.from, search.to)?;
+            let mut ids = ids_within(db, tenant, search.began().0, search.began().1)?;
             ids = search.ids.as_ref().map_or(ids.clone(), |only| ids.start.max(only.start).min(ids.end)..ids.end.min(only.end));
             let (mut found, mut checked, mut is_last) = (Vec::new(), 0, false);
             while !is_last && found.len() < search.max && checked < CHECKED_MAX {
                 let candidates = self.shared.candidates(db, tenant, search, &indexed, &ids)?;
                 is_last = candidates.len() < search.max;
                 let places: Vec<_> = candidates.iter().map(|contact| (contact.id, contact.conversation)).collect();
-                let needs_items = search.with_items || query.is_some();
-                let mut items =
-                    self.shared.items_of(db, tenant, if needs_items { &places } else { &[] }, !search.with_items)?.into_iter();
+                let needs_items = search.with_items || query.is_some() || search.tag.is_some();
+                let bodies_only = !search.with_items && search.tag.is_none();
+                let mut items = self.shared.items_of(db, tenant, if needs_items { &places } else { &[] }, bodies_only)?.into_iter();
                 let data = self.shared.task_data_of(db, tenant, &places)?;
                 for (contact, data) in candidates.into_iter().zip(data) {
                     if found.len() == search.max || checked >= CHECKED_MAX {
@@ -251,7 +349,7 @@ impl History {
                     let items = items.next().unwrap_or_default();
                     let snippet = query.as_ref().and_then(|query| self.shared.snippet(tenant, query, &items, &mut checked));
                     let has_reference = search.reference.is_none() || search.reference == data.as_ref().and_then(reference_of);
-                    if has_reference && (query.is_none() || snippet.is_some()) {
+                    if has_reference && search.fits_tag(&items) && (query.is_none() || snippet.is_some()) {
                         found.push(Found {
                             contact,
                             segments: Vec::new(),

@@ -1,12 +1,14 @@
 //! The report of stays: each entry into a queue counts for that queue, with its own wait and handle time.
+//!
+//! The stays also say how many contacts waited at some past time, which gives the live pages their trends.
 
 use crate::report::{ROWS_MAX, ReportQuery, too_large};
-use crate::rows::{Cause, Stay, exit_of};
-use crate::sql::Row;
+use crate::rows::{Cause, HOUR_MS, Stay, exit_of};
+use crate::sql::{Row, params};
 use crate::{Error, History};
 use std::collections::BTreeMap;
 use tidegate_model::record::Exit;
-use tidegate_model::{Millis, QueueName, TenantId};
+use tidegate_model::{Millis, QueueName, TenantId, Timestamp};
 use tidegate_outcomes::internal::counted_exit;
 
 /// The counts of one row. All but `open` are of ended stays.
@@ -100,4 +102,47 @@ pub fn stay_report(history: &History, tenant: TenantId, query: &ReportQuery) -> 
         Ok((rows, total))
     })?;
     if report.0.len() > ROWS_MAX { Err(too_large(ROWS_MAX, "rows")) } else { Ok(report) }
+}
+
+/// A tenant at one past time.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Levels {
+    /// Contacts that waited for an agent.
+    pub waiting: u64,
+    /// How long the first of them had waited.
+    pub longest_wait: Option<Millis>,
+    /// Contacts that an agent had, without pending ones.
+    pub in_service: u64,
+    /// Agents who were ready and had no contact.
+    pub agents_ready: u64,
+}
+
+/// The levels at each of these ascending times. Blocking.
+///
+/// # Errors
+/// The database cannot be read.
+pub fn levels_at(history: &History, tenant: TenantId, times: &[Timestamp]) -> Result<Vec<Levels>, Error> {
+    let (mut levels, first) = (vec![Levels::default(); times.len()], times.first().copied().unwrap_or_default());
+    let places = |from: Timestamp, until: Option<Timestamp>| {
+        times.partition_point(|at| *at < from)..until.map_or(times.len(), |until| times.partition_point(|at| *at < until))
+    };
+    history.read(|db| {
+        let stays = "SELECT entered_ms, accepted_ms, ended_ms FROM stay WHERE tenant = ?1";
+        let sql = format!("{stays} AND ended_ms > ?2 UNION ALL {stays} AND ended_ms IS NULL");
+        db.scan(&sql, params![tenant.0, first], |row: &dyn Row| {
+            let (entered, accepted, ended) = (Timestamp(row.int(0)), row.time(1), row.time(2));
+            for at in places(entered, accepted.or(ended)) {
+                levels[at].waiting += 1;
+                levels[at].longest_wait = levels[at].longest_wait.max(Some(times[at].since(entered)));
+            }
+            accepted.into_iter().flat_map(|accepted| places(accepted, ended)).for_each(|at| levels[at].in_service += 1);
+        })?;
+        // A finished state is stored in parts that end with the hour.
+        let sql = "SELECT since_ms, until_ms FROM agent_state WHERE tenant = ?1 AND state = 'available' AND since_ms >= ?2
+                   UNION ALL SELECT since_ms, NULL FROM agent WHERE tenant = ?1 AND state = 'available'";
+        db.scan(sql, params![tenant.0, first.0 / HOUR_MS * HOUR_MS], |row: &dyn Row| {
+            places(Timestamp(row.int(0)), row.time(1)).for_each(|at| levels[at].agents_ready += 1);
+        })
+    })?;
+    Ok(levels)
 }

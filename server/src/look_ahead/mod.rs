@@ -53,10 +53,12 @@ fn run(copy: copy::Copied, request: WhatIf, goes_on: &dyn Fn() -> bool) -> Resul
         accepts: request.accepts_percent as f64 / 100.0,
         ai_resolves: request.ai_resolves_percent as f64 / 100.0,
     };
-    let peak_plans_ms = request.peak_plans.into_iter().map(|(plan, minutes)| (plan, minutes as u64 * 60_000)).collect();
+    let plans_ms = request.peak_plans.into_iter().map(|(plan, minutes)| (plan, minutes as u64 * 60_000));
+    let (peak_plans_ms, compared_plans_ms) =
+        if request.has_proposal { (plans_ms.collect(), Vec::new()) } else { (BTreeMap::new(), plans_ms.collect()) };
     let policy = request.policy.map(|text| WholePolicy::parse("policy.toml", &text)).transpose().map_err(WhatIfError::Policy)?;
     let proposal = request.has_proposal.then(|| Proposal { policy, agents: BTreeMap::from_iter(request.agents), peak_plans_ms });
-    match ahead::forecast(&copy.snapshot(), &Question { traffic, proposal, seed: SEED }, goes_on) {
+    match ahead::forecast(&copy.snapshot(), &Question { traffic, proposal, compared_plans_ms, seed: SEED }, goes_on) {
         Ok(forecast) => Ok(serde_json::json!(forecast)),
         Err(ForecastError::TooLittleHistory(detail)) => Err(WhatIfError::TooLittleHistory(detail)),
         Err(ForecastError::Question { field, problem }) => Err(Problem::field(field, problem).into()),

@@ -2,13 +2,13 @@
 //!
 //! [`forecast`] takes a [`Snapshot`] and a [`Question`]. Every run first draws arrival rates, handle times and patience from what the
 //! history allows (`estimate`), and then plays the hour from the copied state (`variant`). So the spread of the runs holds both chance and
-//! the error of the estimates (`summary`). Both variants of a run meet the same customers.
+//! the error of the estimates (`summary`). All variants of a run meet the same customers.
 
 mod estimate;
 mod summary;
 mod variant;
 
-pub use summary::{Basis, Figures, Forecast, Outlook, QueueBasis, QueueFigures, Range};
+pub use summary::{Basis, Figures, Forecast, Outlook, PlanOutlook, QueueBasis, QueueFigures, Range, Step};
 
 use estimate::Model;
 use std::collections::BTreeMap;
@@ -20,6 +20,8 @@ use variant::Variant;
 
 /// How far a forecast looks.
 pub const HORIZON_MS: u64 = 3_600_000;
+/// The distance between two points of a forecast's time series.
+pub const STEP_MS: u64 = 300_000;
 /// Most agents of a variant.
 pub const AGENTS_MAX: usize = 20_000;
 /// Most combinations of queue, class and weight.
@@ -115,10 +117,12 @@ pub struct Open {
 /// What the caller expects and proposes.
 #[derive(Clone, Debug, Default)]
 pub struct Question {
-    /// Applies to both variants.
+    /// Applies to all variants.
     pub traffic: Traffic,
     /// The second variant.
     pub proposal: Option<Proposal>,
+    /// Further variants, each with only this peak plan switched on for so long, or off for zero.
+    pub compared_plans_ms: Vec<(String, u64)>,
     /// The same seed gives the same forecast.
     pub seed: u64,
 }
@@ -208,6 +212,14 @@ pub fn forecast(snapshot: &Snapshot, question: &Question, goes_on: &dyn Fn() -> 
     let model = Model::new(snapshot, &question.traffic)?;
     let mut variants = vec![Variant::new(snapshot, &model, &Proposal::default())?];
     variants.extend(question.proposal.as_ref().map(|proposal| Variant::new(snapshot, &model, proposal)).transpose()?);
+    for (name, lasts_ms) in &question.compared_plans_ms {
+        let names = || snapshot.policy.peak_plans().iter().map(|plan| plan.name.as_str());
+        if names().all(|known| known != name) {
+            return Err(unknown("/compare_peak_plans", "peak plan", name, names()));
+        }
+        let alone = Proposal { peak_plans_ms: [(name.clone(), *lasts_ms)].into(), ..Proposal::default() };
+        variants.push(Variant::new(snapshot, &model, &alone)?);
+    }
     model.check_history(snapshot)?;
     let contacts = model.expected_contacts();
     at_most("open and expected contacts", contacts as usize, CONTACTS_MAX)?;
@@ -224,5 +236,5 @@ pub fn forecast(snapshot: &Snapshot, question: &Question, goes_on: &dyn Fn() -> 
     if played.len() < RUNS_MIN {
         return Err(ForecastError::Stopped);
     }
-    Ok(Forecast::new(snapshot, &model, &variants, &played))
+    Ok(Forecast::new(snapshot, question, &model, &variants, &played))
 }

@@ -2,9 +2,9 @@
 //!
 //! The k-th least and the k-th greatest of n runs enclose one more run with probability 1 - 2k / (n + 1), whatever the distribution.
 
-use super::Snapshot;
 use super::estimate::{Model, handled};
-use super::variant::Variant;
+use super::variant::{Played, Variant};
+use super::{HORIZON_MS, Question, STEP_MS, Snapshot};
 use crate::floor::Stopped;
 use serde::Serialize;
 
@@ -21,6 +21,36 @@ pub struct Forecast {
     pub proposed: Option<Outlook>,
     /// Proposed minus current, run by run.
     pub change: Option<Outlook>,
+    /// The compared peak plans, in the order of the question.
+    pub peak_plans: Vec<PlanOutlook>,
+}
+
+/// The hour with one peak plan switched.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct PlanOutlook {
+    /// The plan.
+    pub name: String,
+    /// With it switched.
+    pub proposed: Outlook,
+    /// That minus the current hour, run by run.
+    pub change: Outlook,
+}
+
+/// One step of the hour, for all queues together. A share or a mean is none if fewer than half of the runs had a contact for it.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Step {
+    /// When it ends, after the start of the hour.
+    pub until_s: u64,
+    /// How many wait on the line when it ends.
+    pub waiting: Option<Range>,
+    /// How many more then wait for a callback, or for the reply to a message that they left.
+    pub deferred: Option<Range>,
+    /// Share answered within the threshold, of those for whom that is decided in the step.
+    pub service_level: Option<Range>,
+    /// Share that abandon, of those who stop waiting in the step.
+    pub abandonment: Option<Range>,
+    /// Their mean wait.
+    pub mean_wait_s: Option<Range>,
 }
 
 /// What a forecast starts from.
@@ -66,6 +96,8 @@ pub struct Outlook {
     pub total: Figures,
     /// The queues with traffic.
     pub queues: Vec<QueueFigures>,
+    /// The course of the hour; empty in a difference.
+    pub steps: Vec<Step>,
 }
 
 /// The metrics of one queue.
@@ -107,17 +139,23 @@ pub struct Range {
 type Metric = fn(&Stopped) -> Option<f64>;
 
 impl Forecast {
-    /// `played` is indexed by run, variant and queue.
-    pub(super) fn new(snapshot: &Snapshot, model: &Model<'_>, variants: &[Variant], played: &[Vec<Vec<Stopped>>]) -> Self {
+    /// `played` is indexed by run and variant.
+    pub(super) fn new(
+        snapshot: &Snapshot,
+        question: &Question,
+        model: &Model<'_>,
+        variants: &[Variant],
+        played: &[Vec<Played>],
+    ) -> Self {
         let outlook = |variant: usize, minus: Option<usize>| {
             let figures = |queues: std::ops::Range<usize>| {
-                let sum = |outcomes: &[Stopped]| {
-                    let mut sum = Stopped::default();
-                    outcomes[queues.clone()].iter().for_each(|outcome| sum.add(outcome));
-                    sum
-                };
+                let sum = |outcome: &Played| Stopped::sum(&outcome.queues[queues.clone()]);
                 let runs: Vec<_> = played.iter().map(|run| (sum(&run[variant]), minus.map(|other| sum(&run[other])))).collect();
                 Figures::new(&runs)
+            };
+            let step = |step: u64| {
+                let ends = |run: &Vec<Played>| [step - 1, step].map(|at| run[variant].course[at as usize]);
+                Step::new(step * STEP_MS / 1_000, &played.iter().map(ends).collect::<Vec<_>>())
             };
             let queues = model.queues.iter().enumerate();
             Outlook {
@@ -126,6 +164,7 @@ impl Forecast {
                 queues: queues
                     .map(|(q, queue)| QueueFigures { name: queue.state.name.clone(), figures: figures(q..q + 1) })
                     .collect(),
+                steps: (1..=HORIZON_MS / STEP_MS).filter(|_| minus.is_none()).map(step).collect(),
             }
         };
         let queues = model.queues.iter().map(|queue| {
@@ -143,7 +182,13 @@ impl Forecast {
             }
         });
         let simplified: std::collections::BTreeSet<String> = variants.iter().flat_map(Variant::simplified_queues).collect();
-        let has_proposal = variants.len() > 1;
+        let has_proposal = question.proposal.is_some();
+        let plans = question.compared_plans_ms.iter().zip(1 + usize::from(has_proposal)..);
+        let plans = plans.map(|((name, _), at)| PlanOutlook {
+            name: name.clone(),
+            proposed: outlook(at, None),
+            change: outlook(at, Some(0)),
+        });
         Self {
             runs: played.len(),
             basis: Basis {
@@ -154,6 +199,7 @@ impl Forecast {
             current: outlook(0, None),
             proposed: has_proposal.then(|| outlook(1, None)),
             change: has_proposal.then(|| outlook(1, Some(0))),
+            peak_plans: plans.collect(),
         }
     }
 }
@@ -171,6 +217,28 @@ impl Figures {
             abandonment: range(|run| ratio(run.abandoned, run.offered)),
             mean_wait_s: range(|run| ratio(run.wait_ms, run.offered * 1_000)),
             waiting_at_end: range(|run| Some(run.waiting as f64)),
+        }
+    }
+}
+
+impl Step {
+    /// Of each run's counts at the step's start and at its end.
+    fn new(until_s: u64, runs: &[[Stopped; 2]]) -> Self {
+        type Count = fn(&Stopped) -> u64;
+        let level = |count: Count| Range::of(runs.iter().map(|[_, end]| count(end) as f64).collect());
+        let rate = |part: Count, whole: Count| {
+            let of_run =
+                |[start, end]: &[Stopped; 2]| ratio(part(end).saturating_sub(part(start)), whole(end).saturating_sub(whole(start)));
+            let values: Vec<f64> = runs.iter().filter_map(of_run).collect();
+            Some(values).filter(|values| 2 * values.len() >= runs.len()).and_then(Range::of)
+        };
+        Self {
+            until_s,
+            waiting: level(|run| run.waiting - run.deferred),
+            deferred: level(|run| run.deferred),
+            service_level: rate(|run| run.answered_within, |run| run.offered - run.undecided),
+            abandonment: rate(|run| run.abandoned, |run| run.offered - run.waiting),
+            mean_wait_s: rate(|run| run.wait_ms - run.open_wait_ms, |run| (run.offered - run.waiting) * 1_000),
         }
     }
 }

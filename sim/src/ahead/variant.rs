@@ -4,7 +4,7 @@
 //! contacts start to arrive, at the time of the snapshot.
 
 use super::estimate::{Drawn, Model, span};
-use super::{AGENTS_MAX, CONTACTS_MAX, ForecastError, HORIZON_MS, Proposal, Snapshot, at_most, unknown, unknown_queue};
+use super::{AGENTS_MAX, CONTACTS_MAX, ForecastError, HORIZON_MS, Proposal, STEP_MS, Snapshot, at_most, unknown, unknown_queue};
 use crate::floor::{Resumed, Setup, Stopped};
 use crate::report::Tally;
 use crate::scenario::{Arrivals, PeakPeriod, Phase, Rate, Spread, WholeScenario};
@@ -16,6 +16,14 @@ use tidegate_model::policy::{AgentProfile, Policy, Queue, Step};
 
 /// An agent, with the index in the snapshot unless the proposal adds them.
 type Member = (AgentProfile, Option<usize>);
+
+/// One run of one variant.
+pub(super) struct Played {
+    /// By queue, when the hour ends.
+    pub queues: Vec<Stopped>,
+    /// All queues together, at the start and after each step.
+    pub course: Vec<Stopped>,
+}
 
 pub(super) struct Variant {
     setup: Setup,
@@ -58,7 +66,7 @@ impl Variant {
         policy.base().queues.iter().filter(depends).map(|queue| queue.name.clone())
     }
 
-    /// One run's outcome by queue; none if it was stopped.
+    /// One run; none if it was stopped.
     pub(super) fn play(
         &mut self,
         model: &Model<'_>,
@@ -66,7 +74,7 @@ impl Variant {
         seed: u64,
         run: u64,
         goes_on: &dyn Fn() -> bool,
-    ) -> Option<Vec<Stopped>> {
+    ) -> Option<Played> {
         let change_ms = self.now_ms + model.traffic.from_ms.min(HORIZON_MS);
         let spreads: Vec<[Spread; 2]> = drawn.queues.iter().map(|queue| [queue.work.spread(), queue.patience.spread()]).collect();
         for (d, demand) in model.demands.iter().enumerate() {
@@ -80,10 +88,11 @@ impl Variant {
             self.setup.redraw(d, arrivals, &spreads[demand.queue]);
         }
         let open = self.open.iter().map(|(index, contact)| (*contact, drawn.lasts_ms[*index]));
-        let by_demand = self.setup.resume(seed, run, &mut self.tallies, open, goes_on)?;
-        let mut by_queue = vec![Stopped::default(); model.queues.len()];
-        model.demands.iter().zip(by_demand).for_each(|(demand, outcome)| by_queue[demand.queue].add(&outcome));
-        Some(by_queue)
+        let stops_ms = (0..=HORIZON_MS / STEP_MS).map(|step| self.now_ms + step * STEP_MS);
+        let stops = self.setup.resume(seed, run, &mut self.tallies, open, stops_ms, goes_on)?;
+        let mut queues = vec![Stopped::default(); model.queues.len()];
+        model.demands.iter().zip(stops.last()?).for_each(|(demand, outcome)| queues[demand.queue].add(outcome));
+        Some(Played { queues, course: stops.iter().map(|demands| Stopped::sum(demands)).collect() })
     }
 }
 

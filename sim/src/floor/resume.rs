@@ -36,9 +36,19 @@ pub(crate) struct Stopped {
     pub waiting: u64,
     /// Waiting, and still within the threshold.
     pub undecided: u64,
+    /// Waiting, but no longer on the line: they accepted a callback or left a message.
+    pub deferred: u64,
+    /// The part of `wait_ms` of those who are still waiting.
+    pub open_wait_ms: u64,
 }
 
 impl Stopped {
+    pub(crate) fn sum(parts: &[Self]) -> Self {
+        let mut sum = Self::default();
+        parts.iter().for_each(|part| sum.add(part));
+        sum
+    }
+
     pub(crate) fn add(&mut self, other: &Self) {
         self.offered += other.offered;
         self.answered_within += other.answered_within;
@@ -46,6 +56,8 @@ impl Stopped {
         self.wait_ms += other.wait_ms;
         self.waiting += other.waiting;
         self.undecided += other.undecided;
+        self.deferred += other.deferred;
+        self.open_wait_ms += other.open_wait_ms;
     }
 }
 
@@ -73,15 +85,17 @@ impl Setup {
         (self.demands[demand].handle, self.demands[demand].patience) = (handle, Some(patience));
     }
 
-    /// Plays one run, by demand; none if `goes_on` said no. `open` is in order of time, each with its whole patience or handle time.
+    /// Plays one run, and counts it by demand at each of `stops_ms`; none if `goes_on` said no. `open` is in order of time, each with its
+    /// whole patience or handle time.
     pub(crate) fn resume(
         &self,
         seed: u64,
         number: u64,
         tallies: &mut [Tally],
         open: impl Iterator<Item = (Resumed, f64)>,
+        stops_ms: impl Iterator<Item = u64>,
         goes_on: &dyn Fn() -> bool,
-    ) -> Option<Vec<Stopped>> {
+    ) -> Option<Vec<Vec<Stopped>>> {
         let mut floor = Floor::new(self, seed, number, false, tallies, None);
         for (id, agent) in floor.agents.iter_mut().enumerate() {
             agent.seat = Some(floor.distributor.sign_in(SeatId(id as u64 + 1), &self.groups[usize::from(agent.group)].profile));
@@ -98,8 +112,7 @@ impl Setup {
             advance(&mut floor, contact.at_ms)?;
             floor.place_open(contact, lasts_ms);
         }
-        advance(&mut floor, self.length_ms)?;
-        Some(floor.stopped())
+        stops_ms.map(|at_ms| advance(&mut floor, at_ms).map(|()| floor.stopped(at_ms))).collect()
     }
 }
 
@@ -148,7 +161,7 @@ impl Floor<'_> {
         self.serves(slot, at_ms);
     }
 
-    fn stopped(&self) -> Vec<Stopped> {
+    fn stopped(&self, at_ms: u64) -> Vec<Stopped> {
         let ended = self.by_demand.iter().map(|series| Stopped {
             offered: series[0].offered,
             answered_within: series[0].served_within,
@@ -163,10 +176,20 @@ impl Floor<'_> {
                 continue;
             }
             let demand = usize::from(contact.came_as);
-            let wait_ms = if waits { self.setup.length_ms } else { contact.left_queue } - contact.asked;
+            let wait_ms = if waits { at_ms } else { contact.left_queue } - contact.asked;
             let within = wait_ms <= self.setup.demands[demand].within_ms;
             let [answered_within, waiting, undecided] = [!waits && within, waits, waits && within].map(u64::from);
-            counts[demand].add(&Stopped { offered: 1, answered_within, abandoned: 0, wait_ms, waiting, undecided });
+            let (deferred, open_wait_ms) = (u64::from(waits && contact.called_back), wait_ms * waiting);
+            counts[demand].add(&Stopped {
+                offered: 1,
+                answered_within,
+                abandoned: 0,
+                wait_ms,
+                waiting,
+                undecided,
+                deferred,
+                open_wait_ms,
+            });
         }
         counts
     }

@@ -1,6 +1,6 @@
 //! Stays, response times, tags, the overdue list and the export. Every time is checked against the transcripts.
 
-use super::{ALWAYS, Centre, ask, customer, fields, get, lin};
+use super::{ALWAYS, Centre, ask, customer, fields, found, get, lin};
 use crate::serve::configured::Site;
 use crate::serve::talk::{meet, soon, take};
 use crate::support::node::Answer;
@@ -44,6 +44,29 @@ async fn returned(desk: &mut DeskClient) -> ClaimSeen {
     }
 }
 
+/// Each count of each row is the length of the list that a search for it finds.
+fn assert_lists_match_counts(base: &str, range: &str) {
+    let of_contacts = ["open", "tickets", "offered", "answered", "abandoned", "missed", "cancelled"].map(|name| (name, name));
+    let of_contacts = [&of_contacts[..], &[("contacts", "ended")]].concat();
+    for (report, key, counts) in [
+        ("queues", "queue", &of_contacts[..]),
+        ("responses", "queue", &[("contacts", "begun")][..]),
+        ("tags", "tag", &[("contacts", "begun")][..]),
+        ("agents", "agent", &[("handled", "handled")][..]),
+    ] {
+        for row in get(base, &format!("reports/{report}?{range}"))["rows"].as_array().expect("rows") {
+            let filter = match row[key].as_str() {
+                Some(name) => format!("{key}={}", name.replace('=', "%3D")),
+                None if key == "queue" => "no_queue=true".to_owned(),
+                None => continue,
+            };
+            for (column, counted) in counts {
+                assert_eq!(row[*column], found(base, &format!("{range}&{filter}&counted={counted}")).len(), "{column} of {row}");
+            }
+        }
+    }
+}
+
 async fn a_transferred_contact_counts_for_both_queues(centre: Centre) {
     // Only Wang can take what Lin transfers.
     centre.site.edit("policy.toml", "lasts = \"60s\"\n  skip_if = \"no-seat\"\n  [[queue.step]]\n  name = \"anyone\"", "");
@@ -62,6 +85,7 @@ async fn a_transferred_contact_counts_for_both_queues(centre: Centre) {
     soon("sign out", desk.sign_out()).await;
     let waiting = get(&server.base(), &format!("reports/stays?{ALWAYS}&queue=support"));
     assert_eq!(fields(&waiting["total"], ["open", "offered", "asa_s"]), json!([4, 0, null]));
+    assert_lists_match_counts(&server.base(), ALWAYS);
     server.drain().await.expect("drained");
 
     // The four wait over a restart.
@@ -75,6 +99,14 @@ async fn a_transferred_contact_counts_for_both_queues(centre: Centre) {
         soon("end", wang.end(&claim.claim)).await;
         soon("wrap-up", wang.wrap_up(&claim.claim, "solved")).await;
     }
+    assert_lists_match_counts(base, ALWAYS);
+    let recent = get(base, "reports/recent");
+    let at =
+        |at: &str| recent["samples"].as_array().expect("samples").iter().find(|one| one["at_ms"] == time(at)).expect("a sample");
+    let (levels, longest) =
+        (["waiting", "longest_wait_ms", "in_service", "agents_ready"], time("2026-11-03T10:01:00Z") - times(base, 1, "queued")[1]);
+    assert_eq!(fields(at("2026-11-03T09:59:00Z"), levels), json!([0, null, 0, 0]));
+    assert_eq!(fields(at("2026-11-03T10:01:00Z"), levels), json!([4, longest, 0, 0]));
     let report = get(base, &format!("reports/stays?{ALWAYS}&within_s=30"));
     let counts = ["queue", "offered", "answered", "missed", "transferred_in", "transferred_out", "service_level", "handled"];
     assert_eq!(fields(&report["rows"][0], counts), json!(["sales", 5, 4, 1, 0, 4, 0.8, 5]));
@@ -185,8 +217,11 @@ async fn a_conversation_of_three_days_is_timed_in_clock_and_opening_hours(centre
     for day in ["2026-11-04", "2026-11-05"] {
         let total = &get(base, &format!("reports/agents?zone=UTC&from={day}&to={day}"))["total"];
         assert_eq!(fields(total, ["offered", "answered", "handled"]), json!([1, 1, 1]), "{day}");
+        assert_lists_match_counts(base, &format!("from={day}&to={day}"));
     }
 
+    assert_lists_match_counts(base, ALWAYS);
+    assert_eq!((found(base, "tag=退款"), found(base, "tag=退")), (vec![1], vec![]));
     let by_tag = get(base, &format!("reports/tags?{ALWAYS}"));
     let rows: Value =
         by_tag["rows"].as_array().expect("rows").iter().map(|row| fields(row, ["tag", "contacts", "resolution_count"])).collect();

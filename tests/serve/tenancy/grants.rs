@@ -1,12 +1,13 @@
 //! Connections end with their grant, and sessions renew.
 
-use super::{ADMIN, Stream, site_with};
+use super::{ADMIN, Stream, site_with, tenant};
 use crate::serve::access::is_closed;
 use crate::serve::configured::{Site, reload};
 use crate::serve::talk::soon;
 use crate::serve::workplace::{PASSWORD, ask, get, join, ok, sign_in, text};
 use crate::support::sip::until;
 use serde_json::{Value, json};
+use std::io::BufRead;
 use tidegate_channels::client::{ClientError, DeskClient, WebClient};
 use tidegate_channels::{Key, KeyRing, TokenAuthority};
 use tidegate_model::port::{Authenticator, CustomerGrant};
@@ -31,6 +32,23 @@ fn streams_end_with_a_revocation_a_rotation_a_sign_out_a_removal_and_a_reload() 
     for [events, wall] in streams {
         assert!(events.rest().contains("/problems/unauthorised"));
         assert!(wall.rest().contains("event: wall"));
+    }
+}
+
+#[test]
+fn a_wall_shows_the_tenant_that_it_names_if_the_token_reaches_it() {
+    let site = Site::new();
+    let node = site.start();
+    let seven = tenant(&node, 7);
+    let queues = |token: &str, query: &str| {
+        let lines = Stream::open(&node, token, &format!("wall/events{query}")).lines.lines();
+        let frame = lines.map(|line| line.expect("text")).find(|line| line.starts_with("data:")).expect("a frame");
+        frame.contains("\"tenant\":1")
+    };
+    assert_eq!(["", "?tenant=1", "?tenant=7"].map(|query| queues(ADMIN, query)), [true, true, false]);
+    assert!(!queues(&seven, "?tenant=7"));
+    for (token, named) in [(&*seven, "1"), (ADMIN, "9"), (ADMIN, "one")] {
+        ask(&node, token, "GET", &format!("wall/events?tenant={named}"), Value::Null).problem(404, "unknown-tenant");
     }
 }
 

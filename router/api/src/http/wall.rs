@@ -269,14 +269,20 @@ fn coded(tenant: TenantId, tally: &Tally) -> Vec<Value> {
 
 /// GET /v1/wall/events.
 pub(super) async fn events(mut asked: Asked) -> Result<Response, Problem> {
-    let bearer = asked.query(&["token"])?.value("token").map(|token| HeaderValue::from_str(&format!("Bearer {token}")));
+    let query = asked.query(&["token", "tenant"])?;
+    let named = query.value("tenant").map(str::to_owned);
+    let bearer = query.value("token").map(|token| HeaderValue::from_str(&format!("Bearer {token}")));
     if let Some(value) = bearer {
         asked.headers.insert(header::AUTHORIZATION, value.map_err(|_| Problem::parameter("token", "malformed token"))?);
     }
-    let grant = HeldGrant::of(asked)?;
-    let tenant = grant.tenant();
+    let named = named.map(|tenant| asked.api.allow_at(&asked.headers, asked.need, &tenant)).transpose()?.map(|(_, tenant)| tenant);
+    let mut grant = HeldGrant::of(asked)?;
+    if let Some(tenant) = named {
+        grant = grant.at(tenant);
+    }
+    let tenant = named.or(grant.tenant());
     let full = || Problem::of("busy", format!("at most {VIEWERS_MAX} viewers at once")).after(tidegate_model::time::Millis(1_000));
-    let place = grant.api.wall().seats.of(tenant).try_acquire_owned().map_err(|_| full())?;
+    let place = grant.api.wall().seats.of(grant.tenant()).try_acquire_owned().map_err(|_| full())?;
     let mut tick = interval(PUSH);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let body = stream::unfold((grant, tick, place), move |(mut grant, mut tick, place)| async move {

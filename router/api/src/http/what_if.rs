@@ -27,6 +27,8 @@ use utoipa::openapi::{ObjectBuilder, RefOr, Schema};
 const BODY_BYTES_MAX: usize = 8 * POLICY_BYTES_MAX;
 /// Queues that one map of a request may name.
 const QUEUES_MAX: usize = 256;
+/// Peak plans that one request may compare.
+const COMPARED_MAX: usize = 8;
 const PERCENT: RangeInclusive<i64> = 0..=10_000;
 const FROM_MINUTE: RangeInclusive<i64> = 0..=59;
 const UNCERTAINTY_PERCENT: RangeInclusive<i64> = 0..=50;
@@ -64,7 +66,7 @@ pub struct WhatIf {
     pub policy: Option<String>,
     /// Agents more or fewer, by queue.
     pub agents: Vec<(String, i64)>,
-    /// Peak plans to switch on for so many minutes, or off for zero.
+    /// Peak plans to switch on for so many minutes, or off for zero. Without a proposal, each is compared by itself.
     pub peak_plans: Vec<(String, i64)>,
 }
 
@@ -97,14 +99,15 @@ impl Api {
 
 pub(super) fn operation() -> Op {
     let within = |range: RangeInclusive<i64>| shape::signed(*range.start(), *range.end());
-    let by_name = |range| -> RefOr<Schema> {
+    let at_most = |most, range| -> RefOr<Schema> {
         let names = match shape::line(1, NAME_BYTES_MAX) {
             RefOr::T(names) => Some(names),
             RefOr::Ref(_) => None,
         };
         let map = ObjectBuilder::new().property_names(names).additional_properties(Some(within(range)));
-        map.max_properties(Some(QUEUES_MAX)).build().into()
+        map.max_properties(Some(most)).build().into()
     };
+    let (by_name, compared) = (|range| at_most(QUEUES_MAX, range), at_most(COMPARED_MAX, MINUTES));
     let traffic = shape::object(&[
         ("percent", false, within(PERCENT)),
         ("per_hour", false, by_name(PER_HOUR)),
@@ -124,11 +127,12 @@ pub(super) fn operation() -> Op {
         .says(
             "Copies the live state into the simulator and changes nothing. `traffic` states what you expect: from `from_minute` on, \
              `per_hour` contacts in the queues that it names, and `percent` of the recent rate in the others. `proposal` gives a \
-             policy's text, `agents` more or fewer by queue, or `peak_plans` with the minutes for which each is on. A node runs one \
+             policy's text, `agents` more or fewer by queue, or `peak_plans` with the minutes for which each is on. Instead of a proposal, \
+             `compare_peak_plans` plays each of up to eight plans by itself, on for so many minutes or off for zero. A node runs one \
              forecast at a time, for at most 20 s.",
         )
         .needs(Permission::Simulate)
-        .reads("WhatIf", shape::object(&[("traffic", false, traffic), ("proposal", false, proposal)]))
+        .reads("WhatIf", shape::object(&[("traffic", false, traffic), ("proposal", false, proposal), ("compare_peak_plans", false, compared)]))
         .answers::<WhatIfResult>(200, "The forecast, or what the node has yet to see.")
         .problems(&["unknown-parameter", "no-policy", "policy-invalid", "limit-reached", "too-long", "busy", "closed"])
 }
@@ -159,6 +163,10 @@ fn read(body: &[u8]) -> Result<WhatIf, Problem> {
     let fields = Fields::read(body)?;
     let has_proposal = fields.has("proposal");
     let (traffic, proposal) = (fields.object_or_empty("traffic")?, fields.object_or_empty("proposal")?);
+    let compared = fields.levels("compare_peak_plans", COMPARED_MAX, NAME_BYTES_MAX, MINUTES)?;
+    if has_proposal && !compared.is_empty() {
+        return Err(Problem::field("/compare_peak_plans", "give either a proposal or plans to compare"));
+    }
     let request = WhatIf {
         percent: traffic.integer("percent", PERCENT, Some(100))?,
         per_hour: traffic.levels("per_hour", QUEUES_MAX, NAME_BYTES_MAX, PER_HOUR)?,
@@ -169,7 +177,7 @@ fn read(body: &[u8]) -> Result<WhatIf, Problem> {
         has_proposal,
         policy: proposal.optional_prose("policy", 1..=POLICY_BYTES_MAX)?,
         agents: proposal.levels("agents", QUEUES_MAX, NAME_BYTES_MAX, AGENTS)?,
-        peak_plans: proposal.levels("peak_plans", QUEUES_MAX, NAME_BYTES_MAX, MINUTES)?,
+        peak_plans: [proposal.levels("peak_plans", QUEUES_MAX, NAME_BYTES_MAX, MINUTES)?, compared].concat(),
     };
     [fields, traffic, proposal].iter().try_for_each(Fields::end)?;
     Ok(request)
@@ -201,6 +209,33 @@ struct Forecast {
     current: ForecastVariant,
     proposed: Option<ForecastVariant>,
     change: Option<ForecastVariant>,
+    /// One for each of `compare_peak_plans`.
+    peak_plans: Vec<ForecastPlan>,
+}
+
+/// The hour with one peak plan switched, and its difference from the current hour on identical traffic.
+#[derive(Serialize, Deserialize, ToSchema)]
+struct ForecastPlan {
+    name: String,
+    proposed: ForecastVariant,
+    change: ForecastVariant,
+}
+
+/// Five minutes of the hour, for all queues together. A share or a mean is null if most runs had no contact for it.
+#[derive(Serialize, Deserialize, ToSchema)]
+struct ForecastStep {
+    /// When the step ends, in seconds from now.
+    until_s: u64,
+    /// Contacts that then wait on the line.
+    waiting: ForecastRange,
+    /// Contacts that then wait for a callback, or for the reply to a message that they left.
+    deferred: ForecastRange,
+    /// Share answered within the threshold, of the contacts for which that is decided in the step.
+    service_level: Option<ForecastRange>,
+    /// Share that abandon, of the contacts that stop waiting in the step.
+    abandonment: Option<ForecastRange>,
+    /// Their mean wait.
+    mean_wait_s: Option<ForecastRange>,
 }
 
 /// What the forecast starts from.
@@ -243,6 +278,8 @@ struct ForecastVariant {
     agents: i64,
     total: ForecastMetrics,
     queues: Vec<ForecastQueue>,
+    /// The course of the hour; empty in a difference.
+    steps: Vec<ForecastStep>,
 }
 
 /// The metrics of one queue.

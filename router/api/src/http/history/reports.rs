@@ -1,9 +1,10 @@
 //! Reports by queue, channel and agent. Each column is defined once here, for JSON, CSV, XLSX and the OpenAPI document.
 //!
-//! `stays`, `responses` and `lists` have the other reports, and `request` what all of them share.
+//! `stays`, `recent`, `responses` and `lists` have the other reports, and `request` what all of them share.
 
 mod columns;
 mod lists;
+mod recent;
 mod request;
 mod responses;
 mod stays;
@@ -205,6 +206,7 @@ pub(super) fn operations() -> Vec<Op> {
         ),
         declare(agents.named("history", "reportAgents", "Report by agent"), Subject::Agents, Permission::ReadFloor),
         stays::operation(),
+        recent::operation(),
     ];
     own.into_iter().chain(responses::operations()).chain(lists::operations()).collect()
 }
