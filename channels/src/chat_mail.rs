@@ -31,6 +31,8 @@ pub enum ChatNote {
     Stopped,
     /// They have answered since.
     Resumed,
+    /// The visitor had the transcript sent to this address.
+    TranscriptSent { to: String },
 }
 
 /// Why replies do not go by e-mail.

@@ -16,8 +16,11 @@ pub use crate::files::service::FileService;
 pub use crate::node::Node;
 pub use crate::provider_accounts::{ProviderAccounts, ProviderConfig};
 pub use crate::shared::Shared;
+pub use crate::shared::inboxes::brand::{Brand, Logo};
 pub use crate::shared::inboxes::{Inboxes, LiveInbox};
+pub use crate::web::agents::display_name;
 pub use crate::web::service::WebService;
+pub use crate::web::transcript_mail::{Callbacks, TRANSCRIPT_QUERY};
 
 /// Has the table hold these names of a tenant, in place of those that it declared before.
 pub fn declare_names(table: &crate::NameTable, tenant: TenantId, names: &[String]) {

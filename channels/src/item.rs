@@ -211,6 +211,7 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
             Some(ChatNote::Sent { n, to }) => (frame.kind, frame.of, frame.text) = ("emailed", Some(n), Some(to.into())),
             Some(ChatNote::NotSent { n, why }) => (frame.kind, frame.of, frame.why) = ("not_emailed", Some(n), Some(why.slug())),
             Some(ChatNote::Answered { .. }) => frame.kind = "email_answered",
+            Some(ChatNote::TranscriptSent { to }) => (frame.kind, frame.text) = ("transcript_emailed", Some(to.into())),
             Some(ChatNote::Stopped) => frame.kind = "email_stopped",
             _ => {}
         },

@@ -8,7 +8,7 @@ use crate::web::frame::{CALL_BACK_MAX_MS, CONTACT_MAX};
 use crate::web::profile::{ATTRIBUTES_MAX, EMAIL_BYTES_MAX, LANGUAGES, VALUE_BYTES_MAX};
 use tidegate_http::operation::Operation;
 use tidegate_http::schema::{
-    any_text, extensible, integer, levels, line, list, object, one_of, open_object, or_null, pattern, prose, switch, words,
+    any_text, extensible, integer, levels, line, list, object, one_of, open_object, or_null, pattern, prose, signed, switch, words,
 };
 use tidegate_model::file::{FILE_NAME_BYTES_MAX, MEDIA_TYPE_BYTES_MAX};
 use tidegate_model::limits::{REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
@@ -183,6 +183,31 @@ fn other_routes() -> Vec<Operation> {
     ]);
     let items = ArrayBuilder::new().items(open_object(&[("n", integer(1, u32::MAX.into())), ("kind", any_text())])).build();
     let page = open_object(&[("conversation", any_text()), ("items", items.into()), ("n", item_number())]);
+    let both = || open_object(&[("en", any_text()), ("zh", any_text())]);
+    let inbox = extensible(&[
+        ("inbox", true, any_text()),
+        ("name", false, both()),
+        ("title", false, both()),
+        ("greeting", false, both()),
+        ("languages", false, ArrayBuilder::new().items(words(&LANGUAGES)).build().into()),
+        ("verified_only", false, switch()),
+        ("elder_mode", false, switch()),
+        ("elder_class", false, any_text()),
+        ("human_first", false, switch()),
+        ("file_bytes_max", false, integer(0, u64::MAX)),
+        ("email_replies", false, switch()),
+        ("email_transcripts", false, switch()),
+        ("agent_names", false, switch()),
+        ("color", false, any_text()),
+        ("theme", false, any_text()),
+        ("position", false, any_text()),
+        ("logo", false, any_text()),
+    ]);
+    let transcript_mail = object(&[
+        ("email", true, line(3, EMAIL_BYTES_MAX)),
+        ("language", false, or_null(words(&LANGUAGES))),
+        ("utc_offset_minutes", false, or_null(signed(-1_440, 1_440))),
+    ]);
     let time = || integer(0, u64::MAX);
     let hours = [("open", true, switch()), ("at", false, time()), ("opens_at", false, time()), ("takes_messages", false, switch())];
     let conversation = || pattern("^(?!0{32}$)[0-9a-fA-F]{32}$");
@@ -213,8 +238,24 @@ fn other_routes() -> Vec<Operation> {
             .problems(&["rate-limited"]),
         public(Get, "/v1/web/inbox", "webInbox", "Get an inbox's public settings")
             .parameter("inbox", Query, true, short(), "The inbox's name.")
-            .answer(200, "The inbox's public settings.", Some((JSON, open_object(&[("inbox", any_text())]))))
+            .answer(200, "The inbox's public settings.", Some((JSON, inbox)))
             .problems(&["bad-parameter", "unknown-inbox"]),
+        public(Get, "/v1/web/logo", "webLogo", "Get an inbox's logo")
+            .says("The inbox's public settings give this path as `logo`.")
+            .parameter("inbox", Query, true, short(), "The inbox's name.")
+            .query("v", any_text(), "The logo's version. With the current one, browsers keep the picture.")
+            .answer(200, "A PNG, JPEG, GIF or WebP picture.", Some(("*/*", any_text())))
+            .problems(&["bad-parameter", "unknown-inbox", "unknown-file"]),
+        secured(Get, "/v1/web/agent", "webAgent", "Get the name of the agent behind an item")
+            .says("`name` is absent for an AI agent, for an item without an agent, and where the inbox shows no names.")
+            .parameter("n", Query, true, integer(1, u32::MAX.into()), "An `assigned`, `joined` or `agent` item.")
+            .answer(200, "The agent's display name.", Some((JSON, extensible(&[("name", false, any_text())]))))
+            .problems(&["bad-parameter", "rate-limited", "log-failed"]),
+        secured(Post, "/v1/web/email_transcript", "webEmailTranscript", "Send the transcript by e-mail")
+            .says("Needs an inbox with `email_transcripts`, and a reply by a human agent. A conversation and an address each get at most three in a day.")
+            .json_body("WebEmailTranscript", transcript_mail)
+            .answer(202, "The e-mail is on its way.", None)
+            .problems(&["forbidden", "rate-limited", "log-failed", "internal"]),
         secured(Get, "/v1/web/conversations", "webConversations", "List a verified customer's other conversations")
             .says("`reply_n` is the number of the last reply, or 0. An anonymous visitor has no others.")
             .answer(200, "Their other conversations on this inbox.", Some((JSON, extensible(&[("others", true, others())]))))

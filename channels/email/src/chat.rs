@@ -1,11 +1,12 @@
 //! Web chats whose unseen replies go by e-mail: their inboxes, the feed of replies, and a [`Chat`] as its transcript describes it.
 
+use crate::message::one_line;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::channel::Host;
 use tidegate_channels::config::Face;
-use tidegate_channels::internal::ChatNote;
+use tidegate_channels::internal::{Brand, ChatNote, display_name};
 use tidegate_model::annotation::{Annotation, Profile};
 use tidegate_model::output::Item;
 use tidegate_model::port::{BoxFuture, CustomerGrant, PortError, TranscriptItem};
@@ -21,12 +22,20 @@ pub struct ChatInbox {
     pub(crate) mailbox: String,
     pub(crate) delay: Duration,
     pub(crate) per_day: u32,
+    pub(crate) hides_agents: bool,
+    pub(crate) sends_transcripts: bool,
 }
 
 impl ChatInbox {
     /// Replies go out through `mailbox` once they have been unseen for `delay`, in at most `per_day` e-mails.
     pub fn new(tenant: TenantId, account: AccountId, face: Face, mailbox: String, delay: Duration, per_day: u32) -> Self {
-        Self { tenant, account, face, mailbox, delay, per_day }
+        Self { tenant, account, face, mailbox, delay, per_day, hides_agents: false, sends_transcripts: false }
+    }
+
+    /// The same inbox with its brand's choices.
+    #[must_use]
+    pub fn with_brand(self, brand: &Brand) -> Self {
+        Self { hides_agents: brand.hides_agents, sends_transcripts: brand.transcript_mailbox.is_some(), ..self }
     }
 }
 
@@ -111,6 +120,25 @@ impl<'a> Chat<'a> {
         let is_chinese = language.map_or_else(writes_chinese, |language| language == "zh");
         let grant = CustomerGrant { tenant, account: inbox.account, conversation, customer };
         Ok(Some(Self { inbox, grant, items, notes, is_chinese, host }))
+    }
+
+    /// The chat of a visitor who is present, with or without an address. Its notes are not read.
+    pub(crate) async fn of_visitor(
+        host: &'a Host,
+        inbox: &'a ChatInbox,
+        grant: CustomerGrant,
+        is_chinese: bool,
+    ) -> Result<Self, PortError> {
+        host.ports.ingress.catch_up(grant.tenant).await?;
+        let items = host.transcript(grant.tenant, grant.conversation, 0).await?;
+        Ok(Self { inbox, grant, items, notes: Vec::new(), is_chinese, host })
+    }
+
+    /// What the visitor knows an agent as.
+    pub(crate) async fn agent_name(&self, seat: SeatId) -> String {
+        let own = if self.inbox.hides_agents { None } else { self.host.seats.catalogue(self.grant.tenant, seat).await };
+        let name = own.as_ref().and_then(|own| display_name(&own.agent));
+        one_line(name.unwrap_or(if self.is_chinese { "客服" } else { "Agent" }), 200)
     }
 
     pub(crate) async fn note(&self, note: ChatNote) -> Result<(), PortError> {

@@ -139,6 +139,10 @@ impl Mailbox {
 
     /// Logs that the e-mail which ended with reply `n` will not arrive. Whether that is news, and matters.
     pub(crate) async fn chat_failed(&self, chat: &Chat<'_>, n: u32, why: Undelivered, cause: &str) -> Result<bool, Deferred> {
+        // The token of a transcript names no item.
+        if chat.items.iter().all(|item| item.n != n) {
+            return Ok(false);
+        }
         if chat.has_seen(n) || chat.items.iter().any(|item| matches!(item.item, Item::Undelivered { n: own, .. } if own == n)) {
             return Ok(false);
         }

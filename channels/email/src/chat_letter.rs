@@ -3,7 +3,7 @@
 use crate::chat::Chat;
 use crate::compose::{self, Draft};
 use crate::mailbox::Mailbox;
-use crate::message::{Attachment, one_line};
+use crate::message::Attachment;
 use crate::token::Token;
 use tidegate_channels::provider::media::whole;
 use tidegate_model::SeatId;
@@ -23,13 +23,12 @@ const FOOTER_ZH: [&str; 2] = [
 
 impl Mailbox {
     /// The replies as text, each run of them under its author's name.
-    async fn chat_text(&self, chat: &Chat<'_>, replies: &[(SeatId, &TranscriptItem)]) -> String {
+    async fn chat_text(chat: &Chat<'_>, replies: &[(SeatId, &TranscriptItem)]) -> String {
         let (mut text, mut author) = (String::new(), SeatId::NONE);
         for &(seat, item) in replies {
             if std::mem::replace(&mut author, seat) != seat {
-                let name = self.host.seats.catalogue(self.account.tenant, seat).await.map(|own| one_line(&own.agent, 200));
-                let (unnamed, colon) = if chat.is_chinese { ("客服", "：") } else { ("Agent", ":") };
-                text.extend([name.as_deref().unwrap_or(unnamed), colon, "\n"]);
+                text += &chat.agent_name(seat).await;
+                text += if chat.is_chinese { "：\n" } else { ":\n" };
             }
             text += &item.file().map_or_else(|| String::from_utf8_lossy(&item.body), |file| format!("[{}]", file.name).into());
             text += "\n\n";
@@ -40,7 +39,7 @@ impl Mailbox {
     /// Every line that the e-mail which ended with reply `n` may have held, in order. The visitor's language may have changed since.
     pub(crate) async fn chat_lines(&self, chat: &Chat<'_>, n: u32) -> String {
         let replies: Vec<_> = chat.replies().filter(|(_, item)| item.n <= n).collect();
-        let text = self.chat_text(chat, &replies).await;
+        let text = Self::chat_text(chat, &replies).await;
         format!("{text}--\n{}\n{}\n{}", FOOTER_EN.join("\n"), FOOTER_ZH.join("\n"), self.settings.signature)
     }
 
@@ -70,7 +69,7 @@ impl Mailbox {
             (format!("{} replied to your message", name.en), FOOTER_EN)
         };
         let footer = [if is_whole { "" } else { left_out }, footer, &self.settings.signature].join("\n");
-        let text = self.chat_text(chat, replies).await;
+        let text = Self::chat_text(chat, replies).await;
         let draft = Draft { to: vec![to.to_owned()], subject, text, signature: Some(footer), attachments, ..Draft::default() };
         let message = replies.last().map_or(0, |(_, item)| item.n);
         let token = self.chat_signer.sign(Token { conversation: chat.grant.conversation, message });

@@ -57,6 +57,9 @@ pub(crate) struct ChatProgress {
     pub waiting: Vec<String>,
     /// By an inbox's account: a day since the Unix epoch, and its e-mails.
     pub counts: BTreeMap<u32, (u64, u32)>,
+    /// The same for transcripts.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub transcripts: BTreeMap<u32, (u64, u32)>,
 }
 
 impl ChatProgress {

@@ -25,7 +25,7 @@ pub enum MediaType {
     Pdf,
     /// `text/plain`.
     Text,
-    /// `application/zip`: off unless a configuration allows it.
+    /// `application/zip`.
     Zip,
     /// A Word document, `.docx`.
     Docx,
@@ -39,20 +39,38 @@ pub enum MediaType {
     Xls,
     /// An old PowerPoint presentation, `.ppt`.
     Ppt,
+    /// `text/csv`, in any encoding.
+    Csv,
+    /// `application/rtf`.
+    Rtf,
+    /// An OpenDocument text, `.odt`.
+    Odt,
+    /// An OpenDocument spreadsheet, `.ods`.
+    Ods,
+    /// An OpenDocument presentation, `.odp`.
+    Odp,
+    /// `image/heic`, a phone's photo.
+    Heic,
+    /// `video/mp4`.
+    Mp4,
+    /// `video/quicktime`, a phone's video.
+    Mov,
 }
 
 impl MediaType {
-    /// Every kind but those of [`Self::OFFICE`]; see [`Self::known`].
+    /// The kinds of the first release; see [`Self::known`].
     pub const ALL: [Self; 7] = [Self::Png, Self::Jpeg, Self::Gif, Self::Webp, Self::Pdf, Self::Text, Self::Zip];
-    /// Kinds that are allowed where nothing is configured, beside those of [`Self::OFFICE`].
+    /// Pictures, PDF and plain text. Where nothing is configured, all of [`Self::known`] are allowed.
     pub const DEFAULT: [Self; 6] = [Self::Png, Self::Jpeg, Self::Gif, Self::Webp, Self::Pdf, Self::Text];
 
     /// Office files. Only their container is checked: the first bytes do not tell them apart.
     pub const OFFICE: &[Self] = &[Self::Docx, Self::Xlsx, Self::Pptx, Self::Doc, Self::Xls, Self::Ppt];
 
+    const OTHERS: [Self; 8] = [Self::Csv, Self::Rtf, Self::Odt, Self::Ods, Self::Odp, Self::Heic, Self::Mp4, Self::Mov];
+
     /// Every kind.
     pub fn known() -> impl Iterator<Item = Self> {
-        Self::ALL.into_iter().chain(Self::OFFICE.iter().copied())
+        Self::ALL.into_iter().chain(Self::OFFICE.iter().copied()).chain(Self::OTHERS)
     }
 
     /// The media type.
@@ -71,6 +89,14 @@ impl MediaType {
             Self::Doc => "application/msword",
             Self::Xls => "application/vnd.ms-excel",
             Self::Ppt => "application/vnd.ms-powerpoint",
+            Self::Csv => "text/csv",
+            Self::Rtf => "application/rtf",
+            Self::Odt => "application/vnd.oasis.opendocument.text",
+            Self::Ods => "application/vnd.oasis.opendocument.spreadsheet",
+            Self::Odp => "application/vnd.oasis.opendocument.presentation",
+            Self::Heic => "image/heic",
+            Self::Mp4 => "video/mp4",
+            Self::Mov => "video/quicktime",
         }
     }
 
@@ -127,6 +153,12 @@ impl Proof {
                 MediaType::Text => found.is_none(),
                 MediaType::Docx | MediaType::Xlsx | MediaType::Pptx => is_office_package(head),
                 MediaType::Doc | MediaType::Xls | MediaType::Ppt => head.starts_with(b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"),
+                MediaType::Csv => is_text_in_any_encoding(head),
+                MediaType::Rtf => head.starts_with(b"{\\rtf"),
+                MediaType::Zip | MediaType::Odt | MediaType::Ods | MediaType::Odp => head.starts_with(b"PK\x03\x04"),
+                // Cameras and phones write many brands of this one container.
+                MediaType::Heic | MediaType::Mp4 => head.get(4..).is_some_and(|rest| rest.starts_with(b"ftyp")),
+                MediaType::Mov => matches!(head.get(4..8), Some(b"ftyp" | b"moov" | b"mdat" | b"wide")),
                 kind => found == Some(kind.as_str()),
             };
             if !fits {
@@ -160,6 +192,13 @@ impl Proof {
     pub fn end(&self) -> Result<(), NotThatKind> {
         if self.cut.is_empty() { Ok(()) } else { Err(NotThatKind) }
     }
+}
+
+/// Spreadsheets write their computer's code page, or UTF-16. Markup and scripts do not count.
+fn is_text_in_any_encoding(head: &[u8]) -> bool {
+    let is_utf16 = head.starts_with(b"\xff\xfe") || head.starts_with(b"\xfe\xff");
+    let is_markup = infer::get(head).is_some_and(|kind| kind.matcher_type() == infer::MatcherType::Text);
+    is_utf16 || (!is_markup && head.iter().all(|byte| !byte.is_ascii_control() || byte.is_ascii_whitespace()))
 }
 
 /// A ZIP file whose first entry is one that Word, Excel, PowerPoint, WPS or LibreOffice writes.
@@ -238,6 +277,25 @@ mod tests {
         assert!(!check(MediaType::Docx, &[&zip("setup.exe")]) && !check(MediaType::Doc, &[&zip("word/document.xml")]));
         assert!(check(MediaType::Xls, &[b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1 and more"]));
         assert!(MediaType::OFFICE.iter().all(|kind| MediaType::inert(kind.as_str()) == "application/octet-stream"));
+    }
+
+    #[test]
+    fn tables_photos_and_videos_are_proved_and_only_downloaded() {
+        let samples: [(MediaType, &[u8]); 8] = [
+            (MediaType::Csv, b"BMW,3\r\nMZ,4\r\n"),
+            (MediaType::Csv, b"\xb6\xa9\xb5\xa5,1\n"),
+            (MediaType::Csv, b"\xff\xfea\0,\0b\0"),
+            (MediaType::Rtf, b"{\\rtf1\\ansi}"),
+            (MediaType::Ods, b"PK\x03\x04\x14\0 mimetype"),
+            (MediaType::Heic, b"\0\0\0\x18ftypheic\0\0\0\0mif1heic"),
+            (MediaType::Mp4, b"\0\0\0\x18ftypmp42\0\0\0\0mp42isom"),
+            (MediaType::Mov, b"\0\0\0\x14ftypqt  \0\0\0\0qt  "),
+        ];
+        for (kind, bytes) in samples {
+            assert!(check(kind, &[bytes]), "{kind}");
+            assert!(!check(kind, &[b"<html><script>"]) && !check(kind, &[b"MZ\x90\0 a program"]), "{kind}");
+            assert_eq!(MediaType::inert(kind.as_str()), "application/octet-stream");
+        }
     }
 
     #[test]

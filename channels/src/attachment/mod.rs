@@ -39,9 +39,9 @@ pub struct FileRules {
 impl Default for FileRules {
     fn default() -> Self {
         Self {
-            kinds: [&MediaType::DEFAULT, MediaType::OFFICE].concat(),
+            kinds: MediaType::known().collect(),
             by_inbox: BTreeMap::new(),
-            desk_kinds: [&MediaType::DEFAULT, MediaType::OFFICE].concat(),
+            desk_kinds: MediaType::known().collect(),
             uploads: 1_024,
             downloads: 1_024,
             stall: Millis(10_000),

@@ -2,9 +2,12 @@
 //!
 //! A tenant's are replaced as a whole while the node runs. A request reads one [`LiveInbox`], so it never sees half of a change.
 
+pub(crate) mod brand;
+
 use crate::allow::AllowList;
 use crate::attachment::media::MediaType;
 use crate::config::{Config, Inbox};
+use brand::Brand;
 use parking_lot::RwLock;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
@@ -17,6 +20,7 @@ pub struct LiveInbox {
     pub(crate) allow: RwLock<Option<AllowList>>,
     pub(crate) media_types: Option<Vec<MediaType>>,
     pub(crate) mails_replies: bool,
+    pub(crate) brand: Brand,
     /// Stays true when the identity keys are removed: a conversation that somebody signed in to is still theirs.
     pub(crate) has_sign_in: bool,
     is_replaced: watch::Sender<bool>,
@@ -26,7 +30,21 @@ impl LiveInbox {
     /// Without `allow` visitors may ask for anything. Without `media_types` they may upload the node's default types.
     pub fn new(inbox: Inbox, allow: Option<AllowList>, media_types: Option<Vec<MediaType>>, mails_replies: bool) -> Self {
         let (allow, has_sign_in) = (RwLock::new(allow), inbox.site_keys.is_some());
-        Self { inbox, allow, media_types, mails_replies, has_sign_in, is_replaced: watch::Sender::new(false) }
+        Self {
+            inbox,
+            allow,
+            media_types,
+            mails_replies,
+            brand: Brand::default(),
+            has_sign_in,
+            is_replaced: watch::Sender::new(false),
+        }
+    }
+
+    /// The same inbox with a brand.
+    #[must_use]
+    pub fn with_brand(self, brand: Brand) -> Self {
+        Self { brand, ..self }
     }
 
     /// Resolves when the inbox has other settings, or was deleted.

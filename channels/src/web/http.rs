@@ -266,7 +266,20 @@ pub(crate) async fn inbox(State(web): State<Arc<WebService>>, headers: HeaderMap
     let live = find_inbox(shared, &name, origin)?;
     let (inbox, email_replies) = (&live.inbox, live.mails_replies);
     let (verified_only, file_bytes_max) = (inbox.verified_only, shared.file_bytes_max());
-    let made = InboxMade { inbox: &inbox.name, verified_only, face: &inbox.face, file_bytes_max, email_replies };
+    let brand = &live.brand;
+    let made = InboxMade {
+        inbox: &inbox.name,
+        verified_only,
+        face: &inbox.face,
+        file_bytes_max,
+        email_replies,
+        email_transcripts: brand.transcript_mailbox.is_some(),
+        agent_names: brand.hides_agents.then_some(false),
+        color: brand.color.as_deref(),
+        theme: brand.theme.as_deref(),
+        position: brand.position.as_deref(),
+        logo: brand.logo.as_ref().map(|logo| logo.path(&inbox.name)),
+    };
     let headers = [("content-type", "application/json"), ("cache-control", "max-age=60"), ("vary", "origin")];
     Ok((StatusCode::OK, headers, to_json(&made)).into_response())
 }
@@ -280,6 +293,37 @@ struct InboxMade<'a> {
     file_bytes_max: u64,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     email_replies: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    email_transcripts: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    agent_names: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    color: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    theme: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    position: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    logo: Option<String>,
+}
+
+/// `GET /v1/web/logo?inbox=name&v=version`. No token.
+pub(crate) async fn logo(State(web): State<Arc<WebService>>, headers: HeaderMap, RawQuery(raw): RawQuery) -> Reply {
+    let origin = web.shared.any_inbox_allows(&headers)?;
+    let (mut name, mut version) = (None, "");
+    for (key, value) in parameters(raw.as_deref()) {
+        match key {
+            "inbox" => name = unescape(value),
+            "v" => version = value,
+            other => return Err(Problem::unknown_parameter(other, "inbox, v")),
+        }
+    }
+    let name = name.ok_or_else(|| Problem::parameter("inbox", "inbox is missing: add ?inbox=NAME"))?;
+    let live = find_inbox(&web.shared, &name, origin)?;
+    let logo = live.brand.logo.as_ref().ok_or_else(|| Problem::of("unknown-file", "this inbox has no logo"))?;
+    let keep = if version == logo.version { "max-age=31536000, immutable" } else { "max-age=60" };
+    let headers = [("content-type", logo.media_type.as_str()), ("x-content-type-options", "nosniff"), ("cache-control", keep)];
+    Ok((headers, logo.bytes.clone()).into_response())
 }
 
 /// The text of one query value: percent signs and plus signs undone; nothing when it is none.

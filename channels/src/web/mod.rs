@@ -4,6 +4,7 @@
 //! [`http`] serves sessions, posts, long polls and event streams. An act's event id is derived from the client's own id, so
 //! that it may be repeated on any of them, on any node, after any cut: it is taken once.
 
+pub(crate) mod agents;
 pub mod frame;
 pub(crate) mod hours;
 pub mod http;
@@ -13,6 +14,7 @@ pub mod rim;
 pub(crate) mod seen;
 pub(crate) mod service;
 pub(crate) mod sign_in;
+pub(crate) mod transcript_mail;
 
 pub use frame::{ClientFrame, CustomerAct, ServerFrame, Submission};
 pub use machine::{Act, Admission, Machine};

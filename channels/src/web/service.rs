@@ -2,7 +2,7 @@
 
 use super::frame::{CustomerAct, Kind, Submission};
 use super::sign_in::SignIns;
-use super::{hours, http, profile, seen};
+use super::{agents, hours, http, profile, seen, transcript_mail};
 use crate::allow::AllowList;
 use crate::attachment::resolve;
 use crate::bucket::Bucket;
@@ -169,6 +169,9 @@ impl Running for Arc<WebService> {
             .route("/v1/web/seen", post(seen::seen))
             .route("/v1/web/typing", post(http::typing))
             .route("/v1/web/inbox", get(http::inbox))
+            .route("/v1/web/logo", get(http::logo))
+            .route("/v1/web/agent", get(agents::agent))
+            .route("/v1/web/email_transcript", post(transcript_mail::email_transcript))
             .route("/v1/web/conversations", get(http::conversations))
             .route("/v1/web/hours", get(hours::hours))
             .route("/v1/web/availability", get(hours::availability))

@@ -208,7 +208,7 @@ async fn kinds_are_allowed_by_inbox_and_proved_by_bytes() {
     for (kind, bytes, expected) in [
         ("image/png", png(99), (201, "")),
         ("IMAGE/PNG; q=1", png(99), (201, "")),
-        ("application/zip", zip, (415, "media-type")),
+        ("application/java-archive", zip, (415, "media-type")),
         ("image/svg+xml", svg, (415, "media-type")),
         ("", png(99), (415, "media-type")),
         ("image/jpeg", png(99), (415, "media-type")),

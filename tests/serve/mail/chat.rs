@@ -315,3 +315,35 @@ fn an_inbox_must_name_a_mailbox_of_its_tenant() {
         "{said}"
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_transcript_has_no_notes_and_is_sent_only_after_a_reply_and_within_limits() {
+    let shop = Shop::open(&(inbox("per_day = 20") + &local("")));
+    assert_eq!(shop.get("/v1/web/inbox?inbox=help")["email_transcripts"], true);
+    assert_eq!(shop.get("/v1/web/inbox?inbox=shop")["email_transcripts"], Value::Null);
+    let ask = |page: &WebClient, email: &str| {
+        let body = json!({ "email": email, "utc_offset_minutes": 480 }).to_string();
+        shop.node.admin_request("POST", "/v1/web/email_transcript", page.token(), "application/json", &body)
+    };
+    let first = visitor(&shop.node, json!({ "name": "Wei" })).await;
+    let mut agent = shop.serve().await;
+    soon("a note", agent.desk.act(json!({ "type": "whisper", "claim": agent.claim.claim, "text": "A private note." }))).await;
+    ask(&first, WEI).problem(403, "forbidden");
+    agent.say("It ships today.").await;
+    ask(&first, "wei@customer.example\r\nBcc: li@customer.example").problem(422, "bad-field");
+    ask(&first, "nobody").problem(422, "bad-field");
+    assert_eq!(ask(&first, WEI).status, 202);
+    let sent = shop.sent(1).remove(0);
+    assert_eq!(field(&sent, "Subject"), "Your chat with help");
+    assert!(["Visit spam.example", "Chen ", "It ships today."].iter().all(|part| sent.contains(part)), "{sent}");
+    assert!(!sent.contains("private"), "{sent}");
+    agent.shown("transcript_emailed").await;
+    assert_eq!([ask(&first, WEI).status, ask(&first, WEI).status, ask(&first, "li@customer.example").status], [202, 202, 429]);
+
+    agent.finish().await;
+    let second = visitor(&shop.node, json!({ "name": "Li" })).await;
+    agent.claim = take(&mut agent.desk).await;
+    agent.say("Hello.").await;
+    ask(&second, &WEI.replace('@', "+more@")).problem(429, "rate-limited");
+    assert_eq!([ask(&second, "li@customer.example").status, ask(&second, "zhao@customer.example").status], [202, 429]);
+}

@@ -163,3 +163,41 @@ async fn an_event_stream_ends_when_its_origin_is_taken_away() {
     let events = tokio::time::timeout(crate::support::node::PATIENCE, events).await.expect("the stream ends").expect("read");
     assert!(String::from_utf8_lossy(&events).contains("foreign-origin"), "{events:?}");
 }
+
+#[tokio::test]
+async fn an_inbox_has_its_brand_and_names_its_agents_unless_told_not_to() {
+    const LOGO: &str = "GIF89a and its picture";
+    let (_site, node) = start();
+    let mut face = json!({"color": "#7c3aed", "theme": "dark", "position": "left", "logo_file": "logo"});
+    put(&node, 1, "inbox/store", &json!({"settings": {"face": face}, "files": {"logo": {"text": LOGO}}}));
+    let shown = get(&node, "/v1/web/inbox?inbox=store").json();
+    assert_eq!(["color", "theme", "position"].map(|key| shown[key].as_str()), [Some("#7c3aed"), Some("dark"), Some("left")]);
+    let logo = get(&node, &format!("/{}", shown["logo"].as_str().expect("a path")));
+    assert!(logo.text == LOGO && logo.headers.contains("image/gif") && logo.headers.contains("immutable"), "{}", logo.headers);
+
+    let (mut page, mut desk) = (node.customer_of("store").await, node.desk("Lin").await);
+    meet(&mut page, &mut desk).await;
+    soon("an archive", page.upload("a.zip", "application/zip", b"PK\x03\x04 and more".to_vec())).await;
+    let ask = |path: &str| node.admin_request("GET", path, page.token(), "", "");
+    let items = ask("/v1/web/transcript").json()["items"].take();
+    let assigned = items.as_array().expect("items").iter().find(|item| item["kind"] == "assigned").expect("an agent");
+    let path = format!("/v1/web/agent?n={}", assigned["n"]);
+    assert_eq!((ask(&path).json(), ask("/v1/web/agent?n=1").json()), (json!({"name": "Lin"}), json!({})));
+    ask("/v1/web/agent?n=0").problem(400, "bad-parameter");
+    let stranger = node.customer_of("store").await;
+    assert_eq!(node.admin_request("GET", &path, stranger.token(), "", "").json(), json!({}));
+    node.admin_request("POST", "/v1/web/email_transcript", page.token(), "application/json", "{}").problem(403, "forbidden");
+
+    face = json!({"agent_names": false});
+    put(&node, 1, "inbox/store", &json!({"settings": {"face": face}}));
+    assert_eq!(ask(&path).json(), json!({}));
+    get(&node, "/v1/web/logo?inbox=store").problem(404, "unknown-file");
+
+    for (key, value) in [("color", "red"), ("theme", "night"), ("position", "top"), ("logo_file", "missing")] {
+        let refused = resource(&node, "PUT", 1, "inbox/other", &json!({"settings": {"face": {key: value}}}));
+        assert_eq!(refused.problem(422, "invalid-resource")["errors"][0]["field"], format!("/settings/face/{key}"));
+    }
+    let drawing = json!({"settings": {"face": {"logo_file": "logo"}}, "files": {"logo": {"text": "<svg onload='x()'/>"}}});
+    let refused = resource(&node, "PUT", 1, "inbox/other", &drawing).problem(422, "invalid-resource");
+    assert!(refused.to_string().contains("PNG"), "{refused}");
+}

@@ -11,11 +11,13 @@ use tidegate_channels::allow::{AllowList, Names};
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::channel::{Channel, Check, Host, Started};
 use tidegate_channels::config::{Both, Face};
-use tidegate_channels::internal::{LiveInbox, WebService};
+use tidegate_channels::internal::{Brand, Callbacks, LiveInbox, Logo, WebService};
 use tidegate_channels::provider::Account;
 use tidegate_channels::{Config, Inbox, Key, KeyRing, MediaType, NameTable, TokenAuthority};
 use tidegate_model::policy::Delivery;
+use tidegate_model::port::BoxFuture;
 use tidegate_model::{AccountId, TenantId};
+use tower::Service;
 
 /// Longest text of an inbox's welcome screen, in each language.
 const FACE_BYTES_MAX: usize = 512;
@@ -38,13 +40,23 @@ pub struct WebInbox {
     identity_keys: Vec<(String, tidegate_channels::provider::Secret)>,
     pub(super) media_types: Option<Vec<MediaType>>,
     pub(super) email: Option<InboxEmail>,
+    pub(super) brand: Brand,
 }
 
 impl WebInbox {
     /// An inbox with default settings.
     pub fn named(name: &str) -> Self {
-        let (origins, identity_keys) = (Vec::new(), Vec::new());
-        Self { origins, allow: None, face: Face::named(name), verified_only: false, identity_keys, media_types: None, email: None }
+        let (origins, identity_keys, brand) = (Vec::new(), Vec::new(), Brand::default());
+        Self {
+            origins,
+            allow: None,
+            face: Face::named(name),
+            verified_only: false,
+            identity_keys,
+            media_types: None,
+            email: None,
+            brand,
+        }
     }
 
     fn key_ring(&self) -> Option<Result<KeyRing, impl std::error::Error + use<>>> {
@@ -55,6 +67,7 @@ impl WebInbox {
     /// The inbox as it is served.
     pub(super) fn live(&self, account: &Account) -> LiveInbox {
         LiveInbox::new(self.inbox(account), self.allow.clone(), self.media_types.clone(), self.email.is_some())
+            .with_brand(self.brand.clone())
     }
 
     fn inbox(&self, account: &Account) -> Inbox {
@@ -119,6 +132,7 @@ impl Channel for Web {
             identity_keys,
             media_types,
             email: inbox.email.clone(),
+            brand: brand(inbox, check),
         };
         if let Some(Err(error)) = checked.key_ring() {
             check.error("identity_key_files", error);
@@ -218,6 +232,36 @@ fn face(inbox: &settings::Inbox, check: &mut Check<'_>) -> Face {
     face.human_first = inbox.face.human_first.unwrap_or(face.human_first);
     face.elder_class.clone_from(&inbox.face.elder_class);
     face
+}
+
+fn brand(inbox: &settings::Inbox, check: &mut Check<'_>) -> Brand {
+    let settings::Face { color, logo_file, theme, position, agent_names, .. } = inbox.face.clone();
+    let is_color =
+        |text: &str| text.strip_prefix('#').is_some_and(|hex| hex.len() == 6 && hex.chars().all(|c| c.is_ascii_hexdigit()));
+    if color.as_deref().is_some_and(|color| !is_color(color)) {
+        check.error("face.color", "must be # and six hexadecimal digits, such as #00677f");
+    }
+    let choices: [(&str, Option<&str>, &[&str]); 2] =
+        [("face.theme", theme.as_deref(), &["auto", "light", "dark"]), ("face.position", position.as_deref(), &["left", "right"])];
+    for (key, chosen, known) in choices {
+        if let Some(chosen) = chosen.filter(|chosen| !known.contains(chosen)) {
+            check.error(key, unknown(chosen, known));
+        }
+    }
+    let file = logo_file.and_then(|path| check.file("face.logo_file", &path));
+    let logo = file.map(|file| file.read().map_err(|error| format!("{file}: {error}")).and_then(|bytes| Logo::new(&bytes)));
+    let logo = logo.and_then(|logo| logo.map_err(|problem| check.error("face.logo_file", problem)).ok());
+    let transcript_mailbox =
+        inbox.email.as_ref().filter(|email| email.transcripts != Some(false)).map(|email| email.mailbox.clone());
+    Brand { color, theme, position, logo, hides_agents: agent_names == Some(false), transcript_mailbox }
+}
+
+/// The layer by which web chat reaches a mailbox through these routes of callbacks, whichever node runs it.
+pub(super) fn reach_callbacks(routes: axum::Router) -> axum::Extension<Callbacks> {
+    axum::Extension(Callbacks(Arc::new(move |request: axum::extract::Request| -> BoxFuture<axum::response::Response> {
+        let answer = routes.clone().call(request);
+        Box::pin(async move { answer.await.unwrap_or_else(|never| match never {}) })
+    })))
 }
 
 /// The channel's own rule, asked with an inbox that has this origin and nothing else.

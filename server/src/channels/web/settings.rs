@@ -57,7 +57,7 @@ pub struct Inbox {
     /// The welcome screen.
     #[serde(default)]
     pub face: Face,
-    /// Media types that customers may upload; defaults to images, PDF, plain text and Office files.
+    /// Media types that customers may upload; defaults to images, videos, PDF, plain text, CSV, ZIP and office files.
     pub media_types: Option<Vec<String>>,
     /// What visitors may ask for. Without this table they get only the inbox's own queue if it was made over the API. In the
     /// configuration file they may then ask for anything, and the node warns.
@@ -88,6 +88,9 @@ pub(crate) struct InboxEmail {
     #[serde(default = "number::<1_000>")]
     #[schemars(range(min = 1, max = 1_000_000))]
     pub per_day: u32,
+    /// Whether visitors may have their transcript sent to them; on by default. A day has at most a fifth of `per_day` transcripts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub transcripts: Option<bool>,
 }
 
 const fn number<const N: u32>() -> u32 {
@@ -126,6 +129,21 @@ pub struct Face {
     pub human_first: Option<bool>,
     /// Policy class for customers who turn on elder mode. A `people_only` class never gets an AI agent.
     pub elder_class: Option<String>,
+    /// Brand colour, as `#rrggbb`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) color: Option<String>,
+    /// Your logo: a PNG, JPEG, GIF or WebP file of at most 256 KiB; relative to this file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) logo_file: Option<PathBuf>,
+    /// `light`, `dark`, or `auto` to follow the visitor's system; `auto` by default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) theme: Option<String>,
+    /// The widget's corner: `left` or `right`; `right` by default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) position: Option<String>,
+    /// Whether customers see the names of agents; on by default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) agent_names: Option<bool>,
 }
 
 /// A text in both languages.

@@ -1,0 +1,53 @@
+//! `GET /v1/web/agent?n=N`: the display name of the agent behind an item. Visitors learn only of those who have spoken to them.
+
+use super::rim::resume_page;
+use super::service::WebService;
+use crate::problem::Problem;
+use crate::request::{Reply, json};
+use crate::shared::admit;
+use axum::extract::{RawQuery, State};
+use axum::http::{HeaderMap, StatusCode};
+use serde::Serialize;
+use std::num::NonZeroU32;
+use std::sync::Arc;
+use tidegate_model::SeatId;
+use tidegate_model::output::Item;
+
+#[derive(Serialize)]
+struct Agent {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<String>,
+}
+
+/// An agent's name as a customer may see it. One that looks like an e-mail address may be their login.
+pub fn display_name(name: &str) -> Option<&str> {
+    Some(name.trim()).filter(|name| !name.is_empty() && !name.contains('@'))
+}
+
+fn seat_of(item: Item) -> Option<SeatId> {
+    match item {
+        Item::Assigned { seat } | Item::FromSeat { seat } | Item::FileFromSeat { seat } => Some(seat),
+        Item::Joined { seat, role } if role.is_open() => Some(seat),
+        _ => None,
+    }
+}
+
+pub(crate) async fn agent(State(web): State<Arc<WebService>>, headers: HeaderMap, RawQuery(query): RawQuery) -> Reply {
+    let shared = &*web.shared;
+    let grant = admit(shared, &headers, None)?.grant;
+    let _slot = web.place()?;
+    shared.rates.take(&grant, shared.now())?;
+    let n = query.as_deref().and_then(|query| query.strip_prefix("n=")?.parse::<NonZeroU32>().ok());
+    let n = n.ok_or_else(|| Problem::parameter("n", "send ?n=N with the number of an item"))?.get();
+    web.sign_ins.check(shared, &grant).await?;
+    let mut name = None;
+    if !shared.inbox_of(&grant)?.brand.hides_agents {
+        let page = resume_page(shared, &grant, n - 1, 1).await.map_err(|error| Problem::port(&error))?;
+        let seat = page.first().and_then(|item| seat_of(item.item));
+        if let Some(seat) = seat.filter(|seat| !shared.config.names.is_ai(grant.tenant, *seat)) {
+            let own = shared.desk_port.catalogue(grant.tenant, seat).await;
+            name = own.and_then(|own| display_name(&own.agent).map(str::to_owned));
+        }
+    }
+    Ok(json(StatusCode::OK, &Agent { name }))
+}
