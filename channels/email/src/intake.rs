@@ -162,6 +162,10 @@ impl Mailbox {
         {
             return Ok(false);
         }
+        // Agents must not read the link in a copy of an invitation or a password reset, in its bounce or in a reply to it.
+        if self.holds_account_mail(raw, message) {
+            return Ok(false);
+        }
         let has_parties = self.has_parties().await?;
         let results = if unreadable.is_some() {
             Default::default()

@@ -5,6 +5,7 @@ use crate::chat::Chats;
 use crate::sanitise::{Picture, sanitise};
 use std::sync::Arc;
 
+pub use crate::account_mail::{AccountMail, send_account_mail};
 pub use crate::chat::{ChatInbox, ChatInboxes, ReplyFeed};
 pub use crate::oauth::SignIn;
 

@@ -3,11 +3,15 @@
 //! A change gives the mailbox a new [`Leader`]. Its two loops start again with that one, but not while they store or send, and an
 //! attempt to send ends with the settings that it began with.
 
+use crate::account_mail::Senders;
 use crate::chat::ReplyFeed;
 use crate::fetch::Fetcher;
 use crate::leader::Leader;
 use crate::mailbox::Mailboxes;
 use crate::settings::Settings;
+use axum::extract::Request;
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
 use parking_lot::Mutex;
 use std::any::Any;
 use std::collections::HashMap;
@@ -15,6 +19,7 @@ use std::future::{pending, ready};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use tidegate_channels::channel::{Host, LiveAccounts, Running, Status};
+use tidegate_channels::internal::TRANSCRIPT_QUERY;
 use tidegate_channels::provider::Account;
 use tidegate_channels::provider::health::Operation;
 use tidegate_model::port::{BoxFuture, Delivery, PushAnswer};
@@ -27,6 +32,7 @@ type Key = (TenantId, AccountId);
 pub(crate) struct Leading {
     mailboxes: Arc<Mailboxes>,
     feed: Option<Arc<dyn ReplyFeed>>,
+    senders: Senders,
     /// A mailbox's loops end when its entry is dropped.
     leaders: Mutex<HashMap<Key, watch::Sender<Arc<Leader>>>>,
     loops: Mutex<JoinSet<()>>,
@@ -41,10 +47,11 @@ impl Leading {
     pub(crate) fn start(
         mailboxes: Arc<Mailboxes>,
         feed: Option<Arc<dyn ReplyFeed>>,
+        senders: Senders,
         all: Vec<(Account, Settings)>,
         host: &Host,
     ) -> Self {
-        let leading = Self { mailboxes, feed, leaders: Mutex::default(), loops: Mutex::default() };
+        let leading = Self { mailboxes, feed, senders, leaders: Mutex::default(), loops: Mutex::default() };
         let all: Vec<_> = all.into_iter().map(|(account, settings)| leading.mailboxes.open(account, settings, host)).collect();
         // Each must know its siblings before it fetches.
         all.iter().for_each(|mailbox| leading.mailboxes.insert(mailbox));
@@ -58,14 +65,16 @@ impl Leading {
 
     /// Starts a mailbox's loops, or hands them its new leader.
     fn run(&self, leader: Leader) {
-        let Leader { mailbox, login, state, .. } = &leader;
+        let leader = Arc::new(leader);
+        self.senders.insert(&leader);
+        let Leader { mailbox, login, state, .. } = &*leader;
         *mailbox.shared.session.lock() = Some((mailbox.settings.clone(), login.clone(), state.clone()));
         let (mut leaders, key) = (self.leaders.lock(), (mailbox.account.tenant, mailbox.account.account));
         if let Some(now) = leaders.get(&key) {
-            now.send_replace(Arc::new(leader));
+            now.send_replace(leader);
             return;
         }
-        let (now, mut loops) = (watch::Sender::new(Arc::new(leader)), self.loops.lock());
+        let (now, mut loops) = (watch::Sender::new(leader), self.loops.lock());
         while loops.try_join_next().is_some() {}
         for one in self.feed.clone().map(Loop::Chats).into_iter().chain([Loop::Fetch]) {
             loops.spawn(one.follow(now.subscribe()));
@@ -147,6 +156,13 @@ impl Running for Leading {
         match self.of(account) {
             Some(leader) => Box::pin(leader.deliver(delivery)),
             None => Box::pin(ready(PushAnswer::Unknown)),
+        }
+    }
+
+    fn callback(&self, account: &Account, request: Request) -> BoxFuture<Response> {
+        match self.of(account).filter(|_| request.method() == Method::POST && request.uri().query() == Some(TRANSCRIPT_QUERY)) {
+            Some(leader) => Box::pin(leader.answer_transcript(request)),
+            None => Box::pin(ready(StatusCode::NOT_FOUND.into_response())),
         }
     }
 

@@ -12,9 +12,11 @@
 #![forbid(unsafe_code)]
 
 mod access;
+mod account_mail;
 mod charset;
 mod chat;
 mod chat_answer;
+mod chat_copy;
 mod chat_letter;
 mod chat_quote;
 mod chat_send;
@@ -79,6 +81,7 @@ use tidegate_model::port::{BoxFuture, Promise};
 pub struct Email {
     registry: mailbox::Registry,
     chats: chat::Chats,
+    senders: account_mail::Senders,
 }
 
 impl Email {
@@ -127,8 +130,8 @@ impl Channel for Email {
 
     #[inline(never)]
     fn start(&self, accounts: Vec<(Account, Settings)>, host: Host) -> impl Future<Output = Started> + Send {
-        let (mailboxes, feed) = (self.mailboxes(), self.chats.feed.clone());
-        Box::pin(async move { Ok(boxed(Leading::start(mailboxes, feed, accounts, &host))) }) as BoxFuture<Started>
+        let (mailboxes, feed, senders) = (self.mailboxes(), self.chats.feed.clone(), self.senders.clone());
+        Box::pin(async move { Ok(boxed(Leading::start(mailboxes, feed, senders, accounts, &host))) }) as BoxFuture<Started>
     }
 
     #[inline(never)]

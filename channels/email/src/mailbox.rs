@@ -81,6 +81,8 @@ pub struct Memory {
     pub notices: Recent<ConversationId, ConversationId>,
     /// From a customer to the answers of AI agents that they got in a row.
     pub answers: Recent<ConversationId, u32>,
+    /// From a web chat or an address to the transcripts that were sent for it in a row.
+    pub transcripts: Recent<ConversationId, u32>,
     inbound: BTreeMap<&'static str, u64>,
     replies: BTreeMap<&'static str, u64>,
 }

@@ -19,6 +19,7 @@ pub mod internal {
     pub use crate::http::deletion::carry_out_deletions;
     pub use crate::http::mail_sign_in::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
     pub use tidegate_people::internal::{Lifecycle, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
+    pub use tidegate_people::internal::{Mail, Mailbox, Mailer};
     pub use tidegate_people::internal::{enforce_blocks, first_administrator_code, has_record};
 
     /// What a configuration file sets, beside policies, rosters and resources.
@@ -29,7 +30,7 @@ pub mod internal {
     /// What the server implements for the routes of resources.
     pub mod resources {
         pub use crate::http::resources::{
-            Draft, Export, Kind, Resource, ResourceService, Target, TestResult, attach, store_document,
+            Draft, Export, Kind, Resource, ResourceService, StoredFile, Target, TestResult, attach, store_document,
         };
     }
 

@@ -1,5 +1,6 @@
 //! [`Administration`]: the state that this crate's operations share. Each subject adds its methods in its own module.
 
+use crate::account_mail::Mailer;
 use crate::error::Error;
 use crate::passwords::Hasher;
 use arc_swap::ArcSwap;
@@ -22,6 +23,7 @@ pub struct Administration {
     pub(crate) configured_logins: ArcSwap<Vec<(AgentKey, String)>>,
     store: OnceLock<Store>,
     issuer: OnceLock<Issuer>,
+    pub(crate) mailer: OnceLock<Arc<dyn Mailer>>,
     edits: Mutex<HashMap<TenantId, Arc<tokio::sync::Mutex<()>>>>,
 }
 
@@ -102,6 +104,7 @@ impl Administration {
             configured_logins: ArcSwap::default(),
             store: OnceLock::new(),
             issuer: OnceLock::new(),
+            mailer: OnceLock::new(),
             edits: Mutex::default(),
         }
     }

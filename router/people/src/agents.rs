@@ -56,7 +56,7 @@ impl Administration {
         logins
     }
 
-    async fn is_on_roster(&self, agent: AgentKey) -> Result<bool, Error> {
+    pub(crate) async fn is_on_roster(&self, agent: AgentKey) -> Result<bool, Error> {
         if !self.has_tenant(agent.tenant) {
             return Ok(false);
         }
@@ -93,7 +93,7 @@ impl Administration {
         self.documents()?;
         let tenant = Some(agent.tenant.0);
         let remove: Vec<User> = current.iter().filter_map(|login| self.membership(login, tenant)).collect();
-        if !remove.iter().all(User::is_only_agent) {
+        if !remove.iter().all(User::is_only_agent) || self.node_wide_owner(agent).is_some() {
             return Err(Error::SeatOfOtherRole);
         }
         let Some(wanted) = wanted else { return Ok(LoginChange { add: None, remove }) };

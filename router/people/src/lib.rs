@@ -6,6 +6,7 @@
 
 #![forbid(unsafe_code)]
 
+mod account_mail;
 mod administration;
 mod agents;
 mod customers;
@@ -15,6 +16,7 @@ mod first_administrator;
 mod lifecycle;
 mod memberships;
 pub mod oidc;
+mod own_seat;
 mod passwords;
 mod policy_parts;
 mod policy_text;
@@ -34,6 +36,7 @@ mod users;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::account_mail::{BASE_URL_PATTERN, Language, Mail, Mailbox, Mailer, NotMailed, base_url_of};
     pub use crate::administration::{Administration, AgentKey, DEFAULT_SESSION_S, SignInRules, TotpRule};
     pub use crate::agents::LoginChange;
     pub use crate::customers::erase::ERASED_REASON;
@@ -50,7 +53,7 @@ pub mod internal {
     pub use crate::queues::QueueDefinition;
     pub use crate::revision::{Precondition, Revision};
     pub use crate::sessions::actor;
-    pub use crate::sign_in::{Attempt, Credentials, RefusalLog, Session};
+    pub use crate::sign_in::{Attempt, Credentials, FirstAdministrator, RefusalLog, Session};
     pub use crate::switching::{Choice, Wanted};
     pub use crate::templates::{TEMPLATES, Template};
     pub use crate::tenants::FirstPolicy;

@@ -87,12 +87,16 @@ pub struct Rates {
     sign_ins: (Keyed<Option<IpAddr>>, Keyed<Guesser>, Keyed<String>),
     /// Passwords that were chosen, by tenant and login.
     new_passwords: Keyed<(Option<u32>, String)>,
+    /// Requests to reset a password: from one address, and for one login or e-mail address.
+    resets: (Keyed<Option<IpAddr>>, Keyed<String>),
 }
 
 type Guesser = (String, Option<IpAddr>);
 
 /// The buckets of logins refill so many times slower than their rate says.
 const SLOWER: u64 = 30;
+/// The same for the resets of one login: one in ten minutes.
+const RESETS_SLOWER: u64 = 600;
 
 impl Rates {
     pub fn new(limits: RateLimits) -> Self {
@@ -108,6 +112,7 @@ impl Rates {
                 Keyed::new(Rate { per_second: 5, burst: 50 }),
             ),
             new_passwords: Keyed::new(Rate { per_second: 1, burst: 10 }),
+            resets: (Keyed::new(Rate { per_second: 1, burst: 20 }), Keyed::new(Rate { per_second: 1, burst: 3 })),
         }
     }
 
@@ -145,6 +150,15 @@ impl Rates {
     pub(crate) fn new_password(&self, login: &str, tenant: Option<u32>) -> Result<(), Error> {
         let taken = self.new_passwords.take((tenant, login.to_owned()), Timestamp(self.now().0 / SLOWER));
         taken.map(drop).map_err(|span| Error::RateLimited("new passwords for this login", Millis(span.0 * SLOWER)))
+    }
+
+    /// Somebody asks for a password reset. It counts alike whether or not `name` is a user's.
+    pub fn reset(&self, name: &str, address: Option<IpAddr>) -> Result<(), Error> {
+        let ((addresses, names), now) = (&self.resets, self.now());
+        let taken = addresses.take(address.map(counted), Timestamp(now.0 / SLOWER));
+        taken.map_err(|span| Error::RateLimited("password resets from this address", Millis(span.0 * SLOWER)))?;
+        let taken = names.take(name.to_owned(), Timestamp(now.0 / RESETS_SLOWER));
+        taken.map(drop).map_err(|span| Error::RateLimited("password resets for this login", Millis(span.0 * RESETS_SLOWER)))
     }
 
     /// The password was right, so this attempt does not count. Earlier ones still do: they may have been guesses at the login's

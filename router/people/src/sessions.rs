@@ -6,7 +6,6 @@ use crate::oidc::Person;
 use crate::users::User;
 use tidegate_core::tenant::AccessChange;
 use tidegate_model::port::AgentGrant;
-use tidegate_model::{SeatId, TenantId};
 use tidegate_store::audit::Actor;
 use tidegate_store::auth::{AdminGrant, NewToken, Role, TokensError, is_session};
 
@@ -75,7 +74,7 @@ impl Administration {
         }
     }
 
-    /// Ends the sessions of one membership: its API tokens, and the desk tokens of its seat.
+    /// Ends the sessions of one membership: its API tokens, and the desk tokens of its seats.
     pub(crate) async fn end_sessions(&self, user: &User) -> Result<(), Error> {
         if !user.has_joined {
             return Ok(());
@@ -87,13 +86,13 @@ impl Administration {
         for token in own.filter(|token| token.revoked_ms.is_none() && now < token.expires_ms) {
             self.end_token(&token.id).await?;
         }
-        let Some((tenant, seat)) = user.tenant.map(TenantId).zip(user.seat).filter(|(id, _)| self.has_tenant(*id)) else {
-            return Ok(());
-        };
-        match self.change_access(tenant, SeatId(seat), user.removals, AccessChange::Revoke).await {
-            Ok(()) | Err(SeatError::UnknownAgent) => Ok(()),
-            Err(error) => Err(Error::Seat(error)),
+        for agent in user.agents().into_iter().filter(|agent| self.has_tenant(agent.tenant)) {
+            match self.change_access(agent.tenant, agent.seat, agent.removals, AccessChange::Revoke).await {
+                Ok(()) | Err(SeatError::UnknownAgent) => {}
+                Err(error) => return Err(Error::Seat(error)),
+            }
         }
+        Ok(())
     }
 
     pub(crate) async fn end_token(&self, id: &str) -> Result<(), Error> {

@@ -4,6 +4,7 @@
 //! password and is answered alike. A password opens those memberships of its login that have it. A session is a desk token for an
 //! agent, and an API token for anybody else.
 
+use crate::account_mail::Language;
 use crate::administration::{Administration, TotpRule};
 use crate::error::Error;
 use crate::oidc::{OidcError, Provider};
@@ -47,6 +48,16 @@ pub struct Credentials {
     pub wants_totp: bool,
     /// The tenant and role to begin with.
     pub wanted: Wanted,
+}
+
+/// What the first administrator says of themselves. Other users' invitations ignore it.
+pub struct FirstAdministrator {
+    /// From [`login_of`].
+    pub login: Option<String>,
+    /// For password resets.
+    pub email: Option<String>,
+    /// Where they reached the node.
+    pub base_url: Option<String>,
 }
 
 /// What a sign-in gives.
@@ -101,6 +112,7 @@ impl<'a> Attempt<'a> {
         for user in users.iter_mut().filter(|_| new_hash.is_some()) {
             let before = user.clone();
             user.password.clone_from(&new_hash);
+            user.reset = None;
             self.replace(&before, user, Error::SignInRefused(WRONG)).await?;
             self.note("user.change_password", self.actor(&user.session_name(), &user.role), user.tenant).await;
             people.end_sessions(user).await?;
@@ -108,37 +120,57 @@ impl<'a> Attempt<'a> {
         self.open(&self.proof(&login, &users)?, None, wanted).await
     }
 
-    /// Sets a membership's password with an invitation's code, and signs in. Only the first administrator has `chosen` a login.
-    pub async fn accept_invitation(&self, code: &str, password: String, chosen: Option<String>) -> Result<Session, Error> {
+    /// Sets a membership's password with the code of an invitation or a reset, and signs in. A reset ends the membership's sessions,
+    /// and keeps its authenticator app.
+    pub async fn accept_invitation(&self, code: &str, password: String, first: FirstAdministrator) -> Result<Session, Error> {
         let (hash, now_ms) = (hash_of(code), self.people.documents()?.now_ms());
-        let is_invited = |user: &User| user.invitation.as_ref().is_some_and(|(own, until)| *own == hash && now_ms < *until);
+        let fits = |open: &(String, u64)| open.0 == hash && now_ms < open.1;
+        let is_reset = |user: &User| user.has_password() && user.reset.as_ref().is_some_and(fits);
+        let is_invited = |user: &User| user.invitation.as_ref().is_some_and(fits) || is_reset(user);
+        let mut action = "user.accept_invitation";
         let user = match self.people.memberships(&login_in(code).unwrap_or_default()).into_iter().find(is_invited) {
             Some(before) => {
                 let password = Some(self.new_password(password, &before, &[]).await?);
-                let user = User { has_joined: true, password, invitation: None, ..before.clone() };
+                let user = User { has_joined: true, password, invitation: None, reset: None, ..before.clone() };
                 self.replace(&before, &user, Error::SignInRefused(ENDED)).await?;
+                if is_reset(&before) {
+                    action = "user.reset_password";
+                    self.people.end_sessions(&user).await?;
+                }
                 user
             }
-            None => self.create_first_administrator(code, password, chosen).await?,
+            None => self.create_first_administrator(code, password, first).await?,
         };
         if user.administers_node() {
             self.people.end_first_invitations().await?;
         }
-        self.note("user.accept_invitation", self.actor(&user.session_name(), &user.role), user.tenant).await;
+        self.note(action, self.actor(&user.session_name(), &user.role), user.tenant).await;
         let wanted = Wanted { tenant: user.tenant, role: None };
         let users = self.check_code(self.with_password(&user.login, user.password.as_slice(), wanted), None, false).await?;
         self.open(&self.proof(&user.login, &users)?, None, wanted).await
     }
 
-    async fn create_first_administrator(&self, code: &str, password: String, login: Option<String>) -> Result<User, Error> {
+    /// Mails a reset link to each membership that has a password and this login or e-mail address, in lower case. Its caller checks
+    /// [`Rates::reset`], and answers without waiting for it: the time that it takes shows whether there is such a user.
+    pub async fn request_reset(&self, name: &str, language: Language) {
+        for user in self.people.resettable(name) {
+            self.note("user.request_reset", self.actor(&user.session_name(), &user.role), user.tenant).await;
+            if let Err(why) = self.people.mail_reset(&user, language).await {
+                tracing::warn!(tenant = user.tenant, "a password reset was not sent: {why}");
+            }
+        }
+    }
+
+    async fn create_first_administrator(&self, code: &str, password: String, first: FirstAdministrator) -> Result<User, Error> {
         // Of two people who use a link at once, the second finds an administrator.
         let _alone = self.people.editing(NODE).await;
         if !self.people.is_first_invitation(code) {
             return Err(self.refuse(None, ENDED).await);
         }
-        let mut user = User::new(login.ok_or(Error::BadLogin(LOGIN_RULE))?, Role::Admin, &[], None, None)?;
+        let mut user = User::new(first.login.ok_or(Error::BadLogin(LOGIN_RULE))?, Role::Admin, &[], None, None)?;
         user.password = Some(self.new_password(password, &user, &[]).await?);
-        user.has_joined = true;
+        let now_ms = self.people.documents()?.now_ms();
+        (user.has_joined, user.email, user.base_url) = (true, first.email, first.base_url.map(|url| (url, now_ms)));
         let new = user.clone();
         let create = move |now: Option<User>| now.map_or(Ok(Some(new)), |_| Err(Error::BadLogin("another user has this login")));
         self.people.write_user(&user.login, None, create).await?;

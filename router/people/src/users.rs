@@ -45,6 +45,18 @@ pub struct User {
     pub(crate) invitation: Option<(String, u64)>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) totp: Option<Totp>,
+    /// Where their invitations and resets go, if not to the login.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub email: Option<String>,
+    /// The hash of an open password reset, and its expiry.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) reset: Option<(String, u64)>,
+    /// Where the administrator who invited them reached the node, and when.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) base_url: Option<(String, u64)>,
+    /// The seats of a user of all tenants, each with its tenant before it and its count of removals after it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) seats: Vec<(u32, u64, u32)>,
 }
 
 impl Document for User {
@@ -85,10 +97,11 @@ impl User {
         self.invitation.as_ref().map(|(_, until)| *until)
     }
 
-    /// It changes with the roles, the tenant, the seat and [`Self::has_password`].
+    /// It changes with the roles, the tenant, the seat, the e-mail address and [`Self::has_password`].
     pub fn revision(&self) -> Revision {
         let roles = [std::slice::from_ref(&self.role), self.other_roles.as_slice()].concat().join(",");
-        Revision::of(&(&self.login, roles, self.tenant, self.seat, self.removals, self.has_password()))
+        let state = (&self.login, roles, self.tenant, self.seat, self.removals, self.has_password());
+        self.email.as_ref().map_or_else(|| Revision::of(&state), |email| Revision::of(&(&state, email)))
     }
 
     /// A stored role that this version does not know counts as a viewer.
@@ -136,6 +149,8 @@ impl Administration {
 
     /// Creates a user, or changes their roles, tenant and seat. A change ends their sessions. Returns the user as stored.
     ///
+    /// A user without an `email` keeps the stored one, and an empty one removes it. Neither ends a session.
+    ///
     /// Here and below, `within` is the one tenant that the request is about. It sees nothing of the login's other memberships.
     pub async fn put_user(
         &self,
@@ -166,8 +181,15 @@ impl Administration {
             None => true,
         };
         let with_secrets = move |user: User, of: Option<User>| {
-            let User { has_joined, password, invitation, totp, .. } = of.filter(|_| keeps_secrets).unwrap_or_default();
-            User { has_joined, password, invitation, totp, ..user }
+            let old = of.filter(|_| keeps_secrets).unwrap_or_default();
+            let email = user.email.clone().or_else(|| old.email.clone()).filter(|email| !email.is_empty());
+            let User { has_joined, password, invitation, totp, reset, base_url, seats, .. } = old;
+            let reset = reset.filter(|_| email == old.email);
+            let seats = if user.tenant.is_none() { seats } else { Vec::new() };
+            // The tenant that they leave may have chosen where links lead.
+            let is_moved = old.tenant != user.tenant;
+            let (reset, base_url) = (reset.filter(|_| !is_moved), base_url.filter(|_| !is_moved));
+            User { has_joined, password, invitation, totp, email, reset, base_url, seats, ..user }
         };
         let written = with_secrets(user.clone(), before.clone());
         if before.as_ref().is_none_or(|before| before.tenant != user.tenant) {
@@ -187,7 +209,9 @@ impl Administration {
             Ok(Some(with_secrets(user, now)))
         })
         .await?;
-        if let Some(before) = before.filter(|before| *before != written) {
+        if let Some(before) =
+            before.filter(|before| User { email: written.email.clone(), reset: written.reset.clone(), ..before.clone() } != written)
+        {
             self.end_sessions(&before).await?;
         }
         Ok(written)
@@ -207,24 +231,29 @@ impl Administration {
         Ok(user)
     }
 
-    /// Ends a user's password, authenticator app and sessions. Returns the code with which they choose a new password, and its expiry.
+    /// Ends a user's password, authenticator app and sessions. Returns the user, the code with which they choose a new password,
+    /// and its expiry. `base_url` is where the administrator reached the node.
     pub async fn invite_user(
         &self,
         grant: &AdminGrant,
         within: Option<TenantId>,
         login: &str,
         expected: Precondition,
-    ) -> Result<(String, u64), Error> {
+        base_url: Option<String>,
+    ) -> Result<(User, String, u64), Error> {
         let user = self.managed_user(grant, within, login, None)?.ok_or(Error::UnknownUser)?;
         let (code, expires_ms) = (new_code(&user.login)?, self.documents()?.now_ms() + INVITATION_LIFE_MS);
         let invitation = Some((hash_of(&code), expires_ms));
+        let base_url = base_url.map(|url| (url, expires_ms - INVITATION_LIFE_MS));
         self.write_user(&user.login, user.tenant, move |now| {
             expected.check(now.as_ref().map(User::revision))?;
-            Ok(Some(User { password: None, invitation, totp: None, ..now.ok_or(Error::UnknownUser)? }))
+            let now = now.ok_or(Error::UnknownUser)?;
+            let base_url = base_url.or_else(|| now.base_url.clone());
+            Ok(Some(User { password: None, invitation, totp: None, reset: None, base_url, ..now }))
         })
         .await?;
         self.end_sessions(&user).await?;
-        Ok((code, expires_ms))
+        Ok((user, code, expires_ms))
     }
 
     /// The membership that a request means. Without `within`, that is the login's one in `named`, or else its only one.

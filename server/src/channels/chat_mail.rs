@@ -40,7 +40,10 @@ fn linked(accounts: &Accounts) -> impl Iterator<Item = (TenantId, ChatInbox)> {
     accounts.of::<Web>().into_iter().filter_map(|(id, inbox)| {
         let email = inbox.email?;
         let delay = Duration::from_secs(email.delay_s.into());
-        Some((id.tenant, ChatInbox::new(id.tenant, id.account, inbox.face, email.mailbox, delay, email.per_day)))
+        Some((
+            id.tenant,
+            ChatInbox::new(id.tenant, id.account, inbox.face, email.mailbox, delay, email.per_day).with_brand(&inbox.brand),
+        ))
     })
 }
 

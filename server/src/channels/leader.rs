@@ -23,12 +23,15 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use futures_util::future::join_all;
 use parking_lot::{Mutex, RwLock};
+use std::any::Any;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::Path;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 use tidegate_channels::channel::{Channel, Host, Running, RunsOn, Terms};
 use tidegate_channels::provider::{Account, BUSY_PAUSE};
+use tidegate_email::Email;
+use tidegate_email::internal::send_account_mail;
 use tidegate_model::port::{BoxFuture, Delivery, Notes, Promise, PushAnswer, PushChannel, Undelivered};
 use tidegate_model::{AccountId, TenantId, policy};
 use tidegate_router::actors::OutboxKey;
@@ -49,6 +52,10 @@ const RETRY: Duration = Duration::from_secs(5);
 const ANSWER_BYTES_MAX: usize = 64 << 10;
 /// The method of a forwarded change of a resource. No HTTP method has a space, so no callback can pose as one.
 pub(crate) const COMMIT: &str = "COMMIT RESOURCE";
+/// The method of a forwarded invitation or password reset. Its path is the mailbox's name.
+const ACCOUNT_MAIL: &str = "SEND MAIL";
+/// How long such a message may take, with the search for a leader.
+const ACCOUNT_MAIL_WITHIN: Duration = Duration::from_secs(15);
 
 type Committer = Box<dyn Fn(Vec<u8>) -> BoxFuture<Option<Vec<u8>>> + Send + Sync>;
 
@@ -156,7 +163,9 @@ impl Channels {
         let callbacks =
             Router::new().route("/v1/callbacks/{account}", any(callback)).with_state((cells.clone(), all.clone().into()));
         let lasting = shared.local.parts.iter().filter(|part| part.is_live()).map(|part| part.routes());
-        let routes = sockets.iter().map(|channel| channel.routes()).chain(lasting).fold(callbacks, Router::merge);
+        let reach = super::web::reach_callbacks(callbacks.clone());
+        let routes =
+            sockets.iter().map(|channel| channel.routes().layer(reach.clone())).chain(lasting).fold(callbacks, Router::merge);
         Ok((routes, Self { shared, sockets, cells: all, following }))
     }
 
@@ -195,6 +204,34 @@ impl Channels {
     /// Answers the changes of resources that other nodes forward to this one.
     pub(crate) fn commit_with(&self, commit: impl Fn(Vec<u8>) -> BoxFuture<Option<Vec<u8>>> + Send + Sync + 'static) {
         self.shared.committer.get_or_init(|| Box::new(commit));
+    }
+
+    /// The mailboxes of all tenants, wherever they run.
+    pub(super) fn mailboxes(&self) -> Vec<Configured> {
+        let wanted = self.shared.wanted.read();
+        wanted.tenants.values().flat_map(|own| &own.0).filter(|one| one.section == Email::SECTION).cloned().collect()
+    }
+
+    /// Has the leader of a tenant's cell send an invitation or a password reset, given as JSON.
+    pub(super) fn send_account_mail(&self, tenant: TenantId, mailbox: &str, body: Vec<u8>) -> BoxFuture<Result<(), String>> {
+        let cell = self.cells.iter().find(|cell| cell.node.residents().contains(&tenant)).cloned();
+        let passed = Passed { line: (ACCOUNT_MAIL.to_owned(), mailbox.to_owned()), headers: Vec::new(), body };
+        let until = Instant::now() + ACCOUNT_MAIL_WITHIN;
+        let send = async move {
+            let cell = cell?;
+            // A leader that does not answer may have sent it, so it is passed on only once.
+            loop {
+                if let Some((cluster, leader)) = cell.node.cluster().and_then(|own| Some((own, own.leader_elsewhere()?))) {
+                    return serde_json::from_slice::<Result<(), String>>(&cluster.pass_on(leader, &passed, until).await?.body).ok();
+                }
+                match cell.send_account_mail(&passed) {
+                    Some(sending) => return Some(sending.await),
+                    None => sleep(PAUSE).await,
+                }
+            }
+        };
+        let unconfirmed = || Err("the mailbox did not confirm the message in time".to_owned());
+        Box::pin(async move { timeout_at(until, send).await.ok().flatten().unwrap_or_else(unconfirmed) })
     }
 
     pub fn listeners(&self) -> Vec<(&'static str, std::net::SocketAddr)> {
@@ -337,7 +374,18 @@ impl Cell {
         (response.status() != StatusCode::SERVICE_UNAVAILABLE || !is_over).then_some(response)
     }
 
+    /// None unless the mailbox runs here.
+    fn send_account_mail(&self, passed: &Passed) -> Option<BoxFuture<Result<(), String>>> {
+        let (account, _) = self.find(self.shared.known(&passed.line.1)?.0)?;
+        let email = self.shared.kinds.iter().find_map(|kind| (&**kind as &dyn Any).downcast_ref::<Email>())?;
+        send_account_mail(email, &account, serde_json::from_slice(&passed.body).ok()?)
+    }
+
     async fn answer_passed(&self, passed: Passed) -> Option<Passed> {
+        if passed.line.0 == ACCOUNT_MAIL {
+            let sent = self.send_account_mail(&passed)?.await;
+            return Some(Passed { body: serde_json::to_vec(&sent).ok()?, ..Passed::default() });
+        }
         if passed.line.0 == COMMIT {
             let body = self.shared.committer.get()?(passed.body).await?;
             return Some(Passed { body, ..Passed::default() });

@@ -3,6 +3,7 @@
 //! [`Registry::default`] names those that tenants have accounts of. Desks and files have none, and so no section in a tenant's
 //! configuration. `leader` runs them all where they belong.
 
+pub(crate) mod account_mail;
 pub(crate) mod chat_mail;
 pub(crate) mod desk;
 mod files;

@@ -1,5 +1,6 @@
 //! The routes behind the sign-in page, the desk and the console.
 
+mod account_mail;
 mod console;
 mod desk;
 pub mod golden;

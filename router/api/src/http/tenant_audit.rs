@@ -21,8 +21,15 @@ use utoipa::ToSchema;
 const PAGE_MAX: u64 = 1_000;
 const OUTCOMES: [&str; 4] = ["asked", "done", "refused", "failed"];
 /// What people do for themselves. These are recorded under a tenant only for its own members.
-const OWN_ACTIONS: [&str; 5] =
-    ["person.sign_in", "person.sign_out", "user.accept_invitation", "user.change_password", "user.set_up_totp"];
+const OWN_ACTIONS: [&str; 7] = [
+    "person.sign_in",
+    "person.sign_out",
+    "user.accept_invitation",
+    "user.change_password",
+    "user.set_up_totp",
+    "user.request_reset",
+    "user.reset_password",
+];
 /// The details that are shown of an action from outside the tenant.
 const OUTSIDE_DETAILS: [&str; 2] = ["path", "status"];
 

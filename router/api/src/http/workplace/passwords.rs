@@ -1,5 +1,6 @@
-//! Sign-in with a password or an invitation, switching between tenants and roles, sign-out, and who a token's holder is.
+//! Sign-in with a password or an invitation, password resets, switching between tenants and roles, sign-out, and who a token's holder is.
 
+use super::users::{LANGUAGES, OwnSeat, read_base_url, read_email};
 use super::{BODY_BYTES_MAX, port};
 use crate::http::audit::Refusals;
 use crate::http::checks::{self, Query};
@@ -10,12 +11,13 @@ use crate::http::{Api, shape};
 use crate::oidc::Provider;
 use axum::Json;
 use axum::extract::{ConnectInfo, FromRequest, RawQuery, Request, State};
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, StatusCode};
 use serde::Serialize;
 use std::net::{IpAddr, SocketAddr};
 use std::ops::RangeInclusive;
 use tidegate_http::Problem;
 use tidegate_people::internal::{Attempt, Choice, Credentials, Error, LOGIN_PATTERN, LOGIN_RULE, Session, Wanted, login_of};
+use tidegate_people::internal::{BASE_URL_PATTERN, EMAIL_BYTES_MAX, FirstAdministrator, Language};
 use tidegate_store::auth::{AdminGrant, Role, TABLE};
 use utoipa::ToSchema;
 
@@ -66,14 +68,25 @@ struct Me {
     permissions: Vec<String>,
     /// The one tenant that the token is bound to.
     tenant: Option<u32>,
+    /// The name of that tenant, or of the only one that the token reaches.
+    tenant_name: Option<String>,
     /// The tenants that it reaches.
     tenants: Vec<u32>,
     /// The holder's own seat, as a decimal string.
     seat: Option<String>,
+    /// The own seats of a user of all tenants.
+    seats: Vec<OwnSeat>,
     /// For a desk token: an opaque id that stays the same for this agent, and differs for the seat's next one.
     person: Option<String>,
     /// Log time, in milliseconds since the Unix epoch.
     at_ms: u64,
+}
+
+/// The same for every login, whether it exists or not.
+#[derive(Serialize, ToSchema)]
+struct ResetRequested {
+    /// False if the node has no mailbox at all, so that only an administrator can reset a password.
+    can_send_mail: bool,
 }
 
 /// The result of a sign-out.
@@ -106,7 +119,14 @@ pub(super) fn operations() -> Vec<Op> {
         tenant(),
         role(),
     ];
-    let invitation = [("invitation", true, given()), ("password", true, new()), ("login", false, shape::pattern(LOGIN_PATTERN))];
+    let invitation = [
+        ("invitation", true, given()),
+        ("password", true, new()),
+        ("login", false, shape::pattern(LOGIN_PATTERN)),
+        ("email", false, shape::line(0, EMAIL_BYTES_MAX)),
+        ("base_url", false, shape::pattern(BASE_URL_PATTERN)),
+    ];
+    let reset = [("login", true, given()), ("language", false, shape::words(&LANGUAGES.map(|(word, _)| word)))];
     vec![
         signing_in(post("/v1/auth/password", sign_in))
             .named("access", "signIn", "Sign in with a password")
@@ -118,8 +138,20 @@ pub(super) fn operations() -> Vec<Op> {
             .reads("SignIn", shape::object(&password)),
         signing_in(post("/v1/auth/invitation", accept))
             .named("access", "acceptInvitation", "Choose a password with an invitation, and sign in")
-            .says("Only the first administrator chooses a `login`. A password that the login has in another tenant joins the two.")
+            .says(
+                "It also takes the code of a password reset. Only the first administrator gives a `login`, an `email` and the \
+                 `base_url` of later links. A password that the login has in another tenant joins the two.",
+            )
             .reads("AcceptInvitation", shape::object(&invitation)),
+        post("/v1/auth/password-reset", request_reset)
+            .unaudited(AUDITED_ITSELF)
+            .named("access", "requestPasswordReset", "Ask for a password reset by e-mail")
+            .says(
+                "`login` is a login or a user's e-mail address. The link works once, for an hour, and the password works until it \
+                 is used. The response does not show whether the user exists.",
+            )
+            .reads("RequestPasswordReset", shape::object(&reset))
+            .answers::<ResetRequested>(202, "The request was taken."),
         any_token(signing_in(post("/v1/auth/switch", switch)))
             .named("access", "switchSession", "Open a session in another tenant or role")
             .says("It needs the `switch_token` of a sign-in, and a session of that sign-in as the bearer token. That session stays open.")
@@ -246,15 +278,32 @@ fn read_credentials(body: &[u8]) -> Result<Credentials, Problem> {
 }
 
 async fn accept(request: Anonymous) -> Result<Json<UserSession>, Problem> {
-    let (code, password, chosen) = {
+    let (code, password, first) = {
         let fields = Fields::read(&request.body)?;
         let (code, password) = (fields.prose("invitation", 1..=GIVEN_BYTES_MAX)?, fields.prose("password", PASSWORD_BYTES)?);
         let chosen = fields.optional_text("login", 1..=GIVEN_BYTES_MAX)?;
         let chosen = chosen.map(|login| login_of(&login).ok_or_else(|| Problem::field("/login", LOGIN_RULE))).transpose()?;
-        fields.end().map(|()| (code, password, chosen))?
+        let email = read_email(&fields)?.filter(|email| !email.is_empty());
+        let first = FirstAdministrator { login: chosen, email, base_url: read_base_url(&fields)? };
+        fields.end().map(|()| (code, password, first))?
     };
-    let session = request.attempt().accept_invitation(&code, password, chosen).await.map_err(to_problem)?;
+    let session = request.attempt().accept_invitation(&code, password, first).await.map_err(to_problem)?;
     Ok(Json(session.into()))
+}
+
+async fn request_reset(request: Anonymous) -> Result<(StatusCode, Json<ResetRequested>), Problem> {
+    let (name, language) = {
+        let fields = Fields::read(&request.body)?;
+        let name = fields.prose("login", 1..=GIVEN_BYTES_MAX)?.trim().to_lowercase();
+        let language = fields.word("language", &LANGUAGES, Some(Language::English))?;
+        fields.end().map(|()| (name, language))?
+    };
+    request.api.rates().reset(&name, request.address).map_err(to_problem)?;
+    let can_send_mail = request.api.people().can_send_mail();
+    if can_send_mail {
+        tokio::spawn(async move { request.attempt().request_reset(&name, language).await });
+    }
+    Ok((StatusCode::ACCEPTED, Json(ResetRequested { can_send_mail })))
 }
 
 async fn me(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMap) -> Result<Json<Me>, Problem> {
@@ -277,6 +326,11 @@ async fn me(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMa
     let residents = api.cells().all().iter().flat_map(|node| node.residents());
     let mut tenants: Vec<u32> = residents.filter(|id| tenant.is_none_or(|only| only == *id)).map(|id| id.0).collect();
     tenants.sort_unstable();
+    let seats = match &user {
+        Some(user) => api.people().seats_of(user).await.into_iter().map(OwnSeat::from).collect(),
+        None => Vec::new(),
+    };
+    let tenant_name = if let [only] = tenants[..] { api.people().tenant_name(tidegate_model::TenantId(only)) } else { None };
     let login = user.map(|user| user.login);
     Ok(Json(Me {
         name: login.clone().unwrap_or(name),
@@ -288,8 +342,10 @@ async fn me(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMa
             .map(|(permission, _)| permission.to_string())
             .collect(),
         tenant: tenant.map(|tenant| tenant.0),
+        tenant_name,
         tenants,
         seat: seat.map(|seat| seat.0.to_string()),
+        seats,
         person,
         at_ms: tenant.map_or(api.cells().first(), |tenant| api.node(tenant)).cell().log_time().0,
     }))

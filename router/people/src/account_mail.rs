@@ -1,0 +1,233 @@
+//! Invitations and password resets by e-mail: which mailbox may send them, where their links lead, and what they say.
+//!
+//! Whoever controls a mailbox can read the links that it sends, and whoever chooses a link's address gets its code. So both come
+//! only from people who could reset that user anyway, and never from the request for a reset.
+
+use crate::administration::Administration;
+use crate::customers::identity::Identity;
+use crate::error::Error;
+use crate::users::{NODE, User, hash_of, new_code};
+use futures_util::future::BoxFuture;
+use std::sync::Arc;
+use tidegate_model::TenantId;
+use tidegate_node::node::NodeHandle;
+use tidegate_store::auth::Role;
+
+const RESET_LIFE_MS: u64 = 3_600_000;
+/// What [`base_url_of`] accepts, as a regular expression.
+pub const BASE_URL_PATTERN: &str = r"^https?://[A-Za-z0-9\[][A-Za-z0-9._~:/\[\]-]{0,199}$";
+
+/// Sends e-mail through the node's mailboxes.
+pub trait Mailer: Send + Sync {
+    /// `http.public_url`, without a slash at its end.
+    fn public_url(&self) -> Option<String>;
+    /// Those of all tenants.
+    fn mailboxes(&self) -> Vec<Mailbox>;
+    /// Fails with what the mail server said, or else why the message may not have left.
+    fn send(&self, mailbox: &Mailbox, mail: Mail) -> BoxFuture<'static, Result<(), String>>;
+}
+
+/// A mailbox that can send.
+pub struct Mailbox {
+    /// Whose it is.
+    pub tenant: TenantId,
+    /// Unique on the node.
+    pub name: String,
+    /// The sender that recipients see.
+    pub address: String,
+    /// Whether the configuration file declares it, so that no tenant can change it.
+    pub is_from_file: bool,
+}
+
+/// A message with one secret link.
+#[derive(Clone)]
+pub struct Mail {
+    /// The recipient's address.
+    pub to: String,
+    /// One line.
+    pub subject: String,
+    /// What stands above the link.
+    pub lead: String,
+    /// The link's label.
+    pub action: String,
+    /// It ends in a fragment.
+    pub link: String,
+    /// What stands below it.
+    pub footer: String,
+}
+
+/// The language of a message.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Language {
+    /// English.
+    English,
+    /// Simplified Chinese.
+    Chinese,
+}
+
+/// Why a link was not sent.
+#[derive(Debug, thiserror::Error)]
+pub enum NotMailed {
+    /// There is nowhere to send it.
+    #[error("the user has no e-mail address")]
+    NoAddress,
+    /// There is nothing to send it through.
+    #[error("no mailbox is connected that may send it")]
+    NoMailbox,
+    /// It would lead nowhere.
+    #[error("the node does not know its own address; set http.public_url")]
+    NoBaseUrl,
+    /// Every mailbox failed; this is the last one's cause.
+    #[error("{0}")]
+    Failed(String),
+}
+
+/// The address of a node's pages, without a slash at its end.
+pub fn base_url_of(text: &str) -> Option<String> {
+    let rest = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"))?;
+    let is_plain = rest.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._~:/[]-".contains(&byte));
+    let has_host = rest.starts_with(|first: char| first.is_ascii_alphanumeric() || first == '[');
+    (is_plain && has_host && rest.len() <= 200).then(|| text.trim_end_matches('/').to_owned())
+}
+
+impl User {
+    /// Where their invitations and resets go.
+    pub fn address(&self) -> Option<&str> {
+        self.email.as_deref().or_else(|| Identity::email(&self.login).is_ok().then_some(self.login.as_str()))
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Purpose {
+    Invitation,
+    Reset,
+}
+
+/// The way from the node to one user.
+struct Route {
+    mailer: Arc<dyn Mailer>,
+    to: String,
+    mailboxes: Vec<Mailbox>,
+    base_url: String,
+}
+
+impl Administration {
+    /// Sends invitations and resets with `mailer`. Only the first call counts.
+    pub fn attach_mailer(&self, mailer: Arc<dyn Mailer>) {
+        self.mailer.get_or_init(|| mailer);
+    }
+
+    /// Whether the node has any mailbox. This says nothing about a user.
+    pub fn can_send_mail(&self) -> bool {
+        self.mailer.get().is_some_and(|mailer| !mailer.mailboxes().is_empty())
+    }
+
+    /// Mails the link of an invitation. Returns the sender's address.
+    pub async fn mail_invitation(&self, user: &User, code: &str, language: Language) -> Result<String, NotMailed> {
+        self.send(self.route(user)?, user, Purpose::Invitation, code, language).await
+    }
+
+    /// The memberships with a password that have this login or e-mail address. O(users).
+    pub(crate) fn resettable(&self, name: &str) -> Vec<User> {
+        let mut users = self.stored_users(None);
+        users.retain(|user| user.has_password() && (user.login == name || user.email.as_deref() == Some(name)));
+        users.retain(|user| user.tenant.is_none_or(|tenant| self.check_active(TenantId(tenant)).is_ok()));
+        users
+    }
+
+    /// Replaces a user's open reset, and mails its link. The password works until the link is used.
+    pub(crate) async fn mail_reset(&self, user: &User, language: Language) -> Result<String, NotMailed> {
+        let route = self.route(user)?;
+        let code = self.open_reset(user).await.map_err(|error| NotMailed::Failed(error.to_string()))?;
+        self.send(route, user, Purpose::Reset, &code, language).await
+    }
+
+    async fn open_reset(&self, user: &User) -> Result<String, Error> {
+        let code = new_code(&user.login)?;
+        let (reset, before) = (Some((hash_of(&code), self.documents()?.now_ms() + RESET_LIFE_MS)), user.clone());
+        let change = move |now: Option<User>| match now {
+            Some(now) if now.email == before.email && now.password == before.password => Ok(Some(User { reset, ..now })),
+            _ => Err(Error::UserChanged),
+        };
+        self.write_user(&user.login, user.tenant, change).await.map(|()| code)
+    }
+
+    fn route(&self, user: &User) -> Result<Route, NotMailed> {
+        let to = user.address().ok_or(NotMailed::NoAddress)?.to_owned();
+        let mailer = Arc::clone(self.mailer.get().ok_or(NotMailed::NoMailbox)?);
+        let (mut mailboxes, sole) = (mailer.mailboxes(), if user.tenant.is_none() { self.sole_tenant() } else { None });
+        mailboxes.retain(|mailbox| match user.tenant {
+            Some(tenant) => mailbox.tenant.0 == tenant,
+            None => mailbox.is_from_file || Some(mailbox.tenant) == sole,
+        });
+        mailboxes.retain(|mailbox| self.check_active(mailbox.tenant).is_ok());
+        if mailboxes.is_empty() {
+            return Err(NotMailed::NoMailbox);
+        }
+        let recorded = || {
+            let colleagues = self.stored_users(Some(user.tenant.map_or(NODE, TenantId)));
+            colleagues.into_iter().filter_map(|other| other.base_url).max_by_key(|(_, at_ms)| *at_ms).map(|(url, _)| url)
+        };
+        let base_url = mailer.public_url().or_else(recorded).ok_or(NotMailed::NoBaseUrl)?;
+        Ok(Route { mailer, to, mailboxes, base_url })
+    }
+
+    /// The node's only tenant, unless it has an administrator of its own, who must not read the links of users of all tenants.
+    fn sole_tenant(&self) -> Option<TenantId> {
+        let tenants: Vec<_> = self.cells.all().iter().flat_map(NodeHandle::residents).collect();
+        let [tenant] = tenants[..] else { return None };
+        let tokens = self.issuer().ok()?.tokens.list();
+        let has_token = tokens.iter().any(|token| token.tenant == Some(tenant.0) && token.role == Role::Admin.word());
+        (!has_token && !self.stored_users(Some(tenant)).iter().any(|user| user.has_role(Role::Admin))).then_some(tenant)
+    }
+
+    /// Tries one mailbox after the other.
+    async fn send(&self, route: Route, user: &User, purpose: Purpose, code: &str, language: Language) -> Result<String, NotMailed> {
+        let Route { mailer, to, mailboxes, base_url } = route;
+        let team = user.tenant.map(TenantId).or_else(|| self.sole_tenant()).and_then(|tenant| self.tenant_name(tenant));
+        let [subject, lead, action, footer] = texts(purpose, language, team.as_deref().unwrap_or("Tidegate"), &user.login);
+        let tag = if language == Language::Chinese { "zh" } else { "en" };
+        let mark = if matches!(purpose, Purpose::Reset) { "&reset=1" } else { "" };
+        let link = format!("{base_url}/sign-in/?lang={tag}#invitation={code}{mark}");
+        let (mail, mut failure) = (Mail { to, subject, lead, action, link, footer }, NotMailed::NoMailbox);
+        for mailbox in mailboxes {
+            match mailer.send(&mailbox, mail.clone()).await {
+                Ok(()) => return Ok(mailbox.address),
+                Err(cause) => failure = NotMailed::Failed(cause),
+            }
+        }
+        Err(failure)
+    }
+}
+
+/// The subject, the lead, the link's label and the footer.
+fn texts(purpose: Purpose, language: Language, team: &str, login: &str) -> [String; 4] {
+    match (purpose, language) {
+        (Purpose::Invitation, Language::English) => [
+            format!("You are invited to {team}"),
+            format!("An administrator has invited you to the support team of {team}. Your login is {login}."),
+            "Choose your password".to_owned(),
+            "The link works once, for seven days. Do not pass it on. Replies to this e-mail are not read.".to_owned(),
+        ],
+        (Purpose::Invitation, Language::Chinese) => [
+            format!("邀请您加入 {team}"),
+            format!("管理员邀请您加入 {team} 的客服团队。您的登录名是 {login}。"),
+            "设置密码".to_owned(),
+            "链接七天内有效，仅可使用一次，请勿转发。请勿回复本邮件。".to_owned(),
+        ],
+        (Purpose::Reset, Language::English) => [
+            format!("Reset your password for {team}"),
+            format!("Somebody asked to reset the password of {login} at {team}."),
+            "Choose a new password".to_owned(),
+            "The link works once, for one hour. If you did not ask for it, ignore this e-mail: your password stays as it is. \
+             Replies to this e-mail are not read."
+                .to_owned(),
+        ],
+        (Purpose::Reset, Language::Chinese) => [
+            format!("重置您在 {team} 的密码"),
+            format!("有人申请重置 {login} 在 {team} 的密码。"),
+            "设置新密码".to_owned(),
+            "链接一小时内有效，仅可使用一次。如果不是您本人申请，请忽略本邮件，密码不会改变。请勿回复本邮件。".to_owned(),
+        ],
+    }
+}
