@@ -27,6 +27,7 @@ pub mod internal {
     pub use crate::node::builder::NodeBuilder;
     pub use crate::node::lifecycle::{recheck_connections, refuse_inactive_with};
     pub use crate::node::removal::{delete_state, remove_stored};
+    pub use crate::node::seat_views::watch_with_lists;
     pub use crate::node::sent::report_sent_to;
     use std::collections::BTreeMap;
     use tidegate_core::Ledger;

@@ -1,9 +1,12 @@
-//! A snoozed conversation outlives the leader, and wakes for its assignee at another node.
+//! A snoozed conversation outlives the leader, and wakes for its assignee at another node. A mention reaches a colleague there.
 
 use super::stand::Stand;
 use crate::serve::access::until;
 use crate::serve::conversations::{policy, returned};
+use crate::serve::inbox::{mine_changes, note};
 use crate::serve::talk::{meet, soon};
+use crate::serve::workplace::{get, ok};
+use serde_json::json;
 use tidegate_channels::client::{DeskClient, WebClient};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -26,6 +29,14 @@ async fn a_pending_conversation_outlives_the_leader_and_wakes_for_its_assignee()
     soon("ready", lin.ready()).await;
     let claim = meet(&mut page, &mut lin).await;
     soon("an answer", lin.send_text(&claim.claim, "What is the order's number?")).await;
+    let mut wang = stand.node(one).desk("Wang").await;
+    soon("watch", wang.watch_lists()).await;
+    mine_changes(&mut wang).await;
+    let n = note(&mut lin, &claim, "@Wang, is it sent?").await;
+    ok(stand.node(other), &link, "PUT", &format!("desk/conversations/{}/mentions", claim.conversation), json!({ "n": n }));
+    mine_changes(&mut wang).await;
+    let wangs = crate::serve::access::link(stand.node(one), "Wang").expect("a link");
+    assert_eq!(get(stand.node(one), &wangs, "desk/mentions")["mentions"][0]["text"], "@Wang, is it sent?");
     soon("snooze", lin.snooze(&claim.claim, None)).await;
     let _chen = stand.node(one).desk("Chen").await;
     stand.kill(leader);

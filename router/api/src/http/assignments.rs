@@ -1,4 +1,4 @@
-//! Who keeps a contact in an asynchronous queue: its status, and an agent's lists "mine" and "unassigned".
+//! Who keeps a contact in an asynchronous queue: its status, and an agent's lists "mine", "unassigned" and "all".
 
 use super::Api;
 use super::checks::{self, Query};
@@ -6,17 +6,23 @@ use super::names::Names;
 use super::op::{Declare, Op, get};
 use super::request::Asked;
 use super::shape;
+use super::summaries::{self, Preview};
 use axum::Json;
 use axum::extract::Path;
 use serde::Serialize;
 use tidegate_core::tenant::ContactStatus;
+use tidegate_core::{OwnerRole, Tenant};
 use tidegate_http::Problem;
-use tidegate_model::{SeatId, TenantId};
+use tidegate_model::name::{Level, SkillName};
+use tidegate_model::policy::Queue;
+use tidegate_model::{ConversationId, QueueName, SeatId, TenantId, Timestamp};
 use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
 
-/// Contacts of the unassigned list, over all its pages.
-const UNASSIGNED_MAX: usize = 1_000;
+/// Contacts of the lists "unassigned" and "all", over all their pages.
+const LISTED_MAX: usize = 1_000;
+/// Places of the tenant's table that one query looks at for the list "all".
+const PLACES: u32 = 4_096;
 const PAGE_MAX: u64 = 200;
 /// The parameters of a list.
 pub(super) const PARAMETERS: [&str; 3] = ["list", "after", "max"];
@@ -63,13 +69,63 @@ pub(super) struct ListedConversation {
     /// Its open contact, as a decimal string.
     contact: String,
     account: u32,
+    /// The account's name.
+    channel: Option<String>,
+    /// The account's kind, such as `web` or `email`.
+    channel_kind: Option<&'static str>,
     queue: Option<String>,
     /// Newest item of its transcript.
     n: u32,
     last_event_at_ms: u64,
-    /// In the unassigned list: when its wait began.
+    /// In the unassigned list, and in `all` while it waits: when its wait began.
     waiting_since_ms: Option<u64>,
+    /// Whether it has waited longer than its queue's `overdue_after`.
+    overdue: bool,
+    /// The agent who serves or keeps it, as a decimal string.
+    agent: Option<String>,
     assignment: Assignment,
+    /// Whether the row has the following fields, as far as they are known. See `summaries_since`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    summarised: bool,
+    /// The customer's name, or else their address or number.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    customer_name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    preview: Option<Preview>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    tags: Vec<String>,
+    /// Your own reference for the contact.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reference: Option<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum List {
+    Mine,
+    Unassigned,
+    All,
+}
+
+/// An open contact as the tenant has it.
+#[derive(Clone, Copy)]
+struct Entry {
+    status: ContactStatus,
+    waiting_since: Option<Timestamp>,
+    is_overdue: bool,
+    agent: Option<SeatId>,
+}
+
+impl Entry {
+    fn of(machine: &Tenant, status: ContactStatus) -> Self {
+        let contact = machine.conversation(status.conversation()).and_then(|view| view.contact);
+        let serving = contact.filter(|open| open.role == OwnerRole::InService && !open.seat.is_none()).map(|open| open.seat);
+        Self {
+            waiting_since: contact.filter(|_| status.state().slug() == "waiting").and_then(|open| open.requested_at),
+            is_overdue: contact.is_some_and(|open| open.overdue),
+            agent: serving.or(status.assignee()),
+            status,
+        }
+    }
 }
 
 /// A page of an agent's list.
@@ -77,7 +133,7 @@ pub(super) struct ListedConversation {
 pub(super) struct AgentList {
     /// Conversations on all pages.
     total: usize,
-    /// Whether more contacts wait than the unassigned list holds.
+    /// Whether there are more contacts than the list holds.
     truncated: bool,
     conversations: Vec<ListedConversation>,
     /// Pass as `after` to get the next page; null at the end.
@@ -87,11 +143,12 @@ pub(super) struct AgentList {
 /// Declares what both routes of the lists share.
 pub(super) fn declare(op: Op) -> Op {
     op.says(format!(
-        "`mine` has the open contacts whose assignee the agent is, oldest first. `unassigned` has up to {UNASSIGNED_MAX} contacts that \
+        "`mine` has the open contacts whose assignee the agent is, oldest first. `unassigned` has up to {LISTED_MAX} contacts that \
          wait in asynchronous queues and that the agent has the skills for, longest wait first; it is empty while the agent is signed \
-         out. An agent's own token may read their own lists."
+         out. `all` has up to {LISTED_MAX} open contacts in the queues that the agent has the skills for, whoever serves them, oldest \
+         first. An agent's own token may read their own lists."
     ))
-    .query("list", shape::words(&["mine", "unassigned"]), "Which list; `mine` by default.")
+    .query("list", shape::words(&["mine", "unassigned", "all"]), "Which list; `mine` by default.")
     .query("after", shape::pattern("^[0-9]{1,19}-[0-9]{1,19}$"), "`next` of the previous page.")
     .query("max", shape::integer(1, PAGE_MAX), "Rows of the page; 100 by default.")
     .answers::<AgentList>(200, "One page of the list.")
@@ -107,42 +164,129 @@ pub(super) fn operations() -> Vec<Op> {
 
 async fn of_seat(Path((tenant, seat)): Path<(String, String)>, asked: Asked) -> Result<Json<AgentList>, Problem> {
     let (_, tenant) = asked.api.allow_at_seat(&asked.headers, asked.need, (&tenant, &seat)).await?;
-    list(&asked.api, tenant, SeatId(checks::id("seat", &seat)?), &asked.query(&PARAMETERS)?).await
+    list(&asked.api, tenant, SeatId(checks::id("seat", &seat)?), &asked.query(&PARAMETERS)?, None).await
 }
 
-/// A page of the list that the query names.
-pub(super) async fn list(api: &Api, tenant: TenantId, seat: SeatId, query: &Query<'_>) -> Result<Json<AgentList>, Problem> {
-    let is_mine = query.choice("list", &[("mine", true), ("unassigned", false)])?.unwrap_or(true);
+/// A page of the list that the query names. Rows whose last event is at or after `since` get summaries.
+pub(super) async fn list(
+    api: &Api,
+    tenant: TenantId,
+    seat: SeatId,
+    query: &Query<'_>,
+    since: Option<Timestamp>,
+) -> Result<Json<AgentList>, Problem> {
+    let list =
+        query.choice("list", &[("mine", List::Mine), ("unassigned", List::Unassigned), ("all", List::All)])?.unwrap_or(List::Mine);
     let (max, after) = (query.integer("max", 1..=PAGE_MAX, 100)? as usize, query.value("after").map(cursor).transpose()?);
-    let found = api.node(tenant).query(tenant, move |machine| {
-        machine.agent_name(seat)?;
-        Some(if is_mine {
-            machine.assigned_to(seat).into_iter().map(|status| (0, status)).collect::<Vec<_>>()
-        } else {
-            machine.unassigned_for(seat, UNASSIGNED_MAX + 1).into_iter().map(|(since, status)| (since.0, status)).collect()
-        })
-    });
-    let found = found.await.map_err(|error| Problem::of_port(&error))?;
-    let mut all = found.ok_or_else(|| Problem::not_found("unknown-seat", "the roster has no agent with this id"))?;
-    let key = |(since, status): &(u64, ContactStatus)| (*since, status.contact().0);
+    let (mut all, mut from) = (Vec::new(), Some(0));
+    while let Some(place) = from.filter(|_| all.len() <= LISTED_MAX) {
+        let found = api.node(tenant).query(tenant, move |machine| entries(machine, seat, list, place));
+        let found = found.await.map_err(|error| Problem::of_port(&error))?;
+        let (more, next) = found.ok_or_else(|| Problem::not_found("unknown-seat", "the roster has no agent with this id"))?;
+        all.extend(more);
+        from = next;
+    }
+    let key = move |entry: &Entry| {
+        (entry.waiting_since.filter(|_| list == List::Unassigned).map_or(0, |since| since.0), entry.status.contact().0)
+    };
     all.sort_unstable_by_key(key);
-    let truncated = !is_mine && all.len() > UNASSIGNED_MAX;
-    all.truncate(all.len() - usize::from(truncated));
+    let truncated = list != List::Mine && all.len() > LISTED_MAX;
+    if truncated {
+        all.truncate(LISTED_MAX);
+    }
     let rest = &all[all.partition_point(|row| Some(key(row)) <= after)..];
     let page = &rest[..rest.len().min(max)];
     let next = page.last().filter(|_| rest.len() > max).map(key).map(|(since, contact)| format!("{since}-{contact}"));
+    Ok(Json(AgentList { total: all.len(), truncated, conversations: rows(api, tenant, page, since).await?, next }))
+}
+
+/// A list's entries; for "all" those from one place of the table on, with the next place. None if the seat has no agent.
+fn entries(machine: &Tenant, seat: SeatId, list: List, from: u32) -> Option<(Vec<Entry>, Option<u32>)> {
+    let (agent, mut found, mut next) = (machine.agent(seat)?, Vec::new(), None);
+    match list {
+        List::Mine => {
+            found.extend(
+                machine.assigned_to(seat).into_iter().map(|status| Entry { waiting_since: None, ..Entry::of(machine, status) }),
+            );
+        }
+        List::Unassigned => {
+            let waiting = machine.unassigned_for(seat, LISTED_MAX + 1).into_iter();
+            found.extend(waiting.map(|(since, status)| Entry { waiting_since: Some(since), ..Entry::of(machine, status) }));
+        }
+        List::All => {
+            let has = |name: &str, least: Level| {
+                agent.skills.iter().any(|(skill, level)| *skill == SkillName::of(name) && level.0 >= least.0)
+            };
+            let can_serve = |queue: &&Queue| queue.steps.iter().any(|step| step.admits(has));
+            let queues = machine.base_policy().into_iter().flat_map(|policy| &policy.queues).filter(can_serve);
+            let queues: Vec<_> = queues.map(|queue| QueueName::of(&queue.name)).collect();
+            next = machine.browse(from, PLACES, |view| {
+                if view.contact.is_some_and(|open| queues.contains(&open.queue)) {
+                    found.extend(machine.contact_status(view.conversation).map(|status| Entry::of(machine, status)));
+                }
+                found.len() <= LISTED_MAX
+            });
+        }
+    }
+    Some((found, next))
+}
+
+/// Whether a conversation is in an agent's unassigned list.
+pub(super) fn may_pick(machine: &Tenant, seat: SeatId, conversation: ConversationId) -> bool {
+    machine.unassigned_for(seat, LISTED_MAX).iter().any(|(_, status)| status.conversation() == conversation)
+}
+
+/// The row of each conversation that has an open contact, without a summary.
+pub(super) async fn open_rows(
+    api: &Api,
+    tenant: TenantId,
+    conversations: Vec<ConversationId>,
+) -> Result<Vec<Option<ListedConversation>>, Problem> {
+    let found = api.node(tenant).query(tenant, move |machine| {
+        conversations.into_iter().map(|id| Some(Entry::of(machine, machine.contact_status(id)?))).collect::<Vec<_>>()
+    });
+    let found = found.await.map_err(|error| Problem::of_port(&error))?;
+    let open: Vec<Entry> = found.iter().flatten().copied().collect();
+    let mut rows = rows(api, tenant, &open, None).await?.into_iter();
+    Ok(found.iter().map(|entry| entry.as_ref().and_then(|_| rows.next())).collect())
+}
+
+async fn rows(
+    api: &Api,
+    tenant: TenantId,
+    entries: &[Entry],
+    since: Option<Timestamp>,
+) -> Result<Vec<ListedConversation>, Problem> {
+    let is_wanted = |entry: &&Entry| since.is_some_and(|since| entry.status.last_event_at() >= since);
+    let wanted: Vec<_> = entries.iter().filter(is_wanted).map(|entry| entry.status.conversation()).collect();
+    let mut summaries = summaries::read(api, tenant, wanted).await;
     let names = Names::read(api, tenant).await?;
-    let row = |(since, status): &(u64, ContactStatus)| ListedConversation {
-        conversation: format!("{:032x}", status.conversation().0),
-        contact: status.contact().0.to_string(),
-        account: status.account().0,
-        queue: names.text(status.queue().0),
-        n: status.n(),
-        last_event_at_ms: status.last_event_at().0,
-        waiting_since_ms: (!is_mine).then_some(*since),
-        assignment: status.into(),
+    let accounts = api.configured_accounts(tenant);
+    let row = |Entry { status, waiting_since, is_overdue, agent }: &Entry| {
+        let (account, summary) =
+            (accounts.iter().find(|one| one.account == status.account()), summaries.remove(&status.conversation()));
+        let (summarised, summary) = (summary.is_some(), summary.unwrap_or_default());
+        ListedConversation {
+            conversation: format!("{:032x}", status.conversation().0),
+            contact: status.contact().0.to_string(),
+            account: status.account().0,
+            channel: account.map(|account| account.name.clone()),
+            channel_kind: account.map(|account| account.kind),
+            queue: names.text(status.queue().0),
+            n: status.n(),
+            last_event_at_ms: status.last_event_at().0,
+            waiting_since_ms: waiting_since.map(|since| since.0),
+            overdue: *is_overdue,
+            agent: agent.map(|seat| seat.0.to_string()),
+            assignment: status.into(),
+            summarised,
+            customer_name: summary.customer_name,
+            preview: summary.preview,
+            tags: summary.tags,
+            reference: summary.reference,
+        }
     };
-    Ok(Json(AgentList { total: all.len(), truncated, conversations: page.iter().map(row).collect(), next }))
+    Ok(entries.iter().map(row).collect())
 }
 
 /// The start of the wait and the contact of the previous page's last row.

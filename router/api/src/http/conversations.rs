@@ -14,6 +14,7 @@ use super::idempotency::{Answer, Key};
 use super::json::Fields;
 use super::names::{Names, Warning};
 use super::request::{Asked, Ready, Sent};
+use super::summaries::{self, Preview};
 use super::tasks::{self, Shown};
 use super::{customers, references};
 use axum::Json;
@@ -116,6 +117,14 @@ pub(super) struct Contact {
     offers: u16,
     /// The customer when known: 16 hexadecimal digits.
     customer: Option<String>,
+    /// Whether it has `customer_name` and `preview`, as far as they are known. See `summaries_since`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    summarised: bool,
+    /// The customer's name, or else their address or number.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    customer_name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    preview: Option<Preview>,
     /// Your own reference for the contact.
     #[serde(skip_serializing_if = "Option::is_none")]
     reference: Option<String>,
@@ -212,6 +221,9 @@ fn contact_row(
 ) -> Contact {
     let (reference, attributes, attributes_missing) = data;
     Contact {
+        summarised: false,
+        customer_name: None,
+        preview: None,
         reference,
         attributes,
         attributes_missing,
@@ -384,9 +396,10 @@ async fn listed(
     default: Filter,
     only_open: bool,
 ) -> Result<(TenantId, Vec<Conversation>, Option<String>), Problem> {
-    let (tenant, query) =
-        asked.read_at(tenant, &["state", "status", "queue", "agent", "customer", customers::FORM, "reference", "after", "max"])?;
-    let api = &asked.api;
+    let known = ["state", "status", "queue", "agent", "customer", customers::FORM, "reference", "after", "max", summaries::SINCE];
+    let (tenant, query) = asked.read_at(tenant, &known)?;
+    let (api, mut summarised) = (&asked.api, Vec::new());
+    let changed_since = summaries::since(&query)?.filter(|_| api.shows_attributes(&asked.headers));
     let filter = Filter::read(query.value("state"), default, only_open)?;
     let status = query.choice("status", &STATUSES.map(|status| (status, status)))?;
     let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
@@ -435,6 +448,9 @@ async fn listed(
             None => page(api, tenant, from, room, status, wanted.clone()).await?,
         };
         customers.extend(views.iter().map(|view| view.customer).filter(|_| is_of_customer));
+        let is_changed =
+            |view: &&ConversationView| view.contact.is_some() && changed_since.is_some_and(|at| view.last_event_at >= at);
+        summarised.extend(views.iter().filter(is_changed).map(|view| view.conversation));
         found.extend(rows(asked, tenant, views, reference.as_deref()).await?);
         match next {
             Some(at) if found.len() < max => from = at,
@@ -442,6 +458,13 @@ async fn listed(
         }
     }
     customers::only(customers)?;
+    let read = summaries::read(api, tenant, summarised).await;
+    let mut read: HashMap<_, _> = read.into_iter().map(|(id, summary)| (id_text(id), summary)).collect();
+    for contact in found.iter_mut().filter_map(|row| row.contact.as_mut()) {
+        if let Some(summary) = read.remove(&contact.conversation) {
+            (contact.summarised, contact.customer_name, contact.preview) = (true, summary.customer_name, summary.preview);
+        }
+    }
     Ok((tenant, found, next.map(|at| format!("c{at:x}"))))
 }
 

@@ -4,6 +4,7 @@
 
 use super::names::Names;
 use super::request::Asked;
+use super::summaries;
 use axum::Json;
 use axum::extract::Path;
 use serde::Serialize;
@@ -48,6 +49,9 @@ struct Order {
     queue: Option<String>,
     /// The assigned seat, as a decimal string; null while unassigned.
     seat: Option<String>,
+    /// With `names`: the customer's name, or else their address or number.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    customer_name: Option<String>,
 }
 
 /// A tenant's tickets.
@@ -61,19 +65,24 @@ pub(super) struct Orders {
 
 /// GET the orders.
 pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Orders>, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &["max"])?;
+    let (tenant, query) = asked.read_at(&tenant, &["max", "names"])?;
     let max = query.integer("max", 1..=ROWS_MAX, 100)? as usize;
+    let with_names = query.switch("names")? && asked.api.shows_attributes(&asked.headers);
     let names = Names::read(&asked.api, tenant).await?;
     let found = asked.api.node(tenant).query(tenant, Tenant::orders).await;
     let mut found = found.map_err(|error| Problem::of_port(&error))?;
     let total = found.len();
     found.sort_by_key(|order| (order.due, order.contact));
     found.truncate(max);
-    Ok(Json(Orders { total, orders: found.iter().map(|order| row(order, &names)).collect() }))
+    let wanted: Vec<_> = found.iter().filter(|_| with_names).map(|order| order.from).collect();
+    let named = summaries::read(&asked.api, tenant, wanted).await;
+    let name = |order: &OrderView| named.get(&order.from)?.customer_name.clone();
+    Ok(Json(Orders { total, orders: found.iter().map(|order| row(order, &names, name(order))).collect() }))
 }
 
-fn row(order: &OrderView, names: &Names) -> Order {
+fn row(order: &OrderView, names: &Names, customer_name: Option<String>) -> Order {
     Order {
+        customer_name,
         conversation: format!("{:032x}", order.conversation.0),
         from: format!("{:032x}", order.from.0),
         contact: order.contact.0.to_string(),

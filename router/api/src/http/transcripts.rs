@@ -2,17 +2,17 @@
 //!
 //! A row has the fields that its kind needs and no others. It refuses to know where transcripts are kept, and who may read them.
 
-use super::checks;
 use super::conversations::{PAGE_MAX, id_text};
 use super::names::Names;
 use super::request::Asked;
+use super::{Api, checks};
 use axum::Json;
 use axum::extract::Path;
 use serde::Serialize;
 use tidegate_history::History;
 use tidegate_http::Problem;
 use tidegate_model::annotation::{self, Annotation, Profile};
-use tidegate_model::ids::{SeatId, TenantId};
+use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::output::Item;
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::record::built_in_reasons;
@@ -239,11 +239,20 @@ pub(super) async fn messages(
     asked: Asked,
 ) -> Result<Json<TranscriptPage>, Problem> {
     let (tenant, query) = asked.read_at(&tenant, &["after", "max", "as_written"])?;
-    let api = &asked.api;
     let after = query.integer("after", 0..=u64::from(u32::MAX), 0)? as u32;
     let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
     let is_as_written = query.switch("as_written")?;
-    let id = checks::conversation(&conversation)?;
+    page(&asked.api, tenant, checks::conversation(&conversation)?, (after, max), is_as_written).await.map(Json)
+}
+
+/// Up to `max` items after number `after`.
+pub(super) async fn page(
+    api: &Api,
+    tenant: TenantId,
+    id: ConversationId,
+    (after, max): (u32, usize),
+    is_as_written: bool,
+) -> Result<TranscriptPage, Problem> {
     let names = Names::read(api, tenant).await.unwrap_or_default();
     let items = match api.node(tenant).any_transcript(tenant, id, after, max).await {
         Ok(items) => items,
@@ -253,7 +262,7 @@ pub(super) async fn messages(
     let next = if items.len() == max { items.last().map(|item| item.n) } else { None };
     let items = if is_as_written { as_written(&items) } else { items.iter().collect() };
     let items = transcript_rows(api.history(), tenant, items.into_iter(), &names);
-    Ok(Json(TranscriptPage { conversation: id_text(id), items, next }))
+    Ok(TranscriptPage { conversation: id_text(id), items, next })
 }
 
 /// What was overtaken by no more than [`WINDOW`] goes before what its customer said since, without its mark; as `desk-order.js` does it.

@@ -26,7 +26,7 @@ mod policy;
 mod ports;
 pub(crate) mod removal;
 mod returning;
-mod seat_views;
+pub(crate) mod seat_views;
 pub(crate) mod sent;
 mod tasks;
 mod tenants;
@@ -167,6 +167,7 @@ struct Inner {
     admission: OnceLock<Arc<Admission>>,
     archive: OnceLock<Arc<dyn Archive>>,
     blocklist: OnceLock<blocking::Blocklist>,
+    beside_lists: OnceLock<seat_views::SeatVersion>,
     returning: returning::Returning,
     draining: AtomicBool,
     started: Instant,
@@ -288,6 +289,7 @@ fn start_with(
             admission: OnceLock::new(),
             archive: OnceLock::new(),
             blocklist: OnceLock::new(),
+            beside_lists: OnceLock::new(),
             returning: returning::Returning::default(),
             draining: AtomicBool::new(false),
             started: Instant::now(),

@@ -236,7 +236,11 @@ impl SeatPort for NodeHandle {
     }
 
     fn list_versions(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<(u64, u64), PortError>> {
-        Box::pin(self.query(tenant, move |machine| super::seat_views::list_versions(machine, seat)))
+        let beside = self.inner.beside_lists.get().map_or(0, |version| version(tenant, seat));
+        Box::pin(self.query(tenant, move |machine| {
+            let (mine, unassigned) = super::seat_views::list_versions(machine, seat);
+            (mine ^ beside, unassigned)
+        }))
     }
 
     fn clock(&self, tenant: TenantId) -> BoxFuture<Result<(Timestamp, i64), PortError>> {

@@ -1,7 +1,8 @@
 //! What a desk reads beside its claims: the versions of the agent's lists, and the other conversations of a customer.
 
-use super::NodeHandle;
+use super::{Cells, NodeHandle};
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::Arc;
 use tidegate_core::tenant::ContactStatus;
 use tidegate_core::{LinkedView, Tenant};
 use tidegate_model::call::party;
@@ -12,6 +13,15 @@ use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
 
 /// A change further down the unassigned list is not announced.
 const UNASSIGNED_WATCHED: usize = 100;
+
+/// The version of something that an agent has outside the log.
+pub(super) type SeatVersion = Arc<dyn Fn(TenantId, SeatId) -> u64 + Send + Sync>;
+
+/// Announces a change of `version` to an agent's desk as a change of their list "mine". It must not block. Only the first call counts.
+pub fn watch_with_lists(cells: &Cells, version: impl Fn(TenantId, SeatId) -> u64 + Send + Sync + 'static) {
+    let version: SeatVersion = Arc::new(version);
+    cells.all().iter().for_each(|part| drop(part.inner.beside_lists.set(Arc::clone(&version))));
+}
 
 /// See [`SeatPort::list_versions`](tidegate_model::port::SeatPort::list_versions).
 pub(super) fn list_versions(machine: &Tenant, seat: SeatId) -> (u64, u64) {

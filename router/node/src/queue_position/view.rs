@@ -236,7 +236,8 @@ impl View {
     pub(crate) fn asked(&self, conversation: ConversationId) -> Option<Asked> {
         let contact = self.contacts.get(&conversation).filter(|contact| !contact.contact.is_none())?;
         let class = if contact.class.is_none() { self.classes.default } else { contact.class };
-        let returned = contact.offers > 1 || contact.segments > 0;
+        // A pick is offered and accepted in one step, so the segment that it began is not an earlier one.
+        let returned = contact.offers > 1 || contact.segments > u16::from(matches!(contact.stage, Stage::Served(_)));
         let skills = contact.skills.as_deref().copied().unwrap_or_default();
         Some(Asked { account: contact.account, class, skills, returned })
     }

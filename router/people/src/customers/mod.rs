@@ -222,6 +222,13 @@ impl Directory<'_> {
         Ok(Some(Customer { records: vec![record], named: (0, Some(handle)), is_blocked }))
     }
 
+    /// The saved customer of a conversation whose customer id is known. Without one, it costs only look-ups in memory.
+    pub async fn saved(&self, conversation: ConversationId, customer: CustomerId) -> Result<Option<Customer>, Error> {
+        let by_customer = || if customer.is_none() { None } else { self.index.record_of(Handle::Customer(customer)) };
+        let Some(record) = self.index.record_of(Handle::Conversation(conversation)).or_else(by_customer) else { return Ok(None) };
+        self.open(record, None).await.map(Some)
+    }
+
     /// The customer whom a record belongs to.
     async fn open(&self, record: Stored, by: Option<Handle>) -> Result<Customer, Error> {
         let (id, group) = (record.id, self.index.group(record));

@@ -5,6 +5,7 @@ use crate::http::conversations::id_text;
 use crate::http::errors::to_problem;
 use crate::http::op::{Declare, Op, get};
 use crate::http::request::Asked;
+use crate::http::summaries::{self, Preview, Summary};
 use crate::http::transcripts::{TranscriptRow, transcript_rows};
 use crate::http::{Api, checks, customers, shape, tasks};
 use axum::Json;
@@ -12,6 +13,7 @@ use axum::extract::Path;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use tidegate_history::internal::ALL_OUTCOMES;
+use tidegate_history::internal::{Counted, narrow_search};
 use tidegate_history::{Found, Search, Segment};
 use tidegate_http::Problem;
 use tidegate_model::record::{Direction, Exit};
@@ -22,7 +24,29 @@ use utoipa::ToSchema;
 
 /// Contacts on a page.
 const PAGE_MAX: u64 = 1_000;
+/// The counts of the reports that a search can list.
+const COUNTED: [(&str, Counted); 10] = [
+    ("ended", Counted::Ended),
+    ("open", Counted::Open),
+    ("tickets", Counted::Tickets),
+    ("offered", Counted::Offered),
+    ("answered", Counted::Answered),
+    ("abandoned", Counted::Abandoned),
+    ("missed", Counted::Missed),
+    ("cancelled", Counted::Cancelled),
+    ("begun", Counted::Begun),
+    ("handled", Counted::Handled),
+];
 const DIRECTIONS: [Direction; 3] = [Direction::Inbound, Direction::Outbound, Direction::Internal];
+
+/// What a page's rows have beyond the history's own columns.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Extras {
+    Nothing,
+    Summaries,
+    /// Summaries, and the senders of e-mails.
+    ForDesk,
+}
 
 /// A page of past contacts, newest first.
 #[derive(Serialize, ToSchema)]
@@ -104,6 +128,11 @@ struct PastContact {
     /// Only for a desk: the name or address that the customer's first e-mail came from.
     #[serde(skip_serializing_if = "Option::is_none")]
     sender: Option<String>,
+    /// With `summaries`, and for a desk: the customer's name, or else their address or number.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    customer_name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    preview: Option<Preview>,
     /// Its transcript.
     #[serde(skip_serializing_if = "Option::is_none")]
     items: Option<Vec<TranscriptRow>>,
@@ -150,13 +179,22 @@ pub(super) fn operations() -> Vec<Op> {
     let search = get("/v1/tenants/{tenant}/history", search)
         .audited("history.search")
         .named("history", "searchHistory", "Search past contacts")
-        .says("`from` and `to` apply to a contact's beginning. `q` and `items` also need the permission to read transcripts.")
+        .says("`from` and `to` apply to a contact's beginning. `q`, `items` and `summaries` also need the permission to read transcripts.")
         .needs(Permission::ReadFloor)
         .query("q", shape::any_text(), "Words and numbers that all occur in a contact's messages, senders or file names.")
         .query("conversation", shape::path_parameter("conversation").0, "Only this conversation.")
         .query("reference", shape::any_text(), "Only ended contacts with this reference.")
         .query("outcome", shape::words(&ALL_OUTCOMES.map(Exit::slug)), "Only contacts that ended in this way.")
         .query("direction", shape::words(&DIRECTIONS.map(Direction::slug)), "Only contacts of this direction.")
+        .query("tag", shape::any_text(), "Only contacts with this tag. It needs the permission to read transcripts.")
+        .query("no_queue", shape::switch(), "Only contacts that have no queue.")
+        .query(
+            "counted",
+            shape::words(&COUNTED.map(|(name, _)| name)),
+            "Only the contacts that a report with the same filters counts in this column. `ended` is `contacts` by queue or channel, \
+             `begun` is `contacts` of response times and tags, and `handled` is that of an agent's row.",
+        )
+        .query("summaries", shape::switch(), "Include each customer's name and the last message. A page then has at most 200 contacts.")
         .query("items", shape::switch(), "Include each contact's transcript.")
         .query("after", shape::pattern(shape::decimal(u64::MAX)), "`next` of the previous page.")
         .query("max", shape::integer(1, PAGE_MAX), "Contacts on a page; the default is 50.")
@@ -174,13 +212,28 @@ pub(super) fn operations() -> Vec<Op> {
 async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<HistoryPage>, Problem> {
     let known = [
         &FILTERS[..],
-        &["q", "customer", customers::FORM, "conversation", "reference", "outcome", "direction", "items", "after", "max"],
+        &["tag", "no_queue", "counted"],
+        &[
+            "q",
+            "customer",
+            customers::FORM,
+            "conversation",
+            "reference",
+            "outcome",
+            "direction",
+            "items",
+            "summaries",
+            "after",
+            "max",
+        ],
     ]
     .concat();
     let (tenant, query) = asked.read_at(&tenant, &known)?;
     let (mut wanted, zone) = (Search::default(), zone(&query)?);
     (wanted.text, wanted.with_items) = (query.text("q")?.filter(|text| !text.trim().is_empty()), query.switch("items")?);
-    if wanted.text.is_some() || wanted.with_items {
+    narrow_search(&mut wanted, query.choice("counted", &COUNTED)?, query.text("tag")?);
+    let extras = if query.switch("summaries")? { Extras::Summaries } else { Extras::Nothing };
+    if wanted.text.is_some() || wanted.with_items || extras == Extras::Summaries || query.value("tag").is_some() {
         asked.api.grant(&asked.headers, Permission::ReadTranscripts)?;
     }
     (wanted.from, wanted.to, wanted.agent) = (time(&query, "from", &zone)?, time(&query, "to", &zone)?, agent(&query)?);
@@ -193,6 +246,9 @@ async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<History
     wanted.max = query.integer("max", 1..=PAGE_MAX, 50)? as usize;
     let context = Context::read(&asked.api, tenant).await?;
     (wanted.queue, wanted.accounts) = (context.queue(&query)?, context.accounts(&query)?);
+    if query.switch("no_queue")? && wanted.queue.replace(tidegate_model::QueueName::NONE).is_some() {
+        return Err(Problem::parameter("no_queue", "give either queue or no_queue"));
+    }
     wanted.tenure = context.tenure(&query, &zone)?;
     if let Some(readings) = readings {
         // A node without keys has no directory.
@@ -204,7 +260,7 @@ async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<History
             wanted.customer = Some(customer_among(&asked.api, tenant, readings).await?);
         }
     }
-    page(&asked.api, tenant, wanted, context, asked.api.shows_attributes(&asked.headers), false).await.map(Json)
+    page(&asked.api, tenant, wanted, context, asked.api.shows_attributes(&asked.headers), extras).await.map(Json)
 }
 
 /// The reading of a customer's id that the history knows; any of them if it knows none.
@@ -233,34 +289,48 @@ async fn one(Path((tenant, contact)): Path<(String, String)>, asked: Asked) -> R
 /// A page of a search that names no queue and no channel.
 pub(in crate::http) async fn search_page(api: &Api, tenant: TenantId, wanted: Search) -> Result<HistoryPage, Problem> {
     let with_attributes = wanted.with_items;
-    page(api, tenant, wanted, Context::read(api, tenant).await?, with_attributes, false).await
+    page(api, tenant, wanted, Context::read(api, tenant).await?, with_attributes, Extras::Nothing).await
 }
 
-/// As [`search_page`], with the senders of e-mails.
+/// As [`search_page`], with summaries and the senders of e-mails.
 pub(in crate::http) async fn desk_page(api: &Api, tenant: TenantId, wanted: Search) -> Result<HistoryPage, Problem> {
-    page(api, tenant, wanted, Context::read(api, tenant).await?, true, true).await
+    page(api, tenant, wanted, Context::read(api, tenant).await?, true, Extras::ForDesk).await
 }
 
 async fn page(
     api: &Api,
     tenant: TenantId,
-    wanted: Search,
+    mut wanted: Search,
     context: Context,
     with_attributes: bool,
-    with_senders: bool,
+    extras: Extras,
 ) -> Result<HistoryPage, Problem> {
-    api.read_history(tenant, move |history| {
+    let (with_items, with_summaries) = (wanted.with_items, extras != Extras::Nothing);
+    if with_summaries {
+        (wanted.with_items, wanted.max) = (true, wanted.max.min(summaries::ROWS_MAX));
+    }
+    let read = api.read_history(tenant, move |history| {
         let is_indexed = (wanted.text.is_none() && wanted.reference.is_none()) || history.index_all(tenant);
         let (found, next) = history.search(tenant, &wanted)?;
+        let whose: Vec<_> = found.iter().map(|found| (found.contact.conversation, found.contact.customer)).collect();
         let row = |found: Found| {
-            let items = wanted.with_items.then(|| transcript_rows(Some(history), tenant, found.items.iter(), &context.names));
-            let sender = with_senders.then(|| tidegate_history::internal::first_sender(history, tenant, &found.items)).flatten();
-            PastContact { sender, items, ..row(found, &context, with_attributes) }
+            let items = with_items.then(|| transcript_rows(Some(history), tenant, found.items.iter(), &context.names));
+            let sender = with_summaries.then(|| tidegate_history::internal::first_sender(history, tenant, &found.items)).flatten();
+            let Summary { customer_name, preview, .. } =
+                if with_summaries { Summary::of(&found.items, sender.as_deref()) } else { Summary::default() };
+            let sender = sender.filter(|_| extras == Extras::ForDesk);
+            PastContact { sender, customer_name, preview, items, ..row(found, &context, with_attributes) }
         };
         let (contacts, next) = (found.into_iter().map(row).collect(), next.map(|next| next.0.to_string()));
-        Ok(HistoryPage { contacts, next, current: context.is_current && is_indexed })
-    })
-    .await
+        Ok((HistoryPage { contacts, next, current: context.is_current && is_indexed }, whose))
+    });
+    let (mut page, whose) = read.await?;
+    if with_summaries {
+        for (contact, whose) in page.contacts.iter_mut().zip(whose) {
+            contact.customer_name = summaries::saved_name(api, tenant, whose, contact.customer_name.take()).await;
+        }
+    }
+    Ok(page)
 }
 
 fn row(Found { contact, segments, snippet, data, .. }: Found, context: &Context, with_attributes: bool) -> PastContact {
@@ -317,6 +387,8 @@ fn row(Found { contact, segments, snippet, data, .. }: Found, context: &Context,
         segments: segments.into_iter().map(segment).collect(),
         snippet: snippet.map(|(n, text)| Snippet { n, text }),
         sender: None,
+        customer_name: None,
+        preview: None,
         items: None,
         reference,
         attributes,

@@ -11,7 +11,7 @@ use crate::http::history::search::{HistoryPage, desk_page};
 use crate::http::json::Fields;
 use crate::http::op::{Declare, Op, get, put};
 use crate::http::seats::PresenceWord;
-use crate::http::{Api, audit, shape};
+use crate::http::{Api, audit, shape, summaries};
 use axum::Json;
 use axum::body::Body;
 use axum::extract::{FromRequestParts, Path};
@@ -91,11 +91,11 @@ pub(super) fn operations() -> Vec<Op> {
             .query("q", shape::any_text(), "Only agents whose name holds this.")
             .query("seats", shape::pattern(SEATS_PATTERN), "Only these seats, in hexadecimal and separated by commas.")
             .answers::<DeskDirectory>(200, "Agents and queues."),
-        assignments::declare(get("/v1/desk/conversations", conversations).named(
+        summaries::declare(assignments::declare(get("/v1/desk/conversations", conversations).named(
             "desk",
             "deskConversations",
             "List the conversations that the agent keeps or could pick",
-        )),
+        ))),
         get("/v1/desk/replies", replies)
             .named("desk", "deskReplies", "List canned replies")
             .answers::<CannedReplyList>(200, "The replies."),
@@ -117,16 +117,19 @@ pub(super) fn operations() -> Vec<Op> {
             .answers::<HistoryPage>(200, "Up to 20 contacts with their transcripts, newest first.")
             .problems(&["history-unavailable", "audit-failed"]),
     ];
-    let declare =
-        |op: Op| op.secured("agent_token", String::new()).problems(&["unauthorised", "bad-parameter", "foreign-conversation"]);
     all.into_iter().map(declare).collect()
 }
 
+/// Declares what all routes for a desk token share.
+pub(super) fn declare(op: Op) -> Op {
+    op.secured("agent_token", String::new()).problems(&["unauthorised", "bad-parameter", "foreign-conversation"])
+}
+
 /// A request of an agent.
-struct Desk {
-    api: Api,
-    tenant: TenantId,
-    seat: SeatId,
+pub(super) struct Desk {
+    pub(super) api: Api,
+    pub(super) tenant: TenantId,
+    pub(super) seat: SeatId,
     query: Option<String>,
 }
 
@@ -140,8 +143,16 @@ impl FromRequestParts<Api> for Desk {
 }
 
 impl Desk {
-    fn query(&self, known: &[&str]) -> Result<Query<'_>, Problem> {
+    pub(super) fn query(&self, known: &[&str]) -> Result<Query<'_>, Problem> {
         Query::read(self.query.as_deref(), known)
+    }
+
+    /// Records a read in the audit log. It must succeed before the read is made.
+    pub(super) async fn audit(&self, action: &'static str, details: Vec<(&'static str, String)>) -> Result<(), Problem> {
+        let (log, actor, tenant) =
+            (self.api.secured()?.audit.clone(), actor(&format!("seat:{}", self.seat.0), "agent", ""), self.tenant);
+        let noted = tokio::task::spawn_blocking(move || log.note(action, actor, Some(tenant.0), "done", &details)).await;
+        if matches!(noted, Ok(Ok(()))) { Ok(()) } else { Err(audit::unrecorded(action)) }
     }
 
     /// A conversation that the agent has a claim on or keeps, and its account while it is in memory.
@@ -195,7 +206,8 @@ async fn directory(desk: Desk) -> Result<Json<DeskDirectory>, Problem> {
 }
 
 async fn conversations(desk: Desk) -> Result<Json<AgentList>, Problem> {
-    assignments::list(&desk.api, desk.tenant, desk.seat, &desk.query(&assignments::PARAMETERS)?).await
+    let query = desk.query(&[&assignments::PARAMETERS[..], &[summaries::SINCE]].concat())?;
+    assignments::list(&desk.api, desk.tenant, desk.seat, &query, summaries::since(&query)?).await
 }
 
 async fn replies(desk: Desk) -> Result<Json<CannedReplyList>, Problem> {
@@ -264,11 +276,6 @@ async fn contacts(desk: Desk) -> Result<Json<HistoryPage>, Problem> {
             (wanted.agent, wanted.tenure) = (Some(seat), Some(tenure));
         }
     }
-    let (log, actor) = (desk.api.secured()?.audit.clone(), actor(&format!("seat:{}", desk.seat.0), "agent", ""));
-    let tenant = desk.tenant;
-    let noted = tokio::task::spawn_blocking(move || log.note("history.search", actor, Some(tenant.0), "done", &[])).await;
-    if !matches!(noted, Ok(Ok(()))) {
-        return Err(audit::unrecorded("history.search"));
-    }
-    desk_page(&desk.api, tenant, wanted).await.map(Json)
+    desk.audit("history.search", Vec::new()).await?;
+    desk_page(&desk.api, desk.tenant, wanted).await.map(Json)
 }

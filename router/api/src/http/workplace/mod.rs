@@ -8,6 +8,7 @@ mod desk;
 mod files;
 mod library;
 mod live;
+mod mentions;
 mod passwords;
 mod policy_edit;
 mod policy_parts;
@@ -72,6 +73,7 @@ pub(super) fn operations() -> Vec<Op> {
         passwords::operations(),
         users::operations(),
         desk::operations(),
+        mentions::operations(),
         live::operations(),
         library::operations(),
         versions::operations(),
@@ -93,6 +95,8 @@ impl Api {
     #[doc(hidden)]
     pub fn attach_workplace(&self, parts: Workplace) {
         self.people().attach_documents(Arc::clone(&parts.documents), parts.sign_in, parts.totp_key);
+        let documents = Arc::clone(&parts.documents);
+        tidegate_node::internal::watch_with_lists(self.cells(), move |tenant, seat| mentions::version(&documents, tenant, seat));
         self.inner.workplace.get_or_init(|| parts);
     }
 

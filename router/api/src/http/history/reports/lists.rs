@@ -7,6 +7,7 @@ use crate::http::history::with_filters;
 use crate::http::op::{Declare, Op, get};
 use crate::http::request::Asked;
 use crate::http::shape;
+use crate::http::summaries::{self, Summary};
 use axum::extract::Path;
 use axum::response::Response;
 use std::collections::HashMap;
@@ -15,7 +16,7 @@ use std::sync::Arc;
 use tidegate_history::internal::{OpeningHours, Story, Tags, contact_stories, open_stories};
 use tidegate_history::{History, Subject};
 use tidegate_http::Problem;
-use tidegate_model::{Millis, QueueName, Timestamp};
+use tidegate_model::{ConversationId, Millis, QueueName, Timestamp};
 use tidegate_store::auth::Permission;
 use utoipa::openapi::{RefOr, Schema};
 
@@ -94,7 +95,7 @@ fn export_columns(hours: &Arc<OpeningHours>, with_tags: bool) -> Columns<Story> 
     with_duration(columns, hours, ("own_pending", "This contact's finished pending time"), |s| Some(s.timeline.pending.clone()))
 }
 
-fn overdue_columns(hours: &Arc<OpeningHours>, now: Timestamp) -> Columns<Story> {
+fn overdue_columns(hours: &Arc<OpeningHours>, now: Timestamp, named: HashMap<ConversationId, Summary>) -> Columns<Story> {
     let columns = identity()
         .text("state", "`waiting`, `active` or `snoozed`.", |s, _| {
             let unsnoozed = if s.contact.is_waiting() { "waiting" } else { "active" };
@@ -106,7 +107,11 @@ fn overdue_columns(hours: &Arc<OpeningHours>, now: Timestamp) -> Columns<Story> 
         .text("unanswered_since", "Its request, its oldest unanswered message, or its return to a queue.", |s, r| {
             Some(r.text(s.timeline.waits_since()?))
         });
-    with_duration(columns, hours, ("unanswered", "The time since then"), move |s| Some(Vec::from_iter(owed(s, now))))
+    with_duration(columns, hours, ("unanswered", "The time since then"), move |s| Some(Vec::from_iter(owed(s, now)))).text(
+        "customer_name",
+        "With `names`: the customer's name, or else their address or number.",
+        move |s, _| named.get(&s.contact.conversation)?.customer_name.clone(),
+    )
 }
 
 fn owed(story: &Story, now: Timestamp) -> Option<Range<Timestamp>> {
@@ -135,12 +140,13 @@ pub(super) fn operations() -> [Op; 2] {
         .query("queue", shape::any_text(), "Only this queue.")
         .query("channel", shape::any_text(), "Only the account of this name or number, or those of this kind, such as `email`.")
         .query("agent", shape::pattern(shape::decimal(u64::MAX)), "Only contacts that this seat's agent had last.")
+        .query("names", shape::switch(), "Name the customers of the first 200 rows, if the token may read transcripts.")
         .problems(&["unknown-parameter", "bad-parameter", "history-unavailable", "busy", "closed"]);
     let overdue = with_acceptable_wait(overdue, "The default is each queue's `overdue_after`, or else the desk's `breach_after`.");
     let hours = Arc::new(OpeningHours::default());
     [
         with_formats(with_filters(export), schema(&export_columns(&hours, true))),
-        with_formats(overdue, schema(&overdue_columns(&hours, Timestamp(0)))),
+        with_formats(overdue, schema(&overdue_columns(&hours, Timestamp(0), HashMap::new()))),
     ]
 }
 
@@ -157,7 +163,7 @@ async fn export(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Pr
 }
 
 async fn overdue(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Problem> {
-    let known = ["zone", "queue", "channel", "agent", "within_s", "format"];
+    let known = ["zone", "queue", "channel", "agent", "within_s", "format", "names"];
     let request = Request::read(&asked, &tenant, &known, Subject::Queues).await?;
     let (tenant, now, hours) = (request.tenant, request.now, Arc::new(request.hours(&asked).await?));
     let limits = asked.api.node(tenant).query(tenant, |machine| {
@@ -165,7 +171,8 @@ async fn overdue(Path(tenant): Path<String>, asked: Asked) -> Result<Response, P
         queues.filter_map(|queue| Some((QueueName::of(&queue.name), queue.overdue_after?))).collect::<HashMap<QueueName, Millis>>()
     });
     let limits = limits.await.map_err(|error| Problem::of_port(&error))?;
-    let answer = move |history: &History| {
+    let with_names = asked.query(&known)?.switch("names")? && asked.api.shows_attributes(&asked.headers);
+    let find = move |history: &History| {
         let mut late = Vec::new();
         open_stories(history, tenant, &request.wanted, |story| {
             let queue = story.contact.queue;
@@ -175,7 +182,13 @@ async fn overdue(Path(tenant): Path<String>, asked: Asked) -> Result<Response, P
             }
         })?;
         late.sort_by_key(|story| (story.timeline.waits_since(), story.contact.id));
-        let columns = overdue_columns(&hours, now);
+        Ok((late, request, hours))
+    };
+    let (late, request, hours) = asked.api.read_history(tenant, find).await?;
+    let wanted: Vec<_> = late.iter().filter(|_| with_names).map(|story| story.contact.conversation).collect();
+    let named = summaries::read(&asked.api, tenant, wanted).await;
+    let answer = move |_: &History| {
+        let columns = overdue_columns(&hours, now, named);
         let rows: Vec<_> = late.iter().take(OVERDUE_MAX).map(|story| columns.row(story, &request)).collect();
         Ok(respond(&request, "overdue", &columns, &rows, late.len()))
     };
