@@ -41,7 +41,7 @@ export function sendAgain(command: Command): void {
 export async function sendFile(file: File): Promise<boolean> {
   const [name, most] = [visibleName(file.name), face.peek().file_bytes_max ?? 0];
   const obstacle = file.size > most ? t("file-big", { name, most: bytesText(most) }) : !isLive.peek() && t("file-offline");
-  showNote(obstacle || t("uploading", { name }));
+  showNote(obstacle || t("uploading", { name }), !obstacle);
   if (obstacle) return false;
   try {
     await renewSession();

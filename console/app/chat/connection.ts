@@ -11,7 +11,7 @@ import { type Frame, listen, post } from "./fallback";
 import type { Body, CommandType } from "./outbox";
 import { forgetToken, hasFreshToken, openSession, session, web } from "./session";
 import { tellSite } from "./site";
-import { isAgentTyping, items, newest, outbox, position, stage } from "./state";
+import { items, newest, outbox, position, stage, typist } from "./state";
 
 /** Of so many attempts in a row, one does without a WebSocket. */
 const FALLBACK_EVERY = 3;
@@ -80,9 +80,9 @@ function take(frame: Frame): void {
       position.value = frame;
       break;
     case "typing":
-      isAgentTyping.value = true;
+      typist.value = frame.seat;
       clearTimeout(typingTimer);
-      typingTimer = setTimeout(() => (isAgentTyping.value = false), TYPING_SHOWN_MS);
+      typingTimer = setTimeout(() => (typist.value = undefined), TYPING_SHOWN_MS);
       break;
     case "busy":
       // Nothing goes out meanwhile, or it would overtake what was rejected.
@@ -105,7 +105,7 @@ function receive(item: Item): void {
   if (item.n <= newest.peek()) return;
   items.value = [...items.peek(), item];
   outbox.receive(item);
-  if (isReply(item) || item.kind === "ended") isAgentTyping.value = false;
+  if (isReply(item) || item.kind === "ended") typist.value = undefined;
   if (["assigned", "ended", "transferred", "began"].includes(item.kind)) position.value = undefined;
   if (["queued", "ended"].includes(item.kind)) checkHours();
 }

@@ -11,11 +11,13 @@ import { richText } from "../transcript/links";
 import { shared } from "../transcript/messages";
 import { Transcript } from "../transcript/transcript";
 import { fetchFile, sendAgain } from "./actions";
+import { agentName, authorOf } from "./agents";
 import { forCustomer, isReply } from "./contact";
 import { reasonText, t } from "./messages";
 import type { Command } from "./outbox";
-import { closed, face, isAgentTyping, isStaffed, isTurnedAway, isWithAi, items, outbox, stage, unreadAfter } from "./state";
+import { closed, face, isStaffed, isTurnedAway, isWithAi, items, outbox, stage, typist, unreadAfter } from "./state";
 import { Survey } from "./survey";
+import { TranscriptButton } from "./transcript-mail";
 
 const PLAIN_EVENTS = ["queued", "assigned", "joined", "gone", "transferred", "callback_asked", "callback_missed"];
 
@@ -29,6 +31,8 @@ function eventText(item: Item): string | undefined {
   if (kind === "ended") return endText(item);
   if (kind === "order_made") return t("order-made", { due: dateTime(item.due ?? 0) });
   if (kind === "assigned" && item.ai) return t("assigned-ai");
+  const name = agentName(item);
+  if (name && ["assigned", "joined", "gone"].includes(kind)) return t(kind === "gone" ? "gone-named" : "assigned-named", { name });
   const id = kind === "call" ? `call-${item.event}` : kind === "peak_offer" ? `offer-${item.offers?.at(-1)}` : PLAIN_EVENTS.includes(kind) && kind;
   return id && t.has(id) ? t(id) : undefined;
 }
@@ -39,9 +43,9 @@ function entryOf(item: Item, lastMessage?: Item): Entry | undefined {
     return { type: "message", item, text: item.text, author: shared("you"), isOutgoing: true, class: "own", status: item === lastMessage ? shared("sent") : undefined };
   }
   if (isReply(item)) {
-    const isAi = item.kind === "ai" || item.ai;
-    const avatar = { icon: isAi ? Bot : Headset };
-    return { type: "message", item, text: itemText(item), author: shared(isAi ? "ai" : "agent"), isOutgoing: false, class: isAi ? "ai" : "other", avatar };
+    const name = agentName(item);
+    const avatar = name ? { name } : { icon: item.ai ? Bot : Headset };
+    return { type: "message", item, text: itemText(item), author: authorOf(item), isOutgoing: false, class: item.ai ? "ai" : "other", avatar };
   }
   const text = eventText(item);
   return text ? { type: "event", item, text, tone: item.exit === "refused" ? "warn" : undefined } : undefined;
@@ -83,9 +87,9 @@ export function Conversation(): VNode {
       ownClass="own"
       fetchFile={fetchFile}
       unreadAfter={unreadAfter.value}
-      typing={isAgentTyping.value ? `${shared(isWithAi.value ? "ai" : "agent")} ${shared("typing")}` : undefined}
+      typing={typist.value ? `${authorOf({ seat: typist.value, ai: isWithAi.value })} ${shared("typing")}` : undefined}
       before={<Welcome isAlone={!entries.length && !outgoing.length} />}
-      after={stage.value === "ended" && !isTurnedAway.value && <li class="transcript-event event">{t("again")}</li>}
+      after={stage.value === "ended" && !isTurnedAway.value && <li class="transcript-event event chat-again">{t("again")}<TranscriptButton /></li>}
     />
   );
 }

@@ -7,7 +7,8 @@ import { session, web } from "./session";
 import { newest, type QueuePosition } from "./state";
 
 export type Frame =
-  | { type: "welcome" | "typing" }
+  | { type: "welcome" }
+  | { type: "typing"; seat: string }
   | ({ type: "item" } & Item)
   | ({ type: "standing" } & QueuePosition)
   | { type: "ack"; client_msg_id: string; n: number }

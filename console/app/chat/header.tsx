@@ -3,20 +3,24 @@
 import { ALargeSmall, Languages, LogOut, MessagesSquare, X } from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
+import { base } from "../api/client";
 import { dateTime } from "../lib/dates";
 import { toggleLanguage } from "../lib/language";
 import { useBlobAddress } from "../transcript/file";
 import { Button, IconButton } from "../ui/button";
 import { toggleElder } from "./actions";
+import { agentName } from "./agents";
 import { CallButton } from "./call";
 import { isLive } from "./connection";
+import { lastOf } from "./contact";
 import { choose, hasNewReply, type OtherChat, others } from "./identity";
 import { t } from "./messages";
 import { isEmbedded, logo, tellSite } from "./site";
-import { closed, face, hasUnsent, heading, isElder, isStaffed, isUnderWay, isWithAi, stage } from "./state";
+import { closed, face, hasUnsent, heading, isElder, isStaffed, isUnderWay, isWithAi, items, stage } from "./state";
+import { TranscriptButton } from "./transcript-mail";
 
 function Logo(): VNode {
-  const address = useBlobAddress(logo.value);
+  const address = useBlobAddress(logo.value) ?? (face.value.logo && base + face.value.logo);
   const [broken, setBroken] = useState<string>();
   if (address && address !== broken) return <img class="chat-logo" src={address} alt="" onError={() => setBroken(address)} />;
   return <span class="chat-logo"><MessagesSquare size={20} aria-hidden /></span>;
@@ -30,6 +34,7 @@ function availability(): string | undefined {
 
 export function Header({ onLeave }: { onLeave(): void }): VNode {
   const state = availability();
+  const name = state === "agent" && agentName(lastOf(items.value, "assigned"));
   const isBilingual = (face.value.languages?.length ?? 2) > 1;
   return (
     <header class="chat-header">
@@ -37,13 +42,14 @@ export function Header({ onLeave }: { onLeave(): void }): VNode {
         <Logo />
         <div class="grow">
           <h1><bdi>{heading.value}</bdi></h1>
-          <p class="chat-availability" data-state={state}>{state && t(`availability-${state}`)}</p>
+          <p class="chat-availability" data-state={state}>{name ? t("availability-named", { name }) : state && t(`availability-${state}`)}</p>
         </div>
       </div>
       <div class="chat-tools">
         <CallButton />
         {face.value.elder_mode !== false && <Button small id="elder" icon={ALargeSmall} onClick={toggleElder}>{t(isElder.value ? "elder-off" : "elder")}</Button>}
         {isBilingual && <Button small id="language" icon={Languages} onClick={toggleLanguage}>{t("language")}</Button>}
+        {isUnderWay.value && <TranscriptButton />}
         {isUnderWay.value && <Button small id="leave" icon={LogOut} onClick={onLeave}>{t("leave")}</Button>}
       </div>
       {isEmbedded && <IconButton id="close" icon={X} label={t("close")} onClick={() => tellSite({ type: "close" })} />}

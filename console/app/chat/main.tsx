@@ -6,11 +6,12 @@ import { anonymous, ok } from "../api/client";
 import { firstLanguage, language } from "../lib/language";
 import { browserStore } from "../lib/storage";
 import { isComposing } from "../lib/text";
+import { learnAgentNames } from "./agents";
 import { watchOtherChats } from "./availability";
 import { applyBrand } from "./brand";
 import { Page } from "./page";
 import { inbox, joinSite, site, tellSite } from "./site";
-import { type Face, face, isElder, outbox } from "./state";
+import { face, isElder, outbox } from "./state";
 import { startSync } from "./sync";
 
 // A reconnection replays many items, each in a task of its own. They are drawn together.
@@ -20,13 +21,14 @@ async function start(root: HTMLElement): Promise<void> {
   // Without the inbox's own words, the page has its standard ones.
   const asked = ok(anonymous.GET("/v1/web/inbox", { params: { query: { inbox } }, cache: "default" })).catch(() => ({}));
   await joinSite();
-  face.value = (await asked) as Face;
+  face.value = await asked;
   language.value = firstLanguage(face.value.languages);
   isElder.value = face.value.elder_mode !== false && (new URLSearchParams(location.search).get("elder") ?? browserStore.get("elder")) === "1";
   outbox.recall();
   applyBrand();
   render(<Page />, root);
   startSync();
+  learnAgentNames();
   if (site.peek().visitor.identity) watchOtherChats();
   addEventListener("keydown", (event) => event.key === "Escape" && !isComposing(event) && tellSite({ type: "close" }));
   tellSite({ type: "ready" });

@@ -13,6 +13,7 @@ import { Notices } from "./notices";
 import { dueForm } from "./profile";
 import { isEmbedded, wantsFocus } from "./site";
 import { isElder, isPersonFirst, isUnderWay, newest, note, stage } from "./state";
+import { TranscriptForm } from "./transcript-mail";
 import "./chat.css";
 
 /** The message field, or the form that is due in its place. The focus moves along when one replaces the other. */
@@ -28,7 +29,7 @@ function Footer(): VNode {
   });
   return (
     <div ref={box} class="chat-footer">
-      {note.value && <div class="chat-card chat-note note" role="alert">{note.value}</div>}
+      {note.value && <div class="chat-card chat-note note" role="alert" data-good={note.value.isGood || undefined}>{note.value.text}</div>}
       {form ? <DetailsForm key={form.kind} {...form} /> : <Composer />}
     </div>
   );
@@ -79,6 +80,7 @@ export function Page(): VNode {
       <Notices />
       <Conversation />
       {isLeaving && <ConfirmLeave onClose={() => setLeaving(false)} />}
+      <TranscriptForm />
       <Footer />
       {isDropping && <div class="chat-drop">{t("file-drop")}</div>}
     </main>

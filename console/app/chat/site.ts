@@ -11,7 +11,7 @@ const siteOrigin = query.get("embed") ?? "";
 
 /** The plain page takes a signed identity from `#identity=JWT`, because browsers send a fragment to nobody. */
 export const site = signal<SiteState>({ open: true, visitor: { identity: new URLSearchParams(location.hash.slice(1)).get("identity") ?? undefined } });
-export const settings = signal<Partial<Settings>>({});
+export const settings = signal<Settings>({});
 export const logo = signal<Blob | undefined>(undefined);
 /** The first field takes the focus when it is next drawn. */
 export const wantsFocus = signal(false);

@@ -2,7 +2,7 @@
 
 import { computed, signal } from "@preact/signals";
 import type { Schemas } from "../api/client";
-import { language, type Language } from "../lib/language";
+import { language } from "../lib/language";
 import { browserStore, type Store } from "../lib/storage";
 import { visibleName } from "../lib/text";
 import type { Item } from "../transcript/item";
@@ -11,20 +11,7 @@ import { t } from "./messages";
 import { Outbox } from "./outbox";
 import { inbox, ownPrefix, site } from "./site";
 
-type Translated = Partial<Record<Language, string>>;
-
-/** What `GET /v1/web/inbox` says. */
-export interface Face {
-  name?: Translated;
-  title?: Translated;
-  greeting?: Translated;
-  languages?: Language[];
-  elder_mode?: boolean;
-  elder_class?: string;
-  human_first?: boolean;
-  file_bytes_max?: number;
-  email_replies?: boolean;
-}
+export type Face = Partial<Schemas["WebInboxResponse"]>;
 
 export interface QueuePosition {
   position: number;
@@ -47,7 +34,8 @@ export const conversation = signal<string | undefined>(undefined);
 export const items = signal<Item[]>([]);
 export const outbox = new Outbox(saved, () => items.peek());
 export const position = signal<QueuePosition | undefined>(undefined);
-export const isAgentTyping = signal(false);
+/** The seat of the agent who is typing. */
+export const typist = signal<string | undefined>(undefined);
 /** Set while the queue is outside its hours. */
 export const closed = signal<Schemas["WebHoursResponse"] | undefined>(undefined);
 /** Undefined while it is not known. */
@@ -57,7 +45,7 @@ export const isElder = signal(false);
 /** Where the "New messages" line stands. */
 export const unreadAfter = signal<number | undefined>(undefined);
 /** What the customer must know about their last action. */
-export const note = signal<string | undefined>(undefined);
+export const note = signal<{ text: string; isGood: boolean } | undefined>(undefined);
 
 export const newest = computed(() => items.value.at(-1)?.n ?? 0);
 export const stage = computed((): Stage => (outbox.commands.value.some((one) => one.path === "begin") ? "waiting" : stageOf(items.value)));
@@ -80,8 +68,8 @@ export const heading = computed(() => {
 });
 
 let noteTimer: number | undefined;
-export function showNote(text?: string): void {
-  note.value = text;
+export function showNote(text?: string, isGood = false): void {
+  note.value = text ? { text, isGood } : undefined;
   clearTimeout(noteTimer);
   noteTimer = setTimeout(() => (note.value = undefined), NOTE_MS);
 }

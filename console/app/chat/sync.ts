@@ -4,9 +4,10 @@ import { computed, effect, untracked } from "@preact/signals";
 import { language } from "../lib/language";
 import { itemText, visibleName } from "../lib/text";
 import type { Item } from "../transcript/item";
-import { shared } from "../transcript/messages";
 import type { Preview } from "../widget/protocol";
+import { agentNames, authorOf } from "./agents";
 import { checkHours } from "./availability";
+import { brand } from "./brand";
 import { connect, isLive, link, sendSeen } from "./connection";
 import { isReply } from "./contact";
 import { anonymousSaved, hasNewReply, others } from "./identity";
@@ -44,7 +45,7 @@ function previewOf(item?: Item): Preview | undefined {
   if (!item || item.erased) return undefined;
   const letters = [...visibleName(item.file?.name ?? itemText(item))];
   const text = letters.slice(0, PREVIEW_LETTERS).join("") + (letters.length > PREVIEW_LETTERS ? "…" : "");
-  return { id: `${item.at}.${item.n}`, author: shared(item.ai ? "ai" : "agent"), text, dismiss: t("preview-dismiss") };
+  return { id: `${item.at}.${item.n}`, author: authorOf(item), text, dismiss: t("preview-dismiss") };
 }
 
 function markSeen(): void {
@@ -82,7 +83,7 @@ function sync(): void {
     if (settings.peek().sound !== "off") ring().catch(() => {});
   }
   markActive(count > 0);
-  const view = { type: "view", label: t("title"), unread: count, status: count ? t("unread", { count }) : "", preview: previewOf(last) } as const;
+  const view = { type: "view", look: { ...brand.peek(), label: t("title") }, unread: count, status: count ? t("unread", { count }) : "", preview: previewOf(last) } as const;
   if (JSON.stringify(view) !== lastView) tellSite(view);
   lastView = JSON.stringify(view);
 }
@@ -103,7 +104,7 @@ export function startSync(): void {
       sync();
     }, BURST_MS);
   }
-  onChange(() => [site, items, outbox.commands, link.state, others, profile, language].map((one) => one.value), schedule);
+  onChange(() => [site, items, outbox.commands, link.state, others, profile, language, agentNames].map((one) => one.value), schedule);
   document.addEventListener("visibilitychange", schedule);
   onChange(() => link.state.value, (state) => state === "refused" && tellSite({ type: "error", detail: "session" }));
   // The site may renew an identity that was refused.

@@ -66,7 +66,8 @@ export function eventText(item: Item, names: Names): string | undefined {
     case "not_emailed":
       return known(`not-emailed-${why}`) ?? t("not-delivered");
     case "emailed":
-      return t("item-emailed", { address: visibleName(item.text ?? t("erased")) });
+    case "transcript_emailed":
+      return t(`item-${kind}`, { address: visibleName(item.text ?? t("erased")) });
     case "signed_in":
       return t("item-signed_in", { id: visibleName(item.text ?? t("erased")) });
     case "tags":

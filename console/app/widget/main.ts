@@ -3,7 +3,7 @@
 // The frame's words and unread count come by message, and this script stores what the frame must remember, because browsers block
 // a third party's storage. Styles are set through the CSSOM, which a strict Content Security Policy allows.
 
-import type { FrameMessage, Preview, SiteMessage } from "./protocol";
+import type { FrameMessage, Look, Preview, SiteMessage } from "./protocol";
 
 type Command = [string, ...unknown[]];
 type Api = { push(command: Command): unknown };
@@ -12,6 +12,8 @@ type Host = HTMLElement & { api?: Api };
 const TAG = "tidegate-widget";
 const FLOATING = "all:initial;position:fixed;z-index:2147483000;box-shadow:0 6px 28px #0004;";
 const BUBBLE = "M6 2H20Q25 2 25 7V15Q25 20 20 20H11L5 25V20Q1 19 1 15V7Q1 2 6 2";
+/** After so long the frame loads again, in case the inbox has a new brand. */
+const LOOK_KEPT_MS = 600_000;
 const CHEVRON = "M3 10L5 8L13 16L21 8L23 10L13 20";
 
 function add<Tag extends keyof HTMLElementTagNameMap>(tag: Tag, parent: Node, css = ""): HTMLElementTagNameMap[Tag] {
@@ -21,24 +23,24 @@ function add<Tag extends keyof HTMLElementTagNameMap>(tag: Tag, parent: Node, cs
 }
 
 function create({ src, dataset }: HTMLScriptElement, ready: (api: Api) => void): void {
-  const { inbox = "shop", lang = "", theme, preChat, sound } = dataset;
+  const { inbox = "shop", lang = "", color, theme, position, preChat, sound } = dataset;
   const url = new URL("chat/", src);
   const prefix = `tidegate:${url}:${inbox}:`;
   url.search = `${new URLSearchParams({ inbox, embed: location.origin, ...(lang && { lang }) })}`;
-  const color = dataset.color?.match(/^#[\da-f]{6}$/i)?.[0] ?? "#00677f";
-  const [r, g, b] = [1, 3, 5].map((at) => ((parseInt(color.slice(at, at + 2), 16) / 255 + 0.055) / 1.055) ** 2.4);
-  // Above this luminance, black has more contrast than white.
-  const ink = 0.2126 * r + 0.7152 * g + 0.0722 * b > 0.179 ? "#000" : "#fff";
-  const side = dataset.position === "left" ? "left" : "right";
+  const lookKey = `look${[lang, color, theme, position]}`;
   const phone = matchMedia("(max-width:520px),(max-height:480px)");
   const events = new EventTarget();
 
   let storage: Record<string, string> = {};
   let session = storage;
+  // The look from an earlier page view spares this one the frame.
+  let look: Look | undefined;
+  let lookUntil = 0;
   try {
     [storage, session] = [localStorage, sessionStorage];
+    [look, lookUntil] = JSON.parse(storage[prefix + lookKey]);
   } catch {
-    // The chat then lasts as long as this page.
+    // A first visit, or no storage: the chat then lasts as long as this page.
   }
   function store(key: string, value: string | null, place = storage): void {
     try {
@@ -55,17 +57,14 @@ function create({ src, dataset }: HTMLScriptElement, ready: (api: Api) => void):
   let preview: Preview | undefined;
   let [visitor, queue, isLoaded, unread, isModal] = [{}, dataset.queue, false, 0, false];
   let open = !phone.matches && isUnderWay() && !!session[`${prefix}open`];
-  // Words from an earlier page view spare this one the frame.
-  let label: string | undefined = storage[`${prefix}label${lang}`];
+  let isLookStale = lookUntil < Date.now();
 
   const host: Host = document.createElement(TAG);
   const root = host.attachShadow({ mode: "open" });
-  const launcher = add("button", root, `${FLOATING}outline:revert;outline-offset:3px;bottom:20px;${side}:20px;width:56px;height:56px;` +
-    `border-radius:50%;place-items:center;cursor:pointer;background:${color}`);
-  const icon = add("span", launcher, `width:26px;height:26px;background:${ink}`);
+  const launcher = add("button", root);
+  const icon = add("span", launcher);
   const badge = add("b", launcher, "position:absolute;top:-4px;right:-4px;padding:0 7px;border-radius:11px;font:700 13px/22px system-ui;background:#b3261e;color:#fff");
-  const card = add("div", root, `${FLOATING}bottom:88px;${side}:20px;max-width:min(320px,100% - 40px);border-radius:16px;align-items:start;` +
-    `font:14px/1.45 system-ui;color-scheme:${theme === "dark" || theme === "light" ? theme : "light dark"};background:Canvas;color:CanvasText`);
+  const card = add("div", root);
   const [message, dismiss] = ["padding:12px 0 12px 16px;overflow:hidden;overflow-wrap:anywhere", "padding:8px 14px;font-size:18px"]
     .map((css) => add("button", card, `all:unset;outline:revert;cursor:pointer;${css}`));
   const [author, text] = ["font-weight:600", ""].map((css) => add("bdi", message, `display:block;${css}`));
@@ -78,25 +77,29 @@ function create({ src, dataset }: HTMLScriptElement, ready: (api: Api) => void):
   const emit = (type: string, detail?: unknown): boolean => events.dispatchEvent(new CustomEvent(type, { detail }));
 
   function update(): void {
-    if (!frame && host.isConnected && (open || !label || isUnderWay())) {
+    const { label = inbox, color: fill, ink, side = "right", scheme } = look ?? ({} as Partial<Look>);
+    const above = `bottom:88px;${side}:20px;border-radius:16px;`;
+    if (!frame && host.isConnected && (open || isLookStale || isUnderWay())) {
       frame = add("iframe", panel, "display:block;width:100%;height:100%;border:0");
       Object.assign(frame, { allow: "microphone; autoplay", src: url });
     }
-    if (frame) frame.title = label ?? inbox;
+    if (frame) frame.title = label;
     // Only a loaded chat has a button to close it, so only that may cover the page.
     const isFull = open && isLoaded && phone.matches && host.isConnected;
     if (isFull !== isModal) panel[isFull ? "showModal" : "close"]();
     isModal = isFull;
     panel.style.cssText = `${FLOATING}overflow:hidden;visibility:${open ? "visible" : "hidden"};${
-      isFull ? "inset:0" : `bottom:88px;${side}:20px;width:min(400px,100% - 40px);height:min(660px,100% - 108px);border-radius:16px`}`;
-    panel.ariaLabel = label ?? inbox;
-    launcher.style.display = label && !isFull ? "grid" : "none";
+      isFull ? "inset:0" : `${above}width:min(400px,100% - 40px);height:min(660px,100% - 108px)`}`;
+    panel.ariaLabel = label;
+    launcher.style.cssText = `${FLOATING}outline:revert;outline-offset:3px;bottom:20px;${side}:20px;width:56px;height:56px;` +
+      `border-radius:50%;place-items:center;cursor:pointer;background:${fill};display:${look && !isFull ? "grid" : "none"}`;
     launcher.ariaExpanded = `${open}`;
     launcher.ariaLabel = `${label} ${status.textContent}`.trim();
-    icon.style.clipPath = `path("${open ? CHEVRON : BUBBLE}Z")`;
+    icon.style.cssText = `width:26px;height:26px;background:${ink};clip-path:path("${open ? CHEVRON : BUBBLE}Z")`;
     badge.textContent = `${unread}`;
     badge.hidden = !unread;
-    card.style.display = preview && !open && preview.id !== session[`${prefix}dismissed`] ? "flex" : "none";
+    card.style.cssText = `${FLOATING}${above}max-width:min(320px,100% - 40px);align-items:start;font:14px/1.45 system-ui;color-scheme:${scheme};` +
+      `background:Canvas;color:CanvasText;display:${preview && !open && preview.id !== session[`${prefix}dismissed`] ? "flex" : "none"}`;
     author.textContent = preview?.author ?? "";
     text.textContent = preview?.text ?? "";
     dismiss.ariaLabel = preview?.dismiss ?? "";
@@ -138,11 +141,12 @@ function create({ src, dataset }: HTMLScriptElement, ready: (api: Api) => void):
     if (data.type === "hello") {
       isLoaded = true;
       const saved = Object.fromEntries(keys().map((key) => [key, storage[prefix + key]]));
-      post({ type: "init", saved, color, ink, theme, preChat, sound, open, visitor, queue });
+      post({ type: "init", saved, color, theme, position, preChat, sound, open, visitor, queue });
       // The frame may load nothing from elsewhere, so the site's page reads its own logo.
       if (dataset.logo) fetch(dataset.logo).then((response) => response.blob()).then((image) => post({ type: "logo", image }), () => {});
     } else if (data.type === "view") {
-      store(`label${lang}`, (label = data.label));
+      store(lookKey, JSON.stringify([(look = data.look), Date.now() + LOOK_KEPT_MS]));
+      isLookStale = false;
       if (dataset.preview !== "off") preview = data.preview;
       count(data.unread, data.status);
       update();

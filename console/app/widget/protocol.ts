@@ -13,13 +13,22 @@ export interface SiteState {
   queue?: string;
 }
 
-/** From the script's attributes. `ink` is the colour of text on `color`. */
+/** From the script's attributes, which override the inbox's brand. */
 export interface Settings {
-  color: string;
-  ink: string;
+  color?: string;
   theme?: string;
+  position?: string;
   preChat?: string;
   sound?: string;
+}
+
+/** How the launcher looks. `ink` is the colour of text on `color`, and `scheme` a CSS `color-scheme`. */
+export interface Look {
+  label: string;
+  color: string;
+  ink: string;
+  side: "left" | "right";
+  scheme: string;
 }
 
 /** The newest unread message. */
@@ -42,6 +51,6 @@ export type SiteMessage =
 
 export type FrameMessage =
   | { type: "hello" | "ready" | "close" }
-  | { type: "view"; label: string; unread: number; status: string; preview?: Preview }
+  | { type: "view"; look: Look; unread: number; status: string; preview?: Preview }
   | { type: "error"; detail: "session" | "profile" | "queue" }
   | Store;

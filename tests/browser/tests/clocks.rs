@@ -54,7 +54,7 @@ async fn closed_node(settings: &str) -> (Node, u64) {
 /// Waits until the notice has these words and names this day and time, as the page's language writes them.
 async fn says_closed(browser: &Browser, words: &str, opens_at: u64) {
     let names_the_time = format!(
-        "[{{ month: 'long', day: 'numeric' }}, {{ hour: '2-digit', minute: '2-digit' }}]
+        "[{{ month: 'long', day: 'numeric' }}, {{ hour: '2-digit', minute: '2-digit', hourCycle: 'h23' }}]
             .every((part) => document.querySelector('.closed').textContent.includes(new Intl.DateTimeFormat(document.documentElement.lang, part).format({opens_at})))"
     );
     browser.until(&format!("{} && {names_the_time}", says(".closed", words))).await;

@@ -135,7 +135,7 @@ async fn typing_is_seen_on_the_other_side_and_ends_with_what_was_written() {
         let customer_types = browser.watch("document.querySelector('.log .typing')").await;
         browser.switch(&customer).await;
         browser.until("document.querySelector('main').dataset.stage === 'serving'").await;
-        let agent_types = browser.watch("document.querySelector('ol .typing')").await;
+        let agent_types = browser.watch(&says("ol .typing", "Lin is typing")).await;
         browser.keys("#field", "w").await;
         browser.switch(&agent).await;
         browser.until(customer_types).await;

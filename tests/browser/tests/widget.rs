@@ -1,5 +1,6 @@
 //! The widget on a site of another origin, under that site's strict Content Security Policy.
 
+use crate::face::branded;
 use crate::support::{AWAKE, ENTER, ESCAPE, LIVE, picture, says, shown};
 use serde_json::{Value, json};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
@@ -231,28 +232,48 @@ async fn the_pre_chat_form_fills_a_phone_and_a_wrong_identity_can_be_replaced() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_chat_outlives_the_body_of_its_page_and_previews_a_reply() {
-    let node = node(&patient()).await;
+async fn the_chat_has_its_inboxs_brand_outlives_the_body_of_its_page_and_previews_a_reply() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let config = branded(directory.path(), "position = 'left'\ntheme = 'dark'").replace("\"https://shop.example\"", "\"*\"");
+    let node = Node::with("127.0.0.1:0", &config, &patient(), &[]).await;
     let site = shop(&node, "", "").await;
     let browser = Browser::start(1100, 860, AWAKE).await;
     browser.go(site.base()).await;
+    let is_branded = format!(
+        "(({{ backgroundColor, left }}) => backgroundColor === 'rgb(123, 44, 191)' && left === '20px')({ROOT}?.querySelector('button').style ?? {{}})"
+    );
+    browser.until(&is_branded).await;
+    browser.reload().await;
+    browser.until(&format!("{is_branded} && !{ROOT}.querySelector('iframe')")).await;
     open(&browser).await;
+    browser
+        .until("document.documentElement.dataset.theme === 'dark' && document.querySelector('img.chat-logo')?.naturalWidth === 1")
+        .await;
     browser.keys("#field", &format!("Where is my order?{ENTER}")).await;
     let (mut agent, offer) = accept(&node, 0).await;
     browser.ask("window.isEarlier = true").await;
     browser.leave_frame().await;
-    browser.ask("document.body.replaceWith(document.createElement('body'))").await;
-    browser.ask("tidegate.close()").await;
+    // As Turbo does it: a new body, whose scripts run again.
+    let visit = "const { src } = document.querySelector('script[src]');
+        document.body.replaceWith(document.createElement('body'));
+        history.pushState({}, '', '?page=2');
+        window.tidegate = [['close']];
+        const policy = trustedTypes.createPolicy('shop', { createScriptURL: (address) => address });
+        document.body.append(Object.assign(document.createElement('script'), { src: policy.createScriptURL(src) }))";
+    browser.run(visit, vec![]).await;
+    browser.until("tidegate.open && document.querySelectorAll('tidegate-widget').length === 1").await;
     is_closed(&browser).await;
 
     agent.send_text(&offer.offer, "See https://shop.example/track.").await.expect("sent");
     let preview = format!("{ROOT}.querySelector('div button')");
-    browser.until(&format!("{preview}.offsetWidth && {preview}.textContent.includes('shop.example/track')")).await;
+    browser.until(&format!("{preview}.offsetWidth && /^Lin.*shop.example.track/.test({preview}.textContent)")).await;
+    picture(&browser, "widget-preview.png").await;
     browser.ask(&format!("{preview}.click()")).await;
     has_unread(&browser, 0).await;
     enter(&browser).await;
     assert_eq!(browser.ask("window.isEarlier").await, true, "the frame was not loaded again");
     browser.until("document.querySelector('[data-unread] + li a')?.href === 'https://shop.example/track'").await;
+    picture(&browser, "widget-brand.png").await;
     browser.end().await;
 }
 
