@@ -8,7 +8,7 @@ import { Button } from "../ui/button";
 import { Empty } from "../ui/feedback";
 import { ignoreStrayDrops } from "./compose/tray";
 import { ListPane } from "./list";
-import { wokenCount } from "./list/sources";
+import { awaitingCount } from "./list/sources";
 import { MailOverlays } from "./mail";
 import { startNotifications } from "./notify";
 import { CustomerPanel } from "./panel";
@@ -52,7 +52,7 @@ function Gone({ state }: { state: string }): VNode {
 export default function Inbox({ isActive }: { isActive: boolean }): VNode {
   useLayoutEffect(() => void (isInboxShown.value = isActive), [isActive]);
   useLayoutEffect(() => {
-    const stopCounting = wokenCount.subscribe((count) => (reserved.value = count));
+    const stopCounting = awaitingCount.subscribe((count) => (reserved.value = count));
     const stops = [registerCommands(deskCommands, "first"), bindKeys(), guardClicks(), ignoreStrayDrops(), startNotifications(), stopCounting, disconnect];
     connect();
     return () => stops.forEach((stop) => stop());

@@ -48,7 +48,7 @@ accept-failed-check = You did not get the new customer. Send again to write this
 accepted-behind = Accepted. The new chat is in your list; you are still writing to { $name }.
 offer-consult = { $name } asks for your advice
 offer-conference = { $name } invites you to join a chat
-offers-count = { $count } offers
+offers-count = { $count } offers. Show the next one
 
 ## The thread
 
@@ -109,7 +109,8 @@ status-scheduled = This conversation is scheduled to start later.
 status-colleague = This conversation is assigned to { $name }. You cannot reply in it.
 status-other = This conversation is not assigned to you.
 preview-hidden = You cannot read this conversation yet
-preview-hidden-lead = Its messages appear once it is assigned to you.
+preview-hidden-lead = Its messages appear once it is assigned to you, or a colleague mentions you in it.
+preview-file = Attachment: { $name } (only the assigned agent can open it)
 preview-failed = The conversation did not load
 
 ## Transfers, consults and tickets

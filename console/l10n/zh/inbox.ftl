@@ -48,7 +48,7 @@ accept-failed-check = 未能接到新客户。再次发送会把这段话发给 
 accepted-behind = 已接受，新会话已加入列表；您当前仍在回复 { $name }。
 offer-consult = { $name } 向您发起咨询
 offer-conference = { $name } 邀请您加入会话
-offers-count = { $count } 个新会话
+offers-count = { $count } 个新会话，查看下一个
 
 ## The thread
 
@@ -109,7 +109,8 @@ status-scheduled = 该会话将在预定时间开始。
 status-colleague = 该会话由 { $name } 负责，您无法回复。
 status-other = 该会话未分配给您。
 preview-hidden = 您暂时无法查看该会话
-preview-hidden-lead = 分配给您之后即可查看消息。
+preview-hidden-lead = 分配给您或有同事提及您之后即可查看消息。
+preview-file = 附件：{ $name }（仅负责的坐席可以打开）
 preview-failed = 会话加载失败
 
 ## Transfers, consults and tickets

@@ -1,10 +1,11 @@
-//! A working day at the desk: by keyboard alone, with pasted and dropped files and emoji, and with thirty open conversations.
+//! A working day at the desk: by keyboard alone, with files, emoji and mentions, and with thirty open conversations.
 
-use crate::support::{ALT, AWAKE, CTRL, ENTER, ESCAPE, LIVE, desk, picture, pictures, says, told};
-use crate::talk::{post, waits};
+use crate::support::{ALT, AWAKE, CTRL, ENTER, ESCAPE, LIVE, desk, nightly, picture, pictures, says, told};
+use crate::talk::post;
 use serde_json::{Value, json};
-use tidegate_browser::{Browser, Node};
+use tidegate_browser::{Browser, CONFIG, Node, patient};
 use tidegate_channels::client::http::send;
+use tidegate_channels::client::{NewVisitor, open_session};
 
 const TAB: &str = "\u{e004}";
 const SHIFT: &str = "\u{e008}";
@@ -13,14 +14,22 @@ const DOWN: &str = "\u{e015}";
 const FIELD: &str = "document.getElementById('field')?.value";
 const SHOWN: &str = "document.querySelector('.chat')?.dataset.conversation";
 
+/// A policy whose default queue lets agents pick and snooze.
+fn asynchronous() -> String {
+    patient().replacen("offer_timeout", "async = true\noffer_timeout", 1)
+}
+
 /// A waiting customer who has given a name and written once: their token.
 async fn asks(node: &Node, name: &str, text: &str) -> String {
-    let token = waits(node).await;
-    for (act, body) in [("profile", json!({"client_msg_id": "p", "name": name})), ("messages", json!({"client_msg_id": "1", "text": text}))] {
-        let (status, answer) = post(node, &token, act, &body).await;
-        assert_eq!(status, 200, "{answer}");
-    }
+    let visitor = NewVisitor { inbox: "shop".into(), name: Some(name.into()), ..NewVisitor::default() };
+    let token = open_session(node.base(), &visitor).await.expect("a session").token;
+    writes(node, &token, text).await;
     token
+}
+
+async fn writes(node: &Node, token: &str, text: &str) {
+    let (status, answer) = post(node, token, "messages", &json!({"client_msg_id": text.replace(|c: char| !c.is_ascii_alphanumeric(), "-"), "text": text})).await;
+    assert_eq!(status, 200, "{answer}");
 }
 
 async fn has_focus(browser: &Browser, selector: &str) {
@@ -90,14 +99,18 @@ async fn the_desk_is_worked_by_keyboard_alone_from_sign_in_to_wrap_up() {
     browser.until("document.querySelector('main').dataset.presence === 'ready'").await;
     keys("?").await;
     browser.until("document.querySelector('[data-open=help]')").await;
-    check(&browser, "desk-help").await;
+    if nightly() {
+        check(&browser, "desk-help").await;
+    }
     keys(ESCAPE).await;
 
     asks(&node, "Ann Lee", "Where is my parcel?").await;
     browser.until("document.querySelector('.offer')").await;
     keys(ESCAPE).await;
     has_focus(&browser, "[data-open=decline] button").await;
-    check(&browser, "desk-decline").await;
+    if nightly() {
+        check(&browser, "desk-decline").await;
+    }
     keys(ESCAPE).await;
     keys(&format!("{ALT}{ENTER}")).await;
     has_focus(&browser, "#field").await;
@@ -247,19 +260,135 @@ async fn thirty_conversations_stay_usable_and_offers_cover_nothing() {
     let mut visited = std::collections::BTreeSet::new();
     let in_sight = "const row = document.querySelector('.row[aria-current=true]'), { x, y, width, height } = row.getBoundingClientRect();
         return row.contains(document.elementFromPoint(x + width / 2, y + height / 2)) && row.dataset.conversation";
-    for _ in 0..OPEN {
+    let steps = if nightly() { OPEN } else { 12 };
+    for _ in 0..steps {
         browser.type_keys(&format!("{ALT}{DOWN}")).await;
         let shown = conversation(&browser).await;
         browser.until(&format!("(() => {{ try {{ {in_sight} }} catch {{}} }})() === '{shown}'")).await;
         visited.insert(shown);
     }
-    assert_eq!(visited.len(), OPEN);
+    assert_eq!(visited.len(), steps);
     browser.type_keys(&format!("{CTRL}k")).await;
     browser.type_keys(&format!("visitor 27{ENTER}")).await;
     browser.until(&says(".log", "Question 27")).await;
 
     // The last offer can be reached too.
+    let last = "(([offer, button]) => offer.right <= button.left)(['.offer:last-child', '.offers-total'].map((one) => document.querySelector(one).getBoundingClientRect()))";
+    assert_eq!(browser.ask(last).await, false);
+    for _ in 0..3 {
+        if browser.ask(last).await == false {
+            browser.press(".offers-total").await;
+        }
+    }
+    assert_eq!(browser.ask(last).await, true);
     browser.press(".offer:last-child .accept").await;
     browser.until(&says("#customer-name", "Latecomer 4")).await;
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_waiting_conversation_is_read_before_it_is_taken_and_a_mention_lets_a_colleague_read_it() {
+    let node = Node::with("127.0.0.1:0", CONFIG, &asynchronous(), &[]).await;
+    let browser = Browser::start(1280, 860, AWAKE).await;
+    let token = asks(&node, "Ann Lee", "My teapot arrived broken").await;
+    let lin = browser.window().await;
+    desk(&browser, node.base(), node.agent(0)).await;
+    crate::recipients::press(&browser, "Unassigned").await;
+    browser.press("a.row").await;
+    browser.until(&format!("{} && document.querySelector('#pick')", says(".log", "My teapot arrived broken"))).await;
+    writes(&node, &token, "The lid is in two pieces").await;
+    browser.until(&says(".log", "The lid is in two pieces")).await;
+    check(&browser, "desk-unassigned").await;
+    browser.press("#pick").await;
+    has_focus(&browser, "#field").await;
+    let ann = conversation(&browser).await;
+
+    let chen = browser.another(false).await;
+    desk(&browser, node.base(), node.agent(1)).await;
+    let open = async |address: &str| browser.run("location.hash = arguments[0]", vec![json!(address)]).await;
+    open(&format!("#/inbox/{ann}")).await;
+    browser.until(&says(".chat", "You cannot read this conversation")).await;
+
+    browser.switch(&lin).await;
+    browser.press("#whisper").await;
+    browser.press("#mention").await;
+    browser.until("document.querySelectorAll('#mentions [role=option]').length === 2").await;
+    check(&browser, "desk-mention").await;
+    browser.type_keys(&format!("ch{ENTER}")).await;
+    assert_eq!(browser.ask(FIELD).await, "@Chen ");
+    browser.type_keys(&format!("may I refund this?{ENTER}")).await;
+
+    browser.switch(&chen).await;
+    browser.until(&says(".log .match", "@Chen may I refund this?")).await;
+    browser.until(&says("[data-banner]", "assigned to Lin")).await;
+    assert_eq!(browser.ask(FIELD).await, Value::Null);
+    check(&browser, "desk-mentioned").await;
+    assert_eq!(texts(&node, &ann).await, ["My teapot arrived broken", "The lid is in two pieces"]);
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn suggestions_own_replies_tickets_and_a_snooze_until_a_chosen_time() {
+    if !nightly() {
+        return;
+    }
+    let ticket = "\n[[order_kind]]\nname = 'refund'\nqueue = 'support'\ndue = '24h'\n";
+    let node = Node::with("127.0.0.1:0", CONFIG, &(asynchronous() + ticket), &[]).await;
+    let browser = serving(&node).await;
+    let ann = conversation(&browser).await;
+    browser.press("#account").await;
+    browser.press("[data-theme-choice=dark]").await;
+    browser.type_keys(ESCAPE).await;
+    let catch = "const { send } = WebSocket.prototype; WebSocket.prototype.send = function (text) { window.socket = this; send.call(this, text); };";
+    browser.run(catch, vec![]).await;
+    browser.keys("#field", "We are sorry.").await;
+    browser.press("#canned").await;
+    browser.press("#canned-keep").await;
+    browser.press("#send").await;
+    browser.type_keys("/").await;
+    browser.type_keys(&format!("sorry{ENTER}")).await;
+    assert_eq!(browser.ask(FIELD).await, "We are sorry.");
+    browser.press("#canned").await;
+    browser.press("[data-open=canned] [data-remove]").await;
+    browser.type_keys("sorry").await;
+    browser.until(&says("[data-open=canned]", "No quick reply matches.")).await;
+    browser.type_keys(ESCAPE).await;
+    browser.press("#order").await;
+    browser.press("[data-open=order] .picked").await;
+    browser.until(&format!("{} && {FIELD} === ''", says(".log", "Ticket created"))).await;
+
+    // This node has no model, so its frames are made here.
+    let suggest = async |text: &str| {
+        let frame = json!({"type": "hint", "conversation": ann, "n": 1, "text": text, "alert": "unhappy"}).to_string();
+        browser.run("window.socket.onmessage(new MessageEvent('message', { data: arguments[0] }))", vec![json!(frame)]).await;
+        browser.until(&says(".draft", text)).await;
+    };
+    suggest("Buy another").await;
+    check(&browser, "desk-suggestion-dark").await;
+    browser.press("#draft-dismiss").await;
+    browser.until("!document.querySelector('.draft')").await;
+    suggest("We will refund it").await;
+    browser.press("#draft-edit").await;
+    browser.type_keys(&format!(" today{ENTER}")).await;
+    browser.until(&says(".log [data-n]:last-of-type", "today")).await;
+    suggest("Goodbye").await;
+    browser.press("#draft-send").await;
+    browser.until(&says(".log [data-n]:last-of-type", "Goodbye")).await;
+    assert_eq!(texts(&node, &ann).await[1..], ["We are sorry.", "We will refund it today", "Goodbye"]);
+
+    let choose = async |days: i32| {
+        let set = "const field = document.getElementById('snooze-until');
+            field.value = new Date(Date.now() + arguments[0] * 864e5).toISOString().slice(0, 16); field.dispatchEvent(new Event('input'))";
+        browser.run(set, vec![json!(days)]).await;
+        browser.press("#snooze-custom").await;
+    };
+    browser.press("#snooze").await;
+    choose(-2).await;
+    browser.until(&says(".sheet", "Choose a time within the next year.")).await;
+    check(&browser, "desk-snooze-dark").await;
+    choose(3).await;
+    browser.until("document.querySelector('main').dataset.chats === '0'").await;
+    browser.run("location.hash = arguments[0]", vec![json!(format!("#/inbox/{ann}"))]).await;
+    browser.until(&says("[data-banner=snoozed]", "Snoozed until")).await;
     browser.end().await;
 }

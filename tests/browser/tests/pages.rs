@@ -495,6 +495,8 @@ async fn a_handover_from_the_ai_agent_is_shown_in_words() {
     browser.until(&says(".context", "Transferred from the AI assistant")).await;
     browser.until(&says(".log", "Handed over: sensitive topic")).await;
     assert_eq!(browser.ask(&says(".log", "handed over: topic")).await, false, "the reason's code");
+    // The row counts the wait for a person, and does not say "Replied".
+    browser.until("/[0-9]:[0-9]/.test(document.querySelector('.row .when').textContent)").await;
     pictures(&browser, "desk-handover").await;
     browser.end().await;
 }

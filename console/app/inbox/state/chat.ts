@@ -16,8 +16,9 @@ export function owedSince(items: Item[]): number | null {
   // A last reply that fails is owed again, unless the channel takes no more. An e-mail's text follows the item that fails.
   const last = items.findLastIndex((item) => item.kind === "agent");
   const reply = items[items[last - 1]?.kind === "mail" ? last - 1 : last];
+  // Whom the AI agent hands over waits for a person, whatever it last said.
   const owes = (item: Item): boolean =>
-    item.kind === "customer" || (item.kind === "undelivered" && item.of === reply?.n && !item.why?.startsWith("reply_"));
+    item.kind === "customer" || item.kind === "handed_over" || (item.kind === "undelivered" && item.of === reply?.n && !item.why?.startsWith("reply_"));
   const since = (item: Item): number => (owes(item) ? item.at : item.kind === "merged" ? item.due : undefined) ?? Infinity;
   const oldest = items.slice(answered + 1).reduce((earliest, item) => Math.min(earliest, since(item)), Infinity);
   return oldest === Infinity ? null : oldest;
@@ -53,8 +54,8 @@ export class Chat {
   readonly listed = signal<Listed | null>(null);
   /** Whether a preview's items can be shown. */
   readonly reading = signal<"loading" | "loaded" | "hidden" | "failed">("loaded");
-  /** Where its items come from: the desk's own routes, the agent's past contacts, or the person's staff grant. */
-  source: "desk" | "history" | "staff" = "desk";
+  /** Where its items come from: the desk's own routes, the agent's past contacts, what they may read without serving it, or the person's staff grant. */
+  source: "desk" | "history" | "shared" | "staff" = "desk";
 
   readonly items = signal<Item[]>([]);
   readonly n = computed(() => this.items.value.at(-1)?.n ?? 0);

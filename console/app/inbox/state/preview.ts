@@ -1,4 +1,4 @@
-// Conversations that are opened without a claim: kept, waiting, ended, or a colleague's.
+// Conversations that are opened without a claim: kept, waiting, ended, a colleague's, or one that mentions the agent.
 
 import { batch } from "@preact/signals";
 import { ApiError, ok, type Schemas } from "../../api/client";
@@ -13,7 +13,7 @@ import type { Item, Listed } from "./types";
 
 const KEPT_PAGE = 100;
 const ENDED_PAGES = 3;
-const STAFF_PAGE = 1_000;
+const PAGE = 1_000;
 
 async function readKept(conversation: string, after: number): Promise<Item[]> {
   const query = { conversation, of: conversation, after };
@@ -35,11 +35,13 @@ async function readEnded({ contact }: Chat): Promise<Item[] | null> {
   return null;
 }
 
-async function readAsStaff(conversation: string, after: number): Promise<Item[]> {
-  const params = { path: inTenant({ conversation }), query: { after, max: STAFF_PAGE } };
-  const page = await ok(staff.GET("/v1/tenants/{tenant}/conversations/{conversation}/transcript", { params }));
+async function readPaged(source: "staff" | "shared", id: string, after: number): Promise<Item[]> {
+  const [conversation, query] = [id.padStart(32, "0"), { after, max: PAGE }];
+  const page = await (source === "staff"
+    ? ok(staff.GET("/v1/tenants/{tenant}/conversations/{conversation}/transcript", { params: { path: inTenant({ conversation }), query } }))
+    : ok(desk.GET("/v1/desk/conversations/{conversation}/messages", { params: { path: { conversation }, query } })));
   const items = fromRows(page.items);
-  return items.length < STAFF_PAGE ? items : [...items, ...(await readAsStaff(conversation, items.at(-1)?.n ?? after))];
+  return items.length < PAGE ? items : [...items, ...(await readPaged(source, id, items.at(-1)?.n ?? after))];
 }
 
 const isRefusal = (error: unknown): boolean => error instanceof ApiError && [400, 403, 404, 409, 410].includes(error.problem.status ?? 0);
@@ -51,10 +53,14 @@ async function read(chat: Chat, after: number): Promise<Item[] | null> {
   const mayBeKept = chat.source === "desk" && (isAssignee(chat) || (isPreview && !listed));
   const kept = mayBeKept ? await readKept(chat.conversation, after).catch(orNull) : null;
   if (kept || !isPreview) return kept;
-  const source = may("read_transcripts") ? "staff" : listed && !listed.assignment ? "history" : null;
-  const items = source && (await (source === "staff" ? readAsStaff(chat.conversation, after) : readEnded(chat)).catch(orNull));
-  if (source && items) chat.source = source;
-  return items;
+  const mayBeEnded = chat.source !== "shared" && listed && !listed.assignment;
+  for (const source of [may("read_transcripts") ? "staff" : mayBeEnded && "history", "shared"] as const) {
+    const items = source && (await (source === "history" ? readEnded(chat) : readPaged(source, chat.conversation, after)).catch(orNull));
+    if (!source || !items) continue;
+    chat.source = source;
+    return items;
+  }
+  return null;
 }
 
 /** Reads what is new in a chat without a claim. */

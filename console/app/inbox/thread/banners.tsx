@@ -75,7 +75,7 @@ function describe(chat: Chat): Omit<BannerProps, "children"> {
   if (isOwn(seat) && name === "snoozed" && until) return { name, icon: AlarmClock, tone: "accent", text: t("kept-snoozed", { time: dateTime(until) }) };
   if (isOwn(seat) && name === "pending") return { name, icon: Clock, tone: "accent", text: t("kept") };
   if (isOwn(seat) && name === "reserved") return { name, icon: Hourglass, tone: "warn", text: t("kept-reserved") };
-  if (chat.phase.value === "ended") return { name: "ended", icon: CircleCheck, text: t("failure-claim-gone") };
+  if (chat.phase.value === "ended") return { name: "ended", icon: CircleCheck, text: t(name === "ended" ? "status-ended" : "failure-claim-gone") };
   if (name === "waiting") return { name, icon: Hourglass, tone: "warn", text: t("status-waiting") };
   if (name === "ended") return { name, icon: CircleCheck, text: t("status-ended") };
   if (name === "automated" || name === "scheduled") return { name, icon: Clock, text: t(`status-${name}`) };

@@ -20,7 +20,7 @@ export function guardClicks(): () => void {
   function onClick(event: MouseEvent): void {
     const button = event.detail > 0 && event.target instanceof Element && event.target.closest(":is(.desk, .desk-overlays) button");
     if (!button || !(button.matches(GUARDED) || button.closest("dialog"))) return;
-    if (button.closest(".keypad")) return;
+    if (button.closest(".keypad, .offers-total")) return;
     const isOnOffer = Boolean(button.closest(".offer"));
     // The next offer moves into the place of the last, and some browsers then count clicks anew.
     const isAgain = isOnOffer && event.timeStamp - last.at < DOUBLE_CLICK_MS && event.clientX === last.x && event.clientY === last.y;

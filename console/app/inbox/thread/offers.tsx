@@ -1,8 +1,9 @@
 // The offers, side by side in the agent's bar, oldest first.
 
 import { useComputed } from "@preact/signals";
-import { X } from "lucide-preact";
+import { ChevronRight, X } from "lucide-preact";
 import type { VNode } from "preact";
+import { useRef } from "preact/hooks";
 import { duration } from "../../lib/format";
 import { visibleName } from "../../lib/text";
 import { Button } from "../../ui/button";
@@ -53,14 +54,25 @@ function OfferCard({ offer }: { offer: Offer }): VNode {
   );
 }
 
+/** Scrolls to the next offer, and from the last back to the first. */
+function showNext(row: HTMLElement | null): void {
+  if (!row) return;
+  const isAtEnd = row.scrollLeft + row.clientWidth >= row.scrollWidth - 1;
+  row.scrollLeft = isAtEnd ? 0 : row.scrollLeft + (row.firstElementChild?.clientWidth ?? 0);
+}
+
 export function Offers(): VNode {
   const all = offers.value;
+  const row = useRef<HTMLDivElement>(null);
+  const label = t("offers-count", { count: all.length });
   return (
     <>
-      <div class="offers" role="region" aria-label={t("offer")} aria-live="assertive">
+      <div ref={row} class="offers" role="region" aria-label={t("offer")} aria-live="assertive">
         {all.map((offer) => <OfferCard key={offer.offer} offer={offer} />)}
       </div>
-      <span class="badge accent offers-total" title={t("offers-count", { count: all.length })}>{all.length > 1 && all.length}</span>
+      <button type="button" class="badge accent offers-total" title={label} aria-label={label} disabled={all.length < 2} onClick={() => showNext(row.current)}>
+        {all.length}<ChevronRight size={12} aria-hidden />
+      </button>
     </>
   );
 }

@@ -3,30 +3,34 @@
 import { useComputed } from "@preact/signals";
 import { EyeOff, MessagesSquare, RotateCcw, WifiOff } from "lucide-preact";
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { ok } from "../../api/client";
 import { desk, inTenant, staff } from "../../api/session";
+import { visibleName } from "../../lib/text";
 import type { Attachment, Item, Outgoing } from "../../transcript/item";
 import { StaffTranscript } from "../../transcript/staff";
 import { Button } from "../../ui/button";
 import { Empty, Loading } from "../../ui/feedback";
 import { Composer } from "../compose";
+import { mentionSource } from "../list/mentions";
 import { MailItem } from "../mail";
 import { withMerged } from "../mail/thread";
 import { Linked } from "../panel/linked";
 import { CallBar, fetchAudio } from "../phone";
 import { discardUnsent, lastClosed, reopenLast, retryUnsent } from "../state/actions";
-import type { Chat } from "../state/chat";
+import { type Chat, sameId } from "../state/chat";
 import { pendingOf } from "../state/outbox";
 import { agentName, lookUp, wasMe } from "../state/people";
 import { refreshPreview } from "../state/preview";
-import { firstUnread } from "../state/screen";
-import { hasClaim, isOwn, isRestored, nameOf, presence, queueName } from "../state/store";
+import { firstUnread, isLookingAt } from "../state/screen";
+import { hasClaim, isOwn, isRestored, knownName, presence, queueName } from "../state/store";
 import { t, whyText } from "../state/text";
 import { Handover, ServedBanners, Unclaimed } from "./banners";
 import { Header } from "./header";
 import { WrapUp } from "./wrap-up";
 import "./thread.css";
+
+const PREVIEW_EVERY_MS = 5_000;
 
 function outgoingOf(chat: Chat): Outgoing[] {
   const isServed = chat.isServed.value;
@@ -54,10 +58,15 @@ function fetchFile(chat: Chat, { file }: Attachment, item: Item): Promise<Blob> 
   return ok(staff.GET("/v1/tenants/{tenant}/conversations/{conversation}/files/{file}", { params: { path: inTenant({ conversation, file }) }, parseAs: "blob" }));
 }
 
+/** Who only reads along cannot download files, so they are just named. */
+const withFilesNamed = (items: Item[]): Item[] => items.map(({ file, ...item }) =>
+  (file ? { ...item, text: [item.text, t("preview-file", { name: visibleName(file.name) })].filter(Boolean).join("\n") } : item));
+
 function Log({ chat }: { chat: Chat }): VNode {
   const [unreadFrom] = useState(firstUnread.peek());
   const isOwnSource = chat.source === "desk";
   const outgoing = useComputed(() => outgoingOf(chat)).value;
+  const mention = useComputed(() => mentionSource.entries.find((one) => sameId(one.conversation, chat.conversation))?.mention?.n).value;
 
   function renderItem(item: Item): VNode | undefined {
     // Whoever arrives may be new on their seat.
@@ -68,14 +77,15 @@ function Log({ chat }: { chat: Chat }): VNode {
   return (
     <StaffTranscript
       items={chat.items.value}
-      customer={nameOf(chat)}
+      customer={knownName(chat)}
       agentName={agentName}
       isOwn={wasMe}
       queueName={queueName}
       fetchFile={(file, item) => fetchFile(chat, file, item)}
       filesOnRequest={chat.source === "staff"}
       fetchAudio={isOwnSource ? fetchAudio : undefined}
-      arrange={isOwnSource ? (items) => withMerged(chat, items) : undefined}
+      arrange={isOwnSource ? (items) => withMerged(chat, items) : chat.source === "shared" ? withFilesNamed : undefined}
+      match={hasClaim(chat) ? undefined : mention}
       renderItem={renderItem}
       unreadAfter={unreadFrom === null ? undefined : unreadFrom - 1}
       outgoing={outgoing}
@@ -87,6 +97,13 @@ function Log({ chat }: { chat: Chat }): VNode {
 
 function Body({ chat }: { chat: Chat }): VNode {
   const reading = chat.reading.value;
+  // No frames come without a claim. A staff grant's reads are audited, so they are not repeated.
+  const isPolled = chat.phase.value === "preview" && (chat.source === "shared" || reading === "hidden");
+  useEffect(() => {
+    if (!isPolled) return;
+    const timer = setInterval(() => isLookingAt(chat) && refreshPreview(chat), PREVIEW_EVERY_MS);
+    return () => clearInterval(timer);
+  }, [isPolled]);
   if (reading === "loaded") return <Log chat={chat} />;
   return (
     <div class="thread-blank">
