@@ -37,25 +37,24 @@ export function stageFilter(stage?: Stage) {
   return { state: stage, status: stage === "in_service" ? ("active" as const) : stage === "waiting" ? stage : undefined };
 }
 
-export async function pageOfContacts(stage: Stage | undefined, queue: string | undefined, after?: string): Promise<ContactPage> {
+export interface ContactFilter {
+  stage?: Stage;
+  queue?: string;
+  agent?: string;
+  after?: string;
+}
+
+export async function pageOfContacts({ stage, queue, agent, after }: ContactFilter, withNames: boolean): Promise<ContactPage> {
   const contacts: Contact[] = [];
   let next = after;
   for (let asked = 0; asked < REQUESTS_MAX && contacts.length < ROWS; asked++) {
-    const query = { ...stageFilter(stage), queue, after: next, max: ROWS - contacts.length };
+    const query = { ...stageFilter(stage), queue, agent, after: next, summaries_since: withNames ? 0 : undefined, max: ROWS - contacts.length };
     const page = await ok(staff.GET("/v1/tenants/{tenant}/contacts", { params: { path: inTenant(), query } }));
     contacts.push(...page.contacts);
     next = page.next ?? undefined;
     if (!next) break;
   }
   return { contacts, next };
-}
-
-export async function contactsOf(seat: string): Promise<ContactPage> {
-  const { offers, claims } = await ok(staff.GET("/v1/tenants/{tenant}/seats/{seat}", { params: { path: inTenant({ seat }) } }));
-  const open = new Set([...offers, ...claims.filter((claim) => !claim.wrap_up_until_ms)].map((one) => one.contact));
-  const read = (contact: string) => ok(staff.GET("/v1/tenants/{tenant}/contacts/{contact}", { params: { path: inTenant({ contact }) } }));
-  // One may end between the two requests.
-  return { contacts: (await Promise.allSettled([...open].map(read))).flatMap((one) => (one.status === "fulfilled" ? [one.value] : [])) };
 }
 
 /** It arrives even if it is sent as the page closes. */

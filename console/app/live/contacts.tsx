@@ -7,14 +7,15 @@ import { may } from "../api/session";
 import { duration, UNKNOWN } from "../lib/format";
 import { useFields, useLoad } from "../lib/hooks";
 import { hrefOf, navigate } from "../lib/route";
+import { visibleName } from "../lib/text";
 import { Avatar } from "../ui/avatar";
 import { Button } from "../ui/button";
 import { channelIcon } from "../ui/channel";
 import { Badge, Empty, Problem } from "../ui/feedback";
 import { Card, type Column, Pager, Table } from "../ui/layout";
 import { type Agent, agentName, agentNames, channelName, type LiveView, queueName } from "../ui/names";
-import { agentOf, type Contact, contactsOf, pageOfContacts, stageOf, STAGES, toneOf } from "./contact";
-import { useCustomerNames } from "./customers";
+import { agentOf, type Contact, pageOfContacts, stageOf, STAGES, toneOf } from "./contact";
+import { namedPages } from "./customers";
 import { t } from "./messages";
 
 const POLL_MS = 700;
@@ -30,17 +31,18 @@ interface ContactsProps {
 
 export function Contacts({ view, agent, queue, watched, onShow }: ContactsProps): VNode {
   const [{ state }, bind] = useFields({ state: "" });
-  const filter = `${state} ${queue}`;
+  const filter = `${state} ${queue} ${agent?.seat}`;
   const [paged, setPaged] = useState({ filter, cursors: [] as string[] });
   const cursors = paged.filter === filter ? paged.cursors : [];
+  const [named] = useState(namedPages);
   const { data, error } = useLoad(async () => {
-    const page = await (agent ? contactsOf(agent.seat) : pageOfContacts(STAGES.find((one) => one === state), queue, cursors.at(-1)));
+    const wanted = agent ? { agent: agent.seat } : { stage: STAGES.find((one) => one === state), queue };
+    const page = await named((withNames) => pageOfContacts({ ...wanted, after: cursors.at(-1) }, withNames));
     return { ...page, names: await agentNames(page.contacts.map(agentOf)) };
-  }, [filter, cursors.at(-1), agent?.seat], POLL_MS);
-  const customerOf = useCustomerNames(data?.contacts);
+  }, [filter, cursors.at(-1)], POLL_MS);
 
-  function who({ contact, conversation, account, queue }: Contact): VNode {
-    const name = customerOf(conversation);
+  function who({ contact, customer_name, account, queue }: Contact): VNode {
+    const name = visibleName(customer_name);
     const icon = /^\p{L}/u.test(name) ? undefined : channelIcon(view.channels.find((one) => one.account === account)?.kind ?? "api");
     return (
       <span class="live-who">
@@ -90,10 +92,8 @@ export function Contacts({ view, agent, queue, watched, onShow }: ContactsProps)
       {data?.contacts.length === 0 && !isFiltered
         ? <Empty icon={MessagesSquare} title={t("no-contacts")}>{t("no-contacts-lead")}</Empty>
         : <Table caption={t("open-contacts")} columns={columns} rows={data?.contacts} attributes={(one) => ({ "key": one.contact, "data-state": stageOf(one) })} />}
-      {!agent && (
-        <Pager previous={cursors.length > 0 && (() => setPaged({ filter, cursors: cursors.slice(0, -1) }))}
-          next={!!next && (() => setPaged({ filter, cursors: [...cursors, next] }))} />
-      )}
+      <Pager previous={cursors.length > 0 && (() => setPaged({ filter, cursors: cursors.slice(0, -1) }))}
+        next={!!next && (() => setPaged({ filter, cursors: [...cursors, next] }))} />
     </Card>
   );
 }

@@ -5,6 +5,7 @@ import { useRef, useState } from "preact/hooks";
 import { may } from "../api/session";
 import { useLoad } from "../lib/hooks";
 import { route } from "../lib/route";
+import { readLastHour } from "../reports/requests";
 import { Badge, Loading, Problem } from "../ui/feedback";
 import { Page } from "../ui/layout";
 import { type Agent, readLive } from "../ui/names";
@@ -12,7 +13,7 @@ import { Agents, type AgentFilter } from "./agents";
 import { ROWS } from "./contact";
 import { Contacts } from "./contacts";
 import { t } from "./messages";
-import { Channels, Headlines, LastHour, Queues } from "./overview";
+import { Channels, Headlines, LastHour, Queues, TREND_POLL_MS } from "./overview";
 import { Watch } from "./watch";
 import "./live.css";
 
@@ -22,6 +23,7 @@ export default function Live(): VNode {
   const [filter, setFilter] = useState<AgentFilter>({ q: "", offset: 0 });
   const [shown, show] = useState<{ agent?: Agent; queue?: string }>({});
   const { data, error } = useLoad(() => readLive({ ...filter, max: ROWS }), [filter.q.trim(), filter.state, filter.offset], POLL_MS);
+  const hour = useLoad(readLastHour, [], TREND_POLL_MS);
   // The last view stays while another page of agents loads, so that the search field keeps its focus.
   const last = useRef(data);
   const view = (last.current = data ?? last.current);
@@ -37,9 +39,9 @@ export default function Live(): VNode {
         {!view && !error && <Loading />}
         {view && (
           <div class={error ? "live-grid stale" : "live-grid"}>
-            <Headlines view={view} />
+            <Headlines view={view} hour={hour.data} />
             <Queues view={view} onShow={(queue) => reveal({ queue })} />
-            {!watched && <LastHour />}
+            {!watched && <LastHour {...hour} />}
             <Contacts view={view} {...shown} onShow={show} watched={watched} />
             <div class="stack">
               <Agents view={view} filter={filter} onFilter={setFilter} onShow={(agent) => reveal({ agent })} />

@@ -1,30 +1,25 @@
 // Live's figures: the headlines with their trends, the queues, the last hour and the channels.
 
 import type { VNode } from "preact";
-import { tenant } from "../api/session";
 import { count, duration, percent, UNKNOWN } from "../lib/format";
-import { useLoad } from "../lib/hooks";
-import { readLastHour } from "../reports/requests";
+import { type Loaded, useLoad } from "../lib/hooks";
+import { readRecent } from "../reports/requests";
+import type { Timeline } from "../reports/timeline";
 import { channelIcon } from "../ui/channel";
-import { Chart, Sparkline } from "../ui/chart";
+import { Chart, Sparkline, type Values } from "../ui/chart";
 import { Badge, Loading, problemText } from "../ui/feedback";
 import { Card, type Column, Table, Tile, Tiles } from "../ui/layout";
 import { channelName, type LiveQueue, type LiveView, queueName, term } from "../ui/names";
 import { type Grade, gradeOf, isLate, longestWait, overallLevel, shareOf, totalWaiting } from "../ui/service-level";
-import { type Trend, valuesOf, withSample } from "../ui/trend";
 import { t } from "./messages";
 
-const TREND_STEP_MS = 2_000;
-const TREND_STEPS = 300;
-const LAST_HOUR_POLL_MS = 30_000;
+export const TREND_POLL_MS = 20_000;
 
 const WRITE = { "waiting": count, "longest-wait": duration, "level-hour": percent, "in-service": count, "pending": count, "agents-ready": count };
 type Headline = keyof typeof WRITE;
 
-/** By tenant. They outlive a visit to another section. */
-const trends = new Map<number | null, Trend<Headline>>();
-
-export function Headlines({ view }: { view: LiveView }): VNode {
+export function Headlines({ view, hour }: { view: LiveView; hour?: Timeline }): VNode {
+  const samples = useLoad(readRecent, [], TREND_POLL_MS).data?.samples ?? [];
   const level = overallLevel(view.queues);
   const values = {
     "waiting": totalWaiting(view.queues),
@@ -34,14 +29,19 @@ export function Headlines({ view }: { view: LiveView }): VNode {
     "pending": view.channels.reduce((sum, channel) => sum + channel.pending, 0),
     "agents-ready": view.states.ready ?? null,
   };
-  const trend = withSample(trends.get(tenant.value), view.at_ms, values, TREND_STEP_MS, TREND_STEPS);
-  trends.set(tenant.value, trend);
+  const trends: Partial<Record<Headline, Values>> = {
+    "waiting": [...samples.map((one) => one.waiting), values.waiting],
+    "longest-wait": [...samples.map((one) => one.longest_wait_ms ?? 0), values["longest-wait"] ?? 0],
+    "level-hour": hour?.shares("answered_within", "offered") ?? [],
+    "in-service": [...samples.map((one) => one.in_service), values["in-service"]],
+    "agents-ready": [...samples.map((one) => one.agents_ready), values["agents-ready"]],
+  };
   const grades: Partial<Record<Headline, Grade>> = { "longest-wait": view.queues.some(isLate) ? "warn" : "plain", "level-hour": gradeOf(level) };
   return (
     <Tiles>
       {(Object.keys(WRITE) as Headline[]).map((name) => (
         <Tile key={name} name={name} label={t(name)} value={WRITE[name](values[name])} tone={grades[name]}>
-          <Sparkline values={valuesOf(trend, name)} />
+          {trends[name] ? <Sparkline values={trends[name]} /> : <span class="live-note">{t("pending-note")}</span>}
         </Tile>
       ))}
     </Tiles>
@@ -87,8 +87,7 @@ export function Queues({ view, onShow }: { view: LiveView; onShow(queue: string)
   );
 }
 
-export function LastHour(): VNode {
-  const { data, error } = useLoad(readLastHour, [], LAST_HOUR_POLL_MS);
+export function LastHour({ data, error }: Loaded<Timeline>): VNode {
   return (
     <Card title={t("last-hour")} lead={t("last-hour-lead")}>
       {!!error && <p class="hint">{problemText(error)}</p>}

@@ -1,89 +1,74 @@
-// Peak's charts: the hour ahead after the hour behind, and the same hour at other levels of traffic.
+// The hour ahead after the half hour behind, as things are and with each plan.
 
-import { Activity } from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { hourMinute } from "../lib/dates";
-import { percent } from "../lib/format";
+import { count, seconds } from "../lib/format";
 import { useLoad } from "../lib/hooks";
-import { readLastHour } from "../reports/requests";
-import { Button } from "../ui/button";
-import { Chart, paletteColor, type Series } from "../ui/chart";
-import { Empty, Problem } from "../ui/feedback";
-import { Card } from "../ui/layout";
+import { readLastHour, readRecent } from "../reports/requests";
+import { Chart, type Series, type Values } from "../ui/chart";
 import { Segments } from "../ui/segments";
-import { type Forecast, METRICS, type Plan, type Range, type Traffic } from "./forecast";
+import { type Forecast, percent, type Range, type Scenario } from "./forecast";
 import { t } from "./messages";
-import { LEVELS, type Outlook, useCurve } from "./outlook";
-import { scenarioName } from "./parts";
+import { CURRENT_COLOR, scenarioName } from "./parts";
 
 const STEP_MS = 300_000;
-const STEPS_AHEAD = 12;
-/** The count in a report that each rate is made of. */
-const PARTS = { service_level: "answered_within", abandonment: "abandoned" };
-const UNITS = { service_level: "share", abandonment: "share", mean_wait_s: "seconds", waiting_at_end: "count" } as const;
+const BEHIND_MS = 1_800_000;
+const UNITS = { waiting: "count", service_level: "share", mean_wait_s: "seconds", abandonment: "share" } as const;
+const WRITE = { count, share: percent, seconds };
+type Name = keyof typeof UNITS;
 
-type Ranges = (Range | null | undefined)[];
-
-function banded(label: string, color: string, ranges: Ranges): Series {
-  const edge = (name: keyof Range): (number | null)[] => ranges.map((range) => range?.[name] ?? null);
-  return { label, color, values: edge("median"), band: { low: edge("low"), high: edge("high") } };
+/** What was measured, by time. A rate stands in the middle of its five minutes, and only once they are over. */
+async function readPast(atMs: number): Promise<Record<Name, [number, number | null][]>> {
+  const [{ samples }, hour] = await Promise.all([readRecent(), readLastHour()]);
+  const isShown = (from: number, to = from): boolean => from >= atMs - BEHIND_MS && to < atMs;
+  const timed = (values: Values) => hour.times.flatMap((time, at): [number, number | null][] => (isShown(time, time + STEP_MS) ? [[time + STEP_MS / 2, values[at] ?? null]] : []));
+  return {
+    waiting: samples.filter(({ at_ms }) => isShown(at_ms)).map(({ at_ms, waiting }) => [at_ms, waiting]),
+    service_level: timed(hour.shares("answered_within", "offered")),
+    mean_wait_s: timed(hour.means("asa_s", "answered")),
+    abandonment: timed(hour.shares("abandoned", "offered")),
+  };
 }
 
-function MetricChoice<Name extends string>({ names, value, onChoose }: { names: Record<Name, unknown>; value: Name; onChoose(name: NoInfer<Name>): void }): VNode {
-  const options = (Object.keys(names) as Name[]).map((name) => ({ value: name, label: t(`metric-${name}`) }));
-  return <div><Segments label={t("metric")} options={options} value={value} onChoose={onChoose} /></div>;
+interface HourProps {
+  forecast: Forecast;
+  atMs: number;
+  scenarios: Scenario[];
+  /** Only its band is drawn, beside that of the hour as things are. */
+  chosen?: Scenario;
+  target?: number;
 }
 
-/** The hour as things are, and with the plan switched the other way. */
-function scenarios(plan: Plan | undefined, current: Ranges, proposed: Ranges): Series[] {
-  return [banded(t("effect-now"), paletteColor(0), current), ...(plan ? [{ ...banded(scenarioName(plan), paletteColor(1), proposed), dashed: true }] : [])];
-}
-
-/** A forecast is one range for the whole hour, so its band is level: the chart invents no course within the hour. */
-export function HourChart({ outlook, forecast, plan, actions }: { outlook: Outlook; forecast: Forecast; plan?: Plan; actions?: VNode | false }): VNode {
-  const [name, choose] = useState<keyof typeof PARTS>("service_level");
-  const { atMs } = outlook;
-  const past = useLoad(readLastHour, [atMs]).data;
-  const behind = past?.times.filter((time) => time < atMs) ?? [];
-  const ahead = Array.from({ length: STEPS_AHEAD + 1 }, (_, at) => atMs + at * STEP_MS);
-  const level = (range?: Range | null): Ranges => [...behind.map(() => null), ...ahead.map(() => range)];
-  // Both bands come from one forecast, so that they meet the same customers.
-  const { current, proposed } = outlook.plans.find((one) => one.plan.name === plan?.name)?.forecast ?? forecast;
-  const measured = past?.shares(PARTS[name], "offered").slice(0, behind.length);
-  const series = [
-    ...(measured ? [{ label: t("measured"), color: "--soft", values: [...measured, ...ahead.map(() => null)] }] : []),
-    ...scenarios(plan, level(current.total[name]), level(proposed?.total[name])),
+export function HourChart({ forecast: { current, basis }, atMs, scenarios, chosen, target }: HourProps): VNode {
+  const [name, choose] = useState<Name>("waiting");
+  const loaded = useLoad(() => readPast(atMs), [], BEHIND_MS / 60).data;
+  const past = loaded?.[name].filter(([time]) => time < atMs) ?? [];
+  // The queue's length is known now; a rate only for each step.
+  const waiting = basis.queues.reduce((sum, queue) => sum + queue.waiting, 0);
+  const start: Range[] = name === "waiting" ? [{ low: waiting, median: waiting, high: waiting }] : [];
+  const ahead = [...start.map(() => atMs), ...current.steps.map(({ until_s }) => atMs + until_s * 1000 - (name === "waiting" ? 0 : STEP_MS / 2))];
+  function line({ steps }: Forecast["current"], label: string, color: string, hasBand: boolean): Series {
+    const ranges = [...past.map(() => null), ...start, ...steps.map((step) => step[name])];
+    const edge = (side: keyof Range): Values => ranges.map((range) => range?.[side] ?? null);
+    return { label, color, values: edge("median"), kind: "line", dashed: !hasBand, band: hasBand ? { low: edge("low"), high: edge("high") } : undefined };
+  }
+  const series: Series[] = [
+    { label: t(`measured-${name}`), color: "--soft", kind: "line", values: [...past.map(([, value]) => value), ...ahead.map((_, at) => start[at]?.median ?? null)] },
+    line(current, t("effect-now"), CURRENT_COLOR, true),
+    ...scenarios.map((one) => line(one.proposed, scenarioName(one.plan), one.color, one === chosen)),
   ];
-  const heading = (time: number): string =>
-    t("range", time < atMs ? { low: hourMinute(time), high: hourMinute(time + STEP_MS) } : { low: hourMinute(atMs), high: hourMinute(atMs + STEPS_AHEAD * STEP_MS) });
+  const heading = (time: number): string => (name === "waiting" ? hourMinute(time) : t("range", { low: hourMinute(time - STEP_MS / 2), high: hourMinute(time + STEP_MS / 2) }));
+  const options = (Object.keys(UNITS) as Name[]).map((value) => ({ value, label: t(value === "waiting" ? value : `metric-${value}`), attributes: { "data-metric": value } }));
   return (
-    <Card id="hour" title={t("next-hour")} lead={t("next-hour-lead")} actions={actions}>
-      <MetricChoice names={PARTS} value={name} onChoose={choose} />
-      <Chart tall label={`${t("next-hour")}: ${t(`metric-${name}`)}`} x={[...behind, ...ahead]} series={series} unit="share" text={percent} heading={heading}
-        marker={{ x: atMs, label: t("forecast-from", { time: hourMinute(atMs) }) }} />
-    </Card>
-  );
-}
-
-export function CurveChart({ traffic, plan, isQuick }: { traffic: Traffic; plan?: Plan; isQuick?: boolean }): VNode {
-  const [name, choose] = useState<keyof typeof UNITS>("service_level");
-  const [isAsked, ask] = useState(false);
-  const isWanted = isQuick || isAsked;
-  const { points, isRunning, error } = useCurve(traffic, plan, isWanted);
-  const ranges = (variant: "current" | "proposed") => LEVELS.map((level) => points.get(level)?.[variant]?.total[name]);
-  const series = scenarios(plan, ranges("current"), ranges("proposed"));
-  return (
-    <Card id="curve" title={t("curve")} lead={isWanted && isRunning ? t("forecasting") : t("curve-lead")}>
-      {isWanted ? (
-        <>
-          <MetricChoice names={UNITS} value={name} onChoose={choose} />
-          <Chart tall label={`${t("curve")}: ${t(`metric-${name}`)}`} x={LEVELS} series={series} unit={UNITS[name]}
-            text={METRICS.find((one) => one.name === name)?.text ?? String} tick={(level) => `${level}%`} heading={(level) => t("of-expected", { level })}
-            marker={{ x: 100, label: t("expected") }} />
-        </>
-      ) : <Empty icon={Activity} title={t("curve-slow", { runs: LEVELS.length })}><Button onClick={() => ask(true)}>{t("curve-run")}</Button></Empty>}
-      <Problem error={error} />
-    </Card>
+    <section id="hour" class="card stack">
+      <header class="row">
+        <div class="grow heading"><h2>{t("next-hour")}</h2><p class="hint">{t("next-hour-lead")}</p></div>
+        <Segments label={t("metric")} options={options} value={name} onChoose={choose} />
+      </header>
+      <Chart tall label={`${t("next-hour")}: ${options.find(({ value }) => value === name)?.label}`} x={[...past.map(([time]) => time), ...ahead]} series={series}
+        unit={UNITS[name]} text={WRITE[UNITS[name]]} heading={heading} marker={{ x: atMs, label: t("now-at", { time: hourMinute(atMs) }) }}
+        level={name === "service_level" && target ? { y: target, label: t("target-of", { target: percent(target) }) } : undefined} />
+    </section>
   );
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { METRICS, scaled, switched, verdictOf, whatIf } from "./forecast";
+import { bestOf, METRICS, overall, switched, targetOf, verdictOf, whatIf } from "./forecast";
 
 test("a change is clear only if its range excludes zero", () => {
   const verdicts = (low: number, median: number, high: number) => METRICS.map((metric) => verdictOf(metric, { low, median, high }));
@@ -13,8 +13,22 @@ test("a preview rounds up to minutes, ends with the hour, and switches a running
   expect(minutes).toEqual([2, 60, 0]);
 });
 
-test("more traffic scales stated rates too", () => {
-  expect(scaled({ percent: 200, from_minute: 5, per_hour: { sales: 40 } }, 150)).toEqual({ percent: 300, from_minute: 5, per_hour: { sales: 60 } });
+const around = (median: number) => ({ low: median - 0.01, median, high: median + 0.01 });
+const metrics = (level: number, abandonment: number, wait: number, contacts = 0) =>
+  ({ service_level: around(level), abandonment: around(abandonment), mean_wait_s: around(wait), contacts: around(contacts), waiting_at_end: around(0) });
+const changing = (level: number, abandonment: number, wait: number) => ({ change: { agents: 0, queues: [], steps: [], total: metrics(level, abandonment, wait) } });
+
+test("only a switch without a clear cost is recommended, and of those the one that gains most", () => {
+  const all = [changing(0, -0.5, 90), changing(0.1, 0, 0), changing(0.1, -0.1, -20), changing(0, 0, 0), changing(-0.1, 0, 0)];
+  expect(all.map(overall)).toEqual(["mixed", "better", "better", "unclear", "worse"]);
+  expect(bestOf(all)).toBe(all[2]);
+  expect(bestOf(all.slice(3))).toBeUndefined();
+});
+
+test("the target follows the expected contacts", () => {
+  const queues = [{ name: "a", ...metrics(0, 0, 0, 30) }, { name: "b", ...metrics(0, 0, 0, 10) }, { name: "c", ...metrics(0, 0, 0, 99) }];
+  expect(targetOf(queues, (name) => ({ a: 90, b: 50 })[name])).toBe(0.8);
+  expect(targetOf([], () => 80)).toBeUndefined();
 });
 
 test("a forecast that nobody wants any more is not requested", async () => {

@@ -2,7 +2,7 @@
 
 import { ApiError, ok, type Schemas } from "../api/client";
 import { inTenant, staff } from "../api/session";
-import { count, percent, seconds } from "../lib/format";
+import { count, seconds, UNKNOWN } from "../lib/format";
 
 export type Range = Schemas["ForecastRange"];
 export type Forecast = Schemas["Forecast"];
@@ -17,6 +17,9 @@ export interface Metric {
   /** The sign of a change for the better. */
   better: -1 | 0 | 1;
 }
+
+/** A forecast is not exact to a tenth of a point. */
+export const percent: Metric["text"] = (share) => (typeof share === "number" ? `${Math.round(share * 100)}%` : UNKNOWN);
 
 export const METRICS: Metric[] = [
   { name: "contacts", text: count, better: 0 },
@@ -41,11 +44,36 @@ export function verdictOf({ better }: Metric, change?: Range | null): Verdict | 
 export const switched = (plan: Plan, lastsS = 3600): Schemas["WhatIf"]["proposal"] =>
   ({ peak_plans: { [plan.name]: plan.on ? 0 : Math.min(60, Math.ceil(lastsS / 60)) } });
 
-/** A percentage of the expected traffic. */
-export function scaled(traffic: Traffic, share: number): Traffic {
-  const scale = (value: number): number => Math.round((value * share) / 100);
-  const per_hour = Object.fromEntries(Object.entries(traffic.per_hour ?? {}).map(([queue, rate]) => [queue, scale(rate)]));
-  return { ...traffic, percent: scale(traffic.percent ?? 100), per_hour };
+/** The hour with one plan switched the other way. */
+export interface Scenario extends Pick<Schemas["ForecastPlan"], "proposed" | "change"> {
+  plan: Plan;
+  /** A colour token. */
+  color: string;
+}
+
+/** What a switch is judged by. */
+export const JUDGED = METRICS.filter(({ name }) => ["service_level", "abandonment", "mean_wait_s"].includes(name));
+
+/** The metrics that a switch clearly changes in this direction. */
+export const changed = ({ change }: Pick<Scenario, "change">, verdict: Verdict): Metric[] =>
+  JUDGED.filter((metric) => verdictOf(metric, change.total[metric.name]) === verdict);
+
+export function overall(scenario: Pick<Scenario, "change">): Verdict | "mixed" {
+  const [isBetter, isWorse] = [changed(scenario, "better").length > 0, changed(scenario, "worse").length > 0];
+  return isBetter ? (isWorse ? "mixed" : "better") : isWorse ? "worse" : "unclear";
+}
+
+/** Of the switches that only help, the one that gains the most in service level and abandonment together. */
+export function bestOf<One extends Pick<Scenario, "change">>(scenarios: One[]): One | undefined {
+  const gain = ({ change: { total } }: One): number => (total.service_level?.median ?? 0) - (total.abandonment?.median ?? 0);
+  return scenarios.filter((one) => overall(one) === "better").toSorted((a, b) => gain(b) - gain(a))[0];
+}
+
+/** The queues' service level targets, weighted by the contacts that each expects; 0 to 1. */
+export function targetOf(queues: Schemas["ForecastQueue"][], percentOf: (queue: string) => number | undefined): number | undefined {
+  const known = queues.flatMap(({ name, contacts }) => (percentOf(name) === undefined ? [] : [[percentOf(name) ?? 0, contacts.median] as const]));
+  const contacts = known.reduce((sum, [, weight]) => sum + weight, 0);
+  return contacts ? known.reduce((sum, [target, weight]) => sum + target * weight, 0) / contacts / 100 : undefined;
 }
 
 let running: Promise<unknown> = Promise.resolve();
@@ -68,3 +96,6 @@ export function whatIf(body: Schemas["WhatIf"], unwanted?: AbortSignal): Promise
   running = result;
   return result;
 }
+
+export const switchOn = (plan: string, lasts_s: number): Promise<unknown> =>
+  ok(staff.POST("/v1/tenants/{tenant}/peak-plans/{plan}/on", { params: { path: inTenant({ plan }) }, body: { lasts_s } }));

@@ -2,22 +2,22 @@
 
 import { Zap } from "lucide-preact";
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { ok } from "../api/client";
 import { inTenant, staff } from "../api/session";
-import { useFields, useLoad } from "../lib/hooks";
-import { visibleName } from "../lib/text";
+import { useLoad } from "../lib/hooks";
 import { Empty, Problem } from "../ui/feedback";
 import { Card, Page } from "../ui/layout";
 import { useCatalog } from "../ui/names";
-import { CurveChart, HourChart } from "./charts";
-import type { Traffic } from "./forecast";
+import { HourChart } from "./charts";
+import { bestOf, type Scenario, targetOf, type Traffic } from "./forecast";
 import { t } from "./messages";
 import { PLANS_COMPARED, planStates, useOutlook } from "./outlook";
-import { NoForecast } from "./parts";
+import { CURRENT_COLOR, NoForecast, PLAN_COLORS } from "./parts";
 import { PlanCard } from "./plan";
-import { Comparison, Details, Headlines } from "./tables";
-import { TrafficForm } from "./traffic";
+import { Details } from "./tables";
+import { TrafficForm, TrafficLevels } from "./traffic";
+import { Scenarios, Summary } from "./verdict";
 import "./peak.css";
 
 const POLL_MS = 500;
@@ -26,40 +26,44 @@ const readPlans = () => ok(staff.GET("/v1/tenants/{tenant}/peak-plans", { params
 
 export default function Peak(): VNode {
   const catalog = useCatalog();
-  const [{ traffic, turn }, assume] = useState({ traffic: {} as Traffic, turn: 0 });
+  const [traffic, assume] = useState<Traffic>({});
   const { data, error, reload } = useLoad(readPlans, [], POLL_MS);
   const plans = data?.plans ?? [];
-  const outlook = useOutlook(traffic, data?.plans, turn);
-  const { result } = outlook;
-  const forecast = result?.forecast;
-  const [fields, bind] = useFields({ charted: "" });
-  const compared = plans.slice(0, PLANS_COMPARED);
-  const charted = compared.find(({ name }) => name === fields.charted) ?? compared[0];
-  const choice = compared.length > 1 && (
-    <select aria-label={t("plan")} {...bind("charted")} value={charted?.name}>{compared.map(({ name }) => <option value={name}>{visibleName(name)}</option>)}</select>
-  );
+  const { outlook, isStale, error: failure } = useOutlook(traffic, data?.plans);
+  const forecast = outlook?.result.forecast;
+  const scenarios = (outlook?.plans ?? []).flatMap((plan, at): Scenario[] => {
+    const played = forecast?.peak_plans.find(({ name }) => name === plan.name);
+    return played ? [{ ...played, plan, color: PLAN_COLORS[at] ?? CURRENT_COLOR }] : [];
+  });
+  // The first choice stays through later forecasts, so that the button never changes its plan under the pointer.
+  const [picked, pick] = useState<string>();
+  const first = useRef<string | undefined>(undefined);
+  const named = (name?: string): Scenario | undefined => scenarios.find(({ plan }) => plan.name === name);
+  const chosen = named(picked) ?? named(first.current) ?? scenarios.find(({ plan }) => plan.on) ?? bestOf(scenarios) ?? scenarios[0];
+  first.current = chosen?.plan.name;
+  const target = targetOf(forecast?.current.queues ?? [], (queue) => catalog?.queues.find(({ name }) => name === queue)?.service_level?.target_percent);
+  const isDiverting = plans.some(({ on, rules }) => on && rules.some(({ to }) => to));
   return (
-    <Page title={t("title")} lead={t("lead")}>
-      <TrafficForm catalog={catalog} onApply={(traffic) => assume({ traffic, turn: turn + 1 })} />
-      <Problem error={error ?? outlook.error} />
-      {!result && !outlook.error && !error && <p class="card hint peak-waiting" role="status">{t("forecasting")}</p>}
-      {result && !forecast && <Card><NoForecast result={result} /></Card>}
+    <Page title={t("title")} lead={t("lead")} actions={<TrafficLevels traffic={traffic} onApply={assume} />}>
+      <Problem error={error ?? failure} />
+      {!forecast && isStale && !failure && !error && <p class="card hint peak-waiting" role="status">{t("forecasting")}</p>}
+      {outlook && !forecast && !isStale && <Card><NoForecast result={outlook.result} /></Card>}
       {forecast && (
-        <div class="stack peak-forecast">
-          <Headlines forecast={forecast} catalog={catalog} />
-          <div class="columns">
-            <HourChart outlook={outlook} forecast={forecast} plan={charted} actions={choice} />
-            <CurveChart key={outlook.atMs} traffic={traffic} plan={charted} isQuick={outlook.isQuick} />
-          </div>
-          {plans.length > 0 && <Comparison outlook={outlook} forecast={forecast} planCount={plans.length} />}
+        <div class="peak-forecast" aria-busy={isStale}>
+          <Summary forecast={forecast} atMs={outlook.atMs} target={target} chosen={chosen} isStale={isStale} reload={reload} />
+          <HourChart forecast={forecast} atMs={outlook.atMs} scenarios={scenarios} chosen={chosen} target={target} />
+          <Scenarios forecast={forecast} scenarios={scenarios} chosen={chosen} onChoose={pick} />
+          {isDiverting && <p class="hint">{t("diverting")}</p>}
+          {plans.length > PLANS_COMPARED && <p class="hint">{t("comparison-first", { count: PLANS_COMPARED })}</p>}
         </div>
       )}
+      <TrafficForm catalog={catalog} traffic={traffic} onApply={assume} />
       {data && (
         <div class="stack">
           <h2>{t("plans")}</h2>
           {plans.length === 0 && <Card><Empty icon={Zap} title={t("no-plans")}>{t("no-plans-lead")}<a href="#/settings/plans">{t("to-settings")}</a></Empty></Card>}
           {plans.map((plan) => (
-            <PlanCard key={plan.name} plan={plan} catalog={catalog} traffic={traffic} atMs={data.at_ms} situation={JSON.stringify(planStates(plans))} reload={reload} />
+            <PlanCard key={plan.name} plan={plan} catalog={catalog} traffic={traffic} atMs={data.at_ms} situation={planStates(plans)} reload={reload} />
           ))}
         </div>
       )}

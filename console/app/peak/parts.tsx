@@ -8,6 +8,11 @@ import { Badge, Empty } from "../ui/feedback";
 import type { Metric, Plan, Range, Result, Verdict } from "./forecast";
 import { t } from "./messages";
 
+const TONES = { better: "good", mixed: "warn", worse: "bad", unclear: "plain" } as const;
+/** The hour as things are. */
+export const CURRENT_COLOR = "--series-2";
+export const PLAN_COLORS = ["--series-1", "--series-3", "--series-4", "--series-5"];
+
 export const rangeText = (range: Range, text: Metric["text"]): string =>
   (text(range.low) === text(range.high) ? text(range.low) : t("range", { low: text(range.low), high: text(range.high) }));
 
@@ -15,8 +20,8 @@ export function Ranged({ range, text }: { range?: Range | null; text: Metric["te
   return range ? <span class="peak-ranged"><b>{text(range.median)}</b> <small class="hint">{rangeText(range, text)}</small></span> : <>{UNKNOWN}</>;
 }
 
-export function VerdictBadge({ verdict }: { verdict?: Verdict }): VNode {
-  return verdict ? <Badge tone={verdict === "better" ? "good" : verdict === "worse" ? "bad" : "plain"}>{t(`effect-${verdict}`)}</Badge> : <>{UNKNOWN}</>;
+export function VerdictBadge({ verdict }: { verdict?: Verdict | "mixed" }): VNode {
+  return verdict ? <Badge tone={TONES[verdict]}>{t(`effect-${verdict}`)}</Badge> : <>{UNKNOWN}</>;
 }
 
 /** The name of the hour in which this plan is switched the other way. */

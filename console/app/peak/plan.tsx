@@ -13,7 +13,7 @@ import { Button } from "../ui/button";
 import { Badge, Problem } from "../ui/feedback";
 import { type Column, Field, Table } from "../ui/layout";
 import { type Catalog, queueName } from "../ui/names";
-import { type Forecast, type Metric, METRICS, type Plan, type Result, switched, type Traffic, verdictOf, whatIf } from "./forecast";
+import { type Forecast, type Metric, METRICS, type Plan, type Result, switched, switchOn, type Traffic, verdictOf, whatIf } from "./forecast";
 import { t } from "./messages";
 import { NoForecast, Ranged, VerdictBadge } from "./parts";
 
@@ -70,7 +70,7 @@ export function PlanCard({ plan, catalog, atMs, traffic, situation, reload }: Pl
   useEffect(() => setPreview(null), [situation]);
   const result = preview?.assumed === assumed ? preview.result : undefined;
   const params = { path: inTenant({ plan: plan.name }) };
-  const switchOn = () => switching.run(() => ok(staff.POST("/v1/tenants/{tenant}/peak-plans/{plan}/on", { params, body: { lasts_s } })).then(reload));
+  const renew = () => switching.run(() => switchOn(plan.name, lasts_s).then(reload));
   const switchOff = () => switching.run(() => ok(staff.POST("/v1/tenants/{tenant}/peak-plans/{plan}/off", { params, body: {} })).then(reload));
   const until = plan.until_ms ?? atMs;
   return (
@@ -89,7 +89,7 @@ export function PlanCard({ plan, catalog, atMs, traffic, situation, reload }: Pl
         </Button>
         {may("write_roster") && (
           <>
-            <Button kind="primary" icon={Zap} data-switch="on" disabled={switching.busy || !isValid} onClick={switchOn}>{t(plan.on ? "plan-renew" : "plan-switch-on")}</Button>
+            <Button icon={Zap} data-switch="on" disabled={switching.busy || !isValid} onClick={renew}>{t(plan.on ? "plan-renew" : "plan-switch-on")}</Button>
             {plan.on && <Button kind="danger" icon={Power} data-switch="off" disabled={switching.busy} onClick={switchOff}>{t("plan-switch-off")}</Button>}
           </>
         )}

@@ -10,7 +10,7 @@ import { navigate } from "../lib/route";
 import { Chart, PALETTE, paletteColor, type Ranked, Ranking, type Series } from "../ui/chart";
 import { Card } from "../ui/layout";
 import { type Catalog, labelOf, queueName } from "../ui/names";
-import { between, conversationsHref } from "./links";
+import { between, conversationsHref, searchForTotal } from "./links";
 import { metricLabel, t } from "./messages";
 import { type Subject, type Unit, WRITE } from "./metrics";
 import type { Query } from "./requests";
@@ -62,8 +62,8 @@ export function Charts({ subject, report, timeline, step, filter, catalog, colum
   function overTime(title: string, unit: Unit, series: (timeline: Timeline) => Series[]): VNode | null {
     if (!timeline) return null;
     const { times, end } = timeline;
-    const href = (at: number): string | undefined => conversationsHref({ ...filter, ...between(times[at] ?? 0, times[at + 1] ?? end) });
-    const pick = subject !== "stays" && href(0) ? (at: number) => navigate(href(at) ?? "") : undefined;
+    const href = (at: number): string | undefined => conversationsHref(searchForTotal(subject, "contacts", { ...filter, ...between(times[at] ?? 0, times[at + 1] ?? end) }));
+    const pick = href(0) ? (at: number) => navigate(href(at) ?? "") : undefined;
     const heading = ["day", "week", "month"].includes(step) ? date : dateTime;
     return <Card title={title}><Chart label={title} x={times} series={series(timeline)} unit={unit} text={WRITE[unit]} heading={heading} onPick={pick} /></Card>;
   }

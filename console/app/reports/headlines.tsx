@@ -1,6 +1,6 @@
 // A report's headline figures, against the period before.
 
-import { ArrowDownRight, ArrowUpRight, Equal } from "lucide-preact";
+import { ArrowDownRight, ArrowUpRight, ChevronRight, Equal } from "lucide-preact";
 import type { VNode } from "preact";
 import { Sparkline } from "../ui/chart";
 import { Badge } from "../ui/feedback";
@@ -33,9 +33,11 @@ interface HeadlinesProps {
   before?: Report;
   /** Given only where it counts the same things as the report. */
   timeline?: Timeline;
+  /** Where the conversations behind a figure are listed. */
+  hrefOf(name: string): string | undefined;
 }
 
-export function Headlines({ metrics, report, before, timeline }: HeadlinesProps): VNode {
+export function Headlines({ metrics, report, before, timeline, hrefOf }: HeadlinesProps): VNode {
   // A period without any rows may lie before the history begins, so it is not a period of zeros.
   const earlier = before?.rows.length ? before.total : undefined;
   return (
@@ -44,9 +46,11 @@ export function Headlines({ metrics, report, before, timeline }: HeadlinesProps)
         const { name, unit, over } = metric;
         const value = numberIn(report.total, name);
         const trend = unit === "count" ? timeline?.sums(name) : over && timeline?.means(name, over);
+        const href = value ? hrefOf(name) : undefined;
         return (
           <Tile key={name} name={name} label={metricLabel(name)} value={WRITE[unit](value)}>
             <Comparison metric={metric} value={value} before={numberIn(earlier, name)} />
+            {href && <a class="report-drill" href={href} aria-label={t("list-these", { name: metricLabel(name) })}><ChevronRight size={16} aria-hidden /></a>}
             {trend && <Sparkline values={trend} />}
           </Tile>
         );

@@ -32,13 +32,13 @@ interface ListProps {
 const readable = (...path: string[]): string | undefined => (may("read_transcripts") ? hrefOf(path) : undefined);
 
 export function Overdue({ filter, catalog, turn }: ListProps): VNode {
-  const { data, error } = useLoad(() => readReport("overdue", filter), [JSON.stringify(filter), turn]);
+  const { data, error } = useLoad(() => readReport("overdue", { ...filter, names: "true" }), [JSON.stringify(filter), turn]);
   const [rows, pager] = usePage(data?.rows ?? []);
   if (!data) return error ? <Problem error={error} /> : <Loading />;
   const total = numberIn(data.total, "contacts") ?? 0;
   const text = (row: Row, name: string): string => textIn(row, name) ?? "";
   const columns: Column<Row>[] = [
-    { label: t("contact"), cell: (row) => linked(t("contact-numbered", { id: text(row, "contact") }), readable("live", text(row, "conversation"))) },
+    { label: t("customer"), cell: (row) => linked(visibleName(row.customer_name) || t("contact-numbered", { id: text(row, "contact") }), readable("live", text(row, "conversation"))) },
     { label: t("queue"), cell: (row) => <bdi>{queueName(catalog, text(row, "queue"))}</bdi> },
     { label: t("channel"), cell: (row) => <bdi>{visibleName(row.channel) || UNKNOWN}</bdi> },
     { label: t("agent"), cell: (row) => <bdi>{row.agent ? agentName(text(row, "agent_name"), text(row, "agent")) : UNKNOWN}</bdi> },
@@ -62,7 +62,7 @@ export function Overdue({ filter, catalog, turn }: ListProps): VNode {
 }
 
 export function Tickets({ filter, catalog, turn }: ListProps): VNode {
-  const { data, error } = useLoad(() => ok(staff.GET("/v1/tenants/{tenant}/orders", { params: { path: inTenant(), query: { max: TICKETS_MAX } } })), [turn]);
+  const { data, error } = useLoad(() => ok(staff.GET("/v1/tenants/{tenant}/orders", { params: { path: inTenant(), query: { max: TICKETS_MAX, names: true } } })), [turn]);
   const tickets = data?.orders.filter(({ queue, seat }) => (!filter.queue || queue === filter.queue) && (!filter.agent || seat === filter.agent)) ?? [];
   const [rows, pager] = usePage(tickets);
   const seats = rows.map(({ seat }) => seat);
@@ -74,15 +74,16 @@ export function Tickets({ filter, catalog, turn }: ListProps): VNode {
     const left = due_ms - now();
     return stage === "asked" ? UNKNOWN : t(left < 0 ? "time-over" : "time-left", { time: duration(Math.abs(left)) });
   }
+  const customer = ({ from, customer_name }: Order): VNode => linked(visibleName(customer_name) || t("ticket-origin"), hrefOf(["conversations"], { conversation: from }));
   const columns: Column<Order>[] = [
     { label: t("ticket"), cell: ({ contact }) => linked(t("ticket-numbered", { id: contact }), readable("conversations", contact)) },
+    ...(may("read_transcripts") ? [{ label: t("customer"), cell: customer }] : []),
     { label: t("kind"), cell: ({ kind }) => <bdi>{visibleName(kind) || UNKNOWN}</bdi> },
     { label: t("state"), cell: ({ stage }) => <Badge tone={STAGE_TONES[stage]}>{t(`ticket-${stage}`)}</Badge> },
     { label: t("queue"), cell: ({ queue }) => <bdi>{queueName(catalog, queue)}</bdi> },
     { label: t("agent"), cell: ({ seat }) => <bdi>{seat ? agentName(names?.[seat], seat) : t("unassigned")}</bdi> },
     { label: t("due"), cell: ({ due_ms }) => <time>{dateTime(due_ms)}</time> },
     { label: t("time"), number: true, cell: remaining },
-    ...(may("read_transcripts") ? [{ label: t("ticket-origin"), cell: ({ from }: Order) => linked(t("read"), hrefOf(["conversations"], { conversation: from })) }] : []),
   ];
   return (
     <>

@@ -48,7 +48,7 @@ export const SUBJECTS = {
   agents: {
     headlines: [counted("answered"), counted("handled"), counted("missed", -1), aht, occupancy, csat],
     columns: [
-      ...counts("offered", "answered", "declined", "missed"), aht, counted("transfers"), csat, occupancy,
+      ...counts("offered", "answered", "declined", "missed", "handled"), aht, counted("transfers"), csat, occupancy,
       ...["time_handling_s", "time_wrap_up_s", "time_available_s", "time_paused_s"].map((name) => timed(name)),
     ],
   },

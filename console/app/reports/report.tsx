@@ -12,6 +12,7 @@ import type { Catalog } from "../ui/names";
 import { Charts } from "./charts";
 import { Export } from "./export";
 import { Headlines } from "./headlines";
+import { conversationsHref, searchForTotal } from "./links";
 import { metricLabel, t } from "./messages";
 import { inOpeningHours, type Metric, type Subject, SUBJECTS } from "./metrics";
 import { daysOf, type Period, periodBefore } from "./period";
@@ -70,7 +71,8 @@ export function PeriodReport({ subject, filter, interval, catalog, turn }: Repor
         <p class="hint grow">{before.data && comparedText(before.data)} {t("time-zone", { zone })}</p>
         {hasTimes && <Field label={t("opening-hours")}><input type="checkbox" name="open" checked={isOpenOnly} onChange={() => setOpenOnly(!isOpenOnly)} /></Field>}
       </div>
-      <Headlines metrics={renamed(headlines)} report={report} before={before.data} timeline={hasTimes ? undefined : timed.data} />
+      <Headlines metrics={renamed(headlines)} report={report} before={before.data} timeline={hasTimes ? undefined : timed.data}
+        hrefOf={(name) => conversationsHref(searchForTotal(subject, name, filter))} />
       {report.rows.length > 0 && <Charts subject={subject} report={report} timeline={timed.data} step={step} filter={filter} catalog={catalog} column={column} />}
       <Card title={t(`by-${subject}`)} actions={actions}>
         <ReportTable key={`${key} ${interval} ${order}`} subject={subject} metrics={renamed(columns)} report={report} filter={filter} interval={interval}

@@ -55,9 +55,11 @@ test("a rate changes in points, a shorter wait is good, and an unknown figure ha
 test("a row leads to its own interval and agent, or nowhere", () => {
   const row = { start: iso("2026-03-03T00:00"), agent: "4", removed: "2026-03-04T00:00:00Z" };
   expect(searchFor("agents", row, { queue: "a" }, "day", report([]))).toEqual({
-    queue: "a", agent: "4", agent_at: "2026-03-03T23:59:59.999Z", from: iso("2026-03-03T00:00"), to: iso("2026-03-04T00:00"),
+    queue: "a", agent: "4", counted: "handled", agent_at: "2026-03-03T23:59:59.999Z", from: iso("2026-03-03T00:00"), to: iso("2026-03-04T00:00"),
   });
-  expect(searchFor("queues", { queue: null }, {}, undefined, report([]))).toBeUndefined();
+  expect(searchFor("queues", { queue: null }, {}, undefined, report([]), "open")).toEqual({ no_queue: "true", counted: "open" });
+  expect(searchFor("queues", { queue: "a" }, {}, undefined, report([]), "transfers")).toBeUndefined();
+  expect(searchFor("tags", { tag: null }, {}, undefined, report([]))).toBeUndefined();
   expect(searchFor("stays", { queue: "a" }, {}, undefined, report([]))).toBeUndefined();
 });
 

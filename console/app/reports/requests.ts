@@ -1,6 +1,6 @@
 // Reads and exports the reports.
 
-import { ok } from "../api/client";
+import { ok, type Schemas } from "../api/client";
 import { inTenant, now, staff } from "../api/session";
 import { download } from "../lib/download";
 import { zone } from "../lib/format";
@@ -8,7 +8,7 @@ import { type Interval, nextStart, type Report, type Timeline, timelineOf } from
 
 export type Route = "queues" | "agents" | "channels" | "responses" | "stays" | "tags" | "overdue" | "contacts";
 export type Format = "csv" | "xlsx";
-export type Query = Partial<Record<"from" | "to" | "queue" | "channel" | "agent" | "interval", string>>;
+export type Query = Partial<Record<"from" | "to" | "queue" | "channel" | "agent" | "interval" | "names", string>>;
 
 const FIVE_MINUTES_MS = 300_000;
 
@@ -33,6 +33,9 @@ export function readLastHour(): Promise<Timeline> {
   const end = nextStart(Math.floor(now()), "5m");
   return readTimeline("queues", { from: new Date(Math.max(0, end - 13 * FIVE_MINUTES_MS)).toISOString(), to: new Date(end).toISOString() }, "5m");
 }
+
+/** The last hour, minute by minute. */
+export const readRecent = (): Promise<Schemas["RecentLevels"]> => ok(staff.GET("/v1/tenants/{tenant}/reports/recent", { params: { path: inTenant() } }));
 
 export async function saveReport(route: Route, query: Query, format: Format): Promise<void> {
   const [path, options] = request(route, { ...query, format });

@@ -6,7 +6,7 @@ import { date, dateTime } from "../lib/dates";
 import { visibleName } from "../lib/text";
 import { type Column, Pager, Table } from "../ui/layout";
 import { agentName, type Catalog, channelName, queueName } from "../ui/names";
-import { conversationsHref, searchFor } from "./links";
+import { conversationsHref, type Search, searchFor, searchForTotal } from "./links";
 import { metricLabel, t } from "./messages";
 import { type Metric, type Subject, WRITE } from "./metrics";
 import type { Query } from "./requests";
@@ -14,8 +14,6 @@ import { type Interval, numberIn, type Report, type Row, textIn } from "./timeli
 
 const ROWS = 100;
 const HEADINGS = { queues: "queue", responses: "queue", stays: "queue", agents: "agent", channels: "channel", tags: "tag" };
-/** The columns of the queue and channel reports that count one outcome. */
-const OUTCOMES: Record<string, string> = { abandoned: "abandoned_waiting", missed: "missed", cancelled: "cancelled" };
 
 export function rowName(subject: Subject, row: Row, catalog?: Catalog): string {
   if (subject === "channels") return visibleName(row.channel) || channelName(catalog, textIn(row, "account") ?? "");
@@ -53,23 +51,22 @@ interface ReportTableProps {
 
 export function ReportTable({ subject, metrics, report, filter, interval, order, catalog }: ReportTableProps): VNode {
   const [rows, pager] = usePage(order ? report.rows.toSorted((a, b) => (numberIn(b, order) ?? -1) - (numberIn(a, order) ?? -1)) : report.rows);
-  const search = (row: Row) => searchFor(subject, row, filter, interval, report);
+  const search = (row: Row, column?: string) => searchFor(subject, row, filter, interval, report, column);
   const when = ["day", "week", "month"].includes(interval ?? "") ? date : dateTime;
   const keys: Column<Row>[] = [
     ...(interval ? [{ label: t("time"), cell: (row: Row) => <time>{when(Date.parse(textIn(row, "start") ?? report.from))}</time> }] : []),
     { label: t(HEADINGS[subject]), cell: (row) => linked(rowName(subject, row, catalog), conversationsHref(search(row))) },
   ];
-  function cell({ name, unit }: Metric, row: Row): VNode | string {
-    const [value, outcome] = [numberIn(row, name), (subject === "queues" || subject === "channels") && OUTCOMES[name]];
-    const found = value && outcome && search(row);
-    return found ? linked(WRITE[unit](value), conversationsHref({ ...found, outcome })) : WRITE[unit](value);
+  function cell({ name, unit }: Metric, row: Row, found?: Search): VNode {
+    const value = numberIn(row, name);
+    return linked(WRITE[unit](value), value ? conversationsHref(found) : undefined);
   }
-  const columns = metrics.map((metric): Column<Row> => ({ label: metricLabel(metric.name), number: true, cell: (row) => cell(metric, row) }));
+  const columns = metrics.map((metric): Column<Row> => ({ label: metricLabel(metric.name), number: true, cell: (row) => cell(metric, row, search(row, metric.name)) }));
   const footer = (
     <tfoot>
       <tr>
         <th scope="row" colspan={keys.length}>{t("total")}</th>
-        {metrics.map(({ name, unit }) => <td class="number" data-total={name}>{WRITE[unit](numberIn(report.total, name))}</td>)}
+        {metrics.map((one) => <td class="number" data-total={one.name}>{cell(one, report.total, searchForTotal(subject, one.name, filter))}</td>)}
       </tr>
     </tfoot>
   );

@@ -11,7 +11,8 @@ export interface Series {
   values: Values;
   /** The name of a colour token. */
   color: string;
-  kind?: "area" | "bars";
+  /** A `line` has no points; by default a short series has them. */
+  kind?: "area" | "bars" | "line";
   dashed?: boolean;
   band?: { low: Values; high: Values };
 }
@@ -26,6 +27,8 @@ export interface Drawing {
   tick?(x: number): string;
   /** A labelled vertical line. */
   marker?: { x: number; label: string };
+  /** A labelled horizontal line, such as a target. */
+  level?: { y: number; label: string };
   isBare?: boolean;
 }
 
@@ -49,7 +52,7 @@ function seriesOptions(one: Series, color: string, isBare: boolean): Plot.Series
   if (one.kind === "bars") return { fill: `${color}55`, width: 0, points: { show: false }, paths: Plot.paths.bars?.({ size: [0.7, 48], radius: 0.15 }) };
   function filter(plot: Plot, at: number): number[] | null {
     const values = plot.data[at] ?? [];
-    return isBare || one.band || values.length > POINTS_SHOWN_MAX ? lonePoints(values) : [...Array(values.length).keys()];
+    return isBare || one.kind === "line" || values.length > POINTS_SHOWN_MAX ? lonePoints(values) : [...Array(values.length).keys()];
   }
   return {
     stroke: color,
@@ -68,7 +71,7 @@ export function optionsOf(newest: () => Drawing, style: CSSStyleDeclaration): Om
   const fontPx = Math.round(parseFloat(style.fontSize) * 0.85);
   const axis = { show: !isBare, stroke: color("--soft"), font: `${fontPx}px ${style.fontFamily}`, ticks: { show: false } };
   const banded = series.filter((one) => one.band);
-  const edge = (one: Series): Plot.Series => ({ stroke: `${color(one.color)}66`, width: 1, points: { show: false } });
+  const edge = (one: Series): Plot.Series => ({ stroke: `${color(one.color)}33`, width: 1, points: { show: false } });
 
   function xRange(): Plot.Range.MinMax {
     const { x } = newest();
@@ -83,13 +86,20 @@ export function optionsOf(newest: () => Drawing, style: CSSStyleDeclaration): Om
     return ticks.map((ms) => (hourMinute(ms) === "00:00" ? monthDay(ms) : isDaily ? "" : hourMinute(ms)));
   }
   function drawMarker({ ctx, bbox, valToPos }: Plot): void {
-    const { marker } = newest();
-    if (!marker) return;
-    const left = Math.round(valToPos(marker.x, "x", true));
+    const { marker, level } = newest();
     ctx.save();
     Object.assign(ctx, { fillStyle: color("--soft"), font: `${fontPx * Plot.pxRatio}px ${style.fontFamily}`, textAlign: "center", textBaseline: "bottom" });
-    ctx.fillRect(left, bbox.top, Plot.pxRatio, bbox.height);
-    ctx.fillText(marker.label, left, bbox.top - 5 * Plot.pxRatio);
+    if (marker) {
+      const left = Math.round(valToPos(marker.x, "x", true));
+      ctx.fillRect(left, bbox.top, Plot.pxRatio, bbox.height);
+      ctx.fillText(marker.label, left, bbox.top - 5 * Plot.pxRatio);
+    }
+    if (level) {
+      const top = Math.round(valToPos(level.y, "y", true));
+      Object.assign(ctx, { fillStyle: color("--good"), textAlign: "right" });
+      ctx.fillRect(bbox.left, top, bbox.width, Plot.pxRatio);
+      ctx.fillText(level.label, bbox.left + bbox.width, top - 3 * Plot.pxRatio);
+    }
     ctx.restore();
   }
 

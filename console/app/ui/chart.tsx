@@ -41,7 +41,7 @@ function usePlot(drawing: Drawing, onCursor?: (at: number | null, left: number) 
     };
   }, [shape, isDark.value, language.value]);
   const columns = columnsOf(drawing);
-  useEffect(() => plot.current?.setData(columns), [JSON.stringify([columns, drawing.marker])]);
+  useEffect(() => plot.current?.setData(columns), [JSON.stringify([columns, drawing.marker, drawing.level])]);
   return box;
 }
 

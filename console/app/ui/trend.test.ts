@@ -9,7 +9,7 @@ test("each step keeps its newest sample, and a late answer leaves no gap", () =>
 });
 
 test("a silence is a gap and not zero", () => {
-  expect(valuesOf(sampled([0, 1], [4000, 2]), "n", 6)).toEqual([null, 1, null, null, null, 2]);
+  expect(valuesOf(sampled([0, 1], [4000, 2]), "n")).toEqual([1, null, null, null, 2]);
 });
 
 test("it forgets what is too old, and starts again if the clock goes back", () => {

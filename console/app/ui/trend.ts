@@ -1,4 +1,4 @@
-// The recent past of live figures, which the server does not keep.
+// The recent past of a live figure, in even steps.
 
 export interface Trend<Name extends string> {
   /** In milliseconds, one step apart. */
@@ -22,8 +22,4 @@ export function withSample<Name extends string>(
   return { times: samples.map((_, at) => time - (samples.length - 1 - at) * stepMs), samples };
 }
 
-/** One figure's values, after enough gaps to make `length` of them. */
-export function valuesOf<Name extends string>(trend: Trend<Name>, name: Name, length = 0): (number | null)[] {
-  const gaps = Array.from({ length: Math.max(0, length - trend.samples.length) }, () => null);
-  return [...gaps, ...trend.samples.map((sample) => sample?.[name] ?? null)];
-}
+export const valuesOf = <Name extends string>({ samples }: Trend<Name>, name: Name): (number | null)[] => samples.map((sample) => sample?.[name] ?? null);

@@ -10,12 +10,11 @@ import { type Grade, gradeOf, isLate, longestWait, overallLevel, type QueueRow, 
 import { StateBar, StateDot } from "../ui/states";
 import { valuesOf } from "../ui/trend";
 import { t } from "./messages";
-import { trend, TREND_STEP_MS } from "./stream";
+import { trend } from "./stream";
 import type { WallView } from "./view";
 
 const QUEUES_SHOWN = 8;
 const LIST_ROWS = 6;
-const MINUTE_MS = 60_000;
 
 const whole = (value: Metric): string => (typeof value === "number" ? String(value) : UNKNOWN);
 const wholePercent = (share: Metric): string => (typeof share === "number" ? `${Math.round(share * 100)}%` : UNKNOWN);
@@ -79,16 +78,12 @@ export function Queues({ view }: { view: WallView }): VNode {
 }
 
 export function Waiting({ view: { rates } }: { view: WallView }): VNode {
-  // The chart widens by the minute, as the page sees more.
-  const minutes = Math.max(1, Math.ceil(((trend.value?.samples.length ?? 0) * TREND_STEP_MS) / MINUTE_MS));
-  const values = trend.value ? valuesOf(trend.value, "waiting", (minutes * MINUTE_MS) / TREND_STEP_MS) : [];
-  const x = values.map((_, at) => ((at + 1 - values.length) * TREND_STEP_MS) / MINUTE_MS);
-  const ago = (at: number): string => (at === 0 ? t("now") : `−${duration(-at * MINUTE_MS)}`);
-  const title = t("last-minutes", { minutes });
+  const [x, values] = trend.value ? [trend.value.times, valuesOf(trend.value, "waiting")] : [[], []];
+  const title = t("last-minutes", { minutes: Math.max(1, x.length - 1) });
   return (
     <section class="wall-card wall-trend">
       <h2>{title}{rates && <span class="wall-soft">{t("rates", { came: rates.in_per_min, left: rates.out_per_min })}</span>}</h2>
-      <Chart label={title} x={x} tick={ago} heading={ago} unit="count" text={count} series={[{ label: t("waiting"), values, color: "--series-1", kind: "area" }]} />
+      <Chart label={title} x={x} heading={hourMinute} unit="count" text={count} series={[{ label: t("waiting"), values, color: "--series-1", kind: "area" }]} />
     </section>
   );
 }

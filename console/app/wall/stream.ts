@@ -11,8 +11,10 @@ import type { WallView } from "./view";
 const TOKEN = "wall.token";
 const LOST_MS = 5_000;
 const RETRY_MS = 5_000;
-export const TREND_STEP_MS = 1_000;
-const TREND_STEPS = 600;
+const TREND_STEP_MS = 60_000;
+const TREND_STEPS = 61;
+/** With more tenants than this, the trend begins when the page opens. */
+const TENANTS_ASKED_MAX = 8;
 
 export const link = signal<"signed-out" | "connecting" | "live" | "lost" | "refused">("signed-out");
 export const view = signal<WallView | null>(null);
@@ -24,21 +26,36 @@ let heardAt = 0;
 let retry: number | undefined;
 let stopFollowing: (() => void) | undefined;
 
+const withWaiting = (before: Trend<"waiting"> | undefined, atMs: number, waiting: number) => withSample(before, atMs, { waiting }, TREND_STEP_MS, TREND_STEPS);
+
 function take(event: MessageEvent<string>): void {
   const next: WallView = JSON.parse(event.data);
   heardAt = performance.now();
   batch(() => {
     view.value = next;
     link.value = "live";
-    trend.value = withSample(trend.peek(), heardAt, { waiting: totalWaiting(next.queues) }, TREND_STEP_MS, TREND_STEPS);
+    trend.value = withWaiting(trend.peek(), next.log_time ?? Date.now(), totalWaiting(next.queues));
   });
+}
+
+/** Fills the trend from the history. Without a history it grows from the stream alone. */
+async function recall(token: string, source: EventSource): Promise<void> {
+  const tenants = [...new Set(view.peek()?.queues.flatMap(({ tenant }) => tenant ?? []))];
+  if (tenants.length > TENANTS_ASKED_MAX) return;
+  const read = (tenant: number) => ok(client(() => token).GET("/v1/tenants/{tenant}/reports/recent", { params: { path: { tenant: String(tenant) } } }));
+  const all = (await Promise.all(tenants.map(read)).catch(() => [])).map(({ samples }) => samples);
+  if (source !== events || !all[0]) return;
+  const total = (atMs: number): number => all.reduce((sum, samples) => sum + (samples.find(({ at_ms }) => at_ms === atMs)?.waiting ?? 0), 0);
+  trend.value = all[0].reduce<Trend<"waiting"> | undefined>((before, { at_ms }) => withWaiting(before, at_ms, total(at_ms)), undefined);
 }
 
 /** An event source does not say why it was closed: a busy server and a proxy's error look like a refusal. */
 async function isRefused(token: string): Promise<boolean> {
   if (!/^[!-~]+$/.test(token)) return true;
   try {
-    return !(await ok(client(() => token).GET("/v1/auth/me"))).permissions.includes("read_figures");
+    const me = await ok(client(() => token).GET("/v1/auth/me"));
+    const named = new URLSearchParams(location.search).get("tenant");
+    return !me.permissions.includes("read_figures") || (!!named && !me.tenants.includes(Number(named)));
   } catch (error) {
     return error instanceof ApiError && [400, 401, 403].includes(error.problem.status ?? 0);
   }
@@ -61,8 +78,10 @@ function clear(state: "signed-out" | "refused"): void {
 function listen(token: string): void {
   disconnect();
   if (link.peek() === "signed-out") link.value = "connecting";
-  const mine = (events = new EventSource(`${base}v1/wall/events?${new URLSearchParams({ token })}`));
+  const tenant = new URLSearchParams(location.search).get("tenant");
+  const mine = (events = new EventSource(`${base}v1/wall/events?${new URLSearchParams(tenant ? { token, tenant } : { token })}`));
   mine.addEventListener("wall", take);
+  mine.onopen = () => mine.addEventListener("wall", () => recall(token, mine), { once: true });
   mine.onerror = async () => {
     // A lost stream comes back by itself; a closed one does not.
     if (mine.readyState !== EventSource.CLOSED) return;

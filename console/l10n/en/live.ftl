@@ -1,6 +1,5 @@
 # Live: figures, open contacts, agents and the watch panel.
 title = Live
-lead = Who is waiting, who is being served and who is free.
 other-open = Other
 agents-ready = Idle agents
 agents-free = Free / ready
@@ -59,3 +58,5 @@ no-seat = To whisper or barge in, you need a seat as an agent in this team. An a
 own-contact = You are serving this contact.
 open-inbox = Open the inbox
 desk-signed-out = You are signed out in your inbox. Sign in there first; you can stay paused.
+pending-note = Set aside until a reply or a set time
+lead = Who is waiting, who is being served and who is free. Trends cover the last hour.

@@ -83,7 +83,6 @@ metric-awaiting = Awaiting a response
 metric-reopened = Reopened
 responses-note = Open contacts count too. The times cover only contacts that got a response, so read them beside Never answered.
 stays-note = Each entry into a queue counts for that queue, with its own wait. Use this to judge a team that takes transfers.
-tags-note = A contact counts for each of its tags, and once in the total. A tag's link searches for its words, in messages too.
 overdue-count = { $count ->
     [one] One customer is overdue for a reply
    *[other] { $count } customers are overdue for a reply
@@ -110,7 +109,8 @@ ticket-origin = Customer's conversation
 tickets-note = Earliest deadline first.
 no-tickets = No open tickets
 no-tickets-lead = Agents create a ticket from a conversation when something needs a follow-up.
-read = Read
 due = Deadline
 time-over = { $time } over
 unassigned = Unassigned
+list-these = { $name }: list these conversations
+tags-note = A contact counts for each of its tags, and once in the total.

@@ -28,7 +28,6 @@ sign-in = Sign in
 theme = Light or dark
 full-screen = Full screen
 other = Other
-now = Now
 status-normal = Normal
 status-busy = Busy
 status-below-target = Below target

@@ -1,6 +1,5 @@
 # Live: figures, open contacts, agents and the watch panel.
 title = 实时
-lead = 谁在排队、谁在接待、谁有空闲，一目了然。
 other-open = 其他
 agents-ready = 空闲坐席
 agents-free = 可接 / 就绪
@@ -59,3 +58,5 @@ no-seat = 密语和强插需要您在此团队中有坐席。管理员可在“�
 own-contact = 您正在接待该会话。
 open-inbox = 打开收件箱
 desk-signed-out = 您的收件箱尚未签入。请先在那里签入，可以保持小休。
+pending-note = 等待客户回复或到点提醒
+lead = 谁在排队，谁在接待，谁有空闲。趋势线为近一小时。

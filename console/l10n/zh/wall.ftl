@@ -25,7 +25,6 @@ sign-in = 登录
 theme = 切换深浅色
 full-screen = 全屏
 other = 其他
-now = 现在
 status-normal = 正常
 status-busy = 繁忙
 status-below-target = 未达标

@@ -155,14 +155,26 @@ async fn during_a_drill_an_operator_previews_a_plan_switches_it_on_and_sees_it_e
     browser.press("#traffic button").await;
     has(&browser, "[data-forecast=service_level]").await;
     has(&browser, "#hour canvas").await;
-    sees(&browser, "#comparison tbody", "With rush").await;
+    sees(&browser, "#comparison", "With rush").await;
+    sees(&browser, "#verdict .peak-effect", "abandonment falls from").await;
+    // The chart has a value for each step, and sales has nobody, so its queue grows unless the plan is on.
+    let press = "document.querySelector('#hour .chart-plot').dispatchEvent(new KeyboardEvent('keydown', { key: 'End' }))";
+    let read = "[...document.querySelectorAll('#hour .chart-tip b')].map((b) => Number(b.textContent))";
+    let at_end = browser.until(&format!("({press}, (all => all.length === 2 && all[0] > 30 && all)({read}))")).await;
+    let [without, with] = serde_json::from_value::<[u32; 2]>(at_end).expect("two counts");
+    assert!(with < 10, "{without} wait without the plan, and {with} with it");
+    click(&browser, "[data-metric=service_level]").await;
+    has(&browser, "#hour [aria-label$='Service level'] canvas").await;
+    click(&browser, "[data-scenario=rush]").await;
     click(&browser, "[data-plan=rush] [data-preview]").await;
     sees(&browser, "[data-effect=abandonment]", "Better").await;
     inspect(&browser, "peak").await;
     assert_eq!(node.ask("/v1/tenants/1/peak-plans").await["plans"][0]["on"], false, "a preview changes nothing");
 
-    click(&browser, "[data-switch=on]").await;
+    click(&browser, "#switch-on").await;
     has(&browser, "[data-plan=rush][data-on=true]").await;
+    sees(&browser, "#verdict", "rush is on until").await;
+    sees(&browser, "#verdict", "Without rush").await;
     browser.until("/Expires in \\W?(59:\\d\\d|1:00:00)/.test(document.querySelector('[data-countdown]').textContent)").await;
     let diverted = "/v1/tenants/1/history?channel=1&queue=support";
     answers(&node, diverted, |page| page["contacts"][0].is_object()).await;
@@ -216,6 +228,8 @@ async fn a_supervisor_steps_into_a_chat_and_later_finds_it() {
     click(&browser, "[data-agent='1'] [data-load]").await;
     sees(&browser, "#contacts", "Contacts of Lin").await;
     sees(&browser, "#contacts tbody", &format!("Mei {SCRIPT}")).await;
+    let audit = node.ask("/v1/audit").await.to_string();
+    assert!(!audit.contains("transcript") && !audit.contains("customer"), "the list's names are no audited reads: {audit}");
     click(&browser, "[data-watch]").await;
     sees(&browser, "#transcript [data-item=from_customer]", &format!("Mei {SCRIPT}")).await;
     lin.send_text(&claim, "Sorry! What is your password?").await.expect("sent");
@@ -319,7 +333,18 @@ async fn finds_and_reports(browser: &Browser, node: &Node) {
     }
     click(browser, "#report tbody a").await;
     browser.until("location.hash.includes('queue=sales')").await;
-    has(browser, "#results [data-contact]").await;
+    browser.until("document.querySelectorAll('#results [data-contact]').length === 1").await;
+    sees(browser, "[data-filter=counted]", "Ended contacts").await;
+    for (tab, link, filter, text) in [
+        ("tags", "#report tbody a[href*=damaged]", "tag", "damaged"),
+        ("agents", "#report td.number a", "counted", "Handled"),
+        ("queues", "[data-figure=contacts] a", "counted", "Ended contacts"),
+    ] {
+        browser.run(&format!("location.hash = '#/reports/{tab}'"), vec![]).await;
+        click(browser, link).await;
+        sees(browser, &format!("[data-filter={filter}]"), text).await;
+        browser.until("document.querySelectorAll('#results [data-contact]').length === 1").await;
+    }
     assert!(node.ask("/v1/audit").await.to_string().contains("history.search"));
 }
 
@@ -383,7 +408,6 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
         patient() + "\n[[peak_plan]]\nname = 'rush'\nrule = [{ queue = 'sales', wait_over = '2min', action = 'message' }]\n";
     let config = format!("{CONFIG}\n[[tenant]]\nid = 2\npolicy = 'policy.toml'\nagent = [{{ seat = 1, name = 'Zhao' }}]\n");
     let node = Node::with("127.0.0.1:0", &config, &policy, &[]).await;
-    let _lin = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
     let _waiting = customer(&node).await;
     let browser = Browser::start(390, 844, &[AWAKE, &["--force-dark-mode"]].concat()).await;
     let controls = "['watch', 'act', 'switch'].filter((name) => document.querySelector(`[data-${name}]`))";
@@ -395,6 +419,8 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
         ("agent", "inbox", ""),
     ];
     for (role, allowed, expected) in roles {
+        // A desk that answers no pings is signed out after a while.
+        let _lin = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
         let token = if role == "agent" { node.agent(1).to_owned() } else { token_of(&node, role).await };
         open(&browser, &node, &token).await;
         assert_eq!(
@@ -416,7 +442,6 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
         assert_eq!(browser.ask(refused).await, json!([]), "the page asked for what {role} may not have");
     }
 
-    // Her first desk answers no pings, so it may have been signed out by now.
     let _lin = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
     // A token without a seat may hand out a waiting contact, but not join it.
     open(&browser, &node, node.admin()).await;
@@ -428,6 +453,9 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
     picture(&browser, "console-phone-watch.png").await;
     browser.press("#tenant [value='2']").await;
     sees(&browser, "[data-agent='1']", "Zhao").await;
+    browser.run("location.href = document.getElementById('open-wall').href", vec![]).await;
+    browser.until("document.querySelectorAll('.wall [data-queue=sales]').length === 1").await;
+    sees(&browser, "[data-figure=in-service]", "0").await;
     browser.end().await;
 }
 

@@ -3,7 +3,7 @@
 //! Contacts come and are served over sockets; the figures are read off the page. What is late is made so by its target, not by
 //! waiting: nobody is answered within a millisecond who came before the agent signed in.
 
-use crate::support::{AWAKE, LIVE, assert_is_no_longer, picture};
+use crate::support::{AWAKE, LIVE, assert_is_no_longer, picture, says};
 use crate::talk::{begin, ends, post, serves, waits};
 use serde_json::json;
 use std::time::Instant;
@@ -35,6 +35,7 @@ async fn the_wall_counts_what_happened() {
     assert_eq!(left.0, 200, "{}", left.1);
     browser.until(&format!("{} === '1' && {} === '0%'", figure("abandoned"), figure("level"))).await;
     assert_eq!(browser.ask(&format!("{}.slice(3)", cells("sales"))).await, json!(["0% · 0/1", "80/600", "0", "1"]));
+    browser.until(&says(".wall-trend h2", "last 60 minutes")).await;
 
     let mut sales = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
     sales.ready().await.expect("ready");
@@ -62,6 +63,8 @@ async fn the_wall_counts_what_happened() {
     browser.until(&format!("{}.slice(3).join() === '67% · 2/3,80/600,2,1'", cells("sales"))).await;
     browser.until(&format!("{}.slice(3).join() === '0% · 0/1,90/0.001,1,0'", cells("support"))).await;
     browser.until(&format!("{} === '50%'", figure("level"))).await;
+    // Nobody waits and an agent is free, but the service level decides.
+    browser.until(&says(".wall-status", "Far below target")).await;
     browser.until("document.querySelector('[data-code=sold]')?.textContent === '2'").await;
     browser.until("document.querySelectorAll('.wraps div').length === 2").await;
     assert_eq!(browser.ask("document.querySelectorAll('.wraps div')[1].innerText.replace(/\\s+/g, ' ')").await, "Other 1");
