@@ -20,6 +20,8 @@ import { Outcome } from "./outcome";
 import { CustomerFacts, Facts, Findings, profileOf, StaffTranscript } from "./transcript";
 
 interface Props {
+  /** Their name in the list of results. */
+  customer?: string | null;
   id: string;
   catalog?: Catalog;
   match?: number;
@@ -59,12 +61,12 @@ function ContactFacts({ contact, catalog }: { contact: Contact; catalog?: Catalo
   );
 }
 
-export function Detail({ id, catalog, match, back }: Props): VNode {
+export function Detail({ id, catalog, match, back, customer }: Props): VNode {
   const panel = useRef<HTMLElement>(null);
   useLayoutEffect(() => panel.current?.focus({ preventScroll: true }), []);
   const { data: contact, error } = useLoad(() => readContact(id), [id]);
   const items = contact?.items ?? [];
-  const [name, number] = [visibleName(profileOf(items)?.name), t("contact-numbered", { id })];
+  const [name, number] = [visibleName(customer || profileOf(items)?.name), t("contact-numbered", { id })];
   function copyLink(): void {
     navigator.clipboard.writeText(`${base}console/${hrefOf(["conversations", id])}`).then(() => toast(t("copied")), () => toast(t("failure-other"), "bad"));
   }

@@ -29,7 +29,7 @@ function Chips({ filter, catalog, onSearch }: Props): VNode | null {
     if (name === "queue") return queueName(catalog, value);
     if (name === "channel") return /^\d+$/.test(value) ? channelName(catalog, value) : term("kind", value);
     if (name === "agent") return agentName(holderAt(tenures, filter.agent_at ? Date.parse(filter.agent_at) : undefined), value);
-    if (name === "outcome" || name === "direction") return named(name, value);
+    if (["outcome", "direction", "no_queue", "counted"].includes(name)) return named(name, value);
     const isTime = (name === "from" || name === "to") && !isDay(value) && !Number.isNaN(Date.parse(value));
     return isTime ? dateTime(Date.parse(value)) : visibleName(value);
   }

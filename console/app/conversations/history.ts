@@ -9,7 +9,7 @@ export type Contact = Schemas["PastContact"];
 type Query = paths["/v1/tenants/{tenant}/history"]["get"]["parameters"]["query"];
 
 /** The address and the API use the same names. */
-export const FILTERS = ["q", "from", "to", "queue", "channel", "agent", "agent_at", "outcome", "direction", "customer", "reference", "conversation"] as const;
+export const FILTERS = ["q", "from", "to", "queue", "channel", "agent", "agent_at", "outcome", "direction", "customer", "reference", "conversation", "tag", "no_queue", "counted"] as const;
 export type FilterName = (typeof FILTERS)[number];
 export type Filter = Record<FilterName, string>;
 
@@ -30,14 +30,13 @@ export function filterIn(query: URLSearchParams): Filter {
 
 /** `agent_at` says who had a seat at some time, so it does not carry over to another seat. */
 export const changed = (filter: Filter, change: Partial<Filter>): Filter =>
-  ({ ...filter, ...change, agent_at: (change.agent ?? filter.agent) === filter.agent ? filter.agent_at : "" });
+  ({ ...filter, ...change, no_queue: change.queue ? "" : (change.no_queue ?? filter.no_queue), agent_at: (change.agent ?? filter.agent) === filter.agent ? filter.agent_at : "" });
 
 export async function search(filter: Filter, after?: string): Promise<Schemas["HistoryPage"]> {
   const given = Object.fromEntries(Object.entries(filter).filter(([, value]) => value));
   let found: Schemas["HistoryPage"] = { contacts: [], next: after, current: true };
   for (let asked = 0; asked < REQUESTS_MAX && found.contacts.length < ROWS; asked++) {
-    // Only the transcripts have the customers' names.
-    const query = { ...given, zone, items: true, after: found.next ?? undefined, max: ROWS - found.contacts.length } as Query;
+    const query = { ...given, zone, summaries: true, after: found.next ?? undefined, max: ROWS - found.contacts.length } as Query;
     const page = await ok(staff.GET("/v1/tenants/{tenant}/history", { params: { path: inTenant(), query } }));
     found = { ...page, contacts: [...found.contacts, ...page.contacts] };
     if (!found.next) break;

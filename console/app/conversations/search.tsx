@@ -18,16 +18,14 @@ import { Filters } from "./filters";
 import { type Contact, type Filter, filterIn, search } from "./history";
 import { t } from "./messages";
 import { Outcome } from "./outcome";
-import { profileOf } from "./transcript";
 
 const PREVIEW_MAX = 300;
 
 function Result({ contact, catalog, href, isChosen }: { contact: Contact; catalog?: Catalog; href: string; isChosen: boolean }): VNode {
   const { began_ms, queue, agent, account, snippet } = contact;
-  const items = contact.items ?? [];
   const Icon = channelIcon(contact.call ? "voice" : (catalog?.channels.find((one) => String(one.account) === account)?.kind ?? "web"));
-  const name = visibleName(profileOf(items)?.name);
-  const preview = (snippet ?? items.find((row) => row.item === "from_customer" && row.text))?.text;
+  const name = visibleName(contact.customer_name);
+  const preview = (snippet ?? contact.preview)?.text;
   const about = [queue && queueName(catalog, queue), agent && agentName(contact.agent_name, agent)].filter(Boolean);
   return (
     <li>
@@ -55,6 +53,7 @@ export function Search(): VNode {
   const cursors = paging.key === key ? paging.cursors : [];
   const { data, error } = useLoad(() => search(filter, cursors.at(-1)), [key, cursors.at(-1)]);
   const [next, isFiltered] = [data?.next, Object.values(filter).some(Boolean)];
+  const listed = data?.contacts.find((one) => one.contact === chosen);
   function searchFor(wanted: Filter): void {
     navigate(hrefOf(["conversations"], wanted));
     setTurn(turn + 1);
@@ -85,7 +84,7 @@ export function Search(): VNode {
           />
         </section>
         {chosen && (
-          <Detail key={chosen} id={chosen} catalog={catalog} back={hrefOf(["conversations"], filter)} match={data?.contacts.find((one) => one.contact === chosen)?.snippet?.n} />
+          <Detail key={chosen} id={chosen} catalog={catalog} back={hrefOf(["conversations"], filter)} match={listed?.snippet?.n} customer={listed?.customer_name} />
         )}
         {!chosen && data?.contacts.length !== 0 && (
           <div class="archive-none"><Empty icon={MessagesSquare} title={t("choose-contact")}><p>{t("choose-contact-lead")}</p></Empty></div>

@@ -1,6 +1,8 @@
+import { mentionEntries } from "./list/entries";
+import { mentionSource } from "./list/mentions";
 import { startNotifications, permission } from "./notify";
 import { Chat } from "./state/chat";
-import { alerts, catalogue, chats, frames, seat } from "./state/store";
+import { alerts, chats } from "./state/store";
 
 vi.mock("./list/sources", () => ({ startLists: () => () => {} }));
 
@@ -8,7 +10,10 @@ let notices: string[];
 let chat: Chat;
 let stop: () => void;
 
-const note = (n: number, text: string, by = "2"): void => frames.emit({ type: "item", conversation: "a", kind: "whisper", n, at: 0, seat: by, text });
+function mention(read: boolean, ...numbers: number[]): void {
+  const entries = mentionEntries(numbers.map((n) => ({ conversation: "b", n, at_ms: n, seat: "2", text: "@Lin the card number is 4711", read })));
+  mentionSource.loaded.value = { entries, total: entries.length, isCut: false };
+}
 
 beforeEach(() => {
   vi.useFakeTimers();
@@ -22,8 +27,7 @@ beforeEach(() => {
     close(): void {}
   });
   permission.value = "granted";
-  seat.value = "1";
-  catalogue.value = { ...catalogue.value, agent: "Lin" };
+  mentionSource.reset();
   chat = new Chat("a", "1");
   chat.phase.value = "active";
   chats.value = [chat];
@@ -32,19 +36,17 @@ beforeEach(() => {
 
 afterEach(() => stop());
 
-test("a mention counts as unread once, and the notification does not quote it", () => {
-  note(1, "@Lin the card number is 4711");
-  note(1, "@Lin the card number is 4711");
-  vi.runAllTimers();
-  expect([chat.unread.value, notices]).toEqual([1, ["A colleague mentioned you"]]);
+test("each mention is announced once, and the notification does not quote it", () => {
+  mention(false, 1);
+  mention(false, 1);
+  expect(notices).toEqual(["A colleague mentioned you"]);
+  mention(false, 2, 1);
+  expect(notices).toHaveLength(2);
 });
 
-test("the agent's own notes, and notes that were seen, are no news", () => {
-  chat.seen = 1;
-  note(1, "@Lin look");
-  note(2, "@Lin remember", "1");
-  vi.runAllTimers();
-  expect([chat.unread.value, notices]).toEqual([0, []]);
+test("a mention that was read is no news", () => {
+  mention(true, 1);
+  expect(notices).toEqual([]);
 });
 
 test("only a message that stays unread is announced", () => {

@@ -1,15 +1,16 @@
 // Sound and browser notifications for offers, messages and mentions.
 
-import { signal } from "@preact/signals";
+import { effect, signal, untracked } from "@preact/signals";
 import { hrefOf, navigate } from "../lib/route";
 import { browserStore } from "../lib/storage";
+import { toast } from "../ui/feedback";
+import { chooseList } from "./list/filters";
+import { unreadMentions } from "./list/mentions";
 import { t } from "./list/messages";
 import { startLists } from "./list/sources";
-import { mentions } from "./list/summary";
 import type { Chat } from "./state/chat";
 import { isInboxShown, isLookingAt, select } from "./state/screen";
-import { alerts, catalogue, chatOf, chats, frames, hasClaim, isOwn } from "./state/store";
-import type { Frame } from "./state/types";
+import { alerts, chatOf, chats } from "./state/store";
 
 type Kind = "offer" | "message" | "mention";
 
@@ -59,6 +60,7 @@ function notice(kind: Kind, chat?: Chat): void {
     notification.onclick = () => {
       focus();
       notification.close();
+      if (kind === "mention") chooseList("mentions");
       if (chat && chats.peek().includes(chat)) select(chat);
       else if (!isInboxShown.peek()) navigate(hrefOf(["inbox"]));
     };
@@ -95,28 +97,26 @@ export async function toggleNotices(): Promise<void> {
 export function startNotifications(): () => void {
   let isStopped = false;
   const settled = (action: () => unknown): unknown => setTimeout(() => isStopped || action(), SETTLE_MS);
-  const mentioned = new WeakMap<Chat, number>();
+  const mentioned = new Set<string>();
 
   function onAlert(kind: "offer" | "message", chat?: Chat): void {
     if (kind === "offer" || !chat) announce(kind, chat);
     else settled(() => chat.unread.peek() > 0 && !isLookingAt(chat) && announce("message", chat));
   }
 
-  function onFrame(frame: Frame): void {
-    if (frame.type !== "item" || frame.kind !== "whisper" || isOwn(frame.seat) || !mentions(frame.text, catalogue.peek().agent)) return;
-    const chat = chatOf(frame.conversation);
-    if (!chat || frame.n <= (mentioned.get(chat) ?? 0)) return;
-    mentioned.set(chat, frame.n);
-    settled(() => {
-      if (!hasClaim(chat) || frame.n <= chat.seen) return;
-      // It counts as unread, and so in the tab's title.
-      chat.unread.value += 1;
-      announce("mention", chat);
+  /** Those that came while the agent was signed out are announced too. */
+  function onMentions(): void {
+    const fresh = [...unreadMentions.value.values()].filter(({ conversation, at }) => !mentioned.has(`${conversation}/${at}`));
+    for (const { conversation, at } of fresh) mentioned.add(`${conversation}/${at}`);
+    untracked(() => {
+      if (fresh.map(({ conversation }) => chatOf(conversation)).every((chat) => chat && isLookingAt(chat))) return;
+      toast(t("notice-mention"));
+      announce("mention");
     });
   }
 
   // Only the lists know of a woken conversation without a claim, so they run in every section too.
-  const stops = [alerts.on(onAlert), frames.on(onFrame), startLists()];
+  const stops = [alerts.on(onAlert), effect(onMentions), startLists()];
   addEventListener("focus", closeNotices);
   return () => {
     isStopped = true;

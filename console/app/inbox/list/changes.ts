@@ -15,7 +15,7 @@ import { deskTenant, leadMay } from "./access";
 import { tick } from "./filters";
 import { t } from "./messages";
 import { isOwed, type Row, statusOf } from "./model";
-import { readKept } from "./previews";
+import { readKept } from "./reads";
 import { refreshLists, sources } from "./sources";
 import { summarise } from "./summary";
 
@@ -102,7 +102,7 @@ export const changes = {
   pick: { fits: isWaiting, apply: pick } satisfies Change,
   resume: { fits: isKept, apply: ({ conversation, entry }) => take({ conversation, contact: entry?.contact ?? "" }) } satisfies Change,
   reopen: {
-    fits: (row) => row.entry?.status === "ended",
+    fits: ({ entry }) => entry?.status === "ended" && Boolean(entry.isMine),
     apply: ({ conversation, entry }) => take({ conversation, contact: entry?.contact ?? "" }),
   } satisfies Change,
   /** Without a duration, until the customer writes. */

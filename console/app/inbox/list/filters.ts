@@ -7,7 +7,7 @@ import type { ListName, StatusFilter } from "./model";
 const KEPT = "desk.list";
 
 export const filters = {
-  list: signal<ListName>((["unassigned", "all"] as const).find((one) => one === tabStore.get(KEPT)) ?? "mine"),
+  list: signal<ListName>((["unassigned", "all", "mentions"] as const).find((one) => one === tabStore.get(KEPT)) ?? "mine"),
   status: signal<StatusFilter>("open"),
   channel: signal(""),
   queue: signal(""),

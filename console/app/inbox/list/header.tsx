@@ -1,7 +1,7 @@
 // Above the rows: the search, the three tabs, and the filters or the bar for ticked rows.
 
 import { type Signal, useComputed } from "@preact/signals";
-import { ChevronDown, Search, TriangleAlert, X } from "lucide-preact";
+import { AtSign, ChevronDown, Search, TriangleAlert, X } from "lucide-preact";
 import type { VNode } from "preact";
 import { count } from "../../lib/format";
 import { isComposing } from "../../lib/text";
@@ -12,13 +12,14 @@ import { closeDialog, focusOn } from "../state/screen";
 import { claimed, queueName, riskOf } from "../state/store";
 import { progress } from "./changes";
 import { chooseList, filters, tick, ticked } from "./filters";
+import { unreadMentions } from "./mentions";
 import { actionsFor } from "./menu";
 import { t } from "./messages";
 import { hasStatus, type ListName, STATUS_FILTERS } from "./model";
 import { channelLabel, channelOf, mineRows, openRow, queueOf, shownRows, tabRows, tickedRows } from "./rows";
 import { sources } from "./sources";
 
-export const LISTS: ListName[] = ["mine", "unassigned", "all"];
+export const LISTS: ListName[] = ["mine", "unassigned", "all", "mentions"];
 export const FIRST_ROW = '.inbox-list a.row[tabindex="0"]';
 
 export function SearchField(): VNode {
@@ -50,12 +51,15 @@ export function ListTabs(): VNode {
   const mine = useComputed(() => mineRows.value.filter((row) => hasStatus(row, "open")).length).value;
   const waiting = sources.unassigned.loaded.value;
   const all = useComputed(() => (filters.list.value === "all" ? count(tabRows.value.length) : "")).value;
-  const counts = { mine: count(mine), unassigned: waiting ? `${count(waiting.total)}${waiting.isCut ? "+" : ""}` : "", all };
+  const mentioned = unreadMentions.value.size;
+  const counts = { mentions: mentioned ? count(mentioned) : "", mine: count(mine), unassigned: waiting ? `${count(waiting.total)}${waiting.isCut ? "+" : ""}` : "", all };
   return (
     <div class="list-tabs" role="group" aria-label={t("lists")}>
       {LISTS.map((list) => (
-        <button type="button" key={list} data-list={list} aria-pressed={filters.list.value === list} onClick={() => chooseList(list)}>
-          {t(`list-${list}`)}{counts[list] && <small>{counts[list]}</small>}
+        <button type="button" key={list} data-list={list} title={list === "mentions" ? t("list-mentions") : undefined}
+          aria-pressed={filters.list.value === list} onClick={() => chooseList(list)}>
+          {list === "mentions" ? <AtSign size={16} role="img" aria-label={t("list-mentions")} /> : t(`list-${list}`)}
+          {counts[list] && <small>{counts[list]}</small>}
         </button>
       ))}
     </div>
@@ -82,7 +86,7 @@ function Filters(): VNode {
   const statuses = STATUS_FILTERS.filter((one) => one !== "ended" || list === "mine");
   return (
     <div class="list-filters">
-      {list !== "unassigned" && <Filter name="status" value={filters.status} options={statuses.map((one) => [one, t(`show-${one}`)])} />}
+      {(list === "mine" || list === "all") && <Filter name="status" value={filters.status} options={statuses.map((one) => [one, t(`show-${one}`)])} />}
       <Filter name="channel" value={filters.channel} options={choices(channels, filters.channel.value, "any-channel", channelLabel)} />
       <Filter name="queue" value={filters.queue} options={choices(queues, filters.queue.value, "any-queue", queueName)} />
     </div>

@@ -1,7 +1,7 @@
 // The inbox's list pane.
 
 import { useComputed } from "@preact/signals";
-import { AlarmClock, CheckCheck, Inbox, ListChecks, Search, SearchX } from "lucide-preact";
+import { AlarmClock, AtSign, CheckCheck, Inbox, ListChecks, Search, SearchX } from "lucide-preact";
 import type { VNode } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 import { Button } from "../../ui/button";
@@ -34,7 +34,7 @@ function Nothing(): VNode {
     return <Empty icon={SearchX} title={t("no-match")}><Button small id="list-clear" onClick={clearFilters}>{t("clear-filters")}</Button></Empty>;
   }
   if (list === "mine") return <Empty icon={Inbox} title={t("chats-none")}>{t(presence.value === "ready" ? "chats-none-ready" : "chats-none-lead")}</Empty>;
-  return <Empty icon={CheckCheck} title={t(`none-${list}`)}>{t(`none-${list}-lead`)}</Empty>;
+  return <Empty icon={list === "mentions" ? AtSign : CheckCheck} title={t(`none-${list}`)}>{t(`none-${list}-lead`)}</Empty>;
 }
 
 /** What stands below the rows: why there are none, or what the list leaves out. */
@@ -49,7 +49,7 @@ function Footer(): VNode {
   return (
     <div class="list-footer">
       {hasFailed ? <Notice>{t("load-failed")}</Notice> : isEmpty && (isLoading ? <Loading /> : <Nothing />)}
-      {snoozed > 0 && filters.status.value === "open" && !text && (
+      {snoozed > 0 && filters.list.value !== "mentions" && filters.status.value === "open" && !text && (
         <Button small kind="quiet" id="list-snoozed" icon={AlarmClock} onClick={() => (filters.status.value = "snoozed")}>{t("snoozed-count", { count: snoozed })}</Button>
       )}
       {isCut && !showsEnded() && <p class="hint">{t("list-cut")}</p>}

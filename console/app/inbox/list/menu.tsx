@@ -20,6 +20,7 @@ import { Chooser, type Option } from "../thread/chooser";
 import { snoozePresets } from "../thread/snooze-presets";
 import { applyChange, type Change, changes } from "./changes";
 import { tick } from "./filters";
+import { markMentionsRead, unreadMentions } from "./mentions";
 import { t } from "./messages";
 import type { Row } from "./model";
 import { queueOf, titleOf } from "./rows";
@@ -30,8 +31,12 @@ const DIALOG = "list-change";
 /** The rows are fixed when the dialog opens, so nothing that arrives changes what it acts on. */
 const asked = signal<{ question: Question; rows: Row[] } | null>(null);
 
+const isUnread = ({ chat, conversation }: Row): boolean => Boolean(chat?.unread.value) || unreadMentions.value.has(conversation);
+
 function markRead(rows: Row[]): void {
-  for (const { chat } of rows) {
+  for (const { chat, conversation } of rows) {
+    const mentioned = unreadMentions.peek().get(conversation);
+    if (mentioned) markMentionsRead(mentioned).catch(() => toast(t("mark-failed"), "warn"));
     if (!chat) continue;
     chat.seen = chat.n.peek();
     chat.unread.value = 0;
@@ -65,7 +70,7 @@ export function actionsFor(rows: Row[]): MenuItem[] {
     ask("tag", Tag, changes.tag([])),
     ask("assign", UserPlus, changes.assign("")),
     catalogue.value.queues.some((one) => one.transfer !== false) && ask("transfer", Forward, changes.transfer("")),
-    rows.some(({ chat }) => chat?.unread.value) && { id: "list-read", icon: MailOpen, label: t("mark-read"), run: () => markRead(rows) },
+    rows.some(isUnread) && { id: "list-read", icon: MailOpen, label: t("mark-read"), run: () => markRead(rows) },
     ask("dismiss", Ban, changes.close("spam")),
     rows.length === 1 && "clipboard" in navigator && { id: "list-link", icon: Link, label: t("copy-link"), run: () => copyLink(rows[0]) },
   ].filter((item) => !!item);

@@ -2,8 +2,9 @@
 
 import { type Chat, sameId } from "../state/chat";
 import type { Listed } from "../state/types";
+import type { Summary } from "./summary";
 
-export type ListName = "mine" | "unassigned" | "all";
+export type ListName = "mine" | "unassigned" | "all" | "mentions";
 export const STATUS_FILTERS = ["open", "unanswered", "pending", "snoozed", "any", "ended"] as const;
 export type StatusFilter = (typeof STATUS_FILTERS)[number];
 
@@ -22,6 +23,9 @@ export interface Entry extends Listed {
   agent?: string | null;
   /** Whether the agent keeps it, and so may read and resume it. */
   isMine?: boolean;
+  summary?: Summary;
+  /** In the list of mentions: the newest note that names the agent, its author in hexadecimal, and how many are unread. */
+  mention?: { n: number; seat: string; text: string; unread: number };
 }
 
 /** It has a chat, an entry, or both. */

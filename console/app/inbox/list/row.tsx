@@ -13,13 +13,12 @@ import { channelIcon } from "../../ui/channel";
 import { everyFiveSeconds, everyMinute, now } from "../state/clock";
 import { agentName, hexSeat } from "../state/people";
 import { selected } from "../state/screen";
-import { catalogue, queueName, riskOf } from "../state/store";
+import { queueName, riskOf } from "../state/store";
 import { ticked } from "./filters";
+import { unreadMentions } from "./mentions";
 import { t } from "./messages";
 import { isOwed, type Row, showsChat, statusOf } from "./model";
-import { isReadable } from "./previews";
 import { channelLabel, channelOf, kindOf, knownNameOf, openRow, queueOf, summaryOf, titleOf } from "./rows";
-import { mentions } from "./summary";
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 
@@ -63,19 +62,22 @@ function State({ row, isLate }: { row: Row; isLate: boolean }): VNode {
   );
 }
 
+function MentionPreview({ seat, text, at }: { seat: string; text: string; at: number }): VNode {
+  return <span class="last ellipsis grow"><bdi>{agentName(seat, at)}</bdi>: <bdi>{visibleName(text)}</bdi></span>;
+}
+
 function Preview({ row }: { row: Row }): VNode {
-  const { chat, entry } = row;
+  const { chat } = row;
   const summary = summaryOf(row);
   const last = summary?.last;
   const hasDraft = useFollowed(() => Boolean(chat?.hasLeftovers.value) && selected.value !== chat, row);
   const Icon = hasDraft ? Pencil : last?.from === "note" ? Lock : last?.isFile ? Paperclip : last?.from === "agent" && Reply;
   const label = hasDraft ? "has-draft" : last?.from === "note" ? "from-note" : last?.isFile ? "from-file" : "from-agent";
-  const isHidden = !summary && entry && !chat && !isReadable(entry);
-  const text = chat?.isTyping.value ? t("typing") : isHidden ? t("preview-hidden") : visibleName(last?.text ?? summary?.reference);
+  const text = chat?.isTyping.value ? t("typing") : visibleName(last?.text ?? summary?.reference);
   return (
     <>
       {Icon && <Icon size={13} role="img" aria-label={t(label)} />}
-      <span class="last ellipsis grow" data-quiet={isHidden || chat?.isTyping.value || undefined}><bdi>{text}</bdi></span>
+      <span class="last ellipsis grow" data-quiet={chat?.isTyping.value || undefined}><bdi>{text}</bdi></span>
     </>
   );
 }
@@ -97,9 +99,10 @@ export function ListRow({ row, place, of, top, isTabStop, onTick, onMenu }: RowP
   const isTicked = useFollowed(() => ticked.value.has(row.key), row);
   const risk = useFollowed(() => (chat?.isServed.value ? riskOf(chat) : entry?.isOverdue && entry.status === "waiting" ? "breach" : "calm"), row);
   const [title, status, kind, channel] = [titleOf(row), statusOf(row), kindOf(row), channelOf(row)];
-  const unread = chat?.unread.value || (status === "reserved" && entry?.isMine ? summaryOf(row)?.unanswered : 0) || 0;
-  const isMentioned = unread > 0 && chat?.items.value.some((item) => item.n > chat.seen && item.kind === "whisper" && mentions(item.text, catalogue.value.agent));
-  const at = chat?.items.value.at(-1)?.at ?? entry?.at;
+  const isUnopened = status === "waiting" || (status === "reserved" && entry?.isMine);
+  const unread = entry?.mention ? entry.mention.unread : chat?.unread.value || (isUnopened && summaryOf(row)?.unanswered) || 0;
+  const isMentioned = useFollowed(() => !entry?.mention && unreadMentions.value.has(row.conversation), row);
+  const at = entry?.mention ? entry.at : (chat?.items.value.at(-1)?.at ?? entry?.at);
   const colleague = !chat && !entry?.isMine && entry?.agent && agentName(hexSeat(entry.agent));
   const facts = [colleague, queueName(queueOf(row)), !channel.startsWith("#") && channel && channelLabel(channel)];
   const Channel = channelIcon(kind ?? "web");
@@ -114,7 +117,7 @@ export function ListRow({ row, place, of, top, isTabStop, onTick, onMenu }: RowP
     <li style={{ top: `${top}px` }} data-key={row.key} data-ticked={isTicked || undefined} aria-posinset={place + 1} aria-setsize={of}>
       <a class="row" href={hrefOf(["inbox", row.conversation])} tabindex={tabindex} draggable={false} aria-current={isCurrent} onClick={open}
         data-claim={chat?.claim.value} data-conversation={chat?.conversation ?? row.conversation} data-risk={risk} data-n={chat?.n.value ?? entry?.n}
-        data-ended={chat?.phase.value === "ended" || undefined} data-status={status} data-unread={unread > 0 || undefined}>
+        data-ended={chat?.phase.value === "ended" || undefined} data-status={status} data-unread={unread > 0 || isMentioned || undefined}>
         <span class="face">
           <Avatar name={knownNameOf(row)} size={38} />
           {(kind || summaryOf(row)) && <Channel size={11} aria-hidden />}
@@ -125,7 +128,7 @@ export function ListRow({ row, place, of, top, isTabStop, onTick, onMenu }: RowP
           {at !== undefined && <Age at={at} />}
         </span>
         <span class="line">
-          <Preview row={row} />
+          {entry?.mention ? <MentionPreview {...entry.mention} at={entry.at} /> : <Preview row={row} />}
           {isMentioned && <AtSign class="mention" size={14} role="img" aria-label={t("mentioned")} />}
           {unread > 0 && <em title={t("unread", { count: unread })}>{unread > 99 ? "99+" : unread}</em>}
         </span>

@@ -8,13 +8,12 @@ import { threadItems } from "../mail/thread";
 import type { Chat } from "../state/chat";
 import { openConversation } from "../state/preview";
 import { select } from "../state/screen";
-import { about, knownName, nameOf, ownChats, queueName } from "../state/store";
+import { about, knownName, nameOf, ownChats, queueName, rememberName } from "../state/store";
 import { deskTenant, leadMay } from "./access";
 import { channelOfAccount, kindOfChannel } from "./channels";
 import { filters, ticked } from "./filters";
 import { t } from "./messages";
-import { folded, fullId, hasStatus, hasWords, inOrder, joinRows, type Row } from "./model";
-import { previewOf } from "./previews";
+import { type Entry, folded, fullId, hasStatus, hasWords, inOrder, joinRows, type Row } from "./model";
 import { listedOf, showsEnded, showsEverybody, shownSources, sources } from "./sources";
 import { summarise, type Summary } from "./summary";
 
@@ -33,18 +32,18 @@ function chatSummary(chat: Chat): Summary {
   return summary.value;
 }
 
-export const summaryOf = ({ chat, conversation }: Row): Summary | undefined => (chat?.n.value ? chatSummary(chat) : previewOf(conversation).value);
+export const summaryOf = ({ chat, entry }: Row): Summary | undefined => (chat?.n.value ? chatSummary(chat) : entry?.summary);
 
 /** Empty if nobody knows it. */
-export const knownNameOf = (row: Row): string => (row.chat && knownName(row.chat)) || visibleName(summaryOf(row)?.name);
-export const titleOf = (row: Row): string => knownNameOf(row) || (row.chat ? nameOf(row.chat) : t("customer-n", { contact: row.entry?.contact ?? "" }));
+export const knownNameOf = (row: Row): string => (row.chat && knownName(row.chat)) || visibleName(row.entry?.summary?.name || summaryOf(row)?.name);
+export const titleOf = (row: Row): string => knownNameOf(row) || (row.chat ? nameOf(row.chat) : t(row.entry?.contact ? "customer-n" : "customer", { contact: row.entry?.contact ?? "" }));
 
 export const queueOf = ({ chat, entry }: Row): string =>
   entry?.queue ?? (chat && (about(chat).queue ?? chat.items.value.findLast((item) => item.kind === "queued")?.queue)) ?? "";
 
 /** Its name; or its account's number after `#`, while the name is not known. */
 export const channelOf = ({ chat, entry }: Row): string =>
-  (chat && about(chat).channel) || channelOfAccount(entry?.account) || (entry ? `#${entry.account}` : "");
+  (chat && about(chat).channel) || entry?.channel || channelOfAccount(entry?.account) || (entry?.account ? `#${entry.account}` : "");
 
 export const channelLabel = (channel: string): string => (/^#?\d+$/.test(channel) ? t("channel-n", { id: channel.replace("#", "") }) : visibleName(channel));
 
@@ -59,9 +58,16 @@ const steadyChats = computed(() => {
 
 export const mineRows = computed(() => joinRows(steadyChats.value, sources.mine.entries));
 
+function mentionRow(entry: Entry): Row {
+  const { conversation } = entry;
+  const isMine = sources.mine.entries.some((own) => own.conversation === conversation);
+  return { key: conversation, conversation, entry: { ...entry, isMine }, chat: steadyChats.value.find((chat) => fullId(chat.conversation) === conversation) };
+}
+
 export const tabRows = computed((): Row[] => {
   const entries = shownSources().flatMap((source) => source.entries);
   if (showsEnded()) return joinRows([], entries);
+  if (filters.list.value === "mentions") return entries.map(mentionRow);
   if (filters.list.value !== "unassigned") return joinRows(steadyChats.value, entries);
   const served = new Set(steadyChats.value.filter((chat) => chat.isServed.value).map((chat) => fullId(chat.conversation)));
   return joinRows([], entries.filter(({ conversation }) => !served.has(conversation)));
@@ -72,7 +78,7 @@ const found = signal({ text: "", conversations: new Set<string>() });
 
 function searchText(row: Row): string {
   const summary = summaryOf(row);
-  const messages = row.chat?.items.value.map((item) => item.text) ?? [summary?.last?.text];
+  const messages = row.chat?.items.value.map((item) => item.text) ?? [summary?.last?.text, row.entry?.mention?.text];
   const facts = [titleOf(row), summary?.email, summary?.reference, row.entry?.contact ?? row.chat?.contact, queueName(queueOf(row)), channelOf(row)];
   return [...facts, ...(summary?.tags ?? []), ...messages].join("\n");
 }
@@ -81,7 +87,7 @@ const filteredRows = computed(() => {
   const [text, channel, queue] = [filters.search.value.trim(), filters.channel.value, filters.queue.value];
   const words = folded(text).split(/\s+/).filter(Boolean);
   // A search also looks among the snoozed, unless a status was chosen.
-  const status = text && filters.status.value === "open" ? "any" : filters.status.value;
+  const status = (text || filters.list.value === "mentions") && filters.status.value === "open" ? "any" : filters.status.value;
   const isFound = (row: Row): boolean => (found.value.text === text && found.value.conversations.has(row.conversation)) || hasWords(searchText(row), words);
   return tabRows.value.filter((row) =>
     hasStatus(row, status) && (!channel || channelOf(row) === channel) && (!queue || queueOf(row) === queue) && (!text || isFound(row)));
@@ -95,8 +101,11 @@ export const shownRows = computed(() => (heldOrder.value ? inOrder(filteredRows.
 export const tickedRows = computed(() => (ticked.value.size ? shownRows.value.filter(({ key }) => ticked.value.has(key)) : []));
 
 export function openRow({ chat, entry }: Row): void {
-  if (chat) select(chat);
-  else if (entry) openConversation(listedOf(entry));
+  if (chat) return select(chat);
+  if (!entry) return;
+  // An ended conversation in the mentions has no contact that its row could be kept by.
+  if (!entry.contact) rememberName(entry.conversation, entry.summary?.name ?? "");
+  openConversation(listedOf(entry));
 }
 
 /** Asks the node for whole messages too, once typing has paused. Returns the function that stops it. */

@@ -3,39 +3,25 @@
 import { useSignalEffect } from "@preact/signals";
 import { MessageSquare } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
-import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useCallback, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { isComposing } from "../../lib/text";
 import { type Anchor, Menu } from "../../ui/overlay";
-import { afterDraw, isInboxShown, selected } from "../state/screen";
+import { afterDraw, selected } from "../state/screen";
 import { filters, tick, ticked } from "./filters";
 import { actionsFor } from "./menu";
 import { t } from "./messages";
 import { type Row, showsChat, windowOf } from "./model";
-import { wantPreviews } from "./previews";
 import { ListRow } from "./row";
-import { heldOrder, openRow, shownRows, tabRows, tickedRows } from "./rows";
+import { heldOrder, openRow, shownRows, tickedRows } from "./rows";
 
 /** As in list.css. */
 const ROW_PX = 78;
-const SCROLL_SETTLES_MS = 120;
-/** A search reads the names of so many kept conversations. */
-const SEARCHED_MAX = 300;
 
 const linkOf = (key: string): HTMLElement | null => document.querySelector(`.inbox-list [data-key="${key}"] > a`);
 const rowAt = (target: EventTarget | null): Row | undefined => {
   const key = target instanceof Element ? target.closest<HTMLElement>("[data-key]")?.dataset.key : undefined;
   return shownRows.peek().find((row) => row.key === key);
 };
-
-function usePreviews(rows: Row[]): void {
-  const isSearching = filters.search.value.trim() !== "";
-  const searched = isSearching ? tabRows.value.filter(({ entry }) => entry?.isMine).slice(0, SEARCHED_MAX) : [];
-  const entries = isInboxShown.value ? [...rows, ...searched].flatMap(({ chat, entry }) => (entry && !chat?.n.peek() ? [entry] : [])) : [];
-  useEffect(() => {
-    const timer = setTimeout(() => wantPreviews(entries), SCROLL_SETTLES_MS);
-    return () => clearTimeout(timer);
-  }, [entries.map(({ conversation, n }) => `${conversation}${n}`).join()]);
-}
 
 /** Its children stand below the rows. */
 export function Scroller({ children }: { children: ComponentChildren }): VNode {
@@ -51,7 +37,6 @@ export function Scroller({ children }: { children: ComponentChildren }): VNode {
   const inSight = Array.from({ length: end - first }, (_, at) => first + at);
   // The row with the focus stays, wherever the list is scrolled to.
   const places = [...new Set([...inSight, ...(focusedAt >= 0 ? [focusedAt] : [])])].sort((a, b) => a - b);
-  usePreviews(rows.slice(first, end));
 
   function reveal(place: number): void {
     const element = box.current;

@@ -1,5 +1,5 @@
 import type { Item } from "../../transcript/item";
-import { mentions, summarise } from "./summary";
+import { summarise } from "./summary";
 
 const items = (...all: Partial<Item>[]): Item[] => all.map((item, at) => ({ n: at + 1, at, kind: "customer", ...item }));
 
@@ -22,12 +22,3 @@ test("a chat whose e-mail bounced is still a chat, and a caller is named", () =>
 test("an erased message takes the preview with it", () => {
   expect(summarise(items({ erased: true }), summarise(items({ text: "secret" }))).last).toBeUndefined();
 });
-
-test.each([
-  ["@Lin can you look?", "Lin", true],
-  ["请@林晓看一下", "林晓", true],
-  ["@Linda, then @Lin.", "Lin", true],
-  ["@Linda can you look?", "Lin", false],
-  ["write to shop@Lin", "Lin", false],
-  ["@ anybody", "", false],
-])("%s mentions %s: %s", (text, name, expected) => expect(mentions(text, name)).toBe(expected));

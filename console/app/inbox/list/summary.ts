@@ -50,10 +50,3 @@ export function summarise(items: Entry[], before: Summary = { n: 0, unanswered: 
   }
   return summary;
 }
-
-/** Whether a note names this agent after an `@`, and not somebody whose name merely begins like theirs. */
-export function mentions(text: string | undefined, name: string): boolean {
-  if (!name) return false;
-  const parts = text?.split(`@${name}`) ?? [];
-  return parts.slice(1).some((after, at) => !/^[\p{Script=Latin}\p{Script=Cyrillic}\d]/u.test(after) && !/[A-Za-z0-9]$/.test(parts[at]));
-}

@@ -15,10 +15,7 @@ import { t } from "./messages";
 
 export type Past = Schemas["PastContact"];
 
-export function customerOf(past: Past): string {
-  const profile = past.items?.findLast((row) => row.item === "profile")?.profile as { name?: string } | undefined;
-  return visibleName(profile?.name || past.sender) || t("customer-n", { contact: past.contact });
-}
+export const customerOf = (past: Past): string => visibleName(past.customer_name) || t("customer-n", { contact: past.contact });
 
 export const factsOf = ({ began_ms, queue, channel, agent_name }: Past): string =>
   [dateTime(began_ms), queue && queueName(queue), visibleName(channel), visibleName(agent_name)].filter(Boolean).join(" · ");
