@@ -31,6 +31,9 @@ export class ApiError extends Error {
 /** The node's address, with a proxy's prefix, ending in a slash. */
 export const base = new URL(document.getElementById("page")?.dataset.page === "start" ? "./" : "../", location.href).href;
 
+/** Where the links in e-mails lead unless the node knows its own address. The node accepts only plain ones. */
+export const linkBase = /^https?:[\w.~:/[\]-]{3,200}$/.test(base) ? base : undefined;
+
 /** A client that sends the current `token`, and tells `refused` which token the node no longer accepts. */
 export function client(token: () => string | null | undefined, refused?: (token: string) => void): Api {
   async function send(request: Request): Promise<Response> {

@@ -10,7 +10,6 @@ export interface SavedSignIn {
   id: string;
   /** Changes when the person switches to another team or role. */
   choice?: string;
-  teamName?: string;
   staff?: string;
   desk?: string;
   /** Set if there are other teams or roles to choose. */
@@ -26,6 +25,9 @@ const SIGNED_OUT = "signed-out";
 const STAFF = "console.token";
 const DESK = "desk.token";
 const PERSON = "desk.person";
+
+/** Under this key, the tab whose inbox has open work names itself to the other tabs of a sign-in. */
+export const openWorkKey = (id: string): string => `open-work.${id}`;
 
 function parse(text: string | null): SavedSignIn | null {
   try {
@@ -75,6 +77,7 @@ export function updateSignIn(read: SavedSignIn, change: Partial<SavedSignIn>): v
 
 /** Forgets a sign-in that has ended. Drafts stay, for when the same agent signs in again. */
 export function forgetSignIn(id: string): void {
+  browserStore.set(openWorkKey(id), null);
   if (inTab()?.id === id) saveInTab(null);
   if (inBrowser()?.id === id) browserStore.set(SIGN_IN, null);
 }

@@ -1,13 +1,13 @@
 // From a link or a saved sign-in to grants, and back to the sign-in page when they end.
 
-import { batch, computed, signal } from "@preact/signals";
+import { batch, computed, effect, signal } from "@preact/signals";
 import { base, ok } from "../api/client";
 import { endSession, holderOf, keepRenewing, renewSession } from "../api/renewal";
 import {
-  announceSignOut, claimDeskData, forgetDeskData, forgetSignIn, rememberAsked, type SavedSignIn, savedSignIn, saveSignIn, updateSignIn, watchOtherTabs,
+  announceSignOut, claimDeskData, forgetDeskData, forgetSignIn, openWorkKey, rememberAsked, type SavedSignIn, savedSignIn, saveSignIn, updateSignIn, watchOtherTabs,
 } from "../api/saved";
-import { beforeSignOut, deskGrant, deskStatus, type Grant, now, refusedToken, setClock, staff, staffGrant, switchAddress } from "../api/session";
-import { tabStore } from "../lib/storage";
+import { beforeSignOut, deskGrant, deskStatus, type Grant, now, refusedToken, setClock, staff, staffGrant, switchAddress, tenant } from "../api/session";
+import { browserStore, tabStore } from "../lib/storage";
 import { freshId } from "../lib/text";
 import { toast } from "../ui/feedback";
 import { t } from "./messages";
@@ -25,20 +25,25 @@ export const page = document.getElementById("page")?.dataset.page === "desk" ? "
 export const stage = signal<"opening" | "open" | "bad-link" | "leaving">("opening");
 /** Why the workplace or the inbox has not opened yet. */
 export const failure = signal<unknown>(null);
-export const teamName = signal<string | undefined>(undefined);
+/** Another tab has switched to another team or role, and this one follows when its open work is done. */
+export const isSwitchPending = signal(false);
 
 /** An agent's grant. It becomes the `deskGrant` when the inbox is opened, because only one tab can be connected to a seat. */
 const agent = signal<Grant | null>(null);
 const ownSeat = computed(() => {
   const me = staffGrant.value?.me;
-  return me?.seat && me.tenant && me.permissions.includes("issue_seat_tokens") ? { tenant: String(me.tenant), seat: me.seat } : null;
+  const seat = me?.tenant ? me.seat : me?.seats?.find((one) => one.tenant === tenant.value)?.seat;
+  return seat && me?.permissions.includes("issue_seat_tokens") ? { tenant: String(me.tenant ?? tenant.value), seat } : null;
 });
 export const hasInbox = computed(() => agent.value !== null || ownSeat.value !== null);
 export const me = computed(() => (staffGrant.value ?? agent.value)?.me);
+export const hasWorkHere = computed(() => Boolean(deskGrant.value && deskStatus.value.hasOpenWork) && deskStatus.value.link !== "replaced");
+export const hasWorkElsewhere = (): boolean => ![null, tabId].includes(browserStore.get(openWorkKey(signIn.id)));
 
+const tabId = freshId();
 let signIn: SavedSignIn;
-/** Whether the agent's token was issued with the staff token, and so ends with it. */
-let isSeatToken = false;
+/** The seat whose token was issued with the staff token, and so ends with it. It stays when another tenant is put on screen. */
+let issuedSeat: { tenant: string; seat: string } | null = null;
 let stopRenewingDesk = (): void => {};
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
@@ -96,7 +101,6 @@ async function open(): Promise<void> {
   batch(() => {
     staffGrant.value = ofStaff;
     agent.value = ofAgent;
-    teamName.value = saved.teamName;
     switchAddress.value = saved.switchToken ? `${base}sign-in/${location.search}#switch` : null;
     failure.value = null;
     stage.value = "open";
@@ -119,8 +123,31 @@ export async function startAccess(): Promise<void> {
   }
 }
 
+function announceOpenWork(): void {
+  const [key, isLive] = [openWorkKey(signIn.id), computed(() => deskStatus.value.link === "live")];
+  function announce(hasWork: boolean): void {
+    // The connected tab also clears what a crashed one left.
+    if (hasWork || isLive.peek() || !hasWorkElsewhere()) browserStore.set(key, hasWork ? tabId : null);
+  }
+  effect(() => {
+    void isLive.value;
+    announce(hasWorkHere.value && stage.value === "open");
+  });
+  addEventListener("pagehide", () => announce(false));
+  addEventListener("pageshow", () => announce(hasWorkHere.peek()));
+}
+
+/** A reload would end a call, and leave the tab's conversations without their agent. */
+function followSwitch(): void {
+  if (isSwitchPending.peek()) return;
+  if (!hasWorkHere.peek()) return location.reload();
+  isSwitchPending.value = true;
+  hasWorkHere.subscribe((hasWork) => hasWork || stage.peek() !== "open" || location.reload());
+}
+
 function keepAccess(): void {
-  watchOtherTabs(signIn, { signedOut: signOut, switched: () => location.reload() });
+  watchOtherTabs(signIn, { signedOut: signOut, switched: followSwitch });
+  if (!signIn.isLink) announceOpenWork();
   keepRenewing(async () => {
     const grant = staffGrant.peek();
     if (!grant) return null;
@@ -178,7 +205,7 @@ async function checkAgent(): Promise<void> {
   const grant = agent.peek();
   if (!grant || (await holderOf(grant.token))) return;
   // This tab may have slept past its token's end while another renewed the session.
-  const newest = isSeatToken ? await seatGrant().catch(() => null) : await grantOf(savedSignIn()?.desk);
+  const newest = issuedSeat ? await seatGrant(issuedSeat).catch(() => null) : await grantOf(savedSignIn()?.desk);
   if (agent.peek() !== grant || stage.peek() !== "open") return;
   if (newest && newest.me.person === grant.me.person) setAgent(newest);
   else lose("desk");
@@ -186,8 +213,12 @@ async function checkAgent(): Promise<void> {
 
 function lose(which: "staff" | "desk"): void {
   const saved = savedSignIn();
-  if (saved?.id === signIn.id && saved.choice !== signIn.choice) return location.reload();
-  const other = which === "desk" ? staffGrant.peek() : !isSeatToken && agent.peek();
+  if (saved?.id === signIn.id && saved.choice !== signIn.choice) {
+    if (which === "desk") return location.reload();
+    followSwitch();
+    return void (staffGrant.value = null);
+  }
+  const other = which === "desk" ? staffGrant.peek() : !issuedSeat && agent.peek();
   if (!other) {
     forgetSignIn(signIn.id);
     return toSignIn(true);
@@ -202,27 +233,33 @@ function lose(which: "staff" | "desk"): void {
   toast(t(`ended-${which}`), "warn");
 }
 
-async function seatGrant(): Promise<Grant | null> {
-  const path = ownSeat.peek();
+async function seatGrant(path: typeof issuedSeat): Promise<Grant | null> {
   if (!path) return null;
   const issued = await ok(staff.POST("/v1/tenants/{tenant}/seats/{seat}/token", { params: { path }, body: { life_s: SEAT_TOKEN_S } }));
   return grantOf(issued.token);
 }
 
-/** For a supervisor who has a seat but no agent's session. */
+/** For a supervisor or administrator who has a seat but no agent's session. */
 async function takeOwnSeat(): Promise<void> {
-  const first = await seatGrant();
+  const path = ownSeat.peek();
+  const first = await seatGrant(path);
   if (!first) throw new Error();
   if (stage.peek() !== "open") return;
-  isSeatToken = true;
+  issuedSeat = path;
   agent.value = first;
   stopRenewingDesk();
   stopRenewingDesk = keepRenewing(async () => {
-    const next = await seatGrant();
+    const next = await seatGrant(path);
     if (!next || !agent.peek() || next.me.person !== first.me.person) return null;
     setAgent(next);
     return SEAT_TOKEN_S;
   }, SEAT_TOKEN_S * 500);
+}
+
+/** Reads anew what the staff token's holder has. */
+export async function refreshStaff(): Promise<void> {
+  failure.value = null;
+  await checkStaff();
 }
 
 let isOpeningInbox = false;
@@ -250,6 +287,8 @@ export async function signOut(): Promise<void> {
   await Promise.race([Promise.allSettled([...beforeSignOut].map(async (finish) => finish())), pause(FINISH_MS)]);
   // Ending a desk token ends all links to that desk, so a link's is only forgotten.
   const tokens = [staffGrant.peek()?.token, !signIn.isLink && agent.peek()?.token];
+  // The sign-in has other sessions by now.
+  if (isSwitchPending.peek()) tokens.push(savedSignIn()?.staff);
   clearScreen();
   forgetSignIn(signIn.id);
   rememberAsked(null);

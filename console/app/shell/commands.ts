@@ -6,7 +6,7 @@ import { useCommands } from "../inbox/state/commands";
 import { toggleLanguage } from "../lib/language";
 import { hrefOf, navigate } from "../lib/route";
 import { chooseTheme, isDark } from "../lib/theme";
-import { askToSignOut } from "./account";
+import { askToSignOut, leavingFor } from "./account";
 import { t } from "./messages";
 import { allowedSections, section } from "./sections";
 
@@ -18,7 +18,7 @@ export function useShellCommands(): void {
       ...elsewhere.map(({ name, icon }) => ({ label: t("go-to", { section: t(`section-${name}`) }), icon, run: () => navigate(hrefOf([name])) })),
       { label: t(`use-${otherTheme}`), icon: isDark.peek() ? Sun : Moon, run: () => chooseTheme(otherTheme) },
       { label: t("language"), icon: Languages, run: toggleLanguage },
-      address !== null && { label: t("switch"), icon: ArrowLeftRight, run: () => location.assign(address) },
+      address !== null && { label: t("switch"), icon: ArrowLeftRight, run: () => (leavingFor.value = "switch") },
       { label: t("sign-out"), icon: LogOut, run: askToSignOut },
     ];
   });

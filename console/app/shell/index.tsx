@@ -1,7 +1,7 @@
 // The workplace: the navigation, and the section that the address names.
 
 import { computed, useSignalEffect } from "@preact/signals";
-import { Link2Off, Lock, PlugZap } from "lucide-preact";
+import { Languages, Link2Off, Lock, PlugZap } from "lucide-preact";
 import type { FunctionComponent, VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { ApiError, base } from "../api/client";
@@ -9,6 +9,7 @@ import { deskGrant, deskStatus, tenant, wantsSignOut } from "../api/session";
 import Conversations from "../conversations";
 import Customers from "../customers";
 import Inbox from "../inbox";
+import { toggleLanguage } from "../lib/language";
 import { hrefOf, navigate, route } from "../lib/route";
 import Live from "../live";
 import Peak from "../peak";
@@ -16,11 +17,12 @@ import Reports from "../reports";
 import Settings from "../settings";
 import { Button } from "../ui/button";
 import { Empty, Loading, Problem, Toasts } from "../ui/feedback";
-import { failure, me, openInbox, stage, startAccess } from "./access";
-import { SignOutQuestion } from "./account";
+import { failure, hasInbox, isSwitchPending, me, openInbox, stage, startAccess } from "./access";
+import { LeaveQuestion, leavingFor } from "./account";
 import { Boundary } from "./boundary";
 import { useShellCommands } from "./commands";
 import { t } from "./messages";
+import { TakeConversations } from "./own-seat";
 import { Rail, waiting } from "./rail";
 import { allowedSections, home, section } from "./sections";
 import { followTenants, tenantLabel } from "./tenants";
@@ -72,10 +74,16 @@ function Sections(): VNode {
   useSignalEffect(() => void (shown.value === "inbox" && route.value.section !== "inbox" && !location.hash.startsWith("#token=") && navigate(hrefOf(["inbox"]), "replace")));
   return (
     <main class="shell-main" data-link={link} data-presence={presence} data-chats={chats}>
+      {isSwitchPending.value && (
+        <div class="notice warn row" id="switch-pending" role="status">
+          <span class="grow">{t("switch-pending")}</span>
+          <Button small onClick={() => location.reload()}>{t("switch-now")}</Button>
+        </div>
+      )}
       {hasDesk.value && <Boundary isShown={isInbox}><Inbox isActive={isInbox} /></Boundary>}
       {!(isInbox && hasDesk.value) && (
         <div class="shell-section" ref={scroller} tabindex={-1}>
-          {isInbox && <OpeningInbox />}
+          {isInbox && (hasInbox.value ? <OpeningInbox /> : <TakeConversations key={tenant.value} />)}
           {View && <Boundary key={`${name} ${tenant.value}`}><View /></Boundary>}
           {!name && <Refused />}
         </div>
@@ -91,6 +99,7 @@ function BadLink(): VNode {
       <Empty icon={Link2Off} title={t("bad-link")}>
         <p role="alert">{t("bad-link-lead")}</p>
         <a class="button primary" id="sign-in" href={`${base}sign-in/${location.search}`}>{t("sign-in")}</a>
+        <Button id="language" kind="quiet" small icon={Languages} onClick={toggleLanguage}>{t("language")}</Button>
       </Empty>
     </main>
   );
@@ -113,7 +122,7 @@ export default function Workplace(): VNode {
     <div class="shell" inert={stage.value === "leaving"}>
       <Rail />
       <Sections />
-      {wantsSignOut.value && <SignOutQuestion />}
+      {(wantsSignOut.value || leavingFor.value) && <LeaveQuestion />}
       <Toasts />
     </div>
   );

@@ -2,7 +2,7 @@
 
 import { computed } from "@preact/signals";
 import { Activity, ChartColumn, Inbox, type LucideIcon, MessagesSquare, Settings, Users, Waves } from "lucide-preact";
-import { may } from "../api/session";
+import { may, staffGrant } from "../api/session";
 import { route } from "../lib/route";
 import { hasInbox, page } from "./access";
 
@@ -13,7 +13,7 @@ export interface Section {
 }
 
 const SECTIONS: Section[] = [
-  { name: "inbox", icon: Inbox, isAllowed: () => hasInbox.value },
+  { name: "inbox", icon: Inbox, isAllowed: () => hasInbox.value || (!!staffGrant.value?.me.login && may("write_roster")) },
   { name: "live", icon: Activity, isAllowed: () => may("read_floor") },
   { name: "peak", icon: Waves, isAllowed: () => may("simulate") },
   { name: "reports", icon: ChartColumn, isAllowed: () => may("read_figures") },

@@ -8,14 +8,14 @@ import { may, staff, tenant } from "../api/session";
 import { hrefOf, navigate, route } from "../lib/route";
 import { tabStore } from "../lib/storage";
 import { visibleName } from "../lib/text";
-import { me, teamName } from "./access";
+import { me } from "./access";
 import { t } from "./messages";
 
 const CHOSEN = "console.tenant";
 const names = signal(new Map<number, string | null | undefined>());
 const reached = computed(() => me.value?.tenants.join() ?? "");
 
-const nameOf = (id: number | null): string => visibleName(names.value.get(id ?? 0) ?? (id === me.value?.tenant ? teamName.value : ""));
+const nameOf = (id: number | null): string => visibleName(names.value.get(id ?? 0) ?? me.value?.tenant_name);
 const labelOf = (id: number | null): string => nameOf(id) || t("tenant-named", { id: String(id) });
 
 /** A team without a name has a number only where there are others to tell it from. */

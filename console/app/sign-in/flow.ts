@@ -1,7 +1,7 @@
 // The steps of signing in, and their requests. Each way ends with a saved sign-in, which the workplace opens.
 
 import { signal } from "@preact/signals";
-import { anonymous, ApiError, base, client, ok, type Problem, type Schemas } from "../api/client";
+import { anonymous, ApiError, base, client, linkBase, ok, type Problem, type Schemas } from "../api/client";
 import { endSession, holderOf, isRefusal } from "../api/renewal";
 import { announceSignOut, asked, forgetSignIn, rememberAsked, type SavedSignIn, savedSignIn, saveSignIn } from "../api/saved";
 import { language } from "../lib/language";
@@ -30,6 +30,8 @@ interface Step extends Place {
   pending?: Schemas["SignIn"];
   totp?: Totp;
   choices?: Choice[];
+  /** The login or address that a reset was asked for. */
+  sentFor?: string;
 }
 
 export const step = signal<Step>({ mode: "password" });
@@ -50,7 +52,7 @@ export function readAddress(): void {
   const given = new URLSearchParams(location.hash.slice(1));
   const [invitation, token, next] = [given.get("invitation"), given.get("token"), new URLSearchParams(location.search).get("next")];
   if (next) rememberAsked(next);
-  if (invitation) return go({ mode: given.get("first") === "1" ? "first" : "invitation", invitation });
+  if (invitation) return go({ mode: (["first", "reset"] as const).find((mode) => given.get(mode) === "1") ?? "invitation", invitation });
   const place: Place = (!location.hash && history.state) || { mode: given.has("change") ? "change" : "password" };
   go(place.mode === "choose" ? { mode: "password" } : place);
   if (given.has("ended")) fail({ id: "error-ended" });
@@ -67,8 +69,8 @@ export function enter(saved: SavedSignIn): void {
   location.replace(`${base}${page}/${search}${handed}`);
 }
 
-function save(token: string, role: string, switchToken?: string | null, teamName?: string | null): SavedSignIn {
-  const saved = { id: freshId(), [role === "agent" ? "desk" : "staff"]: token, switchToken: switchToken ?? undefined, teamName: teamName ?? undefined };
+function save(token: string, role: string, switchToken?: string | null): SavedSignIn {
+  const saved = { id: freshId(), [role === "agent" ? "desk" : "staff"]: token, switchToken: switchToken ?? undefined };
   saveSignIn(saved);
   return saved;
 }
@@ -101,7 +103,7 @@ async function open(saved: SavedSignIn, { main, inbox }: Choice, switchToken = s
   }
   const desk = inbox && (await tokenFor(inbox, saved.desk));
   const staff = main.role === "agent" ? undefined : await tokenFor(main, saved.staff);
-  const next = { ...saved, staff, desk, choice: `${main.tenant ?? ""} ${main.role}`, teamName: main.tenant_name ?? undefined };
+  const next = { ...saved, staff, desk, choice: `${main.tenant ?? ""} ${main.role}` };
   saveSignIn(next);
   if (saved.staff && saved.staff !== staff) await endSession(saved.staff);
   enter(next);
@@ -136,31 +138,47 @@ export function turnTo(mode: Mode): void {
   go({ mode });
 }
 
+async function askForReset(login: string): Promise<void> {
+  try {
+    const { can_send_mail } = await ok(anonymous.POST("/v1/auth/password-reset", { body: { login, language: language.peek() } }));
+    if (can_send_mail) update({ sentFor: login, isBusy: false });
+    else fail({ id: "error-no-mail" });
+  } catch (error) {
+    const problem = problemOf(error);
+    fail(problem.field === "/login" ? { id: "error-login", field: "login" } : explain(problem, false));
+  }
+}
+
 export async function submit(values: Values): Promise<void> {
   const { mode, invitation, pending, isBusy } = step.peek();
   if (isBusy) return;
   const mistake = check(mode, values);
   if (mistake) return fail(mistake);
-  const { login, password = "", new: chosen, code } = values;
+  const { login, password = "", new: chosen, code, email } = values;
   const credentials = pending ?? { login: login ?? "", password, new_password: chosen, set_up_totp: mode === "enrol" || undefined };
   update({ failure: undefined, isBusy: true });
+  if (mode === "forgot") return askForReset(login ?? "");
+  const first = mode === "first" ? { login, email, base_url: linkBase } : {};
   let session: Schemas["UserSession"];
   try {
     session = await ok(
       invitation
-        ? anonymous.POST("/v1/auth/invitation", { body: { invitation, login, password: chosen ?? "" } })
+        ? anonymous.POST("/v1/auth/invitation", { body: { invitation, password: chosen ?? "", ...first } })
         : anonymous.POST("/v1/auth/password", { body: { ...credentials, code } }),
     );
   } catch (error) {
     const problem = problemOf(error);
+    if (mode === "reset" && problem.status === 401) {
+      go({ mode: "forgot" });
+      return fail({ id: "error-reset" });
+    }
     if (pending || !problem.type?.endsWith("code-required")) return fail(explain(problem, Boolean(invitation)));
     // An invitation is used up by now, and its password is set. A reload starts again from the password.
     go({ mode: "password" });
     const next = invitation ? { login: login ?? loginIn(invitation), password: chosen ?? "" } : credentials;
     return update({ mode: "code", pending: next, totp: problem.totp as Totp | undefined });
   }
-  const team = session.memberships.find((one) => one.tenant === session.tenant);
-  const saved = save(session.token, session.role, session.switch_token, team?.tenant_name);
+  const saved = save(session.token, session.role, session.switch_token);
   if (session.switch_token) await offer(saved, session.memberships).catch(failSwitch);
   else enter(saved);
 }

@@ -1,6 +1,6 @@
-// Signing in: with a password or single sign-on, by invitation, as the first administrator, or while changing a password.
+// Signing in: with a password or single sign-on, by invitation, as the first administrator, or while changing or resetting a password.
 
-import { ChevronRight, Eye, EyeOff, KeyRound, Languages } from "lucide-preact";
+import { ChevronRight, Eye, EyeOff, KeyRound, Languages, MailCheck } from "lucide-preact";
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { anonymous, base, ok, type Schemas } from "../api/client";
@@ -13,10 +13,10 @@ import { Avatar } from "../ui/avatar";
 import { Button, IconButton } from "../ui/button";
 import { choose, enter, readAddress, step, submit, type Totp, turnTo } from "./flow";
 import { t } from "./messages";
-import { type Choice, type FieldName, FIELDS } from "./rules";
+import { type Choice, type FieldName, FIELDS, isAddress } from "./rules";
 import "./sign-in.css";
 
-const AUTOCOMPLETE = { login: "username", password: "current-password", new: "new-password", repeat: "new-password", code: "one-time-code" };
+const AUTOCOMPLETE = { login: "username", password: "current-password", new: "new-password", repeat: "new-password", code: "one-time-code", email: "email" };
 
 const inputOf = (field: FieldName): HTMLInputElement | null => document.querySelector<HTMLInputElement>(`input#${field}`);
 
@@ -24,15 +24,15 @@ const inputOf = (field: FieldName): HTMLInputElement | null => document.querySel
 function Input({ field }: { field: FieldName }): VNode {
   const { mode, failure } = step.value;
   const [isRevealed, reveal] = useState(false);
-  const isSecret = field !== "login" && field !== "code";
-  const hasHint = field === "new" || (field === "login" && mode === "first");
+  const isSecret = AUTOCOMPLETE[field].endsWith("password");
+  const hasHint = field === "new" || field === "email" || (field === "login" && mode === "first");
   const isWrong = failure?.field === field;
   const described = [isWrong && "failure", hasHint && `${field}-hint`].filter(Boolean).join(" ");
   return (
     <div class="sign-in-field">
-      <label for={field}>{t(`field-${field}`)}</label>
+      <label for={field}>{t(mode === "forgot" ? "field-login-or-email" : `field-${field}`)}</label>
       <input
-        id={field} name={field} type={(isSecret && !isRevealed ? "password" : "text") as "text"} autocomplete={AUTOCOMPLETE[field]} required
+        id={field} name={field} type={(isSecret && !isRevealed ? "password" : "text") as "text"} autocomplete={AUTOCOMPLETE[field]} required={field !== "email"}
         inputmode={field === "code" ? "numeric" : undefined} autocapitalize="none" spellcheck={false}
         aria-invalid={isWrong} aria-describedby={described || undefined}
       />
@@ -49,21 +49,34 @@ function FailureNotice(): VNode {
 
 function Form(): VNode {
   const { mode, isBusy, failure } = step.value;
+  const [needsEmail, setNeedsEmail] = useState(false);
+  const fields: FieldName[] = needsEmail ? [...FIELDS[mode], "email"] : FIELDS[mode];
+  const read = (field: FieldName): string => inputOf(field)?.value ?? "";
   useLayoutEffect(() => {
     const input = inputOf(failure?.field ?? FIELDS[mode][0]);
     input?.focus();
     input?.select();
   }, [failure?.field && failure]);
   function send(): void {
-    const read = (field: FieldName): string => inputOf(field)?.value ?? "";
-    submit(Object.fromEntries(FIELDS[mode].map((field) => [field, field === "login" ? read(field).trim() : read(field)])));
+    submit(Object.fromEntries(fields.map((field) => [field, field === "login" || field === "email" ? read(field).trim() : read(field)])));
   }
   return (
-    <form class="stack" novalidate aria-busy={Boolean(isBusy)} onSubmit={submitted(send)}>
-      {FIELDS[mode].map((field) => <Input key={field} field={field} />)}
+    <form class="stack" novalidate aria-busy={Boolean(isBusy)} onSubmit={submitted(send)} onChange={() => setNeedsEmail(mode === "first" && !isAddress(read("login").trim()))}>
+      {fields.map((field) => <Input key={field} field={field} />)}
       <FailureNotice />
-      <Button id="submit" type="submit" kind="primary">{isBusy ? t("busy") : t(`submit-${mode}`)}</Button>
+      <Button id="submit" type="submit" kind="primary">{isBusy && mode !== "forgot" ? t("busy") : t(`submit-${mode}`)}</Button>
     </form>
+  );
+}
+
+function Sent({ name }: { name: string }): VNode {
+  useLayoutEffect(() => document.getElementById("sent")?.focus(), []);
+  return (
+    <div id="sent" class="sign-in-sent" role="status" tabindex={-1}>
+      <MailCheck size={32} aria-hidden />
+      <p>{t("sent", { name: visibleName(name) })}</p>
+      <p class="hint">{t("sent-hint")}</p>
+    </div>
   );
 }
 
@@ -127,8 +140,8 @@ export default function SignIn(): VNode | null {
     readAddress();
     addEventListener("hashchange", readAddress);
   }, []);
-  const { mode, totp, choices, invitation, isSwitching, isBusy } = step.value;
-  const [title, isPlain, oidc] = [t(`title-${mode}`), mode === "password", methods.data?.oidc];
+  const { mode, totp, choices, sentFor, isSwitching, isBusy } = step.value;
+  const [title, isPlain, oidc] = [t(sentFor ? "title-sent" : `title-${mode}`), mode === "password", methods.data?.oidc];
   useLayoutEffect(() => void (document.title = `${title} · ${t("product")}`), [title]);
   if (!methods.data && !methods.error) return null;
   return (
@@ -141,7 +154,7 @@ export default function SignIn(): VNode | null {
       <div class="sign-in-card stack">
         <div>
           <h1>{title}</h1>
-          <p class="sign-in-lead">{t(totp ? "lead-set-up" : `lead-${mode}`)}</p>
+          {!sentFor && <p class="sign-in-lead">{t(totp ? "lead-set-up" : `lead-${mode}`)}</p>}
         </div>
         {totp && <SetUp totp={totp} />}
         {isPlain && oidc && (
@@ -152,15 +165,16 @@ export default function SignIn(): VNode | null {
             <p class="sign-in-or hint">{t("or")}</p>
           </>
         )}
-        {choices ? <Choices choices={choices} /> : <Form key={mode} />}
+        {choices ? <Choices choices={choices} /> : sentFor ? <Sent name={sentFor} /> : <Form key={mode} />}
         <div class="sign-in-more">
+          {isPlain && <Button id="forgot" kind="quiet" small onClick={() => turnTo("forgot")}>{t("title-forgot")}</Button>}
           <Button id="other" kind="quiet" small onClick={() => turnTo(isPlain ? "change" : "password")}>
             {t(isPlain ? "title-change" : isSwitching ? "cancel" : "back-to-sign-in")}
           </Button>
           {isPlain && methods.data?.totp === "optional" && <Button id="enrol" kind="quiet" small onClick={() => turnTo("enrol")}>{t("title-enrol")}</Button>}
         </div>
       </div>
-      {!invitation && mode !== "choose" && <p id="forgotten" class="hint">{t(mode === "code" ? "lost-app" : "forgotten")}</p>}
+      {mode === "code" && <p id="forgotten" class="hint">{t("lost-app")}</p>}
       {isPlain && !isBusy && <Continue />}
     </main>
   );

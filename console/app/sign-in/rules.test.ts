@@ -35,5 +35,6 @@ test("a refusal names the field to correct", () => {
   expect(explain({ status: 401 }, false)).toEqual({ id: "error-refused", field: "password" });
   expect(explain({ status: 409 }, true)).toEqual({ id: "error-taken", field: "login" });
   expect(explain({ status: 429, retry_after_ms: 1_200 }, false).args).toEqual({ seconds: 2 });
+  expect(explain({ status: 429, retry_after_ms: 590_000 }, false)).toEqual({ id: "error-rate-minutes", args: { minutes: 10 } });
   expect(explain({ type: "unreachable" }, false).id).toBe("error-network");
 });

@@ -2,8 +2,8 @@
 
 import type { Problem, Schemas } from "../api/client";
 
-export type Mode = "password" | "change" | "invitation" | "first" | "enrol" | "code" | "choose";
-export type FieldName = "login" | "password" | "new" | "repeat" | "code";
+export type Mode = "password" | "change" | "invitation" | "first" | "enrol" | "code" | "choose" | "forgot" | "reset";
+export type FieldName = "login" | "password" | "new" | "repeat" | "code" | "email";
 export type Values = Partial<Record<FieldName, string>>;
 type Membership = Schemas["Membership"];
 
@@ -29,16 +29,21 @@ export const FIELDS: Record<Mode, FieldName[]> = {
   change: ["login", "password", "new", "repeat"],
   invitation: ["new", "repeat"],
   first: ["login", "new", "repeat"],
+  forgot: ["login"],
+  reset: ["new", "repeat"],
   enrol: ["login", "password"],
   code: ["code"],
   choose: [],
 };
+
+export const isAddress = (text: string): boolean => /^[^\s@]+@[^\s@]+$/.test(text);
 
 /** What can be told without asking the node. */
 export function check(mode: Mode, values: Values): Failure | undefined {
   const empty = FIELDS[mode].find((field) => !values[field]);
   if (empty) return { id: "error-empty", field: empty };
   if (mode === "first" && !LOGIN.test(values.login ?? "")) return { id: "error-login", field: "login" };
+  if (values.email && !isAddress(values.email)) return { id: "error-email", field: "email" };
   if (!FIELDS[mode].includes("new")) return undefined;
   const bytes = new TextEncoder().encode(values.new).length;
   if (bytes < PASSWORD_BYTES_MIN) return { id: "error-short", field: "new" };
@@ -50,7 +55,9 @@ export function explain({ type, status, field, retry_after_ms }: Problem, isInvi
   if (!status) return { id: "error-network" };
   if (type?.endsWith("weak-password")) return { id: "error-weak", field: "new" };
   if (type?.endsWith("code-required")) return { id: "error-code", field: "code" };
-  if (status === 429) return { id: "error-rate", args: { seconds: Math.max(1, Math.ceil(Number(retry_after_ms ?? 60_000) / 1_000)) } };
+  const seconds = Math.max(1, Math.ceil(Number(retry_after_ms ?? 60_000) / 1_000));
+  if (status === 429) return seconds > 90 ? { id: "error-rate-minutes", args: { minutes: Math.ceil(seconds / 60) } } : { id: "error-rate", args: { seconds } };
+  if (field === "/email") return { id: "error-email", field: "email" };
   if (status >= 500) return { id: "error-server" };
   if (status === 403) return { id: "error-forbidden" };
   if (!isInvitation) return { id: "error-refused", field: "password" };

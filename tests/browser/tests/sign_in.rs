@@ -1,8 +1,12 @@
-//! The sign-in page: the first administrator, invitations, passwords and the return from single sign-on.
+//! The sign-in page: the first administrator, invitations, passwords, resets, switching and the return from single sign-on.
 
-use crate::support::{AWAKE, ENTER, LIVE, pictures, says};
+use crate::settings::{fill, tab};
+use crate::support::{AWAKE, ENTER, LIVE, pictures, says, write};
+use crate::talk::waits;
 use serde_json::json;
-use tidegate_browser::{Browser, CONFIG, Node, patient};
+use std::path::Path;
+use std::time::{Duration, Instant};
+use tidegate_browser::{Browser, CONFIG, Node, PATIENCE, patient};
 
 const PASSWORD: &str = "tide and gate 2026";
 const AT_CONSOLE: &str = "location.pathname === '/console/'";
@@ -225,5 +229,149 @@ async fn a_team_lead_signs_in_once_for_the_inbox_the_reports_and_every_tab() {
     browser.switch(&first).await;
     browser.until("location.pathname === '/sign-in/'").await;
     assert_eq!(node.ask("/v1/tenants/1/agents/1").await["presence"], "signed_out");
+    browser.end().await;
+}
+
+/// Waits for a message in a mailbox's trial directory, removes it and returns its link.
+async fn mailed_link(directory: &Path, to: &str) -> String {
+    let since = Instant::now();
+    let file = loop {
+        let mut files = std::fs::read_dir(directory).expect("a directory").map(|entry| entry.expect("an entry").path());
+        if let Some(file) = files.find(|file| file.extension().is_some_and(|extension| extension == "eml")) {
+            break file;
+        }
+        assert!(since.elapsed() < PATIENCE, "no message to {to}");
+        // Paces: the looks at the directory.
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    };
+    let raw = std::fs::read_to_string(&file).expect("a message").replace("=\r\n", "").replace("=3D", "=");
+    std::fs::remove_file(file).expect("removed");
+    assert!(raw.contains(&format!("To: <{to}>")), "{raw}");
+    raw.lines().find(|line| line.starts_with("http://")).unwrap_or_else(|| panic!("no link: {raw}")).to_owned()
+}
+
+async fn add_person(browser: &Browser, fields: &[(&str, &str)], outcome: &str) {
+    browser.press("#add").await;
+    fill(browser, fields).await;
+    look(browser, "people-form").await;
+    browser.press("#save").await;
+    browser.until(&format!("document.querySelector('[data-mail={outcome}] #invitation')?.value")).await;
+    look(browser, &format!("people-{outcome}")).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_invitation_and_a_password_reset_arrive_by_mail() {
+    let sent = tempfile::tempdir().expect("a directory");
+    let mailbox =
+        "[[tenant.email]]\nname = 'support'\naccount = 9\naddress = 'support@shop.example'\npost_token_file = 'post.token'";
+    let config = format!("{CONFIG}\n{mailbox}\nsend.directory = '{}'\n", sent.path().display());
+    let node = Node::with("127.0.0.1:0", &config, &patient(), &[("post.token", "a-token-for-the-inbound-parse-service")]).await;
+    let browser = Browser::start(1280, 900, AWAKE).await;
+    visit(&browser, node.first_admin_link(), "first").await;
+    let first = [("login", "ada"), ("new", PASSWORD), ("repeat", PASSWORD), ("email", "ada@shop.example")];
+    submit(&browser, &first).await;
+    browser.press("[data-section=settings]").await;
+    tab(&browser, "people").await;
+    add_person(&browser, &[("name", "Bo"), ("login", "bo")], "no_address").await;
+    add_person(&browser, &[("name", "Mei"), ("login", "mei"), ("email", "mei@shop.example")], "sent").await;
+    browser.until(&says("[data-mail]", "e-mailed to mei@shop.example from support@shop.example")).await;
+    browser.press("#sign-out").await;
+    browser.until("document.querySelector('#forgot')").await;
+
+    visit(&browser, &mailed_link(sent.path(), "mei@shop.example").await, "invitation").await;
+    submit(&browser, &[("new", PASSWORD), ("repeat", PASSWORD)]).await;
+    browser.until(&format!("location.pathname === '/desk/' && {LIVE}")).await;
+    browser.press("#sign-out").await;
+
+    browser.size(390, 800).await;
+    browser.press("#forgot").await;
+    look(&browser, "sign-in-forgot").await;
+    submit(&browser, &[("login", "Ada@shop.example")]).await;
+    browser.until(&says("#sent", "If Ada@shop.example belongs to an account")).await;
+    look(&browser, "sign-in-sent").await;
+    let (link, changed) = (mailed_link(sent.path(), "ada@shop.example").await, "another tide 2027");
+    visit(&browser, &link, "reset").await;
+    submit(&browser, &[("new", changed), ("repeat", changed)]).await;
+    browser.until(AT_CONSOLE).await;
+    visit(&browser, &link, "reset").await;
+    submit(&browser, &[("new", PASSWORD), ("repeat", PASSWORD)]).await;
+    browser.until(&format!("document.querySelector('main[data-mode=forgot]') && {}", says("#failure", "was already used"))).await;
+    browser.press("#other").await;
+    submit(&browser, &[("login", "ada"), ("password", changed)]).await;
+    browser.until(AT_CONSOLE).await;
+    assert_eq!(node.ask("/v1/tenants/1/conversations").await["conversations"], json!([]));
+    browser.end().await;
+}
+
+async fn take_a_chat(browser: &Browser, node: &Node) {
+    browser.until(LIVE).await;
+    browser.press("#ready").await;
+    waits(node).await;
+    browser.press(".offer .accept:not(:disabled)").await;
+    browser.until("document.querySelector('#field')").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_first_administrator_takes_a_chat_with_the_same_sign_in() {
+    let node = Node::start().await;
+    let browser = Browser::start(1280, 900, AWAKE).await;
+    visit(&browser, node.first_admin_link(), "first").await;
+    submit(&browser, &[("login", "ada@shop.example"), ("new", PASSWORD), ("repeat", PASSWORD)]).await;
+    browser.press("[data-section=settings]").await;
+    tab(&browser, "people").await;
+    look(&browser, "people-own").await;
+    browser.press("#take-myself").await;
+    browser.keys("[name=own-name]", "Ada").await;
+    look(&browser, "inbox-take").await;
+    browser.press("#take-conversations").await;
+    take_a_chat(&browser, &node).await;
+    browser.reload().await;
+    browser.until(&format!("{LIVE} && document.querySelector('#field')")).await;
+
+    browser.press("[data-section=settings]").await;
+    tab(&browser, "people").await;
+    browser.press("[data-edit='ada@shop.example']").await;
+    fill(&browser, &[("name", "Ada L.")]).await;
+    browser.press("#save").await;
+    browser.until(&says("tr:has([data-edit='ada@shop.example'])", "Ada L.")).await;
+    assert_eq!(node.ask("/v1/users").await["users"][0]["tenant"], json!(null), "she still administers every tenant");
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn another_tab_neither_signs_out_nor_switches_over_open_work() {
+    let user = r#"{"role":"supervisor","other_roles":["planner","agent"],"tenant":1,"seat":"1"}"#;
+    let (node, link) = invited("totp = 'off'", user).await;
+    let browser = Browser::start(1280, 900, AWAKE).await;
+    visit(&browser, &link, "invitation").await;
+    submit(&browser, &[("new", PASSWORD), ("repeat", PASSWORD)]).await;
+    browser.press("[data-role=supervisor]").await;
+    browser.press("[data-section=inbox]").await;
+    take_a_chat(&browser, &node).await;
+    browser.ask("window.isSamePage = true").await;
+    browser.press("#account").await;
+    browser.press("#switch").await;
+    browser.until(&says("dialog", "This disconnects your inbox")).await;
+    browser.press("#stay").await;
+    let inbox = browser.window().await;
+
+    browser.another(true).await;
+    browser.go(&format!("{}/console/#/reports", node.base())).await;
+    browser.press("#sign-out").await;
+    browser.until(&says("dialog", "open conversations in another tab")).await;
+    look(&browser, "leave-elsewhere").await;
+    browser.press("#stay").await;
+    browser.press("#account").await;
+    browser.press("#switch").await;
+    browser.press("#memberships [data-role=planner]").await;
+    browser.until(AT_CONSOLE).await;
+
+    browser.switch(&inbox).await;
+    browser.until("document.querySelector('#switch-pending') && !document.querySelector('[data-section=reports]')").await;
+    write(&browser, "Still here.").await;
+    browser.until(&format!("window.isSamePage && {}", says("[data-n][data-kind=agent]", "Still here."))).await;
+    pictures(&browser, "switch-pending").await;
+    browser.press("#switch-pending button").await;
+    browser.until(&format!("!window.isSamePage && {LIVE} && document.querySelector('[data-section=reports]')")).await;
     browser.end().await;
 }

@@ -73,6 +73,7 @@ export function Named({ name, badges, children }: { name: string; badges?: Compo
 }
 
 export interface Question {
+  fields?: VNode;
   title: string;
   text?: string;
   /** The label of the button that confirms. */
@@ -110,6 +111,7 @@ export function useRowActions(loadError?: unknown): RowActions {
       {question && (
         <Dialog title={question.title} onClose={() => ask(null)}>
           {question.text && <p>{question.text}</p>}
+          {question.fields}
           <div class="row actions">
             <Button autofocus onClick={() => ask(null)}>{t("cancel")}</Button>
             <Button kind="danger" data-confirm onClick={() => confirm(question)}>{question.action}</Button>

@@ -1,11 +1,12 @@
 // Everybody in the team, with their roles, skills and whether they can sign in.
 
-import { Bot, KeyRound, Users } from "lucide-preact";
+import { Bot, Headset, KeyRound, Users } from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { may, now } from "../../api/session";
-import { date, dateTime } from "../../lib/dates";
+import { date } from "../../lib/dates";
 import { useLoad } from "../../lib/hooks";
+import { hrefOf } from "../../lib/route";
 import { visibleName } from "../../lib/text";
 import { Avatar } from "../../ui/avatar";
 import { IconButton } from "../../ui/button";
@@ -13,6 +14,7 @@ import { Badge } from "../../ui/feedback";
 import { type Column, Page, Table } from "../../ui/layout";
 import type { PageProps } from "../form";
 import { readPolicy } from "../routing/policy";
+import { InvitationCard, MailLanguage } from "./invitation";
 import { LevelBadges } from "./levels";
 import { actionColumn, AddButton, EditButton, FormPage, ListCard, Pending, placeOf, usePages, useRowActions } from "./list";
 import { t } from "./messages";
@@ -20,7 +22,6 @@ import { PersonForm } from "./person";
 import {
   AI_SKILL, draftOf, type Invitation, invite, isAi, isSelf, peopleOf, type Person, readAgents, readUsers, removePerson, rolesOf, takesConversations, type User,
 } from "./roster";
-import { Secret } from "./secret";
 
 async function read(): Promise<{ people: Person[]; skills: string[] }> {
   const [agents, users, policy] = await Promise.all([readAgents(), readUsers(), readPolicy().catch(() => null)]);
@@ -75,7 +76,7 @@ export function People({ writable, parts }: PageProps): VNode {
   function resetButton(user: User): VNode {
     const [action, text] = user.has_password ? [t("reset"), t("ask-reset", { login: user.login })] : [t("invite-again"), t("ask-invite")];
     const label = t("action-for", { action, name: user.login });
-    const ask = (): void => actions.ask({ title: label, text, action, act: () => invite(user).then(saved) });
+    const ask = (): void => actions.ask({ title: label, text, action, fields: <MailLanguage />, act: () => invite(user).then(saved) });
     return <IconButton small icon={KeyRound} data-reset={user.login} title={action} label={label} onClick={ask} />;
   }
   function buttons(person: Person): VNode {
@@ -84,6 +85,7 @@ export function People({ writable, parts }: PageProps): VNode {
     const isOther = !isSelf(person);
     return (
       <>
+        {!isOther && !agent && <a class="button small" id="take-myself" href={hrefOf(["inbox"])}><Headset size={14} aria-hidden />{t("take-myself")}</a>}
         {user && isOther && resetButton(user)}
         {(isOther || agent) && <EditButton id={id} name={name} open={() => place.edit(person.key)} />}
         {isOther && actions.removeButton(id, name, () => removePerson(person).finally(saved), t(agent ? "remove-agent-text" : "remove-user-text"))}
@@ -99,12 +101,7 @@ export function People({ writable, parts }: PageProps): VNode {
   ];
   return (
     <Page title={t("tab-people")} lead={t(may("manage_tokens") ? "people-lead" : "people-lead-agents")} actions={writable && <AddButton label={t("add-person")} place={place} />}>
-      {invitation && (
-        <Secret
-          id="invitation" data-invited={invitation.login} label={t("invitation", { login: invitation.login })} text={invitation.link}
-          hint={t("invitation-hint", { until: dateTime(invitation.expiresMs) })} dismiss={() => setInvitation(undefined)}
-        />
-      )}
+      {invitation && <InvitationCard invitation={invitation} dismiss={() => setInvitation(undefined)} />}
       {actions.view}
       <ListCard count={data.people.length} icon={Users} none={t("no-people")} hint={t("no-people-hint")}>
         {pages.search}

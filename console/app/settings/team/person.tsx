@@ -2,14 +2,15 @@
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { may, staffGrant } from "../../api/session";
+import { may, staffGrant, tenant } from "../../api/session";
 import { visibleName } from "../../lib/text";
 import { Advanced, binder, CheckField, Editor, NumberField, Section, SelectField, TextField } from "../form";
 import { same } from "../routing/policy";
+import { MailLanguage } from "./invitation";
 import { LevelsField } from "./levels";
 import { FormPage, type Place } from "./list";
 import { t } from "./messages";
-import { draftOf, type Invitation, isAi, isSelf, type Person, type Role, ROLES, savePerson, type Stored, takesByRole, takesConversations } from "./roster";
+import { draftOf, type Invitation, isAi, isSelf, type Person, type Role, ROLES, savePerson, type Stored, takesByRole, takesConversations, tenantFor } from "./roster";
 
 const LOGIN = /^[a-z0-9][a-z0-9._@+-]{0,57}$/i;
 
@@ -28,19 +29,20 @@ export function PersonForm({ person, skills, place, saved }: PersonProps): VNode
   const isOwn = !!person && isSelf(person);
   const takes = takesConversations(draft);
   const login = draft.login?.trim();
+  const hasEmail = !!login && (!login.includes("@") || !!before.email);
   const title = person ? visibleName(person.name) : t("add-person");
-  const isNarrowed = draft.role === "admin" && takes && !staffGrant.value?.me.tenant;
+  const isNarrowed = draft.role === "admin" && takes && !staffGrant.value?.me.tenant && tenantFor(draft, stored.user, tenant.value, null) !== null;
   const loginHint = stored.user ? undefined : t(draft.role === "agent" ? "login-hint-optional" : "login-hint");
   return (
     <FormPage title={title} back={t("tab-people")} place={place}>
       <Editor
-        title={title} dirty={!same(before, draft)} close={place.close} save={async () => saved(await savePerson(draft, stored))}
+        title={title} dirty={!same(before, draft)} close={place.close} save={async () => saved(await savePerson(hasEmail ? draft : { ...draft, email: undefined }, stored))}
         saveLabel={login && !person?.user ? t("save-and-invite") : undefined}
       >
         <Section title={t("profile")} lead={isOwn && t("own-user")}>
           <div class="fields">
             {(takes || stored.agent) && (
-              <TextField label={t("person-name")} hint={t("person-name-hint")} required={!person?.user || !!stored.agent} bytes={64} {...bind("name")} />
+              <TextField label={t("person-name")} hint={t("person-name-hint")} required bytes={64} {...bind("name")} />
             )}
             {hasAccess && (
               <TextField
@@ -48,6 +50,10 @@ export function PersonForm({ person, skills, place, saved }: PersonProps): VNode
                 error={login && !stored.user && !LOGIN.test(login) ? t("login-wrong") : undefined} {...bind("login")}
               />
             )}
+            {hasAccess && hasEmail && (
+              <TextField label={t("email")} hint={t("email-hint")} type="email" bytes={254} disabled={isOwn} {...bind("email")} pointer="/email" />
+            )}
+            {hasAccess && login && !person?.user && <MailLanguage />}
           </div>
           {hasAccess && (
             <div class="fields">
