@@ -181,8 +181,9 @@ async fn pasted_and_dropped_files_are_previewed_and_go_only_with_send() {
     give(&browser, "drop", ".log", "order.txt", "text/plain", b"SF-1042").await;
     // A file that misses the conversation must not replace the page.
     assert_eq!(give(&browser, "drop", "#inbox-list", "astray.txt", "text/plain", b"x").await, true);
+    let refused = browser.watch(&says(".toasts", "setup.exe was not sent. This file type is not supported.")).await;
     give(&browser, "drop", ".log", "setup.exe", "application/x-msdownload", b"MZ").await;
-    browser.until(&says(".toasts", "setup.exe was not sent. This file type is not supported.")).await;
+    browser.until(refused).await;
     tray(&["label.png", "private.png", "order.txt"]).await;
     browser.until("document.querySelector('.tray img')?.naturalWidth === 1").await;
     browser.assert_accessible().await;
@@ -209,8 +210,9 @@ async fn pasted_and_dropped_files_are_previewed_and_go_only_with_send() {
     tray(&["label.png", "order.txt"]).await;
     assert_eq!(texts(&node, &ann).await, ["My teapot arrived broken"]);
     browser.press("#whisper").await;
+    let refused = browser.watch(&says(".toasts", "An internal note cannot have attachments.")).await;
     give(&browser, "paste", "#field", "note.png", "image/png", PIXEL).await;
-    browser.until(&says(".toasts", "An internal note cannot have attachments.")).await;
+    browser.until(refused).await;
     browser.press("#reply").await;
     browser.type_keys(ENTER).await;
     browser.until(&format!("{} && document.querySelector('.log .mine img')?.naturalWidth === 1", says(".log", "order.txt"))).await;
@@ -291,11 +293,17 @@ async fn a_waiting_conversation_is_read_before_it_is_taken_and_a_mention_lets_a_
     let node = Node::with("127.0.0.1:0", CONFIG, &asynchronous(), &[]).await;
     let browser = Browser::start(1280, 860, AWAKE).await;
     let token = asks(&node, "Ann Lee", "My teapot arrived broken").await;
-    let lin = browser.window().await;
-    desk(&browser, node.base(), node.agent(0)).await;
-    crate::recipients::press(&browser, "Unassigned").await;
-    browser.press("a.row").await;
-    browser.until(&format!("{} && document.querySelector('#pick')", says(".log", "My teapot arrived broken"))).await;
+    node.say("PUT", "/v1/tenants/1/agents/2", r#"{"name":"Chen","skills":{"sales":8},"units":3}"#).await;
+    let reads = async |agent: usize| {
+        desk(&browser, node.base(), node.agent(agent)).await;
+        crate::recipients::press(&browser, "Unassigned").await;
+        browser.press("a.row").await;
+        browser.until(&format!("{} && document.querySelector('#pick')", says(".log", "My teapot arrived broken"))).await;
+    };
+    let chen = browser.window().await;
+    reads(1).await;
+    let lin = browser.another(false).await;
+    reads(0).await;
     writes(&node, &token, "The lid is in two pieces").await;
     browser.until(&says(".log", "The lid is in two pieces")).await;
     check(&browser, "desk-unassigned").await;
@@ -303,11 +311,8 @@ async fn a_waiting_conversation_is_read_before_it_is_taken_and_a_mention_lets_a_
     has_focus(&browser, "#field").await;
     let ann = conversation(&browser).await;
 
-    let chen = browser.another(false).await;
-    desk(&browser, node.base(), node.agent(1)).await;
-    let open = async |address: &str| browser.run("location.hash = arguments[0]", vec![json!(address)]).await;
-    open(&format!("#/inbox/{ann}")).await;
-    browser.until(&says(".chat", "You cannot read this conversation")).await;
+    browser.switch(&chen).await;
+    browser.until(&format!("{} && !document.querySelector('#pick')", says(".chat", "You cannot read this conversation"))).await;
 
     browser.switch(&lin).await;
     browser.press("#whisper").await;

@@ -68,6 +68,12 @@ export async function refreshPreview(chat: Chat): Promise<void> {
   const fresh = await read(chat, chat.n.peek()).catch(() => undefined);
   if (hasClaim(chat)) return;
   batch(() => {
+    // Somebody else has taken it, so what is on screen no longer holds.
+    if (fresh === null && chat.source === "shared") {
+      const listed = chat.listed.peek();
+      chat.items.value = [];
+      if (listed?.assignment) chat.listed.value = { ...listed, assignment: null };
+    }
     const added = fresh?.filter((item) => item.n > chat.n.peek()) ?? [];
     if (added.length) chat.items.value = [...chat.items.peek(), ...added];
     chat.contact ||= String(chat.items.peek().findLast((item) => item.kind === "began")?.contact ?? "");
