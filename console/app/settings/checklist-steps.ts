@@ -38,9 +38,10 @@ export function stepsOf({ resources, agents, policy, replies, hasContacts }: Ten
   const embeddable = inboxes.some((one) => textsOf(one.settings.origins).length > 0 && isWorking(one));
   const editable = inboxes.find((one) => one.source === "api");
   return [
-    { id: "team", path: ["people"], done: agents.some((agent) => !agent.disabled && !("ai" in agent.skills)) },
     { id: "widget", path: embeddable ? ["widget"] : editable ? ["widget", "inbox", editable.name] : ["widget", "new", "inbox"], done: embeddable },
     connecting("email", ofKind("email"), ["email"]),
+    // After the mailbox, which sends the invitations.
+    { id: "team", path: ["people"], done: agents.some((agent) => !agent.disabled && !("ai" in agent.skills)) },
     { id: "contact", path: ["widget"], done: hasContacts },
     { ...connecting("ai", ofKind("ai"), ["ai", "new", "ai"]), optional: true },
     { id: "hours", path: ["hours"], done: listOf(policy.queue).some((queue) => getAt(queue, "/hours")), optional: true },

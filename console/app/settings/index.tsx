@@ -37,7 +37,7 @@ function Navigation({ pages, current }: { pages: SettingsPage[]; current: string
 }
 
 function Kept({ page }: { page: SettingsPage }): VNode | null {
-  if (!page.kept) return null;
+  if (!page.kept || staffGrant.value?.me.tenant !== null) return null;
   // A demonstration has no configuration file.
   const [about, text] = document.getElementById("demonstration") ? [t("demonstration"), t("kept-demonstration")] : [t("kept"), page.kept()];
   return <details class="kept settings-note hint"><summary>{about}</summary><p>{text}</p></details>;

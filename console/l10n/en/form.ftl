@@ -8,7 +8,7 @@ group-data = Data and quality
 group-system = Advanced
 nothing-allowed = Your role cannot read any settings.
 read-only = Your role can read these settings but cannot change them.
-kept = This page and the configuration file
+kept = For whoever runs the server
 demonstration = This is a demonstration
 kept-demonstration = Its shop and agents are made up, and any site can embed its chat. To set up your own team, run “tidegate init” with a new directory.
 
@@ -33,3 +33,5 @@ expected-whole-from = Write a whole number of at least { $min }.
 expected-whole-between = Write a whole number from { $min } to { $max }.
 copy-done = Copied.
 copy-by-hand = The text is selected. Press Ctrl+C to copy it.
+fault-private-address = This server may not connect to that address, usually because it is in a private network. Ask whoever runs the server to add it to “networks” under [resources] in its configuration.
+fault-no-sip = This server does not take calls yet. Ask whoever runs it to add [resources.sip] to its configuration.

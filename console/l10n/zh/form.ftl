@@ -8,7 +8,7 @@ group-data = 数据与质检
 group-system = 高级
 nothing-allowed = 你的角色无权查看任何设置。
 read-only = 你的角色可以查看这些设置，但不能修改。
-kept = 本页与配置文件的关系
+kept = 供服务器运维人员参考
 demonstration = 这是演示环境
 kept-demonstration = 其中的店铺和坐席都是虚构的，任何网站都可以嵌入它的聊天窗口。要搭建自己的团队，请在新目录上运行“tidegate init”。
 
@@ -33,3 +33,5 @@ expected-whole-from = 请填写不小于 { $min } 的整数。
 expected-whole-between = 请填写 { $min } 到 { $max } 之间的整数。
 copy-done = 已复制。
 copy-by-hand = 文本已选中，请按 Ctrl+C 复制。
+fault-private-address = 本服务器不允许连接该地址，通常是因为它位于内网。请让服务器的运维人员把它加入配置中 [resources] 的 networks。
+fault-no-sip = 本服务器尚未开通电话功能。请让运维人员在配置中添加 [resources.sip]。

@@ -1,7 +1,7 @@
 // A form with a save bar, and its sections.
 
 import type { ComponentChildren, VNode } from "preact";
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { submitted, useAction } from "../../lib/hooks";
 import { Button } from "../../ui/button";
 import { toast } from "../../ui/feedback";
@@ -40,6 +40,8 @@ export function Editor({ title, writable = true, save, close, dirty, saveLabel, 
   const [touched, setTouched] = useState(false);
   const unsaved = writable && (dirty ?? touched);
   const error = other ?? action.error;
+  // New faults redraw the fields. Between a checkbox's `input` and `change` events, that would undo the click.
+  const faults = useMemo(() => faultsOf(error), [error]);
   useUnsaved(unsaved);
   useLayoutEffect(() => {
     if (close && !form.current?.contains(document.activeElement)) form.current?.querySelector<HTMLElement>("input:enabled, select:enabled")?.focus({ preventScroll: true });
@@ -64,7 +66,7 @@ export function Editor({ title, writable = true, save, close, dirty, saveLabel, 
       onInput={() => setTouched(true)} onChange={() => setTouched(true)}
       onInvalidCapture={(event) => event.target instanceof Element && reveal(event.target)}
     >
-      <FormFaults.Provider value={faultsOf(error)}>
+      <FormFaults.Provider value={faults}>
         <fieldset class="form-plain stack" disabled={!writable && !browsable}>{children}</fieldset>
       </FormFaults.Provider>
       {(writable || close || actions) && (

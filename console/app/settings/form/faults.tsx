@@ -33,7 +33,18 @@ export function faultsOf(error: unknown): Fault[] {
   return field ? [{ field, problem: detail ?? "" }] : [];
 }
 
-export const faultText = ({ problem, remedy }: Fault): string => visible([problem, remedy].filter(Boolean).join("; "));
+/** What only the server's operator can change. The page says it in the reader's language, with the remedy. */
+const FOR_OPERATOR: [RegExp, string][] = [
+  [/private addresses are not allowed|does not allow connections to this address/, "fault-private-address"],
+  [/no SIP listener for tenants/, "fault-no-sip"],
+];
+
+export function reasonText(reason: string): string {
+  const known = FOR_OPERATOR.find(([pattern]) => pattern.test(reason));
+  return known ? t(known[1]) : visible(reason);
+}
+
+export const faultText = ({ problem, remedy }: Fault): string => reasonText([problem, remedy].filter(Boolean).join("; "));
 
 /** The faults at a pointer or below it. */
 export const faultsAt = (faults: Fault[], pointer: string): Fault[] => faults.filter((one) => `${pointerOf(one.field)}/`.startsWith(`${pointer}/`));

@@ -46,12 +46,10 @@ export async function changePolicy(changesOf: (policy: Table) => { path: string;
   await ok(staff.PUT("/v1/tenants/{tenant}/policy", { ...inPath(), body: text, bodySerializer: (body) => body, headers }));
 }
 
-/** A saved TOML file as JSON. Only the export has a file's content, and only the server reads TOML. */
-export async function readDocument({ kind, settings }: Resource, file: string): Promise<Table | undefined> {
-  const { files } = await ok(staff.GET("/v1/tenants/{tenant}/configuration", inPath()));
-  const ending = `/files/${kind}${settings.seat ? `-${settings.seat}` : ""}/${file}`;
-  const text = Object.entries(files).find(([path]) => path.endsWith(ending))?.[1].text;
-  return text ? (await editPolicy({ text })).document : undefined;
+/** A saved TOML file as JSON. */
+export async function readDocument({ kind, name }: Resource, file: string): Promise<Table | undefined> {
+  const { files } = await ok(staff.GET(`${ONE}/files`, { params: { path: inTenant({ kind, name }), query: { file } } }));
+  return files[0]?.document ?? undefined;
 }
 
 export async function listAgents(): Promise<Schemas["Agent"][]> {

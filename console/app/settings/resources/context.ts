@@ -44,7 +44,8 @@ export interface Kind {
   testable?(form: Form): boolean;
   /** What identifies it in a list, besides its name. */
   summary?(settings: Table): string | undefined;
-  beforeSave?(form: Form): Promise<void>;
+  /** May return settings to save besides those of the draft. */
+  beforeSave?(form: Form): Promise<Table | undefined>;
   afterSave?(form: Form): Promise<void>;
 }
 

@@ -9,12 +9,13 @@ import { staffGrant } from "../../api/session";
 import { dateTime } from "../../lib/dates";
 import { useAction, useLoad } from "../../lib/hooks";
 import { hrefOf, navigate } from "../../lib/route";
-import { visible, visibleName } from "../../lib/text";
+import { visibleName } from "../../lib/text";
 import { Button } from "../../ui/button";
 import { Loading, Notice, Problem, toast } from "../../ui/feedback";
 import { Card, Page } from "../../ui/layout";
 import { Confirm } from "../../ui/overlay";
 import { Editor, plain, TextField } from "../form";
+import { reasonText } from "../form/faults";
 import { AdvancedSettings } from "./advanced";
 import { deleteResource, editPolicy, listChannels, readSurroundings, type Surroundings, testResource } from "./api";
 import { type Form, FormContext, type Kind, ShownContext, type Variant } from "./context";
@@ -71,8 +72,8 @@ function Loaded({ page, kind, definition, writable, variant, single, around, fou
 
   async function save(): Promise<void> {
     await testing.run(async () => {});
-    await definition.beforeSave?.(form);
-    const written = await saveResource(form, (now, merged) => setState((before) => ({ ...before, saved: now, draft: merged })));
+    const settings = { ...draft.settings, ...(await definition.beforeSave?.(form)) };
+    const written = await saveResource({ ...form, draft: { ...draft, settings } }, (now, merged) => setState((before) => ({ ...before, saved: now, draft: merged })));
     const clean = draftOf(written.settings);
     setState((before) => ({ ...before, saved: written, draft: { ...clean, choices: draft.choices }, clean, writes: before.writes + 1 }));
     await definition.afterSave?.(form);
@@ -115,9 +116,9 @@ function Loaded({ page, kind, definition, writable, variant, single, around, fou
       <Page title={title} lead={lead} actions={actions}>
         {isInFile && <Notice tone="accent" id="in-file"><Lock size={14} aria-hidden /> {t("in-file")} {writable && kind === "inbox" && t("in-file-inbox")}</Notice>}
         {isReserved && writable && <Notice tone="accent">{t("operator-only")}</Notice>}
-        {saved?.error && <Notice tone="bad" id="not-in-force">{t("not-in-force")}<small lang="en">{visible(saved.error)}</small></Notice>}
+        {saved?.error && <Notice tone="bad" id="not-in-force">{t("not-in-force")}<small lang="en">{reasonText(saved.error)}</small></Notice>}
         {channel?.state === "failing" && channel.last_error && (
-          <Notice tone="bad">{t("failing-since", { time: dateTime(channel.last_error.at_s * 1000) })}<small lang="en">{visible(channel.last_error.message)}</small></Notice>
+          <Notice tone="bad">{t("failing-since", { time: dateTime(channel.last_error.at_s * 1000) })}<small lang="en">{reasonText(channel.last_error.message)}</small></Notice>
         )}
         <Warnings warnings={saved?.warnings ?? []} />
         <div class={definition.Aside ? "resource-form resource-split" : "resource-form"}>

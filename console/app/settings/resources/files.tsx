@@ -26,16 +26,17 @@ interface PickerProps {
   accept?: string;
   multiple?: boolean;
   id: string;
+  bytesMax?: number;
   take(draft: Draft, name: string, body: FileBody): Draft;
 }
 
-export function Picker({ label, accept, multiple, id, take }: PickerProps): VNode | null {
+export function Picker({ label, accept, multiple, id, bytesMax = FILE_BYTES_MAX, take }: PickerProps): VNode | null {
   const [form, input, { error, run }] = [useForm(), useRef<HTMLInputElement>(null), useAction()];
   async function read(field: HTMLInputElement): Promise<void> {
     const files = [...(field.files ?? [])];
     field.value = "";
     for (const file of files) {
-      if (file.size > FILE_BYTES_MAX) throw new Refusal(() => t("file-too-large", { name: visibleName(file.name) }));
+      if (file.size > bytesMax) throw new Refusal(() => t("file-too-large", { name: visibleName(file.name), most: bytesText(bytesMax) }));
       const body = await fileBody(file);
       form.change((draft) => take(draft, file.name, body));
     }
@@ -79,7 +80,7 @@ export function FileFrame({ at, label, hint, children }: { at: string; label: st
 const namesIn = (draft: Draft, form: Form): string[] => [...textsIn(draft.settings), ...Object.keys(form.saved?.files ?? {})];
 
 /** A setting that names one file. */
-export function FileField({ accept, ...frame }: { at: string; label: string; hint?: string; accept?: string }): VNode {
+export function FileField({ accept, bytesMax, ...frame }: { at: string; label: string; hint?: string; accept?: string; bytesMax?: number }): VNode {
   const [form, { at }] = [useForm(), frame];
   const current = textOf(form.get(at));
   function take(draft: Draft, given: string, body: FileBody): Draft {
@@ -89,7 +90,7 @@ export function FileField({ accept, ...frame }: { at: string; label: string; hin
   return (
     <FileFrame {...frame}>
       {current ? <FileChip name={current} remove={() => form.set(at, undefined)} /> : form.disabled && <span class="hint">{t("not-set")}</span>}
-      <Picker id={at} accept={accept} label={t(current ? "file-replace" : "file-choose")} take={take} />
+      <Picker id={at} accept={accept} bytesMax={bytesMax} label={t(current ? "file-replace" : "file-choose")} take={take} />
     </FileFrame>
   );
 }

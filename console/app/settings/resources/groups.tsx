@@ -7,7 +7,8 @@ import { isComposing, visibleName } from "../../lib/text";
 import { Button, IconButton } from "../../ui/button";
 import { CheckField, type Option, plain, Section } from "../form";
 import { useForm } from "./context";
-import { below, listOf, type Table, tableOf, textsOf } from "./json";
+import type { Draft } from "./draft";
+import { below, listOf, setAt, type Table, tableOf, textsOf } from "./json";
 import { optional, t } from "./messages";
 
 interface BoxProps {
@@ -162,3 +163,10 @@ export function Switched({ at, label, first = {}, children }: { at: string; labe
 export const Part = ({ id, children }: { id: string; children: ComponentChildren }): VNode => (
   <Section id={id} title={t(id)} lead={optional(`${id}-hint`)}><div class="fields">{children}</div></Section>
 );
+
+/** A question whose answer is not a setting. Its kind acts on it when saving. */
+export function Question({ choice, name = choice, label }: { choice: string; name?: string; label: string }): VNode {
+  const { draft, change } = useForm();
+  const set = (isOn: boolean): void => change((now) => ({ ...now, choices: setAt(now.choices, `/${choice}`, isOn || undefined) as Draft["choices"] }));
+  return <CheckField wide name={name} label={t(label)} hint={t(`${label}-hint`)} value={draft.choices[choice]} set={set} />;
+}

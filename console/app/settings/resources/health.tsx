@@ -4,9 +4,10 @@ import type { VNode } from "preact";
 import type { Schemas } from "../../api/client";
 import { dateTime } from "../../lib/dates";
 import { useLoad } from "../../lib/hooks";
-import { visible, visibleName } from "../../lib/text";
+import { visibleName } from "../../lib/text";
 import { Problem } from "../../ui/feedback";
 import { Card, type Column, Page, Table } from "../../ui/layout";
+import { reasonText } from "../form/faults";
 import { listChannels } from "./api";
 import { optional, t } from "./messages";
 import { Health } from "./status";
@@ -19,8 +20,7 @@ export function ChannelHealth(): VNode {
     { label: t("name"), cell: (row) => <strong>{visibleName(row.name)}</strong> },
     { label: t("channel"), cell: (row) => optional(`kind-${row.kind}`) ?? optional(`variant-${row.kind}`) ?? visibleName(row.kind) },
     { label: t("state"), cell: (row) => <Health channel={row} /> },
-    { label: t("last-error"), cell: ({ last_error: last }) => last && <><span lang="en">{visible(last.message)}</span><div class="hint">{dateTime(last.at_s * 1000)}</div></> },
-    { label: t("account"), cell: (row) => row.account, number: true },
+    { label: t("last-error"), cell: ({ last_error: last }) => last && <><span lang="en">{reasonText(last.message)}</span><div class="hint">{dateTime(last.at_s * 1000)}</div></> },
   ];
   return (
     <Page title={t("page-channels")} lead={t("page-channels-hint")}>

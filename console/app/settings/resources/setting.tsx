@@ -58,7 +58,7 @@ export function Setting({ at, label: id = "", text, required, rows, wide, placeh
   const field = { ...words, ...placed(form, at), required, wide, placeholder, set: (to: unknown) => form.set(at, to) };
   const isNamed = !!schemaAt(form.schema, at.replace(/\/[^/]*$/, "")).properties;
 
-  if (isNamed && (key === "ca_file" || key === "prompt")) return <FileField at={at} {...words} accept={key === "prompt" ? ".wav" : undefined} />;
+  if (isNamed && ["ca_file", "logo_file", "prompt"].includes(key)) return <FileField at={at} {...words} accept={key === "prompt" ? ".wav" : undefined} />;
   if (isNamed ? key.endsWith("_file") : keys.at(-2)?.endsWith("_files")) {
     return <SecretField at={at} {...words} required={required} generate={generate} rows={keys.at(-2) === "dkim" ? 4 : undefined} />;
   }

@@ -6,6 +6,7 @@ import type { Schemas } from "../../api/client";
 import { visible } from "../../lib/text";
 import { Badge, Notice } from "../../ui/feedback";
 import { Dialog } from "../../ui/overlay";
+import { reasonText } from "../form/faults";
 import type { Resource } from "./draft";
 import { t } from "./messages";
 
@@ -28,7 +29,7 @@ export function TestResult({ result, onClose }: { result: Schemas["ResourceTest"
         {result.steps.map(({ step, ok, detail }) => (
           <li data-ok={String(ok)}>
             {ok ? <CircleCheck size={18} role="img" aria-label={t("step-passed")} /> : <CircleX size={18} role="img" aria-label={t("step-failed")} />}
-            <div lang="en"><strong>{visible(step)}</strong><p class="hint">{visible(detail)}</p></div>
+            <div lang="en"><strong>{visible(step)}</strong><p class="hint">{reasonText(detail)}</p></div>
           </li>
         ))}
       </ul>

@@ -11,8 +11,8 @@ import { type Form, useForm } from "../context";
 import { DocumentRows } from "../document";
 import { type Draft, draftOf, randomSecret } from "../draft";
 import { FileList } from "../files";
-import { Part, Switched } from "../groups";
-import { getAt, listOf, setAt, type Table, textOf, textsOf } from "../json";
+import { Part, Question, Switched } from "../groups";
+import { getAt, listOf, type Table, textOf, textsOf } from "../json";
 import type { Listing } from "../list";
 import { t } from "../messages";
 import { Setting } from "../setting";
@@ -58,19 +58,14 @@ function Answers(): VNode {
 }
 
 function Reach(): VNode {
-  const { policy, draft, change, disabled } = useForm();
+  const { policy, disabled } = useForm();
   const queues = aiQueuesOf(policy);
   const labels = queueOptions(policy).filter(([name]) => queues.includes(name)).map(([, label]) => label);
   const isDefault = queues.includes(String(policy.default_queue));
   return (
     <>
       <p class="form-wide" id="ai-queues">{queues.length === 0 ? t("ai-queue-new") : t(isDefault ? "ai-queue-default" : "ai-queue-some", { queues: labels.join(", ") })}</p>
-      {!isDefault && !disabled && may("write_policy") && (
-        <CheckField
-          wide name="answers-first" label={t("ai-first")} hint={t("ai-first-hint")}
-          value={draft.choices.first} set={(first) => change((now) => ({ ...now, choices: setAt(now.choices, "/first", first || undefined) as Draft["choices"] }))}
-        />
-      )}
+      {!isDefault && !disabled && may("write_policy") && <Question choice="first" name="answers-first" label="ai-first" />}
     </>
   );
 }
@@ -101,7 +96,7 @@ function start({ policy }: Surroundings): Draft {
   return { ...draftOf({ faq: [OWN_FAQ], people }, { [OWN_FAQ]: { entry: [newEntry()] } }), choices: ai.length === 0 ? { first: true } : {} };
 }
 
-async function beforeSave({ saved, get }: Form): Promise<void> {
+async function beforeSave({ saved, get }: Form): Promise<undefined> {
   if (!saved) await changePolicy((policy) => addAiQueue(policy, String(get("/people")), { en: t("ai-queue-en"), zh: t("ai-queue-zh") }));
 }
 

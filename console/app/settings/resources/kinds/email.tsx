@@ -8,10 +8,10 @@ import { useAction, useLoad } from "../../../lib/hooks";
 import { Button } from "../../../ui/button";
 import { Badge, Problem } from "../../../ui/feedback";
 import { CheckField, Copy, plain, Section } from "../../form";
-import { authorizeMailbox, readResource } from "../api";
-import { useForm } from "../context";
-import { draftOf } from "../draft";
-import { Part, Rows } from "../groups";
+import { authorizeMailbox, putResource, readResource } from "../api";
+import { type Form, useForm } from "../context";
+import { draftOf, type Resource } from "../draft";
+import { Part, Question, Rows } from "../groups";
 import { textOf } from "../json";
 import type { Listing } from "../list";
 import { optional, t } from "../messages";
@@ -45,6 +45,15 @@ function SignIn(): VNode {
       <Problem error={error} />
     </div>
   );
+}
+
+const inboxesWithoutMailbox = (resources: Resource[]): Resource[] => resources.filter((one) => one.kind === "inbox" && one.source === "api" && !one.settings.email);
+
+async function afterSave({ draft, name, resources }: Form): Promise<void> {
+  for (const listed of draft.choices.visitors ? inboxesWithoutMailbox(resources) : []) {
+    const inbox = await readResource("inbox", listed.name);
+    if (inbox && !inbox.settings.email) await putResource("inbox", inbox.name, { settings: { ...inbox.settings, email: { mailbox: name } } }, inbox.etag);
+  }
 }
 
 function Fields(): VNode {
@@ -83,6 +92,7 @@ function Fields(): VNode {
         {signsIn && <SignIn />}
       </Section>
       <Part id="mail-replies">
+        {!form.saved && inboxesWithoutMailbox(form.resources).length > 0 && <Question choice="visitors" label="mail-visitors" />}
         <Setting at="/display_name" label="mail-display" />
         <Setting at="/signature" label="mail-signature" rows={2} />
         <Setting at="/agent_signature" label="mail-agent-signature" rows={2} />
@@ -108,8 +118,9 @@ function Fields(): VNode {
 export const mailboxes: Listing = {
   id: "email",
   icon: Mail,
-  kinds: { email: { Fields, fileOnly: ["/smtp", "/send/directory"], testable: () => true, summary: (settings) => textOf(settings.address) } },
+  kinds: { email: { Fields, afterSave, fileOnly: ["/smtp", "/send/directory"], testable: () => true, summary: (settings) => textOf(settings.address) } },
   variants: Object.entries(PRESETS).map(([id, settings]) => ({
-    id, kind: "email", name: "mail", icon: settings.oauth ? LogIn : id === "imap" ? Server : KeyRound, start: () => draftOf(settings),
+    id, kind: "email", name: "mail", icon: settings.oauth ? LogIn : id === "imap" ? Server : KeyRound,
+    start: ({ resources }) => ({ ...draftOf(settings), choices: resources.some((one) => one.kind === "email") ? {} : { visitors: true } }),
   })),
 };

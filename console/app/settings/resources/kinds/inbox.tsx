@@ -10,13 +10,14 @@ import { queueOptions, type Surroundings } from "../api";
 import { type Form, placed, useForm } from "../context";
 import { type Draft, draftOf } from "../draft";
 import { Choices, Part } from "../groups";
-import { getAt, type Table, textOf, textsOf } from "../json";
+import { getAt, setAt, type Table, textOf, textsOf } from "../json";
 import type { Listing } from "../list";
 import { t } from "../messages";
 import { Setting } from "../setting";
 import { Install, LookFields } from "./install";
+import { LogoField, useLogo } from "./logo";
 import { Preview } from "./preview";
-import { keepLook, lookOf, originOf } from "./snippet";
+import { FIRST_COLOR, keepLook, lookOf, originOf } from "./snippet";
 
 /** A text in both languages. The server needs the English one, so a Chinese text alone stands for both. */
 function Words({ at, label, rows, sample }: { at: string; label: string; rows?: number; sample?: string }): VNode {
@@ -35,6 +36,13 @@ function Words({ at, label, rows, sample }: { at: string; label: string; rows?: 
       <TextField {...field("zh")} placeholder={en ?? (sample && t(`${sample}-zh`))} value={zh} set={(to) => put(ownEn, to)} />
     </div>
   );
+}
+
+/** The first code is what the server assumes. */
+function Choice({ at, label, codes }: { at: string; label: string; codes: string[] }): VNode {
+  const form = useForm();
+  const options = codes.map((code): Option => [code, t(`option-${code}`)]);
+  return <SelectField {...placed(form, at)} label={t(label)} options={options} value={textOf(form.get(at)) ?? codes[0]} set={(to) => form.set(at, to)} />;
 }
 
 /** A new inbox's name may still change, so its look is kept without one until it is saved. */
@@ -58,6 +66,10 @@ function Fields(): VNode {
         <Words at="/face/display" label="inbox-display" />
         <Words at="/face/title" label="inbox-title" sample="sample-title" />
         <Words at="/face/greeting" label="inbox-greeting" sample="sample-greeting" rows={2} />
+        <LogoField />
+        <TextField {...placed(form, "/face/color")} label={t("color")} type="color" value={textOf(form.get("/face/color")) ?? FIRST_COLOR} set={(to) => form.set("/face/color", to)} />
+        <Choice at="/face/theme" label="theme" codes={["auto", "light", "dark"]} />
+        <Choice at="/face/position" label="position" codes={["right", "left"]} />
         <SelectField
           {...placed(form, "/face/languages")} label={t("inbox-languages")} options={languages}
           value={textsOf(form.get("/face/languages")).join().replace("en,zh", "")} set={(to) => form.set("/face/languages", to?.split(","))}
@@ -76,7 +88,9 @@ function Fields(): VNode {
           options={[["", t("off")], ...mailboxes]} value={mailbox} set={(to) => form.set(to ? "/email/mailbox" : "/email", to)}
         />
         {mailbox && <Setting at="/email/delay_s" label="inbox-delay" />}
+        {mailbox && <Setting at="/email/transcripts" label="inbox-transcripts" assumed wide />}
         <Choices at="/allow/queues" label="inbox-queues" options={queueOptions(form.policy)} />
+        <Setting at="/face/agent_names" label="inbox-agent-names" assumed wide />
         <Setting at="/face/elder_mode" label="inbox-elder" assumed wide />
         <Setting at="/face/human_first" label="inbox-human-first" wide />
       </Part>
@@ -86,14 +100,15 @@ function Fields(): VNode {
 
 function Aside(): VNode {
   const form = useForm();
-  return <Preview face={form.get("/face")} look={lookOf(lookName(form))} />;
+  return <Preview face={form.get("/face")} logo={useLogo(form)} look={lookOf(lookName(form))} />;
 }
 
 /** A copy of the inbox that the address names, without what belongs to that one alone. */
 function start({ resources }: Surroundings): Draft {
   const original = resources.find((one) => one.kind === "inbox" && one.name === route.peek().query.get("from"));
   const own = ["name", "account", "identity_key_files", "verified_only"];
-  return draftOf(Object.fromEntries(Object.entries(original?.settings ?? {}).filter(([key]) => !own.includes(key))));
+  const shared = Object.fromEntries(Object.entries(original?.settings ?? {}).filter(([key]) => !own.includes(key)));
+  return draftOf(getAt(shared, "/face/logo_file") ? setAt(shared, "/face/logo_file", undefined) : shared);
 }
 
 const summary = (settings: Table): string => [getAt(settings, "/face/display/en"), ...textsOf(settings.origins)].filter(Boolean).join(" · ") || t("no-sites");

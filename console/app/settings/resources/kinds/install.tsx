@@ -1,4 +1,4 @@
-// The widget's appearance and its script tag.
+// The widget's script tag, and the choices that it carries.
 
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
@@ -7,13 +7,13 @@ import { useLoad } from "../../../lib/hooks";
 import { visibleName } from "../../../lib/text";
 import { Problem } from "../../../ui/feedback";
 import { Card } from "../../../ui/layout";
-import { binder, CheckField, Copy, type Option, SelectField, TextField } from "../../form";
+import { binder, CheckField, Copy, type Option, SelectField } from "../../form";
 import { editPolicy, listChannels, queueOptions } from "../api";
 import type { Resource } from "../draft";
 import { getAt, type Table, textsOf } from "../json";
 import { t } from "../messages";
-import { Preview } from "./preview";
-import { FIRST_COLOR, keepLook, lookOf, snippetOf } from "./snippet";
+import { SavedPreview } from "./preview";
+import { keepLook, lookOf, snippetOf } from "./snippet";
 
 function allows({ settings, source }: Resource, queue: string): boolean {
   if (source === "file" && !settings.allow) return true;
@@ -40,12 +40,8 @@ export function LookFields({ inbox, keptAs = inbox, policy, resource, prefix, ch
     <>
       <div class="fields">
         {children}
-        <TextField label={t("color")} type="color" {...bind("color")} value={look.color ?? FIRST_COLOR} />
-        <SelectField label={t("theme")} options={options(["light", "dark", "auto"])} {...bind("theme")} />
-        <SelectField label={t("position")} options={options(["right", "left"])} {...bind("position")} />
         <SelectField label={t("widget-language")} options={options(["en", "zh"])} {...bind("lang")} />
         <SelectField label={t("queue")} hint={isRefused ? t("queue-not-allowed") : undefined} options={[["", t("default")], ...queueOptions(policy)]} {...bind("queue")} />
-        <TextField label={t("logo")} hint={t("logo-hint")} placeholder="/logo.png" wide {...bind("logo")} />
       </div>
       <div class="row resource-checks">
         <CheckField label={t("pre-chat-name")} {...bind("name")} />
@@ -80,7 +76,7 @@ export function Install({ resources }: { resources: Resource[] }): VNode | null 
           {inbox.origins.includes("*") ? <p>{t("origins-any")}</p> : inbox.origins.map((origin) => <code>{visibleName(origin)}</code>)}
         </Card>
       </div>
-      <Preview face={resource?.settings.face} look={lookOf(inbox.name)} />
+      <SavedPreview key={`${inbox.name}/${resource?.etag}`} inbox={inbox.name} look={lookOf(inbox.name)} />
     </div>
   );
 }

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { addAiQueue, aiQueuesOf } from "./ai-queue";
+import { addCallQueue, callQueueOf } from "./call-queue";
 import { presetOf, PRESETS, serverOf } from "./mail-presets";
 import { inkOn, originOf, snippetOf } from "./snippet";
 
@@ -27,4 +28,12 @@ test("the AI agent's queue is added once, and falls back on the people's steps",
   const [added] = addAiQueue(policy, "support", { en: "AI", zh: "AI" });
   expect(added.value).toMatchObject({ name: "assistant", async: true, step: [{ who: "ai", skip_if: "no-seat" }, support.step[0]] });
   expect(addAiQueue({ ...policy, queue: [support, added.value] }, "support", { en: "AI", zh: "AI" })).toEqual([]);
+});
+
+test("calls get a queue of their own once, which is never the AI agent's", () => {
+  const policy = { skills: ["ai"], queue: [{ name: "calls", exclusive: true, step: [{ who: "ai" }] }] };
+  const [added] = addCallQueue(policy, { en: "Calls", zh: "电话" });
+  const next = { ...policy, queue: [...policy.queue, added.value] };
+  expect([callQueueOf(policy), callQueueOf(next)]).toEqual([undefined, "calls-2"]);
+  expect(addCallQueue(next, { en: "Calls", zh: "电话" })).toEqual([]);
 });

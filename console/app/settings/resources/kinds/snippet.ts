@@ -1,4 +1,5 @@
-// The script tag that puts the chat on a site. Its choices are in the tag, so only this browser remembers them.
+// The script tag that puts the chat on a site. The brand is saved with the inbox. What may differ between pages is in the tag,
+// and only this browser remembers it.
 
 import { signal } from "@preact/signals";
 import { tenant } from "../../../api/session";
@@ -8,10 +9,6 @@ import { tableOf } from "../json";
 
 export interface Look {
   lang?: string;
-  color?: string;
-  logo?: string;
-  theme?: string;
-  position?: string;
   queue?: string;
   name?: boolean;
   email?: boolean;
@@ -40,9 +37,9 @@ export function keepLook(inbox: string, look: Look): void {
 
 const escaped = (value: string): string => value.replace(/[&"<>]/g, (letter) => `&#${letter.charCodeAt(0)};`);
 
-export function snippetOf(base: string, inbox: string, { lang, color, logo, theme, position, queue, name, email, silent, discreet }: Look): string {
+export function snippetOf(base: string, inbox: string, { lang, queue, name, email, silent, discreet }: Look): string {
   const preChat = [name && "name", email && "email"].filter(Boolean).join(",");
-  const data = Object.entries({ inbox, lang, color, logo, theme, position, queue, "pre-chat": preChat, sound: silent && "off", preview: discreet && "off" });
+  const data = Object.entries({ inbox, lang, queue, "pre-chat": preChat, sound: silent && "off", preview: discreet && "off" });
   const attributes = data.map(([key, value]) => (value ? ` data-${key}="${escaped(String(value))}"` : ""));
   return `<script src="${escaped(base)}widget.js"${attributes.join("")} async></script>`;
 }

@@ -2,16 +2,19 @@
 
 import { Phone } from "lucide-preact";
 import type { VNode } from "preact";
+import { may } from "../../../api/session";
 import { visibleName } from "../../../lib/text";
 import { type Option, plain } from "../../form";
-import { useForm } from "../context";
+import { changePolicy, editPolicy, type Surroundings } from "../api";
+import { type Form, useForm } from "../context";
 import { type Draft, draftOf, type FileBody } from "../draft";
 import { FileChip, FileFrame, Picker } from "../files";
-import { AddButton, Choices, Entries, Part, Rows, structureOf, Switched } from "../groups";
-import { tableOf, textOf, textsOf } from "../json";
+import { AddButton, Choices, Entries, Part, Question, Rows, structureOf, Switched } from "../groups";
+import { type Table, tableOf, textOf, textsOf } from "../json";
 import type { Listing } from "../list";
 import { t } from "../messages";
 import { Setting } from "../setting";
+import { addCallQueue, callQueueOf } from "./call-queue";
 
 const KEYS = [..."1234567890*#"];
 
@@ -69,8 +72,19 @@ function Prompts(): VNode {
   );
 }
 
+const needsQueue = (policy: Table): boolean => !callQueueOf(policy) && may("write_policy");
+
+const start = ({ policy }: Surroundings): Draft => ({ ...draftOf({ trunk: [{ register: true }], queue: callQueueOf(policy) }), choices: needsQueue(policy) ? { queue: true } : {} });
+
+async function beforeSave({ draft }: Form): Promise<Table | undefined> {
+  if (!draft.choices.queue) return undefined;
+  await changePolicy((policy) => addCallQueue(policy, { en: t("call-queue-en"), zh: t("call-queue-zh") }));
+  return { queue: callQueueOf((await editPolicy()).document) };
+}
+
 function Fields(): VNode {
-  const { resources } = useForm();
+  const { resources, policy, saved, draft, shown, get } = useForm();
+  shown.add("/queue");
   const inboxes = resources.filter((one) => one.kind === "inbox").map(({ name }): Option => [name, visibleName(name)]);
   const keys = KEYS.map((key): Option => [key, key]);
   return (
@@ -78,7 +92,8 @@ function Fields(): VNode {
       <Part id="voice-line">
         <Setting at="/numbers" label="voice-numbers" required wide={false} placeholder="+15550100" tidy={numberOf} />
         <Setting at="/dial" label="voice-dial" wide={false} placeholder="+1555*" tidy={numberOf} />
-        <Setting at="/queue" label="voice-queue" unset={t("default-queue")} />
+        {!saved && needsQueue(policy) && <Question choice="queue" name="own-queue" label="voice-own-queue" />}
+        {!draft.choices.queue && <Setting at="/queue" label="voice-queue" unset={t("default-queue")} />}
         <Setting at="/language" label="voice-language" />
         <Setting at="/record" label="voice-record" wide />
         <Choices at="/click_to_call" label="voice-click" options={inboxes} />
@@ -87,7 +102,7 @@ function Fields(): VNode {
         <Rows at="/trunk" title={(number) => t("trunk", { number })} addLabel={t("trunk-add")}>
           {(at) => (
             <>
-              <Setting at={`${at}/server`} label="trunk-server" placeholder="sip.example.net" tidy={sipOf} />
+              <Setting at={`${at}/server`} label="trunk-server" required={get(`${at}/register`) === true} placeholder="sip.example.net" tidy={sipOf} />
               <Setting at={`${at}/username`} label="key-username" />
               <Setting at={`${at}/password_file`} label="password" />
               <Setting at={`${at}/register`} label="trunk-register" wide />
@@ -119,6 +134,6 @@ function Fields(): VNode {
 export const lines: Listing = {
   id: "voice",
   icon: Phone,
-  kinds: { voice: { Fields, fileOnly: ["/sip"], testable: () => true, summary: (settings) => textsOf(settings.numbers).join(", ") } },
-  variants: [{ id: "voice", kind: "voice", icon: Phone, name: "hotline", start: () => draftOf({ trunk: [{ register: true }] }) }],
+  kinds: { voice: { Fields, beforeSave, fileOnly: ["/sip"], testable: () => true, summary: (settings) => textsOf(settings.numbers).join(", ") } },
+  variants: [{ id: "voice", kind: "voice", icon: Phone, name: "hotline", start }],
 };
