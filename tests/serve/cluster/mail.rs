@@ -113,4 +113,34 @@ async fn the_next_leader_mails_what_a_visitor_on_a_follower_has_not_seen() {
     servers.send(&serde_json::json!({ "answers": got["file"], "text": "Thanks" }));
     let all = eventually("the answer", || Some(threads(|path| stand.get(second, path))).filter(|all| all.concat().len() > 1));
     assert_eq!((all, servers.received(WEI).len()), (vec![vec!["Visit spam.example".to_owned(), "Thanks".to_owned()]], 1));
+    // One of the two leads now, and the other forwards.
+    for at in [second, third] {
+        let wish = serde_json::json!({ "email": WEI }).to_string();
+        let asked = stand.node(at).admin_request("POST", "/v1/web/email_transcript", page.token(), "application/json", &wish);
+        assert_eq!(asked.status, 202, "{}", asked.text);
+    }
+    assert_eq!(servers.read(WEI, 3)["headers"]["subject"], "Your chat with help");
+}
+
+#[test]
+fn the_leader_sends_the_invitation_and_the_reset_that_followers_are_asked_for() {
+    let servers = MailServers::start();
+    let stand = Stand::with(&servers.mailbox(""), &[]);
+    let leader = stand.leader();
+    let (second, third) = ((leader + 1) % 3, (leader + 2) % 3);
+    let post = |at, path: &str, body| stand.ask(at, "POST", path, &body);
+    let use_link = |at, count| {
+        let text = servers.read(WEI, count)["text"].as_str().expect("a text").to_owned();
+        let code = text.split("#invitation=").nth(1).and_then(|rest| rest.split('&').next()).expect("a code");
+        post(at, "/v1/auth/invitation", serde_json::json!({ "invitation": code, "password": format!("tide and gate {count}") }))
+            .status
+    };
+    let user = serde_json::json!({ "role": "viewer", "email": WEI });
+    eventually("the user", || (stand.ask(second, "PUT", "/v1/tenants/1/users/wei", &user).status == 200).then_some(()));
+    let body = serde_json::json!({ "send_mail": true, "base_url": "https://help.shop.example" });
+    let invited = post(second, "/v1/tenants/1/users/wei/invitation", body).json();
+    assert_eq!(invited["mail"]["outcome"], "sent", "{invited}");
+    assert_eq!(use_link(third, 1), 200);
+    assert_eq!(post(third, "/v1/auth/password-reset", serde_json::json!({ "login": WEI })).status, 202);
+    assert_eq!(use_link(second, 2), 200);
 }
