@@ -3,7 +3,6 @@
 import { type Signal, useComputed } from "@preact/signals";
 import { AtSign, ChevronDown, Search, TriangleAlert, X } from "lucide-preact";
 import type { VNode } from "preact";
-import { count } from "../../lib/format";
 import { isComposing } from "../../lib/text";
 import { Button, IconButton } from "../../ui/button";
 import { MenuButton } from "../../ui/overlay";
@@ -15,7 +14,7 @@ import { chooseList, filters, tick, ticked } from "./filters";
 import { unreadMentions } from "./mentions";
 import { actionsFor } from "./menu";
 import { t } from "./messages";
-import { hasStatus, type ListName, STATUS_FILTERS } from "./model";
+import { hasStatus, type ListName, STATUS_FILTERS, statusOf } from "./model";
 import { channelLabel, channelOf, mineRows, openRow, queueOf, shownRows, tabRows, tickedRows } from "./rows";
 import { sources } from "./sources";
 
@@ -47,12 +46,12 @@ export function Overdue(): VNode | null {
   return late ? <Button small class="late" icon={TriangleAlert} title="Alt J" onClick={goToOverdue}>{t("overdue", { count: late })}</Button> : null;
 }
 
+const short = (total: number): string => (total > 999 ? "999+" : String(total));
+
 export function ListTabs(): VNode {
-  const mine = useComputed(() => mineRows.value.filter((row) => hasStatus(row, "open")).length).value;
+  const mine = useComputed(() => mineRows.value.filter((row) => hasStatus(row, "open") && statusOf(row) !== "ended").length).value;
   const waiting = sources.unassigned.loaded.value;
-  const all = useComputed(() => (filters.list.value === "all" ? count(tabRows.value.length) : "")).value;
-  const mentioned = unreadMentions.value.size;
-  const counts = { mentions: mentioned ? count(mentioned) : "", mine: count(mine), unassigned: waiting ? `${count(waiting.total)}${waiting.isCut ? "+" : ""}` : "", all };
+  const counts = { mine: short(mine), unassigned: waiting && short(waiting.total), all: "", mentions: unreadMentions.value.size || "" };
   return (
     <div class="list-tabs" role="group" aria-label={t("lists")}>
       {LISTS.map((list) => (

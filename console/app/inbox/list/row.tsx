@@ -47,7 +47,7 @@ function stateText(row: Row): string {
   if (chat?.phase.value === "ended" && chat.hasLeftovers.value) return t("unsent");
   const until = entry?.assignment?.until_ms;
   if (status === "snoozed" && until) return until - now() < 6 * DAY ? weekdayTime(until) : monthDay(until);
-  if (status === "waiting" && entry?.waitingSince) return t("waiting-for", { time: shortAge(Math.max(MINUTE, everyMinute() - entry.waitingSince)) });
+  if (status === "waiting" && entry?.waitingSince && everyMinute() - entry.waitingSince >= MINUTE) return t("waiting-for", { time: shortAge(now() - entry.waitingSince) });
   return t.has(`status-${status}`) ? t(`status-${status}`) : "";
 }
 
