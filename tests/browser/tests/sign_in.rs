@@ -253,10 +253,8 @@ async fn mailed_link(directory: &Path, to: &str) -> String {
 async fn add_person(browser: &Browser, fields: &[(&str, &str)], outcome: &str) {
     browser.press("#add").await;
     fill(browser, fields).await;
-    look(browser, "people-form").await;
     browser.press("#save").await;
     browser.until(&format!("document.querySelector('[data-mail={outcome}] #invitation')?.value")).await;
-    look(browser, &format!("people-{outcome}")).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -275,6 +273,7 @@ async fn an_invitation_and_a_password_reset_arrive_by_mail() {
     add_person(&browser, &[("name", "Bo"), ("login", "bo")], "no_address").await;
     add_person(&browser, &[("name", "Mei"), ("login", "mei"), ("email", "mei@shop.example")], "sent").await;
     browser.until(&says("[data-mail]", "e-mailed to mei@shop.example from support@shop.example")).await;
+    look(&browser, "people-invited").await;
     browser.press("#sign-out").await;
     browser.until("document.querySelector('#forgot')").await;
 
@@ -285,7 +284,6 @@ async fn an_invitation_and_a_password_reset_arrive_by_mail() {
 
     browser.size(390, 800).await;
     browser.press("#forgot").await;
-    look(&browser, "sign-in-forgot").await;
     submit(&browser, &[("login", "Ada@shop.example")]).await;
     browser.until(&says("#sent", "If Ada@shop.example belongs to an account")).await;
     look(&browser, "sign-in-sent").await;
@@ -319,7 +317,6 @@ async fn the_first_administrator_takes_a_chat_with_the_same_sign_in() {
     submit(&browser, &[("login", "ada@shop.example"), ("new", PASSWORD), ("repeat", PASSWORD)]).await;
     browser.press("[data-section=settings]").await;
     tab(&browser, "people").await;
-    look(&browser, "people-own").await;
     browser.press("#take-myself").await;
     browser.keys("[name=own-name]", "Ada").await;
     look(&browser, "inbox-take").await;
@@ -370,7 +367,6 @@ async fn another_tab_neither_signs_out_nor_switches_over_open_work() {
     browser.until("document.querySelector('#switch-pending') && !document.querySelector('[data-section=reports]')").await;
     write(&browser, "Still here.").await;
     browser.until(&format!("window.isSamePage && {}", says("[data-n][data-kind=agent]", "Still here."))).await;
-    pictures(&browser, "switch-pending").await;
     browser.press("#switch-pending button").await;
     browser.until(&format!("!window.isSamePage && {LIVE} && document.querySelector('[data-section=reports]')")).await;
     browser.end().await;

@@ -73,7 +73,7 @@ async fn settings_act_only_on_what_they_show() {
     browser.until(&says("[role=alert]", "Somebody else changed this first")).await;
     let agents = node.ask("/v1/tenants/1/agents").await;
     browser.press("[data-edit=vic]").await;
-    fill(&browser, &[("role", "supervisor")]).await;
+    fill(&browser, &[("role", "supervisor"), ("name", "Vic")]).await;
     save_is_refused(&browser, "Somebody else changed this first").await;
     assert_eq!(node.ask("/v1/tenants/1/agents").await, agents);
     browser.press("#cancel").await;

@@ -50,11 +50,13 @@ export function PersonForm({ person, skills, place, saved }: PersonProps): VNode
                 error={login && !stored.user && !LOGIN.test(login) ? t("login-wrong") : undefined} {...bind("login")}
               />
             )}
-            {hasAccess && hasEmail && (
-              <TextField label={t("email")} hint={t("email-hint")} type="email" bytes={254} disabled={isOwn} {...bind("email")} pointer="/email" />
-            )}
-            {hasAccess && login && !person?.user && <MailLanguage />}
           </div>
+          {hasAccess && login && (hasEmail || !person?.user) && (
+            <div class="fields">
+              {!person?.user && <MailLanguage />}
+              {hasEmail && <TextField label={t("email")} hint={t("email-hint")} type="email" bytes={254} disabled={isOwn} {...bind("email")} pointer="/email" />}
+            </div>
+          )}
           {hasAccess && (
             <div class="fields">
               <SelectField
