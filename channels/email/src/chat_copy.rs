@@ -25,6 +25,7 @@ use tidegate_http::Problem;
 use tidegate_model::output::Item;
 use tidegate_model::port::{CustomerGrant, PortError, Undelivered};
 use tidegate_model::{ConversationId, Millis};
+use tokio::time::{Instant, timeout_at};
 
 const DAY_S: u64 = 86_400;
 /// For one chat, and for one address, each within a day of the last.
@@ -50,6 +51,13 @@ enum Language {
     Zh,
 }
 
+/// A transcript that may be sent.
+struct Letter {
+    grant: CustomerGrant,
+    to: String,
+    raw: Vec<u8>,
+}
+
 fn port(error: PortError) -> Problem {
     Problem::of_port(&error)
 }
@@ -65,14 +73,19 @@ fn bad_address() -> Problem {
 impl Leader {
     /// Answers `POST /v1/web/email_transcript`. Anyone can reach a callback, so nothing is taken as checked.
     pub(crate) async fn answer_transcript(self: Arc<Self>, request: Request) -> Response {
-        match tokio::time::timeout(ANSWER_WITHIN, tokio::spawn(async move { self.send_transcript(request).await })).await {
+        let until = Instant::now() + ANSWER_WITHIN;
+        let letter = match self.prepare_transcript(request).await {
+            Ok(letter) => letter,
+            Err(problem) => return problem.into_response(),
+        };
+        match timeout_at(until, tokio::spawn(async move { self.send_transcript(letter).await })).await {
             Ok(Ok(Err(problem))) => problem.into_response(),
             Ok(Err(_)) => unavailable().into_response(),
             Ok(Ok(Ok(()))) | Err(_) => StatusCode::ACCEPTED.into_response(),
         }
     }
 
-    async fn send_transcript(&self, request: Request) -> Result<(), Problem> {
+    async fn prepare_transcript(&self, request: Request) -> Result<Letter, Problem> {
         let (mailbox, (head, body)) = (&*self.mailbox, request.into_parts());
         let grant = current_customer(&mailbox.host, &head.headers).await?;
         mailbox.host.ports.ingress.check_active(grant.tenant).map_err(port)?;
@@ -103,13 +116,18 @@ impl Leader {
         }
         self.count_transcript(&chat, &to).await?;
         let raw = self.transcript_letter(&chat, &to, offset).await;
-        match self.send_single(&format!("{:032x}-transcript", conversation.0), &to, &raw).await {
+        Ok(Letter { grant: chat.grant, to, raw })
+    }
+
+    async fn send_transcript(&self, Letter { grant, to, raw }: Letter) -> Result<(), Problem> {
+        let mailbox = &*self.mailbox;
+        match self.send_single(&format!("{:032x}-transcript", grant.conversation.0), &to, &raw).await {
             Ok(()) => {}
             Err(Held::Failed(NotSent { permanent: Some(Undelivered::Recipient), .. })) => return Err(bad_address()),
             Err(_) => return Err(unavailable()),
         }
         // It has left, so the visitor must not be told to try again.
-        drop(ChatNote::TranscriptSent { to }.log(ingress, &chat.grant, &mailbox.now_s().to_le_bytes()).await);
+        drop(ChatNote::TranscriptSent { to }.log(&*mailbox.host.ports.ingress, &grant, &mailbox.now_s().to_le_bytes()).await);
         Ok(())
     }
 

@@ -30,7 +30,7 @@ export function readable(color: string, isDark: boolean): string {
 
 const ownColor = computed(() => [settings.value.color, face.value.color].find((color) => /^#[\da-f]{6}$/i.test(color ?? "")));
 
-export const brand = computed((): Omit<Look, "label"> => {
+export const brand = computed((): Look => {
   const color = ownColor.value ?? STANDARD_COLOR;
   const theme = settings.value.theme || face.value.theme;
   return {

@@ -83,7 +83,7 @@ function sync(): void {
     if (settings.peek().sound !== "off") ring().catch(() => {});
   }
   markActive(count > 0);
-  const view = { type: "view", look: { ...brand.peek(), label: t("title") }, unread: count, status: count ? t("unread", { count }) : "", preview: previewOf(last) } as const;
+  const view = { type: "view", label: t("title"), look: brand.peek(), unread: count, status: count ? t("unread", { count }) : "", preview: previewOf(last) } as const;
   if (JSON.stringify(view) !== lastView) tellSite(view);
   lastView = JSON.stringify(view);
 }

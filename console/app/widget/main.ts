@@ -7,6 +7,7 @@ import type { FrameMessage, Look, Preview, SiteMessage } from "./protocol";
 
 type Command = [string, ...unknown[]];
 type Api = { push(command: Command): unknown };
+type Labelled = Look & { label: string };
 type Host = HTMLElement & { api?: Api };
 
 const TAG = "tidegate-widget";
@@ -34,7 +35,7 @@ function create({ src, dataset }: HTMLScriptElement, ready: (api: Api) => void):
   let storage: Record<string, string> = {};
   let session = storage;
   // The look from an earlier page view spares this one the frame.
-  let look: Look | undefined;
+  let look: Labelled | undefined;
   let lookUntil = 0;
   try {
     [storage, session] = [localStorage, sessionStorage];
@@ -77,7 +78,7 @@ function create({ src, dataset }: HTMLScriptElement, ready: (api: Api) => void):
   const emit = (type: string, detail?: unknown): boolean => events.dispatchEvent(new CustomEvent(type, { detail }));
 
   function update(): void {
-    const { label = inbox, color: fill, ink, side = "right", scheme } = look ?? ({} as Partial<Look>);
+    const { label = inbox, color: fill, ink, side = "right", scheme } = look ?? ({} as Partial<Labelled>);
     const above = `bottom:88px;${side}:20px;border-radius:16px;`;
     if (!frame && host.isConnected && (open || isLookStale || isUnderWay())) {
       frame = add("iframe", panel, "display:block;width:100%;height:100%;border:0");
@@ -145,7 +146,7 @@ function create({ src, dataset }: HTMLScriptElement, ready: (api: Api) => void):
       // The frame may load nothing from elsewhere, so the site's page reads its own logo.
       if (dataset.logo) fetch(dataset.logo).then((response) => response.blob()).then((image) => post({ type: "logo", image }), () => {});
     } else if (data.type === "view") {
-      store(lookKey, JSON.stringify([(look = data.look), Date.now() + LOOK_KEPT_MS]));
+      store(lookKey, JSON.stringify([(look = { ...data.look, label: data.label }), Date.now() + LOOK_KEPT_MS]));
       isLookStale = false;
       if (dataset.preview !== "off") preview = data.preview;
       count(data.unread, data.status);

@@ -24,7 +24,6 @@ export interface Settings {
 
 /** How the launcher looks. `ink` is the colour of text on `color`, and `scheme` a CSS `color-scheme`. */
 export interface Look {
-  label: string;
   color: string;
   ink: string;
   side: "left" | "right";
@@ -51,6 +50,6 @@ export type SiteMessage =
 
 export type FrameMessage =
   | { type: "hello" | "ready" | "close" }
-  | { type: "view"; look: Look; unread: number; status: string; preview?: Preview }
+  | { type: "view"; label: string; look: Look; unread: number; status: string; preview?: Preview }
   | { type: "error"; detail: "session" | "profile" | "queue" }
   | Store;

@@ -3,7 +3,7 @@
 use crate::support::{AWAKE, ENTER, LIVE, chat, picture, pictures, says, write};
 use crate::talk::takes;
 use serde_json::json;
-use tidegate_browser::{Browser, CONFIG, Node, patient};
+use tidegate_browser::{Browser, CONFIG, Node, PATIENCE, patient};
 use tidegate_channels::auth::{sign_identity, system_clock};
 use tidegate_channels::client::DeskClient;
 use tidegate_channels::{Key, KeyRing};
@@ -100,12 +100,17 @@ async fn a_branded_chat_names_its_agent_shows_links_and_pictures_and_mails_its_t
     browser.keys("[data-form=transcript] input", &format!("wei@customer.example{ENTER}")).await;
     browser.until(&says(".note", "on its way to wei@customer.example")).await;
     picture(&browser, "chat-transcript-sent.png").await;
-    let mails: Vec<_> = std::fs::read_dir(&sent)
-        .expect("a directory")
-        .flatten()
-        .map(|file| std::fs::read_to_string(file.path()).expect("read"))
-        .collect();
-    assert!(matches!(&mails[..], [mail] if mail.contains("Your chat with Harbour Shop")), "{mails:?}");
+    let began = std::time::Instant::now();
+    loop {
+        let files = std::fs::read_dir(&sent).into_iter().flatten().flatten();
+        let mails: Vec<_> = files.filter_map(|file| std::fs::read_to_string(file.path()).ok()).collect();
+        if matches!(&mails[..], [mail] if mail.contains("Your chat with Harbour Shop")) {
+            break;
+        }
+        assert!(began.elapsed() < PATIENCE, "{mails:?}");
+        // Paces: the next look at the mailbox's directory.
+        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+    }
     browser.end().await;
 }
 
