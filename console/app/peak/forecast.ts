@@ -30,8 +30,8 @@ export const METRICS: Metric[] = [
 ];
 
 export const PERCENT_MAX = 10_000;
-const BUSY_RETRIES = 3;
-const BUSY_PAUSE_MS = 2_000;
+const BUSY_RETRIES = 16;
+const BUSY_PAUSE_MS = 500;
 
 /** A change is clear only if its whole range lies on one side of zero. */
 export function verdictOf({ better }: Metric, change?: Range | null): Verdict | undefined {
@@ -78,14 +78,14 @@ export function targetOf(queues: Schemas["ForecastQueue"][], percentOf: (queue: 
 
 let running: Promise<unknown> = Promise.resolve();
 
-/** A server runs one forecast at a time, so these take turns. One that is no longer wanted when its turn comes is not sent. */
+/** A server runs one forecast at a time, so these take turns. One that is no longer wanted is stopped. */
 export function whatIf(body: Schemas["WhatIf"], unwanted?: AbortSignal): Promise<Result> {
   const params = { path: inTenant() };
   async function ask(): Promise<Result> {
     for (let tries = 0; ; tries++) {
       unwanted?.throwIfAborted();
       try {
-        return await ok(staff.POST("/v1/tenants/{tenant}/what-if", { params, body }));
+        return await ok(staff.POST("/v1/tenants/{tenant}/what-if", { params, body, signal: unwanted }));
       } catch (error) {
         if (!(error instanceof ApiError) || error.slug !== "busy" || tries === BUSY_RETRIES) throw error;
         await new Promise((done) => setTimeout(done, BUSY_PAUSE_MS));

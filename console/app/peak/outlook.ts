@@ -1,6 +1,6 @@
 // The one forecast that the page shows: the hour as things are, and with each plan switched the other way.
 
-import { useRef } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 import { now } from "../api/session";
 import { useLoad } from "../lib/hooks";
 import { type Plan, type Result, switched, type Traffic, whatIf } from "./forecast";
@@ -23,6 +23,7 @@ export const planStates = (plans?: Plan[]): string => JSON.stringify(plans?.map(
 /** The last forecast stays, marked as stale, while one for other traffic or plans is made. */
 export function useOutlook(traffic: Traffic, all: Plan[] | undefined): { outlook?: Outlook; isStale: boolean; error?: unknown } {
   const run = useRef<AbortController | null>(null);
+  useEffect(() => () => run.current?.abort(), []);
   const { data, error } = useLoad(async () => {
     if (!all) return undefined;
     run.current?.abort();

@@ -157,14 +157,15 @@ async fn during_a_drill_an_operator_previews_a_plan_switches_it_on_and_sees_it_e
     has(&browser, "#hour canvas").await;
     sees(&browser, "#comparison", "With rush").await;
     sees(&browser, "#verdict .peak-effect", "abandonment falls from").await;
-    // The chart has a value for each step, and sales has nobody, so its queue grows unless the plan is on.
+    // Sales has nobody, so in the chart's last step four customers in five abandon unless the plan is on.
+    click(&browser, "[data-metric=abandonment]").await;
+    has(&browser, "#hour [aria-label$=Abandonment] canvas").await;
     let press = "document.querySelector('#hour .chart-plot').dispatchEvent(new KeyboardEvent('keydown', { key: 'End' }))";
-    let read = "[...document.querySelectorAll('#hour .chart-tip b')].map((b) => Number(b.textContent))";
-    let at_end = browser.until(&format!("({press}, (all => all.length === 2 && all[0] > 30 && all)({read}))")).await;
-    let [without, with] = serde_json::from_value::<[u32; 2]>(at_end).expect("two counts");
-    assert!(with < 10, "{without} wait without the plan, and {with} with it");
+    let read = "[...document.querySelectorAll('#hour .chart-tip b')].map((b) => parseInt(b.textContent))";
+    let at_end = browser.until(&format!("({press}, (all => all.length === 2 && all)({read}))")).await;
+    let [without, with] = serde_json::from_value::<[u32; 2]>(at_end).expect("two shares");
+    assert!((65..=95).contains(&without) && with < 10, "{without} % without the plan, and {with} % with it");
     click(&browser, "[data-metric=service_level]").await;
-    has(&browser, "#hour [aria-label$='Service level'] canvas").await;
     click(&browser, "[data-scenario=rush]").await;
     click(&browser, "[data-plan=rush] [data-preview]").await;
     sees(&browser, "[data-effect=abandonment]", "Better").await;
@@ -207,7 +208,6 @@ async fn supervised() -> (Node, String) {
 async fn a_supervisor_steps_into_a_chat_and_later_finds_it() {
     let (node, token) = supervised().await;
     let mut lin = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
-    let mut chen = DeskClient::sign_in(node.base(), node.agent(1)).await.expect("signed in");
     let mut mei = customer(&node).await;
     let profile = json!({"client_msg_id": "p", "name": format!("Mei {SCRIPT}"), "attributes": {"plan": "gold"}});
     assert_eq!(post(&node, mei.token(), "profile", &profile).await.0, 200);
@@ -245,7 +245,12 @@ async fn a_supervisor_steps_into_a_chat_and_later_finds_it() {
     has(&browser, ".whisper #say:not([readonly])").await;
     browser.keys("#say", &format!("Never ask for that.{ENTER}")).await;
     sees(&browser, "#transcript [data-item=whispered]", "Never ask for that.").await;
+    // These clients answer no pings, so they show that they are there around the slowest step.
+    mei.typing().await.expect("sent");
+    lin.typing(&claim).await.expect("sent");
     inspect(&browser, "live").await;
+    mei.typing().await.expect("sent");
+    lin.typing(&claim).await.expect("sent");
     click(&browser, "#barge").await;
     has(&browser, ".barge #say:not([readonly])").await;
     browser.keys("#say", &format!("We will send a new one.{ENTER}")).await;
@@ -253,6 +258,7 @@ async fn a_supervisor_steps_into_a_chat_and_later_finds_it() {
     click(&browser, "#leave").await;
     has(&browser, "[data-agent='3'][data-state=signed_out]").await;
 
+    let mut chen = DeskClient::sign_in(node.base(), node.agent(1)).await.expect("signed in");
     click(&browser, "[data-agent='2'] [data-act=ready]").await;
     has(&browser, "[data-agent='2'][data-state=ready]").await;
     fill(&browser, "#reassign [name=agent]", "2").await;
@@ -313,6 +319,7 @@ async fn finds_and_reports(browser: &Browser, node: &Node) {
         let text = browser.until(&format!("saved[{at}]?.text()")).await;
         assert!(text.as_str().is_some_and(|text| text.starts_with(begins)), "{text}");
     }
+    browser.run("delete HTMLAnchorElement.prototype.click", vec![]).await;
     fill(browser, "#filters [name=queue]", "support").await;
     browser.until("document.querySelector('[data-total=contacts]')?.textContent === '0'").await;
     fill(browser, "#filters [name=queue]", "").await;
