@@ -72,7 +72,7 @@ pub struct Demo {
     /// Random seed for the patience, handle and wrap-up times that the trace does not record.
     #[arg(long, default_value_t = 1)]
     pub seed: u64,
-    /// Watch the run in the console, in a browser.
+    /// Open a live demo shop in the browser, until stopped. With a flag about the recorded day, such as --day, watch that day instead.
     #[arg(long)]
     pub open: bool,
     /// Run on a local cluster of this many nodes (3 to 7), one process each.

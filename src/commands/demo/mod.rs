@@ -14,6 +14,7 @@ mod flush;
 mod history;
 mod plan;
 mod reports;
+mod shop;
 mod summary;
 pub mod talks;
 mod verdict;
@@ -65,6 +66,9 @@ const REST: Duration = Duration::from_secs(30);
 pub fn command(args: &Demo, lang: Lang) -> Result<(), Failure> {
     if args.ai {
         return runtime()?.block_on(talks::run(args, lang));
+    }
+    if shop::is_wanted(args) {
+        return runtime()?.block_on(shop::run(args, lang));
     }
     let plan = Plan::read(args, lang).map_err(Failure::Input)?;
     let runtime = runtime()?;
@@ -163,7 +167,8 @@ fn directory(named: Option<&Path>, lang: Lang) -> anyhow::Result<(PathBuf, Optio
 /// Prints the address of the console, and asks the system to open it; a system without a browser is no fault.
 fn open_console(address: &str, lang: Lang) {
     eprintln!("{} {address}", lang.say("Console:", "控制台："));
-    let opened = Command::new("xdg-open").arg(address).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
+    let opener = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
+    let opened = Command::new(opener).arg(address).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
     if let Err(error) = opened {
         eprintln!("{} ({error})", lang.say("Open this address in a browser.", "请在浏览器中打开此地址。"));
     }

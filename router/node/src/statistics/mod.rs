@@ -162,6 +162,19 @@ impl Tallies {
         let _stopped = self.inner.sender.send(Batch { tenant, events: vec![Event::Restore(Box::new(earlier))] }).await;
     }
 
+    /// Replaces a tenant's recent history by that of outputs which were decided before this process started.
+    pub fn recall(&self, tenant: TenantId, outputs: &[(Timestamp, Output)]) {
+        let mut recent = recent::Recent::default();
+        for (at, output) in outputs {
+            if let Output::Contact(record) = output {
+                recent.left(record);
+            } else if let Some(change) = Change::of(output) {
+                recent.change(change, *at);
+            }
+        }
+        self.inner.tally(tenant).lock().recent = recent;
+    }
+
     /// Looks at a tenant's counts.
     pub fn read<R>(&self, tenant: TenantId, look: impl FnOnce(&mut Tally) -> R) -> Option<R> {
         let tally = Arc::clone(self.inner.tallies.get(&tenant)?.value());
