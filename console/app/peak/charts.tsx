@@ -2,6 +2,7 @@
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
+import { now } from "../api/session";
 import { hourMinute } from "../lib/dates";
 import { count, seconds } from "../lib/format";
 import { useLoad } from "../lib/hooks";
@@ -14,12 +15,14 @@ import { CURRENT_COLOR, scenarioName } from "./parts";
 
 const STEP_MS = 300_000;
 const BEHIND_MS = 1_800_000;
+const POLL_MS = 30_000;
 const UNITS = { waiting: "count", service_level: "share", mean_wait_s: "seconds", abandonment: "share" } as const;
 const WRITE = { count, share: percent, seconds };
 type Name = keyof typeof UNITS;
 
 /** What was measured, by time. A rate stands in the middle of its five minutes, and only once they are over. */
-async function readPast(atMs: number): Promise<Record<Name, [number, number | null][]>> {
+async function readPast(): Promise<Record<Name, [number, number | null][]>> {
+  const atMs = now();
   const [{ samples }, hour] = await Promise.all([readRecent(), readLastHour()]);
   const isShown = (from: number, to = from): boolean => from >= atMs - BEHIND_MS && to < atMs;
   const timed = (values: Values) => hour.times.flatMap((time, at): [number, number | null][] => (isShown(time, time + STEP_MS) ? [[time + STEP_MS / 2, values[at] ?? null]] : []));
@@ -42,8 +45,9 @@ interface HourProps {
 
 export function HourChart({ forecast: { current, basis }, atMs, scenarios, chosen, target }: HourProps): VNode {
   const [name, choose] = useState<Name>("waiting");
-  const loaded = useLoad(() => readPast(atMs), [], BEHIND_MS / 60).data;
-  const past = loaded?.[name].filter(([time]) => time < atMs) ?? [];
+  const loaded = useLoad(readPast, [], POLL_MS).data;
+  const measured = loaded?.[name].filter(([time]) => time < atMs) ?? [];
+  const past = measured.some(([, value]) => value !== null) ? measured : [];
   // The queue's length is known now; a rate only for each step.
   const waiting = basis.queues.reduce((sum, queue) => sum + queue.waiting, 0);
   const start: Range[] = name === "waiting" ? [{ low: waiting, median: waiting, high: waiting }] : [];
@@ -53,8 +57,9 @@ export function HourChart({ forecast: { current, basis }, atMs, scenarios, chose
     const edge = (side: keyof Range): Values => ranges.map((range) => range?.[side] ?? null);
     return { label, color, values: edge("median"), kind: "line", dashed: !hasBand, band: hasBand ? { low: edge("low"), high: edge("high") } : undefined };
   }
+  const behind: Series = { label: t(`measured-${name}`), color: "--soft", kind: "line", values: [...past.map(([, value]) => value), ...ahead.map((_, at) => start[at]?.median ?? null)] };
   const series: Series[] = [
-    { label: t(`measured-${name}`), color: "--soft", kind: "line", values: [...past.map(([, value]) => value), ...ahead.map((_, at) => start[at]?.median ?? null)] },
+    ...(past.length ? [behind] : []),
     line(current, t("effect-now"), CURRENT_COLOR, true),
     ...scenarios.map((one) => line(one.proposed, scenarioName(one.plan), one.color, one === chosen)),
   ];

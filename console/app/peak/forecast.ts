@@ -30,7 +30,8 @@ export const METRICS: Metric[] = [
 ];
 
 export const PERCENT_MAX = 10_000;
-const BUSY_RETRIES = 16;
+/** The pauses grow, and together outlast the longest forecast of somebody else. */
+const BUSY_RETRIES = 9;
 const BUSY_PAUSE_MS = 500;
 
 /** A change is clear only if its whole range lies on one side of zero. */
@@ -88,7 +89,7 @@ export function whatIf(body: Schemas["WhatIf"], unwanted?: AbortSignal): Promise
         return await ok(staff.POST("/v1/tenants/{tenant}/what-if", { params, body, signal: unwanted }));
       } catch (error) {
         if (!(error instanceof ApiError) || error.slug !== "busy" || tries === BUSY_RETRIES) throw error;
-        await new Promise((done) => setTimeout(done, BUSY_PAUSE_MS));
+        await new Promise((done) => setTimeout(done, BUSY_PAUSE_MS * (tries + 1)));
       }
     }
   }

@@ -6,6 +6,7 @@ import { may } from "../api/session";
 import { hourMinute } from "../lib/dates";
 import { count } from "../lib/format";
 import { useAction } from "../lib/hooks";
+import { locale } from "../lib/language";
 import { visibleName } from "../lib/text";
 import { Button } from "../ui/button";
 import { Badge, Problem } from "../ui/feedback";
@@ -15,6 +16,7 @@ import { t } from "./messages";
 import { CURRENT_COLOR, rangeText, scenarioName, VerdictBadge } from "./parts";
 
 const HOUR_S = 3_600;
+const GROWTH_MENTIONED_MIN = 3;
 const TONES = { "on-target": "good", "at-risk": "warn", "below": "warn", "far-below": "bad", "unstaffed": "bad", "quiet": "plain" } as const;
 
 function stateOf({ agents, total: { service_level: level } }: Forecast["current"], target = 0): keyof typeof TONES {
@@ -24,18 +26,18 @@ function stateOf({ agents, total: { service_level: level } }: Forecast["current"
   return grade === "bad" ? "far-below" : grade === "warn" ? "below" : level.low < target ? "at-risk" : "on-target";
 }
 
-function outlookText({ total, steps }: Forecast["current"], atMs: number, target: number): string {
+function outlookText({ current: { total, steps }, basis }: Forecast, atMs: number, target: number): string {
   const values = { contacts: count(total.contacts.median), level: percent(total.service_level?.median), target: percent(target), lost: percent(total.abandonment?.median) };
   const [longest] = steps.toSorted((a, b) => b.waiting.median - a.waiting.median);
-  const queue = longest?.waiting.median ? t("outlook-queue", { count: count(longest.waiting.median), time: hourMinute(atMs + longest.until_s * 1000) }) : "";
+  const waiting = basis.queues.reduce((sum, one) => sum + one.waiting, 0);
+  const queue = longest && longest.waiting.median >= waiting + GROWTH_MENTIONED_MIN ? t("outlook-queue", { count: count(longest.waiting.median), time: hourMinute(atMs + longest.until_s * 1000) }) : "";
   return `${t("outlook", values)} ${queue}`;
 }
 
 /** Every clear change with its two figures; the gains first. */
 function effectText(scenario: Scenario, { total }: Forecast["current"]): string {
-  const changes = (verdict: Verdict): string => changed(scenario, verdict)
-    .map(({ name, text }) => t(`${verdict}-${name}`, { from: text(total[name]?.median), to: text(scenario.proposed.total[name]?.median) }))
-    .reduce((list, next) => (list ? t("listed", { list, next }) : next), "");
+  const changes = (verdict: Verdict): string => new Intl.ListFormat(locale(), { style: locale().startsWith("zh") ? "narrow" : "long" }).format(
+    changed(scenario, verdict).map(({ name, text }) => t(`${verdict}-${name}`, { from: text(total[name]?.median), to: text(scenario.proposed.total[name]?.median) })));
   return t(`switch-${overall(scenario)}`, { scenario: scenarioName(scenario.plan), gains: changes("better"), costs: changes("worse") });
 }
 
@@ -48,8 +50,8 @@ interface VerdictProps {
   reload(): Promise<void>;
 }
 
-export function Summary({ forecast: { current }, atMs, target, chosen, isStale, reload }: VerdictProps): VNode | null {
-  const switching = useAction();
+export function Summary({ forecast, atMs, target, chosen, isStale, reload }: VerdictProps): VNode | null {
+  const [{ current }, switching] = [forecast, useAction()];
   const state = stateOf(current, target);
   if (target === undefined && state !== "quiet") return null;
   const Icon = state === "on-target" || state === "quiet" ? CircleCheck : TriangleAlert;
@@ -59,7 +61,7 @@ export function Summary({ forecast: { current }, atMs, target, chosen, isStale, 
       <Icon size={26} aria-hidden />
       <div class="grow">
         <h2>{t(`verdict-${state}`)}</h2>
-        {state !== "quiet" && <p>{outlookText(current, atMs, target ?? 0)}</p>}
+        {state !== "quiet" && <p>{outlookText(forecast, atMs, target ?? 0)}</p>}
         {chosen && state !== "quiet" && <p class="peak-effect">{effectText(chosen, current)}</p>}
         <Problem error={switching.error} />
       </div>

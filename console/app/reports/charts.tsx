@@ -1,13 +1,12 @@
 // The charts of each report.
 
 import type { VNode } from "preact";
-import { ok } from "../api/client";
-import { inTenant, staff } from "../api/session";
 import { date, dateTime } from "../lib/dates";
 import { count, seconds } from "../lib/format";
 import { useLoad } from "../lib/hooks";
 import { navigate } from "../lib/route";
 import { Chart, PALETTE, paletteColor, type Ranked, Ranking, type Series } from "../ui/chart";
+import { readDispositions } from "../ui/dispositions";
 import { Card } from "../ui/layout";
 import { type Catalog, labelOf, queueName } from "../ui/names";
 import { between, conversationsHref, searchForTotal } from "./links";
@@ -29,16 +28,6 @@ function totalsBy(rows: Row[], key: (row: Row) => string | undefined, name: stri
 
 function RankingCard({ title, rows, text = count }: { title: string; rows: Ranked[]; text?(value: number): string }): VNode | null {
   return rows.some(({ value }) => value > 0) ? <Card title={title}><Ranking rows={rows} text={text} /></Card> : null;
-}
-
-/** The tenant's dispositions, and those that queues have for themselves. */
-async function readDispositions(): Promise<{ code?: string; en: string; zh?: string }[]> {
-  const params = { path: inTenant() };
-  const [shared, queues] = await Promise.all([
-    ok(staff.GET("/v1/tenants/{tenant}/policy/dispositions", { params })),
-    ok(staff.GET("/v1/tenants/{tenant}/policy/desk-queues", { params })),
-  ]);
-  return [...shared.items, ...queues.items.flatMap((queue) => queue.wrap_up ?? [])];
 }
 
 function Dispositions({ report }: { report: Report }): VNode | null {
@@ -73,7 +62,8 @@ export function Charts({ subject, report, timeline, step, filter, catalog, colum
   }
   /** Medians cannot be combined, so the busiest queues each get a line. */
   function medians(name: string): VNode | null {
-    const queues = totalsBy(report.rows, (row) => textIn(row, "queue"), "contacts").slice(0, PALETTE.length).map(({ row }) => textIn(row, "queue"));
+    const measured = report.rows.filter((row) => numberIn(row, column(name)) !== null);
+    const queues = totalsBy(measured, (row) => textIn(row, "queue"), "contacts").slice(0, PALETTE.length).map(({ row }) => textIn(row, "queue"));
     return overTime(metricLabel(name), "seconds", ({ pick }) =>
       queues.map((queue, at) => ({ label: queueName(catalog, queue), color: paletteColor(at), values: pick(column(name), (row) => row.queue === queue) })));
   }

@@ -10,6 +10,8 @@ import type { WallView } from "./view";
 
 const TOKEN = "wall.token";
 const LOST_MS = 5_000;
+/** The server measures rates from when somebody began to watch, so the first ones are noise. */
+const RATES_AFTER_MS = 30_000;
 const RETRY_MS = 5_000;
 const TREND_STEP_MS = 60_000;
 const TREND_STEPS = 61;
@@ -23,6 +25,7 @@ export const silentSeconds = signal(0);
 
 let events: EventSource | undefined;
 let heardAt = 0;
+let openedAt = 0;
 let retry: number | undefined;
 let stopFollowing: (() => void) | undefined;
 
@@ -32,7 +35,7 @@ function take(event: MessageEvent<string>): void {
   const next: WallView = JSON.parse(event.data);
   heardAt = performance.now();
   batch(() => {
-    view.value = next;
+    view.value = heardAt - openedAt < RATES_AFTER_MS ? { ...next, rates: null } : next;
     link.value = "live";
     trend.value = withWaiting(trend.peek(), next.log_time ?? Date.now(), totalWaiting(next.queues));
   });
@@ -77,6 +80,7 @@ function clear(state: "signed-out" | "refused"): void {
 
 function listen(token: string): void {
   disconnect();
+  if (!view.peek()) openedAt = performance.now();
   if (link.peek() === "signed-out") link.value = "connecting";
   const tenant = new URLSearchParams(location.search).get("tenant");
   const mine = (events = new EventSource(`${base}v1/wall/events?${new URLSearchParams(tenant ? { token, tenant } : { token })}`));

@@ -155,7 +155,7 @@ async fn during_a_drill_an_operator_previews_a_plan_switches_it_on_and_sees_it_e
     browser.press("#traffic button").await;
     has(&browser, "[data-forecast=service_level]").await;
     has(&browser, "#hour canvas").await;
-    sees(&browser, "#comparison", "With rush").await;
+    sees(&browser, "#comparison", "With “rush”").await;
     sees(&browser, "#verdict .peak-effect", "abandonment falls from").await;
     // Sales has nobody, so in the chart's last step four customers in five abandon unless the plan is on.
     click(&browser, "[data-metric=abandonment]").await;
@@ -174,8 +174,8 @@ async fn during_a_drill_an_operator_previews_a_plan_switches_it_on_and_sees_it_e
 
     click(&browser, "#switch-on").await;
     has(&browser, "[data-plan=rush][data-on=true]").await;
-    sees(&browser, "#verdict", "rush is on until").await;
-    sees(&browser, "#verdict", "Without rush").await;
+    sees(&browser, "#verdict", "“rush” is on until").await;
+    sees(&browser, "#verdict", "Without “rush”").await;
     browser.until("/Expires in \\W?(59:\\d\\d|1:00:00)/.test(document.querySelector('[data-countdown]').textContent)").await;
     let diverted = "/v1/tenants/1/history?channel=1&queue=support";
     answers(&node, diverted, |page| page["contacts"][0].is_object()).await;
@@ -450,8 +450,12 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
     }
 
     let _lin = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
-    // A token without a seat may hand out a waiting contact, but not join it.
     open(&browser, &node, node.admin()).await;
+    click(&browser, "[data-section=peak]").await;
+    click(&browser, "[data-traffic='150']").await;
+    browser.until("document.querySelector('#traffic [name=percent]').value === '150'").await;
+    // A token without a seat may hand out a waiting contact, but not join it.
+    click(&browser, "[data-section=live]").await;
     click(&browser, "[data-watch]").await;
     fill(&browser, "#reassign [name=agent]", "1").await;
     click(&browser, "#reassign button").await;
