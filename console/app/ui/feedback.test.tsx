@@ -13,3 +13,8 @@ test("the server's detail stays text", () => {
   const { container } = render(<Problem error={new ApiError({ status: 400, detail: "<img src=x>" })} />);
   expect([container.querySelector("small")?.textContent, container.querySelector("img")]).toEqual(["<img src=x>", null]);
 });
+
+test("the server's English is folded away unless it says which value is wrong", () => {
+  const isFolded = (status: number): boolean => !!render(<Problem error={new ApiError({ status, detail: "Why" })} />).container.querySelector("details small");
+  expect([403, 503, 400, 422].map(isFolded)).toEqual([true, true, false, false]);
+});

@@ -28,12 +28,19 @@ export function problemText(error: unknown): string {
   return common([type?.split("/").pop(), status].map((name) => `failure-${name}`).find(common.has) ?? "failure-other");
 }
 
-/** Shows nothing without an error. */
+/** Only the server can say what is wrong with these. */
+const EXPLAINED_BY_SERVER = [400, 409, 413, 422];
+
+/** Shows nothing without an error. The server's English is folded away where our own sentence says enough. */
 export function Problem({ error }: { error?: unknown }): VNode | null {
   if (!error) return null;
-  const { detail, title } = detailsOf(error);
-  const more = detail ?? title;
-  return <p class="problem notice bad" role="alert">{problemText(error)} {more && <small lang="en">{visible(more)}</small>}</p>;
+  const { detail, title, status = 0 } = detailsOf(error);
+  const more = (detail ?? title) && <small lang="en">{visible(detail ?? title)}</small>;
+  return (
+    <div class="problem notice bad" role="alert">
+      {problemText(error)} {more && (EXPLAINED_BY_SERVER.includes(status) ? more : <details><summary>{common("technical-details")}</summary>{more}</details>)}
+    </div>
+  );
 }
 
 /** Says why there is nothing to show, and what to do next. */
@@ -47,7 +54,7 @@ const toasts = signal<{ text: string; tone: Tone }[]>([]);
 /** Confirms an action for a few seconds. What the reader must act on belongs beside the control instead. */
 export function toast(text: string, tone: Tone = "plain"): void {
   const added = { text, tone };
-  toasts.value = [...toasts.peek().slice(-2), added];
+  toasts.value = [...toasts.peek().filter((one) => one.text !== text).slice(-2), added];
   setTimeout(() => (toasts.value = toasts.peek().filter((one) => one !== added)), TOAST_MS);
 }
 

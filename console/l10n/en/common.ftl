@@ -20,6 +20,7 @@ role-operator = Operator
 role-planner = Planner
 role-admin = Administrator
 retry = Try again
+technical-details = Technical details
 loading = Loading…
 none = Nothing to show
 failure-other = The request failed.

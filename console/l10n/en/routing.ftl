@@ -1,5 +1,7 @@
 ## Changes to the policy
-invalid = The policy would have these errors, so nothing was changed:
+invalid = Nothing was changed, because of these errors:
+still-used = This is still used under { $pages }. Change that first.
+check-fields = Nothing was changed. Check these fields: { $fields }.
 queue-in-use = Contacts still wait in a queue that this would remove ({ $count }). Serve or transfer them first.
 conflict = Someone else changed the same fields meanwhile: { $fields }. Save again to overwrite them, or cancel to keep their change.
 conflict-removed = Someone else removed this entry meanwhile. Save again to restore it.

@@ -20,6 +20,7 @@ role-operator = 运营
 role-planner = 规划员
 role-admin = 管理员
 retry = 重试
+technical-details = 技术细节
 loading = 加载中…
 none = 暂无内容
 failure-other = 请求失败。

@@ -1,5 +1,7 @@
 ## Changes to the policy
-invalid = 路由策略存在以下错误，未做任何修改：
+invalid = 存在以下错误，未做任何修改：
+still-used = “{ $pages }”中仍在使用该项，请先修改。
+check-fields = 未做任何修改。请检查：{ $fields }。
 queue-in-use = 要删除的技能组中还有 { $count } 个会话在排队，请先接待或转接。
 conflict = 其他人刚刚修改了相同的字段：{ $fields }。再次保存将覆盖对方的修改，取消则保留对方的修改。
 conflict-removed = 其他人刚刚删除了这一项。再次保存将恢复它。

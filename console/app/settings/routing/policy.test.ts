@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { difference, mergeEntry, type Policy, type Queue, removeEntry } from "./policy";
+import { difference, formRefusal, mergeEntry, type Policy, type Queue, removeEntry } from "./policy";
 import { queueChanges, queueDraft, withHours } from "./queue-draft";
 
 const sales: Queue = { name: "sales", wrap_up: "15s", overdue_after: "10min" };
@@ -53,4 +53,12 @@ describe("a queue's form", () => {
     expect(withHours({ name: "mail", async: true, hours: "old" }, "office").closed).toBeUndefined();
     expect(withHours({ name: "chat", hours: "office", closed: "wait" }, undefined)).toEqual({ name: "chat" });
   });
+});
+
+it("words the policy's faults in the terms of the forms, or not at all", () => {
+  const text = (fields: string[], path: string): string | undefined =>
+    formRefusal(fields.map((field) => ({ field, problem: "wrong" })), [{ path, value: null }])?.text().replace(/[\u2068\u2069]/g, "");
+  expect(text(["route.queue", "peak_plan.rule.to", "route.queue"], "/queue/1")).toBe("This is still used under Routing rules, Peak plans. Change that first.");
+  expect(text(["queue[1].wrap_up"], "/queue/1/hours")).toBe("Nothing was changed. Check these fields: Wrap-up time.");
+  expect([text(["tag.queue"], "/queue/1"), text(["queue.share"], "/queue/1/hours")]).toEqual([undefined, undefined]);
 });

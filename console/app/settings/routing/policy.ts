@@ -5,11 +5,11 @@ import { ApiError, ok, type Schemas } from "../../api/client";
 import { inTenant, staff } from "../../api/session";
 import { language } from "../../lib/language";
 import { visibleName } from "../../lib/text";
-import { Refusal } from "../form";
+import { type Fault, Refusal } from "../form";
 import { t } from "./messages";
 
 export type Step = Schemas["QueueStep"];
-export type Queue = Omit<Schemas["QueueDefinition"], "name"> & { name: string; async?: boolean; assignee_wait?: string };
+export type Queue = Omit<Schemas["QueueDefinition"], "name"> & { name: string };
 export type DeskQueue = Omit<Schemas["DeskQueueDefinition"], "name"> & { name: string };
 
 export interface Schedule {
@@ -67,6 +67,22 @@ export async function activate(text: string, hash: string): Promise<void> {
   await ok(staff.PUT("/v1/tenants/{tenant}/policy", { params: { path: inTenant() }, headers: { "If-Match": `"${hash}"` }, body: { text } }));
 }
 
+/** The page of Settings for each list of the policy. */
+const PAGES: Record<string, string> = { queue: "queues", route: "rules", survey: "surveys", order_kind: "tickets", peak_plan: "plans" };
+
+/** Words the policy's faults in the terms of the forms, if all of them have such terms. */
+export function formRefusal(faults: Fault[], changes: Change[]): Refusal | undefined {
+  const paths = faults.map(({ field }) => field.replace(/\[\d+\]/g, "").split("."));
+  const list = (ids: string[]): string => [...new Set(ids)].map((id) => t(id)).join(t("comma"));
+  const isRemoval = changes.every(({ path, value }) => path === "/skills" || (value === null && /^(\/desk)?\/queue\/\d+$/.test(path)));
+  if (isRemoval) {
+    const pages = paths.map(([first]) => `tab-${PAGES[first]}`);
+    return pages.every(t.has) ? new Refusal(() => t("still-used", { pages: list(pages) })) : undefined;
+  }
+  const fields = paths.map((path) => `${path[1] === "step" ? "step" : "field"}-${path.at(-1)}`);
+  return fields.every(t.has) ? new Refusal(() => t("check-fields", { fields: list(fields) }), faults.map((one) => ({ ...one, field: "" }))) : undefined;
+}
+
 /** Applies the changes that `changesOf` computes from the active policy. */
 export async function changePolicy(changesOf: (policy: Policy) => Change[]): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
@@ -77,6 +93,7 @@ export async function changePolicy(changesOf: (policy: Policy) => Change[]): Pro
     try {
       return await activate(edited.text, active.hash);
     } catch (error) {
+      if (error instanceof Refusal && error.faults.length > 0) throw formRefusal(error.faults, changes) ?? error;
       if (attempt === ATTEMPTS || !isOvertaken(error)) throw error;
     }
   }

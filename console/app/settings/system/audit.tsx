@@ -90,6 +90,13 @@ function actorOf({ actor: { name, role, from } }: Row): VNode {
   return <><bdi>{visibleName(name)}</bdi><div class="hint">{[t.has(`role-${role}`) ? t(`role-${role}`) : role, from].filter(Boolean).join(" · ")}</div></>;
 }
 
+/** An action such as `queue.write` in words, or its code if the page has no words for it. */
+export function actionText(action: string): string {
+  const [subject, verb] = action.split(".");
+  if (t.has(`audited-${subject}-${verb}`)) return t(`audited-${subject}-${verb}`);
+  return t.has(`subject-${subject}`) && t.has(`verb-${verb}`) ? t("audited", { subject: t(`subject-${subject}`), verb: t(`verb-${verb}`) }) : visibleName(action);
+}
+
 function Records({ isServer }: { isServer: boolean }): VNode {
   const [view, setView] = useState<{ filters: Filters; cursors: Cursor[] }>({ filters: {}, cursors: [] });
   const { filters, cursors } = view;
@@ -97,10 +104,10 @@ function Records({ isServer }: { isServer: boolean }): VNode {
   const columns: Column<Row>[] = [
     { label: t("time"), cell: (row) => <span data-record={row.n} title={`#${row.n}`}>{clock(row.at_ms)}<div class="hint">{date(row.at_ms)}</div></span> },
     { label: t("who"), cell: actorOf },
-    { label: t("action"), cell: (row) => <><code>{visibleName(row.action)}</code><div class="hint system-path">{visibleName(row.details.path)}</div></> },
+    { label: t("action"), cell: (row) => <>{actionText(row.action)}<div class="hint system-path">{visibleName(`${row.action} ${row.details.path ?? ""}`)}</div></> },
     {
       label: t("outcome"),
-      cell: ({ result: { outcome, details } }) => <><Badge tone={TONES[outcome]}>{outcome in TONES ? t(`outcome-${outcome}`) : outcome}</Badge> <span class="hint">{details.status}</span></>,
+      cell: ({ result: { outcome, details } }) => <span title={details.status?.toString()}><Badge tone={TONES[outcome]}>{outcome in TONES ? t(`outcome-${outcome}`) : outcome}</Badge></span>,
     },
   ];
   const older = data?.older;
@@ -111,7 +118,7 @@ function Records({ isServer }: { isServer: boolean }): VNode {
       {!data ? !error && <Loading /> : (
         <section class="card stack entry-list">
           <div class="row">
-            <span class="grow" />
+            <span class="hint grow">{isServer && t("audit-local")}</span>
             <Button small id="newer" onClick={() => (cursors.length > 0 ? setView({ filters, cursors: cursors.slice(0, -1) }) : reload())}>{t("newer")}</Button>
             <Button small id="older" disabled={!older} onClick={() => older && setView({ filters, cursors: [...cursors, older] })}>{t("older")}</Button>
           </div>

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { withOutcomes } from "./audit";
+import { actionText, withOutcomes } from "./audit";
 import { compare } from "./diff";
 import { isComplete } from "./tenants";
 
@@ -17,4 +17,9 @@ it("shows each request once, with an outcome from any page", () => {
 it("accepts only an export that reaches its end", () => {
   expect(isComplete('t"}\n{"type":"end","items":1}\n')).toBe(true);
   expect(['{"type":"item"}\n', '{"type":"error"}\n', '{"type":"en', ""].map(isComplete)).toEqual([false, false, false, false]);
+});
+
+it("words an audited action, and keeps the code of one that it does not know", () => {
+  const texts = ["queue.write", "person.sign_in", "cell.move"].map((action) => actionText(action).replace(/[\u2068\u2069]/g, ""));
+  expect(texts).toEqual(["Queue saved", "Sign-in", "cell.move"]);
 });
