@@ -69,7 +69,9 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
         // What it writes, and how, is configured.
         return serve::run(&args, environment, lang);
     }
-    Logs::start("", LogFormat::Text);
+    // The shop's node warns while it takes over its generated past, which says nothing to a visitor.
+    let is_shop = matches!(&cli.command, Command::Demo(args) if demo::shop::is_wanted(args));
+    Logs::start(if is_shop { "error" } else { "" }, LogFormat::Text);
     match cli.command {
         Command::Demo(args) => demo::command(&args, lang),
         Command::Drill(args) => drill::run(&args, lang),

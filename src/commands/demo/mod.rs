@@ -14,7 +14,7 @@ mod flush;
 mod history;
 mod plan;
 mod reports;
-mod shop;
+pub(super) mod shop;
 mod summary;
 pub mod talks;
 mod verdict;

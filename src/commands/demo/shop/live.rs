@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::client::http;
 use tidegate_model::output::Output;
+use tidegate_model::port::{Egress, Watch};
 use tidegate_model::{ConversationId, codec};
 use tidegate_router::cell::{Passage, PassageTap};
 use tidegate_router::node::NodeHandle;
@@ -41,6 +42,21 @@ impl PassageTap for Tap {
     fn flush(&self) {}
 }
 
+/// A scripted customer's open page. The play hears the outputs themselves, so it needs no waking.
+struct Page;
+
+impl Egress for Page {
+    fn wake(&self, _: ConversationId, _: u32) {}
+}
+
+/// The scripted customers' open pages and calls.
+#[derive(Default)]
+struct Connections {
+    pages: HashMap<ConversationId, Box<dyn Watch>>,
+    calls: HashMap<ConversationId, AbortHandle>,
+    tasks: JoinSet<()>,
+}
+
 /// The ways into the node.
 pub(super) struct Stage {
     pub node: NodeHandle,
@@ -54,7 +70,7 @@ pub(super) struct Stage {
 impl Stage {
     /// Plays until it is dropped, which hangs up the calls.
     pub(super) async fn run(self, mut play: Play, mut outputs: mpsc::Receiver<Vec<Output>>) {
-        let (mut calls, mut tasks) = (HashMap::new(), JoinSet::new());
+        let mut open = Connections::default();
         loop {
             while let Ok(heard) = outputs.try_recv() {
                 self.tell(&mut play, &heard);
@@ -62,14 +78,14 @@ impl Stage {
             let now = self.node.cell().log_time();
             if let Some(action) = play.poll(now) {
                 // The viewer may have changed anything, so a refusal ends one customer's story at most.
-                if let Err(error) = self.perform(action, &mut calls, &mut tasks).await {
+                if let Err(error) = self.perform(action, &mut open).await {
                     tracing::warn!("a scripted action failed: {error:#}");
                 }
                 continue;
             }
             tokio::select! {
                 Some(heard) = outputs.recv() => self.tell(&mut play, &heard),
-                Some(_) = tasks.join_next() => calls.retain(|_, call| !call.is_finished()),
+                Some(_) = open.tasks.join_next() => open.calls.retain(|_, call| !call.is_finished()),
                 () = tokio::time::sleep(Duration::from_millis(play.due().since(now).0)) => {}
             }
         }
@@ -80,12 +96,7 @@ impl Stage {
         outputs.iter().for_each(|output| play.hear(now, output));
     }
 
-    async fn perform(
-        &self,
-        action: Action,
-        calls: &mut HashMap<ConversationId, AbortHandle>,
-        tasks: &mut JoinSet<()>,
-    ) -> anyhow::Result<()> {
+    async fn perform(&self, action: Action, open: &mut Connections) -> anyhow::Result<()> {
         match action {
             Action::Input(entry) => {
                 let submitted = self.node.submit(TENANT, &codec::decode(&entry)?.input);
@@ -95,7 +106,7 @@ impl Stage {
                 drop(request(&self.wechat, "POST /sim/say", "", &json!({"from": from, "text": text})).await?)
             }
             Action::Mail(message) => {
-                drop(send(&self.base, "POST /v1/mail/help", &self.mail_token, "message/rfc822", message).await?)
+                drop(send(&self.base, "POST /v1/mail/email", &self.mail_token, "message/rfc822", message).await?)
             }
             Action::Dial { conversation, from, call_id } => {
                 let mut call = self.phone.dial(&from, HOTLINE, self.sip, call_id).await?;
@@ -104,9 +115,16 @@ impl Stage {
                         call.ended().await;
                     }
                 };
-                calls.insert(conversation, tasks.spawn(talk));
+                open.calls.insert(conversation, open.tasks.spawn(talk));
             }
-            Action::HangUp(conversation) => calls.remove(&conversation).iter().for_each(AbortHandle::abort),
+            Action::Appear { conversation, name, has_page } => {
+                self.node.live().introduce(TENANT, conversation, &name);
+                open.pages.extend(has_page.then(|| (conversation, self.node.live().watch(TENANT, conversation, Arc::new(Page)))));
+            }
+            Action::HangUp(conversation) => {
+                open.pages.remove(&conversation);
+                open.calls.remove(&conversation).iter().for_each(AbortHandle::abort);
+            }
         }
         Ok(())
     }

@@ -36,7 +36,7 @@ use traffic::{DAYS, MEMBERS, Person, Traffic};
 const LOGIN: &str = "lead";
 
 /// Whether the flags ask for the shop. With any flag about the recorded day, `--open` watches that day instead.
-pub(super) fn is_wanted(args: &Demo) -> bool {
+pub(in crate::commands) fn is_wanted(args: &Demo) -> bool {
     let is_about_the_day = [args.voice, args.week, args.strict, args.verbose, args.json].contains(&true)
         || [args.speed.is_some(), args.hours.is_some(), args.trace.is_some(), args.history.is_some(), args.node.is_some()]
             .contains(&true)

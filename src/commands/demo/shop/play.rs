@@ -41,6 +41,13 @@ pub(super) enum Action {
         from: String,
         call_id: String,
     },
+    /// Tells the node what it keeps only in memory: the customer's name for offers, and that their page is open.
+    Appear {
+        conversation: ConversationId,
+        name: String,
+        has_page: bool,
+    },
+    /// Ends the call, or closes the page.
     HangUp(ConversationId),
 }
 
@@ -81,6 +88,13 @@ struct Talk {
     /// The steps of the only [`Event::Turn`] and [`Event::Leave`] that still count.
     turn: u64,
     leave: u64,
+}
+
+impl Talk {
+    fn appear(&self) -> Event {
+        let (conversation, name) = (self.conversation, self.person.name.clone());
+        Event::Do(Action::Appear { conversation, name, has_page: self.channel == Channel::Web })
+    }
 }
 
 /// A real visitor's contact with a scripted agent.
@@ -138,6 +152,8 @@ impl Play {
     /// From now on the real AI agent answers, and customers use the real channels. Each of those gets somebody at once.
     pub(super) fn go_live(&mut self) {
         (self.answers, self.now) = (None, self.traffic.start);
+        let open: Vec<_> = self.talks.values().filter(|talk| !talk.has_ended).map(Talk::appear).collect();
+        open.into_iter().for_each(|event| self.after(0, event));
         for channel in [Channel::WeChat, Channel::Email, Channel::Voice, Channel::WeChat, Channel::Email] {
             self.after(0, Event::Extra(channel));
         }
@@ -332,6 +348,9 @@ impl Play {
             turn: 0,
             leave: 0,
         };
+        if !self.is_past() {
+            self.after(0, talk.appear());
+        }
         self.begin(&mut talk);
         self.talks.insert(conversation, talk);
     }
@@ -398,7 +417,7 @@ impl Play {
             Item::Surveyed { contact, .. } => self.rate(talk, contact),
             Item::Ended { .. } => {
                 (talk.has_ended, talk.turn, talk.leave, talk.agent) = (true, 0, 0, None);
-                if talk.channel == Channel::Voice {
+                if talk.channel == Channel::Voice || !self.is_past() {
                     self.hang_up(talk);
                 }
             }

@@ -75,9 +75,14 @@ pub(super) fn scripted(seat: SeatId) -> Option<&'static Agent> {
 }
 
 impl Agent {
-    /// On an ordinary day, one agent of each skill works early and one late. Those for orders take turns by day.
+    /// On an ordinary day, one agent of each skill works early and one late. Those for orders take turns by day, and cover the night.
     pub(super) fn duty(&self, day: u64, minute: u64) -> Duty {
         let works = self.skill != "backup" && (self.skill != "orders" || self.seat.0 / 2 % 3 == day % 3);
+        // A night belongs to the day on which it begins.
+        let night = if minute >= 22 * 60 { Some(day) } else { (minute < 8 * 60).then(|| day.saturating_sub(1)) };
+        if self.skill == "orders" && night.is_some_and(|night| self.seat.0 == 2 + (night + 1) % 3 * 2) {
+            return Duty::On;
+        }
         let begins = if self.seat.0.is_multiple_of(2) { 8 * 60 } else { 15 * 60 };
         let break_begins = 180 + (self.seat.0 * 7 + day * 3) % 5 * 20;
         match minute.checked_sub(begins).filter(|worked| works && *worked < 7 * 60 + 15) {
@@ -130,7 +135,7 @@ callback_keys_file = "wechat.keys"
 api = "{wechat}"
 
 [[tenant.email]]
-name = "help"
+name = "email"
 account = {mail}
 queue = "email"
 address = "{MAILBOX}"
@@ -156,7 +161,8 @@ sip = {{ listen = "127.0.0.1:0", drain_s = 0 }}
 trunk = [{{ addresses = ["127.0.0.1"] }}]
 "#
     );
-    for seat in AGENTS.iter().filter(|agent| agent.skill == "phone").map(|agent| agent.seat.0) {
+    // The lead takes no calls. With a phone of their own, the browser does not ask for a microphone.
+    for seat in AGENTS.iter().filter(|agent| agent.skill == "phone").map(|agent| agent.seat.0).chain([LEAD.0]) {
         writeln!(text, "\n[[tenant.voice.phone]]\nseat = {seat}\naddress = \"{}\"", phone.uri(&seat.to_string()))?;
     }
     let lead = (LEAD, LEAD_NAME, "orders = 9, returns = 9, email = 9".to_owned());

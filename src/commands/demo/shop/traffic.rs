@@ -8,15 +8,15 @@ use tidegate_model::{Millis, Timestamp};
 
 pub(super) const MINUTE_MS: u64 = 60_000;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
-/// Days of history before today.
-pub(super) const DAYS: u64 = 21;
+/// Days of history before today: enough to compare a week with the one before. More would delay the start.
+pub(super) const DAYS: u64 = 14;
 /// How long before the start the sale began. It takes most of that time to reach its full rate.
 const SALE_AGE: Millis = Millis(60 * MINUTE_MS);
 const SALE_RISE_MS: u64 = 40 * MINUTE_MS;
 /// Contacts an hour at the sale's height: about a third more than the agents for orders can take.
 const SALE_PER_HOUR: u64 = 680;
 /// Contacts in each hour of an ordinary day.
-const PER_HOUR: [u64; 24] = [0, 0, 0, 0, 0, 0, 0, 0, 4, 7, 10, 11, 12, 10, 8, 8, 9, 10, 12, 15, 16, 10, 0, 0];
+const PER_HOUR: [u64; 24] = [3, 2, 1, 1, 1, 1, 2, 3, 4, 7, 10, 11, 12, 10, 8, 8, 9, 10, 12, 15, 16, 10, 5, 4];
 /// Each weekday's traffic in percent, from Thursday, on which the Unix epoch began.
 const WEEKDAYS: [u64; 7] = [100, 92, 74, 84, 124, 110, 102];
 /// Customers who have a record in the directory, and come back.
@@ -68,7 +68,10 @@ impl Traffic {
 
     /// The channel of an arrival, unless it is left out.
     pub(super) fn channel(self, at: Timestamp, random: &mut SplitMix64) -> Option<Channel> {
+        let is_night = !(8 * 60..22 * 60).contains(&self.local(at).1);
         let channel = match (random.below(100), at >= self.sale()) {
+            // One agent works at night, on chats.
+            (0..24, false) if is_night => Channel::Web,
             (0..3, true) | (0..10, false) => Channel::Voice,
             (3..8, true) | (10..24, false) => Channel::Email,
             (8..26, true) | (24..44, false) => Channel::WeChat,
