@@ -37,6 +37,7 @@ const ownSeat = computed(() => {
 });
 export const hasInbox = computed(() => agent.value !== null || ownSeat.value !== null);
 export const me = computed(() => (staffGrant.value ?? agent.value)?.me);
+export const agentName = computed(() => deskStatus.value.name || agent.value?.me.name);
 export const hasWorkHere = computed(() => Boolean(deskGrant.value && deskStatus.value.hasOpenWork) && deskStatus.value.link !== "replaced");
 export const hasWorkElsewhere = (): boolean => ![null, tabId].includes(browserStore.get(openWorkKey(signIn.id)));
 

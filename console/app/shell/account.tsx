@@ -12,7 +12,7 @@ import { chooseTheme, theme } from "../lib/theme";
 import { Avatar } from "../ui/avatar";
 import { Button } from "../ui/button";
 import { Dialog, Popover } from "../ui/overlay";
-import { hasInbox, hasWorkElsewhere, hasWorkHere, me, signOut } from "./access";
+import { agentName, hasInbox, hasWorkElsewhere, hasWorkHere, me, signOut } from "./access";
 import { t } from "./messages";
 import { tenantLabel } from "./tenants";
 
@@ -32,7 +32,7 @@ export const leavingFor = signal<"switch" | "change" | null>(null);
 
 function personName(): string {
   const holder = staffGrant.value?.me;
-  return visibleName(deskStatus.value.name || (holder?.login ?? holder?.name.replace(/^oidc:/, "")) || t("role-agent"));
+  return visibleName(agentName.value || (holder?.login ?? holder?.name.replace(/^oidc:/, "")) || t("role-agent"));
 }
 
 function AccountMenu({ close }: { close(): void }): VNode {
