@@ -11,8 +11,9 @@ import { hrefOf } from "../lib/route";
 import { visibleName } from "../lib/text";
 import { Avatar } from "../ui/avatar";
 import { IconButton } from "../ui/button";
+import { readDispositions } from "../ui/dispositions";
 import { Loading, Problem, toast } from "../ui/feedback";
-import { agentName, type Catalog, channelName, queueName } from "../ui/names";
+import { agentName, type Catalog, channelName, labelOf, queueName } from "../ui/names";
 import { Explanation } from "./explanation";
 import { type Contact, readContact } from "./history";
 import { named, t } from "./messages";
@@ -33,6 +34,7 @@ const textOf = (value: unknown): string => visibleName(typeof value === "string"
 
 function ContactFacts({ contact, catalog }: { contact: Contact; catalog?: Catalog }): VNode {
   const { requested_ms, ended_ms, talk_ms, wrap_up_ms, transfers, reopens, ticket } = contact;
+  const codes = useLoad(() => (contact.disposition ? readDispositions() : undefined), [contact.disposition]).data;
   const waitEnded = contact.assigned_ms ?? ended_ms;
   const served = contact.segments.filter((one) => one.accepted_ms).map((one) => agentName(one.agent_name, one.agent));
   const agents = [...new Set(served.length > 0 ? served : contact.agent ? [agentName(contact.agent_name, contact.agent)] : [])];
@@ -50,7 +52,7 @@ function ContactFacts({ contact, catalog }: { contact: Contact; catalog?: Catalo
         [t("talk-time"), talk_ms > 0 && duration(talk_ms)],
         [t("wrap-up-time"), wrap_up_ms > 0 && duration(wrap_up_ms)],
         [t("transfers"), transfers > 0 && String(transfers)],
-        [t("disposition"), visibleName(contact.disposition)],
+        [t("disposition"), contact.disposition && labelOf(codes?.find(({ code }) => code === contact.disposition), contact.disposition)],
         [t("search-reference"), visibleName(contact.reference)],
         [t("ticket-due"), ticket && dateTime(ticket.due_ms)],
         [t("reopens"), reopens && <a href={hrefOf(["conversations", reopens])}>{t("contact-numbered", { id: reopens })}</a>],

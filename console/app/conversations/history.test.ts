@@ -19,7 +19,7 @@ test("short pages are joined, with a bounded number of requests and without empt
   });
   const found = await search(filterIn(new URLSearchParams("q=kettle")));
   expect([found.contacts.length, found.next]).toEqual([5, "after 5"]);
-  expect([...asked[0].keys()]).toEqual(["q", "zone", "items", "max"]);
+  expect([...asked[0].keys()]).toEqual(["q", "zone", "summaries", "max"]);
   expect([asked[1].get("after"), asked[1].get("max")]).toEqual(["after 1", "19"]);
 });
 

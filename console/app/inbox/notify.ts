@@ -17,6 +17,7 @@ type Kind = "offer" | "message" | "mention";
 /** A conversation's items arrive together when it returns. Only what is still unread after this long is news. */
 const SETTLE_MS = 250;
 const SOUND_GAP_MS = 1_000;
+const SOUND_ENDS_MS = 1_500;
 const TONES_HZ = { offer: [660, 880], message: [587], mention: [784, 587] };
 
 export const hasSound = signal(browserStore.get("desk.sound") !== "0");
@@ -25,6 +26,7 @@ export const permission = signal<NotificationPermission | "unsupported">(globalT
 export const hasNotices = (): boolean => permission.value === "granted" && wantsNotices.value;
 
 let audio: AudioContext | undefined;
+let silence: number | undefined;
 let soundedAt = -SOUND_GAP_MS;
 const shown = new Map<Kind, Notification>();
 
@@ -33,6 +35,9 @@ function sound(kind: Kind): void {
   soundedAt = performance.now();
   try {
     const context = (audio ??= new AudioContext());
+    // A running context mixes silence for ever, which costs more than the rest of an idle desk.
+    clearTimeout(silence);
+    silence = setTimeout(() => context.suspend(), SOUND_ENDS_MS);
     // Tones that waited for the first click would all play at once.
     if (context.state === "suspended" && !navigator.userActivation?.hasBeenActive) return;
     context.resume();

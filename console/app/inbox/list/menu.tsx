@@ -44,9 +44,9 @@ function markRead(rows: Row[]): void {
   tick(rows.map(({ key }) => key), false);
 }
 
-async function copyLink({ conversation }: Row): Promise<void> {
-  await navigator.clipboard.writeText(new URL(hrefOf(["inbox", conversation]), location.href).href);
-  toast(t("copied"));
+function copyLink({ conversation }: Row): void {
+  const link = new URL(hrefOf(["inbox", conversation]), location.href).href;
+  navigator.clipboard.writeText(link).then(() => toast(t("copied")), () => toast(t("failure-other"), "bad"));
 }
 
 /** The actions that fit at least one of the rows. */

@@ -18,7 +18,7 @@ import { forgetSummaries, type Loaded, readPages, Source } from "./source";
 
 const PAGE = 200;
 /** The node does not announce changes of colleagues' conversations, or those far down the unassigned list. */
-const POLL_MS = { unassigned: 60_000, all: 10_000, mentions: 10_000 };
+const POLL_MS = { unassigned: 20_000, all: 10_000, mentions: 10_000 };
 
 function readOwn(list: "mine" | "unassigned" | "all"): Promise<Loaded> {
   return readPages(async (after, summaries_since) => {
@@ -125,7 +125,11 @@ function followTab(): (() => void) | undefined {
   for (const source of shown) source.refresh(0);
   const list = filters.list.value;
   if (list === "mine") return;
-  const timer = setInterval(() => document.hidden || shown.at(-1)?.refresh(0), POLL_MS[list]);
+  const polled = shown[shown.length - 1];
+  let ticks = 0;
+  // A long list takes several requests, so it is read less often.
+  const isDue = (): boolean => ++ticks % Math.ceil((polled.entries.length + 1) / (2 * PAGE)) === 0;
+  const timer = setInterval(() => !document.hidden && isDue() && polled.refresh(0), POLL_MS[list]);
   return () => clearInterval(timer);
 }
 
