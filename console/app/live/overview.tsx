@@ -1,8 +1,10 @@
 // Live's figures: the headlines with their trends, the queues, the last hour and the channels.
 
 import type { VNode } from "preact";
+import { may } from "../api/session";
 import { count, duration, percent, UNKNOWN } from "../lib/format";
 import { type Loaded, useLoad } from "../lib/hooks";
+import { hrefOf } from "../lib/route";
 import { readRecent } from "../reports/requests";
 import type { Timeline } from "../reports/timeline";
 import { channelIcon } from "../ui/channel";
@@ -80,8 +82,9 @@ export function Queues({ view, onShow }: { view: LiveView; onShow(queue: string)
     { label: t("completed"), number: true, cell: (queue) => count(queue.served) },
     { label: t("metric-abandoned"), number: true, cell: (queue) => count(queue.abandoned) },
   ];
+  const isUrgent = may("simulate") && view.queues.some((queue) => gradeOf(queue.service_level) === "bad");
   return (
-    <Card id="queues" title={t("queues")} lead={t("queues-lead")}>
+    <Card id="queues" title={t("queues")} lead={t("queues-lead")} actions={isUrgent && <a href={hrefOf(["peak"])}>{t("to-peak")}</a>}>
       <Table caption={t("queues")} columns={columns} rows={view.queues} attributes={(queue) => ({ "key": queue.name, "data-queue": queue.name })} />
     </Card>
   );

@@ -2,6 +2,7 @@
 
 import { ArrowDownRight, ArrowUpRight, ChevronRight, Equal } from "lucide-preact";
 import type { VNode } from "preact";
+import { now } from "../api/session";
 import { Sparkline } from "../ui/chart";
 import { Badge } from "../ui/feedback";
 import { Tile, Tiles } from "../ui/layout";
@@ -40,6 +41,7 @@ interface HeadlinesProps {
 export function Headlines({ metrics, report, before, timeline, hrefOf }: HeadlinesProps): VNode {
   // A period without any rows may lie before the history begins, so it is not a period of zeros.
   const earlier = before?.rows.length ? before.total : undefined;
+  const passed = timeline?.times.filter((time) => time <= now()).length;
   return (
     <Tiles id="headlines">
       {metrics.map((metric) => {
@@ -51,7 +53,7 @@ export function Headlines({ metrics, report, before, timeline, hrefOf }: Headlin
           <Tile key={name} name={name} label={metricLabel(name)} value={WRITE[unit](value)}>
             <Comparison metric={metric} value={value} before={numberIn(earlier, name)} />
             {href && <a class="report-drill" href={href} aria-label={t("list-these", { name: metricLabel(name) })}><ChevronRight size={16} aria-hidden /></a>}
-            {trend && <Sparkline values={trend} />}
+            {trend && <Sparkline values={trend.slice(0, passed)} />}
           </Tile>
         );
       })}

@@ -23,8 +23,9 @@ import type { Interval, Report } from "./timeline";
 const NOTES = { queues: "report-note", channels: "report-note", agents: "report-agents-note", responses: "responses-note", stays: "stays-note", tags: "tags-note" };
 
 function comparedText({ from, to }: Report): string {
-  const end = Date.parse(to);
-  return t("compared-with", { from: date(Date.parse(from)), to: hourMinute(end) === "00:00" ? date(end - 1) : dateTime(end) });
+  const [end, day] = [Date.parse(to), date(Date.parse(from))];
+  if (day === date(end - 1)) return t(hourMinute(end) === "00:00" ? "compared-with-day" : "compared-with-day-until", { day, time: hourMinute(end) });
+  return t("compared-with", { from: day, to: hourMinute(end) === "00:00" ? date(end - 1) : dateTime(end) });
 }
 
 interface ReportProps {

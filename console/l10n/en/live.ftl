@@ -60,3 +60,4 @@ open-inbox = Open the inbox
 desk-signed-out = You are signed out in your inbox. Sign in there first; you can stay paused.
 pending-note = Set aside until a reply or a set time
 lead = Who is waiting, who is being served and who is free. Trends cover the last hour.
+to-peak = Far below target: see the next hour

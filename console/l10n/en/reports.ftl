@@ -114,3 +114,5 @@ time-over = { $time } over
 unassigned = Unassigned
 list-these = { $name }: list these conversations
 tags-note = A contact counts for each of its tags, and once in the total.
+compared-with-day = Compared with { $day }.
+compared-with-day-until = Compared with { $day } until { $time }.

@@ -111,3 +111,5 @@ time-over = 已超 { $time }
 unassigned = 未分配
 list-these = { $name }：查看这些会话
 tags-note = 会话计入它的每个标签，在合计中只计一次。
+compared-with-day = 对比 { $day }。
+compared-with-day-until = 对比 { $day }（截至 { $time }）。
