@@ -7,6 +7,7 @@ mod cli;
 mod compat;
 mod config;
 mod demo;
+mod demo_shop;
 mod drill;
 mod erlang;
 mod example;

@@ -140,6 +140,12 @@ fn run_readme_command(dir: &TempDir, arguments: &str) {
     let any_port = |word| if str::starts_with(word, "127.0.0.1:") { "127.0.0.1:0" } else { word };
     let arguments = arguments.split(' ').map(any_port).collect::<Vec<_>>().join(" ");
     let script = match arguments.split(' ').next() {
+        // With no PATH it finds no browser to open.
+        Some("demo") if arguments.contains("--open") => format!(
+            "rm -f node.out; program=$(command -v tidegate); PATH=/nowhere $program {arguments} 2> node.out &
+             until grep -s '#token' node.out; do kill -0 $!; sleep 0.2; done
+             kill $!; wait $!"
+        ),
         Some("demo") if !arguments.contains("--ai") => format!("tidegate {arguments} --hours 20-22 --speed 600"),
         Some("serve") => format!(
             "rm -f node.out; tidegate {arguments} --listen 127.0.0.1:0 > node.out &

@@ -39,14 +39,14 @@ function messagesOf(language: string): [string, string, string][] {
 test("every sentence is translated", () => {
   const isSentence = (text: string): boolean => /\b[a-z]{2,} [a-z]{2,}\b/.test(text);
   expect(messagesOf("zh").filter(([, id, text]) => !/^sample-.*-en$/.test(id) && !CHINESE.test(text) && isSentence(text))).toEqual([]);
-  expect(messagesOf("en").filter(([, , text]) => /[\u4e00-\u9fff]{5}/.test(text))).toEqual([]);
+  expect(messagesOf("en").filter(([, id, text]) => !/^sample-.*-zh$/.test(id) && /[\u4e00-\u9fff]{5}/.test(text))).toEqual([]);
 });
 
 test("every message is used, by its name or by a part of it", () => {
   const code = sources.map(([, text]) => text).join("\n");
   const isUsed = (id: string): boolean =>
     code.includes(`"${id}"`) ||
-    code.includes(`\`${id.replace(/\d$/, "")}\${`) ||
+    code.includes(`\`${id.replace(/-?\d$/, "")}\${`) ||
     [...id.matchAll(/-/g)].some(({ index }) => [`\`${id.slice(0, index + 1)}\${`, `}${id.slice(index)}\``, `"${id.slice(0, index)}"`].some((part) => code.includes(part)));
   expect(messagesOf("en").filter(([file, id]) => file !== "demonstration.ftl" && !isUsed(id)).map(([file, id]) => `${file}: ${id}`)).toEqual([]);
 });

@@ -62,6 +62,7 @@ mod files;
 mod golden;
 mod history;
 mod identity;
+mod inbox;
 mod kill;
 mod life;
 mod lifetime;

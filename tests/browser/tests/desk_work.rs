@@ -28,7 +28,13 @@ async fn asks(node: &Node, name: &str, text: &str) -> String {
 }
 
 async fn writes(node: &Node, token: &str, text: &str) {
-    let (status, answer) = post(node, token, "messages", &json!({"client_msg_id": text.replace(|c: char| !c.is_ascii_alphanumeric(), "-"), "text": text})).await;
+    let (status, answer) = post(
+        node,
+        token,
+        "messages",
+        &json!({"client_msg_id": text.replace(|c: char| !c.is_ascii_alphanumeric(), "-"), "text": text}),
+    )
+    .await;
     assert_eq!(status, 200, "{answer}");
 }
 
@@ -260,7 +266,8 @@ async fn thirty_conversations_stay_usable_and_offers_cover_nothing() {
 
     // Alt ↓ visits every conversation once, and the list follows.
     let mut visited = std::collections::BTreeSet::new();
-    let in_sight = "const row = document.querySelector('.row[aria-current=true]'), { x, y, width, height } = row.getBoundingClientRect();
+    let in_sight =
+        "const row = document.querySelector('.row[aria-current=true]'), { x, y, width, height } = row.getBoundingClientRect();
         return row.contains(document.elementFromPoint(x + width / 2, y + height / 2)) && row.dataset.conversation";
     let steps = if nightly() { OPEN } else { 12 };
     for _ in 0..steps {

@@ -42,6 +42,7 @@ mod shape;
 mod signin;
 mod status;
 mod stream;
+mod summaries;
 mod tasks;
 mod tenant_audit;
 mod tickets;

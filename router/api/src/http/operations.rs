@@ -214,8 +214,9 @@ fn node() -> Vec<Op> {
             )
             .needs(Permission::ReadFigures)
             .query("token", any_text(), "The token, for clients that cannot set headers.")
+            .query("tenant", any_text(), "Only the tenant with this number. The default is all that the token reaches.")
             .answer(200, "The stream.", Some(("text/event-stream", any_text())))
-            .problems(&["busy"]),
+            .problems(&["unknown-tenant", "busy"]),
         get("/v1/openapi.json", super::document::serve).named("reference", "openapi", "Get this OpenAPI document").answer(
             200,
             "OpenAPI 3.1.",
@@ -286,7 +287,7 @@ fn contacts() -> Vec<Op> {
             .problems(&refusals)
             .problems(&["unknown-account", "already-open"]),
         page(
-            super::tasks::with_filters(get("/v1/tenants/{tenant}/conversations", conversations::list))
+            super::summaries::declare(super::tasks::with_filters(get("/v1/tenants/{tenant}/conversations", conversations::list)))
                 .named("conversations", "listConversations", "List active conversations")
                 .says(listing)
                 .needs(Permission::ReadFloor)
@@ -450,9 +451,10 @@ fn contacts() -> Vec<Op> {
             )
             .needs(Permission::ReadFloor)
             .query("max", integer(1, tickets::ROWS_MAX), "Maximum number of rows; default 100.")
+            .query("names", shape::switch(), "Name the customers of the first 200 rows, if the token may read transcripts.")
             .answers::<tickets::Orders>(200, "The tickets."),
         page(
-            super::tasks::with_filters(get("/v1/tenants/{tenant}/contacts", conversations::contacts))
+            super::summaries::declare(super::tasks::with_filters(get("/v1/tenants/{tenant}/contacts", conversations::contacts)))
                 .named("contacts", "listContacts", "List open contacts with their state, wait and routing step")
                 .says(format!("{listing} Ended contacts are not listed: see the event stream or the transcript."))
                 .needs(Permission::ReadFloor)
