@@ -7,7 +7,7 @@ import { now } from "../api/session";
 import { dateTime, hourMinute, isoDay, monthDay } from "../lib/dates";
 import { useLoad } from "../lib/hooks";
 import { hrefOf, navigate, route } from "../lib/route";
-import { visible, visibleName } from "../lib/text";
+import { itemText, visible, visibleName } from "../lib/text";
 import { Avatar } from "../ui/avatar";
 import { channelIcon } from "../ui/channel";
 import { Empty, Loading, Notice, Problem } from "../ui/feedback";
@@ -25,7 +25,7 @@ function Result({ contact, catalog, href, isChosen }: { contact: Contact; catalo
   const { began_ms, queue, agent, account, snippet } = contact;
   const Icon = channelIcon(contact.call ? "voice" : (catalog?.channels.find((one) => String(one.account) === account)?.kind ?? "web"));
   const name = visibleName(contact.customer_name);
-  const preview = (snippet ?? contact.preview)?.text;
+  const preview = itemText({ ai: !snippet && contact.preview?.from === "agent", text: (snippet ?? contact.preview)?.text });
   const about = [queue && queueName(catalog, queue), agent && agentName(contact.agent_name, agent)].filter(Boolean);
   return (
     <li>

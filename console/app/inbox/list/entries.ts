@@ -1,6 +1,7 @@
 // The rows of the HTTP API as the list's entries.
 
 import type { Schemas } from "../../api/client";
+import { itemText } from "../../lib/text";
 import { fromRow } from "../../transcript/rows";
 import { learnKind } from "./channels";
 import type { Entry } from "./model";
@@ -16,8 +17,9 @@ interface Summarised {
 
 function summaryIn({ summarised, customer_name, preview, tags = [], reference }: Summarised, n: number): Summary | undefined {
   if (!summarised) return undefined;
-  const last = preview && { from: preview.from === "customer" ? ("customer" as const) : ("agent" as const), text: preview.text, isFile: preview.is_file };
-  return { n, tags, name: customer_name ?? undefined, reference: reference ?? undefined, last: last ?? undefined, unanswered: preview?.unanswered ?? 0 };
+  const from = preview?.from === "customer" ? "customer" : "agent";
+  const last: Summary["last"] = preview ? { from, text: itemText({ ai: from === "agent", text: preview.text }), isFile: preview.is_file } : undefined;
+  return { n, tags, name: customer_name ?? undefined, reference: reference ?? undefined, last, unanswered: preview?.unanswered ?? 0 };
 }
 
 export function listedEntry(row: Schemas["ListedConversation"], isMine = false): Entry {
