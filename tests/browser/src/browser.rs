@@ -1,4 +1,4 @@
-//! Debian's chromium under its driver: windows, keys, and questions to a page.
+//! A browser under its driver, by default Debian's Chromium: windows, keys, and questions to a page.
 //!
 //! A question is an expression of JavaScript; [`Browser::until`] asks it again until it is true, and fails with what the page
 //! showed. It refuses to know our pages. The driver and the browser are processes of their own and end with the value.
@@ -59,10 +59,7 @@ impl Browser {
         require(&["chromedriver"]);
         let (port, home) = (lease_ports(1), tempfile::tempdir().expect("a directory"));
         let mut command = Command::new("chromedriver");
-        command.arg(format!("--port={port}")).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
-        command.current_dir(home.path());
-        command.envs(["HOME", "TMPDIR", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"].map(|name| (name, home.path())));
-        let driver = Driver(command.spawn().expect("chromedriver runs: install chromium and chromium-driver"));
+        command.arg(format!("--port={port}"));
         let mut arguments = vec!["--headless=new".into(), "--disable-dev-shm-usage".into(), "--disable-gpu".into()];
         arguments.extend([format!("--window-size={width},{height}"), "--lang=en".into()]);
         arguments.extend(LEAN.iter().chain(further).map(|one| (*one).to_owned()));
@@ -82,6 +79,14 @@ impl Browser {
             options["mobileEmulation"] = json!({ "deviceMetrics": { "width": width, "height": height, "pixelRatio": 1.0 } });
         }
         wanted.insert("goog:chromeOptions".into(), options);
+        Self::connect(command, port, home, wanted).await
+    }
+
+    /// Runs a driver that listens on `port`, and has it start its browser.
+    pub(crate) async fn connect(mut command: Command, port: u16, home: tempfile::TempDir, wanted: Capabilities) -> Self {
+        command.stdout(Stdio::null()).stderr(Stdio::null()).process_group(0).current_dir(home.path());
+        command.envs(["HOME", "TMPDIR", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"].map(|name| (name, home.path())));
+        let driver = Driver(command.spawn().unwrap_or_else(|error| panic!("{:?}: {error}", command.as_std().get_program())));
         let begun = Instant::now();
         let client = loop {
             // The driver listens a moment after it starts.
@@ -163,12 +168,38 @@ impl Browser {
         element.click().await.unwrap_or_else(|error| panic!("{selector}: {error}"));
     }
 
-    /// Goes into the frame that an expression gives, once it is there.
-    pub async fn enter_frame(&self, expression: &str) {
+    /// Presses a visible, enabled element. Like a person, it tries again while something covers or replaces it.
+    pub async fn press_when_ready(&self, selector: &str) {
+        self.press_found(&format!(
+            "[...document.querySelectorAll({selector:?})].find((one) => one.checkVisibility() && !one.disabled)"
+        ))
+        .await;
+    }
+
+    /// The same for the element that an expression gives, which may be in a shadow tree.
+    pub async fn press_found(&self, ready: &str) {
+        let begun = Instant::now();
+        loop {
+            let element = self.element(ready).await;
+            // The driver scrolls only as far as the window's edge, where a bar may be.
+            self.ask(&format!("{ready}?.scrollIntoView({{ block: 'center', behavior: 'instant' }})")).await;
+            match element.click().await {
+                Ok(()) => return,
+                Err(error) => assert!(begun.elapsed() < PATIENCE, "{ready}: {error}"),
+            }
+        }
+    }
+
+    /// The element that an expression gives, once it is there.
+    async fn element(&self, expression: &str) -> Element {
         let found = self.until(expression).await;
         let id = found.as_object().and_then(|element| element.values().next()?.as_str()).expect("an element");
-        let frame = Element::from_element_id(self.client.clone(), id.to_owned().into());
-        frame.enter_frame().await.unwrap_or_else(|error| panic!("{expression}: {error}"));
+        Element::from_element_id(self.client.clone(), id.to_owned().into())
+    }
+
+    /// Goes into the frame that an expression gives, once it is there.
+    pub async fn enter_frame(&self, expression: &str) {
+        self.element(expression).await.enter_frame().await.unwrap_or_else(|error| panic!("{expression}: {error}"));
     }
 
     /// Returns to the page around the current frame.

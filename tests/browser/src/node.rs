@@ -71,6 +71,19 @@ impl Node {
         Self::run(dir, listen, &["-c", &file]).await
     }
 
+    /// Runs `tidegate init` with further arguments, and starts what it wrote. Also returns what it printed.
+    pub async fn init(further: &[&str]) -> (Self, Value) {
+        let (dir, port) = (tempfile::tempdir().expect("a directory"), tidegate_harness::lease_ports(1).to_string());
+        let mut init = Command::new(binary());
+        let output =
+            init.arg("init").arg(dir.path()).args(["--json", "--port", &port]).args(further).output().await.expect("it runs");
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        let printed: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+        let token = std::fs::read_to_string(dir.path().join("admin.token")).expect("a token");
+        let node = Self::run(dir, &format!("127.0.0.1:{port}"), &["-c", printed["config"].as_str().expect("a path")]).await;
+        (Self { admin: token.trim().to_owned(), ..node }, printed)
+    }
+
     async fn run(dir: tempfile::TempDir, listen: &str, further: &[&str]) -> Self {
         let mut command = Command::new(binary());
         command.args(["serve", "--json", "--listen", listen, "--dir"]).arg(dir.path().join("data")).args(further);

@@ -1,7 +1,7 @@
 //! E-mail at the desk: customer → Postfix → Dovecot → node → agent in a browser → Postfix → customer.
 
 #[path = "../../support/mail.rs"]
-mod servers;
+pub(crate) mod servers;
 
 use crate::support::{AWAKE, CTRL, ENTER, LIVE, desk, pictures, says};
 use serde_json::{Value, json};

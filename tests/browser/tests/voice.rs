@@ -1,7 +1,7 @@
 //! Calls in Chromium, whose fake microphone plays a tone: the desk's softphone, and click-to-call.
 
 #[path = "../../support/sip.rs"]
-mod sip;
+pub(crate) mod sip;
 
 use crate::support::{ALT, AWAKE, LIVE, chat, desk, pictures, says, write};
 use serde_json::json;
@@ -30,7 +30,7 @@ async fn start(keys: &str, tables: &str) -> Node {
     Node::with("127.0.0.1:0", &format!("{CONFIG}{line}"), &patient(), &[]).await
 }
 
-async fn with_microphone(node: &Node, hertz: f32, width: u32) -> Browser {
+pub(crate) async fn with_microphone(node: &Node, hertz: f32, width: u32) -> Browser {
     // The tone rises and falls, or Chromium would remove it as noise.
     let swell = |(at, sample): (usize, i16)| if at % 4_000 < 3_400 { sample } else { 0 };
     let samples: Vec<_> = tone(hertz, 0..8_000).into_iter().enumerate().map(swell).collect();
