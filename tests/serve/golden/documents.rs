@@ -141,6 +141,8 @@ async fn record(archive: &Path) {
     let link = text(&site.run_json("init first --json")[0]["first_admin_link"]);
     let first_code = json!(link.split(['=', '&']).nth(1));
     let (dir, name) = (site.dir().to_owned(), site.names[0].clone());
+    // Only the invitation is wanted.
+    fs::remove_file(dir.join("first/data/first-inbox.json")).expect("removed");
     fs::rename(dir.join("first/data"), dir.join(&name)).expect("moved");
     write(&site, "node1.toml", CONFIGURATION);
     // After a restore, desk tokens carry a number that the node must remember.

@@ -158,9 +158,9 @@ export function HoursField(props: FieldProps<string>): VNode {
   return <ParsedField placeholder={t("closed")} {...props} parse={parse} format={String} expected={t("expected-hours")} />;
 }
 
-/** A list with one entry on each line. */
-export function LinesField({ rows = 3, ...rest }: FieldProps<string[]> & { rows?: number }): VNode {
-  const parse = (typed: string): string[] => typed.split("\n").map((line) => line.trim()).filter(Boolean);
+/** A list with one entry on each line. `tidy` corrects each, which shows once the field loses the focus. */
+export function LinesField({ rows = 3, tidy = String, ...rest }: FieldProps<string[]> & { rows?: number; tidy?: (line: string) => string }): VNode {
+  const parse = (typed: string): string[] => typed.split("\n").map((line) => line.trim()).filter(Boolean).map((line) => tidy(line));
   return <ParsedField {...rest} rows={rows} parse={parse} format={(lines) => lines.join("\n")} expected="" />;
 }
 

@@ -27,10 +27,12 @@ interface PickerProps {
   multiple?: boolean;
   id: string;
   bytesMax?: number;
+  /** The form cannot be saved until a file is chosen. */
+  required?: boolean;
   take(draft: Draft, name: string, body: FileBody): Draft;
 }
 
-export function Picker({ label, accept, multiple, id, bytesMax = FILE_BYTES_MAX, take }: PickerProps): VNode | null {
+export function Picker({ label, accept, multiple, id, bytesMax = FILE_BYTES_MAX, required, take }: PickerProps): VNode | null {
   const [form, input, { error, run }] = [useForm(), useRef<HTMLInputElement>(null), useAction()];
   async function read(field: HTMLInputElement): Promise<void> {
     const files = [...(field.files ?? [])];
@@ -44,7 +46,10 @@ export function Picker({ label, accept, multiple, id, bytesMax = FILE_BYTES_MAX,
   if (form.disabled) return null;
   return (
     <>
-      <input type="file" hidden ref={input} data-upload={id} accept={accept} multiple={multiple} onChange={({ currentTarget }) => run(() => read(currentTarget))} />
+      <input
+        type="file" class="unseen" hidden={!required} required={required} tabindex={-1} aria-label={label} ref={input} data-upload={id}
+        accept={accept} multiple={multiple} onChange={({ currentTarget }) => run(() => read(currentTarget))}
+      />
       <Button small icon={Upload} onClick={() => input.current?.click()}>{label}</Button>
       <Failure error={error} />
     </>
@@ -80,7 +85,7 @@ export function FileFrame({ at, label, hint, children }: { at: string; label: st
 const namesIn = (draft: Draft, form: Form): string[] => [...textsIn(draft.settings), ...Object.keys(form.saved?.files ?? {})];
 
 /** A setting that names one file. */
-export function FileField({ accept, bytesMax, ...frame }: { at: string; label: string; hint?: string; accept?: string; bytesMax?: number }): VNode {
+export function FileField({ accept, bytesMax, required, ...frame }: { at: string; label: string; hint?: string } & Pick<PickerProps, "accept" | "bytesMax" | "required">): VNode {
   const [form, { at }] = [useForm(), frame];
   const current = textOf(form.get(at));
   function take(draft: Draft, given: string, body: FileBody): Draft {
@@ -90,7 +95,7 @@ export function FileField({ accept, bytesMax, ...frame }: { at: string; label: s
   return (
     <FileFrame {...frame}>
       {current ? <FileChip name={current} remove={() => form.set(at, undefined)} /> : form.disabled && <span class="hint">{t("not-set")}</span>}
-      <Picker id={at} accept={accept} bytesMax={bytesMax} label={t(current ? "file-replace" : "file-choose")} take={take} />
+      <Picker id={at} accept={accept} bytesMax={bytesMax} required={required && !current} label={t(current ? "file-replace" : "file-choose")} take={take} />
     </FileFrame>
   );
 }

@@ -87,8 +87,7 @@ export function Setting({ at, label: id = "", text, required, rows, wide, placeh
     return <ParsedField {...field} placeholder={placeholder ?? (usual === undefined ? undefined : format(usual))} value={number} {...{ parse, format, expected }} />;
   }
   if (schema.type === "array") {
-    const set = (lines?: string[]): void => form.set(at, tidy ? lines?.map(tidy) : lines);
-    return <LinesField {...field} rows={rows ?? 2} value={value === undefined ? undefined : textsOf(value)} set={set} />;
+    return <LinesField {...field} rows={rows ?? 2} value={value === undefined ? undefined : textsOf(value)} tidy={tidy} />;
   }
   if (schema.type === "object") {
     return <ParsedField {...field} rows={2} value={value} parse={parseTable} format={(one) => JSON.stringify(one)} expected={t("expected-json")} />;

@@ -8,7 +8,7 @@ import { Badge, Notice } from "../../ui/feedback";
 import { Dialog } from "../../ui/overlay";
 import { reasonText } from "../form/faults";
 import type { Resource } from "./draft";
-import { t } from "./messages";
+import { optional, t } from "./messages";
 
 export function Health({ resource, channel }: { resource?: Resource; channel?: Schemas["ChannelRow"] }): VNode {
   if (resource?.error) return <Badge tone="bad">{t("health-stopped")}</Badge>;
@@ -29,7 +29,7 @@ export function TestResult({ result, onClose }: { result: Schemas["ResourceTest"
         {result.steps.map(({ step, ok, detail }) => (
           <li data-ok={String(ok)}>
             {ok ? <CircleCheck size={18} role="img" aria-label={t("step-passed")} /> : <CircleX size={18} role="img" aria-label={t("step-failed")} />}
-            <div lang="en"><strong>{visible(step)}</strong><p class="hint">{reasonText(detail)}</p></div>
+            <div><strong>{optional(`tried-${step}`) ?? visible(step)}</strong><p class="hint" lang="en">{reasonText(detail)}</p></div>
           </li>
         ))}
       </ul>

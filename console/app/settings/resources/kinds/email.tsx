@@ -121,6 +121,6 @@ export const mailboxes: Listing = {
   kinds: { email: { Fields, afterSave, fileOnly: ["/smtp", "/send/directory"], testable: () => true, summary: (settings) => textOf(settings.address) } },
   variants: Object.entries(PRESETS).map(([id, settings]) => ({
     id, kind: "email", name: "mail", icon: settings.oauth ? LogIn : id === "imap" ? Server : KeyRound,
-    start: ({ resources }) => ({ ...draftOf(settings), choices: resources.some((one) => one.kind === "email") ? {} : { visitors: true } }),
+    start: ({ resources }) => ({ ...draftOf(settings), choices: { visitors: !resources.some((one) => one.kind === "email") } }),
   })),
 };

@@ -96,7 +96,7 @@ function Profile(): VNode {
   if (!isBuiltIn(profile)) {
     return (
       <Account provider="custom">
-        <FileField at="/profile" label={t("profile-file")} accept=".toml" />
+        <FileField at="/profile" label={t("profile-file")} accept=".toml" required />
         <Entries at="/settings" title={String} keyLabel={t("profile-setting")} first="">{(at) => <Setting at={at} label="value" required />}</Entries>
         <Entries at="/secret_files" title={String} keyLabel={t("profile-secret")} first="">{(at) => <Setting at={at} label="secret" required />}</Entries>
       </Account>

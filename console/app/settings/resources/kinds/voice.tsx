@@ -3,6 +3,7 @@
 import { Phone } from "lucide-preact";
 import type { VNode } from "preact";
 import { may } from "../../../api/session";
+import { language } from "../../../lib/language";
 import { visibleName } from "../../../lib/text";
 import { type Option, plain } from "../../form";
 import { changePolicy, editPolicy, type Surroundings } from "../api";
@@ -74,7 +75,8 @@ function Prompts(): VNode {
 
 const needsQueue = (policy: Table): boolean => !callQueueOf(policy) && may("write_policy");
 
-const start = ({ policy }: Surroundings): Draft => ({ ...draftOf({ trunk: [{ register: true }], queue: callQueueOf(policy) }), choices: needsQueue(policy) ? { queue: true } : {} });
+const start = ({ policy }: Surroundings): Draft =>
+  ({ ...draftOf({ trunk: [{ register: true }], language: language.peek(), queue: callQueueOf(policy) }), choices: needsQueue(policy) ? { queue: true } : {} });
 
 async function beforeSave({ draft }: Form): Promise<Table | undefined> {
   if (!draft.choices.queue) return undefined;
