@@ -152,11 +152,12 @@ function keyOf(one, title) {
   const marks = [one.id.replace(/^P\d.*|[\da-f]{8,}/, ""), one.name, ...Object.keys(one.dataset).slice(0, 1), href?.startsWith("#/") && routeOf(href)];
   const place = one.matches(state.own) ? routeOf(location.hash) : pageOf();
   const changed = isSubmit(one) && changedForms.has(one.form) ? " (changed)" : "";
+  if (one.closest("#advanced > div")) marks.unshift("generated");
   const name = `${one.localName} ${marks.filter(Boolean).join(" ")}`.replace(/\d+/g, "").trim();
   return `${place}${title} > ${name} "${labelOf(one)}"${changed}`;
 }
 
-/** The enabled controls on the screen, by key. Each option of a `select` is one. */
+/** The enabled controls on the screen, by key. In a thorough run, each option of a `select` is one. */
 function scan() {
   const [title, shown] = [titleOf(overlay()), new Map()];
   const all = roots().flatMap((root) => [...root.querySelectorAll(CONTROLS)]);
@@ -164,8 +165,11 @@ function scan() {
     const isShown = (one.type === "file" ? one.parentElement : one).checkVisibility({ visibilityProperty: true });
     if (!isShown || one.matches(":disabled, [aria-disabled=true], [readonly]")) continue;
     const key = keyOf(one, title);
+    if (!state.isThorough && new RegExp(state.repetitive).test(key)) continue;
     if (!one.options) shown.set(key, one);
-    for (const option of one.options ?? []) if (!option.disabled && !option.selected) shown.set(`${key} = ${labelOf(option)}`, option);
+    for (const option of one.options ?? []) {
+      if (!option.disabled && !option.selected) shown.set(state.isThorough ? `${key} = ${labelOf(option)}` : key, option);
+    }
   }
   return new Map(state.prefersLast ? shown : [...shown].reverse());
 }
@@ -175,6 +179,7 @@ function rankOf(one) {
   // It goes by itself, when the transcript scrolls.
   if (labelOf(one) === "go to the latest message") return -1;
   if (one.href) return 6;
+  if (one.matches("dialog .danger")) return 7;
   if (one.type === "search" || one.closest("[role=search]")) return 4;
   if (EXITS.test(labelOf(one))) return one.closest("fieldset") ? 2 : 5;
   return one.id === "test" ? -1 : 1;
@@ -228,7 +233,7 @@ async function press(key, control) {
   state.controls[key].isPressed = true;
   const form = control.closest("form");
   if (isSubmit(control) || control.id === "test") {
-    for (const field of form.querySelectorAll(":is(input, textarea, select):required")) if (!field.value) await type(field);
+    for (const field of form.querySelectorAll(":is(input, textarea, select):required, [name=password_file]:not(#advanced *)")) if (!field.value) await (field.type === "file" ? attach(field) : type(field));
   } else if (form) changedForms.add(form);
   [isPressing, isPolling] = [true, false];
   if (control.localName === "option") {

@@ -5,9 +5,9 @@
 
 pub(crate) mod shop;
 
-use crate::support::{chat, write};
+use crate::support::nightly;
 use serde_json::{Value, json};
-use shop::{PASSWORD, Shop};
+use shop::Shop;
 use tidegate_channels::client::http::send;
 
 /// The sections of the workplace. Each has a test below.
@@ -15,6 +15,13 @@ const SECTIONS: [&str; 7] = ["inbox", "live", "peak", "reports", "conversations"
 /// The pages of Settings for two of its three tests. The third takes all others.
 const ACCOUNT_PAGES: [&str; 2] = ["email", "messaging"];
 const RESOURCE_PAGES: [&str; 6] = ["widget", "voice", "ai", "review", "retention", "quotas"];
+
+/// A pattern for the keys that only the long tier presses: fields that are generated from a schema, providers whose forms are
+/// like another's, and commands that repeat a button.
+const REPETITIVE: &str = concat!(
+    r"> \w+ generated|/new/(microsoft|gmail|netease|qq|wecom|messenger|twilio|feishu|dingtalk|douyin|weibo|signed)|",
+    r#"\[commands\] > button "(?!close"|transfer)"#
+);
 
 fn english_messages() -> String {
     let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../console/l10n/en")).expect("the messages");
@@ -30,6 +37,15 @@ async fn install(shop: &Shop) {
 async fn open(shop: &Shop, hash: &str) {
     install(shop).await;
     shop.browser.run("return crawl.open(arguments[0])", vec![json!(hash)]).await;
+}
+
+/// Loads the page again if the crawler asks for it, and says whether it did.
+async fn reload_if_stale(shop: &Shop, page: &str, token: &str) -> bool {
+    let is_stale = shop.browser.ask("window.crawl?.isStale").await == true;
+    if is_stale {
+        shop.load(page, token).await;
+    }
+    is_stale
 }
 
 /// Writes what was pressed to the directory for pictures, if there is one.
@@ -59,6 +75,7 @@ async fn crawl(shop: &Shop, scope: Value, expected: &[&str], start: impl AsyncFn
         "refusals": [], "names": [],
         // What is typed, by a pattern for the field's name and id.
         "values": {}, "mock": shop.mock(),
+        "isThorough": nightly(), "repetitive": REPETITIVE,
     });
     state.as_object_mut().expect("an object").extend(scope.as_object().expect("an object").clone());
     let (mut wish, begun) = (json!("restart"), std::time::Instant::now());
@@ -127,16 +144,6 @@ async fn settings(is_mine: impl Fn(&str) -> bool) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn settings_of_mail_and_messaging() {
-    settings(|page| ACCOUNT_PAGES.contains(&page)).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn settings_of_other_resources() {
-    settings(|page| RESOURCE_PAGES.contains(&page)).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn settings_of_team_routing_and_system() {
     settings(|page| !ACCOUNT_PAGES.contains(&page) && !RESOURCE_PAGES.contains(&page)).await;
 }
@@ -165,10 +172,12 @@ fn inbox_scope(within: &str) -> Value {
 async fn inbox_with_a_chat() {
     let Some(shop) = inbox(false).await else { return };
     let start = async || {
-        if shop.browser.ask("window.crawl?.isStale").await == true {
-            shop.load("desk", shop.node.agent(0)).await;
-        }
+        let is_fresh = reload_if_stale(&shop, "desk", shop.node.agent(0)).await;
         shop.clear(1).await;
+        if is_fresh {
+            let claim = shop.serve(1, &shop.chat("support").await).await;
+            shop.act(1, json!({ "act": "snooze", "claim": claim, "for_ms": 3_600_000 })).await;
+        }
         // Two offers come at once.
         for _ in shop.call("GET", "~/contacts?state=waiting", Value::Null).await["contacts"].as_array().expect("contacts").len()..2
         {
@@ -192,6 +201,7 @@ async fn inbox_with_a_chat() {
 async fn inbox_with_a_mail_and_a_call() {
     let Some(shop) = inbox(true).await else { return };
     let mail = async || {
+        reload_if_stale(&shop, "desk", shop.node.agent(0)).await;
         shop.clear(1).await;
         let conversation = shop.mail().await;
         shop.act(1, json!({ "act": "pick", "conversation": conversation })).await;
@@ -217,12 +227,19 @@ async fn inbox_with_a_mail_and_a_call() {
 async fn sections_for_supervisors() {
     let Some(shop) = Shop::open(false).await else { return };
     shop.past_customer().await;
-    shop.load("console", &shop.team_lead().await).await;
+    let token = shop.team_lead().await;
+    shop.load("console", &token).await;
     let shown = shop.browser.ask("[...document.querySelectorAll('[data-section]')].map((one) => one.dataset.section)").await;
     assert_eq!(shown, json!(SECTIONS));
-    let mut faults = Vec::new();
+    let watch = async || {
+        shop.clear(2).await;
+        let conversation = shop.chat("sales").await;
+        shop.serve(2, &conversation).await;
+        open(&shop, &format!("#/live/{conversation}")).await;
+    };
+    let mut faults = vec![crawl(&shop, json!({ "route": "#/live/", "within": "#watch" }), &["whisper"], watch).await];
     for (section, expected) in [
-        ("live", &["watch", "whisper"][..]),
+        ("live", &["watch"][..]),
         ("peak", &["switch on", "preview", "forecast"]),
         ("reports", &["export"]),
         ("conversations", &["contact"]),
@@ -230,6 +247,7 @@ async fn sections_for_supervisors() {
     ] {
         let route = format!("#/{section}");
         let start = async || {
+            reload_if_stale(&shop, "console", &token).await;
             if section == "live" {
                 shop.clear(2).await;
                 shop.serve(2, &shop.chat("sales").await).await;
@@ -240,46 +258,65 @@ async fn sections_for_supervisors() {
             }
             open(&shop, &route).await;
         };
-        faults.push(crawl(&shop, json!({ "route": route }), expected, start).await);
+        let within = if section == "live" { ".live > .page" } else { ".shell-section" };
+        faults.push(crawl(&shop, json!({ "route": route, "within": within }), expected, start).await);
     }
     finish(shop, &faults).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn navigation_wall_sign_in_and_chat() {
-    let Some(shop) = Shop::open(false).await else { return };
-    let (browser, base) = (&shop.browser, shop.node.base());
-    shop.team_lead().await;
-    let fresh = async |page: &str, part: &str| {
-        shop.forget().await;
-        browser.go(&format!("{base}/{page}?lang=en")).await;
-        browser.until(&format!("document.querySelector('{part}')")).await;
-    };
-    let whole = json!({ "within": "body" });
-    let mut faults = vec![crawl(&shop, whole.clone(), &["language"], async || fresh("", "nav a").await).await];
-    let values = json!({ "^login": "wang", "^(password|new|repeat)": PASSWORD });
-    let sign_in = json!({ "within": "body", "values": values });
-    faults.push(crawl(&shop, sign_in, &["button submit", "reveal"], async || fresh("sign-in/", "#login").await).await);
-    faults.push(crawl(&shop, whole.clone(), &[], async || shop.load("wall", shop.node.admin()).await).await);
-    let rail = json!({ "within": ".rail", "depth": 0 });
-    faults.push(crawl(&shop, rail, &["sign-out", "open-wall"], async || shop.load("console", shop.node.admin()).await).await);
-    shop.act(1, json!({ "act": "sign_in" })).await;
-    let visit = async || {
-        shop.clear(1).await;
-        shop.forget().await;
-        chat(browser, base).await;
-    };
-    faults.push(crawl(&shop, whole, &["button send", "button leave"], visit).await);
-    let served = async || {
-        visit().await;
-        write(browser, "Is the tea fresh?").await;
-        browser.until("document.querySelector('[data-n][data-kind=customer]')").await;
-        let page = shop.call("GET", "~/contacts?state=waiting", Value::Null).await;
-        let newest = page["contacts"].as_array().expect("contacts").iter().max_by_key(|one| one["began_at_ms"].as_u64());
-        let claim = shop.serve(1, newest.and_then(|one| one["conversation"].as_str()).expect("a conversation")).await;
-        shop.act(1, json!({ "act": "end", "claim": claim })).await;
-        browser.until("document.querySelector('.survey')").await;
-    };
-    faults.push(crawl(&shop, json!({ "within": "main" }), &["button value"], served).await);
-    finish(shop, &faults).await;
+/// Other tests use these pages in the short tier.
+mod nightly {
+    use super::shop::{PASSWORD, Shop};
+    use super::{ACCOUNT_PAGES, RESOURCE_PAGES, crawl, finish, settings};
+    use crate::support::{chat, write};
+    use serde_json::{Value, json};
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn settings_of_mail_and_messaging() {
+        settings(|page| ACCOUNT_PAGES.contains(&page)).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn settings_of_other_resources() {
+        settings(|page| RESOURCE_PAGES.contains(&page)).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn navigation_wall_sign_in_and_chat() {
+        let Some(shop) = Shop::open(false).await else { return };
+        let (browser, base) = (&shop.browser, shop.node.base());
+        shop.team_lead().await;
+        let fresh = async |page: &str, part: &str| {
+            shop.forget().await;
+            browser.go(&format!("{base}/{page}?lang=en")).await;
+            browser.until(&format!("document.querySelector('{part}')")).await;
+        };
+        let whole = json!({ "within": "body" });
+        let mut faults = vec![crawl(&shop, whole.clone(), &["language"], async || fresh("", "nav a").await).await];
+        let values = json!({ "^login": "wang", "^(password|new|repeat)": PASSWORD });
+        let sign_in = json!({ "within": "body", "values": values });
+        faults.push(crawl(&shop, sign_in, &["button submit", "reveal"], async || fresh("sign-in/", "#login").await).await);
+        faults.push(crawl(&shop, whole.clone(), &[], async || shop.load("wall", shop.node.admin()).await).await);
+        let rail = json!({ "within": ".rail", "depth": 0 });
+        faults.push(crawl(&shop, rail, &["sign-out", "open-wall"], async || shop.load("console", shop.node.admin()).await).await);
+        shop.act(1, json!({ "act": "sign_in" })).await;
+        let visit = async || {
+            shop.clear(1).await;
+            shop.forget().await;
+            chat(browser, base).await;
+        };
+        faults.push(crawl(&shop, whole, &["button send", "button leave"], visit).await);
+        let served = async || {
+            visit().await;
+            write(browser, "Is the tea fresh?").await;
+            browser.until("document.querySelector('[data-n][data-kind=customer]')").await;
+            let page = shop.call("GET", "~/contacts?state=waiting", Value::Null).await;
+            let newest = page["contacts"].as_array().expect("contacts").iter().max_by_key(|one| one["began_at_ms"].as_u64());
+            let claim = shop.serve(1, newest.and_then(|one| one["conversation"].as_str()).expect("a conversation")).await;
+            shop.act(1, json!({ "act": "end", "claim": claim })).await;
+            browser.until("document.querySelector('.survey')").await;
+        };
+        faults.push(crawl(&shop, json!({ "within": "main" }), &["button value"], served).await);
+        finish(shop, &faults).await;
+    }
 }
