@@ -25,7 +25,7 @@ const LINE_BYTES_MAX = 256;
 const EMAIL = /^[^\s@]+@[^\s@]+$/;
 
 export const titleOf = (record: CustomerRecord): string =>
-  visibleName(record.name || record.emails[0] || record.phones[0] || record.external_ids[0] || t("unnamed", { id: record.id.slice(-6) }));
+  visibleName(record.name || record.emails[0] || record.phones[0] || record.external_ids[0]) || t("unnamed", { id: record.id.slice(-6) });
 
 /** The addresses, numbers or ids of a customer and of the records merged into them. */
 export const identities = (customer: Customer, kind: "emails" | "phones" | "external_ids"): string[] =>
