@@ -68,11 +68,18 @@ WebSocket.prototype.send = function (text) {
   plainSend.call(this, text);
 };
 
+/** The mark lasts for the promises that lead to a poll's request, and never into another task. */
+async function markPoll() {
+  isPolling = true;
+  for (let turn = 0; turn < 50; turn += 1) await null;
+  isPolling = false;
+}
+
 // A search waits a moment before it asks, and that is waited for. A poll waits longer, and is not.
 window.setTimeout = (run, ms, ...rest) => {
   const timer = plainTimeout(() => {
     pending.delete(timer);
-    if (ms > DEBOUNCE_MAX_MS) isPolling = plainTimeout(() => (isPolling = false));
+    if (ms > DEBOUNCE_MAX_MS) markPoll();
     run(...rest);
   }, ms);
   if (isPressing && ms >= 120 && ms <= DEBOUNCE_MAX_MS) pending.add(timer);
@@ -235,7 +242,7 @@ async function press(key, control) {
   if (isSubmit(control) || control.id === "test") {
     for (const field of form.querySelectorAll(":is(input, textarea, select):required, [name=password_file]:not(#advanced *)")) if (!field.value) await (field.type === "file" ? attach(field) : type(field));
   } else if (form) changedForms.add(form);
-  [isPressing, isPolling] = [true, false];
+  isPressing = true;
   if (control.localName === "option") {
     control.selected = true;
     tell(control.closest("select"));
