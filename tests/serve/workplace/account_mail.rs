@@ -8,7 +8,7 @@ use crate::support::node::{Answer, Node};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
-use std::sync::mpsc::{Receiver, channel};
+use std::sync::mpsc::{Receiver, sync_channel};
 use tidegate_email::Message;
 
 const ADMIN: &str = Site::ADMIN;
@@ -27,7 +27,7 @@ fn start() -> (Site, Node) {
 
 /// Connects a mailbox to a submission server that takes every message, unless it is for `nobody@`.
 fn connect_mailbox(node: &Node) -> Receiver<String> {
-    let (socket, (arrived, messages)) = (TcpListener::bind("127.0.0.1:0").expect("a port"), channel());
+    let (socket, (arrived, messages)) = (TcpListener::bind("127.0.0.1:0").expect("a port"), sync_channel(64));
     let send = json!({ "server": format!("smtp://{}", socket.local_addr().expect("an address")) });
     let serve = move |mut stream: TcpStream| -> Option<()> {
         let (mut lines, mut reply) = (BufReader::new(stream.try_clone().ok()?).lines().map_while(Result::ok), "220 relay\r\n");

@@ -460,7 +460,8 @@ impl Play {
         match notice {
             SeatNotice::Invited { offer, .. } => drop(self.invitations.insert(offer.claim())),
             SeatNotice::Rescinded { offer, .. } => drop(self.invitations.remove(&offer.claim())),
-            SeatNotice::Assigned { claim, .. } if self.invitations.remove(&claim) => {
+            SeatNotice::Assigned { claim, .. } if self.invitations.contains(&claim) => {
+                self.invitations.remove(&claim);
                 if is_played {
                     self.act(4_000, seat, SeatAct::Whisper { claim, body: stories::ADVICE.of(self.lang).as_bytes() });
                     self.act(30_000, seat, SeatAct::End { claim });
