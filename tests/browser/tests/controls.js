@@ -4,6 +4,7 @@
 // A control is known by a key made of its page, its dialog, its attributes and its label. A label counts only if it is one of
 // our messages, so the rows of a list share their keys. A control that has gone is brought back by repeating the presses that
 // first showed it. All progress is in `state`, which the test keeps while it loads the page again.
+/* global arguments, axe, crawl */
 const CONTROLS = "button, summary, select, input, textarea, a[href], [role=option]";
 const OVERLAYS = "dialog[open], :popover-open";
 /** Pressed after what is around them, which they take away. */

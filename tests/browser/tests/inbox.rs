@@ -12,9 +12,12 @@ const NOTICES: &str = "window.notices = []; document.hasFocus = () => false;
 
 /// The example with two asynchronous queues: Lin and Chen serve `orders`, and Chen and Wang serve `repairs`.
 async fn node() -> Node {
-    let queue = |name, skill| format!("[[queue]]\nname = '{name}'\nasync = true\n[[queue.step]]\nname = 'all'\nrequires = {{ {skill} = 1 }}\n");
+    let queue = |name, skill| {
+        format!("[[queue]]\nname = '{name}'\nasync = true\n[[queue.step]]\nname = 'all'\nrequires = {{ {skill} = 1 }}\n")
+    };
     let config = CONFIG.replace(r#"queues = ["sales", "support"]"#, "queues = ['orders', 'repairs']");
-    Node::with("127.0.0.1:0", &config, &format!("{}\n{}{}", patient(), queue("orders", "sales"), queue("repairs", "support")), &[]).await
+    Node::with("127.0.0.1:0", &config, &format!("{}\n{}{}", patient(), queue("orders", "sales"), queue("repairs", "support")), &[])
+        .await
 }
 
 /// A visitor who waits: their token.
@@ -41,12 +44,16 @@ async fn tab(browser: &Browser, list: &str, names: &str) {
 
 /// The selector of a customer's row.
 async fn row(browser: &Browser, name: &str) -> String {
-    let found = format!("[...document.querySelectorAll('#inbox-list li')].find((li) => li.querySelector('.name').textContent === {name:?})");
+    let found = format!(
+        "[...document.querySelectorAll('#inbox-list li')].find((li) => li.querySelector('.name').textContent === {name:?})"
+    );
     format!("#inbox-list li[data-key={}]", browser.until(&format!("{found}?.dataset.key")).await)
 }
 
 async fn choose(browser: &Browser, select: &str, value: &str) {
-    let place = browser.until(&format!("[...document.querySelectorAll('{select} option')].findIndex((one) => one.value === {value:?}) + 1")).await;
+    let place = browser
+        .until(&format!("[...document.querySelectorAll('{select} option')].findIndex((one) => one.value === {value:?}) + 1"))
+        .await;
     browser.press(&format!("{select} option:nth-child({place})")).await;
 }
 
@@ -146,7 +153,9 @@ async fn an_agent_filters_reads_and_changes_the_conversations_of_three_lists() {
     browser.switch(&chen).await;
     change(&browser, &["Ann Lee"], "#list-end").await;
     browser.press("[data-code]").await;
-    browser.until(&format!("!document.querySelector({:?})", format!("{anns} [data-status=active], {anns} [data-status=wrap-up]"))).await;
+    browser
+        .until(&format!("!document.querySelector({:?})", format!("{anns} [data-status=active], {anns} [data-status=wrap-up]")))
+        .await;
     choose(&browser, "#list-status", "ended").await;
     change(&browser, &["Ann Lee"], "#list-reopen").await;
     browser.until(&says("[data-list=mine]", "1")).await;
@@ -183,7 +192,9 @@ async fn a_mention_notifies_a_colleague_at_once_or_at_sign_in_and_opens_the_conv
     pictures(&browser, "inbox-mentions").await;
     browser.assert_accessible().await;
     browser.press("#inbox-list a.row").await;
-    browser.until(&format!("{} && {}", says(".desk-thread", "The handle came off"), says(".desk-thread", "can we repair it?"))).await;
+    browser
+        .until(&format!("{} && {}", says(".desk-thread", "The handle came off"), says(".desk-thread", "can we repair it?")))
+        .await;
     browser.until("!document.querySelector('[data-unread], [data-list=mentions] small') && !document.title.includes('1')").await;
     picture(&browser, "inbox-mention-read.png").await;
     browser.reload().await;
@@ -207,7 +218,8 @@ async fn two_customers_are_merged_with_their_conversations_and_parted_again() {
     visitor(&node, "orders", "Wei", "Where is my lamp?").await;
     let conversation = node.ask("/v1/tenants/1/contacts").await["contacts"][0]["conversation"].take();
     let customer = format!("/v1/tenants/1/customers/{}", conversation.as_str().expect("an id"));
-    let duplicate = node.say("PATCH", &customer, &json!({ "name": "W. Zhang", "phones": ["+442079460123"] }).to_string()).await["id"].take();
+    let duplicate =
+        node.say("PATCH", &customer, &json!({ "name": "W. Zhang", "phones": ["+442079460123"] }).to_string()).await["id"].take();
 
     browser.go(&format!("{}/console/?lang=en#token={}", node.base(), node.admin())).await;
     browser.press("a[href^='#/customers']").await;
@@ -216,7 +228,9 @@ async fn two_customers_are_merged_with_their_conversations_and_parted_again() {
     browser.keys("#customer-form [name=name]", "Wei Zhang").await;
     browser.keys("#customer-form [name=emails]", "wei@example.com").await;
     browser.press("#customer-save").await;
-    browser.until(&format!("{} && {}", says("#customer-page h1", "Wei Zhang"), says("#customer-contacts", "No conversations"))).await;
+    browser
+        .until(&format!("{} && {}", says("#customer-page h1", "Wei Zhang"), says("#customer-contacts", "No conversations")))
+        .await;
 
     browser.press("#customer-merge").await;
     browser.keys("#merge-search", "w. z").await;
@@ -233,7 +247,9 @@ async fn two_customers_are_merged_with_their_conversations_and_parted_again() {
     browser.assert_accessible().await;
 
     browser.press_when_ready("[data-unmerge]").await;
-    browser.until(&format!("!document.querySelector('[data-unmerge]') && {}", says("#customer-contacts", "No conversations"))).await;
+    browser
+        .until(&format!("!document.querySelector('[data-unmerge]') && {}", says("#customer-contacts", "No conversations")))
+        .await;
     assert_eq!(node.ask(&customer).await["name"], "W. Zhang");
     browser.press("a[href^='#/conversations']").await;
     browser.until(&format!("{} && {}", says("#results", "W. Zhang"), says("#results", "Where is my lamp?"))).await;
