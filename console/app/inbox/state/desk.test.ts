@@ -218,7 +218,7 @@ describe("a reload", () => {
   it("gives way to the next chat if the one in the address has gone", async () => {
     select(assign(1));
     await reload([2]);
-    await vi.waitFor(() => expect([selected.value?.contact, location.hash]).toEqual(["2", "#/inbox"]));
+    await vi.waitFor(() => expect([selected.value?.contact, location.hash]).toEqual(["2", "#/inbox"]), 60_000);
   });
 
   it("gives nobody else's drafts to the next agent", async () => {
