@@ -116,6 +116,9 @@ async fn the_shop_has_a_past_a_surge_and_a_seat_for_the_viewer() {
     let site = shop.printed.split_whitespace().find(|word| word.starts_with("http://")).unwrap().split('/').nth(2).unwrap();
     assert!(Answer::of(site, "GET", "/", "", "", "").text.contains(&format!("http://{}/widget.js", shop.address)));
 
+    assert_eq!(Answer::of(&shop.address, "GET", "/v1/web/inbox?inbox=shop", "", "", "").json()["email_transcripts"], true);
+    assert_eq!(shop.ask("GET", "resources/inbox/shop", "")["source"], "api", "the viewer can change the inbox");
+
     // Every day has contacts on every channel, and the conversations of a day are those that its report counts.
     let path = format!("reports/channels?from={}&to={}&interval=day", day(14), day(1));
     assert_eq!(list(&shop.get_once(&path, |report| report["current"] == true).await, "rows").len(), 14 * 4);

@@ -197,13 +197,15 @@ pub struct Host {
     /// The running provider accounts, which remember customers' addresses. Weak, because they hold the node.
     pub(crate) providers: Arc<parking_lot::Mutex<Vec<std::sync::Weak<dyn crate::provider::Provider>>>>,
     pub(crate) catalogue: Arc<parking_lot::RwLock<Option<Catalogue>>>,
+    /// Knows when seats were AI agents'.
+    pub(crate) names: Option<Arc<crate::NameTable>>,
 }
 
 impl Host {
     /// A host without AI agents.
     pub fn new(ports: Ports, seats: Arc<dyn SeatPort>, authority: Arc<TokenAuthority>, signing_key: [u8; 32]) -> Self {
         let (ai_seats, inboxes, providers, catalogue) = Default::default();
-        Self { ports, seats, authority, ai_seats, signing_key, inboxes, node: None, providers, catalogue }
+        Self { ports, seats, authority, ai_seats, signing_key, inboxes, node: None, providers, catalogue, names: None }
     }
 
     /// Whether an AI agent has this seat now.

@@ -32,6 +32,16 @@ pub fn set_ai_timelines(table: &crate::NameTable, tenant: TenantId, seats: BTree
     table.set_ai_timelines(tenant, seats);
 }
 
+/// Gives a host the table that [`was_ai`] reads.
+pub fn set_names(host: &mut Host, names: Arc<crate::NameTable>) {
+    host.names = Some(names);
+}
+
+/// Whether an AI agent had the seat at that time, whoever has it now.
+pub fn was_ai(host: &Host, tenant: TenantId, seat: SeatId, at: Timestamp) -> bool {
+    host.names.as_ref().map_or_else(|| host.is_ai(tenant, seat), |names| names.was_ai(tenant, seat, at))
+}
+
 /// A seat is no longer an AI agent's.
 pub fn unmark_ai(names: &crate::NameTable, tenant: TenantId, seat: SeatId) {
     names.unmark_ai(tenant, seat);

@@ -2,7 +2,7 @@
 
 use tidegate_model::call::CallView;
 use tidegate_model::port::{BoxFuture, PortError};
-use tidegate_model::{ClaimId, ConversationId, NodeId, SeatId, TenantId};
+use tidegate_model::{AccountId, ClaimId, ConversationId, NodeId, QueueName, SeatId, TenantId};
 
 /// This node, and its way to the others. A call stays on the node that answered it.
 pub trait Node: Send + Sync + 'static {
@@ -36,6 +36,12 @@ pub trait Node: Send + Sync + 'static {
     /// when it resolves.
     fn on_sent(&self, sent: Box<dyn Fn(TenantId, SeatId, ClaimId, u32) -> BoxFuture<()> + Send + Sync>) {
         drop(sent);
+    }
+
+    /// The queue for a conversation that an agent begins through an account; none for the account's usual one.
+    fn outbound_queue(&self, tenant: TenantId, account: AccountId, seat: SeatId) -> BoxFuture<QueueName> {
+        let _ = (tenant, account, seat);
+        Box::pin(std::future::ready(QueueName::NONE))
     }
 
     /// Keeps a seat signed in without a desk.

@@ -66,11 +66,14 @@ pub(super) fn run(args: &Init, lang: Lang) -> Result<(), Failure> {
     // A link counts even if it leads nowhere.
     if let Some(path) = [CONFIG, POLICY, TOKEN, DATA].map(|name| dir.join(name)).iter().find(|path| path.symlink_metadata().is_ok())
     {
-        return Err(Failure::Input(anyhow!("{} already exists; move it away, or choose another directory", path.display())));
+        let advice = lang.say("already exists; move it away, or choose another directory", "已存在，请将其移走，或另选一个目录");
+        return Err(Failure::Input(anyhow!("{} {advice}", path.display())));
     }
     if let Err(at) = Egress::only(true, &args.allow_network) {
         let network = &args.allow_network[at];
-        return Err(Failure::Input(anyhow!("\"{network}\" is not an IP address or a network such as 10.1.0.0/16")));
+        let fault =
+            lang.say("is not an IP address or a network such as 10.1.0.0/16", "不是 IP 地址，也不是 10.1.0.0/16 这样的网段");
+        return Err(Failure::Input(anyhow!("\"{network}\" {fault}")));
     }
     let (listen, mut created) = (args.listen(), Vec::new());
     let (code, expires_ms) = create(dir, args.config(lang), lang, &mut created).map_err(|error| {

@@ -11,6 +11,7 @@ use crate::mind::{BEFORE_MAX, Fault, Line, Modes, Question, Reply, Speaker};
 use std::collections::VecDeque;
 use tidegate_answers::dialogue::{Dialogue, LABELS, NOT_SURE, Patience, Reason, Turn, handed_over};
 use tidegate_answers::signals::{Language, Signals};
+use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallEvent;
 use tidegate_model::output::{HandOver, Item, Wake};
 use tidegate_model::port::TranscriptItem;
@@ -21,6 +22,44 @@ const IDLE_MARGIN: Millis = Millis(5_000);
 
 /// Begins the lines at the end of a provider's message that repeat an earlier one.
 const QUOTE: &str = "\n[引用 quote] ";
+
+/// What is said in a chat, and what stands for it in an e-mail.
+const MAIL_WORDS: [(&str, &str); 4] = [
+    ("Ask me a question, or type \"agent\" at any time to talk to a person.", "To reach a person, reply with the word \"agent\"."),
+    ("请直接提问；随时输入“人工”即可转人工。", "如需人工服务，请回复“人工”。"),
+    (
+        "I am transferring you to a person. You keep your place and do not need to repeat anything.",
+        "I have passed your e-mail on to a person, who will reply to you.",
+    ),
+    ("正在为您转接人工，您的排队位置保留，无需重复说明。", "您的邮件已转交人工客服，我们会通过邮件回复您。"),
+];
+
+/// What the web chat's and the mailbox's notes say of a visitor. An AI agent's words are never e-mailed to one, so only a person
+/// can answer a visitor who has left.
+#[derive(Debug, Default)]
+struct Visitor {
+    has_address: bool,
+    /// Replies or answers have gone by e-mail, and the visitor has seen nothing in the chat since.
+    is_away: bool,
+    /// The newest item that the visitor has seen.
+    seen: u32,
+}
+
+impl Visitor {
+    /// A chat's note is `chat`, a tab, and JSON such as `{"seen":{"n":7}}`.
+    fn note(&mut self, body: &str) {
+        let Some((kind, rest)) = body.strip_prefix("chat\t{\"").and_then(|note| note.split_once('"')) else { return };
+        match kind {
+            "reachable" => self.has_address = true,
+            "sending" | "answered" => self.is_away = true,
+            "seen" => {
+                let n = rest.trim_matches(|sign: char| !sign.is_ascii_digit()).parse().unwrap_or(0);
+                (self.seen, self.is_away) = (self.seen.max(n), false);
+            }
+            _ => {}
+        }
+    }
+}
 
 /// Something that the seat has decided to do in a conversation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -97,6 +136,9 @@ pub(crate) struct Talk {
     awaits_call: bool,
     /// The contact needs attention for something that its customer did not ask: a third party's letter, a bounce, a snooze's end.
     awaits_person: bool,
+    visitor: Visitor,
+    /// Its own last message of this contact, unless a person has written since.
+    answer: u32,
     /// Whether it has said that it is not sure, and whether anybody has said anything else.
     has_missed: bool,
     has_helped: bool,
@@ -139,6 +181,8 @@ impl Talk {
             is_on_call: false,
             awaits_call: false,
             awaits_person: false,
+            visitor: Visitor::default(),
+            answer: 0,
             has_missed: false,
             has_helped: false,
             heard: VecDeque::new(),
@@ -163,9 +207,14 @@ impl Talk {
         self.has_missed && !self.has_helped
     }
 
+    /// Whether a visitor who can be reached by e-mail has not seen the last answer.
+    const fn is_answer_unseen(&self) -> bool {
+        self.visitor.has_address && self.answer > self.visitor.seen && !self.is_on_call
+    }
+
     /// When the customer has been silent for too long. An unanswered chat must end before the router takes it for an answered one.
     pub(crate) fn silent_at(&self, silence: Millis) -> Timestamp {
-        let limit = self.idle_limit.filter(|_| self.is_unanswered());
+        let limit = self.idle_limit.filter(|_| self.is_unanswered() || self.is_answer_unseen());
         self.heard_at + limit.map_or(silence, |limit| silence.min(Millis(limit.0 - (limit.0 / 2).min(IDLE_MARGIN.0))))
     }
 
@@ -192,6 +241,7 @@ impl Talk {
             Item::Began { .. } => {
                 (self.dialogue, self.greeting, self.is_back, self.awaits_call) = (None, None, false, false);
                 (self.awaits_person, self.has_missed, self.has_helped) = (false, false, false);
+                self.answer = 0;
                 self.lost();
                 self.heard.clear();
                 self.lines.clear();
@@ -202,6 +252,7 @@ impl Talk {
                     self.given_back();
                 }
             }
+            Item::Annotated { kind: Annotation::Mail } => self.visitor.note(&text()),
             Item::FromThirdParty => self.awaits_person = true,
             Item::Woken { why, .. } => self.awaits_person = !matches!(why, Wake::Reply | Wake::SignedOut),
             Item::Transferred => {
@@ -228,6 +279,7 @@ impl Talk {
             }
             Item::FromSeat { seat } => {
                 let said = text();
+                self.answer = if seat == self.seat { item.n } else { 0 };
                 // The label is for customers.
                 let bare = LABELS.iter().find_map(|label| said.strip_prefix(label)).unwrap_or(&said);
                 self.line(Speaker::Agent, bare.to_owned());
@@ -329,6 +381,7 @@ impl Talk {
             None => return Wants::Mark,
             Some(true) if self.dialogue.is_none() => return self.pass_on(),
             Some(_) if self.awaits_call || self.awaits_person => return self.pass_on(),
+            Some(_) if self.visitor.is_away && !self.is_on_call => return self.pass_on(),
             // A bounce begins a contact in which nobody has written.
             Some(_) if self.mail_is_automatic.is_some() && self.lines.is_empty() => return self.pass_on(),
             // Two programs must not answer each other.
@@ -454,10 +507,12 @@ impl Talk {
         }
     }
 
-    /// A caller cannot type.
+    /// A caller cannot type, and an e-mail is no chat.
     fn say(&mut self, mut text: String) {
         if self.is_on_call {
             text = text.replace("type \"agent\"", "say \"agent\"").replace("输入“人工”", "说“人工”");
+        } else if self.mail_is_automatic.is_some() {
+            text = MAIL_WORDS.iter().fold(text, |text, (chat, mail)| text.replace(chat, mail));
         }
         self.deeds.push_back(Deed::Say(text));
     }
@@ -480,7 +535,7 @@ impl Talk {
             Turn::HandOver { reason, skill, text, summary } => {
                 self.deeds.push_back(Deed::Summary(summary));
                 if !text.is_empty() {
-                    self.deeds.push_back(Deed::Say(text));
+                    self.say(text);
                 }
                 self.deeds.push_back(Deed::HandOver(counted(reason.name()), skill));
             }
@@ -495,9 +550,13 @@ impl Talk {
         self.deeds.pop_front();
     }
 
-    /// The customer has been silent for long: the contact ends, unless something is open.
+    /// The customer has been silent for long: the contact ends, unless something is open or a person can still reach them.
     pub(crate) fn time_out(&mut self) {
         if self.mine && self.heard.is_empty() && self.deeds.is_empty() && self.handing.is_none() {
+            if self.is_answer_unseen() {
+                self.awaits_person = true;
+                return;
+            }
             // Nobody acknowledges an answer by e-mail.
             self.deeds.push_back(if self.mail_is_automatic.is_some() { Deed::End } else { Deed::TimeOut });
         }

@@ -9,6 +9,7 @@ use tidegate_ai::machine::{Act, Command, Machine, PAGE};
 use tidegate_ai::mind::Reply;
 use tidegate_ai::{AiAgent, Modes};
 use tidegate_answers::dialogue::{Found, Mode, Patience};
+use tidegate_model::annotation::Annotation;
 use tidegate_model::output::{HandOver, Item, Outcome, Presence, Wake};
 use tidegate_model::port::{OpenClaim, SeatSnapshot, TranscriptItem};
 use tidegate_model::record::Exit;
@@ -257,5 +258,49 @@ fn what_the_customer_did_not_ask_goes_to_a_person_at_once() {
         }
         assert_eq!(thread.items.last().map(|last| last.item), Some(Item::Transferred), "{items:?}");
         assert!(thread.said(Item::FromSeat { seat: SEAT }).is_empty(), "{:?}", thread.items);
+    }
+}
+
+/// An AI agent's words are not e-mailed to a web visitor.
+#[test]
+fn a_visitor_who_has_left_an_address_and_does_not_see_the_answer_gets_a_person() {
+    let (reachable, sending) =
+        (r#"{"reachable":{"account":1,"customer":0,"language":null}}"#, r#"{"sending":{"n":3,"to":"a@b.c"}}"#);
+    for (notes, is_answer_seen, answers, last) in [
+        (&[reachable][..], true, 1, Item::Ended { exit: Exit::TimedOut }),
+        (&[reachable], false, 1, Item::Transferred),
+        (&[reachable, sending], false, 0, Item::Transferred),
+        (&[reachable, sending, r#"{"seen":{"n":3}}"#], true, 1, Item::Ended { exit: Exit::TimedOut }),
+    ] {
+        let mut thread = Thread::assigned();
+        let note =
+            |thread: &mut Thread, note: &str| thread.add(Item::Annotated { kind: Annotation::Mail }, &format!("chat\t{note}\t"));
+        for one in notes {
+            note(&mut thread, one);
+        }
+        thread.add(Item::FromCustomer, "a question");
+        let (mut machine, mut now) = (thread.machine(), NOW);
+        while !thread.is_over {
+            while let Some(act) = machine.poll(now) {
+                match act {
+                    Act::Command(Some(_), command) => {
+                        thread.carry_out(&mut machine, now, &command);
+                        if is_answer_seen && matches!(command, Command::Say(..)) {
+                            let seen = format!(r#"{{"seen":{{"n":{}}}}}"#, thread.items.len());
+                            note(&mut thread, &seen);
+                        }
+                        machine.wake(now, TALK, thread.items.len() as u32);
+                    }
+                    Act::Page(_, after) => machine.page(now, TALK, Ok(&thread.items[after as usize..])),
+                    Act::Ask(_, number, _) => machine.answered(now, TALK, number, Ok(found("a question"))),
+                    Act::Class(_) => machine.class(now, TALK, None),
+                    _ => {}
+                }
+            }
+            now.0 += 60_000;
+            assert!(now.0 < 1_000_000, "it never ends: {:?}", thread.items);
+        }
+        assert_eq!(thread.items.last().map(|item| item.item), Some(last), "{notes:?}");
+        assert_eq!(thread.said(Item::FromSeat { seat: SEAT }).len(), answers, "{notes:?}");
     }
 }

@@ -20,7 +20,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::config::FRAME_BYTES_MAX;
 use tidegate_channels::ids;
-use tidegate_channels::internal::{ChatNote, current_customer};
+use tidegate_channels::internal::{ChatNote, current_customer, was_ai};
 use tidegate_http::Problem;
 use tidegate_model::output::Item;
 use tidegate_model::port::{CustomerGrant, PortError, Undelivered};
@@ -168,7 +168,10 @@ impl Leader {
             )
         };
         let text = self.transcript_text(chat, offset_minutes).await;
-        let signature = Some(format!("{footer}\n{}", mailbox.settings.signature));
+        let (sign, minutes) = (if offset_minutes < 0 { '-' } else { '+' }, offset_minutes.unsigned_abs());
+        let zone = if minutes == 0 { "UTC".to_owned() } else { format!("UTC{sign}{:02}:{:02}", minutes / 60, minutes % 60) };
+        let zone = if chat.is_chinese { format!("以上时间的时区为 {zone}。") } else { format!("Times are in {zone}.") };
+        let signature = Some(format!("{zone}\n{footer}\n{}", mailbox.settings.signature));
         let draft = Draft { to: vec![to.to_owned()], subject, text, signature, ..Draft::default() };
         // Above every item's number, and new each second. A bounce is then dropped, and an answer is an ordinary e-mail.
         let message = mailbox.now_s() as u32 | (1 << 31);
@@ -188,7 +191,7 @@ impl Leader {
             let author = match item.item {
                 Item::FromCustomer | Item::FileFromCustomer => you,
                 Item::Explained { .. } => ai,
-                Item::FromSeat { seat } if self.mailbox.host.is_ai(chat.grant.tenant, seat) => ai,
+                Item::FromSeat { seat } if was_ai(&self.mailbox.host, chat.grant.tenant, seat, item.at) => ai,
                 Item::FromSeat { seat } | Item::FileFromSeat { seat } => match names.entry(seat) {
                     Entry::Occupied(known) => String::as_str(known.into_mut()),
                     Entry::Vacant(place) => place.insert(chat.agent_name(seat).await).as_str(),

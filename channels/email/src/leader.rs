@@ -323,7 +323,9 @@ impl Leader {
         let (to, _) = compose::reply_recipients(&earlier, &mailbox.settings, answered.item.is_for_customer());
         let customer = mailbox.conversation(&to.first().ok_or_else(no_recipient)?.to_lowercase(), "automatic");
         let signature = match own.item {
-            Item::FromSeat { seat } | Item::FileFromSeat { seat } if !host.is_ai(tenant, seat) => {
+            Item::FromSeat { seat } | Item::FileFromSeat { seat }
+                if !tidegate_channels::internal::was_ai(host, tenant, seat, own.at) =>
+            {
                 Some(mailbox.signature(seat).await)
             }
             _ => None,

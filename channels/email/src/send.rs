@@ -313,7 +313,11 @@ pub(crate) async fn send(State(desk): State<Desk>, Path(name): Path<String>, req
     } else {
         let first = first.filter(|address| !mailbox.is_ours(address));
         mailbox.link(conversation, first.as_deref()).await;
-        let act = mailbox.act(mail, Origin::Agent, ContactRequest { preferred: seat, ..ContactRequest::default() });
+        let mut request = ContactRequest { preferred: seat, ..ContactRequest::default() };
+        if let Some(node) = &host.node {
+            request.queue = node.outbound_queue(tenant, mailbox.account.account, seat).await;
+        }
+        let act = mailbox.act(mail, Origin::Agent, request);
         mailbox.log(conversation, first.as_deref(), key, act).await
     };
     // The last item is the text, and the message stands before it.

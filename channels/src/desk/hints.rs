@@ -54,7 +54,7 @@ impl Hints {
                 let question = String::from_utf8_lossy(&item.body).into_owned();
                 self.open.insert(conversation, Open { n: item.n, question, asked: false, draft: None });
             }
-            Item::FromSeat { seat } if names.is_ai(tenant, seat) => {}
+            Item::FromSeat { seat } if names.was_ai(tenant, seat, item.at) => {}
             Item::FromSeat { .. } | Item::FileFromSeat { .. } | Item::Began { .. } | Item::Ended { .. } => {
                 self.forget(conversation)
             }

@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 use tidegate_channels::internal::Node;
+use tidegate_core::Tenant;
 use tidegate_model::call::CallView;
+use tidegate_model::policy::{AI_SKILL, Queue};
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
-use tidegate_model::{CellId, ClaimId, ConversationId, Millis, NodeId, SeatId, TenantId};
+use tidegate_model::{AccountId, CellId, ClaimId, ConversationId, Level, Millis, NodeId, QueueName, SeatId, SkillName, TenantId};
 use tidegate_router::cluster::Transport;
 use tidegate_router::node::Cells;
 use tokio::sync::watch;
@@ -18,6 +20,24 @@ pub struct ThisNode {
     pub transport: Option<Arc<dyn Transport>>,
     /// See [`Node::caught_up`].
     pub caught_up: watch::Receiver<bool>,
+}
+
+/// Where the account's usual queue asks an AI agent first: a queue without one that the agent serves, best one with the same steps.
+fn outbound_queue(machine: &Tenant, account: AccountId, seat: SeatId) -> Option<QueueName> {
+    let (policy, agent) = (machine.base_policy()?, machine.agent(seat)?);
+    let own = machine.accounts().into_iter().find(|view| view.account == account)?.queue;
+    let usual = if own.is_none() { QueueName::of(&policy.default_queue) } else { own };
+    let asks_for_ai = |queue: &&Queue| {
+        queue.steps.iter().flat_map(|step| &step.any_of).flat_map(|way| &way.requires).any(|need| need.skill == AI_SKILL)
+    };
+    let usual = policy.queues.iter().find(|queue| QueueName::of(&queue.name) == usual).filter(asks_for_ai)?;
+    let has = |skill: &str, level: Level| agent.skills.iter().any(|(own, at)| *own == SkillName::of(skill) && *at >= level);
+    let served = policy
+        .queues
+        .iter()
+        .filter(|queue| !queue.exclusive && !asks_for_ai(queue) && queue.steps.iter().any(|step| step.admits(has)));
+    let is_alike = |queue: &Queue| queue.steps.iter().all(|step| usual.steps.iter().any(|own| own.any_of == step.any_of));
+    served.min_by_key(|queue| !is_alike(queue)).map(|queue| QueueName::of(&queue.name))
 }
 
 struct Answers(Box<dyn Fn(Vec<u8>) -> BoxFuture<Vec<u8>> + Send + Sync>);
@@ -65,6 +85,11 @@ impl Node for ThisNode {
 
     fn calls(&self, tenant: TenantId) -> BoxFuture<Result<Vec<CallView>, PortError>> {
         Box::pin(self.cells.of(tenant).query(tenant, |machine| machine.calls()))
+    }
+
+    fn outbound_queue(&self, tenant: TenantId, account: AccountId, seat: SeatId) -> BoxFuture<QueueName> {
+        let chosen = self.cells.of(tenant).query(tenant, move |machine| outbound_queue(machine, account, seat));
+        Box::pin(async move { chosen.await.ok().flatten().unwrap_or(QueueName::NONE) })
     }
 
     fn on_engaged(&self, engaged: Arc<dyn Fn(TenantId, ConversationId) + Send + Sync>) {

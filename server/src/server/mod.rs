@@ -209,6 +209,7 @@ impl Server {
         let ports = Ports { ingress: Arc::new(cells.clone()), blobs: Some(blobs), notes, clock: system_clock() };
         let signing_key = blake3::derive_key("tidegate channel signatures 1", &secret);
         let mut host = Host::new(ports, Arc::new(cells.clone()), authority.clone(), signing_key);
+        tidegate_channels::internal::set_names(&mut host, Arc::clone(&names));
         history.erase_in(&host);
         host.ai_seats.clone_from(&machines);
         host.inboxes = accounts.of::<Web>().into_iter().map(|(inbox, _)| ((inbox.tenant, inbox.account), inbox.name)).collect();

@@ -304,6 +304,53 @@ async fn the_daily_limit_and_unusable_addresses_are_shown_to_the_agent() {
     assert_eq!(shop.sent(1).len(), 1);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn an_ai_agent_leaves_an_absent_visitor_to_a_person_and_its_words_are_never_mailed() {
+    let site = site("");
+    let config = "data_dir = 'data'\nsegment_mib = 1\nadmin = [{ name = 'ops', scope = 'admin', token_file = 'ops.token' }]\n\
+        [[tenant]]\nid = 1\npolicy = 'policy.toml'\nagent = [{ seat = 1, name = 'Chen', units = 3 }]\n";
+    let config = config.to_owned() + &inbox("delay_s = 1") + &local("");
+    let policy = "name = 'p'\ndefault_queue = 'support'\ndefault_class = 'regular'\nskills = ['ai']\n[[class]]\nname = 'regular'\n\
+        [[queue]]\nname = 'support'\nstep = [{ name = 's', who = 'ai' }]\n\
+        [[queue]]\nname = 'people'\nstep = [{ name = 's', who = 'not ai' }]\n";
+    std::fs::write(site.path("tidegate.toml"), config).expect("written");
+    std::fs::write(site.path("policy.toml"), policy).expect("written");
+    let mut shop = Shop::of(site);
+    let change_ai = |shop: &Shop, method: &str, body: &str| {
+        let answer = shop.node.admin_request(method, "/v1/tenants/1/resources/ai/bot", Site::ADMIN, "application/json", body);
+        assert!(answer.status < 300, "{}", answer.text);
+    };
+    let settings = json!({ "faq": ["faq.toml"], "people": "people" });
+    let files = json!({ "faq.toml": { "text": include_str!("../../../examples/faq/shop.en.toml") } });
+    change_ai(&shop, "PUT", &json!({ "settings": settings, "files": files }).to_string());
+
+    let mut page = shop.node.customer_of("help").await;
+    soon("a question", page.send_text("Is shipping free?")).await;
+    give_address(&shop, page.token(), "address", WEI);
+    crate::serve::ai::heard(&mut page).await;
+    soon("a wish", page.send_text("agent")).await;
+    let token = page.token().to_owned();
+    let mut agent = shop.serve().await;
+    agent.say("It is, from 30 pounds.").await;
+    let first = shop.sent(1).remove(0);
+    assert!(!first.contains("Assistant"), "{first}");
+
+    agent.shown("emailed").await;
+    soon("a transfer", agent.desk.transfer_to_queue(&agent.claim.claim, "support")).await;
+    shop.post(&letter(WEI, "a", &[&format!("In-Reply-To: {}", field(&first, "Message-ID"))], "Do you ship abroad?"));
+    agent.claim = take(&mut agent.desk).await;
+    agent.say("We do.").await;
+    assert_eq!(shop.sent(2).len(), 2);
+
+    change_ai(&shop, "DELETE", "");
+    shop = shop.restart();
+    let body = json!({ "email": WEI }).to_string();
+    assert_eq!(shop.node.admin_request("POST", "/v1/web/email_transcript", &token, "application/json", &body).status, 202);
+    let transcript = eventually("the transcript", || shop.sent(1).into_iter().find(|raw| raw.contains("Your chat with")));
+    let transcript = tidegate_email::Message::parse(transcript.as_bytes()).expect("a message").text;
+    assert!(transcript.contains("AI assistant ·") && !transcript.contains("Agent ·"), "{transcript}");
+}
+
 #[test]
 fn an_inbox_must_name_a_mailbox_of_its_tenant() {
     let site = site(&(inbox("delay_s = 0").replace("mailbox = 'support'", "mailbox = 'suport'") + &local("")));
@@ -335,7 +382,10 @@ async fn a_transcript_has_no_notes_and_is_sent_only_after_a_reply_and_within_lim
     assert_eq!(ask(&first, WEI).status, 202);
     let sent = shop.sent(1).remove(0);
     assert_eq!(field(&sent, "Subject"), "Your chat with help");
-    assert!(["Visit spam.example", "Chen ", "It ships today."].iter().all(|part| sent.contains(part)), "{sent}");
+    assert!(
+        ["Visit spam.example", "Chen ", "It ships today.", "Times are in UTC+08:00."].iter().all(|part| sent.contains(part)),
+        "{sent}"
+    );
     assert!(!sent.contains("private"), "{sent}");
     agent.shown("transcript_emailed").await;
     assert_eq!([ask(&first, WEI).status, ask(&first, WEI).status, ask(&first, "li@customer.example").status], [202, 202, 429]);

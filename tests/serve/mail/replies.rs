@@ -119,7 +119,7 @@ fn a_responder_that_hides_and_begins_new_threads_is_not_answered() {
 }
 
 /// The example with an AI agent, and a mailbox.
-fn with_ai_agent() -> Shop {
+fn ai_site() -> Site {
     let site = Site::new();
     let config = include_str!("../../../examples/ai/tidegate.toml")
         .replace("../faq/", concat!(env!("CARGO_MANIFEST_DIR"), "/examples/faq/"));
@@ -129,7 +129,11 @@ fn with_ai_agent() -> Shop {
     for (name, text) in [("tidegate.toml", &*config), ("policy.toml", policy), ("post.token", super::POST_TOKEN)] {
         std::fs::write(site.path(name), text).expect("written");
     }
-    Shop::of(site)
+    site
+}
+
+fn with_ai_agent() -> Shop {
+    Shop::of(ai_site())
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -153,6 +157,9 @@ async fn an_ai_agent_answers_through_courtesies_and_gives_a_person_what_it_canno
         };
         let is_theirs = |raw: &&String| raw.contains(&format!("To: <c{count}@"));
         assert!(shop.sent(count).iter().filter(is_theirs).any(has_answer), "{question}");
+        let sent = shop.sent(count).into_iter().find(|raw| is_theirs(&raw)).expect("the answer");
+        let sent = tidegate_email::Message::parse(sent.as_bytes()).expect("a message").text;
+        assert!(sent.contains("reply with the word \"agent\"") && !sent.contains("Ask me a question"), "{sent}");
     }
     shop.post(&letter(WEI, "odd", &["Subject: Glaze"], "Hello,\r\n\r\nMay the blue vase stand on a radiator?\r\n\r\nWei"));
     let mut desk = shop.node.desk("Lin").await;
@@ -173,6 +180,19 @@ async fn an_ai_agent_leaves_a_letter_with_two_requests_to_a_person() {
     shop.post(&letter(WEI, "a", &["Subject: Cancel order 9912 immediately"], "How much is delivery?"));
     let mut desk = shop.node.desk("Lin").await;
     crate::serve::talk::take(&mut desk).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_ai_agents_queue_does_not_get_the_e_mail_that_a_person_begins() {
+    let site = ai_site();
+    for queue in ["assistant", "people"].map(|name| format!("[[queue]]\nname = \"{name}\"")) {
+        site.edit("policy.toml", &queue, &format!("{queue}\nasync = true"));
+    }
+    let shop = Shop::of(site);
+    let _desk = shop.node.desk("Chen").await;
+    let body = json!({ "id": "new", "to": [WEI], "subject": "Stock", "text": "Any lamps?" });
+    assert_eq!(shop.desk("Chen", "POST", "mailboxes/support/messages", &body).status, 200);
+    assert_eq!(eventually("the contact", || shop.contacts().pop())["queue"], "people");
 }
 
 #[test]

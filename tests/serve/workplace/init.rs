@@ -72,6 +72,7 @@ fn a_new_installation_is_empty_and_closed_and_its_link_works_once() {
 fn the_first_inbox_a_line_and_a_private_mailbox_need_no_file_edit() {
     let dirs = [(); 2].map(|()| tempfile::tempdir().expect("a directory"));
     tidegate(["init", path(dirs[0].path()), "--allow-network", "intranet"]).ends(3, &["intranet", "10.1.0.0/16"]);
+    tidegate(["init", path(dirs[0].path()), "--lang", "zh", "--allow-network", "intranet"]).ends(3, &["intranet", "不是 IP 地址"]);
     assert_eq!(fs::read_dir(&dirs[0]).expect("listed").count(), 0);
     tidegate(["init", path(dirs[1].path()), "--port", "8081"]).ends(0, &[]);
     assert!(fs::read_to_string(dirs[1].path().join("tidegate.toml")).expect("read").contains("\"0.0.0.0:5081\""));

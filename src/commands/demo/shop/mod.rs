@@ -81,7 +81,7 @@ async fn open(dir: &Path, seed: u64, lang: Lang) -> anyhow::Result<()> {
     let (site, wechat) = (format!("http://{}", listener.local_addr()?), Platform::start()?);
     let phone = Phone::start().await.context("the simulated phones did not start")?;
     let (admin, mail_token) = (random_token()?, random_token()?);
-    let around = team::Surroundings { site: &site, wechat: &wechat.address, phone: &phone, mail_token: &mail_token };
+    let around = team::Surroundings { wechat: &wechat.address, phone: &phone, mail_token: &mail_token };
     let file = team::configure(dir, &around, lang).context("the shop's configuration cannot be written")?;
     let checked = config::read_with(&file, &config::Environment::new())?;
 
@@ -106,10 +106,12 @@ async fn open(dir: &Path, seed: u64, lang: Lang) -> anyhow::Result<()> {
         let sip = server.listener("sip").context("the hotline has no listener")?;
         let stage = Stage { node, base: base.clone(), wechat: wechat.address.clone(), mail_token, phone: Arc::clone(&phone), sip };
         tasks.spawn(stage.run(play, outputs));
+        let inbox = json!({"settings": team::inbox(&site)});
+        request(&base, &format!("PUT /v1/tenants/{}/resources/inbox/shop", TENANT.0), &admin, &inbox).await?;
         tasks.spawn(site::serve(listener, site::page(&base, lang)));
         let password: String = random_token()?.chars().take(20).collect();
         let token = sign_in(&base, &admin, &password).await?;
-        welcome(&base, &site, &token, &password, lang);
+        welcome(&base, &site, &token, &password, dir, lang);
         add_members(&base, &admin, lang).await?;
         std::future::pending::<anyhow::Result<()>>().await
     };
@@ -147,7 +149,8 @@ async fn add_members(base: &str, admin: &str, lang: Lang) -> anyhow::Result<()> 
     Ok(())
 }
 
-fn welcome(base: &str, site: &str, token: &str, password: &str, lang: Lang) {
+fn welcome(base: &str, site: &str, token: &str, password: &str, dir: &Path, lang: Lang) {
+    let mail = dir.join("sent-mail").display().to_string();
     let (shop, lead) = (stories::SHOP.of(lang), team::LEAD_NAME.of(lang));
     match lang {
         Lang::En => eprintln!(
@@ -155,7 +158,8 @@ fn welcome(base: &str, site: &str, token: &str, password: &str, lang: Lang) {
              The customers, the agents and {DAYS} days of history are generated. Nothing leaves this machine.\n\n\
              \x20 Peak    switch on the plan \"backup-team\", and watch the queue shrink in Live\n\
              \x20 Inbox   go Ready to take conversations\n\
-             \x20 Shop    be a customer at {site}/\n\n\
+             \x20 Shop    be a customer at {site}/\n\
+             \x20 E-mail  what the shop sends, such as a chat's transcript, is saved in {mail}\n\n\
              To sign in again: {LOGIN}, password {password}\nPress Ctrl-C to stop.\n"
         ),
         Lang::Zh => eprintln!(
@@ -163,7 +167,8 @@ fn welcome(base: &str, site: &str, token: &str, password: &str, lang: Lang) {
              客户、坐席和 {DAYS} 天的历史均为模拟生成，任何数据都不会离开本机。\n\n\
              \x20 高峰    启用预案“backup-team”，再到“实时监控”看队列缩短\n\
              \x20 工作台  切换为在线，开始接待\n\
-             \x20 商店    以客户身份访问 {site}/\n\n\
+             \x20 商店    以客户身份访问 {site}/\n\
+             \x20 邮件    商店发出的邮件（如会话记录）保存在 {mail}\n\n\
              重新登录：{LOGIN}，密码 {password}\n按 Ctrl-C 停止。\n"
         ),
     }

@@ -3,7 +3,7 @@
 use super::stories::{SHOP, Text};
 use crate::say::Lang;
 use crate::standin::{AES_KEY, APP_ID, SECRET, TOKEN};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::fmt::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
@@ -95,7 +95,6 @@ impl Agent {
 
 /// What the configuration names outside the node. All of it is on this machine.
 pub(super) struct Surroundings<'a> {
-    pub site: &'a str,
     pub wechat: &'a str,
     pub phone: &'a Phone,
     pub mail_token: &'a str,
@@ -103,9 +102,9 @@ pub(super) struct Surroundings<'a> {
 
 /// Writes the configuration and the files that it names, and returns its path.
 pub(super) fn configure(dir: &Path, around: &Surroundings<'_>, lang: Lang) -> anyhow::Result<PathBuf> {
-    let Surroundings { site, wechat, phone, mail_token } = around;
+    let Surroundings { wechat, phone, mail_token } = around;
     let [web, chat, mail, voice] = [Channel::Web, Channel::WeChat, Channel::Email, Channel::Voice].map(|channel| channel as u32);
-    let (shop, Text(shop_en, shop_zh), language) = (SHOP.of(lang), SHOP, lang.say("en", "zh"));
+    let (shop, language) = (SHOP.of(lang), lang.say("en", "zh"));
     let (ai, assistant) = (AI.0, lang.say("Bloom Assistant", "小花助手"));
     let mut text = format!(
         r#"listen = "127.0.0.1:0"
@@ -118,13 +117,11 @@ id = 1
 name = "{shop}"
 policy = "policy.toml"
 
+# The scripted customers' chats. The inbox of the shop's page is made through the API, so that the viewer can change it.
 [[tenant.inbox]]
-name = "shop"
+name = "app"
 account = {web}
-origins = ["{site}"]
 allow.queues = ["orders", "returns"]
-face.display = {{ en = "{shop_en}", zh = "{shop_zh}" }}
-face.greeting = {{ en = "Hello! Ask us about an order, a delivery or a return.", zh = "您好！订单、物流、退换货，都可以问我们。" }}
 
 [[tenant.wechat]]
 name = "wechat"
@@ -161,11 +158,11 @@ sip = {{ listen = "127.0.0.1:0", drain_s = 0 }}
 trunk = [{{ addresses = ["127.0.0.1"] }}]
 "#
     );
-    // The lead takes no calls. With a phone of their own, the browser does not ask for a microphone.
+    // With a simulated phone of their own, the lead takes calls and the browser does not ask for a microphone.
     for seat in AGENTS.iter().filter(|agent| agent.skill == "phone").map(|agent| agent.seat.0).chain([LEAD.0]) {
         writeln!(text, "\n[[tenant.voice.phone]]\nseat = {seat}\naddress = \"{}\"", phone.uri(&seat.to_string()))?;
     }
-    let lead = (LEAD, LEAD_NAME, "orders = 9, returns = 9, email = 9".to_owned());
+    let lead = (LEAD, LEAD_NAME, "orders = 9, returns = 9, email = 9, phone = 9".to_owned());
     let agents = AGENTS.iter().map(|agent| (agent.seat, agent.name, format!("{} = {}", agent.skill, 5 + agent.seat.0 % 4)));
     for (seat, name, skills) in [lead].into_iter().chain(agents) {
         writeln!(text, "\n[[tenant.agent]]\nseat = {}\nname = \"{}\"\nskills = {{ {skills} }}\nunits = 2", seat.0, name.of(lang))?;
@@ -192,6 +189,18 @@ trunk = [{{ addresses = ["127.0.0.1"] }}]
     }
     std::fs::create_dir(dir.join("sent-mail"))?;
     Ok(dir.join("tidegate.toml"))
+}
+
+/// The settings of the inbox on the shop's page.
+pub(super) fn inbox(site: &str) -> Value {
+    let greeting =
+        json!({"en": "Hello! Ask us about an order, a delivery or a return.", "zh": "您好！订单、物流、退换货，都可以问我们。"});
+    json!({
+        "origins": [site],
+        "allow": {"queues": ["orders", "returns"]},
+        "email": {"mailbox": "email"},
+        "face": {"display": {"en": SHOP.0, "zh": SHOP.1}, "greeting": greeting, "color": "#7a3b52"},
+    })
 }
 
 const CANNED: [(&str, Text, Text); 3] = [
