@@ -257,6 +257,10 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
             (frame.kind, frame.exit) = ("ended", Some(exit.slug()));
             frame.reason = match exit {
                 Exit::Refused(reason) => built_in_reason(reason).map(Arc::from).or_else(|| names.text(reason.0)),
+                // By this a desk knows to take the conversation's text off its screen.
+                Exit::Cancelled(reason) if conversation.is_some() && reason == ReasonName::of("erased") => {
+                    Some(Arc::from("erased"))
+                }
                 _ if conversation.is_some() => built_in_reason(exit.reason()).map(Arc::from),
                 _ => None,
             };
@@ -303,6 +307,11 @@ mod tests {
             (Item::ToThirdParty { seat }, r#""to_third_party","seat":"1a","text":"cost"}"#, other),
             (ended(Exit::Missed), r#""ended","exit":"missed"}"#, served),
             (ended(Exit::Cancelled(reason("spam"))), r#""ended","exit":"cancelled","reason":"spam"}"#, served),
+            (
+                ended(Exit::Cancelled(reason("erased"))),
+                r#""ended","exit":"cancelled","reason":"erased"}"#,
+                r#""ended","exit":"cancelled"}"#,
+            ),
             (ended(Exit::Cancelled(reason("paid"))), r#""ended","exit":"cancelled"}"#, r#""ended","exit":"cancelled"}"#),
             (ended(Exit::NotConnected(reason("busy"))), r#""ended","exit":"not_connected","reason":"busy"}"#, served),
             (ended(Exit::AbandonedInMenu), r#""ended","exit":"abandoned_in_menu"}"#, r#""ended","exit":"abandoned_with_bot"}"#),

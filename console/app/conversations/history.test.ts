@@ -23,6 +23,16 @@ test("short pages are joined, with a bounded number of requests and without empt
   expect([asked[1].get("after"), asked[1].get("max")]).toEqual(["after 1", "19"]);
 });
 
+test("a contact is found by its number, and a search without a word finds nothing", async () => {
+  vi.stubGlobal("fetch", async (request: Request) => {
+    const query = new URL(request.url).searchParams;
+    const contacts = query.has("q") ? ["9", "7"] : [String(Math.min(Number(query.get("after")) - 1, 50))];
+    return Response.json({ contacts: contacts.map((contact) => ({ contact })), next: null, current: true });
+  });
+  const found = async (q: string): Promise<string> => (await search(filterIn(new URLSearchParams({ q })))).contacts.map(({ contact }) => contact).join();
+  expect(await Promise.all(["7", "Contact 12", "#12", "99", '"'].map(found))).toEqual(["7,9", "12,9,7", "12,9,7", "9,7", ""]);
+});
+
 test("a message belongs to the agent who had the seat then", () => {
   const tenures = [{ name: "Lin", until_ms: 100 }, { name: "Ned", until_ms: null }];
   expect([holderAt(tenures, 100), holderAt(tenures, 101), holderAt(tenures)]).toEqual(["Lin", "Ned", "Ned"]);

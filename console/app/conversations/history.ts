@@ -4,6 +4,7 @@ import { ok, type Schemas } from "../api/client";
 import type { paths } from "../api/schema";
 import { inTenant, staff } from "../api/session";
 import { zone } from "../lib/format";
+import { hasNoWord } from "../lib/text";
 
 export type Contact = Schemas["PastContact"];
 type Query = paths["/v1/tenants/{tenant}/history"]["get"]["parameters"]["query"];
@@ -32,12 +33,29 @@ export function filterIn(query: URLSearchParams): Filter {
 export const changed = (filter: Filter, change: Partial<Filter>): Filter =>
   ({ ...filter, ...change, no_queue: change.queue ? "" : (change.no_queue ?? filter.no_queue), agent_at: (change.agent ?? filter.agent) === filter.agent ? filter.agent_at : "" });
 
-export async function search(filter: Filter, after?: string): Promise<Schemas["HistoryPage"]> {
-  const given = Object.fromEntries(Object.entries(filter).filter(([, value]) => value));
-  let found: Schemas["HistoryPage"] = { contacts: [], next: after, current: true };
+type Page = Schemas["HistoryPage"];
+
+function read(filter: Filter, after: string | undefined, max: number): Promise<Page> {
+  const query = { ...Object.fromEntries(Object.entries(filter).filter(([, value]) => value)), zone, summaries: true, after, max } as Query;
+  return ok(staff.GET("/v1/tenants/{tenant}/history", { params: { path: inTenant(), query } }));
+}
+
+/** The contact whose number is searched for, as in "2731", "#2731" or "Contact 2731", if the other filters allow it. */
+async function numbered(filter: Filter): Promise<Contact[]> {
+  const id = /^(?:contact|customer|\u4f1a\u8bdd|\u5ba2\u6237)?\s*#?([1-9]\d{0,8})$/i.exec(filter.q.replace(/[\u2068\u2069]/g, ""))?.[1];
+  return id ? (await read({ ...filter, q: "" }, String(Number(id) + 1), 1)).contacts.filter(({ contact }) => contact === id) : [];
+}
+
+export async function search(filter: Filter, after?: string): Promise<Page> {
+  if (hasNoWord(filter.q)) return { contacts: [], next: null, current: true };
+  const [named, found] = await Promise.all([numbered(filter), fill(filter, after)]);
+  return { ...found, contacts: [...(after ? [] : named), ...found.contacts.filter(({ contact }) => contact !== named[0]?.contact)] };
+}
+
+async function fill(filter: Filter, after?: string): Promise<Page> {
+  let found: Page = { contacts: [], next: after, current: true };
   for (let asked = 0; asked < REQUESTS_MAX && found.contacts.length < ROWS; asked++) {
-    const query = { ...given, zone, summaries: true, after: found.next ?? undefined, max: ROWS - found.contacts.length } as Query;
-    const page = await ok(staff.GET("/v1/tenants/{tenant}/history", { params: { path: inTenant(), query } }));
+    const page = await read(filter, found.next ?? undefined, ROWS - found.contacts.length);
     found = { ...page, contacts: [...found.contacts, ...page.contacts] };
     if (!found.next) break;
   }

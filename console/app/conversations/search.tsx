@@ -8,6 +8,7 @@ import { dateTime, hourMinute, isoDay, monthDay } from "../lib/dates";
 import { useLoad } from "../lib/hooks";
 import { hrefOf, navigate, route } from "../lib/route";
 import { itemText, visible, visibleName } from "../lib/text";
+import { previewText } from "../transcript/sentences";
 import { Avatar } from "../ui/avatar";
 import { channelIcon } from "../ui/channel";
 import { Empty, Loading, Notice, Problem } from "../ui/feedback";
@@ -38,7 +39,7 @@ function Result({ contact, catalog, href, isChosen }: { contact: Contact; catalo
           <span class="grow ellipsis">{about.map((part, at) => <>{at > 0 && " · "}<bdi>{part}</bdi></>)}</span>
           <Outcome outcome={contact.outcome} />
         </span>
-        {preview && <span class="archive-snippet" dir="auto">{visible(preview.slice(0, PREVIEW_MAX))}</span>}
+        {preview && <span class="archive-snippet" dir="auto">{previewText(snippet ? undefined : contact.preview?.from, visible(preview.slice(0, PREVIEW_MAX)))}</span>}
       </a>
     </li>
   );

@@ -26,10 +26,10 @@ export function Facts({ id, facts }: { id?: string; facts: [name: string, value:
   return <dl class="contact-facts" id={id}>{facts.map(([name, value]) => value && <div><dt><bdi>{name}</bdi></dt><dd><bdi>{value}</bdi></dd></div>)}</dl>;
 }
 
-/** The customer's name and attributes, and the conversation's tags. */
+/** The customer's name and attributes, and the last contact's tags, which are those that reports count. */
 export function CustomerFacts({ items }: { items: Row[] }): VNode {
   const profile = profileOf(items);
-  const tags = items.findLast((row) => row.item === "tags")?.tags ?? [];
+  const tags = items.findLast((row) => row.item === "tags" || row.item === "began")?.tags ?? [];
   return (
     <Facts
       id="customer"

@@ -57,7 +57,10 @@ export function Directory(): VNode {
   const filter = (q: string, only: boolean): void => navigate(hrefOf(["customers"], { q, blocked: only ? 1 : null }), "replace");
   const add = may("link_customers") && <Button kind="primary" icon={Plus} id="customer-add" onClick={() => setAdding(true)}>{t("add-customer")}</Button>;
   const empty = wanted || blocked
-    ? <Empty icon={SearchX} title={t("no-match")}>{t("no-match-lead")}</Empty>
+    ? <Empty icon={SearchX} title={t("no-match")}>
+        <p>{t(wanted.includes("@") ? "no-match-visitor" : "no-match-lead")}</p>
+        {wanted && <a id="search-conversations" href={hrefOf(["conversations"], { q: wanted })}>{t("search-conversations")}</a>}
+      </Empty>
     : <Empty icon={Users} title={t("no-customers")}>{t("no-customers-lead")}</Empty>;
   return (
     <Page id="customers" title={t("customers")} lead={t("customers-lead")} actions={add}>

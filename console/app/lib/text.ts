@@ -24,9 +24,29 @@ function symbol(trick: string, needed?: string): string {
   return `[U+${code.toString(16).toUpperCase().padStart(4, "0")}]`;
 }
 
+const ISOLATES = /[\u2068\u2069]/g;
+const OWN_MESSAGES_MAX = 1000;
+/** The page's latest messages with marks that isolate their arguments, oldest first. Those marks are no stranger's. */
+const ownMessages = new Set<string>();
+
+export function noteOwnMessage(message: string): string {
+  if (!message.includes("\u2068")) return message;
+  ownMessages.delete(message);
+  ownMessages.add(message);
+  if (ownMessages.size > OWN_MESSAGES_MAX) ownMessages.delete(ownMessages.values().next().value ?? "");
+  return message;
+}
+
+/** Longest first, because one message may be an argument of another. */
+function withoutOwnMarks(text: string): string {
+  if (!text.includes("\u2068")) return text;
+  const held = [...ownMessages].filter((message) => text.includes(message)).sort((one, other) => other.length - one.length);
+  return held.reduce((rest, message) => rest.replaceAll(message, () => message.replace(ISOLATES, "")), text);
+}
+
 /** The text as it may be shown: tricks as symbols, piled-up marks cut to four. */
 export function visible(text: unknown): string {
-  return String(text ?? "").replace(/\r\n/g, "\n").replace(TRICKS, symbol).replace(PILES, "$1…");
+  return withoutOwnMarks(String(text ?? "")).replace(/\r\n/g, "\n").replace(TRICKS, symbol).replace(PILES, "$1…");
 }
 
 /** As `visible`, on one line: for names. */
@@ -62,6 +82,9 @@ export function waitMessage(wait?: { p50: number; p90: number } | null): [string
 /** An item's text. An AI agent's label is left out, because pages name the author. */
 export const itemText = ({ ai, text }: { ai?: boolean; text?: string | null }): string =>
   ai ? (text ?? "").replace(/^(\[Assistant\] |\u3010\u667a\u80fd\u52a9\u624b\u3011)/u, "") : (text ?? "");
+
+/** Whether a search has only punctuation, which the node refuses. */
+export const hasNoWord = (text: string): boolean => /^[\p{P}\s$+<=>^`|~]+$/u.test(text);
 
 export function freshId(): string {
   return Array.from(crypto.getRandomValues(new Uint8Array(12)), (b) => b.toString(16).padStart(2, "0")).join("");

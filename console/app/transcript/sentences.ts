@@ -25,6 +25,9 @@ export const findingText = ({ rule, severity }: Pick<Item, "rule" | "severity">)
 /** For `waiting`, `sent`, `in_doubt`, or why a message was not delivered. */
 export const deliveryText = (state: string): string => known(`delivery-${state}`) ?? known(`undelivered-${state}`) ?? t("not-delivered");
 
+/** In a list, a third party's words stand under the customer's name, so they are marked. */
+export const previewText = (from: string | undefined, text: string): string => (from === "third_party" ? `${t("from-third-party")}: ${text}` : text);
+
 function endText({ exit, reason }: Item): string {
   const outcome = known(`outcome-${exit}`);
   if (!outcome) return t("item-ended");

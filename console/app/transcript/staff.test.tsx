@@ -28,6 +28,12 @@ test("messages are grouped until the author, the kind, the day or a pause change
   expect(all("[data-day]")).toHaveLength(2);
 });
 
+test("a handover note never shows the reason's code, also where the AI agent is not marked", () => {
+  const note = { kind: "whisper", seat: "9", text: "handed over: misses\nA broken lamp" };
+  const { texts } = show(numbered({ kind: "assigned", seat: "9" }, note, { kind: "handed_over", why: "misses" }, { ...note, text: "status: open" }));
+  expect([texts("[data-n='2'] .transcript-bubble"), texts("[data-n='4'] .transcript-bubble")]).toEqual([["A broken lamp"], ["status: open"]]);
+});
+
 test("the unread line stands before the first incoming message", () => {
   const { all } = show(numbered({}, { kind: "agent", seat: "1" }, {}, {}), { unreadAfter: 1 });
   expect(all("[data-unread] + li").map((one) => one.dataset.n)).toEqual(["3"]);

@@ -58,10 +58,22 @@ const FAILURES = ["undelivered", "order_late"];
 /** A handover note opens with the reason's code, which the `handed_over` item after it puts into words. */
 const withoutReasonCode = (text?: string): string | undefined => text?.replace(/^.+?: [a-z]+(\n|$)/, "");
 
+/** The numbers of the notes that an AI agent wrote as it handed over. Items of the HTTP API do not say who is an AI agent. */
+function handoverNotes(items: Item[]): Set<number> {
+  const notes = new Set<number>();
+  let [seat, note]: [string?, number?] = [];
+  for (const item of items) {
+    if (item.kind === "assigned") [seat, note] = [item.seat, undefined];
+    else if (item.kind === "whisper" && item.seat === seat) note = item.n;
+    else if (item.kind === "handed_over" && note) notes.add(note);
+  }
+  return notes;
+}
+
 function entriesOf(props: StaffItemsProps): Entry[] {
   const { items, agentName, isOwn, queueName = visibleName, fetchAudio, renderItem, arrange, match } = props;
   const customer = props.customer || visibleName(items.findLast((item) => item.kind === "profile")?.profile?.name);
-  const states = deliveries(items);
+  const [states, handovers] = [deliveries(items), handoverNotes(items)];
   const evidence = new Set(items.flatMap((item) => item.messages ?? []));
   const agent = ({ ai, seat, at }: Item): string => (ai ? shared("ai") : seat ? agentName(seat, at) : shared("agent"));
 
@@ -77,14 +89,15 @@ function entriesOf(props: StaffItemsProps): Entry[] {
     const { kind, seat, at, n } = item;
     const isAi = kind === "ai" || item.ai;
     const isNote = kind === "whisper";
-    const text = isNote && isAi ? withoutReasonCode(item.text) : itemText(item);
-    if (isNote && isAi && text === "") return undefined;
+    const isHandover = isNote && (isAi || handovers.has(n));
+    const text = isHandover ? withoutReasonCode(item.text) : itemText(item);
+    if (isHandover && text === "") return undefined;
     const isOutgoing = !!seat || ["agent", "ai", "whisper"].includes(kind);
     const isThirdParty = item.isThirdParty || kind.endsWith("third_party");
     const isStranger = isThirdParty && !isOutgoing;
     const name = isAi ? shared("ai") : isOutgoing ? agent(item) : isStranger || kind === "recording" ? "" : customer;
     const author = isStranger ? t("from-third-party") : kind === "recording" ? t("label-recording") : !isAi && seat && isOwn?.(seat, at) ? shared("you") : name || t("customer");
-    const label = isNote && isAi ? "handover" : isThirdParty && isOutgoing ? "to-third-party" : kind === "recording" ? "" : kind;
+    const label = isHandover ? "handover" : isThirdParty && isOutgoing ? "to-third-party" : kind === "recording" ? "" : kind;
     // An e-mail stands for the item with its text, too.
     const numbers = item.isMerged ? [] : kind === "mail" && item.text ? [n, n + 1] : [n];
     const delivery = item.isMerged ? undefined : states.get(n);

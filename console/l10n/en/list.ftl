@@ -39,7 +39,7 @@ load-failed = The list may be out of date. Trying again…
 snoozed-count = { $count } snoozed
 
 customer = Customer
-customer-n = Customer { $contact }
+customer-n = Contact { $contact }
 age-now = now
 age-minutes = { $n } min
 age-hours = { $n } h

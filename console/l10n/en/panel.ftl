@@ -1,8 +1,14 @@
 # The customer panel and the agent's history.
 customer = Customer
-customer-n = Customer { $contact }
+customer-n = Contact { $contact }
 customer-page = Open customer page
 blocked = Blocked
+same = Merge with another customer
+same-lead = Do this only if you are sure that they are the same person. The two then share one history. A supervisor can undo the merge.
+same-field = The other customer's e-mail address or phone number
+same-unknown = No customer was found. Type the whole address, or the number with + and the country code.
+same-blocked = One of the two is blocked, so only a supervisor can merge them.
+same-merged = Customers merged
 record = Customer record
 record-unproven = A match does not prove who is writing or calling.
 profile = Visitor details

@@ -25,6 +25,7 @@ woken-snooze = Needs attention again: the snooze is over
 woken-signed_out = Needs attention again: its agent signed out
 woken-resumed = Needs attention again: its agent resumed it
 item-monitors = { $name } is listening in. The customer does not see this.
+reason-erased = the customer was erased
 reason-spam = spam
 reason-no_reply_needed = no reply needed
 reason-closed = outside opening hours

@@ -39,7 +39,7 @@ load-failed = 列表可能不是最新的，正在重试…
 snoozed-count = { $count } 个已暂缓
 
 customer = 客户
-customer-n = 客户 { $contact }
+customer-n = 会话 { $contact }
 age-now = 刚刚
 age-minutes = { $n } 分钟
 age-hours = { $n } 小时

@@ -1,8 +1,14 @@
 # 客户面板和坐席的历史会话。
 customer = 客户
-customer-n = 客户 { $contact }
+customer-n = 会话 { $contact }
 customer-page = 打开客户页面
 blocked = 已屏蔽
+same = 与另一位客户合并
+same-lead = 请先确认两者是同一个人。合并后历史会话汇总在一起，主管可以撤销合并。
+same-field = 另一位客户的邮箱地址或电话号码
+same-unknown = 没有找到客户。请输入完整的邮箱地址，或带 + 和国家代码的电话号码。
+same-blocked = 其中一位已被屏蔽，只有主管可以合并。
+same-merged = 客户已合并
 record = 客户档案
 record-unproven = 档案匹配不能证明对方的身份。
 profile = 访客信息

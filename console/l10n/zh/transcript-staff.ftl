@@ -25,6 +25,7 @@ woken-snooze = 需要再次处理：暂缓已到期
 woken-signed_out = 需要再次处理：坐席已签出
 woken-resumed = 需要再次处理：坐席已继续处理
 item-monitors = { $name } 正在监看，客户看不到
+reason-erased = 客户数据已删除
 reason-spam = 垃圾信息
 reason-no_reply_needed = 无需回复
 reason-closed = 非服务时间

@@ -83,10 +83,15 @@ pub fn tenants_to_index(history: &History, mut tenants: Vec<TenantId>) -> Result
     Ok(tenants)
 }
 
-/// Who sent the customer's first e-mail among a contact's items, unless it is erased or has expired. Blocking.
+/// Who sent the customer's first e-mail among a contact's items, or else to whom an agent's first went, unless it is erased or has
+/// expired. Blocking.
 pub fn first_sender(history: &History, tenant: TenantId, items: &[TranscriptItem]) -> Option<String> {
     let is_letter = |pair: &&[TranscriptItem]| matches!(pair[0].item, Item::Mail { .. }) && pair[1].item == Item::FromCustomer;
-    let pair = items.windows(2).find(is_letter).filter(|pair| !pair.iter().any(TranscriptItem::is_erased))?;
+    let is_sent = |pair: &&[TranscriptItem]| {
+        matches!(pair[0].item, Item::Mail { seat, .. } if !seat.is_none()) && matches!(pair[1].item, Item::FromSeat { .. })
+    };
+    let pair = items.windows(2).find(is_letter).or_else(|| items.windows(2).find(is_sent));
+    let pair = pair.filter(|pair| !pair.iter().any(TranscriptItem::is_erased))?;
     history.shared.host.mail_sender(tenant, &pair[0])
 }
 
@@ -190,7 +195,8 @@ impl Shared {
         enqueue(db, tenant, all.into_iter(), now + OPEN_DELAY)?;
         let (items, stored) = (self.items_of(db, tenant, contacts, true)?, stored_hashes(db, tenant, contacts)?);
         let (mut erased, mut done, mut later, mut entries, mut replaces) = (Vec::new(), Vec::new(), Vec::new(), Vec::new(), false);
-        for (((contact, _), items), stored) in contacts.iter().zip(items).zip(stored) {
+        let profiles = self.earlier_profiles(db, tenant, contacts)?;
+        for ((((contact, _), items), stored), profile) in contacts.iter().zip(items).zip(stored).zip(profiles) {
             erased.extend((!items.is_empty() && items.iter().all(TranscriptItem::is_erased)).then_some(*contact));
             let read: Vec<_> = self.mails_of(tenant, &items).iter().map(|(_, hash)| mails?.get(hash)).collect();
             if read.iter().all(Option::is_some) {
@@ -204,7 +210,9 @@ impl Shared {
             // Only erasure and expiry take hashes away, and not a key or a file that is out of reach for a moment.
             let starts_anew = items.is_empty() || items.iter().any(TranscriptItem::is_erased);
             let mut hashes = if starts_anew { Hashes::new() } else { stored.clone() };
-            items.iter().filter_map(text_of).for_each(|text| Text::new(&text).hash(&key, &mut hashes));
+            // A follow-up is found by the name and address that the visitor gave earlier.
+            let profile = profile.filter(|_| !items.iter().all(TranscriptItem::is_erased));
+            items.iter().chain(&profile).filter_map(text_of).for_each(|text| Text::new(&text).hash(&key, &mut hashes));
             items.iter().filter_map(reference_of).for_each(|reference| Term::reference(&reference).hash(&key, true, &mut hashes));
             let notes = items.iter().filter(|item| is_mail_note(item)).filter_map(|note| self.mail_text(tenant, note));
             notes.flat_map(|(_, named)| named).for_each(|who| Term::sender(who).hash(&key, true, &mut hashes));

@@ -6,6 +6,7 @@ use crate::sql::{Db, Row, params};
 use crate::{Error, History, Shared};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
+use tidegate_model::annotation::Annotation;
 use tidegate_model::file::{FileHash, FileRef};
 use tidegate_model::name::symbol;
 use tidegate_model::output::{Gravity, Item};
@@ -86,6 +87,28 @@ impl Shared {
                 found[place] = Some(item);
             }
         })?;
+        Ok(found.into_iter().zip(contacts).map(|(item, (_, conversation))| Some(self.open(tenant, *conversation, item?))).collect())
+    }
+
+    /// The newest profile that each contact's conversation had before it, decrypted. At most 32 contacts are looked back.
+    pub(crate) fn earlier_profiles(
+        &self,
+        db: &mut Db,
+        tenant: TenantId,
+        contacts: &[(ContactId, ConversationId)],
+    ) -> Result<Vec<Option<TranscriptItem>>, Error> {
+        let sql = "SELECT n, at_ms, item, body
+                   FROM (SELECT id FROM contact WHERE tenant = ?1 AND conversation = ?2 AND id + 0 < ?3 ORDER BY id DESC LIMIT 32) c
+                   CROSS JOIN item i WHERE i.tenant = ?1 AND i.contact = c.id AND i.item = ?4
+                   UNION ALL SELECT n, at_ms, item, body FROM item WHERE tenant = ?1 AND contact = 0 AND conversation = ?2 AND item = ?4
+                   ORDER BY at_ms, n";
+        let profile = serde_json::to_string(&Item::Annotated { kind: Annotation::Profile }).unwrap_or_default();
+        let sets: Vec<_> = contacts
+            .iter()
+            .map(|(contact, conversation)| params![tenant.0, conversation_text(*conversation), contact.0, &*profile])
+            .collect();
+        let mut found = vec![None; contacts.len()];
+        db.each(sql, &sets, &mut |place, row| found[place] = item_of(row))?;
         Ok(found.into_iter().zip(contacts).map(|(item, (_, conversation))| Some(self.open(tenant, *conversation, item?))).collect())
     }
 

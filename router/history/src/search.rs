@@ -246,8 +246,16 @@ impl Shared {
     }
 
     /// The snippet of a contact that meets the query. Its stored e-mails are read only if the logged text does not.
-    fn snippet(&self, tenant: TenantId, query: &Query, items: &[TranscriptItem], checked: &mut usize) -> Option<(u32, String)> {
-        let mut texts: Vec<_> = items.iter().filter_map(|item| Some((item.n, text_of(item)?))).collect();
+    fn snippet(
+        &self,
+        tenant: TenantId,
+        query: &Query,
+        items: &[TranscriptItem],
+        profile: Option<&TranscriptItem>,
+        checked: &mut usize,
+    ) -> Option<(u32, String)> {
+        let profile = profile.filter(|_| !items.iter().all(TranscriptItem::is_erased));
+        let mut texts: Vec<_> = items.iter().chain(profile).filter_map(|item| Some((item.n, text_of(item)?))).collect();
         query.best_match(&texts).or_else(|| {
             let mails = Some(self.mails_of(tenant, items)).filter(|mails| !mails.is_empty())?;
             *checked += MAIL_COST * mails.len();
@@ -340,14 +348,17 @@ impl History {
                 let bodies_only = !search.with_items && search.tag.is_none();
                 let mut items = self.shared.items_of(db, tenant, if needs_items { &places } else { &[] }, bodies_only)?.into_iter();
                 let data = self.shared.task_data_of(db, tenant, &places)?;
+                let mut profiles =
+                    self.shared.earlier_profiles(db, tenant, if query.is_some() { &places } else { &[] })?.into_iter();
                 for (contact, data) in candidates.into_iter().zip(data) {
                     if found.len() == search.max || checked >= CHECKED_MAX {
                         is_last = false;
                         break;
                     }
                     (ids.end, checked) = (contact.id.0, checked + 1);
-                    let items = items.next().unwrap_or_default();
-                    let snippet = query.as_ref().and_then(|query| self.shared.snippet(tenant, query, &items, &mut checked));
+                    let (items, profile) = (items.next().unwrap_or_default(), profiles.next().flatten());
+                    let snippet =
+                        query.as_ref().and_then(|query| self.shared.snippet(tenant, query, &items, profile.as_ref(), &mut checked));
                     let has_reference = search.reference.is_none() || search.reference == data.as_ref().and_then(reference_of);
                     if has_reference && search.fits_tag(&items) && (query.is_none() || snippet.is_some()) {
                         found.push(Found {

@@ -100,7 +100,10 @@ impl Host for NodeHost {
     fn mail_sender(&self, tenant: TenantId, item: &TranscriptItem) -> Option<String> {
         let (blobs, hash) = (self.blobs.get()?.upgrade()?, item.file()?.hash);
         let raw = self.wait(async move { indexing::read_mail(&*blobs, tenant, hash).await })??;
-        tidegate_email::Message::of_header(&raw).from.map(|who| if who.name.is_empty() { who.address } else { who.name })
+        let message = tidegate_email::Message::of_header(&raw);
+        let is_sent = matches!(item.item, tidegate_model::output::Item::Mail { seat, .. } if !seat.is_none());
+        let who = if is_sent { message.to.into_iter().next() } else { message.from };
+        who.map(|who| if who.name.is_empty() { who.address } else { who.name })
     }
 
     fn fetch_copy(&self, cell: CellId, seq: Seq, since: Timestamp, to: &Path) -> PeerCopy {

@@ -255,3 +255,27 @@ async fn two_customers_are_merged_with_their_conversations_and_parted_again() {
     browser.until(&format!("{} && {}", says("#results", "W. Zhang"), says("#results", "Where is my lamp?"))).await;
     browser.end().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_agent_merges_a_customer_whose_erasure_then_clears_the_desk() {
+    let node = node().await;
+    let browser = Browser::start(1440, 900, AWAKE).await;
+    visitor(&node, "orders", "Ann Lee", "My passport is X99").await;
+    let saved = node.say("POST", "/v1/tenants/1/customers", r#"{"emails":["ann@work.example"]}"#).await;
+    desk(&browser, node.base(), node.agent(1)).await;
+    tab(&browser, "unassigned", "Ann Lee").await;
+    browser.press(&format!("{} a", row(&browser, "Ann Lee").await)).await;
+    browser.press("#pick").await;
+    browser.press("#same").await;
+    browser.keys("#same-into", &format!("ann@work{ENTER}")).await;
+    browser.until(&says("#same-dialog .field-error", "No customer was found")).await;
+    picture(&browser, "inbox-merge-customer.png").await;
+    browser.keys("#same-into", &format!(".example{ENTER}")).await;
+    browser.until(&says("#record", "ann@work.example")).await;
+
+    node.say("POST", &format!("/v1/tenants/1/customers/{}/erase", saved["id"].as_str().expect("an id")), "{}").await;
+    browser.until(&says(".desk-thread", "the customer was erased")).await;
+    browser.until("!/Ann Lee|X99|ann@work/.test(document.querySelector('.desk-columns').textContent)").await;
+    picture(&browser, "inbox-erased.png").await;
+    browser.end().await;
+}

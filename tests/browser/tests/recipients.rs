@@ -24,7 +24,7 @@ pub async fn press(browser: &Browser, label: &str) {
 }
 
 fn shows(customer: u32) -> String {
-    says("h2#customer-name", &format!("Customer {customer}"))
+    says("h2#customer-name", &format!("Contact {customer}"))
 }
 
 /// A desk that serves customer 1 while customer 2 is offered.
@@ -134,7 +134,7 @@ async fn half_a_sentence_stays_with_its_customer_and_the_desk_says_so() {
     let (_node, browser) = serving(&patient()).await;
     browser.keys(FIELD, "Your parcel").await;
     press(&browser, "Accept").await;
-    browser.until(&says("form [role=status]", "Writing to Customer 1")).await;
+    browser.until(&says("form [role=status]", "Writing to Contact 1")).await;
     assert_eq!(
         browser.ask(&format!("[{}, document.querySelector({FIELD:?}).value]", shows(1))).await,
         json!([true, "Your parcel"])
@@ -210,7 +210,7 @@ async fn a_suppliers_letter_changes_neither_the_recipient_nor_the_quote() {
     browser.until(&labelled("Answers")).await;
     let quote = "document.querySelector('form [aria-label=\"Quoted text\"]')?.textContent";
     assert_eq!(browser.ask(&format!("[{to}, {quote}.includes('my lamp')]")).await, json!(["wei@customer.example", true]));
-    assert_eq!(browser.ask("document.querySelector('.row .last').textContent").await, "We are asking.");
+    browser.until("document.querySelector('.row .last').textContent === 'From a third party: Our price to you is 4 pounds.'").await;
     pictures(&browser, "desk-mail-supplier").await;
     let second = reply(2).await;
     assert!(second.contains("To: <wei@") && second.contains("my lamp") && !second.contains("4 pounds"), "{second}");

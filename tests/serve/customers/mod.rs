@@ -195,6 +195,24 @@ fn erasure_cancels_contacts_destroys_every_record_and_keeps_the_block() {
         assert_eq!(desk(&other, rest).json()["type"], "/problems/foreign-conversation");
     }
 
+    let home = create(&node, json!({ "emails": ["wei@home.example"] }));
+    let merge = |conversation: &str, into: &str| {
+        ask(&node, &lin, "PUT", &format!("desk/conversations/{conversation}/customer/merge"), json!({ "into": into }))
+    };
+    merge(&other, "wei@home.example").problem(403, "foreign-conversation");
+    merge(&served, "wei@home").problem(404, "unknown-customer");
+    assert_eq!(merge(&served, "ann").json()["field"], "/into");
+    change(&node, "PUT", &format!("{home}/block"), Value::Null);
+    assert_eq!(merge(&served, "wei@home.example").json()["type"], "/problems/contradictory");
+    change(&node, "DELETE", &format!("{home}/block"), Value::Null);
+    assert_eq!(merge(&served, "Wei@Home.example").json()["id"], home.as_str());
+    let audit = get(&node, ADMIN, "audit?limit=1000")["records"].take();
+    let is_agents = |record: &&Value| record["action"] == "customer.merge" && record.to_string().contains("seat:1");
+    let record = audit.as_array().expect("records").iter().find(is_agents).expect("a record");
+    assert!(text(&record["details"]["records"]).contains(&home) && !audit.to_string().contains("home.example"), "{audit}");
+    assert_eq!(change(&node, "DELETE", &format!("{wei}/merge"), Value::Null)["id"], wei.as_str());
+    change(&node, "DELETE", &home, Value::Null);
+
     change(&node, "PUT", "wei/block", Value::Null);
     let erased = ok(&node, ADMIN, "POST", &format!("~/conversations/{waiting}/erase"), json!({}));
     assert_eq!(erased, json!({ "conversations": [served, waiting], "linked": [], "wrote_in": [], "wrote_in_complete": true }));

@@ -13,6 +13,7 @@ use tidegate_channels::client::Begin;
 
 on_both!(
     contacts_are_found_by_words_and_filters,
+    a_follow_up_has_the_address_that_the_visitor_gave_earlier,
     an_erased_customer_is_in_no_table_and_no_search,
     numbers_and_names_are_found_as_agents_type_them,
     mail_is_found_by_its_sender_its_attachments_and_all_its_text,
@@ -82,6 +83,26 @@ async fn contacts_are_found_by_words_and_filters(centre: Centre) {
         Answer::of(base.trim_start_matches("http://"), "GET", "/v1/audit?limit=500", Site::ADMIN, "", "").json().to_string();
     assert!(["history.search", "history.read", "q=…&max=2"].iter().all(|part| audit.contains(part)), "{audit}");
     assert!(!audit.to_lowercase().contains("refund"), "{audit}");
+}
+
+async fn a_follow_up_has_the_address_that_the_visitor_gave_earlier(centre: Centre) {
+    let node = centre.site.start();
+    let (mut lin, mut page) = (node.desk("Lin").await, node.customer().await);
+    let claim = meet(&mut page, &mut lin).await;
+    let profile = json!({ "client_msg_id": "p1", "email": "gina@c.example" });
+    crate::serve::workplace::ok(&node, page.token(), "POST", "web/profile", profile);
+    soon("end", lin.end(&claim.claim)).await;
+    soon("wrap-up", lin.wrap_up(&claim.claim, "sold")).await;
+    serve(&mut page, &mut lin, "Monday is bad").await;
+    serve_new(&node, &mut lin, "Monday is fine").await;
+    let base = &node.base();
+    assert_eq!([found(base, "q=gina@c.example"), found(base, "q=gina monday")], [vec![2, 1], vec![2]]);
+    let names = || crate::serve::resources::column(&get(base, "history?summaries=true")["contacts"], "customer_name");
+    assert_eq!(names(), json!([null, "gina@c.example", "gina@c.example"]));
+
+    done(&node, Site::ADMIN, "POST", &format!("conversations/{}/erase", page.conversation()), json!({})).await;
+    until("the follow-up's entry to go", || stored(&centre, 2).1.is_empty().then_some(()));
+    assert_eq!((found(base, "q=gina"), names()), (vec![], json!([null, null, null])));
 }
 
 /// How many of a contact's bodies are stored, and the hashes that the index has of it.

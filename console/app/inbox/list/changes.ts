@@ -6,7 +6,7 @@ import { staff } from "../../api/session";
 import { freshId } from "../../lib/text";
 import { toast } from "../../ui/feedback";
 import { putTags, withTags } from "../panel/tagging";
-import { closeAs, type CloseReason, endChat, pick, snooze, take, wrapUp } from "../state/actions";
+import { closeAs, type CloseReason, endChat, pick, pickProblem, snooze, take, wrapUp } from "../state/actions";
 import type { Chat } from "../state/chat";
 import { command } from "../state/outbox";
 import { chatOf } from "../state/store";
@@ -99,7 +99,7 @@ async function addTags(row: Row, added: string[]): Promise<void> {
 }
 
 export const changes = {
-  pick: { fits: isWaiting, apply: pick } satisfies Change,
+  pick: { fits: isWaiting, apply: (row) => pick(row, true).then((problem) => problem && pickProblem(problem)) } satisfies Change,
   resume: { fits: isKept, apply: ({ conversation, entry }) => take({ conversation, contact: entry?.contact ?? "" }) } satisfies Change,
   reopen: {
     fits: ({ entry }) => entry?.status === "ended" && Boolean(entry.isMine),

@@ -8,6 +8,7 @@ import { dateTime, monthDay, weekdayTime } from "../../lib/dates";
 import { duration } from "../../lib/format";
 import { hrefOf } from "../../lib/route";
 import { visibleName } from "../../lib/text";
+import { previewText } from "../../transcript/sentences";
 import { Avatar } from "../../ui/avatar";
 import { channelIcon } from "../../ui/channel";
 import { everyFiveSeconds, everyMinute, now } from "../state/clock";
@@ -73,7 +74,7 @@ function Preview({ row }: { row: Row }): VNode {
   const hasDraft = useFollowed(() => Boolean(chat?.hasLeftovers.value) && selected.value !== chat, row);
   const Icon = hasDraft ? Pencil : last?.from === "note" ? Lock : last?.isFile ? Paperclip : last?.from === "agent" && Reply;
   const label = hasDraft ? "has-draft" : last?.from === "note" ? "from-note" : last?.isFile ? "from-file" : "from-agent";
-  const text = chat?.isTyping.value ? t("typing") : visibleName(last?.text ?? summary?.reference);
+  const text = chat?.isTyping.value ? t("typing") : previewText(last?.from, visibleName(last?.text ?? summary?.reference));
   return (
     <>
       {Icon && <Icon size={13} role="img" aria-label={t(label)} />}

@@ -3,9 +3,14 @@ import { summarise } from "./summary";
 
 const items = (...all: Partial<Item>[]): Item[] => all.map((item, at) => ({ n: at + 1, at, kind: "customer", ...item }));
 
-test("a third party's words never stand under the customer's name", () => {
+test("a third party's words are never taken for the customer's", () => {
   const thread = items({ kind: "mail" }, { text: "Where is it?" }, { kind: "from_third_party", text: "In the depot" }, { text: "No", isMerged: true, isThirdParty: true });
-  expect(summarise(thread)).toMatchObject({ kind: "email", n: 3, unanswered: 1, last: { from: "customer", text: "Where is it?" } });
+  expect(summarise(thread)).toMatchObject({ kind: "email", n: 3, unanswered: 1, last: { from: "third_party", text: "In the depot" } });
+});
+
+test("after a handover the row shows the customer's question, not the AI agent's last words", () => {
+  const chat = items({ text: "My lamp is broken" }, { kind: "agent", ai: true, text: "I am transferring you" }, { kind: "handed_over" });
+  expect(summarise(chat)).toMatchObject({ unanswered: 1, last: { from: "customer", text: "My lamp is broken" } });
 });
 
 test("reading in two parts gives the same as reading at once", () => {

@@ -5,13 +5,17 @@ import type { Item } from "../../transcript/item";
 
 type Entry = Pick<Item, "n" | "kind" | "ai" | "text" | "file" | "erased" | "event" | "profile" | "tags" | "task" | "isMerged" | "isThirdParty" | "seat">;
 
+type Author = "customer" | "agent" | "note" | "third_party";
+
 export interface Summary {
   /** The last item that was read. */
   n: number;
   name?: string;
   email?: string;
   reference?: string;
-  last?: { from: "customer" | "agent" | "note"; text: string; isFile: boolean };
+  last?: { from: Author; text: string; isFile: boolean };
+  /** The row as it was after the customer's last message. A handover goes back to it. */
+  asked?: Pick<Summary, "last" | "unanswered">;
   /** The customer's messages since the last reply. */
   unanswered: number;
   tags: string[];
@@ -20,9 +24,9 @@ export interface Summary {
 
 const PREVIEW_CHARACTERS = 120;
 
-/** Only what the customer and the agents wrote stands under the customer's name. */
-function authorOf(item: Entry): "customer" | "agent" | "note" | undefined {
+function authorOf(item: Entry): Author | undefined {
   if (item.isMerged) return item.isThirdParty ? undefined : item.seat ? "agent" : "customer";
+  if (item.kind === "from_third_party") return "third_party";
   if (item.kind === "whisper") return item.ai ? undefined : "note";
   return item.kind === "customer" ? "customer" : item.kind === "agent" || item.kind === "ai" ? "agent" : undefined;
 }
@@ -47,6 +51,9 @@ export function summarise(items: Entry[], before: Summary = { n: 0, unanswered: 
     else if (from && (item.text || item.file)) {
       summary.last = { from, isFile: !item.text, text: (itemText(item) || item.file?.name || "").slice(0, PREVIEW_CHARACTERS).replace(/[\ud800-\udbff]$/, "") };
     }
+    if (from === "customer") summary.asked = { last: summary.last, unanswered: summary.unanswered };
+    else if (item.kind === "began") summary.asked = undefined;
+    else if (item.kind === "handed_over") Object.assign(summary, summary.asked);
   }
   return summary;
 }

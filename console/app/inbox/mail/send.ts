@@ -5,6 +5,7 @@ import { desk } from "../../api/session";
 import { freshId } from "../../lib/text";
 import { toast } from "../../ui/feedback";
 import type { Chat } from "../state/chat";
+import { rememberName } from "../state/store";
 import { addresses } from "./addresses";
 import { change, type Draft, drafts, keyOf, type Owner, putDraft, putSent, reading, sending, type Sent, sent } from "./drafts";
 import { reason, t } from "./messages";
@@ -51,6 +52,7 @@ export async function sendDraft(owner: Owner, text: string): Promise<{ done?: Dr
     const body = requestOf(draft, text, typeof owner === "string" ? undefined : owner.conversation);
     const place = await ok(desk.POST("/v1/desk/mailboxes/{mailbox}/messages", { params: { path: { mailbox: draft.mailbox } }, body }));
     putSent([...sent.peek().filter((one) => idOf(one) !== idOf(place)), { ...place, subject: draft.subject, to: draft.to, state: "waiting", polls: 0 }]);
+    if (!body.answers) rememberName(place.conversation, addresses(draft.to)[0]);
     return { done: draft };
   } catch (error) {
     const known = error instanceof ApiError && FIELD_PROBLEMS[error.problem.field ?? ""];

@@ -6,6 +6,7 @@ import { desk } from "../../api/session";
 import type { Item } from "../../transcript/item";
 import { withMails } from "../../transcript/order";
 import { type Chat, sameId } from "../state/chat";
+import { isErased } from "../state/erasure";
 import { frames, seat } from "../state/store";
 
 export type Mail = Schemas["DeskReadMailResponse"];
@@ -74,6 +75,7 @@ export const partOf = (item: Item, part: number): Promise<Blob> =>
 
 /** The whole thread, if others were merged into it. */
 export function threadOf(chat: Chat): Fetched<Thread> | undefined {
+  if (isErased(chat)) return undefined;
   const merge = chat.items.value.findLast((item) => item.kind === "merged");
   const path = { conversation: chat.conversation };
   return merge && cached(threads, `${chat.conversation} ${chat.id}`, `${chat.claim.value} ${merge.n}`, () => ok(desk.GET("/v1/desk/threads/{conversation}", { params: { path } })));

@@ -6,7 +6,7 @@ import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { ok } from "../../api/client";
 import { desk } from "../../api/session";
-import { isComposing } from "../../lib/text";
+import { hasNoWord, isComposing } from "../../lib/text";
 import { Avatar } from "../../ui/avatar";
 import { Button } from "../../ui/button";
 import { Badge } from "../../ui/feedback";
@@ -33,6 +33,7 @@ export function openHistory(conversation = "", text = "", reading?: Past): void 
 }
 
 async function search(conversation: string, q: string, after?: string): Promise<PageOf<Past>> {
+  if (hasNoWord(q)) return { rows: [] };
   const query = { q: q || undefined, conversation: conversation ? fullId(conversation) : undefined, after };
   const asSearch = () => ok(desk.GET("/v1/desk/contacts", { params: { query } }));
   // The directory knows more of a customer's conversations, but it cannot be searched, and closes with the contact.

@@ -1,11 +1,14 @@
 // What the directory and the history know of the customer on screen.
 
+import { signal } from "@preact/signals";
+import { useEffect } from "preact/hooks";
 import { ok, type Schemas } from "../../api/client";
 import { desk } from "../../api/session";
 import { useLoad } from "../../lib/hooks";
 import { fullId } from "../list/model";
 import { sources } from "../list/sources";
 import type { Chat } from "../state/chat";
+import { isErased } from "../state/erasure";
 import { rememberName } from "../state/store";
 
 export interface Known {
@@ -16,7 +19,10 @@ export interface Known {
 }
 
 /** Each read is audited, so switching between chats does not repeat it for this long. */
-const KEPT_MS = 60_000;
+const KEPT_MS = 10_000;
+
+/** Counts this agent's merges of customers. */
+export const merges = signal(0);
 
 const kept = new WeakMap<Chat, { version: string; until: number; known: Promise<Known> }>();
 
@@ -42,13 +48,20 @@ async function read(chat: Chat): Promise<Known> {
 export function useKnown(chat: Chat): Known | undefined {
   const mayRead = chat.isServed.value || isKeptByMe(chat);
   const changes = chat.items.value.filter(({ kind }) => kind === "signed_in" || kind === "merged").length;
-  const version = [chat.contact, linksOf(chat), changes].join();
-  return useLoad(() => {
+  const version = [chat.contact, linksOf(chat), changes, merges.value, isErased(chat)].join();
+  const { data, reload } = useLoad(() => {
+    if (isErased(chat)) return undefined;
     const before = kept.get(chat);
     if (before?.version === version && (!mayRead || before.until > performance.now())) return before.known;
     if (!mayRead) return undefined;
     const known = read(chat);
     kept.set(chat, { version, known, until: performance.now() + KEPT_MS });
     return known;
-  }, [version, mayRead]).data;
+  }, [version, mayRead]);
+  // A colleague may have edited or merged the record, which no frame announces.
+  useEffect(() => {
+    addEventListener("focus", reload);
+    return () => removeEventListener("focus", reload);
+  }, [reload]);
+  return data;
 }

@@ -13,7 +13,7 @@ import type { Chat } from "../state/chat";
 import { closeDialog } from "../state/screen";
 import { whyText } from "../state/text";
 import { t } from "./messages";
-import { putTags, recentTags, rememberTags, splitTags, TAGS_MAX, withTags } from "./tagging";
+import { knownTags, putTags, rememberTags, splitTags, TAGS_MAX, withTags } from "./tagging";
 
 /** Tags that are shown until item `n` has come. */
 type Saving = Signal<{ tags: string[]; n: number } | null>;
@@ -82,7 +82,7 @@ export function Tags({ chat, isEditable }: { chat: Chat; isEditable: boolean }):
           placeholder={t(isEditable ? "tag-add" : "tags-fixed")} onKeyDown={onKeyDown} />
         <IconButton small type="submit" icon={Plus} label={t("add")} disabled={!isEditable} />
       </form>
-      <datalist id="recent-tags">{recentTags().filter((tag) => !tags.includes(tag)).map((tag) => <option value={tag} />)}</datalist>
+      <datalist id="recent-tags">{knownTags().filter((tag) => !tags.includes(tag)).map((tag) => <option value={tag} />)}</datalist>
     </section>
   );
 }

@@ -198,15 +198,18 @@ export function createTicket(chat: Chat, kind: string, urgency: "normal" | "urge
   chat.setDraft("");
 }
 
-function claimConversation(type: string, conversation: string, fields: object): Answer {
+function claimConversation(type: string, conversation: string, fields: object, quiet = false): Answer {
   if (sameId(selected.peek()?.conversation, conversation)) intent.taking = conversation;
-  return command(type, { conversation, ...fields });
+  return command(type, { conversation, ...fields }, { quiet });
 }
 
 /** Resumes a kept contact, or reopens an ended one. */
 export const take = ({ conversation, contact }: { conversation: string; contact: string }): Answer => claimConversation("take", conversation, { contact });
 /** Takes a waiting contact out of turn. */
-export const pick = ({ conversation }: { conversation: string }): Answer => claimConversation("pick", conversation, {});
+export const pick = ({ conversation }: { conversation: string }, quiet = false): Answer => claimConversation("pick", conversation, {}, quiet);
+
+/** The node has one answer for all that keeps an agent from picking, and the usual cause is that they are full. */
+export const pickProblem = (problem: Problem): Problem => (problem.type?.split("/").pop() === "unfit" ? { type: "cannot-pick" } : problem);
 
 export function reopenLast(): void {
   const closed = lastClosed.peek();
@@ -256,10 +259,10 @@ function onOver(chat: Chat): void {
 
 phaseChanges.on((chat) => (chat.isServed.peek() ? onAssigned(chat) : onOver(chat)));
 
-refusals.on((_frame, problem, isQuiet) => {
+refusals.on((frame, problem, isQuiet) => {
   intent.strayed ||= intent.opening !== null;
   dropIntent();
-  if (!isQuiet) toast(t("failed", { why: whyText(problem.type) }), "bad");
+  if (!isQuiet) toast(t("failed", { why: whyText((frame.type === "pick" ? pickProblem(problem) : problem).type) }), "bad");
 });
 
 frames.on((frame) => {

@@ -8,9 +8,10 @@ import { accept, endChat, maySend, retryUnsent, sendNote, sendReply, transfer, w
 import type { Chat } from "./chat";
 import { connect, disconnect } from "./connection";
 import { pendingOf } from "./outbox";
+import { openConversation } from "./preview";
 import { firstUnread, isChoosing, isInboxShown, select, selected } from "./screen";
 import { statusOf } from "./status";
-import { chatOf, chats, claimed, offers } from "./store";
+import { chatOf, chats, claimed, knownName, offers } from "./store";
 
 interface Sent {
   type: string;
@@ -200,6 +201,27 @@ describe("the outbox", () => {
     expect(sent("transfer")).toEqual([]);
     tell({ type: "ack", command_id: sent("whisper")[0].command_id, n: 1 });
     expect(sent("transfer")).toMatchObject([{ claim: "c1", to: { queue: "support" } }]);
+  });
+});
+
+describe("an ended chat on screen", () => {
+  it("does not hide the conversation's next contact", () => {
+    select(assign(1));
+    item(1, 1, "ended", { exit: "served" });
+    tell({ type: "released", claim: "c1" });
+    openConversation({ conversation: "a1", contact: "12", n: 3 });
+    expect([selected.value?.contact, selected.value?.phase.value, chats.value.length]).toEqual(["12", "preview", 1]);
+  });
+
+  it("loses the customer's words and name when they are erased", () => {
+    select(assign(1));
+    item(1, 1, "profile", { profile: { name: "Carl" } });
+    item(1, 2, "customer", { text: "My passport" });
+    tell({ type: "released", claim: "c1" });
+    expect(knownName(chat(1))).toBe("Carl");
+    item(1, 3, "ended", { exit: "cancelled", reason: "erased" });
+    expect([knownName(chat(1)), chat(1).items.value[1].erased]).toEqual(["", true]);
+    expect(JSON.stringify(chat(1).items.value)).not.toMatch(/Carl|passport/);
   });
 });
 

@@ -4,7 +4,8 @@ import { batch } from "@preact/signals";
 import { ApiError, ok, type Schemas } from "../../api/client";
 import { desk, inTenant, may, staff } from "../../api/session";
 import { fromRow } from "../../transcript/rows";
-import { Chat } from "./chat";
+import { Chat, sameId } from "./chat";
+import { applyErasure } from "./erasure";
 import { hexSeat } from "./people";
 import { select } from "./screen";
 import { isAssignee } from "./status";
@@ -68,23 +69,31 @@ export async function refreshPreview(chat: Chat): Promise<void> {
   const fresh = await read(chat, chat.n.peek()).catch(() => undefined);
   if (hasClaim(chat)) return;
   batch(() => {
-    // Somebody else has taken it, so what is on screen no longer holds.
-    if (fresh === null && chat.source === "shared") {
+    // Somebody else has taken it, or it was erased, so what is on screen no longer holds.
+    if (fresh === null && (chat.source === "shared" || chat.phase.peek() === "preview")) {
       const listed = chat.listed.peek();
       chat.items.value = [];
       if (listed?.assignment) chat.listed.value = { ...listed, assignment: null };
     }
     const added = fresh?.filter((item) => item.n > chat.n.peek()) ?? [];
     if (added.length) chat.items.value = [...chat.items.peek(), ...added];
+    applyErasure(chat.conversation, added);
     chat.contact ||= String(chat.items.peek().findLast((item) => item.kind === "began")?.contact ?? "");
     const isReadable = fresh || chat.items.peek().length > 0 || chat.phase.peek() === "ended";
     chat.reading.value = isReadable ? "loaded" : fresh === null ? "hidden" : "failed";
   });
 }
 
+/** A chat without a claim stands for one contact, so it never hides the conversation's next one. */
+function openChatOf({ conversation, contact }: Listed): Chat | undefined {
+  const chat = chatOf(conversation);
+  if (!chat || hasClaim(chat) || !contact || !chat.contact) return chat;
+  return chats.peek().findLast((one) => sameId(one.conversation, conversation) && one.contact === contact);
+}
+
 /** The chat for a list's row. One without a claim is read now. */
 export function chatFor(row: Listed): Chat {
-  const chat = chatOf(row.conversation) ?? new Chat(row.conversation, row.contact ?? "");
+  const chat = openChatOf(row) ?? new Chat(row.conversation, row.contact ?? "");
   if (!chats.peek().includes(chat)) {
     chat.reading.value = "loading";
     chats.value = [...chats.peek(), chat];
@@ -103,7 +112,7 @@ export function openConversation(row: Listed): void {
 export function updateListed(rows: Listed[]): void {
   batch(() => {
     for (const row of rows) {
-      const chat = chatOf(row.conversation);
+      const chat = openChatOf(row);
       const merged = { ...chat?.listed.peek(), ...row };
       if (!chat || JSON.stringify(chat.listed.peek()) === JSON.stringify(merged)) continue;
       chat.listed.value = merged;

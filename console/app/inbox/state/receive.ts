@@ -3,6 +3,7 @@
 import { batch } from "@preact/signals";
 import { advises, Chat, sameId } from "./chat";
 import { due, heardTime, setTime } from "./clock";
+import { applyErasure } from "./erasure";
 import { command, dropDelivered, isAsked, matchPending, resend, sendFrame, settle } from "./outbox";
 import { restoreContext, restoreDrafts } from "./saved";
 import { intent } from "./screen";
@@ -127,6 +128,7 @@ function receiveItem(item: Item & { conversation: string }): void {
   // A claim's last items can follow its release.
   const isNext = (chat: Chat): boolean => chat.phase.peek() === "ended" && sameId(chat.conversation, item.conversation) && item.n === chat.n.peek() + 1;
   for (const chat of open.length ? open : chats.peek().filter(isNext)) append(chat, item);
+  applyErasure(item.conversation, [item]);
 }
 
 function showTyping(chat: Chat): void {

@@ -102,6 +102,10 @@ export function rememberName(conversation: string, name: string): void {
   if (name && foundNames.peek().get(key) !== name) foundNames.value = new Map([...foundNames.peek(), [key, name] as const].slice(-FOUND_NAMES_MAX));
 }
 
+export function forgetName(conversation: string): void {
+  foundNames.value = new Map([...foundNames.peek()].filter(([key]) => !sameId(key, conversation)));
+}
+
 /** The customer's name, safe to show. Empty if nobody knows it. */
 export function knownName(chat: Chat): string {
   const [number, caller] = chat.items.value.findLast((item) => item.event === "started" || item.event === "dialled")?.text?.split("\n") ?? [];

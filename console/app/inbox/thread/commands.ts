@@ -7,6 +7,7 @@ import {
 import { accept, chooseDisposition, closeAs, dismiss, endChat, goAway, goReady, goToOverdue, lastClosed, pause, pick, reopenLast, take, wrapUp } from "../state/actions";
 import type { Chat } from "../state/chat";
 import type { CommandSource, InboxCommand } from "../state/commands";
+import { isErased } from "../state/erasure";
 import { hrefOfConversation, isInboxShown, openDialog, select, selected, step } from "../state/screen";
 import { canSnooze, isAssignee, statusOf } from "../state/status";
 import { catalogue, dispositionsOf, hasClaim, isAway, isOwn, nameOf, offers, ownChats, presence } from "../state/store";
@@ -21,8 +22,10 @@ export function claimCommand(chat: Chat): (InboxCommand & { id: string }) | unde
   if (hasClaim(chat) || !chat.contact) return undefined;
   const { name, seat } = statusOf(chat);
   if (["pending", "snoozed", "reserved"].includes(name) && isOwn(seat)) return { id: "resume", label: t("kept-resume"), icon: Play, run: () => take(chat) };
-  if (name === "waiting" && chat.phase.value === "preview") return { id: "pick", label: t("pick"), icon: Hand, run: () => pick(chat) };
-  return name === "ended" && (isAssignee(chat) || chat.source === "history") ? { id: "reopen", label: t("reopen"), icon: RotateCcw, run: () => take(chat) } : undefined;
+  const isListed = chat.phase.value === "preview" || chat.listed.value?.assignment?.status === "waiting";
+  if (name === "waiting" && isListed) return { id: "pick", label: t("pick"), icon: Hand, run: () => pick(chat) };
+  const mayReopen = name === "ended" && !isErased(chat);
+  return mayReopen && (isAssignee(chat) || chat.source === "history") ? { id: "reopen", label: t("reopen"), icon: RotateCcw, run: () => take(chat) } : undefined;
 }
 
 const copyLink = (chat: Chat): Promise<void> => copyText(new URL(hrefOfConversation(chat.conversation), location.href).href);

@@ -34,7 +34,9 @@ export function SnoozeDialog({ chat, outdated }: { chat: Chat; outdated: string 
     else setError(t("snooze-bad-time"));
   }
 
-  const options = snoozePresets(openedAt).map(({ id, label, detail, forMs }) => ({
+  // The node refuses to wait for a customer who is waiting for an answer.
+  const [isOwed] = useState(chat.owedSince.peek() !== null);
+  const options = snoozePresets(openedAt).filter(({ forMs }) => forMs || !isOwed).map(({ id, label, detail, forMs }) => ({
     label,
     detail: <small class="hint">{detail}</small>,
     data: { "data-snooze": id },

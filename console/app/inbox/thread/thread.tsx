@@ -58,9 +58,12 @@ function fetchFile(chat: Chat, { file }: Attachment, item: Item): Promise<Blob> 
   return ok(staff.GET("/v1/tenants/{tenant}/conversations/{conversation}/files/{file}", { params: { path: inTenant({ conversation, file }) }, parseAs: "blob" }));
 }
 
-/** Who only reads along cannot download files, so they are just named. */
+/** Without the marks that isolate the name, which a message would show as hidden characters. */
+const fileNote = ({ name }: Attachment): string => t("preview-file", { name: visibleName(name) }).replace(/[\u2068\u2069]/g, "");
+
+/** Who only reads along cannot download files, so they are just named. An e-mail's file is the e-mail itself. */
 const withFilesNamed = (items: Item[]): Item[] => items.map(({ file, ...item }) =>
-  (file ? { ...item, text: [item.text, t("preview-file", { name: visibleName(file.name) })].filter(Boolean).join("\n") } : item));
+  (file && item.kind !== "mail" ? { ...item, text: [item.text, fileNote(file)].filter(Boolean).join("\n") } : item));
 
 function Log({ chat }: { chat: Chat }): VNode {
   const [unreadFrom] = useState(firstUnread.peek());

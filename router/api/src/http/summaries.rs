@@ -29,10 +29,10 @@ const FIRST_ITEMS: u32 = 24;
 const LAST_ITEMS: u32 = 40;
 const PREVIEW_CHARACTERS: usize = 160;
 
-/// The last message between the customer and the team. It is never an internal note.
+/// The last message to or from the team. It is never an internal note, or an AI agent's last words before a handover.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Preview {
-    /// `customer` or `agent`.
+    /// `customer`, `agent` or `third_party`.
     from: &'static str,
     /// Its first 160 characters on one line, or the name of its file.
     text: String,
@@ -56,14 +56,21 @@ impl Summary {
     pub(super) fn of(items: &[TranscriptItem], sender: Option<&str>) -> Self {
         let (mut summary, mut unanswered) = (Self::default(), 0);
         let (mut name, mut caller, mut email) = (None, None, None);
+        let mut question = None;
         for item in items {
             let text = if item.is_erased() { "" } else { std::str::from_utf8(&item.body).unwrap_or_default() };
             match item.item {
-                Item::Began { .. } => (unanswered, summary.reference) = (0, None),
+                Item::Began { .. } => (unanswered, question, summary.reference) = (0, None, None),
                 Item::FromCustomer | Item::FileFromCustomer => {
                     unanswered += 1;
-                    summary.preview = Preview::of(item, "customer", unanswered);
+                    (summary.preview, question) = (Preview::of(item, "customer", unanswered), Some((item, unanswered)));
                 }
+                Item::HandedOver { .. } => {
+                    if let Some((asked, count)) = question {
+                        (summary.preview, unanswered) = (Preview::of(asked, "customer", count), count);
+                    }
+                }
+                Item::FromThirdParty => summary.preview = Preview::of(item, "third_party", unanswered),
                 Item::FromSeat { .. } | Item::FileFromSeat { .. } => {
                     unanswered = 0;
                     summary.preview = Preview::of(item, "agent", 0);
@@ -213,6 +220,14 @@ mod tests {
         assert_eq!(customer_name.as_deref(), Some("wei@example.com"));
         let preview = preview.expect("a preview");
         assert_eq!((preview.from, preview.unanswered, preview.text), ("customer", 2, format!("a {}", "字".repeat(158))));
+
+        let last = |items: &[(Item, &[u8])]| summary(items).preview.map(|preview| (preview.from, preview.unanswered));
+        items.push((Item::FromSeat { seat }, "I am transferring you".as_bytes()));
+        assert_eq!(last(&items), Some(("agent", 0)));
+        items.push((Item::HandedOver { why: tidegate_model::output::HandOver::Asked }, "".as_bytes()));
+        assert_eq!(last(&items), Some(("customer", 2)));
+        items.push((Item::FromThirdParty, "In stock".as_bytes()));
+        assert_eq!(last(&items), Some(("third_party", 2)));
 
         items.iter_mut().for_each(|(_, body)| *body = ERASED);
         let erased = summary(&items);

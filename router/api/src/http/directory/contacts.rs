@@ -1,19 +1,21 @@
-//! A customer's contacts on all channels, and what the agent who serves the customer may read.
+//! A customer's contacts on all channels, and what the agent who serves the customer may read and merge.
 
-use super::{CustomerView, PAGE_MAX, find, view};
+use super::{BODY_BYTES_MAX, CustomerView, PAGE_MAX, find, view};
 use crate::http::checks::{self, Query};
 use crate::http::errors::to_problem;
 use crate::http::history::search::{HistoryPage, search_page};
+use crate::http::json::Fields;
 use crate::http::request::Asked;
 use crate::http::{Api, audit};
 use axum::Json;
+use axum::body::Body;
 use axum::extract::{Path, RawQuery, State};
 use axum::http::HeaderMap;
 use tidegate_history::Search;
 use tidegate_http::Problem;
-use tidegate_model::TenantId;
 use tidegate_model::port::AgentGrant;
-use tidegate_people::internal::{Customer, Error, Identity, actor};
+use tidegate_model::{SeatId, TenantId};
+use tidegate_people::internal::{Customer, EMAIL_BYTES_MAX, Error, Identity, actor};
 
 /// Contacts on a desk's page.
 const DESK_PAGE: usize = 20;
@@ -41,6 +43,19 @@ pub(super) async fn of_customer(
     page(&asked.api, tenant, &customer, after, wanted).await
 }
 
+/// Records an agent's action in the audit log.
+async fn note(
+    api: &Api,
+    tenant: TenantId,
+    seat: SeatId,
+    action: &'static str,
+    detail: (&'static str, String),
+) -> Result<(), Problem> {
+    let (log, actor, details) = (api.secured()?.audit.clone(), actor(&format!("seat:{}", seat.0), "agent", ""), [detail]);
+    let noted = tokio::task::spawn_blocking(move || log.note(action, actor, Some(tenant.0), "done", &details)).await;
+    if matches!(noted, Ok(Ok(()))) { Ok(()) } else { Err(audit::unrecorded(action)) }
+}
+
 /// The customer of a conversation that a desk's agent serves or keeps. The read is audited as `action`.
 async fn served(api: &Api, headers: &HeaderMap, conversation: &str, action: &'static str) -> Result<(TenantId, Customer), Problem> {
     let AgentGrant { tenant, seat } = api.desk_agent(headers).await?;
@@ -49,12 +64,7 @@ async fn served(api: &Api, headers: &HeaderMap, conversation: &str, action: &'st
     if !is_served.await.map_err(|error| Problem::of_port(&error))? {
         return Err(Problem::of("foreign-conversation", "the agent does not serve this conversation"));
     }
-    let (log, actor) = (api.secured()?.audit.clone(), actor(&format!("seat:{}", seat.0), "agent", ""));
-    let details = [("conversation", format!("{:032x}", conversation.0))];
-    let noted = tokio::task::spawn_blocking(move || log.note(action, actor, Some(tenant.0), "done", &details)).await;
-    if !matches!(noted, Ok(Ok(()))) {
-        return Err(audit::unrecorded(action));
-    }
+    note(api, tenant, seat, action, ("conversation", format!("{:032x}", conversation.0))).await?;
     let found = api.directory(tenant)?.find(&Identity::Conversation(conversation.0)).await;
     Ok((tenant, found.and_then(|found| found.ok_or(Error::UnknownCustomer)).map_err(to_problem)?))
 }
@@ -80,4 +90,36 @@ pub(super) async fn served_contacts(
     let (after, mut wanted) = (Query::read(query.as_deref(), &["after"])?.after()?, Search::default());
     (wanted.with_items, wanted.max) = (true, DESK_PAGE);
     page(&api, tenant, &customer, after, wanted).await
+}
+
+/// An agent cannot list customers, so the other one is named by a whole address or number.
+pub(super) async fn merge_served(
+    State(api): State<Api>,
+    Path(conversation): Path<String>,
+    RawQuery(query): RawQuery,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Json<CustomerView>, Problem> {
+    let AgentGrant { seat, .. } = api.desk_agent(&headers).await?;
+    Query::read(query.as_deref(), &[])?;
+    checks::content_type(&headers, &["application/json"])?;
+    let body = checks::body(&headers, body, BODY_BYTES_MAX).await?;
+    let into = Fields::read(&body)
+        .and_then(|fields| fields.text("into", 1..=EMAIL_BYTES_MAX).and_then(|into| fields.end().map(|()| into)))?;
+    let identity = if into.contains('@') { Identity::email(&into) } else { Identity::phone(&into, None) };
+    let identity =
+        identity.map_err(|_| Problem::field("/into", "expected an e-mail address, or a phone number that begins with +"))?;
+    let (tenant, customer) = served(&api, &headers, &conversation, "customer.read").await?;
+    let directory = api.directory(tenant)?;
+    let into =
+        directory.find(&identity).await.map_err(to_problem)?.ok_or_else(|| to_problem(Error::UnknownCustomer).at("/into"))?;
+    if into.is_blocked() != customer.is_blocked() {
+        return Err(Problem::of("contradictory", "one of the customers is blocked; only a team lead can merge them"));
+    }
+    let merged = directory.merge(&customer, &into).await.map_err(to_problem)?;
+    if merged.is_saved() {
+        let ids = merged.records().iter().map(|record| directory.id_of(record)).collect::<Vec<_>>().join(" ");
+        note(&api, tenant, seat, "customer.merge", ("records", ids)).await?;
+    }
+    Ok(Json(view(&directory, &merged)))
 }

@@ -113,7 +113,7 @@ fn writes() -> [Op; 7] {
         .map(|op| op.needs(Permission::LinkCustomers).problems(&["limit-reached", "log-failed"]))
 }
 
-fn for_desks() -> [Op; 2] {
+fn for_desks() -> [Op; 3] {
     let customer = get("/v1/desk/conversations/{conversation}/customer", contacts::served_customer)
         .named("desk", "deskCustomer", "Read the customer whom the agent serves")
         .answers::<CustomerView>(200, "The customer.");
@@ -121,8 +121,17 @@ fn for_desks() -> [Op; 2] {
         .named("desk", "deskCustomerContacts", "List that customer's contacts on all channels")
         .answers::<HistoryPage>(200, "Up to 20 contacts with their transcripts, newest first.")
         .problems(&["history-unavailable"]);
+    let merge = put("/v1/desk/conversations/{conversation}/customer/merge", contacts::merge_served)
+        .unaudited("it writes its own record, in the agent's name")
+        .named("desk", "deskMergeCustomer", "Merge that customer into another")
+        .says(
+            "`into` is a whole e-mail address, or a phone number with `+`. The merge is audited, and `unmergeCustomer` undoes it.",
+        )
+        .reads("DeskMergeCustomer", shape::object(&[("into", true, shape::line(1, EMAIL_BYTES_MAX))]))
+        .answers::<CustomerView>(200, "The merged customer.")
+        .problems(&["unknown-customer", "contradictory", "limit-reached", "log-failed"]);
     let problems = &["unauthorised", "bad-parameter", "foreign-conversation", "audit-failed"];
-    [customer, contacts].map(|op| op.secured("agent_token", String::new()).problems(problems))
+    [customer, contacts, merge].map(|op| op.secured("agent_token", String::new()).problems(problems))
 }
 
 pub(in crate::http) fn operations() -> Vec<Op> {

@@ -16,6 +16,7 @@ use tidegate_history::internal::ALL_OUTCOMES;
 use tidegate_history::internal::{Counted, narrow_search};
 use tidegate_history::{Found, Search, Segment};
 use tidegate_http::Problem;
+use tidegate_model::port::TranscriptItem;
 use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{CustomerId, TenantId, Timestamp};
 use tidegate_node::node::TaskData;
@@ -125,7 +126,7 @@ struct PastContact {
     /// With `q`: the message that matches best.
     #[serde(skip_serializing_if = "Option::is_none")]
     snippet: Option<Snippet>,
-    /// Only for a desk: the name or address that the customer's first e-mail came from.
+    /// Only for a desk: the name or address that the customer's first e-mail came from, or that an agent's went to.
     #[serde(skip_serializing_if = "Option::is_none")]
     sender: Option<String>,
     /// With `summaries`, and for a desk: the customer's name, or else their address or number.
@@ -312,7 +313,9 @@ async fn page(
     let read = api.read_history(tenant, move |history| {
         let is_indexed = (wanted.text.is_none() && wanted.reference.is_none()) || history.index_all(tenant);
         let (found, next) = history.search(tenant, &wanted)?;
-        let whose: Vec<_> = found.iter().map(|found| (found.contact.conversation, found.contact.customer)).collect();
+        let is_readable = |found: &Found| !found.items.iter().any(TranscriptItem::is_erased);
+        let whose: Vec<_> =
+            found.iter().map(|found| ((found.contact.conversation, found.contact.customer), is_readable(found))).collect();
         let row = |found: Found| {
             let items = with_items.then(|| transcript_rows(Some(history), tenant, found.items.iter(), &context.names));
             let sender = with_summaries.then(|| tidegate_history::internal::first_sender(history, tenant, &found.items)).flatten();
@@ -326,8 +329,15 @@ async fn page(
     });
     let (mut page, whose) = read.await?;
     if with_summaries {
-        for (contact, whose) in page.contacts.iter_mut().zip(whose) {
-            contact.customer_name = summaries::saved_name(api, tenant, whose, contact.customer_name.take()).await;
+        // A follow-up has the name that was given earlier in its conversation.
+        let unnamed =
+            page.contacts.iter().zip(&whose).filter(|(contact, (_, is_readable))| *is_readable && contact.customer_name.is_none());
+        let unnamed: Vec<_> = unnamed.map(|(_, ((conversation, _), _))| *conversation).collect();
+        let earlier = summaries::read(api, tenant, unnamed).await;
+        for (contact, (whose, is_readable)) in page.contacts.iter_mut().zip(whose) {
+            let given =
+                contact.customer_name.take().or_else(|| earlier.get(&whose.0).filter(|_| is_readable)?.customer_name.clone());
+            contact.customer_name = summaries::saved_name(api, tenant, whose, given).await;
         }
     }
     Ok(page)
