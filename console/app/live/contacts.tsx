@@ -61,7 +61,7 @@ export function Contacts({ view, agent, queue, watched, onShow }: ContactsProps)
     const seat = agentOf(contact);
     return seat ? <bdi>{agentName(data?.names[seat], seat)}</bdi> : UNKNOWN;
   }
-  const since = (contact: Contact): number => (contact.state === "in_service" ? contact.assigned_at_ms : contact.waiting_since_ms) ?? contact.began_at_ms;
+  const since = (contact: Contact): number => (contact.state === "in_service" ? contact.assigned_at_ms : (contact.queued_at_ms ?? contact.waiting_since_ms)) ?? contact.began_at_ms;
   const watch = ({ contact, conversation }: Contact): VNode => (
     <Button small icon={Eye} data-watch={contact} aria-pressed={conversation === watched} onClick={() => navigate(hrefOf(["live", conversation]))}>{t("watch")}</Button>
   );

@@ -2,10 +2,11 @@
 
 import type { VNode } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { may } from "../api/session";
+import { inTenant, may, now, staff } from "../api/session";
 import { useLoad } from "../lib/hooks";
 import { route } from "../lib/route";
-import { readLastHour } from "../reports/requests";
+import { withFigures } from "../reports/people";
+import { FIGURES_POLL_MS, readFigures, readLastHour } from "../reports/requests";
 import { Badge, Loading, Problem } from "../ui/feedback";
 import { Page } from "../ui/layout";
 import { type Agent, readLive } from "../ui/names";
@@ -24,9 +25,11 @@ export default function Live(): VNode {
   const [shown, show] = useState<{ agent?: Agent; queue?: string }>({});
   const { data, error } = useLoad(() => readLive({ ...filter, max: ROWS }), [filter.q.trim(), filter.state, filter.offset], POLL_MS);
   const hour = useLoad(readLastHour, [], TREND_POLL_MS);
+  const figures = useLoad(() => readFigures(staff, inTenant().tenant, now()), [], FIGURES_POLL_MS).data;
   // The last view stays while another page of agents loads, so that the search field keeps its focus.
   const last = useRef(data);
-  const view = (last.current = data ?? last.current);
+  last.current = data ?? last.current;
+  const view = last.current && { ...last.current, queues: last.current.queues.map((queue) => withFigures(queue, figures)) };
   const watched = may("read_transcripts") ? route.value.parts[0] : undefined;
   function reveal(what: typeof shown): void {
     show(what);

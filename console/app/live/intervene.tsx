@@ -2,19 +2,21 @@
 
 import { Lock, Megaphone } from "lucide-preact";
 import type { VNode } from "preact";
+import { useState } from "preact/hooks";
 import { ok } from "../api/client";
 import { deskGrant, inTenant, staff, staffGrant, tenant } from "../api/session";
 import { submitted, useAction, useFields } from "../lib/hooks";
 import { Button } from "../ui/button";
 import { Notice, Problem } from "../ui/feedback";
 import { Field } from "../ui/layout";
-import { type Agent, AgentField, type LiveView, QueueField } from "../ui/names";
+import { type Agent, AgentField, type LiveView, QueueField, readLive } from "../ui/names";
 import { agentOf, commandSeat, type Contact, isKept, stageOf } from "./contact";
 import { DeskSignedOut, type Guest, type Role, type SeatPort } from "./guest";
 import { t } from "./messages";
 
 /** At three bytes each, as in Chinese, this many characters fit into a message. */
 const CHARACTERS_MAX = 1300;
+const AGENTS_CHECKED = 500;
 
 /** The reader's own seat in the tenant on screen. */
 export function ownSeat(): string | undefined {
@@ -67,23 +69,35 @@ export function Reassign({ view, contact, reload }: { view: LiveView; contact: C
   const stage = stageOf(contact);
   const isServed = stage === "in_service";
   const isAsleep = stage === "pending" || stage === "snoozed";
+  const [unavailable, setUnavailable] = useState<string>();
+  const own = view.queues.find(({ name }) => name === contact.queue);
+  // Nobody could be available for a queue that only an AI agent serves, and the router hands its contacts over at once.
+  const isAiOnly = !!own?.ai_ready && own.ready === own.ai_ready;
+  const mustBeAvailable = isServed && !isAiOnly;
+  const usable = (one: Agent): boolean =>
+    one.seat !== agentOf(contact) && !(one.ai && isKept(stage)) && (mustBeAvailable ? one.available : isAsleep || one.state !== "signed_out");
   const reassign = (): Promise<void> => run(async () => {
+    // The agent may have paused since they were chosen.
+    const now = mustBeAvailable && agent ? (await readLive({ queue: own?.name, max: AGENTS_CHECKED })).agents : [];
+    const isGone = now.some((one) => one.seat === agent && !one.available);
+    setUnavailable(isGone ? agent : undefined);
+    if (isGone) return;
     if (isServed) await commandSeat(contact.seat ?? "", { act: "transfer", claim: contact.offer ?? "", to: agent ? { seat: agent } : { queue } });
     else await commandSeat(agent, { act: "assign", conversation: contact.conversation });
     set({ agent: "", queue: "" });
     await reload();
   });
-  const usable = (one: Agent): boolean => one.seat !== agentOf(contact) && !(one.ai && isKept(stage)) && (isAsleep || one.state !== "signed_out");
   const toQueue = isServed && !agent;
   return (
     <form id="reassign" class="stack" aria-label={t("reassign")} onSubmit={submitted(reassign)}>
       <div class="watch-reassign">
-        <AgentField field={bind("agent")} empty={t("choose")} usable={usable} />
+        <AgentField field={bind("agent")} empty={t("choose")} usable={usable} queue={own?.name} />
         {toQueue && <QueueField catalog={view} field={bind("queue")} empty={t("choose")} />}
         <Button type="submit" disabled={busy || !(agent || (toQueue && queue))}>{t("reassign")}</Button>
       </div>
       {isAsleep && <p class="hint">{t("reassign-kept")}</p>}
-      {isServed && agent && <p class="hint">{t("reassign-served")}</p>}
+      {isServed && (agent || queue) && <p class="hint">{t(!agent ? "reassign-queue" : isAiOnly ? "reassign-from-ai" : "reassign-served")}</p>}
+      {unavailable === agent && <Notice>{t("reassign-unavailable")}</Notice>}
       <Problem error={error} />
     </form>
   );

@@ -23,6 +23,7 @@ type Headline = keyof typeof WRITE;
 export function Headlines({ view, hour }: { view: LiveView; hour?: Timeline }): VNode {
   const samples = useLoad(readRecent, [], TREND_POLL_MS).data?.samples ?? [];
   const level = overallLevel(view.queues);
+  const hasAi = view.queues.some((queue) => queue.people);
   const values = {
     "waiting": totalWaiting(view.queues),
     "longest-wait": longestWait(view.queues),
@@ -34,7 +35,7 @@ export function Headlines({ view, hour }: { view: LiveView; hour?: Timeline }): 
   const trends: Partial<Record<Headline, Values>> = {
     "waiting": [...samples.map((one) => one.waiting), values.waiting],
     "longest-wait": [...samples.map((one) => one.longest_wait_ms ?? 0), values["longest-wait"] ?? 0],
-    "level-hour": hour?.shares("answered_within", "offered") ?? [],
+    "level-hour": (hasAi ? hour?.shares("human_answered_within", "human_offered") : hour?.shares("answered_within", "offered")) ?? [],
     "in-service": [...samples.map((one) => one.in_service), values["in-service"]],
     "agents-ready": [...samples.map((one) => one.agents_ready), values["agents-ready"]],
   };
@@ -42,7 +43,7 @@ export function Headlines({ view, hour }: { view: LiveView; hour?: Timeline }): 
   return (
     <Tiles>
       {(Object.keys(WRITE) as Headline[]).map((name) => (
-        <Tile key={name} name={name} label={t(name)} value={WRITE[name](values[name])} tone={grades[name]}>
+        <Tile key={name} name={name} label={t(hasAi && name === "level-hour" ? "level-people-hour" : name)} value={WRITE[name](values[name])} tone={grades[name]}>
           {trends[name] ? <Sparkline values={trends[name]} /> : <span class="live-note">{t("pending-note")}</span>}
         </Tile>
       ))}
@@ -69,22 +70,28 @@ export function Queues({ view, onShow }: { view: LiveView; onShow(queue: string)
   const name = (queue: LiveQueue): VNode => (
     <>
       <button type="button" class="live-link" title={t("show-queue")} onClick={() => onShow(queue.name)}><bdi>{queueName(view, queue.name)}</bdi></button>
+      {queue.ai_ready > 0 && <> <Badge tone={queue.ai_free ? "accent" : "warn"}>{t(queue.ai_free ? "ai-free" : "ai-full")}</Badge></>}
       {queue.waiting > 0 && queue.ready === 0 && <> <Badge tone="bad">{t("nobody-ready")}</Badge></>}
     </>
   );
+  const hasAi = view.queues.some((queue) => queue.people);
+  const answered: Column<LiveQueue>[] = hasAi ? [
+    { label: t("metric-human_asa_s"), number: true, cell: (queue) => duration(queue.people?.wait_ms) },
+    { label: t("metric-ai_accepted"), number: true, cell: (queue) => count(queue.people?.ai_accepted) },
+  ] : [{ label: t("answered-hour"), number: true, cell: (queue) => count(queue.service_level?.served) }];
   const columns: Column<LiveQueue>[] = [
     { label: t("queue"), cell: name },
     { label: t("waiting"), number: true, cell: ({ waiting }) => (waiting ? <b>{count(waiting)}</b> : "0") },
-    { label: t("longest-wait"), number: true, cell: (queue) => <span data-grade={isLate(queue) ? "warn" : undefined}>{duration(queue.oldest_wait_ms)}</span> },
-    { label: t("agents-free"), number: true, cell: (queue) => `${count(queue.free)} / ${count(queue.ready)}` },
-    { label: t("metric-service_level"), number: true, cell: (queue) => <Level queue={queue} /> },
-    { label: t("answered-hour"), number: true, cell: (queue) => count(queue.service_level?.served) },
-    { label: t("completed"), number: true, cell: (queue) => count(queue.served) },
-    { label: t("metric-abandoned"), number: true, cell: (queue) => count(queue.abandoned) },
+    { label: t("longest-wait"), number: true, cell: (queue) => <span data-grade={isLate(queue) ? "warn" : undefined}>{duration(queue.longest_wait_ms)}</span> },
+    { label: t("agents-free"), number: true, cell: (queue) => <span class="live-state">{count(queue.free - queue.ai_free)} / {count(queue.ready - queue.ai_ready)}</span> },
+    { label: t(hasAi ? "metric-human_service_level" : "metric-service_level"), number: true, cell: (queue) => <Level queue={queue} /> },
+    ...answered,
+    { label: t("answered-today"), number: true, cell: (queue) => count(queue.today?.answered) },
+    { label: t("abandoned-today"), number: true, cell: (queue) => count(queue.today?.abandoned) },
   ];
   const isUrgent = may("simulate") && view.queues.some((queue) => gradeOf(queue.service_level) === "bad");
   return (
-    <Card id="queues" title={t("queues")} lead={t("queues-lead")} actions={isUrgent && <a href={hrefOf(["peak"])}>{t("to-peak")}</a>}>
+    <Card id="queues" title={t("queues")} lead={t(hasAi ? "queues-lead-ai" : "queues-lead")} actions={isUrgent && <a href={hrefOf(["peak"])}>{t("to-peak")}</a>}>
       <Table caption={t("queues")} columns={columns} rows={view.queues} attributes={(queue) => ({ "key": queue.name, "data-queue": queue.name })} />
     </Card>
   );

@@ -50,7 +50,7 @@ function useGuest(conversation: string, seat?: string): Guest | undefined {
 function usePanel(): RefObject<HTMLElement | null> {
   const panel = useRef<HTMLElement>(null);
   useEffect(() => {
-    const [before, area] = [document.activeElement, panel.current?.closest("main")];
+    const [before, area] = [document.activeElement, panel.current?.closest(".shell-section")];
     const resized = new ResizeObserver(() => panel.current?.style.setProperty("--watch-height", `${area?.clientHeight}px`));
     if (area) resized.observe(area);
     panel.current?.focus({ preventScroll: true });

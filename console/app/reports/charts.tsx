@@ -12,6 +12,7 @@ import { type Catalog, labelOf, queueName } from "../ui/names";
 import { between, conversationsHref, searchForTotal } from "./links";
 import { metricLabel, t } from "./messages";
 import { type Subject, type Unit, WRITE } from "./metrics";
+import { hasAi } from "./people";
 import type { Query } from "./requests";
 import { rowName } from "./table";
 import { type Interval, numberIn, type Report, type Row, textIn, type Timeline } from "./timeline";
@@ -30,10 +31,10 @@ function RankingCard({ title, rows, text = count }: { title: string; rows: Ranke
   return rows.some(({ value }) => value > 0) ? <Card title={title}><Ranking rows={rows} text={text} /></Card> : null;
 }
 
-function Dispositions({ report }: { report: Report }): VNode | null {
+function Dispositions({ report, title }: { report: Report; title: string }): VNode | null {
   const codes = useLoad(readDispositions, []).data;
   const counts = Object.entries((report.total.dispositions ?? {}) as Record<string, number>);
-  return <RankingCard title={t("chart-dispositions")} rows={counts.map(([code, value]) => ({ label: labelOf(codes?.find((one) => one.code === code), code), value }))} />;
+  return <RankingCard title={title} rows={counts.map(([code, value]) => ({ label: labelOf(codes?.find((one) => one.code === code), code), value }))} />;
 }
 
 interface ChartsProps {
@@ -76,8 +77,15 @@ export function Charts({ subject, report, timeline, step, filter, catalog, colum
       <div class="columns report-charts">
         {ranking(t("chart-agents"), "agent", "answered")}
         <RankingCard title={t("chart-states")} text={seconds} rows={states.map((name) => ({ label: metricLabel(name), value: numberIn(report.total, name) ?? 0 }))} />
+        <Dispositions report={report} title={t("chart-wrap-ups")} />
       </div>
     );
+  }
+  function levels(shares: Timeline["shares"]): Series[] {
+    const first = { values: shares("answered_within", "offered"), color: "--series-4" } as const;
+    if (!hasAi(report)) return [{ ...first, label: metricLabel("service_level"), kind: "area" }];
+    const people: Series = { label: metricLabel("human_service_level"), values: shares("human_answered_within", "human_offered"), color: "--series-1", kind: "area" };
+    return [...(subject === "channels" ? [] : [people]), { ...first, label: metricLabel("first_service_level") }];
   }
   const all = subject === "stays" ? "stays" : "contacts";
   return (
@@ -89,14 +97,14 @@ export function Charts({ subject, report, timeline, step, filter, catalog, colum
           { label: metricLabel("abandoned"), values: sums("abandoned"), color: "--series-5" },
         ])}
         {overTime(t("chart-quality"), "share", ({ shares }) => [
-          { label: metricLabel("service_level"), values: shares("answered_within", "offered"), color: "--series-4", kind: "area" },
+          ...levels(shares),
           { label: metricLabel("abandonment"), values: shares("abandoned", "offered"), color: "--series-5" },
         ])}
       </div>
       {subject !== "stays" && (
         <div class="columns report-charts">
           {subject === "queues" ? ranking(t("chart-queues"), "queue", "contacts") : ranking(t("chart-channels"), "account", "contacts")}
-          <Dispositions report={report} />
+          <Dispositions report={report} title={t("chart-dispositions")} />
         </div>
       )}
     </>

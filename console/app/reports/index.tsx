@@ -4,7 +4,7 @@ import { RefreshCw } from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { may, now, tenant } from "../api/session";
-import { useFields } from "../lib/hooks";
+import { useFields, useLoad } from "../lib/hooks";
 import { hrefOf, route } from "../lib/route";
 import { Button } from "../ui/button";
 import { Notice } from "../ui/feedback";
@@ -15,6 +15,8 @@ import { Overdue, Tickets } from "./lists";
 import { t } from "./messages";
 import { daysOf, type Preset, presetPeriod, PRESETS } from "./period";
 import { PeriodReport } from "./report";
+import { readReport } from "./requests";
+import { rowName } from "./table";
 import { INTERVALS } from "./timeline";
 import "./reports.css";
 
@@ -43,6 +45,10 @@ export default function Reports(): VNode {
   const presets = PRESETS.map((value) => ({ value, label: t(`period-${value}`), attributes: { "data-period": value, "data-days": PRESET_DAYS[value] } }));
   const preset = PRESETS.find((one) => JSON.stringify(presetPeriod(one, now())) === JSON.stringify({ from, to }));
   const hasPeriod = tab !== "overdue" && tab !== "tickets";
+  const removed = useLoad(async () => {
+    const rows = hasPeriod && may("read_floor") && daysOf(fields) >= 1 ? (await readReport("agents", { from, to })).rows : [];
+    return rows.filter((row) => row.removed).map((row) => ({ seat: String(row.agent), name: rowName("agents", row) }));
+  }, [from, to, hasPeriod, turn]).data;
 
   function content(): VNode {
     const shared = { catalog, turn };
@@ -73,7 +79,7 @@ export default function Reports(): VNode {
         )}
         <QueueField catalog={catalog} field={bind("queue")} empty={t("all")} />
         {tab !== "tickets" && <ChannelField catalog={catalog} field={bind("channel")} empty={t("all")} />}
-        <AgentField field={bind("agent")} empty={t("all")} />
+        <AgentField field={bind("agent")} empty={t("all")} removed={removed} />
       </div>
       {content()}
     </Page>

@@ -62,6 +62,20 @@ export const SUBJECTS = {
 };
 export type Subject = keyof typeof SUBJECTS;
 
+const OF_PEOPLE: Record<string, [Metric, Metric] | undefined> = {
+  service_level: [share("human_service_level", 1, "human_offered"), share("first_service_level", 1, "offered")],
+  asa_s: [timed("human_asa_s", -1, "human_answered"), timed("first_asa_s", -1, "answered")],
+};
+
+/** A report's metrics where an AI agent answers too: those of people lead, and the first answer is named as such. */
+export function metricsWithAi(subject: Subject): { headlines: Metric[]; columns: Metric[] } {
+  const { headlines, columns } = SUBJECTS[subject];
+  const pairs = (metric: Metric): Metric[] => OF_PEOPLE[metric.name] ?? [metric];
+  // Entries are not counted by channel.
+  const inTable = (metric: Metric): Metric[] => (subject === "channels" ? pairs(metric).slice(-1) : pairs(metric));
+  return { headlines: headlines.flatMap((metric) => pairs(metric).slice(0, 1)), columns: columns.flatMap(inTable) };
+}
+
 /** The column of a response time that counts only opening hours. Other names stay. */
 export const inOpeningHours = (name: string): string => name.replace(/_(p\d0_s)$/, "_open_$1");
 

@@ -14,7 +14,8 @@ import { Export } from "./export";
 import { Headlines } from "./headlines";
 import { conversationsHref, searchForTotal } from "./links";
 import { metricLabel, t } from "./messages";
-import { inOpeningHours, type Metric, type Subject, SUBJECTS } from "./metrics";
+import { inOpeningHours, type Metric, metricsWithAi, type Subject, SUBJECTS } from "./metrics";
+import { hasAi } from "./people";
 import { daysOf, type Period, periodBefore } from "./period";
 import { type Query, readReport, readTimeline } from "./requests";
 import { ReportTable } from "./table";
@@ -54,7 +55,7 @@ export function PeriodReport({ subject, filter, interval, catalog, turn }: Repor
   const hasTimes = subject === "responses" || subject === "tags";
   const column = (name: string): string => (isOpenOnly ? inOpeningHours(name) : name);
   const renamed = (metrics: Metric[]): Metric[] => metrics.map((metric) => ({ ...metric, name: column(metric.name) }));
-  const { headlines, columns } = SUBJECTS[subject];
+  const { headlines, columns } = hasAi(report) ? metricsWithAi(subject) : SUBJECTS[subject];
   const actions = (
     <>
       <select class="report-order" aria-label={t("order")} {...bind("order")}>
@@ -78,7 +79,7 @@ export function PeriodReport({ subject, filter, interval, catalog, turn }: Repor
       <Card title={t(`by-${subject}`)} actions={actions}>
         <ReportTable key={`${key} ${interval} ${order}`} subject={subject} metrics={renamed(columns)} report={report} filter={filter} interval={interval}
           order={column(order)} catalog={catalog} />
-        <p class="hint">{t(NOTES[subject])}</p>
+        <p class="hint">{t(NOTES[subject])} {hasAi(report) && t("people-note")}</p>
       </Card>
     </>
   );

@@ -4,6 +4,8 @@ import { ok, type Schemas } from "../api/client";
 import { inTenant, now, staff } from "../api/session";
 import { download } from "../lib/download";
 import { zone } from "../lib/format";
+import { presetPeriod } from "./period";
+import { type Figures, withPeople } from "./people";
 import { type Interval, nextStart, type Report, type Timeline, timelineOf } from "./timeline";
 
 export type Route = "queues" | "agents" | "channels" | "responses" | "stays" | "tags" | "overdue" | "contacts";
@@ -11,17 +13,30 @@ export type Format = "csv" | "xlsx";
 export type Query = Partial<Record<"from" | "to" | "queue" | "channel" | "agent" | "interval" | "names", string>>;
 
 const FIVE_MINUTES_MS = 300_000;
+const HOUR_MS = 3_600_000;
+export const FIGURES_POLL_MS = 15_000;
+
+// The routes take the same parameters, so one of them stands for all.
+const pathOf = (route: Route) => `/v1/tenants/{tenant}/reports/${route}` as "/v1/tenants/{tenant}/reports/queues";
 
 function request(route: Route, query: Query & { format?: Format }) {
   const given = Object.fromEntries(Object.entries(query).filter(([, value]) => value));
-  // The routes take the same parameters, so one of them stands for all.
-  const path = `/v1/tenants/{tenant}/reports/${route}` as "/v1/tenants/{tenant}/reports/queues";
-  return [path, { params: { path: inTenant(), query: { ...given, zone } } }] as const;
+  return [pathOf(route), { params: { path: inTenant(), query: { ...given, zone } } }] as const;
 }
 
 export async function readReport(route: Route, query: Query): Promise<Report> {
-  const [path, options] = request(route, query);
-  return (await ok(staff.GET(path, options))) as Report;
+  const read = async (one: Route): Promise<Report> => (await ok(staff.GET(...request(one, query)))) as Report;
+  const [report, entries] = await Promise.all([read(route), route === "queues" || route === "channels" ? read("stays") : undefined]);
+  return withPeople(report, entries ?? report, route !== "channels");
+}
+
+/** What Live and the wallboard take from the history. */
+export async function readFigures(api: typeof staff, tenant: string, nowMs: number): Promise<Figures> {
+  const read = async (route: Route, query: { from: string; to: string }): Promise<Report> =>
+    (await ok(api.GET(pathOf(route), { params: { path: { tenant }, query: { ...query, zone } } }))) as Report;
+  const range = { from: new Date(Math.max(0, nowMs - HOUR_MS)).toISOString(), to: new Date(nowMs + FIVE_MINUTES_MS).toISOString() };
+  const [hour, today] = await Promise.all([read("stays", range), read("queues", presetPeriod("today", nowMs))]);
+  return { hour, today };
 }
 
 export async function readTimeline(route: Route, query: Query, interval: Interval): Promise<Timeline> {

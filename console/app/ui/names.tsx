@@ -17,7 +17,7 @@ import type { QueueRow } from "./service-level";
 /** The names of metrics, states and kinds of channels. */
 export const terms = messages({ en, zh }, common);
 
-export type LiveQueue = QueueRow & { ready: number; free: number };
+export type LiveQueue = QueueRow & { ready: number; free: number; ai_ready: number; ai_free: number };
 export type Agent = Schemas["LiveAgent"];
 export type LiveView = Omit<Schemas["LiveView"], "queues"> & { queues: LiveQueue[] };
 export type Catalog = Pick<LiveView, "queues" | "channels">;
@@ -29,7 +29,7 @@ const CHOICES_MAX = 50;
 const STATES_POLL_MS = 2_000;
 const agents = new Map<string, { name: Promise<string | undefined>; until: number }>();
 
-export async function readLive({ q, ...query }: { q?: string; state?: AgentState; offset?: number; max: number }): Promise<LiveView> {
+export async function readLive({ q, ...query }: { q?: string; queue?: string; state?: AgentState; offset?: number; max: number }): Promise<LiveView> {
   const view = await ok(staff.GET("/v1/tenants/{tenant}/live", { params: { path: inTenant(), query: { ...query, q: q?.trim() || undefined } } }));
   // The API document leaves a queue's members untyped.
   return view as unknown as LiveView;
@@ -73,15 +73,25 @@ interface ChoiceProps {
   empty: string;
 }
 
+interface AgentFieldProps extends ChoiceProps {
+  usable?(agent: Agent): boolean;
+  /** The queue for which agents are `available` or not. */
+  queue?: string;
+  /** Former agents to offer too. */
+  removed?: { seat: string; name: string }[];
+}
+
 /** Chooses one agent. A large roster gets a search field. With `usable`, it also shows each agent's state. */
-export function AgentField({ field, empty, usable }: ChoiceProps & { usable?(agent: Agent): boolean }): VNode {
+export function AgentField({ field, empty, usable, queue, removed = [] }: AgentFieldProps): VNode {
   const [{ find }, bind] = useFields({ find: "" });
-  const { data } = useLoad(() => readLive({ q: find, max: CHOICES_MAX }), [find], usable && STATES_POLL_MS);
+  const { data } = useLoad(() => readLive({ q: find, queue, max: CHOICES_MAX }), [find, queue], usable && STATES_POLL_MS);
   const { data: names } = useLoad(() => agentNames([field.value]), [field.value]);
   const isLarge = useRef(false);
   isLarge.current ||= (data?.of ?? 0) > CHOICES_MAX;
   const found = data?.agents ?? [];
-  const isElsewhere = field.value !== "" && !found.some((agent) => agent.seat === field.value);
+  // A filter names a seat, so a seat that has a new agent is listed once.
+  const former = [...new Map(removed.map((one) => [one.seat, one])).values()].filter(({ seat }) => !found.some((agent) => agent.seat === seat));
+  const isElsewhere = field.value !== "" && ![...found, ...former].some((agent) => agent.seat === field.value);
   return (
     <>
       {isLarge.current && <Field label={terms("find-agent")}><input type="search" maxlength={20} {...bind("find")} /></Field>}
@@ -94,6 +104,7 @@ export function AgentField({ field, empty, usable }: ChoiceProps & { usable?(age
               {agentName(agent.name, agent.seat)}{usable && ` · ${term("state", agent.state)} ${agent.used}/${agent.units}`}
             </option>
           ))}
+          {former.map(({ seat, name }) => <option key={seat} value={seat}>{name}</option>)}
         </select>
       </Field>
     </>

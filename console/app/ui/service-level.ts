@@ -14,10 +14,14 @@ export interface QueueRow {
   en?: string | null;
   zh?: string | null;
   waiting: number;
-  oldest_wait_ms?: number | null;
+  longest_wait_ms?: number | null;
   served?: number;
   abandoned?: number;
   service_level?: ServiceLevel | null;
+  /** From the history. */
+  today?: { answered: number; abandoned: number };
+  /** From the history, if an AI agent was at work in the last hour. The service level is then that of people. */
+  people?: { wait_ms: number | null; ai_accepted: number };
 }
 
 export type Grade = "plain" | "good" | "warn" | "bad";
@@ -55,9 +59,9 @@ export const totalWaiting = (queues: QueueRow[]): number => queues.reduce((sum, 
 
 /** Null while nobody waits. */
 export function longestWait(queues: QueueRow[]): number | null {
-  const waits = queues.flatMap((queue) => queue.oldest_wait_ms ?? []);
+  const waits = queues.flatMap((queue) => queue.longest_wait_ms ?? []);
   return waits.length ? Math.max(...waits) : null;
 }
 
 /** Whether somebody has already waited longer than the queue's target. */
-export const isLate = ({ oldest_wait_ms, service_level }: QueueRow): boolean => (oldest_wait_ms ?? 0) > (service_level?.within_ms ?? Infinity);
+export const isLate = ({ longest_wait_ms, service_level }: QueueRow): boolean => (longest_wait_ms ?? 0) > (service_level?.within_ms ?? Infinity);

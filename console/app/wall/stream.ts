@@ -4,6 +4,8 @@ import { batch, signal } from "@preact/signals";
 import { ApiError, base, client, ok } from "../api/client";
 import { signedInStaffToken } from "../api/renewal";
 import { tabStore } from "../lib/storage";
+import { type Figures, withFigures } from "../reports/people";
+import { FIGURES_POLL_MS, readFigures } from "../reports/requests";
 import { totalWaiting } from "../ui/service-level";
 import { type Trend, withSample } from "../ui/trend";
 import type { WallView } from "./view";
@@ -24,6 +26,8 @@ export const trend = signal<Trend<"waiting"> | undefined>(undefined);
 export const silentSeconds = signal(0);
 
 let events: EventSource | undefined;
+let figures = new Map<number | undefined, Figures>();
+let figuresAt = -Infinity;
 let heardAt = 0;
 let openedAt = 0;
 let retry: number | undefined;
@@ -31,9 +35,23 @@ let stopFollowing: (() => void) | undefined;
 
 const withWaiting = (before: Trend<"waiting"> | undefined, atMs: number, waiting: number) => withSample(before, atMs, { waiting }, TREND_STEP_MS, TREND_STEPS);
 
-function take(event: MessageEvent<string>): void {
-  const next: WallView = JSON.parse(event.data);
+const tenantsOf = (shown: WallView | null): number[] => [...new Set(shown?.queues.flatMap(({ tenant }) => tenant ?? []))];
+
+/** Without a history, or with too many tenants, the board shows only what the stream has. */
+async function refreshFigures(token: string, shown: WallView): Promise<void> {
+  const [source, tenants] = [events, tenantsOf(shown)];
+  const read = async (tenant: number) => [tenant, await readFigures(client(() => token), String(tenant), shown.log_time ?? Date.now())] as const;
+  // No second request while this one runs.
+  figuresAt = Infinity;
+  const all = tenants.length > TENANTS_ASKED_MAX ? [] : await Promise.all(tenants.map(read)).catch(() => []);
+  if (source === events) [figures, figuresAt] = [new Map(all), performance.now()];
+}
+
+function take(token: string, event: MessageEvent<string>): void {
+  const sent: WallView = JSON.parse(event.data);
+  const next = { ...sent, queues: sent.queues.map((queue) => withFigures(queue, figures.get(queue.tenant))) };
   heardAt = performance.now();
+  if (heardAt - figuresAt > FIGURES_POLL_MS) void refreshFigures(token, sent);
   batch(() => {
     view.value = heardAt - openedAt < RATES_AFTER_MS ? { ...next, rates: null } : next;
     link.value = "live";
@@ -43,7 +61,7 @@ function take(event: MessageEvent<string>): void {
 
 /** Fills the trend from the history. Without a history it grows from the stream alone. */
 async function recall(token: string, source: EventSource): Promise<void> {
-  const tenants = [...new Set(view.peek()?.queues.flatMap(({ tenant }) => tenant ?? []))];
+  const tenants = tenantsOf(view.peek());
   if (tenants.length > TENANTS_ASKED_MAX) return;
   const read = (tenant: number) => ok(client(() => token).GET("/v1/tenants/{tenant}/reports/recent", { params: { path: { tenant: String(tenant) } } }));
   const all = (await Promise.all(tenants.map(read)).catch(() => [])).map(({ samples }) => samples);
@@ -71,6 +89,7 @@ function disconnect(): void {
 }
 
 function clear(state: "signed-out" | "refused"): void {
+  figures = new Map();
   batch(() => {
     view.value = null;
     trend.value = undefined;
@@ -84,7 +103,8 @@ function listen(token: string): void {
   if (link.peek() === "signed-out") link.value = "connecting";
   const tenant = new URLSearchParams(location.search).get("tenant");
   const mine = (events = new EventSource(`${base}v1/wall/events?${new URLSearchParams(tenant ? { token, tenant } : { token })}`));
-  mine.addEventListener("wall", take);
+  figuresAt = -Infinity;
+  mine.addEventListener("wall", (event) => take(token, event));
   mine.onopen = () => mine.addEventListener("wall", () => recall(token, mine), { once: true });
   mine.onerror = async () => {
     // A lost stream comes back by itself; a closed one does not.

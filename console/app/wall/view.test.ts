@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { gradeOf, overallLevel, type QueueRow } from "../ui/service-level";
-import { statusOf } from "./view";
+import { showsToday, statusOf } from "./view";
 
 const queue = (served_within: number, offered: number, more: Partial<QueueRow> = {}, target_percent = 80): QueueRow =>
   ({ name: "q", waiting: 0, service_level: { within_ms: 20_000, target_percent, offered, served: offered, served_within }, ...more });
@@ -18,9 +18,16 @@ test("it is normal on target, and before anybody has come", () => {
 });
 
 test("waiting customers count before the service level has noticed them", () => {
-  expect(statusOf({ queues: [queue(9, 10, { waiting: 1, oldest_wait_ms: 60_000 })], agents })).toBe("busy");
+  expect(statusOf({ queues: [queue(9, 10, { waiting: 1, longest_wait_ms: 60_000 })], agents })).toBe("busy");
   expect(statusOf({ queues: [queue(9, 10, { waiting: 31 })], agents })).toBe("overloaded");
   expect(statusOf({ queues: [queue(9, 10, { waiting: 1 })], agents: { paused: 3 } })).toBe("unstaffed");
+});
+
+test("totals of earlier days are not the headlines", () => {
+  const view = { queues: [queue(0, 0, { today: { answered: 1, abandoned: 0 } })], agents, log_time: Date.UTC(2026, 10, 15, 12) };
+  expect(showsToday({ ...view, counted_since: Date.UTC(2026, 10, 1) })).toBe(true);
+  expect(showsToday({ ...view, counted_since: view.log_time })).toBe(false);
+  expect(showsToday({ ...view, queues: [queue(0, 0)], counted_since: 1 })).toBe(false);
 });
 
 test("the overall target follows the contacts, so an idle queue does not lower it", () => {

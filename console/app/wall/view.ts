@@ -1,5 +1,6 @@
 // What the wallboard's stream sends, and the one word that sums it up.
 
+import { date } from "../lib/dates";
 import { type Grade, gradeOf, isLate, overallLevel, type QueueRow, shareOf, totalWaiting } from "../ui/service-level";
 
 export interface WallView {
@@ -16,6 +17,10 @@ export interface WallView {
   classes?: { tenant: number; name: string | null; n: number; p50_ms: number; p95_ms: number }[];
   findings?: { tenant: number; rule: string | null; severity: string; count: number; last_ms: number }[];
 }
+
+/** Running totals that began before today give way to today's counts, if the history has them. */
+export const showsToday = ({ queues, counted_since, log_time }: WallView): boolean =>
+  !!counted_since && date(counted_since) !== date(log_time ?? Date.now()) && queues.every((queue) => queue.today);
 
 export const STATUS_GRADES = {
   normal: "good", busy: "warn", "below-target": "warn", "far-below-target": "bad", overloaded: "bad", unstaffed: "bad", unknown: "plain",

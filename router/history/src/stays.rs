@@ -26,6 +26,14 @@ pub struct StayMetrics {
     pub answered_within: u64,
     /// The sum of their waits.
     pub wait_of_answered: Millis,
+    /// Offered stays that an AI agent accepted.
+    pub ai_accepted: u64,
+    /// Answered stays that a person accepted.
+    pub human_answered: u64,
+    /// Of those, the ones within the acceptable wait.
+    pub human_answered_within: u64,
+    /// The sum of their waits.
+    pub human_wait: Millis,
     /// Offered stays whose customer left while waiting.
     pub abandoned: u64,
     /// Offered stays that ended their contact as missed.
@@ -61,12 +69,18 @@ impl StayMetrics {
             return;
         }
         self.offered += 1;
+        self.ai_accepted += u64::from(stay.is_ai && stay.accepted_at.is_some());
         self.missed += u64::from(exit == Some(Exit::Missed));
         match stay.accepted_at.map(|at| at.since(stay.entered_at)) {
             Some(wait) if exit.is_none_or(Exit::was_served) => {
                 self.answered += 1;
                 self.answered_within += u64::from(wait <= within);
                 self.wait_of_answered.0 += wait.0;
+                if !stay.is_ai {
+                    self.human_answered += 1;
+                    self.human_answered_within += u64::from(wait <= within);
+                    self.human_wait.0 += wait.0;
+                }
             }
             Some(_) => {}
             None => self.abandoned += u64::from(matches!(exit, Some(Exit::AbandonedWaiting | Exit::CustomerLeft))),

@@ -52,6 +52,23 @@ pub mod internal {
         }
     }
 
+    /// When the longest current wait of each queue began. A transfer begins a new wait.
+    pub fn earliest_entries(
+        live: &crate::actors::Live,
+        tenant: TenantId,
+    ) -> Vec<(tidegate_model::QueueName, tidegate_model::Timestamp)> {
+        live.earliest_entries(tenant)
+    }
+
+    /// When a waiting contact's current wait began.
+    pub fn entered_at(
+        live: &crate::actors::Live,
+        tenant: TenantId,
+        conversation: tidegate_model::ConversationId,
+    ) -> Option<tidegate_model::Timestamp> {
+        live.entered_at(tenant, conversation)
+    }
+
     /// How many of each account's contacts in service are pending or snoozed.
     pub fn pending_by_account(live: &crate::actors::Live, tenant: TenantId) -> BTreeMap<AccountId, u32> {
         live.pending_by_account(tenant)

@@ -259,8 +259,12 @@ async fn a_supervisor_steps_into_a_chat_and_later_finds_it() {
     has(&browser, "[data-agent='3'][data-state=signed_out]").await;
 
     let mut chen = DeskClient::sign_in(node.base(), node.agent(1)).await.expect("signed in");
+    // A served customer cannot be given to somebody who would leave them waiting.
+    browser.until("document.querySelector('#reassign option[value=\"2\"]:disabled')?.textContent.includes('Paused')").await;
+    browser.until("document.querySelector('#watch').getBoundingClientRect().bottom <= innerHeight + 1").await;
     click(&browser, "[data-agent='2'] [data-act=ready]").await;
     has(&browser, "[data-agent='2'][data-state=ready]").await;
+    has(&browser, "#reassign option[value='2']:enabled").await;
     fill(&browser, "#reassign [name=agent]", "2").await;
     click(&browser, "#reassign button").await;
     let claim = takes(&mut chen).await;
@@ -353,6 +357,14 @@ async fn finds_and_reports(browser: &Browser, node: &Node) {
         browser.until("document.querySelectorAll('#results [data-contact]').length === 1").await;
     }
     assert!(node.ask("/v1/audit").await.to_string().contains("history.search"));
+
+    node.say("DELETE", "/v1/tenants/1/agents/2", "").await;
+    answers(node, "/v1/tenants/1/reports/agents", |report| report.to_string().contains("\"removed\":\"")).await;
+    browser.run("location.hash = '#/reports/agents'", vec![]).await;
+    sees(browser, "#filters [name=agent] option[value='2']", "(removed)").await;
+    fill(browser, "#filters [name=agent]", "2").await;
+    browser.until("document.querySelectorAll('#report tbody tr').length === 1").await;
+    sees(browser, "#report tbody", "Chen").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

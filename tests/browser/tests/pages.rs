@@ -26,6 +26,7 @@ mod past;
 mod peak;
 mod pixel;
 mod proxy;
+mod readme;
 mod recipients;
 mod settings;
 mod sign_in;

@@ -111,6 +111,9 @@ async fn a_transferred_contact_counts_for_both_queues(centre: Centre) {
     let counts = ["queue", "offered", "answered", "missed", "transferred_in", "transferred_out", "service_level", "handled"];
     assert_eq!(fields(&report["rows"][0], counts), json!(["sales", 5, 4, 1, 0, 4, 0.8, 5]));
     assert_eq!(fields(&report["rows"][1], counts), json!(["support", 4, 4, 0, 4, 0, 0.0, 4]));
+    let by_people = ["ai_accepted", "human_offered", "human_answered", "human_service_level"];
+    assert_eq!(fields(&report["rows"][0], by_people), json!([0, 5, 4, 0.8]));
+    assert_eq!(report["total"]["human_asa_s"], report["total"]["asa_s"]);
     for stay in 0..2 {
         let waits: u64 = (1..=4).map(|contact| times(base, contact, "assigned")[stay] - times(base, contact, "queued")[stay]).sum();
         assert!((ms(&report["rows"][stay]["asa_s"]) * 4).abs_diff(waits) <= 3, "{waits} ms in {report}");

@@ -8,6 +8,32 @@ use crate::support::sip::until;
 use serde_json::{Value, json};
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_exclusive_contact_takes_the_whole_agent_and_a_transfer_begins_a_new_wait() {
+    let site = Site::new();
+    site.edit("policy.toml", "wrap_up = \"15s\"", "wrap_up = \"15s\"\nexclusive = true");
+    let node = site.start();
+    let (mut page, mut desk) = (node.customer().await, node.desk("Lin").await);
+    let counts = |live: &Value| json!([live["queues"][0]["free"], live["queues"][1]["free"], live["agents"][0]["available"]]);
+    let read = || get(&node, Site::ADMIN, "~/live?q=Lin&queue=support");
+    assert_eq!(counts(&read()), json!([1, 1, true]));
+    let claim = meet(&mut page, &mut desk).await;
+    assert_eq!(counts(&read()), json!([0, 0, false]));
+    assert_eq!(get(&node, Site::ADMIN, "~/queues")["queues"][0]["agents"]["free"], 0);
+
+    soon("pause", desk.pause("lunch")).await;
+    // Paces: the transfer must come at a later millisecond than the request.
+    tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+    soon("transfer", desk.transfer_to_queue(&claim.claim, "support")).await;
+    let queue = until("the transfer", || Some(read()["queues"][1].take()).filter(|queue| queue["longest_wait_ms"].is_u64()));
+    let contact = get(&node, Site::ADMIN, "~/contacts")["contacts"][0].take();
+    let difference =
+        |of: &Value, later: &str, earlier: &str| of[later].as_u64().expect(later) - of[earlier].as_u64().expect(earlier);
+    let in_service = difference(&contact, "queued_at_ms", "waiting_since_ms");
+    assert!(in_service > 0, "{contact}");
+    assert_eq!(difference(&queue, "oldest_wait_ms", "longest_wait_ms"), in_service);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_live_view_counts_queues_channels_and_agents_and_a_file_is_its_conversations() {
     let site = Site::new();
     let node = site.start();
@@ -23,7 +49,7 @@ async fn the_live_view_counts_queues_channels_and_agents_and_a_file_is_its_conve
     let live =
         until("the channel's counts", || Some(get(&node, Site::ADMIN, "~/live")).filter(|live| live["channels"][0] == channel));
     assert_eq!([&live["queues"][0]["waiting"], &live["states"]["paused"], &live["states"]["signed_out"]], [1, 1, 2]);
-    let lin = json!({ "seat": "1", "name": "Lin", "state": "paused", "reason": "lunch", "used": 1, "units": 3, "ai": false });
+    let lin = json!({ "seat": "1", "name": "Lin", "state": "paused", "reason": "lunch", "used": 1, "units": 3, "available": false, "ai": false });
     for (query, of) in [("offset=1&max=1", 3), ("state=paused", 1), ("q=LI", 1)] {
         let page = get(&node, Site::ADMIN, &format!("~/live?{query}"));
         assert_eq!((&page["agents"], &page["of"]), (&json!([lin]), &json!(of)), "{query}");

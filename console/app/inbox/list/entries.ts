@@ -17,7 +17,7 @@ interface Summarised {
 
 function summaryIn({ summarised, customer_name, preview, tags = [], reference }: Summarised, n: number): Summary | undefined {
   if (!summarised) return undefined;
-  const from = preview?.from === "customer" ? "customer" : "agent";
+  const from = preview?.from === "customer" || preview?.from === "third_party" ? preview.from : "agent";
   const last: Summary["last"] = preview ? { from, text: itemText({ ai: from === "agent", text: preview.text }), isFile: preview.is_file } : undefined;
   return { n, tags, name: customer_name ?? undefined, reference: reference ?? undefined, last, unanswered: preview?.unanswered ?? 0 };
 }
@@ -27,7 +27,7 @@ export function listedEntry(row: Schemas["ListedConversation"], isMine = false):
   learnKind(row.channel, row.channel_kind);
   return {
     conversation, contact, queue, assignment, n, agent, isMine, account: String(row.account), channel: row.channel ?? undefined, status: assignment.status,
-    at: row.last_event_at_ms, waitingSince: row.waiting_since_ms, isOverdue: row.overdue, summary: summaryIn(row, n),
+    at: row.last_event_at_ms, waitingSince: row.waiting_since_ms && (row.queued_at_ms ?? row.waiting_since_ms), isOverdue: row.overdue, summary: summaryIn(row, n),
   };
 }
 
@@ -36,7 +36,7 @@ export function tenantEntry({ conversation, contact: open, account, n, last_even
   if (!open) return [];
   return [{
     conversation, n, at, account: String(account), contact: open.contact, queue: open.queue, assignment: open.assignment,
-    status: open.assignment?.status ?? "waiting", waitingSince: open.waiting_since_ms, isOverdue: open.overdue,
+    status: open.assignment?.status ?? "waiting", waitingSince: open.queued_at_ms ?? open.waiting_since_ms, isOverdue: open.overdue,
     agent: open.state === "offered" ? null : (open.seat ?? open.assignment?.assignee), summary: summaryIn(open, n),
   }];
 }

@@ -17,7 +17,9 @@ import { agentName } from "../state/people";
 import { closeDialog } from "../state/screen";
 import { about, hasClaim, knownName, nameOf, profileOf, queueName } from "../state/store";
 import { Earlier } from "./earlier";
+import { MergeCustomer } from "./merge";
 import { t } from "./messages";
+import { queueTime } from "./queue-time";
 import { isKeptByMe, useKnown } from "./record";
 import { type Fact, Facts, Section } from "./section";
 import { Tags } from "./tags";
@@ -81,7 +83,7 @@ function Details({ chat }: { chat: Chat }): VNode {
   const items = chat.items.value;
   const [due, began] = [items.findLast((item) => item.kind === "order")?.due, items.findLast((item) => item.kind === "began")?.at];
   const queue = offer.queue ?? items.findLast((item) => item.kind === "queued")?.queue;
-  const waited = offer.waited_ms ?? (offer.now && offer.waiting_since ? offer.now - offer.waiting_since : undefined);
+  const waited = queueTime(items);
   const facts: Fact[] = [
     [t("context-due"), due && dateTime(due)],
     [t("context-queue"), queue && queueName(queue)],
@@ -108,6 +110,7 @@ export function CustomerPanel({ chat }: { chat: Chat }): VNode {
         {known?.customer?.blocked && <Badge tone="bad">{t("blocked")}</Badge>}
         {origin && <p class="notice accent">{origin}</p>}
         {leadMay("read_transcripts") && chat.conversation && <a id="customer-page-link" href={hrefOf(["customers", fullId(chat.conversation)])}>{t("customer-page")}</a>}
+        {known?.customer && !chat.role.value && (chat.isServed.value || isKeptByMe(chat)) && <MergeCustomer chat={chat} />}
       </div>
       {known?.customer && <Record customer={known.customer} />}
       <Profile chat={chat} />

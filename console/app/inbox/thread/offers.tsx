@@ -40,7 +40,7 @@ function OfferCard({ offer }: { offer: Offer }): VNode {
       <div class="grow" title={[titleOf(offer), ...facts].join(" · ")}>
         <div class="offer-title ellipsis"><bdi>{titleOf(offer)}</bdi>{offer.returned && !role && <em>{t("offer-returned")}</em>}</div>
         <div class="offer-facts ellipsis">
-          {!role && <span class="soft" aria-live="off">{t("offer-waited", { time: duration(waitedMs) })}</span>}
+          {!role && <span class="soft" aria-live="off">{t(offer.returned ? "offer-asked" : "offer-waited", { time: duration(waitedMs) })}</span>}
           {facts.map((fact) => <span><bdi>{fact}</bdi></span>)}
         </div>
       </div>

@@ -79,6 +79,9 @@ pub(super) struct ListedConversation {
     last_event_at_ms: u64,
     /// In the unassigned list, and in `all` while it waits: when its wait began.
     waiting_since_ms: Option<u64>,
+    /// When its current wait began: a transfer begins a new one. Present only while it waits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    queued_at_ms: Option<u64>,
     /// Whether it has waited longer than its queue's `overdue_after`.
     overdue: bool,
     /// The agent who serves or keeps it, as a decimal string.
@@ -276,6 +279,8 @@ async fn rows(
             n: status.n(),
             last_event_at_ms: status.last_event_at().0,
             waiting_since_ms: waiting_since.map(|since| since.0),
+            queued_at_ms: tidegate_node::internal::entered_at(api.node(tenant).live(), tenant, status.conversation())
+                .map(|at| at.0),
             overdue: *is_overdue,
             agent: agent.map(|seat| seat.0.to_string()),
             assignment: status.into(),

@@ -101,6 +101,9 @@ pub(super) struct Contact {
     began_at_ms: u64,
     /// When the customer began to wait; null with a bot, and before a start time.
     waiting_since_ms: Option<u64>,
+    /// When its current wait began: a transfer begins a new one. Present only while it waits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    queued_at_ms: Option<u64>,
     /// When it enters its queue. Present only while it is `scheduled`.
     #[serde(skip_serializing_if = "Option::is_none")]
     starts_at_ms: Option<u64>,
@@ -253,6 +256,7 @@ fn contact_row(
         overdue: contact.overdue,
         began_at_ms: contact.began_at.0,
         waiting_since_ms: contact.requested_at.map(|at| at.0),
+        queued_at_ms: None,
         offered_at_ms: contact.offered_at.map(|at| at.0),
         assigned_at_ms: contact.assigned_at.map(|at| at.0),
         seat: (!contact.seat.is_none()).then(|| contact.seat.0.to_string()),
@@ -300,7 +304,10 @@ async fn rows(
         customer: customer_text(&view),
         n: view.n,
         last_event_at_ms: view.last_event_at.0,
-        contact: view.contact.as_ref().map(|contact| contact_row(&view, contact, &names, data, statuses.get(&contact.contact))),
+        contact: view.contact.as_ref().map(|contact| Contact {
+            queued_at_ms: tidegate_node::internal::entered_at(api.node(tenant).live(), tenant, view.conversation).map(|at| at.0),
+            ..contact_row(&view, contact, &names, data, statuses.get(&contact.contact))
+        }),
     };
     Ok(kept.into_iter().map(row).collect())
 }

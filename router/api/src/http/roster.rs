@@ -427,9 +427,11 @@ pub(super) async fn queues(Path(tenant): Path<String>, asked: Asked) -> Result<J
     let (tenant, _) = asked.read_at(&tenant, &[])?;
     let api = &asked.api;
     let oldest = super::conversations::oldest(api, tenant).await?;
-    let question =
-        api.node(tenant).query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger(), machine.scheduled()));
-    let (mut views, supply, mut ledger, scheduled) = question.await.map_err(|error| Problem::of_port(&error))?;
+    let question = api.node(tenant).query(tenant, |machine| {
+        let staffing = super::workplace::capacity::Capacity::of(machine).staffing();
+        (machine.queues(), machine.supply(), staffing, machine.ledger(), machine.scheduled())
+    });
+    let (mut views, supply, staffing, mut ledger, scheduled) = question.await.map_err(|error| Problem::of_port(&error))?;
     ledger.waiting -= u64::from(scheduled);
     tidegate_node::internal::add_set_aside(api.node(tenant).live(), tenant, &ledger, &mut views);
     let now = api.node(tenant).cell().log_time();
@@ -446,7 +448,7 @@ pub(super) async fn queues(Path(tenant): Path<String>, asked: Asked) -> Result<J
             oldest_waiting_since_ms: oldest.get(&view.queue).copied().filter(|_| view.waiting > 0),
             agents: Supply {
                 ready: who.ready,
-                free: who.free,
+                free: who.free.min(staffing.get(&view.queue).map_or(0, |staffing| staffing.free)),
                 paused: who.paused,
                 not_responding: who.not_responding,
                 signed_out: who.signed_out,

@@ -27,7 +27,7 @@ use tidegate_model::name::{ClassName, QueueName, ReasonName};
 use tidegate_model::output::Presence;
 use tidegate_model::policy::Code;
 use tidegate_model::time::Timestamp;
-use tidegate_node::internal::add_set_aside;
+use tidegate_node::internal::{add_set_aside, earliest_entries};
 use tidegate_node::node::Cells;
 use tidegate_node::shares::Shares;
 use tidegate_node::statistics::{ClassWaits, Evenness, REFUSALS, Tally, WINDOW};
@@ -139,9 +139,9 @@ async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
         // Not the tenant's own time, which stands still between inputs.
         let now = node.cell().log_time();
         seats.iter().for_each(|seat| agents[state_of(seat)] += 1);
-        let oldest = node.live().oldest(*tenant);
+        let (oldest, entered) = (node.live().oldest(*tenant), earliest_entries(node.live(), *tenant));
         let name = |view: &QueueView| names.get(&view.queue).map_or("", String::as_str);
-        let mut rows: Vec<Value> = views.iter().map(|view| row(*tenant, name(view), view, &oldest, now)).collect();
+        let mut rows: Vec<Value> = views.iter().map(|view| row(*tenant, name(view), view, [&oldest, &entered], now)).collect();
         let counted = node.live().tallies().read(*tenant, |tally| {
             rows.iter_mut().for_each(|row| count(row, tally, now));
             codes.extend(coded(*tenant, tally));
@@ -213,11 +213,13 @@ pub(super) fn state_of(seat: &SeatView) -> usize {
     }
 }
 
-/// A queue as it stands.
-pub(super) fn row(tenant: TenantId, name: &str, view: &QueueView, oldest: &[(QueueName, Timestamp)], now: Timestamp) -> Value {
+/// A queue as it stands. `since` has each queue's earliest request for an agent, and the earliest start of a current wait.
+pub(super) fn row(tenant: TenantId, name: &str, view: &QueueView, since: [&[(QueueName, Timestamp)]; 2], now: Timestamp) -> Value {
     let mut row = json!({ "name": name, "tenant": tenant.0, "waiting": view.waiting, "length_max": view.length_max });
-    if let Some((_, from)) = oldest.iter().find(|(queue, _)| *queue == view.queue) {
-        row["oldest_wait_ms"] = json!(now.since(*from).0);
+    for (key, since) in ["oldest_wait_ms", "longest_wait_ms"].into_iter().zip(since) {
+        if let Some((_, from)) = since.iter().find(|(queue, _)| *queue == view.queue) {
+            row[key] = json!(now.since(*from).0);
+        }
     }
     row
 }

@@ -315,6 +315,14 @@ impl Live {
         self.inner.standings.add_set_aside(tenant, queues);
     }
 
+    pub(crate) fn earliest_entries(&self, tenant: TenantId) -> Vec<(QueueName, Timestamp)> {
+        self.inner.standings.earliest_entries(tenant)
+    }
+
+    pub(crate) fn entered_at(&self, tenant: TenantId, conversation: ConversationId) -> Option<Timestamp> {
+        self.inner.standings.entered_at(tenant, conversation)
+    }
+
     pub(crate) fn pending_by_account(&self, tenant: TenantId) -> std::collections::BTreeMap<tidegate_model::AccountId, u32> {
         self.inner.standings.pending_by_account(tenant)
     }

@@ -161,6 +161,16 @@ impl Standings {
         self.inner.view(tenant).map(|view| view.lock().oldest()).unwrap_or_default()
     }
 
+    /// When the longest current wait of each queue began.
+    pub(crate) fn earliest_entries(&self, tenant: TenantId) -> Vec<(QueueName, Timestamp)> {
+        self.inner.view(tenant).map(|view| view.lock().earliest_entries()).unwrap_or_default()
+    }
+
+    /// When a waiting contact's current wait began.
+    pub(crate) fn entered_at(&self, tenant: TenantId, conversation: ConversationId) -> Option<Timestamp> {
+        self.inner.view(tenant).and_then(|view| view.lock().entered_at(conversation))
+    }
+
     /// Adds the contacts that are set aside to the lengths of their queues.
     pub(crate) fn add_set_aside(&self, tenant: TenantId, queues: &mut [tidegate_core::tenant::QueueView]) {
         if let Some(view) = self.inner.view(tenant) {

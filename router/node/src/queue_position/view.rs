@@ -115,6 +115,8 @@ struct Contact {
     queued_at: Timestamp,
     /// As its queue counts its age, while it waits.
     waits_from: Timestamp,
+    /// When its current wait began. Unlike its seniority, this is set anew when an agent passes it on.
+    entered_at: Option<Timestamp>,
     n: u32,
     stage: Stage,
     /// It is pending or snoozed.
@@ -134,6 +136,8 @@ struct Queue {
     line: Line,
     /// How many wait from when: the first is the oldest, whoever stands before it by its class.
     ages: BTreeMap<Timestamp, u32>,
+    /// The same by the start of the current wait.
+    entries: BTreeMap<Timestamp, u32>,
     backlog: u32,
     pace: Pace,
 }
@@ -186,6 +190,18 @@ impl View {
     pub(crate) fn oldest(&self) -> Vec<(QueueName, Timestamp)> {
         let oldest = |(name, queue): (&QueueName, &Queue)| Some((*name, *queue.ages.first_key_value()?.0));
         self.queues.iter().filter_map(oldest).collect()
+    }
+
+    /// When the longest current wait of each queue began.
+    pub(crate) fn earliest_entries(&self) -> Vec<(QueueName, Timestamp)> {
+        let earliest = |(name, queue): (&QueueName, &Queue)| Some((*name, *queue.entries.first_key_value()?.0));
+        self.queues.iter().filter_map(earliest).collect()
+    }
+
+    /// When a waiting contact's current wait began.
+    pub(crate) fn entered_at(&self, conversation: ConversationId) -> Option<Timestamp> {
+        let contact = self.contacts.get(&conversation).filter(|contact| contact.stage == Stage::Waiting)?;
+        Some(contact.entered_at.unwrap_or(contact.waits_from))
     }
 
     /// How many contacts wait for a queue, whether they are in it or set aside.
@@ -295,8 +311,12 @@ impl View {
             Item::Began { contact: id } => {
                 (contact.contact, contact.seniority, contact.stage) = (id, None, Stage::Apart);
                 (contact.offers, contact.segments, contact.offer) = (0, 0, OfferId::NONE);
+                contact.entered_at = None;
             }
             Item::Queued { queue } => {
+                if matches!(contact.stage, Stage::Served(_)) {
+                    contact.entered_at = Some(at);
+                }
                 // A change of routing has withdrawn any offer.
                 self.forget_offers(conversation);
                 self.leave(conversation, at, false);
@@ -312,7 +332,7 @@ impl View {
             }
             // As in the machine's rows, a pending contact is with its assignee.
             Item::Pending { seat, .. } => contact.stage = Stage::Served(seat),
-            Item::Woken { since, .. } => (contact.seniority, contact.stage) = (Some(since), Stage::Apart),
+            Item::Woken { since, .. } => (contact.seniority, contact.entered_at, contact.stage) = (Some(since), None, Stage::Apart),
             Item::Ended { .. } => {
                 self.leave(conversation, at, false);
                 self.forget_offers(conversation);
@@ -328,8 +348,8 @@ impl View {
         contact.key_ms = seniority.before(self.classes.head_start(contact.class)).0;
         (contact.queue, contact.queued_at, contact.stage, contact.backlogged) = (queue, at, Stage::Waiting, false);
         contact.waits_from = seniority;
-        let key = contact.key();
-        self.queues.entry(queue).or_default().stands(key, seniority);
+        let (key, entered_at) = (contact.key(), contact.entered_at.unwrap_or(seniority));
+        self.queues.entry(queue).or_default().stands(key, seniority, entered_at);
         self.stands_in_backlog(conversation);
     }
 
@@ -379,7 +399,7 @@ impl View {
         }
         contact.stage = Stage::Apart;
         let (key, backlogged) = (contact.key(), std::mem::take(&mut contact.backlogged));
-        let waits_from = contact.waits_from;
+        let (waits_from, entered_at) = (contact.waits_from, contact.entered_at.unwrap_or(contact.waits_from));
         let Some(queue) = self.queues.get_mut(&contact.queue) else { return };
         if backlogged {
             let (waiting, place) = (queue.line.len(), queue.line.place(key).unwrap_or(1));
@@ -389,10 +409,12 @@ impl View {
             queue.leaves_backlog(at);
         }
         queue.line.remove(key);
-        if let Entry::Occupied(mut waiting) = queue.ages.entry(waits_from) {
-            *waiting.get_mut() -= 1;
-            if *waiting.get() == 0 {
-                waiting.remove();
+        for (counts, from) in [(&mut queue.ages, waits_from), (&mut queue.entries, entered_at)] {
+            if let Entry::Occupied(mut waiting) = counts.entry(from) {
+                *waiting.get_mut() -= 1;
+                if *waiting.get() == 0 {
+                    waiting.remove();
+                }
             }
         }
     }
@@ -406,6 +428,7 @@ impl View {
         for queue in self.queues.values_mut() {
             (queue.line, queue.backlog) = (Line::default(), 0);
             queue.ages.clear();
+            queue.entries.clear();
             queue.pace.backlog(now, false);
         }
     }
@@ -441,7 +464,7 @@ impl View {
         let (key, waits_from) = (contact.key(), contact.waits_from);
         self.contacts.insert(row.conversation, Box::new(contact));
         if stage == Stage::Waiting {
-            self.queues.entry(row.queue).or_default().stands(key, waits_from);
+            self.queues.entry(row.queue).or_default().stands(key, waits_from, waits_from);
             if row.offer.is_none() {
                 self.stands_in_backlog(row.conversation);
             }
@@ -450,8 +473,9 @@ impl View {
 }
 
 impl Queue {
-    fn stands(&mut self, key: Key, from: Timestamp) {
+    fn stands(&mut self, key: Key, from: Timestamp, entered_at: Timestamp) {
         self.line.insert(key);
+        *self.entries.entry(entered_at).or_default() += 1;
         *self.ages.entry(from).or_default() += 1;
     }
 
@@ -555,8 +579,11 @@ mod tests {
         assert_eq!(told.view.oldest(), [(RETAIL, Timestamp(110_000))]);
         told.item(2, 220_000, Item::Ended { exit: tidegate_model::record::Exit::AbandonedWaiting });
         assert_eq!(told.view.oldest(), [(RETAIL, Timestamp(120_000))], "handed on, it waits from when it first asked");
+        told.item(3, 225_000, Item::Queued { queue: RETAIL });
+        assert_eq!(told.view.earliest_entries(), [(RETAIL, Timestamp(200_000))], "its current wait began with the transfer");
+        assert_eq!(told.view.entered_at(ConversationId(3)), Some(Timestamp(200_000)));
         told.assigned(3, 230_000);
-        assert!(told.view.oldest().is_empty());
+        assert!(told.view.oldest().is_empty() && told.view.earliest_entries().is_empty());
     }
 
     #[test]

@@ -180,15 +180,14 @@ async fn directory(desk: Desk) -> Result<Json<DeskDirectory>, Problem> {
     let mut people = live::people(&desk.api, desk.tenant).await?;
     people.retain(|person| seats.as_ref().is_none_or(|seats| seats.contains(&person.view.seat.0)));
     live::keep_named(&mut people, query.text("q")?);
-    let rank = |Person { view, .. }: &Person| {
-        (view.presence == Presence::SignedOut, view.presence != Presence::Ready, view.used >= view.units)
-    };
+    let rank =
+        |Person { view, free, .. }: &Person| (view.presence == Presence::SignedOut, view.presence != Presence::Ready, *free == 0);
     people.sort_unstable_by(|a, b| rank(a).cmp(&rank(b)).then_with(|| a.name.cmp(&b.name)));
-    let colleague = |Person { view, name, is_ai }| Colleague {
+    let colleague = |Person { view, name, is_ai, free }| Colleague {
         seat: format!("{:x}", view.seat.0),
         name,
         presence: view.presence.into(),
-        free: view.units.saturating_sub(view.used),
+        free,
         ai: is_ai,
     };
     let brief =

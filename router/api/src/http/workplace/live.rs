@@ -1,5 +1,6 @@
 //! A tenant's queues, channels and agents as they are now, for the console and for the desk's list of colleagues.
 
+use super::capacity::{Capacity, is_ready};
 use super::port;
 use crate::http::names::Names;
 use crate::http::op::{Declare, Op, get};
@@ -10,7 +11,7 @@ use axum::extract::Path;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use tidegate_core::tenant::{SeatView, SupplyView};
+use tidegate_core::tenant::SeatView;
 use tidegate_http::Problem;
 use tidegate_model::output::Presence;
 use tidegate_model::{AccountId, QueueName, ReasonName, TenantId};
@@ -28,6 +29,8 @@ pub(super) struct Person {
     pub view: SeatView,
     pub name: String,
     pub is_ai: bool,
+    /// Units that a new contact would find free.
+    pub free: u16,
 }
 
 /// A tenant now.
@@ -35,7 +38,8 @@ pub(super) struct Person {
 struct LiveView {
     /// Log time, in milliseconds since the Unix epoch.
     at_ms: u64,
-    /// As on the wall, with `offered`, and the `ready` and `free` agents who could serve the queue.
+    /// As on the wall, with `offered`, the `ready` and `free` agents whom any step of the queue admits, and the AI agents among
+    /// them as `ai_ready` and `ai_free`.
     #[schema(value_type = Vec<Object>)]
     queues: Vec<Value>,
     channels: Vec<LiveChannel>,
@@ -73,6 +77,8 @@ struct LiveAgent {
     reason: Option<String>,
     used: u16,
     units: u16,
+    /// Whether they could take a contact now: ready, connected, not on a call, and with capacity for one of `queue`.
+    available: bool,
     ai: bool,
 }
 
@@ -112,6 +118,7 @@ pub(super) fn operations() -> Vec<Op> {
             .needs(Permission::ReadFloor)
             .query("q", shape::any_text(), "Only agents whose name holds this.")
             .query("state", shape::words(&STATES), "Only agents in this state.")
+            .query("queue", shape::any_text(), "The queue that `available` refers to.")
             .query("offset", shape::integer(0, u32::MAX.into()), "Agents to skip.")
             .query("max", shape::integer(1, PAGE_MAX), "Agents on a page; the default is 100.")
             .answers::<LiveView>(200, "The view."),
@@ -124,10 +131,18 @@ pub(super) fn operations() -> Vec<Op> {
 
 /// The agents, in no order.
 pub(super) async fn people(api: &Api, tenant: TenantId) -> Result<Vec<Person>, Problem> {
-    let found = api.node(tenant).query(tenant, |machine| {
+    people_for(api, tenant, None).await
+}
+
+/// The agents, with their free units for a contact of `queue`.
+async fn people_for(api: &Api, tenant: TenantId, queue: Option<QueueName>) -> Result<Vec<Person>, Problem> {
+    let found = api.node(tenant).query(tenant, move |machine| {
         let enabled = machine.seats().into_iter().filter(|view| !machine.seat_access(view.seat).disabled);
         let name = |view: &SeatView| machine.agent_name(view.seat).unwrap_or_default().to_owned();
-        enabled.map(|view| Person { name: name(&view), is_ai: machine.is_ai(view.seat), view }).collect()
+        let capacity = Capacity::of(machine);
+        enabled
+            .map(|view| Person { name: name(&view), is_ai: machine.is_ai(view.seat), free: capacity.free(&view, queue), view })
+            .collect()
     });
     found.await.map_err(port)
 }
@@ -142,17 +157,19 @@ pub(super) fn keep_named(people: &mut Vec<Person>, part: Option<String>) {
 /// Each queue's row of the wall, with its pending offers and the agents who could serve it.
 pub(super) async fn queues(api: &Api, tenant: TenantId) -> Result<Vec<Value>, Problem> {
     let node = api.node(tenant);
-    let question = node.query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger()));
-    let (mut views, supply, ledger) = question.await.map_err(port)?;
+    let question =
+        node.query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger(), Capacity::of(machine).staffing()));
+    let (mut views, supply, ledger, staffing) = question.await.map_err(port)?;
     tidegate_node::internal::add_set_aside(node.live(), tenant, &ledger, &mut views);
-    let supply: BTreeMap<QueueName, (u32, SupplyView)> =
-        supply.into_iter().map(|(queue, offered, who)| (queue, (offered, who))).collect();
+    let offered: BTreeMap<QueueName, u32> = supply.into_iter().map(|(queue, offered, _)| (queue, offered)).collect();
     let (names, oldest, now) = (Names::read(api, tenant).await?, node.live().oldest(tenant), node.cell().log_time());
-    let mut rows = Vec::new();
+    let (entered, mut rows) = (tidegate_node::internal::earliest_entries(node.live(), tenant), Vec::new());
     for view in &views {
-        let mut row = wall::row(tenant, &names.text(view.queue.0).unwrap_or_default(), view, &oldest, now);
-        let (offered, ready, free) = supply.get(&view.queue).map_or((0, 0, 0), |(offered, who)| (*offered, who.ready, who.free));
-        (row["offered"], row["ready"], row["free"]) = (json!(offered), json!(ready), json!(free));
+        let mut row = wall::row(tenant, &names.text(view.queue.0).unwrap_or_default(), view, [&oldest, &entered], now);
+        let who = staffing.get(&view.queue).copied().unwrap_or_default();
+        row["offered"] = json!(offered.get(&view.queue).copied().unwrap_or(0));
+        (row["ready"], row["free"]) = (json!(who.ready), json!(who.free));
+        (row["ai_ready"], row["ai_free"]) = (json!(who.ai_ready), json!(who.ai_free));
         rows.push(row);
     }
     node.live().tallies().read(tenant, |tally| rows.iter_mut().for_each(|row| wall::count(row, tally, now)));
@@ -184,11 +201,12 @@ async fn channels(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Chann
 }
 
 async fn live(Path(tenant): Path<String>, asked: Asked) -> Result<Json<LiveView>, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &["q", "state", "offset", "max"])?;
+    let (tenant, query) = asked.read_at(&tenant, &["q", "state", "queue", "offset", "max"])?;
     let (offset, max) = (query.integer("offset", 0..=u32::MAX.into(), 0)?, query.integer("max", 1..=PAGE_MAX, 100)?);
     let (part, wanted) = (query.text("q")?, query.choice("state", &STATES.map(|state| (state, state)))?);
     let (api, node) = (&asked.api, asked.api.node(tenant));
-    let (mut people, state_of) = (people(api, tenant).await?, |person: &Person| STATES[wall::state_of(&person.view)]);
+    let queue = query.text("queue")?.map(|name| QueueName::of(&name));
+    let (mut people, state_of) = (people_for(api, tenant, queue).await?, |person: &Person| STATES[wall::state_of(&person.view)]);
     let mut states: BTreeMap<_, _> = STATES.map(|state| (state, 0)).into();
     people.iter().for_each(|person| *states.entry(state_of(person)).or_default() += 1);
     people.retain(|person| wanted.is_none_or(|wanted| wanted == state_of(person)));
@@ -209,6 +227,7 @@ async fn live(Path(tenant): Path<String>, asked: Asked) -> Result<Json<LiveView>
         },
         used: person.view.used,
         units: person.view.units,
+        available: is_ready(&person.view) && person.free > 0,
         ai: person.is_ai,
     };
     let agents = people.iter().skip(offset as usize).take(max as usize).map(agent).collect();

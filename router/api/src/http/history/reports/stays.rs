@@ -31,6 +31,14 @@ fn columns() -> Columns<StayMetrics> {
         .count("moved", "Stays that were routed to another queue before anybody accepted them.", |m| m.moved)
         .count("handled", "Stays that a human agent has finished, without dialled calls.", |m| m.handled)
         .number("aht_s", "Their mean talk and wrap-up time, in seconds.", |m| mean_s(m.handle_time.0, m.handled))
+        .count("ai_accepted", "Offered stays that an AI agent accepted.", |m| m.ai_accepted)
+        .count("human_offered", "Offered stays that no AI agent accepted.", |m| m.offered - m.ai_accepted)
+        .count("human_answered", "Answered stays that a person accepted.", |m| m.human_answered)
+        .count("human_answered_within", "Of those, the ones within the acceptable wait.", |m| m.human_answered_within)
+        .number("human_service_level", "`human_answered_within` / `human_offered`.", |m| {
+            ratio(m.human_answered_within, m.offered - m.ai_accepted)
+        })
+        .number("human_asa_s", "Mean wait for a person, in seconds.", |m| mean_s(m.human_wait.0, m.human_answered))
 }
 
 pub(super) fn operation() -> Op {
