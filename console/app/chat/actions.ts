@@ -40,7 +40,8 @@ export function sendAgain(command: Command): void {
 /** False if it was not sent; a note then says why. */
 export async function sendFile(file: File): Promise<boolean> {
   const [name, most] = [visibleName(file.name), face.peek().file_bytes_max ?? 0];
-  const obstacle = file.size > most ? t("file-big", { name, most: bytesText(most) }) : !isLive.peek() && t("file-offline");
+  const misfit = file.size === 0 ? t("file-empty", { name }) : file.size > most && t("file-big", { name, most: bytesText(most) });
+  const obstacle = misfit || (!isLive.peek() && t("file-offline"));
   showNote(obstacle || t("uploading", { name }), !obstacle);
   if (obstacle) return false;
   try {

@@ -3,6 +3,7 @@
 import { FluentBundle, FluentResource, type FluentVariable } from "@fluent/bundle";
 import { signal } from "@preact/signals";
 import { browserStore } from "./storage";
+import { noteOwnMessage } from "./text";
 
 export type Language = "en" | "zh";
 
@@ -48,7 +49,7 @@ export function messages(files: Record<Language, string>, fallback?: Messages): 
   }
   function format(id: string, args?: Record<string, FluentVariable>): string {
     const pattern = bundle().getMessage(id)?.value;
-    return pattern ? bundle().formatPattern(pattern, args, []) : (fallback?.(id, args) ?? id);
+    return pattern ? noteOwnMessage(bundle().formatPattern(pattern, args, [])) : (fallback?.(id, args) ?? id);
   }
   return Object.assign(format, { has: (id: string) => bundle().hasMessage(id) || (fallback?.has(id) ?? false) });
 }

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { count, duration, percent } from "./format";
+import { messages } from "./language";
 import { hrefOf, parseRoute } from "./route";
 import { fitting, visible, visibleName, waitMessage } from "./text";
 
@@ -18,6 +19,14 @@ test("characters that reorder or hide text become visible, and those that belong
   expect(visible("a\u202Eb\u200Bc\0")).toBe("a[U+202E]b[U+200B]c\u2400");
   for (const text of ["\u{1F469}\u200D\u{1F4BB}", "\u0645\u06CC\u200C\u062E", "\u2764\uFE0F"]) expect(visible(text)).toBe(text);
   expect(visibleName("Mei\n\tLin")).toBe("Mei Lin");
+});
+
+test("the marks of the page's own messages do not become symbols, and a stranger's do", () => {
+  const file = "answer = Answer { $number }\nremove = Remove { $name }";
+  const t = messages({ en: file, zh: file });
+  expect(visibleName(`${t("remove", { name: t("answer", { number: 1 }) })} · x`)).toBe("Remove Answer 1 · x");
+  expect(visible(t("remove", { name: "a\u202Eb" }))).toBe("Remove a[U+202E]b");
+  expect(visible("Ad\u2068m\u2069in")).toBe("Ad[U+2068]m[U+2069]in");
 });
 
 test("a text is cut between characters", () => {

@@ -61,6 +61,7 @@ yes = End chat
 no = Cancel
 cut = Your message was shortened to { $count } characters.
 left = About { $count } characters left
+file-empty = { $name } is empty, so it was not sent.
 file-big = { $name } is too large. The limit is { $most }.
 file-failed = { $name } was not sent. { $why }
 file-offline = You are offline. Send the file later.

@@ -31,6 +31,7 @@ canned-keep = Save my text as a quick reply
 cut = Your message was shortened to { $count } characters.
 left = About { $count } characters left
 failed = Action failed. { $why }
+file-empty = { $name } is empty, so it cannot be sent.
 file-big = { $name } is too large. The limit is { $most }.
 file-failed = { $name } was not sent. { $why }
 topic-account_security = account security

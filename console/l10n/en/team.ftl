@@ -33,6 +33,7 @@ may-operator = Reads conversations, manages agents and switches peak plans.
 may-planner = Reads metrics, validates policies and runs forecasts.
 may-viewer = Reads metrics and settings, but no messages.
 may-admin = Changes everything, including users and the policy.
+manage-ai = Manage in AI agents
 has-password = Password set
 invited = Invited until { $until }
 not-invited = No valid invitation

@@ -61,6 +61,7 @@ yes = 结束
 no = 取消
 cut = 消息太长，已保留前 { $count } 个字。
 left = 还可输入约 { $count } 个字
+file-empty = { $name } 是空文件，未发送。
 file-big = { $name } 太大，不能超过 { $most }。
 file-failed = { $name } 发送失败：{ $why }
 file-offline = 您已离线，请稍后发送文件。

@@ -31,6 +31,7 @@ canned-keep = 将已输入的文字存为快捷回复
 cut = 消息太长，已保留前 { $count } 个字。
 left = 还可输入约 { $count } 个字
 failed = 操作失败：{ $why }
+file-empty = { $name } 是空文件，无法发送。
 file-big = { $name } 太大，不能超过 { $most }。
 file-failed = { $name } 发送失败：{ $why }
 topic-account_security = 账号安全

@@ -33,6 +33,7 @@ may-operator = 可查看会话内容、管理坐席、启停预案。
 may-planner = 可查看指标、校验路由策略、运行预测。
 may-viewer = 可查看指标和设置，不能查看消息。
 may-admin = 可修改所有内容，包括用户和路由策略。
+manage-ai = 前往“AI 坐席”管理
 has-password = 已设置密码
 invited = 邀请有效期至 { $until }
 not-invited = 没有有效的邀请

@@ -197,10 +197,16 @@ impl Journey {
 
     async fn add_the_ai_agent(&self) {
         self.step("ai").await;
+        self.until("document.querySelector('[name=entry-0-answer]') && !document.body.innerText.includes('[U+')").await;
         self.fill(&[("entry-0-questions", self.faq().0), ("entry-0-answer", self.faq().1)]).await;
         self.save().await;
         self.until(&format!("document.querySelector('[name=entry-0-answer]')?.value === {:?}", self.faq().1)).await;
+        self.until("location.hash.includes('/ai/ai/')").await;
         self.check("ai-form").await;
+        self.click("[data-tab=people]").await;
+        self.until("document.querySelector('[data-manage]')?.closest('tr').querySelectorAll('a, button').length === 1").await;
+        self.click("[data-manage]").await;
+        self.until(&there("[name=entry-0-answer]")).await;
     }
 
     fn faq(&self) -> (&'static str, &'static str) {

@@ -366,6 +366,7 @@ async fn files_go_both_ways_byte_for_byte() {
         browser.until(said).await;
     };
     refuses(&html, &says(".note", "page.html was not sent. This file type is not supported.")).await;
+    refuses(&node.file("nothing.txt", b""), &says(".note", "nothing.txt is empty, so it was not sent.")).await;
     browser.press("#language").await;
     browser.until("document.documentElement.lang === 'zh-CN'").await;
     refuses(&html, &says(".note", "page.html 发送失败：不支持此文件类型。")).await;

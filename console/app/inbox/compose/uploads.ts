@@ -82,8 +82,8 @@ export function attach(chat: Chat, files: File[]): void {
   const most = catalogue.peek().file_bytes_max;
   for (const blob of files) {
     if (uploadsOf(chat).length >= FILES_MAX) return toast(t("files-many", { most: FILES_MAX }), "warn");
-    if (blob.size > most) {
-      toast(t("file-big", { name: visibleName(blob.name), most: bytesText(most) }), "warn");
+    if (blob.size === 0 || blob.size > most) {
+      toast(t(blob.size ? "file-big" : "file-empty", { name: visibleName(blob.name), most: bytesText(most) }), "warn");
       continue;
     }
     const id = freshId();

@@ -14,6 +14,10 @@ const inPath = () => ({ params: { path: inTenant() } });
 const named = (kind: string, name: string) => ({ params: { path: inTenant({ kind, name }) } });
 
 export const listResources = async (): Promise<Resource[]> => (await ok(staff.GET("/v1/tenants/{tenant}/resources", inPath()))).resources;
+/** Undefined for somebody who may not see them. */
+export const listAiAgents = async (): Promise<Resource[] | undefined> => (may("read_webhooks") ? (await listResources()).filter(({ kind }) => kind === "ai") : undefined);
+/** The queues that AI agents hand over to. */
+export const listHandOverQueues = async (): Promise<string[]> => (await listAiAgents())?.map(({ settings }) => String(settings.people)) ?? [];
 export const listChannels = async (): Promise<Schemas["ChannelRow"][]> => (await ok(staff.GET("/v1/tenants/{tenant}/channels", inPath()))).channels;
 
 export const readResource = (kind: string, name: string): Promise<Resource | undefined> =>

@@ -47,6 +47,7 @@ export interface Kind {
   /** May return settings to save besides those of the draft. */
   beforeSave?(form: Form): Promise<Table | undefined>;
   afterSave?(form: Form): Promise<void>;
+  afterDelete?(deleted: Resource): Promise<void>;
 }
 
 export const FormContext = createContext<Form | null>(null);

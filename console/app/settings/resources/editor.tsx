@@ -89,6 +89,7 @@ function Loaded({ page, kind, definition, writable, variant, single, around, fou
   }
   async function remove(resource: Resource): Promise<void> {
     await deleteResource(resource);
+    await definition.afterDelete?.(resource).catch(() => toast(t("routing-not-changed"), "warn"));
     toast(t("deleted"));
     if (!single) return navigate(hrefOf(["settings", page]), "replace");
     setState((before) => ({ ...before, saved: undefined, draft: draftOf({}), clean: draftOf({}), writes: before.writes + 1 }));

@@ -10,6 +10,8 @@ import { Button } from "../../ui/button";
 import { Badge } from "../../ui/feedback";
 import { type Column, Page, Table } from "../../ui/layout";
 import { binder, CheckField, Editor, HoursField, type PageProps, Refusal, Section, TextField } from "../form";
+import { listHandOverQueues } from "../resources/api";
+import { aiQueuesOf } from "../resources/kinds/ai-queue";
 import { actionColumn, AddButton, AddPart, EditButton, FormPage, ListCard, Named, Part, Pending, type Place, placeOf, useRowActions } from "../team/list";
 import { t } from "./messages";
 import { type Change, changePolicy, difference, mergeEntry, named, type Policy, queueLabel, readPolicy, removeEntry, same, type Schedule } from "./policy";
@@ -34,6 +36,13 @@ function HoursForm({ policy, entry, writable, place, saved }: { policy: Policy; 
   const { week, exceptions, queues } = draft;
   const bind = binder(draft, setDraft);
   const title = before ? visibleName(before.name) : t("add-hours");
+  const handOverQueues = useLoad(listHandOverQueues, []).data;
+  /** AI agents' queues go with the queue that they hand over to, unless they have other hours. */
+  function choose(name: string, on: boolean): void {
+    const isAlike = (other: string): boolean => named(policy.queue, other)?.hours === named(policy.queue, name)?.hours;
+    const chosen = [name, ...(handOverQueues?.includes(name) ? aiQueuesOf({ ...policy }).filter(isAlike) : [])];
+    bind("queues").set(on ? [...new Set([...queues, ...chosen])] : queues.filter((one) => !chosen.includes(one)));
+  }
   async function save(): Promise<void> {
     const [name, except] = [before?.name ?? draft.name?.trim() ?? "", datesOf(exceptions)];
     if (except === null) throw new Refusal(() => t("date-twice"));
@@ -79,7 +88,7 @@ function HoursForm({ policy, entry, writable, place, saved }: { policy: Policy; 
             {policy.queue.map(({ name, hours }) => (
               <CheckField
                 key={name} label={queueLabel(policy, name)} data-follows={name} hint={hours && hours !== before?.name ? t("follows-other", { name: visibleName(hours) }) : undefined}
-                value={queues.includes(name)} set={(on) => bind("queues").set(on ? [...queues, name] : queues.filter((one) => one !== name))}
+                value={queues.includes(name)} set={(on) => choose(name, on)}
               />
             ))}
           </div>

@@ -5,6 +5,8 @@ import { useState } from "preact/hooks";
 import { visibleName } from "../../lib/text";
 import { Field } from "../../ui/layout";
 import { Advanced, binder, CheckField, DurationField, Editor, NumberField, type Option, Section, SelectField, TextField } from "../form";
+import { listHandOverQueues } from "../resources/api";
+import { followPeopleQueue } from "../resources/kinds/ai-queue";
 import { AddPart, FormPage, Part, type Place } from "../team/list";
 import { type Agent, AI_SKILL } from "../team/roster";
 import { t } from "./messages";
@@ -111,7 +113,11 @@ export function QueueForm({ policy, agents, entry, writable, place, saved }: Que
   const duration = (key: "offer_timeout" | "wrap_up" | "overdue_after" | "gives_up_after" | "quiet_after" | "assignee_wait", placeholder: string): VNode =>
     <DurationField label={t(`field-${key}`)} hint={t.has(`hint-${key}`) ? t(`hint-${key}`) : undefined} placeholder={placeholder} {...bind(key)} />;
   const title = entry ? queueLabel(policy, entry.name) : t("add-queue");
-  const save = (): Promise<void> => changePolicy((now) => queueChanges(now, entry && first, draft, warned)).then(saved);
+  async function save(): Promise<void> {
+    const isFollowed = !!entry && (await listHandOverQueues()).includes(entry.name);
+    await changePolicy((now) => [...queueChanges(now, entry && first, draft, warned), ...(isFollowed ? followPeopleQueue({ ...now }, { ...first.queue }, { ...queue }) : [])]);
+    await saved();
+  }
   return (
     <FormPage title={title} back={t("tab-queues")} place={place}>
       <Editor title={title} writable={writable} dirty={!same(first, draft)} save={save} close={place.close}>

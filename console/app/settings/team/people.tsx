@@ -13,6 +13,8 @@ import { IconButton } from "../../ui/button";
 import { Badge } from "../../ui/feedback";
 import { type Column, Page, Table } from "../../ui/layout";
 import type { PageProps } from "../form";
+import { listAiAgents } from "../resources/api";
+import type { Resource } from "../resources/draft";
 import { readPolicy } from "../routing/policy";
 import { InvitationCard, MailLanguage } from "./invitation";
 import { LevelBadges } from "./levels";
@@ -23,9 +25,17 @@ import {
   AI_SKILL, draftOf, type Invitation, invite, isAi, isSelf, peopleOf, type Person, readAgents, readUsers, removePerson, rolesOf, takesConversations, type User,
 } from "./roster";
 
-async function read(): Promise<{ people: Person[]; skills: string[] }> {
-  const [agents, users, policy] = await Promise.all([readAgents(), readUsers(), readPolicy().catch(() => null)]);
-  return { people: peopleOf(agents, users), skills: policy?.document.skills?.filter((skill) => skill !== AI_SKILL) ?? [] };
+async function read(): Promise<{ people: Person[]; skills: string[]; aiAgents?: Resource[] }> {
+  const [agents, users, policy, aiAgents] = await Promise.all([readAgents(), readUsers(), readPolicy().catch(() => null), listAiAgents().catch(() => undefined)]);
+  return { people: peopleOf(agents, users), skills: policy?.document.skills?.filter((skill) => skill !== AI_SKILL) ?? [], aiAgents };
+}
+
+/** The page on which an AI agent is changed and deleted. None for a person, and for a program that only has a seat. */
+function aiPageOf({ agent }: Person, aiAgents?: Resource[]): string | undefined {
+  if (!isAi(agent)) return undefined;
+  if (!aiAgents) return hrefOf(["settings", "ai"]);
+  const own = aiAgents.find(({ settings }) => String(settings.seat) === agent?.seat);
+  return own && hrefOf(["settings", "ai", "ai", own.name]);
 }
 
 const loginOf = ({ user, agent }: Person): string | undefined => user?.login ?? agent?.login ?? undefined;
@@ -68,7 +78,7 @@ export function People({ writable, parts }: PageProps): VNode {
     return reload();
   }
   if (writable && place.open !== undefined) {
-    const person = data.people.find((one) => one.key === place.open);
+    const person = data.people.find((one) => one.key === place.open && !aiPageOf(one, data.aiAgents));
     if (place.open && !person) return <FormPage title={t("tab-people")} back={t("tab-people")} place={place} />;
     return <PersonForm key={place.open} person={person} skills={data.skills} place={place} saved={saved} />;
   }
@@ -82,7 +92,8 @@ export function People({ writable, parts }: PageProps): VNode {
   function buttons(person: Person): VNode {
     const { agent, user, name } = person;
     const id = user && (!agent || user.role !== "agent") ? user.login : (agent?.seat ?? "");
-    const isOther = !isSelf(person);
+    const [isOther, aiPage] = [!isSelf(person), aiPageOf(person, data?.aiAgents)];
+    if (aiPage) return <a class="button small" data-manage={id} href={aiPage}>{t("manage-ai")}</a>;
     return (
       <>
         {!isOther && !agent && <a class="button small" id="take-myself" href={hrefOf(["inbox"])}><Headset size={14} aria-hidden />{t("take-myself")}</a>}

@@ -1,6 +1,6 @@
 // The queue in which an AI agent answers. The server refuses an AI agent that no queue would offer a contact.
 
-import { freeName, getAt, listOf, type Table, tableOf, textOf, textsOf } from "../json";
+import { freeName, getAt, listOf, same, type Table, tableOf, textOf, textsOf } from "../json";
 
 function asksForAi(step: unknown): boolean {
   const who = (textOf(getAt(step, "/who")) ?? "").replace(/\bnot\s+ai\b/g, "");
@@ -10,11 +10,15 @@ function asksForAi(step: unknown): boolean {
 export const aiQueuesOf = (policy: Table): string[] =>
   listOf(policy.queue).filter((queue) => listOf(getAt(queue, "/step")).some(asksForAi)).map((queue) => String(getAt(queue, "/name")));
 
+/** Settings that are valid only together. */
+const AVAILABILITY = ["hours", "closed", "overflow"];
 /** What a customer who is not taken by the AI agent should find as in the people's queue. */
-const INHERITED = ["async", "offer_timeout", "wrap_up", "hours", "closed", "overflow"];
+const INHERITED = ["async", "offer_timeout", "wrap_up", ...AVAILABILITY];
+
+type Change = { path: string; value: unknown };
 
 /** The changes that add a queue where the AI agent is asked first, and then whoever serves the queue `people`. */
-export function addAiQueue(policy: Table, people: string, labels: { en: string; zh: string }): { path: string; value: unknown }[] {
+export function addAiQueue(policy: Table, people: string, labels: { en: string; zh: string }): Change[] {
   if (aiQueuesOf(policy).length > 0) return [];
   const queues = listOf(policy.queue).map(tableOf);
   const name = freeName("assistant", queues.map((queue) => String(queue.name)));
@@ -27,4 +31,21 @@ export function addAiQueue(policy: Table, people: string, labels: { en: string; 
     { path: "/queue/-", value: { name, ...inherited, step: [first, ...theirs] } },
     { path: "/desk/queue/-", value: { name, ...labels } },
   ];
+}
+
+/** After the last AI agent is gone, new conversations go to the queue that it handed over to. */
+export function restoreDefaultQueue(policy: Table, people: string): Change[] {
+  const exists = listOf(policy.queue).some((queue) => getAt(queue, "/name") === people);
+  return exists && aiQueuesOf(policy).includes(String(policy.default_queue)) ? [{ path: "/default_queue", value: people }] : [];
+}
+
+/** The changes by which AI agents' queues follow an edit of the people's queue, in each setting that they had in common with it. */
+export function followPeopleQueue(policy: Table, before: Table, after: Table): Change[] {
+  const ai = aiQueuesOf(policy);
+  const together = (key: string): string[] => (AVAILABILITY.includes(key) ? AVAILABILITY : [key]);
+  return listOf(policy.queue).map(tableOf).flatMap((queue, at) => {
+    if (queue.name === before.name || !ai.includes(String(queue.name)) || queue.name === after.overflow) return [];
+    const followed = INHERITED.filter((key) => !same(before[key], after[key]) && together(key).every((one) => same(queue[one], before[one])));
+    return followed.map((key) => ({ path: `/queue/${at}/${key}`, value: after[key] ?? null }));
+  });
 }

@@ -6,17 +6,17 @@ import { may } from "../../../api/session";
 import { hrefOf } from "../../../lib/route";
 import { visibleName } from "../../../lib/text";
 import { binder, CheckField, LinesField, plain, Section, TextField } from "../../form";
-import { changePolicy, queueOptions, type Surroundings } from "../api";
+import { changePolicy, listAiAgents, queueOptions, type Surroundings } from "../api";
 import { type Form, useForm } from "../context";
 import { DocumentRows } from "../document";
-import { type Draft, draftOf, randomSecret } from "../draft";
+import { type Draft, draftOf, randomSecret, type Resource } from "../draft";
 import { FileList } from "../files";
 import { Part, Question, Switched } from "../groups";
 import { getAt, listOf, type Table, textOf, textsOf } from "../json";
 import type { Listing } from "../list";
 import { t } from "../messages";
 import { Setting } from "../setting";
-import { addAiQueue, aiQueuesOf } from "./ai-queue";
+import { addAiQueue, aiQueuesOf, restoreDefaultQueue } from "./ai-queue";
 
 /** The FAQ that is written in this form. Uploaded ones are kept as they are. */
 const OWN_FAQ = "answers.toml";
@@ -33,7 +33,7 @@ function Answers(): VNode {
   const form = useForm();
   const files = textsOf(form.get("/faq"));
   const changed = (rows: number): void => form.set("/faq", rows === 0 ? files.filter((name) => name !== OWN_FAQ) : [...new Set([...files, OWN_FAQ])]);
-  const title = (row: Table, number: number): string => visibleName(textsOf(row.questions)[0] ?? t("answer-numbered", { number }));
+  const title = (row: Table, number: number): string => visibleName(textsOf(row.questions)[0]) || t("answer-numbered", { number });
   return (
     <Section id="ai-answers" title={t("ai-answers")} lead={<>{t("ai-answers-hint")} <a href={hrefOf(["settings", "faq"])}>{t("ai-shared-faq")}</a></>}>
       <div class="fields">
@@ -104,12 +104,16 @@ async function afterSave({ draft }: Form): Promise<void> {
   if (draft.choices.first) await changePolicy((policy) => aiQueuesOf(policy).slice(0, 1).map((value) => ({ path: "/default_queue", value })));
 }
 
+async function afterDelete({ settings }: Resource): Promise<void> {
+  if ((await listAiAgents())?.length === 0) await changePolicy((policy) => restoreDefaultQueue(policy, String(settings.people)));
+}
+
 export const aiAgents: Listing = {
   id: "ai",
   icon: Bot,
   kinds: {
     ai: {
-      Fields, beforeSave, afterSave,
+      Fields, beforeSave, afterSave, afterDelete,
       fileOnly: ["/trust", "/learns"],
       testable: ({ saved, policy }) => !!saved || aiQueuesOf(policy).length > 0,
       summary: (settings) => [t(`option-${settings.mode ?? "alone"}`), textOf(getAt(settings, "/model/model"))].filter(Boolean).join(" · "),

@@ -1,0 +1,18 @@
+import { expect, test } from "vitest";
+import { followPeopleQueue, restoreDefaultQueue } from "./ai-queue";
+
+const support = { name: "support", wrap_up: "15s" };
+const assistant = { name: "assistant", wrap_up: "15s", step: [{ name: "ai", who: "ai" }, { name: "people", who: "not ai" }] };
+const policy = { default_queue: "assistant", queue: [support, assistant] };
+
+test("the default queue goes back to people only from an AI agent's queue, and only to one that exists", () => {
+  expect(restoreDefaultQueue(policy, "support")).toEqual([{ path: "/default_queue", value: "support" }]);
+  expect([restoreDefaultQueue(policy, "gone"), restoreDefaultQueue({ ...policy, default_queue: "sales" }, "support")]).toEqual([[], []]);
+});
+
+test("an AI agent's queue follows the people's queue, except where it was set apart", () => {
+  const after = { name: "support", hours: "office", closed: "wait" };
+  const wrapUp = { path: "/queue/1/wrap_up", value: null };
+  expect(followPeopleQueue(policy, support, after)).toEqual([wrapUp, { path: "/queue/1/hours", value: "office" }, { path: "/queue/1/closed", value: "wait" }]);
+  expect(followPeopleQueue({ queue: [support, { ...assistant, hours: "late" }] }, support, after)).toEqual([wrapUp]);
+});
