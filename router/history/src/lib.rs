@@ -189,7 +189,7 @@ pub trait Host: Send + Sync + 'static {
     /// A body as it was written; [`ERASED`](tidegate_model::port::ERASED) if its key is destroyed.
     fn decrypt(&self, tenant: TenantId, conversation: ConversationId, item: &Item, body: Arc<[u8]>) -> Arc<[u8]>;
 
-    /// The name, or else the address, in `From` of the stored e-mail that an [`Item::Mail`] names.
+    /// The name, or else the address, in `From` of the stored e-mail that an [`Item::Mail`] names; in `To` if an agent sent it.
     fn mail_sender(&self, tenant: TenantId, item: &tidegate_model::port::TranscriptItem) -> Option<String> {
         let _ = (tenant, item);
         None

@@ -1,7 +1,7 @@
 //! [`Administration`]: the state that this crate's operations share. Each subject adds its methods in its own module.
 
-use crate::account_mail::Mailer;
 use crate::error::Error;
+use crate::mailer::Mailer;
 use crate::passwords::Hasher;
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;

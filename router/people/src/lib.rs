@@ -14,6 +14,7 @@ mod deletion;
 mod error;
 mod first_administrator;
 mod lifecycle;
+mod mailer;
 mod memberships;
 pub mod oidc;
 mod own_seat;
@@ -36,7 +37,7 @@ mod users;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::account_mail::{BASE_URL_PATTERN, Language, Mail, Mailbox, Mailer, NotMailed, base_url_of};
+    pub use crate::account_mail::{BASE_URL_PATTERN, Language, NotMailed, base_url_of};
     pub use crate::administration::{Administration, AgentKey, DEFAULT_SESSION_S, SignInRules, TotpRule};
     pub use crate::agents::LoginChange;
     pub use crate::customers::erase::ERASED_REASON;
@@ -47,6 +48,7 @@ pub mod internal {
     pub use crate::error::{Conflict, Error, SeatError};
     pub use crate::first_administrator::first_administrator_code;
     pub use crate::lifecycle::{Deletion, Lifecycle, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
+    pub use crate::mailer::{Mail, Mailbox, Mailer};
     pub use crate::policy_parts::{Part, PartError, PartKind};
     pub use crate::policy_text::{Change, EditedText};
     pub use crate::policy_versions::PolicyVersion;

@@ -339,68 +339,69 @@ async fn a_waiting_conversation_is_read_before_it_is_taken_and_a_mention_lets_a_
     browser.end().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn suggestions_own_replies_tickets_and_a_snooze_until_a_chosen_time() {
-    if !nightly() {
-        return;
-    }
-    let ticket = "\n[[order_kind]]\nname = 'refund'\nqueue = 'support'\ndue = '24h'\n";
-    let node = Node::with("127.0.0.1:0", CONFIG, &(asynchronous() + ticket), &[]).await;
-    let browser = serving(&node).await;
-    let ann = conversation(&browser).await;
-    browser.press("#account").await;
-    browser.press("[data-theme-choice=dark]").await;
-    browser.type_keys(ESCAPE).await;
-    let catch = "const { send } = WebSocket.prototype; WebSocket.prototype.send = function (text) { window.socket = this; send.call(this, text); };";
-    browser.run(catch, vec![]).await;
-    browser.keys("#field", "We are sorry.").await;
-    browser.press("#canned").await;
-    browser.press("#canned-keep").await;
-    browser.press("#send").await;
-    browser.type_keys("/").await;
-    browser.type_keys(&format!("sorry{ENTER}")).await;
-    assert_eq!(browser.ask(FIELD).await, "We are sorry.");
-    browser.press("#canned").await;
-    browser.press("[data-open=canned] [data-remove]").await;
-    browser.type_keys("sorry").await;
-    browser.until(&says("[data-open=canned]", "No quick reply matches.")).await;
-    browser.type_keys(ESCAPE).await;
-    browser.press("#order").await;
-    browser.press("[data-open=order] .picked").await;
-    browser.until(&format!("{} && {FIELD} === ''", says(".log", "Ticket created"))).await;
+mod nightly {
+    use super::*;
 
-    // This node has no model, so its frames are made here.
-    let suggest = async |text: &str| {
-        let frame = json!({"type": "hint", "conversation": ann, "n": 1, "text": text, "alert": "unhappy"}).to_string();
-        browser.run("window.socket.onmessage(new MessageEvent('message', { data: arguments[0] }))", vec![json!(frame)]).await;
-        browser.until(&says(".draft", text)).await;
-    };
-    suggest("Buy another").await;
-    check(&browser, "desk-suggestion-dark").await;
-    browser.press("#draft-dismiss").await;
-    browser.until("!document.querySelector('.draft')").await;
-    suggest("We will refund it").await;
-    browser.press("#draft-edit").await;
-    browser.type_keys(&format!(" today{ENTER}")).await;
-    browser.until(&says(".log [data-n]:last-of-type", "today")).await;
-    suggest("Goodbye").await;
-    browser.press("#draft-send").await;
-    browser.until(&says(".log [data-n]:last-of-type", "Goodbye")).await;
-    assert_eq!(texts(&node, &ann).await[1..], ["We are sorry.", "We will refund it today", "Goodbye"]);
+    #[tokio::test(flavor = "multi_thread")]
+    async fn suggestions_own_replies_tickets_and_a_snooze_until_a_chosen_time() {
+        let ticket = "\n[[order_kind]]\nname = 'refund'\nqueue = 'support'\ndue = '24h'\n";
+        let node = Node::with("127.0.0.1:0", CONFIG, &(asynchronous() + ticket), &[]).await;
+        let browser = serving(&node).await;
+        let ann = conversation(&browser).await;
+        browser.press("#account").await;
+        browser.press("[data-theme-choice=dark]").await;
+        browser.type_keys(ESCAPE).await;
+        let catch = "const { send } = WebSocket.prototype; WebSocket.prototype.send = function (text) { window.socket = this; send.call(this, text); };";
+        browser.run(catch, vec![]).await;
+        browser.keys("#field", "We are sorry.").await;
+        browser.press("#canned").await;
+        browser.press("#canned-keep").await;
+        browser.press("#send").await;
+        browser.type_keys("/").await;
+        browser.type_keys(&format!("sorry{ENTER}")).await;
+        assert_eq!(browser.ask(FIELD).await, "We are sorry.");
+        browser.press("#canned").await;
+        browser.press("[data-open=canned] [data-remove]").await;
+        browser.type_keys("sorry").await;
+        browser.until(&says("[data-open=canned]", "No quick reply matches.")).await;
+        browser.type_keys(ESCAPE).await;
+        browser.press("#order").await;
+        browser.press("[data-open=order] .picked").await;
+        browser.until(&format!("{} && {FIELD} === ''", says(".log", "Ticket created"))).await;
 
-    let choose = async |days: i32| {
-        let set = "const field = document.getElementById('snooze-until');
+        // This node has no model, so its frames are made here.
+        let suggest = async |text: &str| {
+            let frame = json!({"type": "hint", "conversation": ann, "n": 1, "text": text, "alert": "unhappy"}).to_string();
+            browser.run("window.socket.onmessage(new MessageEvent('message', { data: arguments[0] }))", vec![json!(frame)]).await;
+            browser.until(&says(".draft", text)).await;
+        };
+        suggest("Buy another").await;
+        check(&browser, "desk-suggestion-dark").await;
+        browser.press("#draft-dismiss").await;
+        browser.until("!document.querySelector('.draft')").await;
+        suggest("We will refund it").await;
+        browser.press("#draft-edit").await;
+        browser.type_keys(&format!(" today{ENTER}")).await;
+        browser.until(&says(".log [data-n]:last-of-type", "today")).await;
+        suggest("Goodbye").await;
+        browser.press("#draft-send").await;
+        browser.until(&says(".log [data-n]:last-of-type", "Goodbye")).await;
+        assert_eq!(texts(&node, &ann).await[1..], ["We are sorry.", "We will refund it today", "Goodbye"]);
+
+        let choose = async |days: i32| {
+            let set = "const field = document.getElementById('snooze-until');
             field.value = new Date(Date.now() + arguments[0] * 864e5).toISOString().slice(0, 16); field.dispatchEvent(new Event('input'))";
-        browser.run(set, vec![json!(days)]).await;
-        browser.press("#snooze-custom").await;
-    };
-    browser.press("#snooze").await;
-    choose(-2).await;
-    browser.until(&says(".sheet", "Choose a time within the next year.")).await;
-    check(&browser, "desk-snooze-dark").await;
-    choose(3).await;
-    browser.until("document.querySelector('main').dataset.chats === '0'").await;
-    browser.run("location.hash = arguments[0]", vec![json!(format!("#/inbox/{ann}"))]).await;
-    browser.until(&says("[data-banner=snoozed]", "Snoozed until")).await;
-    browser.end().await;
+            browser.run(set, vec![json!(days)]).await;
+            browser.press("#snooze-custom").await;
+        };
+        browser.press("#snooze").await;
+        choose(-2).await;
+        browser.until(&says(".sheet", "Choose a time within the next year.")).await;
+        check(&browser, "desk-snooze-dark").await;
+        choose(3).await;
+        browser.until("document.querySelector('main').dataset.chats === '0'").await;
+        browser.run("location.hash = arguments[0]", vec![json!(format!("#/inbox/{ann}"))]).await;
+        browser.until(&says("[data-banner=snoozed]", "Snoozed until")).await;
+        browser.end().await;
+    }
 }
