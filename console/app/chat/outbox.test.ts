@@ -42,6 +42,25 @@ test("an acknowledged message is shown until its item comes", () => {
   expect(outbox.commands.value).toEqual([]);
 });
 
+test.each([
+  [["woken", "queued", "customer"], 1],
+  [["customer", "woken", "queued"], 3],
+  [["woken", "customer", "queued"], 3],
+])("a message is never shown twice when its acknowledgement names another item: %j, %i", (kinds, n) => {
+  for (let before = 0; before <= kinds.length; before += 1) {
+    const { outbox, arrive, sendDue, pending } = setUp();
+    outbox.add("message", { text: "back" });
+    const [{ id }] = sendDue();
+    kinds.forEach((kind, at) => {
+      if (at === before) outbox.acknowledge(id, n);
+      arrive({ kind, text: kind === "customer" ? "back" : undefined });
+      if (kind === "customer") expect(pending()).toEqual([]);
+    });
+    if (before === kinds.length) outbox.acknowledge(id, n);
+    expect(outbox.commands.value).toEqual([]);
+  }
+});
+
 test("after a lost acknowledgement the message is shown once and sent again under its id", () => {
   const { outbox, arrive, sendDue, pending } = setUp();
   outbox.add("message", { text: "same" });

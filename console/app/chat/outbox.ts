@@ -28,7 +28,7 @@ export interface Command {
   sent?: boolean;
   /** It may have reached the server. */
   unsure?: boolean;
-  /** Acknowledged, with `n` as its item's number. */
+  /** Acknowledged, with `n` as the number of one of its items. A message that wakes a conversation has several. */
   done?: boolean;
   n?: number;
   /** Its item has come. */
@@ -105,13 +105,12 @@ export class Outbox {
   /** Call it once the item is among `items`. */
   receive(item: Item): void {
     this.settleBegin();
-    if (item.kind !== "customer") return;
     // Most likely ours, whose acknowledgement comes later or was lost.
-    const isIt = (one: Command): boolean | undefined => (one.done ? one.n === item.n : one.unsure && hasBody(one, item));
+    const isIt = (one: Command): boolean | undefined => item.kind === "customer" && (one.n === item.n || (one.unsure && hasBody(one, item)));
     const command = this.commands.peek().find((one) => one.path === "message" && !one.shown && !one.failed && isIt(one));
-    if (command?.done) return this.remove(command);
     if (command) command.shown = true;
-    this.changed();
+    const isOver = ({ path, done, shown, n = 0 }: Command): boolean | undefined => path === "message" && done && (shown || n <= item.n);
+    if (command || this.commands.peek().some(isOver)) this.commands.value = this.commands.peek().filter((one) => !isOver(one));
   }
 
   remove(command: Command): void {

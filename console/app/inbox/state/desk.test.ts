@@ -7,7 +7,7 @@ import { navigate } from "../../lib/route";
 import { accept, endChat, maySend, retryUnsent, sendNote, sendReply, transfer, wrote, writeTo } from "./actions";
 import type { Chat } from "./chat";
 import { connect, disconnect } from "./connection";
-import { pendingOf } from "./outbox";
+import { command, outbox, pendingOf, settle } from "./outbox";
 import { openConversation } from "./preview";
 import { firstUnread, isChoosing, isInboxShown, select, selected } from "./screen";
 import { statusOf } from "./status";
@@ -104,6 +104,17 @@ describe("what arrives", () => {
     item(1, 2, "customer", { text: "Yes" });
     endChat(chat(1));
     expect(sent("end")).toEqual([]);
+  });
+
+  it.each([[["woken", "agent"], 1], [["agent", "pending"], 2]])("shows a reply once when its acknowledgement names another item: %j", (kinds, n) => {
+    assign(1);
+    command("send", { claim: "c1", text: "Hello" });
+    settle(outbox.value.find((one) => one.frame.type === "send")?.id ?? "", null, n);
+    expect(pendingOf(chat(1))).toHaveLength(1);
+    kinds.forEach((kind, at) => {
+      item(1, at + 1, kind, kind === "agent" ? { seat: "1", text: "Hello" } : {});
+      if (kind === "agent") expect(pendingOf(chat(1))).toEqual([]);
+    });
   });
 
   it("asks again for items that it has missed", () => {

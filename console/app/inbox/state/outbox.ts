@@ -21,7 +21,7 @@ export interface Entry {
   done?: boolean;
   /** Whether its item has come. */
   shown?: boolean;
-  /** Its item's number, once acknowledged. */
+  /** The number of one of its items, once acknowledged. */
   n?: number;
 }
 
@@ -120,13 +120,15 @@ const isMessage = ({ frame }: Entry): boolean => frame.type === "send" || frame.
 /** The chat's replies and notes whose items have not come yet. */
 export const pendingOf = (chat: Chat): Entry[] => outbox.value.filter((one) => isMessage(one) && one.frame.claim === chat.claim.value && !one.shown);
 
-/** An agent's item has come, which may be a pending message. */
+/** An item has come. It may be a pending message, or the one that a message's acknowledgement named. */
 export function matchPending(chat: Chat, item: Item): void {
-  const type = item.kind === "agent" ? "send" : "whisper";
-  const isSame = ({ n, frame }: Entry): boolean => (n ? n === item.n : frame.type === type && frame.text === item.text && frame.file === item.file?.file);
-  const entry = pendingOf(chat).find(isSame);
-  if (!entry) return;
-  entry.shown = true;
+  const type = item.kind === "agent" ? "send" : item.kind;
+  const isSame = ({ n, frame }: Entry): boolean => frame.type === type && (n === item.n || (frame.text === item.text && frame.file === item.file?.file));
+  const pending = pendingOf(chat);
+  const same = pending.find(isSame);
+  const shown = pending.filter((one) => one === same || (one.done && (one.n ?? 0) <= item.n));
+  if (!shown.length) return;
+  for (const entry of shown) entry.shown = true;
   outbox.value = outbox.peek().filter((one) => !(one.done && one.shown));
 }
 

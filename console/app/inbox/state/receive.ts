@@ -107,7 +107,7 @@ function append(chat: Chat, item: Item): void {
   const isReply = item.kind === "agent" && !item.ai;
   if (item.kind === "customer" || item.kind === "ended") chat.isTyping.value = false;
   if (item.kind === "customer" || isReply) chat.hint.value = null;
-  if (item.kind === "agent" || item.kind === "whisper") matchPending(chat, item);
+  matchPending(chat, item);
   // Items are sent again from 1 when a conversation returns. What was answered, or belongs to an earlier contact, is not news.
   if (item.kind === "began" || (isReply && isOwn(item.seat))) {
     chat.unread.value = 0;
