@@ -5,7 +5,7 @@
 state-connecting = Connecting
 state-replaced = Signed in elsewhere
 state-refused = Sign-in failed
-banner-reconnecting = Connection lost. You keep your chats, and your messages will be sent when it returns.
+banner-reconnecting = Connection lost. Chat messages will be sent when it returns. E-mails stay as drafts.
 banner-offline = This computer is offline. You keep your chats for a short time.
 banner-stale = Still no connection. This page may be out of date, and your chats may have been reassigned.
 replaced = You signed in from another tab or computer.

@@ -176,7 +176,7 @@ none-on-page = Nothing matches among these records. Choose “Older” to look f
 
 ## Tenants
 tab-tenants = Tenants
-tenants-lead = Each tenant is a contact centre of its own, with its own people, channels and customers.
+tenants-lead = Each tenant is a contact centre of its own, with its own people, channels and customers. Its people see it as their team.
 add-tenant = Add tenant
 tenant = Tenant
 tenant-id = Number

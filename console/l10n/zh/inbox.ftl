@@ -5,7 +5,7 @@
 state-connecting = 连接中
 state-replaced = 已在别处登录
 state-refused = 登录失败
-banner-reconnecting = 连接中断。会话将为您保留，消息会在连接恢复后发送。
+banner-reconnecting = 连接中断。聊天消息会在连接恢复后发送，邮件将保留为草稿。
 banner-offline = 本机已离线。会话只会保留一小段时间。
 banner-stale = 连接长时间中断，页面内容可能已过时，会话可能已分配给其他坐席。
 replaced = 您已在其他标签页或电脑上登录。

@@ -173,7 +173,7 @@ none-on-page = 这部分记录中没有匹配项。请点击“较早”继续�
 
 ## Tenants
 tab-tenants = 租户
-tenants-lead = 每个租户都是独立的客服中心，拥有各自的人员、渠道和客户。
+tenants-lead = 每个租户都是独立的客服中心，拥有各自的人员、渠道和客户。在导航和登录页中，它显示为“团队”。
 add-tenant = 添加租户
 tenant = 租户
 tenant-id = 编号

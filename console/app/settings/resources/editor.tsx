@@ -5,7 +5,7 @@ import { ArrowLeft, Copy, Lock, PlugZap, Trash2 } from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { ApiError, type Schemas } from "../../api/client";
-import { staffGrant } from "../../api/session";
+import { staffGrant, tenant } from "../../api/session";
 import { dateTime } from "../../lib/dates";
 import { useAction, useLoad } from "../../lib/hooks";
 import { hrefOf, navigate } from "../../lib/route";
@@ -48,7 +48,9 @@ function Loaded({ page, kind, definition, writable, variant, single, around, fou
     const draft = found ? draftOf(found.settings) : (variant?.start?.(around) ?? draftOf({}));
     return { saved: found && found.etag === created?.etag ? created : found, draft, clean: draft, policy: around.policy, writes: 0 };
   });
-  const [firstName] = useState(() => found?.name ?? (single ? "default" : freeName(variant?.name ?? kind, around.resources.map((one) => one.name))));
+  // A mailbox's name must differ from those of other tenants, which are not listed here.
+  const stem = (variant?.name ?? kind) + (kind === "email" && tenant.peek() !== 1 ? `-team${tenant.peek()}` : "");
+  const [firstName] = useState(() => found?.name ?? (single ? "default" : freeName(stem, around.resources.map((one) => one.name))));
   const [typedName, setName] = useState<string | undefined>(firstName);
   const [result, setResult] = useState<Schemas["ResourceTest"]>();
   const [deleting, setDeleting] = useState(false);
