@@ -19,6 +19,8 @@ const SEAT_TOKEN_S = 3_600;
 const CLOCK_DRIFT_MS = 2_000;
 /** The sign-in whose inbox this tab is connected to. A reload in another section must not drop its conversations. */
 const CONNECTED = "desk.connected";
+/** The tenant of that inbox, which need not be the one on screen. */
+const CONNECTED_IN = "desk.tenant";
 
 export const page = document.getElementById("page")?.dataset.page === "desk" ? "desk" : "console";
 
@@ -30,12 +32,14 @@ export const isSwitchPending = signal(false);
 
 /** An agent's grant. It becomes the `deskGrant` when the inbox is opened, because only one tab can be connected to a seat. */
 const agent = signal<Grant | null>(null);
-const ownSeat = computed(() => {
+function ownSeatIn(here: number | null): typeof issuedSeat {
   const me = staffGrant.value?.me;
-  const seat = me?.tenant ? me.seat : me?.seats?.find((one) => one.tenant === tenant.value)?.seat;
-  return seat && me?.permissions.includes("issue_seat_tokens") ? { tenant: String(me.tenant ?? tenant.value), seat } : null;
-});
-export const hasInbox = computed(() => agent.value !== null || ownSeat.value !== null);
+  const seat = me?.tenant ? me.seat : me?.seats?.find((one) => one.tenant === here)?.seat;
+  return seat && me?.permissions.includes("issue_seat_tokens") ? { tenant: String(me.tenant ?? here), seat } : null;
+}
+export const hasInbox = computed(() => agent.value !== null || ownSeatIn(tenant.value) !== null);
+/** The tenant of the inbox, while another is on screen. */
+export const inboxElsewhere = computed(() => staffGrant.value?.me.tenants.find((id) => id === agent.value?.me.tenant && id !== tenant.value));
 export const me = computed(() => (staffGrant.value ?? agent.value)?.me);
 export const agentName = computed(() => deskStatus.value.name || agent.value?.me.name);
 export const hasWorkHere = computed(() => Boolean(deskGrant.value && deskStatus.value.hasOpenWork) && deskStatus.value.link !== "replaced");
@@ -107,8 +111,12 @@ async function open(): Promise<void> {
     stage.value = "open";
   });
   keepAccess();
-  if (tabStore.get(CONNECTED) === signIn.id) openInbox();
-  deskStatus.subscribe(({ link }) => (link === "live" || link === "replaced") && tabStore.set(CONNECTED, link === "live" ? signIn.id : null));
+  if (tabStore.get(CONNECTED) === signIn.id) openInbox(Number(tabStore.get(CONNECTED_IN)) || undefined);
+  deskStatus.subscribe(({ link }) => {
+    if (link !== "live" && link !== "replaced") return;
+    tabStore.set(CONNECTED, link === "live" ? signIn.id : null);
+    tabStore.set(CONNECTED_IN, issuedSeat?.tenant ?? null);
+  });
 }
 
 export async function startAccess(): Promise<void> {
@@ -241,8 +249,7 @@ async function seatGrant(path: typeof issuedSeat): Promise<Grant | null> {
 }
 
 /** For a supervisor or administrator who has a seat but no agent's session. */
-async function takeOwnSeat(): Promise<void> {
-  const path = ownSeat.peek();
+async function takeOwnSeat(path: typeof issuedSeat): Promise<void> {
   const first = await seatGrant(path);
   if (!first) throw new Error();
   if (stage.peek() !== "open") return;
@@ -265,12 +272,13 @@ export async function refreshStaff(): Promise<void> {
 
 let isOpeningInbox = false;
 
-export async function openInbox(): Promise<void> {
-  if (isOpeningInbox || deskGrant.peek() || !hasInbox.peek()) return;
+export async function openInbox(where = tenant.peek()): Promise<void> {
+  const seat = ownSeatIn(where);
+  if (isOpeningInbox || deskGrant.peek() || !(agent.peek() || seat)) return;
   isOpeningInbox = true;
   failure.value = null;
   try {
-    if (!agent.peek()) await takeOwnSeat();
+    if (!agent.peek()) await takeOwnSeat(seat);
     const grant = agent.peek();
     if (grant) claimDeskData(grant.me.person);
     deskGrant.value = grant;
@@ -280,12 +288,28 @@ export async function openInbox(): Promise<void> {
   isOpeningInbox = false;
 }
 
+const finishDesk = (): Promise<unknown> => Promise.race([Promise.allSettled([...beforeSignOut].map(async (finish) => finish())), pause(FINISH_MS)]);
+
+/** An agent's own session belongs to one tenant. */
+export const isInboxMovable = (): boolean => issuedSeat !== null;
+
+/** Goes offline in the inbox's tenant. The page is loaded anew, so that nothing of that tenant is left in the next inbox. */
+export async function moveInbox(): Promise<void> {
+  if (stage.peek() !== "open" || hasWorkHere.peek()) return;
+  stage.value = "leaving";
+  await finishDesk();
+  forgetDeskData();
+  addEventListener("pagehide", forgetDeskData);
+  history.replaceState(null, "", "#/inbox");
+  location.reload();
+}
+
 /** Ends the sign-in in this tab, at the node and in the other tabs. */
 export async function signOut(): Promise<void> {
   if (stage.peek() !== "open") return;
   stage.value = "leaving";
   if (!signIn.isLink) announceSignOut(signIn.id);
-  await Promise.race([Promise.allSettled([...beforeSignOut].map(async (finish) => finish())), pause(FINISH_MS)]);
+  await finishDesk();
   // Ending a desk token ends all links to that desk, so a link's is only forgotten.
   const tokens = [staffGrant.peek()?.token, !signIn.isLink && agent.peek()?.token];
   // The sign-in has other sessions by now.

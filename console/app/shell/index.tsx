@@ -17,12 +17,12 @@ import Reports from "../reports";
 import Settings from "../settings";
 import { Button } from "../ui/button";
 import { Empty, Loading, Problem, Toasts } from "../ui/feedback";
-import { failure, hasInbox, isSwitchPending, me, openInbox, stage, startAccess } from "./access";
+import { failure, hasInbox, inboxElsewhere, isSwitchPending, me, openInbox, stage, startAccess } from "./access";
 import { LeaveQuestion, leavingFor } from "./account";
 import { Boundary } from "./boundary";
 import { useShellCommands } from "./commands";
 import { t } from "./messages";
-import { TakeConversations } from "./own-seat";
+import { InboxElsewhere, TakeConversations } from "./own-seat";
 import { Rail, waiting } from "./rail";
 import { allowedSections, home, section } from "./sections";
 import { followTenants, tenantLabel } from "./tenants";
@@ -58,7 +58,7 @@ function OpeningInbox(): VNode {
     <div class="shell-middle" id="inbox-closed">
       <Empty icon={PlugZap} title={t("inbox-closed")}>
         {failure.value instanceof ApiError && <Problem error={failure.value} />}
-        <Button kind="primary" onClick={openInbox}>{t("retry")}</Button>
+        <Button kind="primary" onClick={() => openInbox()}>{t("retry")}</Button>
       </Empty>
     </div>
   );
@@ -66,7 +66,8 @@ function OpeningInbox(): VNode {
 
 function Sections(): VNode {
   const scroller = useRef<HTMLDivElement>(null);
-  const [name, isInbox] = [shown.value, shown.value === "inbox"];
+  const [name, elsewhere] = [shown.value, inboxElsewhere.value];
+  const isInbox = name === "inbox" && elsewhere === undefined;
   const View = VIEWS[name ?? ""];
   useLayoutEffect(() => scroller.current?.scrollTo(0, 0), [name]);
   useShellCommands();
@@ -84,6 +85,7 @@ function Sections(): VNode {
       {!(isInbox && hasDesk.value) && (
         <div class="shell-section" ref={scroller} tabindex={-1}>
           {isInbox && (hasInbox.value ? <OpeningInbox /> : <TakeConversations key={tenant.value} />)}
+          {name === "inbox" && elsewhere !== undefined && <InboxElsewhere id={elsewhere} />}
           {View && <Boundary key={`${name} ${tenant.value}`}><View /></Boundary>}
           {!name && <Refused />}
         </div>

@@ -1,6 +1,6 @@
-// The inbox of an administrator who has none yet: one step makes them an agent too.
+// What an administrator sees in place of an inbox: the step that makes them an agent too, or that theirs is open in another tenant.
 
-import { Headset } from "lucide-preact";
+import { ArrowLeftRight, Headset } from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { submitted, useAction } from "../lib/hooks";
@@ -8,8 +8,23 @@ import { TextField } from "../settings/form";
 import { becomeAgent, type Stored } from "../settings/team/roster";
 import { Button } from "../ui/button";
 import { Empty, Problem } from "../ui/feedback";
-import { refreshStaff } from "./access";
+import { hasWorkHere, isInboxMovable, moveInbox, refreshStaff } from "./access";
 import { t } from "./messages";
+import { labelOf, showTenant, tenantLabel } from "./tenants";
+
+export function InboxElsewhere({ id }: { id: number }): VNode {
+  const names = { there: labelOf(id), here: tenantLabel.value };
+  return (
+    <div class="shell-middle" id="inbox-elsewhere">
+      <h1 class="unseen">{t("section-inbox")}</h1>
+      <Empty icon={ArrowLeftRight} title={t("elsewhere", names)}>
+        {isInboxMovable() && <p>{t(hasWorkHere.value ? "elsewhere-busy" : "elsewhere-lead", names)}</p>}
+        <Button id="inbox-return" kind="primary" onClick={() => showTenant(id)}>{t("elsewhere-return", names)}</Button>
+        {isInboxMovable() && <Button id="inbox-move" disabled={hasWorkHere.value} onClick={moveInbox}>{t("elsewhere-move", names)}</Button>}
+      </Empty>
+    </div>
+  );
+}
 
 export function TakeConversations(): VNode {
   const [name, setName] = useState<string>();

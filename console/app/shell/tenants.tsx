@@ -8,7 +8,7 @@ import { may, staff, tenant } from "../api/session";
 import { hrefOf, navigate, route } from "../lib/route";
 import { tabStore } from "../lib/storage";
 import { visibleName } from "../lib/text";
-import { me } from "./access";
+import { inboxElsewhere, me } from "./access";
 import { t } from "./messages";
 
 const CHOSEN = "console.tenant";
@@ -16,10 +16,15 @@ const names = signal(new Map<number, string | null | undefined>());
 const reached = computed(() => me.value?.tenants.join() ?? "");
 
 const nameOf = (id: number | null): string => visibleName(names.value.get(id ?? 0) ?? me.value?.tenant_name);
-const labelOf = (id: number | null): string => nameOf(id) || t("tenant-named", { id: String(id) });
+export const labelOf = (id: number | null): string => nameOf(id) || t("tenant-named", { id: String(id) });
 
 /** A team without a name has a number only where there are others to tell it from. */
 export const tenantLabel = computed(() => ((me.value?.tenants.length ?? 0) > 1 ? labelOf(tenant.value) : nameOf(tenant.value)));
+
+export function showTenant(id: number): void {
+  tabStore.set(CHOSEN, String(id));
+  tenant.value = id;
+}
 
 /** Keeps `tenant` among those that the person reaches, and reads their names. */
 export function followTenants(): void {
@@ -27,6 +32,11 @@ export function followTenants(): void {
     const holder = me.value;
     if (!holder) return;
     tenant.value = holder.tenants.find((id) => String(id) === tabStore.get(CHOSEN)) ?? holder.tenant ?? holder.tenants[0] ?? null;
+  });
+  // Opening one of the inbox's conversations, as by accepting an offer, returns to its tenant.
+  route.subscribe(({ section, parts }) => {
+    const id = inboxElsewhere.peek();
+    if (id !== undefined && section === "inbox" && parts[0]) showTenant(id);
   });
   const isInSettings = computed(() => route.value.section === "settings");
   effect(() => {
@@ -39,11 +49,10 @@ export function followTenants(): void {
 
 function choose(event: Event): void {
   const { value } = event.currentTarget as HTMLSelectElement;
-  tabStore.set(CHOSEN, value);
   // Ids in the address belong to the previous tenant.
   const { section, parts } = route.peek();
   if (section && section !== "inbox") navigate(hrefOf(section === "settings" ? [section, ...parts.slice(0, 1)] : [section]), "replace");
-  tenant.value = Number(value);
+  showTenant(Number(value));
 }
 
 export function TenantPicker(): VNode {

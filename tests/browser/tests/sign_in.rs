@@ -336,6 +336,42 @@ async fn the_first_administrator_takes_a_chat_with_the_same_sign_in() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_inbox_is_shown_only_in_its_own_team_and_moves_when_its_work_is_done() {
+    let config = format!("{CONFIG}\n[[tenant]]\nid = 2\npolicy = 'policy.toml'\n");
+    let node = Node::with("127.0.0.1:0", &config, &patient(), &[]).await;
+    let browser = Browser::start(1280, 900, AWAKE).await;
+    visit(&browser, node.first_admin_link(), "first").await;
+    submit(&browser, &[("login", "ada@shop.example"), ("new", PASSWORD), ("repeat", PASSWORD)]).await;
+    browser.press("[data-section=inbox]").await;
+    browser.keys("[name=own-name]", "Ada One").await;
+    browser.press("#take-conversations").await;
+    browser.until(LIVE).await;
+
+    for (team, name) in [(2, "Ada Two"), (1, "Ada One")] {
+        browser.press(&format!("#tenant [value='{team}']")).await;
+        browser.press("#inbox-move:not(:disabled)").await;
+        if team == 2 {
+            browser.until("document.querySelector('[name=own-name]')").await;
+            browser.keys("[name=own-name]", name).await;
+            browser.press("#take-conversations").await;
+        }
+        browser.until(&format!("{LIVE} && {}", says(".desk-agent", name))).await;
+    }
+
+    take_a_chat(&browser, &node).await;
+    browser.press("#tenant [value='2']").await;
+    browser.until("document.querySelector('#inbox-move:disabled') && !document.querySelector('.desk-columns')").await;
+    look(&browser, "inbox-elsewhere").await;
+    browser.press("[data-section=settings]").await;
+    browser.reload().await;
+    browser.until(&format!("{LIVE} && document.querySelector('main[data-chats=\"1\"]')")).await;
+    browser.press("[data-section=inbox]").await;
+    browser.press("#inbox-return").await;
+    browser.until("document.querySelector('#tenant').value === '1' && document.querySelector('#field')").await;
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn another_tab_neither_signs_out_nor_switches_over_open_work() {
     let user = r#"{"role":"supervisor","other_roles":["planner","agent"],"tenant":1,"seat":"1"}"#;
     let (node, link) = invited("totp = 'off'", user).await;

@@ -6,6 +6,7 @@ import { useEffect } from "preact/hooks";
 import { visibleName } from "../../lib/text";
 import { IconButton } from "../../ui/button";
 import { useDeskSetting } from "../compose/setting";
+import { isDeskTenantShown } from "../list/access";
 import { useCommands } from "../state/commands";
 import { MailDialog, openNewMail } from "./dialog";
 import { loadMailboxes, mailboxes, putSent, type Sent, sent } from "./drafts";
@@ -42,7 +43,7 @@ function Watched({ mail }: { mail: Sent }): VNode | null {
 /** Mount it once, for as long as the desk is open. */
 export function MailOverlays(): VNode {
   useDeskSetting(loadMailboxes);
-  useCommands(() => [mailboxes.value.mailboxes.length > 0 && { label: t("mail-new"), icon: MailPlus, run: openNewMail }]);
+  useCommands(() => [isDeskTenantShown() && mailboxes.value.mailboxes.length > 0 && { label: t("mail-new"), icon: MailPlus, run: openNewMail }]);
   return (
     <>
       <MailDialog />

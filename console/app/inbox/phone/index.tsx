@@ -8,6 +8,7 @@ import { desk } from "../../api/session";
 import type { Item } from "../../transcript/item";
 import { Button, IconButton } from "../../ui/button";
 import { useDeskSetting } from "../compose/setting";
+import { isDeskTenantShown } from "../list/access";
 import { useCommands } from "../state/commands";
 import { dialog, openDialog } from "../state/screen";
 import { checkMicrophone, microphoneProblem, startAudio } from "./audio";
@@ -43,7 +44,7 @@ export function MicrophoneBanner(): VNode | null {
 export function Phone(): VNode {
   useDeskSetting(loadLines);
   useEffect(startAudio, []);
-  useCommands(() => [mayDial() && { label: t("dial-title"), icon: PhoneIcon, run: () => openDialog(DIAL) }]);
+  useCommands(() => [isDeskTenantShown() && mayDial() && { label: t("dial-title"), icon: PhoneIcon, run: () => openDialog(DIAL) }]);
   return (
     <>
       <CallDock />

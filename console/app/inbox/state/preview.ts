@@ -2,7 +2,8 @@
 
 import { batch } from "@preact/signals";
 import { ApiError, ok, type Schemas } from "../../api/client";
-import { desk, inTenant, may, staff } from "../../api/session";
+import { desk, may, staff } from "../../api/session";
+import { deskTenant } from "../list/access";
 import { fromRow } from "../../transcript/rows";
 import { Chat, sameId } from "./chat";
 import { applyErasure } from "./erasure";
@@ -39,7 +40,7 @@ async function readEnded({ contact }: Chat): Promise<Item[] | null> {
 async function readPaged(source: "staff" | "shared", id: string, after: number): Promise<Item[]> {
   const [conversation, query] = [id.padStart(32, "0"), { after, max: PAGE }];
   const page = await (source === "staff"
-    ? ok(staff.GET("/v1/tenants/{tenant}/conversations/{conversation}/transcript", { params: { path: inTenant({ conversation }), query } }))
+    ? ok(staff.GET("/v1/tenants/{tenant}/conversations/{conversation}/transcript", { params: { path: { ...deskTenant(), conversation }, query } }))
     : ok(desk.GET("/v1/desk/conversations/{conversation}/messages", { params: { path: { conversation }, query } })));
   const items = fromRows(page.items);
   return items.length < PAGE ? items : [...items, ...(await readPaged(source, id, items.at(-1)?.n ?? after))];

@@ -5,13 +5,14 @@ import { EyeOff, MessagesSquare, RotateCcw, WifiOff } from "lucide-preact";
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { ok } from "../../api/client";
-import { desk, inTenant, staff } from "../../api/session";
+import { desk, staff } from "../../api/session";
 import { visibleName } from "../../lib/text";
 import type { Attachment, Item, Outgoing } from "../../transcript/item";
 import { StaffTranscript } from "../../transcript/staff";
 import { Button } from "../../ui/button";
 import { Empty, Loading } from "../../ui/feedback";
 import { Composer } from "../compose";
+import { deskTenant } from "../list/access";
 import { mentionSource } from "../list/mentions";
 import { MailItem } from "../mail";
 import { withMerged } from "../mail/thread";
@@ -55,7 +56,7 @@ function fetchFile(chat: Chat, { file }: Attachment, item: Item): Promise<Blob> 
   if (chat.source !== "staff") {
     return ok(desk.GET("/v1/desk/files/{file}", { params: { path: { file }, query: hasClaim(chat) ? {} : { conversation } }, parseAs: "blob" }));
   }
-  return ok(staff.GET("/v1/tenants/{tenant}/conversations/{conversation}/files/{file}", { params: { path: inTenant({ conversation, file }) }, parseAs: "blob" }));
+  return ok(staff.GET("/v1/tenants/{tenant}/conversations/{conversation}/files/{file}", { params: { path: { ...deskTenant(), conversation, file } }, parseAs: "blob" }));
 }
 
 /** Without the marks that isolate the name, which a message would show as hidden characters. */
