@@ -81,13 +81,13 @@ pub mod auth {
 pub mod internal {
     pub use tidegate_api::internal::{Lifecycle, carry_out_deletions, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_api::internal::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
-    pub use tidegate_api::internal::{Mail, Mailbox, Mailer};
+    pub use tidegate_api::internal::{Mail, Mailbox, Mailer, attach_mailer};
     pub use tidegate_api::internal::{allow_drills, declared, resources};
     pub use tidegate_api::internal::{enforce_blocks, first_administrator_code, has_record};
     pub use tidegate_cell::internal::{CellBuilder, policy_hashes};
     pub use tidegate_cluster::internal::config_for_cell;
     pub use tidegate_node::internal::NodeBuilder;
-    pub use tidegate_node::internal::{create_tenant_in, report_sent_to, set_admission_share};
+    pub use tidegate_node::internal::{create_tenant_in, recall_statistics, report_sent_to, set_admission_share};
     pub use tidegate_store::internal::set_file_quota;
     pub use tidegate_store::internal::{is_record_key, know_deleted_tenants};
 }

@@ -34,6 +34,11 @@ pub mod internal {
         };
     }
 
+    /// Sends invitations and password resets with `mailer`. Only the first call counts.
+    pub fn attach_mailer(api: &crate::http::Api, mailer: std::sync::Arc<dyn Mailer>) {
+        api.attach_mailer(mailer);
+    }
+
     /// Shows a tenant as marked for drills, or no longer.
     pub fn allow_drills(api: &crate::http::Api, tenant: tidegate_model::TenantId, is_allowed: bool) {
         api.allow_drills(tenant, is_allowed);

@@ -34,6 +34,15 @@ pub mod internal {
     use tidegate_core::tenant::QueueView;
     use tidegate_model::{AccountId, TenantId};
 
+    /// Replaces a tenant's recent statistics by those of outputs which were decided before this process started.
+    pub fn recall_statistics(
+        tallies: &crate::statistics::Tallies,
+        tenant: TenantId,
+        outputs: &[(tidegate_model::time::Timestamp, tidegate_model::output::Output)],
+    ) {
+        tallies.recall(tenant, outputs);
+    }
+
     /// Gives a tenant a weight and priority accounts. Without a weight it is never refused, unless it was listed at the start.
     pub fn set_admission_share(
         admission: &crate::admission::Admission,

@@ -65,4 +65,9 @@ pub mod internal {
     pub fn replace_role_map(provider: &crate::oidc::Provider, map: Vec<crate::oidc::RoleOf>) {
         provider.replace_map(map);
     }
+
+    /// Counts a request for a password reset against its limits.
+    pub fn admit_reset(rates: &crate::rates::Rates, name: &str, address: Option<std::net::IpAddr>) -> Result<(), Error> {
+        rates.reset(name, address)
+    }
 }

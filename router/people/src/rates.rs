@@ -153,7 +153,7 @@ impl Rates {
     }
 
     /// Somebody asks for a password reset. It counts alike whether or not `name` is a user's.
-    pub fn reset(&self, name: &str, address: Option<IpAddr>) -> Result<(), Error> {
+    pub(crate) fn reset(&self, name: &str, address: Option<IpAddr>) -> Result<(), Error> {
         let ((addresses, names), now) = (&self.resets, self.now());
         let taken = addresses.take(address.map(counted), Timestamp(now.0 / SLOWER));
         taken.map_err(|span| Error::RateLimited("password resets from this address", Millis(span.0 * SLOWER)))?;

@@ -313,7 +313,10 @@ impl Server {
         admission.export(cells.first().gauges());
         let sign_ins = MailSignIns::new(&resources, audit.clone(), &secret, admission.public_url(), (admission.is_tls(), address));
         tidegate_router::internal::attach_mail_sign_in(&api, Arc::new(sign_ins));
-        api.attach_mailer(Arc::new(channels::account_mail::Mailboxes::new(&channels, admission.public_url())));
+        tidegate_router::internal::attach_mailer(
+            &api,
+            Arc::new(channels::account_mail::Mailboxes::new(&channels, admission.public_url())),
+        );
         let limited = Arc::downgrade(&sockets);
         cells.first().gauges().export(
             "tidegate_web_sessions_limited_total",

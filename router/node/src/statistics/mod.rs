@@ -163,7 +163,7 @@ impl Tallies {
     }
 
     /// Replaces a tenant's recent history by that of outputs which were decided before this process started.
-    pub fn recall(&self, tenant: TenantId, outputs: &[(Timestamp, Output)]) {
+    pub(crate) fn recall(&self, tenant: TenantId, outputs: &[(Timestamp, Output)]) {
         let mut recent = recent::Recent::default();
         for (at, output) in outputs {
             if let Output::Contact(record) = output {

@@ -96,7 +96,7 @@ async fn open(dir: &Path, seed: u64, lang: Lang) -> anyhow::Result<()> {
     let builder = Server::builder().config_file(file).checked(checked).admin_token("demo", Role::Admin, &admin);
     let server = tidegate_server::internal::with_tap(builder, Arc::new(tap)).start().await?;
     let (node, base) = (server.cells.first().clone(), server.base());
-    node.live().tallies().recall(TENANT, &last_hour);
+    tidegate_router::internal::recall_statistics(node.live().tallies(), TENANT, &last_hour);
     drop(last_hour);
     tracing::info!("signing the team lead in");
 

@@ -298,7 +298,7 @@ async fn request_reset(request: Anonymous) -> Result<(StatusCode, Json<ResetRequ
         let language = fields.word("language", &LANGUAGES, Some(Language::English))?;
         fields.end().map(|()| (name, language))?
     };
-    request.api.rates().reset(&name, request.address).map_err(to_problem)?;
+    tidegate_people::internal::admit_reset(request.api.rates(), &name, request.address).map_err(to_problem)?;
     let can_send_mail = request.api.people().can_send_mail();
     if can_send_mail {
         tokio::spawn(async move { request.attempt().request_reset(&name, language).await });

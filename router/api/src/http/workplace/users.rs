@@ -107,9 +107,7 @@ impl From<(TenantId, SeatId)> for OwnSeat {
 }
 
 impl Api {
-    /// Sends invitations and password resets with `mailer`. Only the first call counts.
-    #[doc(hidden)]
-    pub fn attach_mailer(&self, mailer: Arc<dyn Mailer>) {
+    pub(crate) fn attach_mailer(&self, mailer: Arc<dyn Mailer>) {
         self.people().attach_mailer(mailer);
     }
 }
