@@ -76,6 +76,7 @@ async fn a_named_visitor_is_handed_over_with_notes_that_only_agents_see() {
         assert_eq!(browser.ask(&says("#profile", text)).await, true, "{text}");
     }
     browser.until(&says("#customer-presence", "Not connected")).await;
+    browser.until(&says("[data-banner=no-mail]", "does not send replies by e-mail")).await;
     let _socket = WebClient::connect(node.base(), &token, 0).await.expect("a welcome");
 
     browser.type_keys(&format!("One moment{ENTER}")).await;
@@ -96,6 +97,7 @@ async fn a_named_visitor_is_handed_over_with_notes_that_only_agents_see() {
     browser.until(&format!("{authors}.some((one) => one.includes('Chen') && one.includes('Internal note'))")).await;
     browser.until(&says(".log", "Chen left")).await;
     browser.until(&says("#customer-presence", "Online")).await;
+    browser.until("!document.querySelector('[data-banner=no-mail]')").await;
     check(&browser, "desk-internal").await;
     browser.press("#transfer").await;
     browser.until(&format!("{} && {}", says("[data-to-seat='3']", "Signed out"), says("[data-to-queue=sales]", "0 waiting"))).await;

@@ -1,9 +1,10 @@
-// What the agent must know before writing: a colleague's note, whose conversation it is, and a channel's reply window.
+// What the agent must know before writing: a colleague's note, whose conversation it is, and whether a reply gets through.
 
 import { useComputed } from "@preact/signals";
 import { AlarmClock, CircleCheck, Clock, Hourglass, type LucideIcon, StickyNote, TriangleAlert, Users } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
 import { dateTime } from "../../lib/dates";
+import { useLoad } from "../../lib/hooks";
 import { richText } from "../../transcript/links";
 import { Button } from "../../ui/button";
 import type { Tone } from "../../ui/feedback";
@@ -12,11 +13,14 @@ import { advises, type Chat } from "../state/chat";
 import { everyFiveSeconds } from "../state/clock";
 import { isAsked } from "../state/outbox";
 import { agentName } from "../state/people";
+import { absentIn, sendsNoMail } from "../state/reach";
 import { statusOf } from "../state/status";
-import { about, isOwn } from "../state/store";
+import { about, isOwn, profileOf } from "../state/store";
 import { t } from "../state/text";
 import type { Item } from "../state/types";
 import { claimCommand } from "./commands";
+
+const MAILBOX_EVERY_MS = 30_000;
 
 interface BannerProps {
   icon: LucideIcon;
@@ -62,13 +66,20 @@ function ReplyWindow({ chat }: { chat: Chat }): VNode | null {
   return state && <Banner name={`window-${state}`} icon={TriangleAlert} tone={state === "last" ? "warn" : "bad"} text={t(`window-${state}`)} />;
 }
 
+/** An address beside the thread suggests that replies go there. Where the inbox sends them, the transcript says how each fared. */
+function NoMail({ chat }: { chat: Chat }): VNode | null {
+  const inbox = absentIn.value === chat.conversation && profileOf(chat).email ? about(chat).channel : undefined;
+  const { data } = useLoad(() => (inbox ? sendsNoMail(inbox) : false), [inbox], inbox ? MAILBOX_EVERY_MS : undefined);
+  return data ? <Banner name="no-mail" icon={TriangleAlert} tone="warn" text={t("no-mail")} /> : null;
+}
+
 function Guest({ chat }: { chat: Chat }): VNode {
   const owner = chat.items.value.findLast((item) => item.kind === "assigned");
   const name = owner?.seat && !owner.ai ? agentName(owner.seat, owner.at) : t("agent-other");
   return <Banner name="guest" icon={Users} tone="accent" text={t(advises(chat.role.value) ? "guest-advising" : "guest-joined", { name })} />;
 }
 
-export const ServedBanners = ({ chat }: { chat: Chat }): VNode => <>{chat.role.value && <Guest chat={chat} />}<ReplyWindow chat={chat} /></>;
+export const ServedBanners = ({ chat }: { chat: Chat }): VNode => <>{chat.role.value && <Guest chat={chat} />}<ReplyWindow chat={chat} /><NoMail chat={chat} /></>;
 
 function describe(chat: Chat): Omit<BannerProps, "children"> {
   const { name, seat, until } = statusOf(chat);

@@ -3,6 +3,7 @@
 import { signal, useComputed } from "@preact/signals";
 import { AlarmClock, ArrowLeft, ArrowRightLeft, Check, EllipsisVertical, PanelRight, Ticket, UserPlus } from "lucide-preact";
 import type { VNode } from "preact";
+import { useEffect } from "preact/hooks";
 import { ok } from "../../api/client";
 import { desk } from "../../api/session";
 import { useLoad } from "../../lib/hooks";
@@ -14,6 +15,7 @@ import { MenuButton } from "../../ui/overlay";
 import { endChat } from "../state/actions";
 import { advises, type Chat } from "../state/chat";
 import { isAsked } from "../state/outbox";
+import { absentIn } from "../state/reach";
 import { closeDialog, isDetailsOpen, openDetails, openDialog, showList } from "../state/screen";
 import { canSnooze } from "../state/status";
 import { about, catalogue, knownName, nameOf, queueName } from "../state/store";
@@ -38,6 +40,10 @@ function Connected({ conversation }: { conversation: string }): VNode | null {
   const load = (): Promise<{ connected?: boolean | null }> => ok(desk.GET("/v1/desk/conversations/{conversation}/presence", { params: { path: { conversation } } }));
   const { data, error } = useLoad(load, [conversation], PRESENCE_EVERY_MS);
   const connected = error ? null : data?.connected;
+  useEffect(() => {
+    absentIn.value = connected === false ? conversation : null;
+    return () => void (absentIn.value = null);
+  }, [conversation, connected]);
   if (typeof connected !== "boolean") return null;
   return <span id="customer-presence" role="status" data-connected={String(connected)}>{t(connected ? "customer-online" : "customer-offline")}</span>;
 }
