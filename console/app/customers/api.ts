@@ -7,6 +7,16 @@ import { type Customer, lookUpOf, withLastingId } from "./record";
 
 export const at = (customer: string) => ({ params: { path: inTenant({ customer }) } });
 
+export const isNotFound = (error: unknown): boolean => error instanceof ApiError && error.problem.status === 404;
+
+/** A record that was saved only for a merge ends with it. Its address or number, if it has one, still finds the customer. */
+export async function idAfterUnmerge(customer: Customer): Promise<string | undefined> {
+  const isGone = await ok(staff.GET("/v1/tenants/{tenant}/customers/{customer}", at(customer.id))).then(() => false, isNotFound);
+  if (!isGone) return customer.id;
+  const { id } = withLastingId({ ...customer, state: "unsaved" });
+  return id === customer.id ? undefined : id;
+}
+
 /** Saved customers that match, after the one who has exactly this address or number. */
 export async function findCustomers(text: string, blocked: boolean, after?: string): Promise<PageOf<Customer>> {
   const list = (query: object) => ok(staff.GET("/v1/tenants/{tenant}/customers", { params: { path: inTenant(), query } }));

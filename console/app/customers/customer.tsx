@@ -3,7 +3,7 @@
 import { ArrowLeft, Ban, Ellipsis, Eraser, Merge, Pencil, Trash2, UserX } from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { ApiError, ok } from "../api/client";
+import { ok } from "../api/client";
 import { may, staff } from "../api/session";
 import { date } from "../lib/dates";
 import { useAction, useLoad } from "../lib/hooks";
@@ -14,7 +14,7 @@ import { Button } from "../ui/button";
 import { Empty, Loading, Notice, Problem, toast } from "../ui/feedback";
 import { Card } from "../ui/layout";
 import { Confirm, MenuButton } from "../ui/overlay";
-import { at } from "./api";
+import { at, idAfterUnmerge, isNotFound } from "./api";
 import { Contacts } from "./contacts";
 import { States } from "./directory";
 import { EraseDialog } from "./erase";
@@ -52,7 +52,9 @@ function Loaded({ customer, show }: { customer: Customer; show(id?: string): voi
   async function unmerge(record: CustomerRecord): Promise<void> {
     await ok(staff.DELETE("/v1/tenants/{tenant}/customers/{customer}/merge", at(record.id)));
     toast(t("unmerged", { name: titleOf(record) }), "good");
-    show(customer.id);
+    const id = await idAfterUnmerge(customer);
+    if (id) show(id);
+    else navigate(hrefOf(["customers"]), "replace");
   }
   async function remove(): Promise<void> {
     await ok(staff.DELETE("/v1/tenants/{tenant}/customers/{customer}", at(customer.id)));
@@ -107,9 +109,10 @@ function Loaded({ customer, show }: { customer: Customer; show(id?: string): voi
 
 /** `id` is any id that finds the customer, such as one of their conversations. */
 export function CustomerPage({ id }: { id: string }): VNode {
-  const { data, error, reload } = useLoad(() => ok(staff.GET("/v1/tenants/{tenant}/customers/{customer}", at(id))).then(withLastingId), [id]);
+  const { data: last, error, reload } = useLoad(() => ok(staff.GET("/v1/tenants/{tenant}/customers/{customer}", at(id))).then(withLastingId), [id]);
   const show = (now?: string): unknown => (!now || now === id ? reload() : navigate(hrefOf(["customers", now]), "replace"));
-  const isUnknown = !data && error instanceof ApiError && error.problem.status === 404;
+  const isUnknown = isNotFound(error);
+  const data = isUnknown ? undefined : last;
   return (
     <div class="page stack" id="customer-page" data-customer={data?.id}>
       <a class="customer-back" href={hrefOf(["customers"])}><ArrowLeft size={16} aria-hidden />{t("customers")}</a>

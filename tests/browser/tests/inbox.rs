@@ -253,6 +253,18 @@ async fn two_customers_are_merged_with_their_conversations_and_parted_again() {
     assert_eq!(node.ask(&customer).await["name"], "W. Zhang");
     browser.press("a[href^='#/conversations']").await;
     browser.until(&format!("{} && {}", says("#results", "W. Zhang"), says("#results", "Where is my lamp?"))).await;
+
+    // The record in front exists only for this merge.
+    visitor(&node, "orders", "Li", "Is it blue?").await;
+    let open = node.ask("/v1/tenants/1/contacts").await;
+    let other = open["contacts"].as_array().into_iter().flatten().find(|one| one["conversation"] != conversation);
+    let into = json!({ "into": other.expect("a second contact")["conversation"] });
+    let merged = node.say("PUT", &format!("{customer}/merge"), &into.to_string()).await;
+    let main = merged["id"].clone();
+    assert!(main.is_string(), "{merged}");
+    browser.run("location.hash = `#/customers/${arguments[0]}`", vec![main]).await;
+    browser.press_when_ready("[data-unmerge]").await;
+    browser.until(&says("#customer-list", "W. Zhang")).await;
     browser.end().await;
 }
 
