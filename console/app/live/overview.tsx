@@ -13,9 +13,11 @@ import { Badge, Loading, problemText } from "../ui/feedback";
 import { Card, type Column, Table, Tile, Tiles } from "../ui/layout";
 import { channelName, type LiveQueue, type LiveView, queueName, term } from "../ui/names";
 import { type Grade, gradeOf, isLate, longestWait, overallLevel, shareOf, totalWaiting } from "../ui/service-level";
+import { countIdlePeople, hasAiAgent } from "./idle";
 import { t } from "./messages";
 
 export const TREND_POLL_MS = 20_000;
+const IDLE_POLL_MS = 2_000;
 
 const WRITE = { "waiting": count, "longest-wait": duration, "level-hour": percent, "in-service": count, "pending": count, "agents-ready": count };
 type Headline = keyof typeof WRITE;
@@ -24,27 +26,30 @@ export function Headlines({ view, hour }: { view: LiveView; hour?: Timeline }): 
   const samples = useLoad(readRecent, [], TREND_POLL_MS).data?.samples ?? [];
   const level = overallLevel(view.queues);
   const hasAi = view.queues.some((queue) => queue.people);
+  const isAiListed = hasAiAgent(view);
+  const idlePeople = useLoad(() => (isAiListed ? countIdlePeople() : undefined), [isAiListed], IDLE_POLL_MS).data;
   const values = {
     "waiting": totalWaiting(view.queues),
     "longest-wait": longestWait(view.queues),
     "level-hour": shareOf(level),
     "in-service": view.channels.reduce((sum, channel) => sum + channel.in_service, 0),
     "pending": view.channels.reduce((sum, channel) => sum + channel.pending, 0),
-    "agents-ready": view.states.ready ?? null,
+    "agents-ready": (isAiListed ? idlePeople : view.states.ready) ?? null,
   };
   const trends: Partial<Record<Headline, Values>> = {
     "waiting": [...samples.map((one) => one.waiting), values.waiting],
     "longest-wait": [...samples.map((one) => one.longest_wait_ms ?? 0), values["longest-wait"] ?? 0],
     "level-hour": (hasAi ? hour?.shares("human_answered_within", "human_offered") : hour?.shares("answered_within", "offered")) ?? [],
     "in-service": [...samples.map((one) => one.in_service), values["in-service"]],
-    "agents-ready": [...samples.map((one) => one.agents_ready), values["agents-ready"]],
+    // The history counts AI agents too.
+    "agents-ready": isAiListed ? undefined : [...samples.map((one) => one.agents_ready), values["agents-ready"]],
   };
   const grades: Partial<Record<Headline, Grade>> = { "longest-wait": view.queues.some(isLate) ? "warn" : "plain", "level-hour": gradeOf(level) };
   return (
     <Tiles>
       {(Object.keys(WRITE) as Headline[]).map((name) => (
         <Tile key={name} name={name} label={t(hasAi && name === "level-hour" ? "level-people-hour" : name)} value={WRITE[name](values[name])} tone={grades[name]}>
-          {trends[name] ? <Sparkline values={trends[name]} /> : <span class="live-note">{t("pending-note")}</span>}
+          {trends[name] ? <Sparkline values={trends[name]} /> : <span class="live-note">{t(name === "pending" ? "pending-note" : "idle-note")}</span>}
         </Tile>
       ))}
     </Tiles>

@@ -2,6 +2,7 @@
 title = Live
 other-open = Other
 agents-ready = Idle agents
+idle-note = Without AI agents
 agents-free = Free / ready
 level-hour = Service level, last hour
 level-target = Target: { $percent }% within { $seconds } s

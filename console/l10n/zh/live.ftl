@@ -2,6 +2,7 @@
 title = 实时
 other-open = 其他
 agents-ready = 空闲坐席
+idle-note = 不含智能助手
 agents-free = 可接 / 就绪
 level-hour = 近一小时服务水平
 level-target = 目标：{ $seconds } 秒内接起 { $percent }%
