@@ -119,4 +119,4 @@ compared-with-day-until = Compared with { $day } until { $time }.
 chart-wrap-ups = Dispositions of every wrap-up
 metric-first_service_level = Service level with AI
 metric-first_asa_s = Speed of answer with AI
-people-note = Human service level and Wait for a person count each queue entry that the AI did not take, so a handover starts a new wait. Figures “with AI” accept its instant answer.
+people-note = Human service level and Wait for a person count each queue entry that the AI did not take, so a handover starts a new wait. It counts once the contact is transferred, pending or ended. Figures “with AI” accept its instant answer.
