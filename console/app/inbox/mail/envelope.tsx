@@ -54,9 +54,11 @@ export function ReplyEnvelope({ chat, onSend }: { chat: Chat; onSend(): void }):
       {choices.length > 1 && (
         <Line label={t("mail-answers")} after={item && mailOf(item).data?.is_third_party && <Badge tone="warn">{t("mail-answers-third-party")}</Badge>}>
           <select id="mail-answers" value={choiceOf(draft)} onChange={(event) => change(chat, replyTo(chat, chosen(chat, event.currentTarget.value)) ?? {})}>
-            {choices.map((item) => {
+            {choices.map((item, at) => {
               const value = choiceOf(placeOf(item));
-              return <option key={value} value={value}>{visibleName(mailOf(item).data?.from?.address)} · {dateTime(item.at)}</option>;
+              const mail = mailOf(item).data;
+              const facts = [visibleName(mail?.from?.address), dateTime(item.at), visibleName(mail?.subject)];
+              return <option key={value} value={value}>{at + 1}. {facts.filter(Boolean).join(" · ")}</option>;
             })}
           </select>
         </Line>
