@@ -49,6 +49,9 @@ pub trait ReplyFeed: Send + Sync + 'static {
         accounts: Vec<AccountId>,
         position: String,
     ) -> BoxFuture<Option<(Vec<ConversationId>, String)>>;
+
+    /// The account and the customer of a conversation that the router still knows.
+    fn owner(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Option<(AccountId, CustomerId)>>;
 }
 
 /// The inboxes that name a mailbox, by tenant. Clones share them, and do not keep the node alive.
@@ -167,6 +170,15 @@ impl<'a> Chat<'a> {
     /// The replies that are neither seen nor dealt with, and were written after the visitor first gave an address.
     pub(crate) fn unsent(&self) -> Vec<(SeatId, &TranscriptItem)> {
         let first = self.notes.iter().find(|(_, note)| matches!(note, ChatNote::Reachable { .. })).map_or(0, |(at, _)| *at);
+        let earlier = || self.items.iter().filter(|item| item.n < first);
+        let has_address = |item: &&TranscriptItem| {
+            item.item == Item::Annotated { kind: Annotation::Profile }
+                && !Profile::read(&String::from_utf8_lossy(&item.body)).email.is_empty()
+        };
+        // An address from before the inbox had a mailbox. Nothing recorded what was seen then, so the visitor's last message does.
+        let first = earlier().find(has_address).map_or(first, |given| {
+            earlier().filter(|item| item.item == Item::FromCustomer).map(|item| item.n).fold(given.n, u32::max)
+        });
         let settled = self.notes.iter().filter_map(|(_, note)| match note {
             ChatNote::Seen { n } | ChatNote::Sent { n, .. } | ChatNote::NotSent { n, .. } => Some(*n),
             _ => None,

@@ -4,7 +4,7 @@
 //! sent follows from a chat's transcript alone, so looking twice does no harm. As with any e-mail, a node that dies between the
 //! server's 250 and the log entry causes a second copy with the same `Message-ID`.
 
-use crate::chat::{Chat, ReplyFeed};
+use crate::chat::{Chat, ChatInbox, ReplyFeed};
 use crate::compose::is_address;
 use crate::leader::{Held, Leader};
 use crate::server::{Failure, Step, of_files, of_port};
@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tidegate_channels::ids;
 use tidegate_channels::internal::{ChatNote, Withheld};
-use tidegate_model::port::{PortError, TranscriptItem, Undelivered};
+use tidegate_model::port::{CustomerGrant, PortError, TranscriptItem, Undelivered};
 use tidegate_model::{ConversationId, SeatId, Timestamp};
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
@@ -28,6 +28,8 @@ const SAVE_EVERY: Duration = Duration::from_secs(60);
 const WAITING_MAX: usize = 750;
 /// An agent who keeps writing puts the e-mail off for at most so many delays.
 const DELAYS_MAX: u32 = 5;
+/// How long past its delay a reply still brings in a chat whose address is older than the inbox's mailbox.
+const ADOPT_WITHIN: Duration = Duration::from_secs(60);
 
 fn port(error: PortError) -> Failure {
     Step::Store.failed(of_port(&error))
@@ -69,7 +71,7 @@ impl Leader {
             let due: Vec<_> = waiting.iter().filter(|(_, at)| **at <= Instant::now()).map(|(id, _)| *id).collect();
             for id in due {
                 let _busy = busy.lock().await;
-                let again = self.mail_chat(id).await.unwrap_or_else(|failure| {
+                let again = self.mail_chat(feed, id).await.unwrap_or_else(|failure| {
                     mailbox.shared.health.note(format!("a chat's replies wait: {failure}"));
                     Some(RETRY)
                 });
@@ -92,11 +94,34 @@ impl Leader {
         }
     }
 
+    /// Notes an address that was given before the inbox named a mailbox, and says when to look again. It takes a fresh reply,
+    /// because a new feed also names old chats, whose visitors have long read theirs.
+    async fn adopt_chat(
+        &self,
+        feed: &dyn ReplyFeed,
+        inboxes: &[ChatInbox],
+        conversation: ConversationId,
+    ) -> Result<Option<Duration>, PortError> {
+        let (host, tenant) = (&self.mailbox.host, self.mailbox.account.tenant);
+        let Some((account, customer)) = feed.owner(tenant, conversation).await else { return Ok(None) };
+        let Some(inbox) = inboxes.iter().find(|inbox| inbox.account == account) else { return Ok(None) };
+        let chat = Chat::of_visitor(host, inbox, CustomerGrant { tenant, account, conversation, customer }, false).await?;
+        let Some(replied_at) = chat.replies().next_back().map(|(_, item)| item.at) else { return Ok(None) };
+        let (now, _) = host.seats.clock(tenant).await?;
+        if chat.address().is_none() || Duration::from_millis(now.since(replied_at).0) > inbox.delay + ADOPT_WITHIN {
+            return Ok(None);
+        }
+        chat.note(ChatNote::Reachable { account: account.0, customer: customer.0, language: None }).await?;
+        Ok(Some(POLL))
+    }
+
     /// Does what is due in a chat, and says when to look again.
-    async fn mail_chat(&self, conversation: ConversationId) -> Result<Option<Duration>, Failure> {
+    async fn mail_chat(&self, feed: &dyn ReplyFeed, conversation: ConversationId) -> Result<Option<Duration>, Failure> {
         let (mailbox, tenant) = (&*self.mailbox, self.mailbox.account.tenant);
         let inboxes = mailbox.inboxes();
-        let Some(chat) = Chat::read(&mailbox.host, &inboxes, conversation).await.map_err(port)? else { return Ok(None) };
+        let Some(chat) = Chat::read(&mailbox.host, &inboxes, conversation).await.map_err(port)? else {
+            return self.adopt_chat(feed, &inboxes, conversation).await.map_err(port);
+        };
         let mut replies = chat.unsent();
         let (Some(&(_, first)), Some(&(_, last))) = (replies.first(), replies.last()) else {
             return Ok(None);

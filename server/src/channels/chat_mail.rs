@@ -9,7 +9,7 @@ use std::time::Duration;
 use tidegate_email::Email;
 use tidegate_email::internal::{ChatInbox, ChatInboxes, ReplyFeed, with_chats};
 use tidegate_model::port::BoxFuture;
-use tidegate_model::{AccountId, ConversationId, Seq, TenantId};
+use tidegate_model::{AccountId, ConversationId, CustomerId, Seq, TenantId};
 use tidegate_router::events::{Cursor, EventNo, Fact};
 use tidegate_router::node::Cells;
 
@@ -82,6 +82,15 @@ impl ReplyFeed for Replies {
                 conversations = own.await.ok()?;
             }
             Some((conversations, format!("{cell}{next}")))
+        })
+    }
+
+    fn owner(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Option<(AccountId, CustomerId)>> {
+        let node = self.0.of(tenant).clone();
+        Box::pin(async move {
+            let found =
+                node.query(tenant, move |machine| machine.conversation(conversation).map(|view| (view.account, view.customer)));
+            found.await.ok()?
         })
     }
 }

@@ -231,6 +231,25 @@ async fn an_inbox_mails_unseen_replies_from_the_moment_that_it_names_a_mailbox()
     ask(&node, ADMIN, "DELETE", MAILBOX, Value::Null).problem(409, "resource-in-use");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn an_address_from_before_the_mailbox_gets_the_replies_since_the_visitor_last_wrote() {
+    let (relay, site) = (Relay::start(), site(LOOPBACK));
+    let node = site.start();
+    ok(&node, ADMIN, "PUT", "~/resources/inbox/help", json!({ "settings": { "queue": "support" } }));
+    let mut page = visitor(&node, json!({ "email": WEI })).await;
+    let mut desk = node.desk("Chen").await;
+    let claim = take(&mut desk).await.claim;
+    soon("a reply", desk.send_text(&claim, "Which size?")).await;
+    soon("an answer", page.send_text("Medium.")).await;
+    page.close().await;
+    ok(&node, ADMIN, "PUT", MAILBOX, posted(SUPPORT, &relay));
+    let inbox = json!({ "settings": { "queue": "support", "email": { "mailbox": "support", "delay_s": 1 } } });
+    ok(&node, ADMIN, "PUT", "~/resources/inbox/help", inbox);
+    soon("a reply", desk.send_text(&claim, "It ships today.")).await;
+    let sent = relay.next();
+    assert!(sent.contains("It ships today.") && sent.contains(WEI) && !sent.contains("Which size?"), "{sent}");
+}
+
 #[test]
 fn tenants_share_the_listener_and_keep_their_addresses_and_mail_apart() {
     let (relay, listener) = (Relay::start(), format!("127.0.0.1:{}", lease_ports(1)));

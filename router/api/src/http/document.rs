@@ -134,11 +134,15 @@ fn free_objects(value: &mut Value) {
     }
 }
 
-/// Marks the bodies that are bytes, which a generated client would otherwise decode as text. TOML is also served as plain text.
+/// Marks the bodies that are bytes, which a generated client would otherwise decode as text. TOML is also served as plain text,
+/// and a body of any type as bytes, since generators leave out an answer that has only a wildcard.
 fn media_types(value: &mut Value) {
     let Some(members) = value.as_object_mut() else { return };
     if let Some(toml) = members.get("application/toml").cloned() {
         members.insert("text/plain".to_owned(), toml);
+    }
+    if let Some(any) = members.get("*/*").cloned() {
+        members.entry("application/octet-stream").or_insert(any);
     }
     for (key, member) in members {
         if ["application/octet-stream", "application/vnd.", "audio/", "*/*"].iter().any(|kind| key.starts_with(kind)) {
