@@ -233,7 +233,7 @@ fn the_nginx_example_works_at_the_root_and_under_a_sub_path() {
         assert_eq!(curl.session("https://other.example", &["-Hx-forwarded-host: other.example"]), 403);
         curl.open("/v1/desk/ws", &[&UPGRADE[..], &[&format!("-Horigin: {origin}")]].concat()).until("HTTP/1.1 101");
         curl.open("/v1/wall/events", &[]).until("event: wall");
-        assert!(curl.send("/desk", &["-L"]).text.contains("desk.js"), "the redirect stays below the sub-path");
+        assert!(curl.send("/desk", &["-L"]).text.contains("data-page=\"desk\""), "the redirect stays below the sub-path");
         for (directory, page) in [("/docs/", "api"), ("/", "problems"), ("/problems/", "busy")] {
             let text = curl.send(&format!("{directory}{page}"), &[]).text;
             assert!(!text.contains("href=\"/"), "{page} has a link to the host's root");
