@@ -72,7 +72,7 @@ impl Part {
 
     /// Whether it reads no clock, and so can make do with the processor time that tests leave.
     pub fn yields(&self) -> bool {
-        matches!(self.lane, Compiler | Models) && self.name != "doctests"
+        matches!(self.lane, Compiler | Models) && !["doctests", "pages"].contains(&self.name)
     }
 
     /// Whether it uses what the part `build` made.

@@ -79,7 +79,7 @@ test("a long transcript is drawn from its end, or from the message that was foun
   fireEvent.click(all("[data-earlier]")[0]);
   expect(all("[data-n]")).toHaveLength(230);
   expect(show(items, { match: 3 }).all(".match")[0].dataset.n).toBe("3");
-}, 30_000);
+});
 
 test("audited files are not fetched before a click", () => {
   const fetchFile = vi.fn(async () => new Blob());
