@@ -5,7 +5,7 @@
 
 use serde_json::Value;
 use std::fs;
-use std::net::TcpStream;
+use std::net::{TcpListener, TcpStream};
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
@@ -125,6 +125,10 @@ impl MailServers {
 
     pub fn stop_postfix(&mut self) {
         stop(self.postfix.take());
+        // Its children hold the listening sockets a little longer, and a new master would exit on finding them taken.
+        for port in [self.smtp, self.submission] {
+            eventually("Postfix's ports", || TcpListener::bind(("127.0.0.1", port)).ok());
+        }
     }
 
     pub fn start_dovecot(&mut self) {
