@@ -12,7 +12,7 @@ use anyhow::{Result, ensure};
 use crate::process::{Run, command, root, target};
 use crate::{system, tools};
 
-pub fn run() -> Result<()> {
+pub(crate) fn run() -> Result<()> {
     system::require("nodejs npm")?;
     let lock = fs::read_to_string(root().join("console/package-lock.json"))?;
     let copy = tools::once("pages", &lock, |copy| {

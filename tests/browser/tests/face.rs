@@ -11,7 +11,7 @@ use tidegate_channels::{Key, KeyRing};
 const PNG: &[u8] = include_bytes!("pixel.png");
 
 /// The example's configuration with a brand, whose logo is put in `directory`.
-pub fn branded(directory: &std::path::Path, more: &str) -> String {
+pub(crate) fn branded(directory: &std::path::Path, more: &str) -> String {
     let logo = directory.join("logo.png");
     std::fs::write(&logo, PNG).expect("written");
     CONFIG.replace("# human_first = false", &format!("color = '#7b2cbf'\nlogo_file = {logo:?}\n{more}\n#"))
