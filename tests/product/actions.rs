@@ -3,7 +3,7 @@
 use super::failure::Checked;
 use super::tenant::Tenant;
 use super::world::World;
-use super::{agents, calls, customers, lifecycle, managers, resources, tasks};
+use super::{agents, calls, customers, lifecycle, managers, resources, tasks, workplace};
 use Run::{Agent, Customer, Global, Timed};
 
 /// An action's function. It gets a free `choice`, which it reduces to one of the things that are there.
@@ -31,7 +31,9 @@ const fn action(name: &'static str, weight: u32, run: Run) -> Action {
 }
 
 pub(crate) static ACTIONS: &[Action] = &[
-    action("write", 72, Customer(customers::write)),
+    action("write", 68, Customer(customers::write)),
+    action("mail_transcript", 3, Customer(workplace::mail_transcript)),
+    action("invite", 1, Customer(workplace::invite)),
     action("leave", 4, Customer(customers::leave)),
     action("supplier_writes", 4, Customer(customers::supplier_writes)),
     action("bounce", 5, Customer(customers::bounce)),
@@ -42,10 +44,12 @@ pub(crate) static ACTIONS: &[Action] = &[
     action("dial", 5, Timed(calls::dial)),
     action("accept", 4, Agent(agents::accept)),
     action("decline", 3, Agent(agents::decline)),
-    action("reply", 20, Agent(agents::reply)),
+    action("reply", 18, Agent(agents::reply)),
+    action("merge_served", 2, Agent(workplace::merge_served)),
     action("reply_in_vain", 3, Agent(agents::reply_in_vain)),
     action("reply_past_limit", 2, Agent(agents::reply_past_limit)),
-    action("note", 7, Agent(agents::note)),
+    action("note", 3, Agent(agents::note)),
+    action("mention", 4, Agent(workplace::mention)),
     action("reply_with_copies", 4, Agent(agents::reply_with_copies)),
     action("forward", 5, Agent(agents::forward)),
     action("start_thread", 2, Agent(agents::start_thread)),

@@ -20,7 +20,7 @@ fn claim_where(tenant: &mut Tenant, seat: u32, choice: u32, fits: fn(&Tenant, &C
     Ok(choose(claims.filter(|claim| fits(tenant, &tenant.ledger.contacts[claim.contact - 1])), choice))
 }
 
-fn any_claim(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<Option<Claim>> {
+pub(crate) fn any_claim(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<Option<Claim>> {
     claim_where(tenant, seat, choice, |_, _| true)
 }
 
@@ -35,11 +35,11 @@ fn has_letter(tenant: &Tenant, contact: &Contact) -> bool {
     last_letter(tenant, contact).is_some()
 }
 
-fn colleague(seat: u32, choice: u32) -> u32 {
+pub(crate) fn colleague(seat: u32, choice: u32) -> u32 {
     (seat + choice % (SEATS - 1)) % SEATS + 1
 }
 
-fn record(tenant: &mut Tenant, contact: usize, word: String) -> &mut Text {
+pub(crate) fn record(tenant: &mut Tenant, contact: usize, word: String) -> &mut Text {
     let Contact { conversation, customer, .. } = tenant.ledger.contact(contact).clone();
     tenant.ledger.add_text(word, &conversation, customer, tenant.site.now_ms())
 }

@@ -103,9 +103,24 @@ pub(crate) fn agents_see_only_their_own(tenant: &Tenant) -> Checked {
     Ok(())
 }
 
-/// No transcript, page, search or directory entry has anything of these customers.
+/// An agent's mentions are the notes that named them, and not their seat's earlier agent. An erased note is in nobody's.
+pub(crate) fn mentions_reach_only_the_named(tenant: &Tenant) -> Checked {
+    tenant.agents.iter().try_for_each(|(seat, agent)| {
+        let page = tenant.site.get_current(&agent.token, "/v1/desk/mentions")?;
+        let place = Delivery { tenant: tenant.setup.label, to: format!("agent {seat}'s list of mentions"), text: page.to_string() };
+        holds_nothing_erased(tenant, &[place])?;
+        let notes = list(&page["mentions"]).iter().map(|row| words(&text(&row["text"])).collect::<String>());
+        let shown = BTreeSet::from_iter(notes);
+        let is_gone = |word: &String| tenant.ledger.text(word).is_some_and(|note| !note.is_kept(tenant.now_ms()));
+        let is_right = shown.is_subset(&agent.mentions) && agent.mentions.difference(&shown).all(is_gone);
+        Check::Delivery.require(is_right, || format!("agent {seat} was mentioned in {:?}, and has {page}", agent.mentions))
+    })
+}
+
+/// No transcript, page, mention, search or directory entry has anything of these customers.
 pub(crate) fn erased_are_nowhere(tenant: &Tenant, customers: &[u32]) -> Checked {
     holds_nothing_erased(tenant, &stored(tenant, |who| customers.contains(&who))?)?;
+    mentions_reach_only_the_named(tenant)?;
     let recent = tenant.ledger.texts.iter().rev().filter(|text| customers.contains(&text.customer)).take(8);
     let addresses = customers.iter().filter(|who| Channel::of(**who) == Channel::Mail).map(|who| name_of(*who));
     for query in recent.map(|text| text.word.clone()).chain(addresses) {

@@ -4,7 +4,7 @@ use super::assistant::Turn;
 use super::failure::{Check, Checked};
 use super::ledger::{Channel, Contact, Direction, LATE_MS, name_of};
 use super::setup::WECHAT_KEY;
-use super::site::{ADMIN, text};
+use super::site::{ADMIN, text, words};
 use super::sockets::Owner;
 use super::tenant::{Tenant, choose};
 use serde_json::{Value, json};
@@ -16,8 +16,9 @@ pub(crate) const SUPPLIER: &str = "supplier@partner.example";
 /// The choice with which an e-mail starts a new thread.
 pub(crate) const NEW_THREAD: u32 = 3;
 
-fn post_mail(tenant: &Tenant, from: &str, answers: Option<&str>, word: &str) -> Checked<String> {
-    let (id, message_id) = (tenant.setup.label, format!("<{}@customer.example>", word.replace("zq", "id")));
+pub(crate) fn post_mail(tenant: &Tenant, from: &str, answers: Option<&str>, word: &str) -> Checked<String> {
+    let name = words(word).next().unwrap_or(word).replace("zq", "id");
+    let (id, message_id) = (tenant.setup.label, format!("<{name}@customer.example>"));
     let thread =
         answers.map_or_else(|| "Subject: Order".to_owned(), |earlier| format!("Subject: Re: Order\r\nIn-Reply-To: {earlier}"));
     let mail = format!("From: {from}\r\nTo: support{id}@shop.example\r\nMessage-ID: {message_id}\r\n{thread}\r\n\r\n{word}\r\n");

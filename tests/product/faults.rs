@@ -22,13 +22,16 @@ pub(crate) enum Fault {
     StartIsIgnored,
     TimeoutIsIgnored,
     MergeReplaces,
+    MentionIsDropped,
+    AnybodyMerges,
 }
 
 impl Fault {
     /// The check that must find it.
     pub(crate) fn check(self) -> Check {
         match self {
-            Self::NoteIsSent => Check::Delivery,
+            Self::NoteIsSent | Self::MentionIsDropped => Check::Delivery,
+            Self::AnybodyMerges => Check::Directory,
             Self::SnoozeCloses => Check::Visibility,
             Self::SpamIsAnOrdinaryEnd => Check::Reports,
             Self::ErasureIsDropped | Self::DeletionIsDropped => Check::Removal,
@@ -77,6 +80,8 @@ impl Proxy {
             Fault::StartIsIgnored => _ = take(body, "start_in_ms"),
             Fault::TimeoutIsIgnored => _ = take(body, "timeout_ms"),
             Fault::MergeReplaces if method == "PATCH" => *body = json!({ "attributes": body["merge_attributes"] }),
+            Fault::MentionIsDropped if method == "PUT" && path.ends_with("/mentions") => return Some(200),
+            Fault::AnybodyMerges if path.ends_with("/customer/merge") => return Some(200),
             _ => {}
         }
         None

@@ -97,6 +97,8 @@ pub(crate) struct Customer {
     pub visitor: Option<String>,
     /// Replies since their last message.
     pub replies: u32,
+    /// Those that they had sent by e-mail.
+    pub transcripts: u32,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -239,6 +241,15 @@ impl Ledger {
         let root = self.customers.get(&number).and_then(|customer| customer.merged_into).unwrap_or(number);
         let merged = self.customers.iter().filter(|(_, customer)| customer.merged_into == Some(root));
         std::iter::once(root).chain(merged.map(|(number, _)| *number)).collect()
+    }
+
+    /// All who are merged with the customer go with them.
+    pub(crate) fn merge(&mut self, number: u32, into: u32) {
+        let (group, root) = (self.group(number), self.group(into)[0]);
+        for one in &group {
+            let customer = self.customer(*one);
+            (customer.merged_into, customer.can_be_unmerged) = (Some(root), group.len() == 1);
+        }
     }
 
     pub(crate) fn is_blocked(&self, number: u32) -> bool {

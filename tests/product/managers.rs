@@ -9,7 +9,7 @@ use super::tenant::{Tenant, choose};
 use serde_json::{Value, json};
 
 /// The id by which the directory finds a customer who has called, or has a text that is not erased.
-fn directory_id(tenant: &Tenant, who: u32) -> Option<String> {
+pub(crate) fn directory_id(tenant: &Tenant, who: u32) -> Option<String> {
     if Channel::of(who) == Channel::Phone {
         return tenant.ledger.customers.contains_key(&who).then(|| format!("tel:{}", name_of(who)));
     }
@@ -68,11 +68,7 @@ pub(crate) fn merge(tenant: &mut Tenant, who: u32, choice: u32) -> Checked<bool>
     let Some((id, (other, into))) = directory_id(tenant, who).zip(target) else { return Ok(false) };
     let is_done = tenant.try_admin("PUT", &format!("customers/{id}/merge"), json!({ "into": into }))?;
     if is_done {
-        let root = tenant.ledger.group(other)[0];
-        for one in &group {
-            let customer = tenant.ledger.customer(*one);
-            (customer.merged_into, customer.can_be_unmerged) = (Some(root), group.len() == 1);
-        }
+        tenant.ledger.merge(who, other);
     }
     Ok(is_done)
 }

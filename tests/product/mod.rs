@@ -30,6 +30,7 @@ mod switchboard;
 mod tasks;
 mod tenant;
 mod wait;
+mod workplace;
 mod world;
 
 use failure::Check;
@@ -88,7 +89,9 @@ fn random_weeks() {
 #[test]
 fn every_action_has_an_effect() {
     let script = parse(
-        "write 1 0; pick; reply; note; consult; snooze; take; end; reopen; sign_out; assign 1 2; away 1 2; pause 1 2; finish 1 2
+        "write 2 1; write 2 2; mail_transcript 2; mention 2 1 0; mention 2 1 1; reply 2 1 0; reply 2 1 1; mail_transcript 2
+         merge_served 2 1 0; merge_served 2 1 1; replace_agent 2 3; invite 2; erase 2 1; mail_transcript 2
+         write 1 0; pick; reply; note; consult; snooze; take; end; reopen; sign_out; assign 1 2; away 1 2; pause 1 2; finish 1 2
          write 1 2; decline 1 2; sign_out 1 2; accept; reply_in_vain; forward; supplier_writes; reply_with_copies; transfer 1 1 3
          start_thread; restart 1 0 5; write 1 1; leave; finish; write 1 3; close; write 1 4; cancel; replace_agent
          change_policy 1 0 7; merge 1 2; block 1 2; write 1 0; unblock; audit; erase 1 2; write 1 2; wait 1 0 90; audit
@@ -133,7 +136,17 @@ fn tasks_keep_their_times_attributes_and_agent_over_restarts() {
 }
 
 #[test]
-fn faults_in_resources_tenants_and_tasks_are_found() {
+fn mentions_merges_and_mail_work_in_a_new_tenant_and_after_restarts() {
+    let script = "delete_tenant; write 2 1; write 2 2; reply 2 1 0; reply 2 1 1; mention 2 1 0; mention 2 1 1; block 2 2
+        merge_served 2 1 0; merge_served 2 1 1; unblock 2; merge_served 2 1 0; merge_served 2 1 1; unmerge 2; finish 2
+        mail_transcript 2; mail_transcript 2; mail_transcript 2; mail_transcript 2; restart 1 0 5000; mail_transcript 2; invite 2
+        audit; erase 2 1; mail_transcript 2; wait 1 0 45000; audit";
+    let effective = assert_passes("the workplace", &parse(script));
+    assert!(effective.is_superset(&["mention", "merge_served", "unmerge", "mail_transcript", "invite"].into()), "{effective:?}");
+}
+
+#[test]
+fn faults_in_resources_tenants_tasks_and_desks_are_found() {
     for (fault, script) in [
         (Fault::ChangeKeepsTheSecret, "change_resource 1 1 1"),
         (Fault::SecretIsInTheSettings, ""),
@@ -144,6 +157,8 @@ fn faults_in_resources_tenants_and_tasks_are_found() {
         (Fault::StartIsIgnored, "schedule_task 1 1 1"),
         (Fault::TimeoutIsIgnored, "schedule_task; wait 1 0 10; write"),
         (Fault::MergeReplaces, "schedule_task; merge_attributes"),
+        (Fault::MentionIsDropped, "write 1 0; mention"),
+        (Fault::AnybodyMerges, "write 1 2; write 1 7; merge_served"),
     ] {
         let failure = run(&parse(script), Some(fault)).err().map(|(_, failure)| failure);
         assert_eq!(failure.as_ref().map(|failure| failure.check), Some(fault.check()), "{fault:?}: {failure:?}");

@@ -150,6 +150,9 @@ impl Setup {
             }),
             _ => json!({ "identity_key_files": { "k1": "key" }, "face": { "display": { "en": self.display_name(resource) } } }),
         };
+        if channel == Channel::LiveChat {
+            settings["email"] = json!({ "mailbox": self.name(Resource::Account(Channel::Mail)), "per_day": 10_000 });
+        }
         settings["queue"] = json!(channel.queue());
         settings
     }

@@ -13,7 +13,10 @@ use std::rc::Rc;
 pub(crate) const REFUSALS: [u16; 4] = [403, 404, 409, 422];
 
 pub(crate) struct Agent {
+    pub name: String,
     pub token: String,
+    /// The words of the notes that name this person.
+    pub mentions: BTreeSet<String>,
     /// The conversations that this person has had.
     pub conversations: BTreeSet<String>,
 }
@@ -103,7 +106,7 @@ impl Tenant {
         let name = format!("Agent {seat}.{}", self.removed.len());
         self.admin("PUT", &format!("agents/{seat}"), json!({ "name": name, "units": 3 }))?;
         let token = text(&self.admin("POST", &format!("seats/{seat}/token"), json!({ "life_s": 12 * 3_600 }))?["token"]);
-        self.agents.insert(seat, Agent { token, conversations: BTreeSet::new() });
+        self.agents.insert(seat, Agent { name, token, mentions: BTreeSet::new(), conversations: BTreeSet::new() });
         Ok(())
     }
 
@@ -173,11 +176,15 @@ impl Tenant {
 
     /// All its items, as JSON.
     pub(crate) fn transcript(&self, conversation: &str) -> Checked<String> {
-        let (mut all, mut after) = (String::new(), Value::from(0));
+        self.items(conversation).map(|all| Value::from(all).to_string())
+    }
+
+    pub(crate) fn items(&self, conversation: &str) -> Checked<Vec<Value>> {
+        let (mut all, mut after) = (Vec::new(), Value::from(0));
         while !after.is_null() {
             let mut part =
                 self.admin("GET", &format!("conversations/{conversation}/messages?max=1000&after={after}"), Value::Null)?;
-            all += &part["items"].to_string();
+            all.extend_from_slice(list(&part["items"]));
             after = part["next"].take();
         }
         Ok(all)

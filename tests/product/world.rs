@@ -95,6 +95,7 @@ impl World {
             ["configuration", "channels", "audit"].iter().try_for_each(|path| tenant.admin("GET", path, Value::Null).map(drop))?;
             checks::unanswered_are_listed(tenant)?;
             checks::agents_see_only_their_own(tenant)?;
+            checks::mentions_reach_only_the_named(tenant)?;
             reports::equal_the_ledger(tenant)
         })
     }
