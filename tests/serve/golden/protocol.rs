@@ -7,6 +7,7 @@
 use axum::body::Bytes;
 use std::collections::BTreeMap;
 use std::path::Path;
+use tidegate_email::internal::AccountMail;
 use tidegate_model::call::{Call, CallEvent};
 use tidegate_model::codec::{self, CodecError};
 use tidegate_model::file::{FileHash, FileRef};
@@ -102,6 +103,16 @@ fn transport_frames() {
     let tag = |bytes: &[u8]| (bytes[1] & 0x7f) >> 3 | if bytes[1] < 0x80 { 0 } else { bytes[2] << 4 };
     let empty = |tag: u8| Frame::read(vec![0x80 | tag << 3 | 2, tag >> 4, 0].into());
     assert_kinds("frame", samples.iter().map(|(_, bytes)| tag(bytes)), |tag| tag > 0 && empty(tag) != Err(FrameError::Unknown));
+}
+
+/// The bodies of a forwarded callback with the method `SEND MAIL`, and of its response.
+#[test]
+fn forwarded_account_mail() {
+    let [to, subject, lead, action, link, footer] = ["1", "2", "3", "4", "5", "6"].map(str::to_owned);
+    let request = serde_json::to_vec(&AccountMail { to, subject, lead, action, link, footer }).expect("JSON");
+    let response = |outcome: Result<(), &str>| serde_json::to_vec(&outcome).expect("JSON");
+    let samples = [("request", request), ("sent", response(Ok(()))), ("not sent", response(Err("why")))];
+    assert_recorded("account-mail", &samples.map(|(name, bytes)| (name.to_owned(), bytes)).into());
 }
 
 #[test]
