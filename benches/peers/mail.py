@@ -18,16 +18,12 @@ import uuid
 from pathlib import Path
 from typing import Any
 
+from node_setup import ONE_TENANT, TOKEN
+
 ROOT = Path(__file__).resolve().parents[2]
 PORTS = {"@SMTP": 11025, "@SUBMISSION": 11587, "@IMAPS": 11993, "@IMAP": 11143, "@LMTP": 11024}
 MESSAGES, ROUNDS, OFFERS = 2000, 3, 20
-TOKEN = uuid.uuid4().hex
-CONFIG = f"""listen = "127.0.0.1:0"
-data_dir = "node"
-admin = [{{ name = "bench", scope = "admin", token_file = "token" }}]
-[[tenant]]
-id = 1
-policy = "policy.toml"
+CONFIG = f"""{ONE_TENANT}
 agent = [{{ seat = 1, name = "Lin", units = {OFFERS} }}]
 [[tenant.email]]
 name = "support"

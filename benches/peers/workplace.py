@@ -20,15 +20,11 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from node_setup import ONE_TENANT, TOKEN
+
 CONVERSATIONS, OPEN_CHATS, MESSAGES, SWITCHES = 1000, 10, 20, 60
 BROWSER = "/usr/bin/chromium-headless-shell"
-TOKEN = uuid.uuid4().hex
-CONFIG = f"""listen = "127.0.0.1:0"
-data_dir = "node"
-admin = [{{ name = "bench", scope = "admin", token_file = "token" }}]
-[[tenant]]
-id = 1
-policy = "policy.toml"
+CONFIG = f"""{ONE_TENANT}
 agent = [{{ seat = 1, name = "Lin", skills = {{ help = 1 }}, units = {OPEN_CHATS} }}]
 inbox = [{{ name = "shop", account = 1 }}]
 """

@@ -265,7 +265,7 @@ pub(super) async fn page(
     Ok(TranscriptPage { conversation: id_text(id), items, next })
 }
 
-/// What was overtaken by no more than [`WINDOW`] goes before what its customer said since, without its mark; as `desk-order.js` does it.
+/// What was overtaken by no more than [`WINDOW`] goes before what its customer said since, without its mark.
 fn as_written(items: &[TranscriptItem]) -> Vec<&TranscriptItem> {
     let is_customers = |item: &TranscriptItem| matches!(item.item, Item::FromCustomer | Item::FileFromCustomer);
     let (mut shown, mut behind, mut newest) = (Vec::with_capacity(items.len()), Millis(0), Timestamp(0));
