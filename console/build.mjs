@@ -7,6 +7,21 @@ import { fileURLToPath, URL } from "node:url";
 
 const here = fileURLToPath(new URL(".", import.meta.url));
 
+/**
+ * Leaves out what no page reads: the comments of Fluent files, and the random keys of an icon's shapes, which do not compress.
+ * @type {import("esbuild").Plugin}
+ */
+const trim = {
+  name: "trim",
+  setup(bundler) {
+    const without = async (/** @type {string} */ path, /** @type {RegExp} */ pattern) => (await readFile(path, "utf8")).replace(pattern, "");
+    bundler.onLoad({ filter: /\.ftl$/ }, async ({ path }) => ({ loader: "text", contents: await without(path, /^#.*\n/gm) }));
+    bundler.onLoad({ filter: /lucide-preact.dist.esm.icons.[\w-]+\.mjs$/ }, async ({ path }) => ({
+      contents: await without(path, /,\s+key: "\w+"|^__iconData\.node;$/gm),
+    }));
+  },
+};
+
 /** @type {import("esbuild").BuildOptions} */
 export const options = {
   absWorkingDir: here,
@@ -16,7 +31,7 @@ export const options = {
   target: ["es2022", "chrome114", "firefox125", "safari17"],
   charset: "utf8",
   legalComments: "none",
-  loader: { ".ftl": "text" },
+  plugins: [trim],
   entryPoints: { app: "app/main.tsx", chat: "app/chat/main.tsx", widget: "app/widget/main.ts" },
 };
 

@@ -31,7 +31,7 @@ context-replies = Replies left
 context-due = Due
 context-from = Transferred from { $name }
 context-from-ai = Transferred from the AI assistant
-offer-returned = Requeued
+offer-returned = Reassigned
 
 tags = Tags
 tag-add = Add a tag

@@ -179,6 +179,7 @@ tab-tenants = Tenants
 tenants-lead = Each tenant is a contact centre of its own, with its own people, channels and customers. Its people see it as their team.
 add-tenant = Add tenant
 tenant = Tenant
+tenant-unnamed = Team
 tenant-id = Number
 tenant-id-hint = The API uses it. By default, the next free one.
 number-taken = Tenant { $number } already exists. Choose another number.

@@ -176,6 +176,7 @@ tab-tenants = 租户
 tenants-lead = 每个租户都是独立的客服中心，拥有各自的人员、渠道和客户。在导航和登录页中，它显示为“团队”。
 add-tenant = 添加租户
 tenant = 租户
+tenant-unnamed = 团队
 tenant-id = 编号
 tenant-id-hint = 用于接口。默认为下一个可用编号。
 number-taken = 租户 { $number } 已存在，请换一个编号。

@@ -39,8 +39,19 @@ addEventListener("securitypolicyviolation", (event) => note(`${event.violatedDir
 console.error = (error) => note(error?.stack ?? String(error));
 new MutationObserver((changes) => (activity += changes.some((one) => one.addedNodes.length))).observe(document.body, { subtree: true, childList: true });
 
+const callButtons = () => [...document.querySelectorAll(".phone-bar button")].map(labelOf).join();
+
+/** A call changes after the node has answered the command. The press that asked for the change lasts until it is shown. */
+async function awaitCall(what, isShown) {
+  pending.add(what);
+  while (pending.has(what) && !isShown()) await pause(10);
+  activity += pending.delete(what);
+}
+
 window.fetch = async (...request) => {
   const [ticket, method, view] = [{}, request[0].method ?? "GET", viewOf()];
+  const callCommand = method === "POST" && request[0].url.includes("/v1/desk/calls/") && request[0].clone();
+  const buttons = callCommand && callButtons();
   if (!isPolling) pending.add(ticket);
   try {
     const response = await plainFetch(...request);
@@ -49,6 +60,15 @@ window.fetch = async (...request) => {
     const isExpected = state?.refusals.some((type) => body.includes(`"/problems/${type}"`));
     if (NOT_UNDERSTOOD.includes(response.status) && !isExpected) note(`${response.status} ${method} ${path} ${body}`);
     if (state && method !== "GET" && !/\/(edit|validate|test)$/.test(path) && state.saved[view] !== true) state.saved[view] = response.ok || body;
+    if (response.ok && method === "POST" && /\/desk\/lines\/.+\/calls$/.test(path)) {
+      const { conversation } = JSON.parse(body);
+      awaitCall(`call ${conversation}`, () => document.querySelector(`.thread[data-conversation="${conversation}"] .call`));
+    } else if (response.ok && callCommand) {
+      const { action } = await callCommand.json();
+      // Hanging up ends the call first, and the contact a moment later.
+      const isShown = () => (action === "hang_up" ? !callButtons() : callButtons() !== buttons);
+      if (!["connect", "key"].includes(action)) awaitCall(`call ${action}`, isShown);
+    }
     return response;
   } finally {
     activity += pending.delete(ticket);
@@ -171,7 +191,7 @@ function scan() {
   const all = roots().flatMap((root) => [...root.querySelectorAll(CONTROLS)]);
   for (const one of state.prefersLast ? all : all.reverse()) {
     const isShown = (one.type === "file" ? one.parentElement : one).checkVisibility({ visibilityProperty: true });
-    if (!isShown || one.matches(":disabled, [aria-disabled=true], [readonly]")) continue;
+    if (!isShown || one.matches(":disabled, [aria-disabled=true], [readonly]") || (state.except && one.closest(state.except))) continue;
     const key = keyOf(one, title);
     if (!state.isThorough && new RegExp(state.repetitive).test(key)) continue;
     if (!one.options) shown.set(key, one);

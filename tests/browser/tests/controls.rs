@@ -65,6 +65,8 @@ async fn crawl(shop: &Shop, scope: Value, expected: &[&str], start: impl AsyncFn
     let mut state = json!({
         // The elements whose controls are pressed, beside dialogs and menus, and the addresses at which they are.
         "within": ".shell-section", "route": "",
+        // The elements among them whose controls another test presses.
+        "except": null,
         // How many parts of an address name a page.
         "depth": 1,
         // The controls that are pressed again in each view of a page.
@@ -187,14 +189,16 @@ async fn inbox_with_a_chat() {
         shop.serve(1, &conversation).await;
         show(&shop, &conversation, "#field").await;
     };
-    let faults = crawl(
-        &shop,
-        inbox_scope(".desk, .desk-overlays"),
-        &["\"accept\"", "button send", "button end", "button snooze", "button transfer"],
-        start,
-    )
-    .await;
-    finish(shop, &[faults]).await;
+    let mut scope = inbox_scope(".desk, .desk-overlays");
+    // Dialling starts a call. `inbox_with_a_mail_and_a_call` presses its controls, with a microphone and a new call at each start.
+    scope["except"] = json!(".call, .phone-dock");
+    let expected = ["\"accept\"", "button send", "button end", "button snooze", "button transfer", "dial-call"];
+    let mut faults = vec![crawl(&shop, scope, &expected, &start).await];
+    // A row's menu depends on its conversation, which may have ended by the time the menu is opened above.
+    shop.load("desk", shop.node.agent(0)).await;
+    let row = inbox_scope("#inbox-list li:has(> a[aria-current=true])");
+    faults.push(crawl(&shop, row, &["list-snooze"], start).await);
+    finish(shop, &faults).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -219,7 +223,16 @@ async fn inbox_with_a_mail_and_a_call() {
         let conversation = placed["conversation"].as_str().unwrap_or_else(|| panic!("{placed}"));
         show(&shop, conversation, ".call:is([data-state=live], [data-state=incoming])").await;
     };
-    faults.push(crawl(&shop, inbox_scope(".call"), &["call-hold", "call-mute", "call-keypad", "call-hang-up"], call).await);
+    let in_bar = ["call-hold", "call-mute", "call-record", "call-keypad", "call-hang-up"];
+    faults.push(crawl(&shop, inbox_scope(".call"), &in_bar, &call).await);
+    let other = shop.chat("sales").await;
+    let docked = async || {
+        call().await;
+        open(&shop, &format!("#/inbox/{other}")).await;
+        shop.browser.until("document.querySelector('.phone-dock [data-state=live]')").await;
+    };
+    let in_dock = ["\"mute\"", "\"unmute\"", "\"hold\"", "\"resume\"", "\"hang up\""];
+    faults.push(crawl(&shop, inbox_scope(".phone-dock"), &in_dock, docked).await);
     finish(shop, &faults).await;
 }
 

@@ -113,7 +113,7 @@ async fn an_agent_filters_reads_and_changes_the_conversations_of_three_lists() {
     tab(&browser, "mine", "Ann Lee,王芳").await;
     browser.press(&format!("{} a", row(&browser, "王芳").await)).await;
     browser.until(&says(".customer-panel h2", "王芳")).await;
-    assert_eq!(browser.ask(&says(".customer-panel", "Requeued")).await, false);
+    assert_eq!(browser.ask(&says(".customer-panel", "Reassigned")).await, false);
     // A mark that was left from before the pick would make the count below wrong.
     browser.press(&format!("{anns} a")).await;
     browser.until("!document.querySelector('#inbox-list [data-unread]')").await;

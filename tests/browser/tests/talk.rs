@@ -255,7 +255,7 @@ async fn a_desk_names_who_transferred_the_contact() {
     browser.another(false).await;
     desk(&browser, node.base(), node.agent(1)).await;
     browser.press("#ready").await;
-    browser.until(&says(".offer", "Requeued")).await;
+    browser.until(&says(".offer", "Reassigned")).await;
     browser.run("document.querySelector('.offer .accept').click()", vec![]).await;
     browser.until(&says(".context", "Transferred from Lin")).await;
     pictures(&browser, "desk-transferred").await;

@@ -17,7 +17,7 @@ const ID_MAX = 4_294_967_295;
 /** How many numbers are tried when the next ones belonged to deleted tenants. */
 const ATTEMPTS = 20;
 
-export const tenantName = ({ name, tenant }: Tenant): string => (name ? visibleName(name) : `${t("tenant")} ${tenant}`);
+export const tenantName = ({ name, tenant }: Tenant): string => (name ? visibleName(name) : `${t("tenant-unnamed")} ${tenant}`);
 export const tenantPath = (tenant: number) => ({ params: { path: { tenant: String(tenant) } } });
 export const readTenants = async (): Promise<Tenant[]> => (await ok(staff.GET("/v1/tenants"))).tenants;
 const write = (tenant: number, body: Body): Promise<Tenant> => ok(staff.PUT("/v1/tenants/{tenant}", { ...tenantPath(tenant), body }));
