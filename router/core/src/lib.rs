@@ -64,6 +64,7 @@ pub mod internal {
     pub use crate::compat::{NewerExits, exit_totals};
     pub use crate::policy::text::parse_with_desk;
     pub use crate::tenant::ai_changes::ai_timelines;
+    pub use crate::tenant::capacity::free_units;
 
     /// The latest entry that a tenant has begun to handle.
     pub const fn latest_seq(tenant: &crate::Tenant) -> tidegate_model::Seq {

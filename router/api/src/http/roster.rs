@@ -428,7 +428,7 @@ pub(super) async fn queues(Path(tenant): Path<String>, asked: Asked) -> Result<J
     let api = &asked.api;
     let oldest = super::conversations::oldest(api, tenant).await?;
     let question = api.node(tenant).query(tenant, |machine| {
-        let staffing = super::workplace::capacity::Capacity::of(machine).staffing();
+        let staffing = super::workplace::capacity::staffing(machine);
         (machine.queues(), machine.supply(), staffing, machine.ledger(), machine.scheduled())
     });
     let (mut views, supply, staffing, mut ledger, scheduled) = question.await.map_err(|error| Problem::of_port(&error))?;

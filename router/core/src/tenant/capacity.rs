@@ -15,6 +15,11 @@ use tidegate_model::internal::since;
 use tidegate_model::output::{Parked, SeatNotice};
 use tidegate_model::{QueueName, SeatId, Timestamp};
 
+/// The units that a contact of this queue would find free with an agent, whatever their presence.
+pub fn free_units(tenant: &Tenant, seat: SeatId, queue: QueueName) -> u16 {
+    tenant.seat_slot(seat).and_then(|slot| tenant.seats.get(slot)).map_or(0, |seat| tenant.free_for(seat, queue))
+}
+
 impl Tenant {
     /// Whether claims may be parked now.
     pub(super) fn parks(&self) -> bool {

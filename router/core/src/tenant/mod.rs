@@ -20,7 +20,7 @@ mod beside;
 mod browse;
 mod call;
 mod callback;
-mod capacity;
+pub(crate) mod capacity;
 mod clock;
 mod content;
 mod deskless;

@@ -1,6 +1,6 @@
 //! A tenant's queues, channels and agents as they are now, for the console and for the desk's list of colleagues.
 
-use super::capacity::{Capacity, is_ready};
+use super::capacity::{self, is_ready};
 use super::port;
 use crate::http::names::Names;
 use crate::http::op::{Declare, Op, get};
@@ -139,10 +139,8 @@ async fn people_for(api: &Api, tenant: TenantId, queue: Option<QueueName>) -> Re
     let found = api.node(tenant).query(tenant, move |machine| {
         let enabled = machine.seats().into_iter().filter(|view| !machine.seat_access(view.seat).disabled);
         let name = |view: &SeatView| machine.agent_name(view.seat).unwrap_or_default().to_owned();
-        let capacity = Capacity::of(machine);
-        enabled
-            .map(|view| Person { name: name(&view), is_ai: machine.is_ai(view.seat), free: capacity.free(&view, queue), view })
-            .collect()
+        let free = |view: &SeatView| tidegate_core::internal::free_units(machine, view.seat, queue.unwrap_or(QueueName::NONE));
+        enabled.map(|view| Person { name: name(&view), is_ai: machine.is_ai(view.seat), free: free(&view), view }).collect()
     });
     found.await.map_err(port)
 }
@@ -158,7 +156,7 @@ pub(super) fn keep_named(people: &mut Vec<Person>, part: Option<String>) {
 pub(super) async fn queues(api: &Api, tenant: TenantId) -> Result<Vec<Value>, Problem> {
     let node = api.node(tenant);
     let question =
-        node.query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger(), Capacity::of(machine).staffing()));
+        node.query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger(), capacity::staffing(machine)));
     let (mut views, supply, ledger, staffing) = question.await.map_err(port)?;
     tidegate_node::internal::add_set_aside(node.live(), tenant, &ledger, &mut views);
     let offered: BTreeMap<QueueName, u32> = supply.into_iter().map(|(queue, offered, _)| (queue, offered)).collect();
