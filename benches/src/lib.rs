@@ -18,24 +18,6 @@ pub fn cpu_ns() -> u64 {
     time.tv_sec as u64 * 1_000_000_000 + time.tv_nsec as u64
 }
 
-/// Processor time of another process and of its children, threads included, in nanoseconds as the scheduler counts them. What ended
-/// in between is not counted.
-pub fn process_cpu_ns(pid: u32) -> u64 {
-    let own = |pid: u32| -> u64 {
-        let tasks = std::fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
-        let times = tasks.filter_map(|task| std::fs::read_to_string(task.path().join("schedstat")).ok());
-        times.filter_map(|text| text.split(' ').next().and_then(|ns| ns.parse::<u64>().ok())).sum()
-    };
-    let children = std::fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(|entry| {
-        let child: u32 = entry.file_name().to_str()?.parse().ok()?;
-        let stat = std::fs::read_to_string(format!("/proc/{child}/stat")).ok()?;
-        // Behind the command in brackets: state, then the parent.
-        let parent: u32 = stat.rsplit_once(") ")?.1.split(' ').nth(1)?.parse().ok()?;
-        (parent == pid).then_some(child)
-    });
-    own(pid) + children.map(own).sum::<u64>()
-}
-
 /// The machine's load averages of 1, 5 and 15 minutes, as text; empty where the system does not tell. Behind them the allocator, when it
 /// is not the binary's.
 pub fn load() -> String {
