@@ -23,7 +23,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::policy;
-use tidegate_model::port::{BoxFuture, Delivery, PortError, Promise, PushAnswer, SeatPort, Undelivered};
+use tidegate_model::port::{BoxFuture, CustomerGrant, Delivery, PortError, Promise, PushAnswer, SeatPort, Undelivered};
 use tidegate_model::survey::Questions;
 use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, EventId, SeatId, TenantId};
 
@@ -199,13 +199,17 @@ pub struct Host {
     pub(crate) catalogue: Arc<parking_lot::RwLock<Option<Catalogue>>>,
     /// Knows when seats were AI agents'.
     pub(crate) names: Option<Arc<crate::NameTable>>,
+    pub(crate) call_offers: CallOffers,
 }
+
+/// Whether a web customer's inbox offers click-to-call. The voice channel sets it, and web chat reads it.
+pub(crate) type CallOffers = Arc<parking_lot::RwLock<Option<Box<dyn Fn(&CustomerGrant) -> bool + Send + Sync>>>>;
 
 impl Host {
     /// A host without AI agents.
     pub fn new(ports: Ports, seats: Arc<dyn SeatPort>, authority: Arc<TokenAuthority>, signing_key: [u8; 32]) -> Self {
-        let (ai_seats, inboxes, providers, catalogue) = Default::default();
-        Self { ports, seats, authority, ai_seats, signing_key, inboxes, node: None, providers, catalogue, names: None }
+        let (ai_seats, inboxes, providers, catalogue, call_offers) = Default::default();
+        Self { ports, seats, authority, ai_seats, signing_key, inboxes, node: None, providers, catalogue, names: None, call_offers }
     }
 
     /// Whether an AI agent has this seat now.

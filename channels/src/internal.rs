@@ -21,6 +21,8 @@ pub use crate::shared::inboxes::{Inboxes, LiveInbox};
 pub use crate::web::agents::display_name;
 pub use crate::web::service::WebService;
 pub use crate::web::transcript_mail::{Callbacks, TRANSCRIPT_QUERY};
+pub use percent_encoding::percent_decode_str;
+pub use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
 
 /// Has the table hold these names of a tenant, in place of those that it declared before.
 pub fn declare_names(table: &crate::NameTable, tenant: TenantId, names: &[String]) {
@@ -108,4 +110,14 @@ pub fn has_inbox(host: &Host, tenant: TenantId, name: &str) -> bool {
 /// The settings of the listener that confined accounts share, such as `sip`, if the operator has one.
 pub fn shared_listener<T: serde::de::DeserializeOwned>(check: &Check<'_>, protocol: &str) -> Option<T> {
     T::deserialize(check.confinement?.listeners.get(protocol)?).ok()
+}
+
+/// Tells web chat which customers may call. `offers` must not keep the host alive.
+pub fn offer_calls(host: &Host, offers: impl Fn(&CustomerGrant) -> bool + Send + Sync + 'static) {
+    *host.call_offers.write() = Some(Box::new(offers));
+}
+
+/// Has web chat tell its pages what [`offer_calls`] says.
+pub fn show_call_offers(web: &WebService, host: &Host) {
+    web.call_offers.get_or_init(|| Arc::clone(&host.call_offers));
 }

@@ -293,7 +293,9 @@ fn other_routes() -> Vec<Operation> {
         download("/v1/desk/files/{file}", "deskDownload", "Download a file as an agent")
             .query("conversation", conversation(), "Also look in this conversation, whose assignee the agent is.")
             .problems(&["bad-parameter"]),
-        socket("/v1/web/ws", "webSocket", "Open the customer WebSocket"),
+        socket("/v1/web/ws", "webSocket", "Open the customer WebSocket")
+            .query("inbox", any_text(), "The inbox's name. With it, the first frame may open the session, and a refusal is an `error` frame.")
+            .query("resume", any_text(), "A returning visitor's conversation, or `any`. Without it, an overloaded node takes the visitor for a new one."),
         socket("/v1/desk/ws", "deskSocket", "Open the agent desk WebSocket"),
     ]
 }

@@ -2,6 +2,7 @@
 //!
 //! Each of the three has a service of its own, with its routes, its limits and its drain. None of them imports another.
 
+mod admitted;
 pub(crate) mod inboxes;
 
 use crate::bucket::Bucket;
@@ -9,6 +10,7 @@ use crate::config::{Config, ConfigError, WebLimits, origin_allowed};
 use crate::gauges::{Counters, Gauge, Level, Slot, bump};
 use crate::problem::Problem;
 use crate::request::bearer;
+use admitted::Admitted;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header, request};
 use dashmap::DashMap;
 use inboxes::{Inboxes, LiveInbox};
@@ -33,6 +35,7 @@ pub struct Shared {
     pub(crate) counters: Counters,
     /// A customer's posts and file transfers count against one rate.
     pub(crate) rates: Rates,
+    pub(crate) admitted: Admitted,
     started: Instant,
 }
 
@@ -101,6 +104,7 @@ impl Shared {
             rates: Rates::new(config.web),
             inboxes: Arc::new(Inboxes::take_from(&mut config)),
             desk_origins: RwLock::new(std::mem::take(&mut config.desk_origins)),
+            admitted: Admitted::default(),
             started: Instant::now(),
             config,
         }))
@@ -192,6 +196,8 @@ impl Shared {
     pub(crate) fn admit(&self, token: &str, origin: Option<&str>) -> Result<Admission, Problem> {
         let grant = self.auth.customer(token).map_err(|error| self.bad_token(error))?;
         let (_, may_write) = self.check_grant(&grant, origin)?;
+        let fresh_expiry_s = (self.config.clock)().saturating_add(self.config.web.token.as_secs());
+        self.admitted.note_token(&grant, token, fresh_expiry_s, self.now());
         Ok(Admission { grant, may_write })
     }
 

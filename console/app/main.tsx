@@ -3,6 +3,7 @@
 import "./ui/tokens.css";
 import "./lib/theme";
 import { render } from "preact";
+import { loadLanguage } from "./lib/language";
 import Workplace from "./shell";
 import SignIn from "./sign-in";
 import Start from "./start";
@@ -10,4 +11,4 @@ import Wall from "./wall";
 
 const root = document.getElementById("page");
 const View = { start: Start, "sign-in": SignIn, wall: Wall }[root?.dataset.page ?? ""] ?? Workplace;
-if (root) render(<View />, root);
+if (root) loadLanguage().then(() => render(<View />, root));

@@ -1,7 +1,7 @@
 //! Answers with a file: packed or plain, whole or "not modified", under headers that let a page do only what it must.
 //!
-//! Packing and hashing happen once, when a file is first requested. Nothing depends on a request but two of its headers and the
-//! chat's inbox.
+//! Packing and hashing happen once, when a file is first requested. Nothing depends on a request but two of its headers, the
+//! version that it names and the chat's inbox.
 
 use crate::table::{FILES, File, Kind};
 use axum::Router;
@@ -64,10 +64,24 @@ impl Ready {
         Self { file, packed: pack(&plain), plain, tag }
     }
 
-    fn answer(&self, asked: &HeaderMap) -> Response {
+    /// How long a browser or a proxy may keep the file without asking.
+    fn cache_control(&self, query: Option<&str>) -> &'static str {
+        let version = query.and_then(|query| query.strip_prefix("v="));
+        match self.file.name {
+            WIDGET => "max-age=600",
+            // Briefly, because its policy names the inbox's origins.
+            "chat.html" => "max-age=60",
+            _ if version.is_some() && version == self.tag.to_str().ok().map(|tag| tag.trim_matches('"')) => {
+                "max-age=31536000, immutable"
+            }
+            // Asked again every time and answered by tag: modules of two versions must never meet in one page.
+            _ => "no-cache",
+        }
+    }
+
+    fn answer(&self, asked: &HeaderMap, query: Option<&str>) -> Response {
         let mut headers = HeaderMap::new();
-        // Asked again every time and answered by tag: modules of two versions must never meet in one page.
-        headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+        headers.insert(header::CACHE_CONTROL, HeaderValue::from_static(self.cache_control(query)));
         headers.insert(header::ETAG, self.tag.clone());
         headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
         headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
@@ -147,8 +161,8 @@ pub fn routes_framed_by(origins: impl Fn(&str) -> Vec<String> + Send + Sync + 's
     for file in FILES {
         let ready = Arc::new(LazyLock::new(|| Ready::of(*file)));
         let origins = (file.name == "chat.html").then(|| Arc::clone(&origins));
-        let answer = move |RawQuery(query), asked: HeaderMap| async move {
-            let mut response = ready.answer(&asked);
+        let answer = move |RawQuery(query): RawQuery, asked: HeaderMap| async move {
+            let mut response = ready.answer(&asked, query.as_deref());
             if let Some(policy) = origins.and_then(|origins| framed_by(&origins(&inbox_of(&query?)?))) {
                 response.headers_mut().insert(header::CONTENT_SECURITY_POLICY, policy);
             }

@@ -65,6 +65,7 @@ pub const FILES: &[File] = files! {
     Page "start.html";
     Page "wall.html";
     Module "app.js";
+    Module "zh.js";
     Module "chat.js";
     Module "widget.js";
     Style "app.css";

@@ -29,7 +29,7 @@ fn gzip_size(name: &str) -> usize {
 
 /// The files that a page links to.
 fn linked(page: &str) -> impl Iterator<Item = &'static str> {
-    text(page).split('"').filter_map(|value| value.trim_start_matches("../").strip_prefix("console/"))
+    text(page).split('"').filter_map(|value| value.trim_start_matches("../").strip_prefix("console/")?.split('?').next())
 }
 
 #[test]
@@ -46,6 +46,7 @@ fn pages_stay_within_their_size_limits() {
         let size: usize = linked(page).chain([page]).map(gzip_size).sum();
         assert!(size <= limit, "{page} loads {size} bytes; the limit is {limit}");
     }
+    assert!(gzip_size("app.js") <= 300_000, "the application's script has {} bytes", gzip_size("app.js"));
     assert!(gzip_size("widget.js") <= 3_000, "the widget's loader has {} bytes", gzip_size("widget.js"));
 }
 

@@ -42,7 +42,12 @@ async fn every_file_has_its_headers() {
         assert_eq!(header(&answer, "content-type"), file.kind.media_type());
         assert_eq!(header(&answer, "x-content-type-options"), "nosniff");
         assert_eq!(header(&answer, "referrer-policy"), "no-referrer");
-        assert_eq!(header(&answer, "cache-control"), "no-cache");
+        let kept = match file.name {
+            "widget.js" => "max-age=600",
+            "chat.html" => "max-age=60",
+            _ => "no-cache",
+        };
+        assert_eq!(header(&answer, "cache-control"), kept);
         let policy = header(&answer, "content-security-policy").to_owned();
         for rule in [
             "default-src 'none'",
@@ -86,6 +91,17 @@ async fn what_is_known_is_not_sent_again() {
     }
     assert_eq!(ask("/chat/", &[("if-none-match", "\"other\"")]).await.status(), StatusCode::OK);
     assert_ne!(tag, header(&ask("/desk/", &[]).await, "etag"));
+}
+
+#[tokio::test]
+async fn the_chats_files_are_kept_only_under_their_own_version() {
+    let page = String::from_utf8(bytes(ask("/chat/", &[]).await).await).expect("text");
+    let paths: Vec<_> = page.split('"').filter_map(|value| value.strip_prefix("..")).collect();
+    assert_eq!(paths.len(), 3);
+    for path in paths {
+        assert_eq!(header(&ask(path, &[]).await, "cache-control"), "max-age=31536000, immutable", "{path}");
+        assert_eq!(header(&ask(&format!("{path}0"), &[]).await, "cache-control"), "no-cache", "another release's {path}");
+    }
 }
 
 #[tokio::test]

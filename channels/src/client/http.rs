@@ -24,6 +24,14 @@ pub struct NewVisitor {
     pub name: Option<String>,
 }
 
+impl NewVisitor {
+    /// Who asks for a session, without the inbox.
+    pub(super) fn fields(&self) -> Value {
+        let fields = [("visitor", &self.visitor), ("identity", &self.identity), ("name", &self.name)];
+        Value::Object(fields.into_iter().filter_map(|(name, value)| Some((name.to_owned(), json!(value.as_ref()?)))).collect())
+    }
+}
+
 /// A visitor with a token.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Visitor {
@@ -40,16 +48,8 @@ pub struct Visitor {
 /// # Errors
 /// [`ClientError`]: not reachable, refused, or busy.
 pub async fn open_session(base: &str, new: &NewVisitor) -> Result<Visitor, ClientError> {
-    let mut body = json!({"inbox": new.inbox});
-    if let Some(visitor) = &new.visitor {
-        body["visitor"] = json!(visitor);
-    }
-    if let Some(identity) = &new.identity {
-        body["identity"] = json!(identity);
-    }
-    if let Some(name) = &new.name {
-        body["name"] = json!(name);
-    }
+    let mut body = new.fields();
+    body["inbox"] = json!(new.inbox);
     let (status, answer) = send(base, "POST", "/v1/web/sessions", &[], body.to_string().into_bytes()).await?;
     if status != 201 {
         return Err(refused(&answer));

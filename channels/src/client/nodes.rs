@@ -25,6 +25,8 @@ pub(super) struct Link {
     /// Whether a greeting was begun at this node, and cancelled.
     is_greeting: bool,
     pub token: String,
+    /// From a `session` frame.
+    pub visitor: String,
     pub wire: Option<Wire>,
     next_id: u64,
     id_prefix: String,
@@ -34,12 +36,19 @@ impl Link {
     /// To one node; nothing is connected yet.
     pub fn to(base: &str, token: &str) -> Self {
         let (base, token) = (base.to_owned(), token.to_owned());
-        Self { base, bases: Vec::new(), at: 0, is_greeting: false, token, wire: None, next_id: 1, id_prefix: fresh_prefix() }
+        let (bases, visitor) = Default::default();
+        Self { base, bases, at: 0, is_greeting: false, token, visitor, wire: None, next_id: 1, id_prefix: fresh_prefix() }
     }
 
     /// To any of these; the last one is tried last.
     pub fn among(bases: &[String], token: &str) -> Self {
         Self { bases: bases.to_vec(), at: bases.len().saturating_sub(1), ..Self::to("", token) }
+    }
+
+    /// Goes on at the node in use, and may turn to any of these.
+    pub fn add_nodes(&mut self, bases: &[String]) {
+        self.at = bases.iter().position(|base| *base == self.base).unwrap_or(0);
+        self.bases = bases.to_vec();
     }
 
     /// Whether there is more than one node.
@@ -66,7 +75,8 @@ impl Link {
     pub async fn open(&mut self, path: &str, hello: &Value, passes: fn(&str) -> bool) -> Result<Value, ClientError> {
         self.wire = None;
         let mut wire = Wire::connect(&self.base, path).await?;
-        wire.send(hello).await?;
+        // A node that refuses at once may have closed already. Its reason is still there to read.
+        let _ = wire.send(hello).await;
         loop {
             let frame = wire.next().await?;
             match frame["type"].as_str() {
@@ -74,6 +84,7 @@ impl Link {
                     self.wire = Some(wire);
                     return Ok(frame);
                 }
+                Some("session") => (self.token, self.visitor) = (text(&frame, "token"), text(&frame, "visitor")),
                 Some("error") if passes(&text(&frame["problem"], "type")) => {}
                 Some("error") => return Err(refused(&frame["problem"])),
                 Some("bye" | "busy") => return Err(busy(&frame)),

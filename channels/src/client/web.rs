@@ -3,11 +3,12 @@
 //! It keeps what a real page keeps: the newest number it has, the acts that were not acknowledged, and nothing else. Items
 //! that come while an answer is awaited are kept in order and given out by [`WebClient::next_event`].
 
-use crate::client::http::{download, upload};
+use crate::client::http::{NewVisitor, download, upload};
 use crate::client::nodes::{Link, Linked, client_methods};
 use crate::client::{Ack, ClientError, FileSeen, busy, number, refused, text};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 /// How a contact begins.
@@ -131,10 +132,62 @@ pub struct WebClient {
     conversation: String,
     standing: Option<StandingSeen>,
     standings: u64,
+    /// Set when the session opens in the `hello`.
+    new: Option<Box<NewVisitor>>,
+    /// By seat.
+    agent_names: BTreeMap<String, String>,
 }
 
 impl WebClient {
     client_methods!(WebEvent);
+
+    /// Opens a session and connects in one request, as the widget does. `conversation` is a returning visitor's from last time:
+    /// it lets an overloaded node decide early.
+    ///
+    /// # Errors
+    /// [`ClientError`]: not reachable, refused, or busy.
+    pub async fn open(base: &str, new: &NewVisitor, conversation: Option<&str>) -> Result<Self, ClientError> {
+        let mut client = Self::new(Link::to(base, ""), 0);
+        client.new = Some(Box::new(new.clone()));
+        conversation.unwrap_or_default().clone_into(&mut client.conversation);
+        client.resume().await?;
+        Ok(client)
+    }
+
+    /// From now on it behaves as if it were made by [`Self::among`].
+    #[must_use]
+    pub fn with_nodes(mut self, bases: &[String]) -> Self {
+        self.link.add_nodes(bases);
+        self
+    }
+
+    /// After [`Self::open`]: the visitor id to keep; empty for verified visitors.
+    pub fn visitor(&self) -> &str {
+        &self.link.visitor
+    }
+
+    /// After [`Self::open`]: an agent's display name, once the server has told it.
+    pub fn agent_name(&self, seat: &str) -> Option<&str> {
+        self.agent_names.get(seat).map(String::as_str)
+    }
+
+    /// The socket's path and its first frame.
+    fn hello(&self) -> (String, Value) {
+        let mut hello = json!({"type": "hello", "after": self.newest});
+        match &self.new {
+            Some(new) if self.link.token.is_empty() => hello["session"] = new.fields(),
+            _ => hello["token"] = json!(self.link.token),
+        }
+        let Some(new) = &self.new else { return ("/v1/web/ws".to_owned(), hello) };
+        let path = format!("/v1/web/ws?inbox={}", utf8_percent_encode(&new.inbox, NON_ALPHANUMERIC));
+        let resume = match self.conversation.as_str() {
+            _ if new.identity.is_some() => "any",
+            "" if new.visitor.is_some() => "any",
+            "" => return (path, hello),
+            conversation => conversation,
+        };
+        (format!("{path}&resume={resume}"), hello)
+    }
 
     /// Connects with a session's token; items after `after` follow.
     ///
@@ -168,6 +221,8 @@ impl WebClient {
             conversation: String::new(),
             standing: None,
             standings: 0,
+            new: None,
+            agent_names: BTreeMap::new(),
         }
     }
 
@@ -336,9 +391,9 @@ impl Linked for WebClient {
     }
 
     async fn greet(&mut self) -> Result<(), ClientError> {
-        let hello = json!({"type": "hello", "token": self.link.token, "after": self.newest});
+        let (path, hello) = self.hello();
         // The welcome says from where it goes on.
-        let welcome = self.link.open("/v1/web/ws", &hello, |problem| problem.ends_with("resume-ahead")).await?;
+        let welcome = self.link.open(&path, &hello, |problem| problem.ends_with("resume-ahead")).await?;
         self.newest = u32::try_from(number(&welcome, "n")).unwrap_or(0);
         self.conversation = text(&welcome, "conversation");
         Ok(())
@@ -372,6 +427,10 @@ impl Linked for WebClient {
                     wait_ms: wait.is_object().then(|| (number(wait, "p50"), number(wait, "p90"))),
                     at: number(frame, "at"),
                 });
+                Ok(())
+            }
+            Some("agent") => {
+                self.agent_names.insert(text(frame, "seat"), text(frame, "name"));
                 Ok(())
             }
             Some("typing") => {

@@ -2,16 +2,17 @@
 
 use super::rim::resume_page;
 use super::service::WebService;
+use super::updates::seat_of;
 use crate::problem::Problem;
 use crate::request::{Reply, json};
-use crate::shared::admit;
+use crate::shared::{Shared, admit};
 use axum::extract::{RawQuery, State};
 use axum::http::{HeaderMap, StatusCode};
 use serde::Serialize;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 use tidegate_model::SeatId;
-use tidegate_model::output::Item;
+use tidegate_model::port::CustomerGrant;
 
 #[derive(Serialize)]
 struct Agent {
@@ -24,12 +25,12 @@ pub fn display_name(name: &str) -> Option<&str> {
     Some(name.trim()).filter(|name| !name.is_empty() && !name.contains('@'))
 }
 
-fn seat_of(item: Item) -> Option<SeatId> {
-    match item {
-        Item::Assigned { seat } | Item::FromSeat { seat } | Item::FileFromSeat { seat } => Some(seat),
-        Item::Joined { seat, role } if role.is_open() => Some(seat),
-        _ => None,
+/// The name by which an inbox's visitors know an agent, if any.
+pub(super) async fn name_of(shared: &Shared, grant: &CustomerGrant, seat: SeatId) -> Option<String> {
+    if shared.inboxes.of(grant.tenant, grant.account)?.brand.hides_agents || shared.config.names.is_ai(grant.tenant, seat) {
+        return None;
     }
+    display_name(&shared.desk_port.catalogue(grant.tenant, seat).await?.agent).map(str::to_owned)
 }
 
 pub(crate) async fn agent(State(web): State<Arc<WebService>>, headers: HeaderMap, RawQuery(query): RawQuery) -> Reply {
@@ -43,10 +44,8 @@ pub(crate) async fn agent(State(web): State<Arc<WebService>>, headers: HeaderMap
     let mut name = None;
     if !shared.inbox_of(&grant)?.brand.hides_agents {
         let page = resume_page(shared, &grant, n - 1, 1).await.map_err(|error| Problem::port(&error))?;
-        let seat = page.first().and_then(|item| seat_of(item.item));
-        if let Some(seat) = seat.filter(|seat| !shared.config.names.is_ai(grant.tenant, *seat)) {
-            let own = shared.desk_port.catalogue(grant.tenant, seat).await;
-            name = own.and_then(|own| display_name(&own.agent).map(str::to_owned));
+        if let Some(seat) = page.first().and_then(|item| seat_of(item.item)) {
+            name = name_of(shared, &grant, seat).await;
         }
     }
     Ok(json(StatusCode::OK, &Agent { name }))

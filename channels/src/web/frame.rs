@@ -45,6 +45,11 @@ pub enum ClientFrame {
     Typing,
     /// Are you there?
     Ping,
+    /// Asks for a queue's availability, now and whenever it changes.
+    Availability {
+        /// The queue; none for the inbox's own.
+        queue: QueueName,
+    },
 }
 
 /// An act with the client's own id.
@@ -170,11 +175,14 @@ fn decode_plain(kind: &str, mut object: Object<'_>) -> Result<ClientFrame, Probl
         "ack" => ClientFrame::Ack { n: object.number("n", u64::from(u32::MAX))? as u32 },
         "typing" => ClientFrame::Typing,
         "ping" => ClientFrame::Ping,
+        "availability" => ClientFrame::Availability {
+            queue: object.opt_text("queue", SHORT_BYTES_MAX)?.map_or(QueueName::NONE, |name| QueueName::of(&name)),
+        },
         other => {
             return Err(Problem::field(
                 "type",
                 format!(
-                    "unknown type `{}`; expected one of: hello, begin, request_agent, message, leave, call_back, answer, ack, typing, ping",
+                    "unknown type `{}`; expected one of: hello, begin, request_agent, message, leave, call_back, answer, ack, typing, ping, availability",
                     clip(other)
                 ),
             ));

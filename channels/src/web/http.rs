@@ -4,23 +4,21 @@
 //! (an event stream may name it as `token=` in the query, because `EventSource` cannot set headers; nothing here logs a URL).
 //! Numbers are the transcript's own: `after` on all three faces, `Last-Event-ID` on the event stream.
 
-use crate::auth::check_identity;
-use crate::config::{FRAME_BYTES_MAX, Face, SHORT_BYTES_MAX, VISITOR_BYTES_MIN, WebLimits};
+use crate::config::{FRAME_BYTES_MAX, Face, SHORT_BYTES_MAX, WebLimits};
 use crate::gauges::bump;
-use crate::ids;
 use crate::item::{self, to_json};
 use crate::json::Object;
 use crate::problem::{Problem, clip};
 use crate::recheck::Recheck;
 use crate::request::{Reply, bearer, json, parameters};
-use crate::shared::inboxes::LiveInbox;
 use crate::shared::{Shared, admit};
 use crate::socket::{self, Sse};
 use crate::web::frame::{Kind, StandingFrame, Submission, answer, submission};
+use crate::web::hello;
 use crate::web::machine::{Admission, Machine, standing_interval};
 use crate::web::rim::{self, Bell};
 use crate::web::service::{WebService, accept};
-use crate::web::sign_in::{Choice, Other};
+use crate::web::session::{self, find_inbox};
 use axum::body::{Body, to_bytes};
 use axum::extract::{RawQuery, Request, State};
 use axum::http::{HeaderMap, StatusCode};
@@ -33,33 +31,14 @@ use serde::Serialize;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_model::identity::{Evidence, Witness};
-use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::port::{CustomerGrant, Egress, PortError, Standing, TranscriptItem};
-use tidegate_model::{ConversationId, CustomerId, Millis, QueueName};
+use tidegate_model::{Millis, QueueName};
 use tokio::time::{sleep_until, timeout_at};
 
 pub(super) async fn body(request: Request) -> Result<axum::body::Bytes, Problem> {
     to_bytes(request.into_body(), FRAME_BYTES_MAX).await.map_err(|_| {
         Problem::of("too-large", format!("the body is too large or incomplete: at most {FRAME_BYTES_MAX} bytes of JSON"))
     })
-}
-
-#[derive(Serialize)]
-struct SessionMade<'a> {
-    token: &'a str,
-    conversation: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    visitor: Option<&'a str>,
-    verified: bool,
-    expires_in_s: u64,
-    /// With `from_visitor`: whether the session goes on in that visitor's conversation.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    kept: Option<bool>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    staffed: Option<bool>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    others: Vec<Other>,
 }
 
 /// `POST /v1/web/sessions`.
@@ -69,87 +48,9 @@ pub(crate) async fn open_session(State(web): State<Arc<WebService>>, headers: He
     let _slot = web.place()?;
     let bytes = body(request).await?;
     let named = Object::parse(&bytes).and_then(|mut object| Ok((object.text("inbox", SHORT_BYTES_MAX)?, object)));
-    web.take_session(named.as_ref().ok().and_then(|(name, _)| shared.inboxes.account(name)).map(|(tenant, _)| tenant))?;
-    let (name, mut object) = named?;
-    let visitor = object.opt_text("visitor", SHORT_BYTES_MAX)?;
-    let identity = object.opt_text("identity", crate::auth::TOKEN_BYTES_MAX)?;
-    let from_visitor = object.opt_text("from_visitor", SHORT_BYTES_MAX)?;
-    let wanted = object.opt_text("conversation", SHORT_BYTES_MAX)?;
-    let called = object.opt_text("name", SHORT_BYTES_MAX)?;
-    object.finish()?;
-    if called.as_ref().is_some_and(|called| called.chars().any(char::is_control)) {
-        return Err(Problem::field("name", "name must have no control characters"));
-    }
-    let live = find_inbox(shared, &name, origin)?;
-    let inbox = &live.inbox;
-    if from_visitor.as_deref().is_some_and(|visitor| identity.is_none() || anonymous(Some(visitor)).is_err()) {
-        return Err(Problem::field("from_visitor", "from_visitor must be the visitor of an earlier session, sent with identity"));
-    }
-    let wanted = wanted.map(|text| wanted_conversation(&text, identity.is_some())).transpose()?;
-    let is_returning = visitor.is_some();
-    let (mut visitor, customer, verified) = match identity {
-        Some(token) => {
-            let no_keys = || Problem::field("identity", "this inbox does not accept signed identities");
-            let keys = inbox.site_keys.as_ref().ok_or_else(no_keys)?;
-            if visitor.is_some() {
-                return Err(Problem::field("visitor", "send either visitor or identity, not both"));
-            }
-            let now_s = (shared.config.clock)();
-            let (subject, customer) = check_identity(keys, inbox.tenant, &inbox.name, &token, now_s)
-                .map_err(|error| shared.bad_token(error).at("identity"))?;
-            (subject, customer, true)
-        }
-        None if inbox.verified_only => {
-            return Err(Problem::of("verified-only", "this inbox requires a signed identity").at("identity"));
-        }
-        None => (anonymous(visitor.as_deref())?, CustomerId::NONE, false),
-    };
-    let (usual, port) = (ids::conversation(inbox.account, &visitor, verified), |error: PortError| Problem::port(&error));
-    shared.ingress.check_active(inbox.tenant).map_err(port)?;
-    let choice = if verified {
-        web.sign_ins.choose(shared, inbox, &visitor, from_visitor.as_deref(), wanted).await.map_err(port)?
-    } else {
-        Choice::Own(usual)
-    };
-    let (Choice::Own(conversation) | Choice::Anonymous(conversation)) = choice;
-    shared.ingress.admit(inbox.tenant, inbox.account, conversation).map_err(Problem::busy)?;
-    let mut grant = CustomerGrant { tenant: inbox.tenant, account: inbox.account, conversation, customer };
-    if matches!(choice, Choice::Anonymous(_)) && !web.sign_ins.claim(shared, inbox, &visitor, &grant).await.map_err(port)? {
-        grant.conversation = usual;
-    }
-    // The conversation belongs to whoever signed in to it, so this browser starts again.
-    if is_returning && web.sign_ins.is_superseded(shared, &grant).await.map_err(port)? {
-        visitor = anonymous(None)?;
-        grant.conversation = ids::conversation(inbox.account, &visitor, false);
-    }
-    let conversation = grant.conversation;
-    let life = shared.config.web.token.as_secs();
-    let token = shared.config.authority.mint_customer(&grant, life).map_err(Problem::auth)?;
-    bump(&shared.counters.sessions_opened);
-    if verified {
-        prove(shared, &grant, &visitor).await;
-    }
-    if let Some(called) = called {
-        shared.ingress.introduce(grant.tenant, conversation, called.trim());
-    }
-    let made = SessionMade {
-        others: web.sign_ins.others(shared, &grant, Some(&visitor)).await.map_err(port)?,
-        token: &token,
-        conversation: item::conversation_text(conversation),
-        visitor: (!verified).then_some(&visitor),
-        verified,
-        expires_in_s: life,
-        kept: from_visitor.map(|visitor| ids::conversation(inbox.account, &visitor, false) == conversation),
-        staffed: web.is_staffed(&grant, QueueName::NONE).await,
-    };
-    Ok(json(StatusCode::CREATED, &made))
-}
-
-fn wanted_conversation(text: &str, has_identity: bool) -> Result<ConversationId, Problem> {
-    let is_id = text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let id = u128::from_str_radix(text, 16).ok().filter(|id| is_id && has_identity && *id != 0);
-    let wrong = || Problem::field("conversation", "conversation must be 32 hexadecimal digits, sent with identity");
-    id.map(ConversationId).ok_or_else(wrong)
+    let mut session = session::open(&web, origin.as_deref(), named).await?;
+    session.staffed = web.is_staffed(&session.grant, QueueName::NONE).await;
+    Ok(json(StatusCode::CREATED, &session))
 }
 
 /// `GET /v1/web/conversations`.
@@ -160,43 +61,6 @@ pub(crate) async fn conversations(State(web): State<Arc<WebService>>, headers: H
     shared.rates.take(&grant, shared.now())?;
     let others = web.sign_ins.others(shared, &grant, None).await.map_err(|error| Problem::port(&error))?;
     Ok(json(StatusCode::OK, &serde_json::json!({ "others": others })))
-}
-
-/// The inbox of this name, if a page of this origin may use it.
-fn find_inbox(shared: &Shared, name: &str, origin: Option<String>) -> Result<Arc<LiveInbox>, Problem> {
-    let live = shared.inboxes.named(name).ok_or_else(|| Problem::of("unknown-inbox", "check the name of the inbox").at("inbox"))?;
-    shared.check_origin(&live.inbox.origins, origin.as_deref()).map(|()| live)
-}
-
-/// Logs that the site signed for this customer. His session opens in any case: what could not be logged now is with his next one.
-async fn prove(shared: &Shared, grant: &CustomerGrant, subject: &str) {
-    let CustomerGrant { tenant, account, conversation, customer } = *grant;
-    let identity = ids::identity(tenant, Evidence::Token, subject);
-    let event = ids::proof(conversation, identity);
-    let act = InboundAct::Prove { identity, by: Evidence::Token, witness: Witness::Channel };
-    let proof = Inbound { account, conversation, event, customer, known_n: 0, act };
-    if let Err(error) = shared.ingress.commit(tenant, proof).await {
-        tracing::info!(tenant = tenant.0, ?error, "could not log a customer's identity");
-    }
-}
-
-/// An anonymous visitor's id: its own from last time, or 128 fresh bits. Whoever knows it is that visitor.
-fn anonymous(visitor: Option<&str>) -> Result<String, Problem> {
-    let Some(visitor) = visitor else {
-        let mut bits = [0_u8; 16];
-        getrandom::fill(&mut bits).map_err(|_| Problem::busy(Millis(1_000)))?;
-        return Ok(format!("{:032x}", u128::from_be_bytes(bits)));
-    };
-    let plain = visitor.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_');
-    if plain && visitor.len() >= VISITOR_BYTES_MIN {
-        return Ok(visitor.to_owned());
-    }
-    Err(Problem::field(
-        "visitor",
-        format!(
-            "visitor must be {VISITOR_BYTES_MIN} to {SHORT_BYTES_MAX} letters, digits, - or _, hard to guess; leave it out to get one"
-        ),
-    ))
 }
 
 /// `POST /v1/web/begin`, `request_agent`, `messages`, `leave`, `call_back` and `answer`: the route of one kind of act.
@@ -263,7 +127,7 @@ pub(crate) async fn inbox(State(web): State<Arc<WebService>>, headers: HeaderMap
         return Err(missing());
     }
     let name = unescape(name).filter(|name| name.len() <= SHORT_BYTES_MAX).ok_or_else(missing)?;
-    let live = find_inbox(shared, &name, origin)?;
+    let live = find_inbox(shared, &name, origin.as_deref())?;
     let (inbox, email_replies) = (&live.inbox, live.mails_replies);
     let (verified_only, file_bytes_max) = (inbox.verified_only, shared.file_bytes_max());
     let brand = &live.brand;
@@ -319,7 +183,7 @@ pub(crate) async fn logo(State(web): State<Arc<WebService>>, headers: HeaderMap,
         }
     }
     let name = name.ok_or_else(|| Problem::parameter("inbox", "inbox is missing: add ?inbox=NAME"))?;
-    let live = find_inbox(&web.shared, &name, origin)?;
+    let live = find_inbox(&web.shared, &name, origin.as_deref())?;
     let logo = live.brand.logo.as_ref().ok_or_else(|| Problem::of("unknown-file", "this inbox has no logo"))?;
     let keep = if version == logo.version { "max-age=31536000, immutable" } else { "max-age=60" };
     let headers = [("content-type", logo.media_type.as_str()), ("x-content-type-options", "nosniff"), ("cache-control", keep)];
@@ -459,6 +323,11 @@ pub(crate) async fn events(State(web): State<Arc<WebService>>, headers: HeaderMa
 /// `GET /v1/web/ws`.
 pub(crate) async fn websocket(State(web): State<Arc<WebService>>, request: Request<Body>) -> Reply {
     let origin = web.shared.any_inbox_allows(request.headers())?;
+    let inbox = parameters(request.uri().query()).find(|(name, _)| *name == "inbox");
+    if let Some(inbox) = inbox.map(|(_, inbox)| unescape(inbox).unwrap_or_default()) {
+        let slot = web.place();
+        return Ok(socket::upgrade(request, move |ws| hello::serve(web, ws, inbox, origin, slot)));
+    }
     let slot = web.place()?;
     Ok(socket::upgrade(request, move |ws| async move {
         let shared = &*web.shared;

@@ -17,11 +17,12 @@ use crate::item;
 use crate::names::NameTable;
 use crate::problem::Problem;
 use crate::web::frame::{BadFrame, ClientFrame, ServerFrame, StandingFrame, Submission, answer, decode};
+use crate::web::updates::{Found, Lookup, Updates};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::{CustomerGrant, PortError, Standing, TranscriptItem};
-use tidegate_model::{Millis, SeatId, Timestamp};
+use tidegate_model::{Millis, QueueName, SeatId, Timestamp};
 
 pub use crate::connection::{TYPING_EVERY, close};
 pub use crate::shared::Admission;
@@ -141,6 +142,7 @@ pub struct Machine {
     /// An `ack` has come since [`Self::take_seen`].
     is_acknowledged: bool,
     standing: StandingWatch,
+    updates: Option<Updates>,
     typed_at: Option<Timestamp>,
     told_typing_at: Option<Timestamp>,
     draining: Option<Millis>,
@@ -185,6 +187,7 @@ impl Machine {
             unseen: None,
             is_acknowledged: false,
             standing: StandingWatch::default(),
+            updates: None,
             typed_at: None,
             told_typing_at: None,
             draining: None,
@@ -208,6 +211,23 @@ impl Machine {
         let (_, last) = self.unseen.filter(|(first, _)| is_acknowledged && *first <= self.shown_n)?;
         self.unseen = (last > self.shown_n).then(|| (self.shown_n + 1, last));
         Some((admission.grant.clone(), last.min(self.shown_n)))
+    }
+
+    /// Tells the page this queue's availability and the agents' names from now on.
+    pub(crate) fn follow_updates(&mut self, queue: QueueName) {
+        self.updates.get_or_insert_default().follow(queue);
+    }
+
+    /// What to look up for the page; answer by [`Self::on_found`].
+    pub(crate) fn take_lookup(&mut self) -> Option<Lookup> {
+        let Phase::Open { admission } = &self.phase else { return None };
+        self.updates.as_mut()?.take_lookup(&admission.grant)
+    }
+
+    pub(crate) fn on_found(&mut self, now: Timestamp, found: Found) {
+        if let (Some(updates), Phase::Open { .. }) = (&mut self.updates, &self.phase) {
+            self.out.extend(updates.on_found(now, found).map(Act::Send));
+        }
     }
 
     fn note_reply(&mut self, item: &TranscriptItem) {
@@ -264,6 +284,10 @@ impl Machine {
                 true
             }
             (ClientFrame::Typing, _) => true,
+            (ClientFrame::Availability { queue }, _) => {
+                self.follow_updates(queue);
+                true
+            }
         }
     }
 
@@ -409,6 +433,9 @@ impl Machine {
             watch.look_at = watch.waits.then(|| now + STANDING_EVERY + spread);
             return;
         };
+        if let Some(updates) = &mut self.updates {
+            updates.on_waiting(now, found.queue);
+        }
         watch.waits = true;
         watch.look_at = Some(now + standing_interval(Some(&found)) + spread);
         let same = |told: &Standing| Standing { at: found.at, ..*told } == found;
@@ -464,13 +491,17 @@ impl Machine {
             self.standing.look_at = None;
             self.standing.wanted = true;
         }
+        if let Some(updates) = &mut self.updates {
+            updates.on_time(now);
+        }
         self.check_silence(now);
     }
 
     /// When [`Self::on_time`] is wanted next.
     pub fn next_deadline(&self) -> Option<Timestamp> {
         let or_never = |at: Option<Timestamp>| at.unwrap_or(Timestamp::NEVER);
-        Some(self.silence_deadline()?.min(or_never(self.again_at)).min(or_never(self.standing.look_at)))
+        let updates = or_never(self.updates.as_ref().map(Updates::deadline));
+        Some(self.silence_deadline()?.min(updates).min(or_never(self.again_at)).min(or_never(self.standing.look_at)))
     }
 
     /// The next thing to do; `None` when there is nothing until something comes in.
@@ -492,6 +523,9 @@ impl Machine {
             let act = Act::SendItem(item::frame(tenant, &item, None, &self.names));
             self.note_standing(item.item);
             self.note_reply(&item);
+            if let Some(updates) = &mut self.updates {
+                updates.on_item(item.item);
+            }
             return Some(act);
         }
         let Phase::Open { admission } = &self.phase else { return None };
@@ -503,6 +537,10 @@ impl Machine {
             self.fetching = true;
             return Some(Act::Fetch { grant: admission.grant.clone(), after: self.sent_n, max: self.limits.page });
         }
+        // Most connections are idle most of the time, and keep no buffers meanwhile.
+        self.out.shrink_to_fit();
+        self.pending.shrink_to_fit();
+        self.page = std::vec::IntoIter::default();
         None
     }
 }

@@ -6,6 +6,7 @@
 
 pub(crate) mod agents;
 pub mod frame;
+pub(crate) mod hello;
 pub(crate) mod hours;
 pub mod http;
 pub mod machine;
@@ -13,8 +14,10 @@ pub(crate) mod profile;
 pub mod rim;
 pub(crate) mod seen;
 pub(crate) mod service;
+pub(crate) mod session;
 pub(crate) mod sign_in;
 pub(crate) mod transcript_mail;
+pub(crate) mod updates;
 
 pub use frame::{ClientFrame, CustomerAct, ServerFrame, Submission};
 pub use machine::{Act, Admission, Machine};

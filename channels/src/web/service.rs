@@ -2,11 +2,12 @@
 
 use super::frame::{CustomerAct, Kind, Submission};
 use super::sign_in::SignIns;
+use super::updates::{Availability, Found, Lookup};
 use super::{agents, hours, http, profile, seen, transcript_mail};
 use crate::allow::AllowList;
 use crate::attachment::resolve;
 use crate::bucket::Bucket;
-use crate::channel::Running;
+use crate::channel::{CallOffers, Running};
 use crate::chat_mail::ChatNote;
 use crate::drain::{Drain, RETRY_AFTER};
 use crate::gauges::{Gauge, Level, Slot};
@@ -15,30 +16,50 @@ use crate::shared::Shared;
 use axum::routing::{get, post};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+use tidegate_model::hours::Closure;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, CustomerGrant, FileFacts, FileOwner, PortError, Uploader};
 use tidegate_model::{AccountId, Millis, QueueName, TenantId, Timestamp};
 use tokio::sync::OnceCell;
 
-/// How long all visitors share one answer to whether a queue is staffed, and how long they wait for it.
+/// How long all visitors share one answer to whether a queue is staffed, and whether it is open.
 const STAFFED_FOR: Millis = Millis(1_000);
-const STAFFED_WAIT: Duration = Duration::from_millis(250);
+const HOURS_FOR: Millis = Millis(100);
+/// How long they wait for either.
+const ANSWER_WAIT: Duration = Duration::from_millis(250);
 
 /// How often the log is asked to take what a visitor has seen, and the pause between two attempts.
 const SEEN_TRIES: u32 = 60;
 const SEEN_PAUSE: Duration = Duration::from_millis(500);
 
 /// One answer for all who ask at once; none if the node cannot tell.
-type IsStaffed = Arc<OnceCell<Option<bool>>>;
+type Answer<T> = Arc<OnceCell<Option<T>>>;
+type Queue = (TenantId, AccountId, QueueName);
 
-/// Whether each queue that was asked about is staffed.
+/// The router's recent answers to one question, for each queue that was asked about.
 #[derive(Default)]
-struct Staffing {
-    until: Timestamp,
-    queues: HashMap<(TenantId, AccountId, QueueName), IsStaffed>,
+struct Recent<T>(Mutex<(Timestamp, HashMap<Queue, Answer<T>>)>);
+
+impl<T: Copy> Recent<T> {
+    async fn get(
+        &self,
+        now: Timestamp,
+        life: Millis,
+        queue: Queue,
+        ask: impl FnOnce() -> BoxFuture<Result<T, PortError>>,
+    ) -> Option<T> {
+        let answer = {
+            let mut recent = self.0.lock();
+            if now >= recent.0 {
+                *recent = (now + life, HashMap::new());
+            }
+            Arc::clone(recent.1.entry(queue).or_default())
+        };
+        *answer.get_or_init(|| async { tokio::time::timeout(ANSWER_WAIT, ask()).await.ok().and_then(Result::ok) }).await
+    }
 }
 
 /// Web chat on one node.
@@ -52,7 +73,9 @@ pub struct WebService {
     /// The tenants that have a rate of their own. Locked after `sessions`.
     session_rates: Mutex<HashMap<TenantId, u32>>,
     sessions_limited: AtomicU64,
-    staffing: Mutex<Staffing>,
+    staffing: Recent<bool>,
+    closures: Recent<Option<Closure>>,
+    pub(crate) call_offers: OnceLock<CallOffers>,
     pub(super) sign_ins: SignIns,
 }
 
@@ -68,7 +91,9 @@ impl WebService {
             sessions: Mutex::default(),
             session_rates: Mutex::default(),
             sessions_limited: AtomicU64::new(0),
-            staffing: Mutex::default(),
+            staffing: Recent::default(),
+            closures: Recent::default(),
+            call_offers: OnceLock::new(),
             sign_ins: SignIns::default(),
         })
     }
@@ -116,18 +141,34 @@ impl WebService {
 
     /// Whether an agent is online for a queue; none if the router does not say so in time.
     pub(super) async fn is_staffed(&self, grant: &CustomerGrant, queue: QueueName) -> Option<bool> {
-        let answer = {
-            let (mut staffing, now) = (self.staffing.lock(), self.shared.now());
-            if now >= staffing.until {
-                *staffing = Staffing { until: now + STAFFED_FOR, queues: HashMap::new() };
+        let ask = || self.shared.ingress.is_staffed(grant.tenant, grant.account, queue);
+        self.staffing.get(self.shared.now(), STAFFED_FOR, (grant.tenant, grant.account, queue), ask).await
+    }
+
+    /// Finds what a connection wants to tell its page.
+    pub(super) fn look_up(self: &Arc<Self>, lookup: Lookup) -> BoxFuture<Found> {
+        let web = Arc::clone(self);
+        Box::pin(async move {
+            match lookup {
+                Lookup::Availability { grant, queue } => web.availability(&grant, queue).await,
+                Lookup::Agent { grant, seat } => Found::Agent { seat, name: agents::name_of(&web.shared, &grant, seat).await },
             }
-            Arc::clone(staffing.queues.entry((grant.tenant, grant.account, queue)).or_default())
+        })
+    }
+
+    async fn availability(&self, grant: &CustomerGrant, queue: QueueName) -> Found {
+        let ask = || self.shared.ingress.closure(grant.tenant, grant.account, queue);
+        let hours = self.closures.get(self.shared.now(), HOURS_FOR, (grant.tenant, grant.account, queue), ask).await;
+        let closure = hours.flatten();
+        let availability = Availability {
+            open: closure.is_none(),
+            opens_at: closure.and_then(|closure| closure.opens_at).map(|at| at.0),
+            takes_messages: closure.map(|closure| closure.takes_messages),
+            staffed: if hours.is_some() { self.is_staffed(grant, queue).await } else { None },
+            call: self.call_offers.get().is_some_and(|offers| offers.read().as_ref().is_some_and(|offers| offers(grant))),
         };
-        let ask = || async {
-            let asked = self.shared.ingress.is_staffed(grant.tenant, grant.account, queue);
-            tokio::time::timeout(STAFFED_WAIT, asked).await.ok().and_then(Result::ok)
-        };
-        *answer.get_or_init(ask).await
+        let opens_in = closure.and_then(|closure| Some(Millis(closure.opens_at?.0.saturating_sub(closure.at.0) + HOURS_FOR.0)));
+        Found::Availability { availability, opens_in }
     }
 
     pub(crate) fn set_session_rate(&self, tenant: TenantId, per_second: Option<u32>) {
@@ -195,8 +236,13 @@ impl Running for Arc<WebService> {
     }
 }
 
-/// Hands a customer's act to the router, its file looked up first.
+/// Hands a customer's act to the router, its file looked up first. One that may open a contact must pass admission control.
 pub(super) fn accept(shared: &Shared, grant: &CustomerGrant, submission: Submission) -> BoxFuture<Result<Outcome, PortError>> {
+    if matches!(submission.act, CustomerAct::Begin { .. } | CustomerAct::Message { .. } | CustomerAct::File { .. })
+        && let Err(retry_after) = shared.admitted.check(&*shared.ingress, grant, shared.now())
+    {
+        return Box::pin(std::future::ready(Err(PortError::Busy { retry_after })));
+    }
     let CustomerAct::File { file } = &submission.act else {
         return shared.ingress.accept(grant.tenant, submission.inbound(grant, &FileFacts::default()));
     };

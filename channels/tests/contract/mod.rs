@@ -13,6 +13,7 @@ mod desk;
 mod email;
 mod every;
 mod files;
+mod hello;
 mod hosted;
 mod imap;
 mod kit;

@@ -123,6 +123,19 @@ fn customers_are_told_as_in_version_1() {
 }
 
 #[test]
+fn customers_get_updates_as_in_version_1() {
+    use web::updates::{Availability, Found, Updates};
+    let open = Availability { open: true, opens_at: None, takes_messages: None, staffed: Some(true), call: true };
+    let closed = Availability { open: false, opens_at: Some(5_000), takes_messages: Some(true), staffed: None, call: false };
+    let found = [
+        Found::Availability { availability: open, opens_in: None },
+        Found::Availability { availability: closed, opens_in: None },
+        Found::Agent { seat: SeatId(31), name: Some("林".to_owned()) },
+    ];
+    sent("web-updates.txt", &found.map(|found| Updates::default().on_found(Timestamp(0), found).expect("news")));
+}
+
+#[test]
 fn desks_are_told_as_in_version_1() {
     use desk::frame::{OfferCard, ServerFrame};
     let names = names();

@@ -79,7 +79,9 @@ impl Channel for Voice {
 }
 
 async fn start_lines(accounts: Vec<(Account, Config)>, host: Host) -> Started {
-    Ok(Box::new(Lines(Exchange::start(accounts, host).await?)))
+    let exchange = Exchange::start(accounts, host).await?;
+    routes::offer_web_calls(&exchange);
+    Ok(Box::new(Lines(exchange)))
 }
 
 struct Lines(Arc<Exchange>);

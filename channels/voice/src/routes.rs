@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use tidegate_channels::ids;
-use tidegate_channels::internal::current_customer;
+use tidegate_channels::internal::{current_customer, offer_calls};
 use tidegate_http::Problem;
 use tidegate_media::webrtc::Browser;
 use tidegate_model::port::{AgentGrant, BlobError, CustomerGrant, PortError};
@@ -188,6 +188,12 @@ fn line_of(exchange: &Exchange, customer: &CustomerGrant) -> Option<Arc<Line>> {
     let inbox = exchange.host.inbox_name(customer.tenant, customer.account)?;
     let is_called = |line: &Arc<Line>| line.config.settings.click_to_call.iter().any(|name| *name == inbox || name == "*");
     exchange.lines_of(customer.tenant).into_iter().find(is_called)
+}
+
+/// Lets chat sockets say what `GET /v1/web/call` says.
+pub(crate) fn offer_web_calls(exchange: &Arc<Exchange>) {
+    let weak = Arc::downgrade(exchange);
+    offer_calls(&exchange.host, move |customer| weak.upgrade().is_some_and(|exchange| line_of(&exchange, customer).is_some()));
 }
 
 async fn may_call(State(exchange): Shared, headers: HeaderMap) -> Answer {

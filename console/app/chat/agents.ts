@@ -1,18 +1,15 @@
-// The display names of the agents in this conversation, asked for once each.
+// The display names of the agents in this conversation. Those that the socket does not tell are asked for once each.
 
-import { effect, signal, untracked } from "@preact/signals";
+import { effect, untracked } from "@preact/signals";
 import { ok } from "../api/client";
-import { visibleName } from "../lib/text";
 import type { Item } from "../transcript/item";
 import { shared } from "../transcript/messages";
-import { isLive } from "./connection";
+import { isLive, namesToldAfter } from "./connection";
 import { renewSession, web } from "./session";
-import { face, items } from "./state";
+import { agentNames, face, items, nameAgent } from "./state";
 
 const NAMED_KINDS = ["assigned", "joined", "agent"];
 
-/** By seat. */
-export const agentNames = signal<Record<string, string | undefined>>({});
 const asked = new Set<string>();
 
 export const agentName = (item?: Pick<Item, "seat" | "ai">): string | undefined => (item?.seat && !item.ai ? agentNames.value[item.seat] : undefined);
@@ -24,7 +21,7 @@ async function ask(seat: string, n: number): Promise<void> {
   try {
     await renewSession();
     const { name } = await ok(web.GET("/v1/web/agent", { params: { query: { n } } }));
-    if (name) agentNames.value = { ...agentNames.peek(), [seat]: visibleName(name) };
+    if (name) nameAgent(seat, name);
   } catch {
     asked.delete(seat);
   }
@@ -34,6 +31,9 @@ export function learnAgentNames(): void {
   if (face.peek().agent_names === false) return;
   effect(() => {
     if (!isLive.value) return;
-    for (const { seat, ai, kind, n } of items.value) if (seat && !ai && !asked.has(seat) && NAMED_KINDS.includes(kind)) untracked(() => ask(seat, n));
+    for (const { seat, ai, kind, n } of items.value) {
+      const isUntold = n <= namesToldAfter.value && !ai && NAMED_KINDS.includes(kind);
+      if (seat && isUntold && !asked.has(seat) && !agentNames.peek()[seat]) untracked(() => ask(seat, n));
+    }
   });
 }

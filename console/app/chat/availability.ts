@@ -1,9 +1,12 @@
 // Asks whether the queue is open, whether anybody is online, whether calls are offered, and about a signed-in customer's other chats.
+// A socket is told the first three unasked.
 
-import { ok } from "../api/client";
+import { ok, type Schemas } from "../api/client";
 import { others } from "./identity";
 import { web } from "./session";
 import { closed, currentQueue, isStaffed, mayCall, stage } from "./state";
+
+export type Availability = Schemas["WebHoursResponse"] & { staffed?: boolean; call: boolean };
 
 const HOURS_EVERY_MS = 60_000;
 const STAFF_EVERY_MS = 15_000;
@@ -14,6 +17,13 @@ const BURST_MS = 50;
 const timers: { hours?: number; staff?: number } = {};
 const aboutQueue = (): { params: { query: { queue?: string } } } => ({ params: { query: { queue: currentQueue.peek() } } });
 const nothing = (): undefined => undefined;
+
+export function takeAvailability(told: Availability): void {
+  Object.values(timers).forEach(clearTimeout);
+  closed.value = told.open ? undefined : told;
+  isStaffed.value = told.staffed;
+  mayCall.value = told.call;
+}
 
 /** Asks again for as long as nobody is online or the customer waits. */
 async function checkStaff(): Promise<void> {

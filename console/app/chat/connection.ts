@@ -3,24 +3,33 @@
 
 import { computed, signal } from "@preact/signals";
 import { base, type Problem } from "../api/client";
-import { Link } from "../lib/link";
+import { type HelloFailure, Link } from "../lib/link";
 import type { Item } from "../transcript/item";
-import { checkCalls, checkHours } from "./availability";
-import { isReply, lastOf } from "./contact";
+import { checkCalls, checkHours, takeAvailability } from "./availability";
+import { isReply, lastOf, stageOf } from "./contact";
 import { type Frame, listen, post } from "./fallback";
 import type { Body, CommandType } from "./outbox";
-import { forgetToken, hasFreshToken, openSession, session, web } from "./session";
-import { tellSite } from "./site";
-import { items, newest, outbox, position, stage, typist } from "./state";
+import { credentials, failureOf, forgetToken, hasFreshToken, openSession, session, socketQuery, takeSession, web } from "./session";
+import { site, tellSite } from "./site";
+import { face, isPutOff, items, nameAgent, newest, outbox, position, stage, typist } from "./state";
 
 /** Of so many attempts in a row, one does without a WebSocket. */
 const FALLBACK_EVERY = 3;
+/** A shorter delay is not worth a notice. */
+const PUT_OFF_FROM_MS = 1_000;
 const TYPING_EVERY_MS = 2_000;
 const TYPING_SHOWN_MS = 5_000;
 
 const isPolling = signal(false);
 let isWanted = false;
 let attempts = 0;
+/** A node of an older release was met, which takes only a token in its `hello`. */
+let hasMetOlderNode = false;
+/** This connection may open the session, and is told availability and agents' names. */
+let getsUpdates = false;
+/** Its `hello` asks for a session that has not come yet. */
+let awaitsSession = false;
+let followedQueue: string | undefined;
 let fallback: AbortController | undefined;
 let isPosting = false;
 let busyTimer: number | undefined;
@@ -28,9 +37,13 @@ let typingTimer: number | undefined;
 let typedAt = -TYPING_EVERY_MS;
 let seenReply = 0;
 
-export const link = new Link<Frame>(`${base}v1/web/ws`, { hello, frame: take, closed: (code) => code === 1008 && forgetToken() });
+const address = (): string => `${base}v1/web/ws${getsUpdates ? `?${socketQuery()}` : ""}`;
+
+/** The connection names the agents of the items after this one. */
+export const namesToldAfter = signal(Infinity);
+export const link = new Link<Frame>(address, { hello, frame: take, closed: (code) => code === 1008 && forgetToken() });
 export const isLive = computed(() => link.state.value === "live");
-export const linkState = computed(() => (isLive.value && isPolling.value ? "polling" : link.state.value));
+export const linkState = computed(() => (!isLive.value ? link.state.value : isPutOff.value ? "busy" : isPolling.value ? "polling" : "live"));
 
 addEventListener("pagehide", endFallback);
 
@@ -50,10 +63,22 @@ function endFallback(): void {
 async function hello(): Promise<object | null> {
   if (!isWanted) return null;
   endFallback();
-  if (!hasFreshToken()) await openSession();
-  outbox.rewind();
   attempts += 1;
-  if (attempts % FALLBACK_EVERY) return { type: "hello", token: session.token, after: newest.peek() };
+  const usesSocket = attempts % FALLBACK_EVERY > 0;
+  getsUpdates = usesSocket && !hasMetOlderNode;
+  awaitsSession = getsUpdates && !hasFreshToken();
+  if (!getsUpdates && !hasFreshToken()) {
+    await openSession().catch((failure: HelloFailure) => {
+      // The node has answered, so the next attempt takes the same way.
+      if (failure.state === "busy") attempts -= 1;
+      throw failure;
+    });
+  }
+  outbox.rewind();
+  followedQueue = site.peek().queue;
+  // Even a null `queue` makes an older node refuse, which is how it is recognised.
+  const queue = getsUpdates ? (followedQueue ?? null) : undefined;
+  if (usesSocket) return { type: "hello", ...(awaitsSession ? { session: credentials() } : { token: session.token }), after: newest.peek(), queue };
   const mine = (fallback = new AbortController());
   await listen(take, mine.signal);
   if (fallback === mine) endFallback();
@@ -63,17 +88,29 @@ async function hello(): Promise<object | null> {
 
 function take(frame: Frame): void {
   switch (frame.type) {
+    case "session":
+      awaitsSession = false;
+      if (!takeSession(frame)) link.stop();
+      return;
     case "welcome":
       attempts = 0;
       isPolling.value = !!fallback;
+      namesToldAfter.value = getsUpdates ? (frame.n ?? 0) : Infinity;
       link.live();
-      checkHours();
-      checkCalls();
+      followQueue();
+      if (!getsUpdates) checkCalls();
+      break;
+    case "availability":
+      takeAvailability(frame);
+      break;
+    case "agent":
+      nameAgent(frame.seat, frame.name);
       break;
     case "item":
       receive(frame);
       break;
     case "ack":
+      isPutOff.value = false;
       outbox.acknowledge(frame.client_msg_id, frame.n);
       break;
     case "standing":
@@ -88,11 +125,35 @@ function take(frame: Frame): void {
       // Nothing goes out meanwhile, or it would overtake what was rejected.
       clearTimeout(busyTimer);
       busyTimer = setTimeout(resend, frame.retry_after_ms);
+      outbox.rewind();
+      if (frame.client_msg_id && frame.retry_after_ms >= PUT_OFF_FROM_MS) isPutOff.value = ["none", "ended"].includes(stageOf(items.peek()));
       break;
     case "error":
+      if (getsUpdates && !isLive.peek() && endAttempt(frame.problem)) return;
+      if (frame.client_msg_id) isPutOff.value = false;
       refused(frame.client_msg_id, frame.problem);
   }
   flush();
+}
+
+/** Takes an error that comes before the welcome, and says whether the connection is over. */
+function endAttempt({ status = 500, field, retry_after_ms }: Problem): boolean {
+  const isOlderNode = field === "token" || field === "queue";
+  if (!isOlderNode && !awaitsSession && !retry_after_ms) return false;
+  // Sockets get through.
+  attempts = 0;
+  hasMetOlderNode = isOlderNode;
+  link.fail(isOlderNode ? { state: link.state.peek(), after: 1 } : failureOf(status, Number(retry_after_ms)));
+  return true;
+}
+
+/** Learns the availability of the queue that the site names. */
+export function followQueue(): void {
+  if (!isLive.peek()) return;
+  const { queue } = site.peek();
+  if (!getsUpdates) checkHours();
+  else if (queue !== followedQueue) link.send({ type: "availability", queue });
+  followedQueue = queue;
 }
 
 function resend(): void {
@@ -107,7 +168,8 @@ function receive(item: Item): void {
   outbox.receive(item);
   if (isReply(item) || item.kind === "ended") typist.value = undefined;
   if (["assigned", "ended", "transferred", "began"].includes(item.kind)) position.value = undefined;
-  if (["queued", "ended"].includes(item.kind)) checkHours();
+  if (item.kind === "began") isPutOff.value = false;
+  if (!getsUpdates && ["queued", "ended"].includes(item.kind)) checkHours();
 }
 
 function refused(id: string | undefined, { type = "", status }: Problem): void {
@@ -150,6 +212,8 @@ export function sendTyping(): void {
 
 /** Tells the server that the customer has seen everything, so that no reply needs an e-mail. */
 export function sendSeen(): void {
+  // Without the inbox's settings, e-mails are assumed.
+  if (face.peek().inbox && !face.peek().email_replies) return;
   if (!isPolling.peek()) return void link.send({ type: "ack", n: newest.peek() });
   const n = lastOf(items.peek(), "agent")?.n ?? 0;
   if (n > seenReply) web.POST("/v1/web/seen", { body: { n: (seenReply = n) } }).catch(() => (seenReply = 0));

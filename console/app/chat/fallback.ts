@@ -2,17 +2,21 @@
 
 import { base, type Problem, type Schemas } from "../api/client";
 import type { Item } from "../transcript/item";
+import type { Availability } from "./availability";
 import type { Command } from "./outbox";
-import { session, web } from "./session";
+import { type OpenedSession, session, web } from "./session";
 import { newest, type QueuePosition } from "./state";
 
 export type Frame =
-  | { type: "welcome" }
+  | ({ type: "session" } & OpenedSession)
+  | { type: "welcome"; n?: number }
+  | ({ type: "availability" } & Availability)
+  | { type: "agent"; seat: string; name: string }
   | { type: "typing"; seat: string }
   | ({ type: "item" } & Item)
   | ({ type: "standing" } & QueuePosition)
   | { type: "ack"; client_msg_id: string; n: number }
-  | { type: "busy"; retry_after_ms: number }
+  | { type: "busy"; client_msg_id?: string; retry_after_ms: number }
   | { type: "error"; client_msg_id?: string; problem: Problem };
 
 /** A proxy that buffers responses never lets a stream open. */
@@ -68,5 +72,5 @@ export async function post({ id, path, body }: Command): Promise<Frame> {
   if (data) return { type: "ack", client_msg_id: id, n: data.n };
   const problem: Problem = { status: response?.status, ...error };
   if (response && response.status < 500 && ![401, 429].includes(response.status)) return { type: "error", client_msg_id: id, problem };
-  return { type: "busy", retry_after_ms: Number(problem.retry_after_ms) || RETRY_MS };
+  return { type: "busy", client_msg_id: response && id, retry_after_ms: Number(problem.retry_after_ms) || RETRY_MS };
 }

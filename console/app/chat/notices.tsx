@@ -11,7 +11,7 @@ import { lastOf } from "./contact";
 import { DetailsForm } from "./details";
 import { t } from "./messages";
 import { dueForm, profile } from "./profile";
-import { closed, face, isStaffed, items, position, stage } from "./state";
+import { closed, face, isPutOff, isStaffed, items, position, stage } from "./state";
 
 /** Where the inbox sends replies by e-mail: says so, and asks for an address if none is known. */
 function ByEmail(): VNode | null {
@@ -61,7 +61,7 @@ export function Notices(): VNode {
       <div class="chat-link link" data-state={linkState.value} role="status">{t(`state-${linkState.value}`)}</div>
       <CallBar />
       <Away />
-      {stage.value === "waiting" && <Waiting />}
+      {stage.value === "waiting" && !isPutOff.value && <Waiting />}
     </>
   );
 }

@@ -1,6 +1,6 @@
 // The customer's session, and the API client that uses its token.
 
-import { anonymous, ApiError, client } from "../api/client";
+import { anonymous, ApiError, client, type Schemas } from "../api/client";
 import type { HelloFailure } from "../lib/link";
 import { adoptAnonymousChat, anonymousSaved, choose, others } from "./identity";
 import { inbox, site } from "./site";
@@ -19,28 +19,53 @@ export function forgetToken(): void {
   session.renewAt = 0;
 }
 
-/** Rejects with a `HelloFailure`, or with an `ApiError` without a connection. */
-export async function openSession(): Promise<void> {
+export type OpenedSession = Schemas["OpenSessionResponse"];
+
+/** Who asks for a session. */
+export function credentials(): Omit<Schemas["OpenSession"], "inbox"> {
   const { identity } = site.peek().visitor;
   const visitor = anonymousSaved.get("visitor") ?? undefined;
   // A reload keeps a signed-in customer's conversation on screen.
-  const who = identity ? { identity, from_visitor: visitor, conversation: conversation.peek() ?? saved.get("conversation") } : { visitor };
-  const { data, response } = await anonymous.POST("/v1/web/sessions", { body: { inbox, name: session.name, ...who } });
-  if ([429, 503].includes(response.status)) throw { state: "busy", after: Number(response.headers.get("retry-after")) * 1000 } satisfies HelloFailure;
-  if (!data) throw { final: response.status < 500 } satisfies HelloFailure;
-  if (data.visitor) saved.set("visitor", data.visitor);
-  if (identity) {
-    choose(data.conversation);
-    others.value = data.others ?? [];
-    if (data.kept) adoptAnonymousChat();
+  return { name: session.name, ...(identity ? { identity, from_visitor: visitor, conversation: knownConversation() } : { visitor }) };
+}
+
+const knownConversation = (): string | undefined => conversation.peek() ?? saved.get("conversation") ?? undefined;
+
+/** The socket's query. By it an overloaded node refuses at once, unless the customer may have an open contact. */
+export function socketQuery(): URLSearchParams {
+  const { identity, visitor } = credentials();
+  const resume = identity ? "any" : (conversation.peek() ?? (visitor && (knownConversation() ?? "any")));
+  return new URLSearchParams({ inbox, ...(resume && { resume }) });
+}
+
+/** What a refused session means for the connection. */
+export const failureOf = (status: number, after?: number): HelloFailure => ([429, 503].includes(status) ? { state: "busy", after } : { final: status < 500 });
+
+/** False if the session is of another conversation. The page then loads again. */
+export function takeSession(opened: OpenedSession): boolean {
+  if (opened.visitor) {
+    saved.set("visitor", opened.visitor);
+    saved.set("conversation", opened.conversation);
+  } else {
+    choose(opened.conversation);
+    others.value = opened.others ?? [];
+    if (opened.kept) adoptAnonymousChat();
   }
-  if (newest.peek() && conversation.peek() !== data.conversation) {
+  if (newest.peek() && conversation.peek() !== opened.conversation) {
     // The visitor has signed in elsewhere, or has a newer chat: nothing of this one may stay on the page.
     location.reload();
-    return new Promise(() => {});
+    return false;
   }
-  conversation.value = data.conversation;
-  Object.assign(session, { token: data.token, renewAt: performance.now() + data.expires_in_s * 1000 * RENEW_AT });
+  conversation.value = opened.conversation;
+  Object.assign(session, { token: opened.token, renewAt: performance.now() + opened.expires_in_s * 1000 * RENEW_AT });
+  return true;
+}
+
+/** Opens a session without the socket. Rejects with a `HelloFailure`, or with an `ApiError` without a connection. */
+export async function openSession(): Promise<void> {
+  const { data, response } = await anonymous.POST("/v1/web/sessions", { body: { inbox, ...credentials() } });
+  if (!data) throw failureOf(response.status, Number(response.headers.get("retry-after")) * 1000);
+  if (!takeSession(data)) return new Promise(() => {});
 }
 
 /** For a request beside the connection, which may have outlived its token. */

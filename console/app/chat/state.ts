@@ -40,6 +40,11 @@ export const typist = signal<string | undefined>(undefined);
 export const closed = signal<Schemas["WebHoursResponse"] | undefined>(undefined);
 /** Undefined while it is not known. */
 export const isStaffed = signal<boolean | undefined>(undefined);
+/** Display names, by seat. */
+export const agentNames = signal<Record<string, string | undefined>>({});
+export const nameAgent = (seat: string, name: string): void => void (agentNames.value = { ...agentNames.peek(), [seat]: visibleName(name) });
+/** An overloaded node has put off a new contact. What the customer wrote waits in the outbox. */
+export const isPutOff = signal(false);
 export const mayCall = signal(false);
 export const isElder = signal(false);
 /** Where the "New messages" line stands. */

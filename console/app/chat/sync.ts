@@ -5,17 +5,15 @@ import { language } from "../lib/language";
 import { itemText, visibleName } from "../lib/text";
 import type { Item } from "../transcript/item";
 import type { Preview } from "../widget/protocol";
-import { agentNames, authorOf } from "./agents";
-import { checkHours } from "./availability";
+import { authorOf } from "./agents";
 import { brand } from "./brand";
-import { connect, isLive, link, sendSeen } from "./connection";
+import { connect, followQueue, isLive, link, sendSeen } from "./connection";
 import { isReply } from "./contact";
 import { anonymousSaved, hasNewReply, others } from "./identity";
 import { t } from "./messages";
 import { introduce, profile, sendProfile } from "./profile";
-import { session } from "./session";
 import { isEmbedded, settings, site, tellSite } from "./site";
-import { conversation, heading, isUnderWay, items, newest, outbox, saved, unreadAfter } from "./state";
+import { agentNames, conversation, heading, isUnderWay, items, newest, outbox, saved, unreadAfter } from "./state";
 
 const RING_LATE_MS = 5_000;
 const PREVIEW_LETTERS = 120;
@@ -109,7 +107,7 @@ export function startSync(): void {
   onChange(() => link.state.value, (state) => state === "refused" && tellSite({ type: "error", detail: "session" }));
   // The site may renew an identity that was refused.
   onChange(() => site.value.visitor.identity, () => link.state.peek() === "refused" && link.start());
-  onChange(() => site.value.queue, () => session.token && checkHours());
+  onChange(() => site.value.queue, followQueue);
   // What was reported on a connection that broke may not have arrived.
   onChange(() => isLive.value, () => (reportedSeen = undefined));
   sync();

@@ -13,6 +13,7 @@ export interface Messages {
 }
 
 const LOCALES = { en: "en", zh: "zh-CN" };
+const LOAD_WAIT_MS = 3_000;
 
 /** From the address, the last choice or the browser; otherwise the first one offered. */
 export function firstLanguage(offered: Language[] = ["en", "zh"]): Language {
@@ -24,9 +25,37 @@ export const language = signal(firstLanguage());
 export const locale = (): string => LOCALES[language.value];
 language.subscribe((now) => (document.documentElement.lang = LOCALES[now]));
 
+/** Chinese files that the build has moved to `zh.js`, by the name that it leaves in their place. */
+const moved = globalThis as { tidegateChinese?: Record<string, string> };
+const isMoved = (file: string): boolean => file.startsWith("@");
+let hasMovedFiles = false;
+let failedLoads = 0;
+let wanted = language.peek();
+
+const isLoaded = (one: Language): boolean => one === "en" || !hasMovedFiles || !!moved.tidegateChinese;
+
+/** Shows a language once its files are there. If they do not come, the page stays as it is. */
+async function show(to: Language): Promise<void> {
+  wanted = to;
+  if (!isLoaded(to)) {
+    // The address is relative to this script. Browsers remember one that has failed.
+    const address = `./zh.js${failedLoads ? `?retry=${failedLoads}` : ""}`;
+    await import(/* @vite-ignore */ address).catch(() => (failedLoads += 1));
+  }
+  if (isLoaded(wanted)) language.value = wanted;
+}
+
+/** Await it before the first render. A slow or failed load leaves the page in English. */
+export async function loadLanguage(): Promise<void> {
+  const first = language.peek();
+  if (isLoaded(first)) return;
+  language.value = "en";
+  await Promise.race([show(first), new Promise((done) => setTimeout(done, LOAD_WAIT_MS))]);
+}
+
 /** Changes the language and remembers it, also in an address that names one. */
 export function chooseLanguage(to: Language): void {
-  language.value = to;
+  show(to);
   browserStore.set("lang", to);
   const address = new URL(location.href);
   if (!address.searchParams.has("lang")) return;
@@ -39,11 +68,14 @@ export const toggleLanguage = (): void => chooseLanguage(language.value === "zh"
 /** The messages of one area. What they lack is looked up in `fallback`. */
 export function messages(files: Record<Language, string>, fallback?: Messages): Messages {
   const bundles: Partial<Record<Language, FluentBundle>> = {};
+  hasMovedFiles ||= isMoved(files.zh);
   function bundle(): FluentBundle {
-    let current = bundles[language.value];
+    const shown = isLoaded(language.value) ? language.value : "en";
+    let current = bundles[shown];
     if (!current) {
-      current = bundles[language.value] = new FluentBundle(locale());
-      current.addResource(new FluentResource(files[language.value]));
+      const file = files[shown];
+      current = bundles[shown] = new FluentBundle(LOCALES[shown]);
+      current.addResource(new FluentResource(isMoved(file) ? (moved.tidegateChinese?.[file] ?? files.en) : file));
     }
     return current;
   }

@@ -38,7 +38,7 @@ export class Link<Frame> {
   private pulse?: number;
 
   /** After `staleAfterMs` without a connection, what is shown may be wrong. */
-  constructor(private readonly address: string, private readonly hooks: LinkHooks<Frame>, private readonly staleAfterMs = 30_000) {
+  constructor(private readonly address: string | (() => string), private readonly hooks: LinkHooks<Frame>, private readonly staleAfterMs = 30_000) {
     addEventListener("online", () => this.retryNow());
     addEventListener("offline", () => this.socket?.close());
     addEventListener("pagehide", () => this.stop());
@@ -53,9 +53,8 @@ export class Link<Frame> {
     try {
       hello = await this.hooks.hello();
     } catch (thrown) {
-      const failure = (thrown ?? {}) as HelloFailure;
-      if (turn !== this.turn) return;
-      return failure.final ? this.finish("refused") : this.retry(failure.state, failure.after);
+      if (turn === this.turn) this.fail((thrown ?? {}) as HelloFailure);
+      return;
     }
     if (turn === this.turn && hello) this.connect(hello);
   }
@@ -65,6 +64,13 @@ export class Link<Frame> {
     this.failures = 0;
     this.downSince = null;
     this.state.value = "live";
+  }
+
+  /** This attempt is over, with or without a socket. */
+  fail({ final, state, after }: HelloFailure): void {
+    if (final) return this.finish("refused");
+    this.drop();
+    this.retry(state, after);
   }
 
   send(frame: object): boolean {
@@ -91,13 +97,17 @@ export class Link<Frame> {
     this.stopped = true;
     this.turn = null;
     clearTimeout(this.timer);
+    this.drop();
+  }
+
+  private drop(): void {
     clearInterval(this.pulse);
     this.socket?.close();
     this.socket = null;
   }
 
   private connect(hello: object): void {
-    const url = new URL(this.address, location.href);
+    const url = new URL(typeof this.address === "string" ? this.address : this.address(), location.href);
     url.protocol = url.protocol.replace("http", "ws");
     const socket = (this.socket = new WebSocket(url));
     socket.onopen = () => this.send(hello);

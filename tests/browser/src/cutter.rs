@@ -46,7 +46,7 @@ impl Cutter {
                     let mut first = [0; 512];
                     let asks_socket = async |near: &TcpStream, first: &mut [u8]| {
                         let seen = near.peek(first).await.unwrap_or(0);
-                        first[..seen].windows(4).any(|four| four == b"/ws ")
+                        first[..seen].windows(4).any(|four| four == b"/ws " || four == b"/ws?")
                     };
                     if way == Way::Shut || way == Way::NoSockets && asks_socket(&near, &mut first).await {
                         return;

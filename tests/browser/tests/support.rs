@@ -96,11 +96,12 @@ pub async fn pictures(browser: &Browser, name: &str) {
 /// Uses the page's language switch, even if a dialog covers it, and waits until the page is drawn again. The focus stays.
 async fn switch_language(browser: &Browser, to: &str) {
     browser.until("document.getElementById('language')").await;
+    browser.run("document.getElementById('language').click()", vec![]).await;
+    browser.until(&format!("document.documentElement.lang === '{to}'")).await;
     // A window in the background gets no frames.
-    let switch = "document.getElementById('language').click();
-        return new Promise((done) => { requestAnimationFrame(() => requestAnimationFrame(() => done())); setTimeout(done, 250); })";
-    browser.run(switch, vec![]).await;
-    assert_eq!(browser.ask("document.documentElement.lang").await, to);
+    let drawn =
+        "new Promise((done) => { requestAnimationFrame(() => requestAnimationFrame(() => done())); setTimeout(done, 250); })";
+    browser.run(&format!("return {drawn}"), vec![]).await;
 }
 
 /// Writes and sends on the page of the current window.

@@ -116,8 +116,9 @@ async fn a_named_visitor_chats_and_finds_unread_messages_after_a_reload_with_sto
     enter(&browser).await;
     let is_blocked = "try { sessionStorage.length; return false } catch { return true }";
     assert_eq!(browser.run(is_blocked, vec![]).await, true, "the browser blocks the frame's storage");
-    browser.ask("dispatchEvent(new Event('online'))").await;
-    assert_eq!(browser.ask("performance.getEntries().some((one) => one.name.includes('sessions'))").await, false);
+    browser.run("window.WebSocket = function () { window.sockets = 1; }; dispatchEvent(new Event('online'))", vec![]).await;
+    assert_eq!(browser.ask("localStorage.getItem('chat.shop.visitor')").await, Value::Null, "a closed widget has no session");
+    assert_eq!(browser.ask("window.sockets ?? 0").await, 0);
     browser.leave_frame().await;
     browser.reload().await;
     browser.until(&format!("{ROOT}?.querySelector('button').offsetWidth")).await;
@@ -289,7 +290,6 @@ async fn a_waiting_visitor_hears_of_the_queue_that_they_are_in() {
     let (mut desk, offer) = accept(&node, 0).await;
     browser.until("document.querySelector('main[data-stage=serving]')").await;
     desk.transfer_to_queue(&offer.offer, "experts").await.expect("transferred");
-    browser.until("performance.getEntriesByType('resource').some((one) => one.name.endsWith('availability?queue=experts'))").await;
     browser.until(&says(".nobody", "No agent is online")).await;
     browser.end().await;
 }

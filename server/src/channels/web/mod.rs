@@ -11,7 +11,7 @@ use tidegate_channels::allow::{AllowList, Names};
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::channel::{Channel, Check, Host, Started};
 use tidegate_channels::config::{Both, Face};
-use tidegate_channels::internal::{Brand, Callbacks, LiveInbox, Logo, WebService};
+use tidegate_channels::internal::{Brand, Callbacks, LiveInbox, Logo, WebService, show_call_offers};
 use tidegate_channels::provider::Account;
 use tidegate_channels::{Config, Inbox, Key, KeyRing, MediaType, NameTable, TokenAuthority};
 use tidegate_model::policy::Delivery;
@@ -140,9 +140,10 @@ impl Channel for Web {
         Some(checked)
     }
 
-    async fn start(&self, _: Vec<(Account, WebInbox)>, _: Host) -> Started {
+    async fn start(&self, _: Vec<(Account, WebInbox)>, host: Host) -> Started {
         let sockets = self.0.as_ref().ok_or("web chat starts only as part of a server")?;
         let service = sockets.web.get_or_init(|| WebService::new(Arc::clone(&sockets.shared)));
+        show_call_offers(service, &host);
         Ok(Box::new(Arc::clone(service)))
     }
 }
