@@ -43,6 +43,8 @@ pub(crate) struct Tally {
     failures: BTreeMap<String, u64>,
     /// Customers who were due while the generator was behind.
     pub(crate) not_offered: u64,
+    /// Customers who came without loading the widget's files, for the same reason.
+    without_files: u64,
 }
 
 struct Visitor {
@@ -86,6 +88,7 @@ pub(crate) struct Customer {
     pattern: Pattern,
     known: Option<Visitor>,
     retries_until: Instant,
+    loads_files: bool,
     /// The browser's kept-alive connection.
     http: Option<Connection>,
 }
@@ -167,7 +170,11 @@ impl Customer {
         inbox.returns_due.set(due.fract());
         let known = if due >= 1.0 { inbox.visitors.borrow_mut().pop_front() } else { None };
         let retries_until = Instant::now() + Duration::from_secs_f64(pattern.retry_s);
-        Self { inbox: Rc::clone(inbox), address, pattern, known, retries_until, http: None }
+        Self { inbox: Rc::clone(inbox), address, pattern, known, retries_until, loads_files: pattern.widget, http: None }
+    }
+
+    pub(crate) fn skip_files(&mut self) {
+        self.inbox.tally.borrow_mut().without_files += u64::from(std::mem::take(&mut self.loads_files));
     }
 
     /// Counts the outcome. True if the customer was served.
@@ -256,7 +263,7 @@ impl Customer {
     }
 
     async fn open_and_talk(&mut self, gate: Option<Gate>) -> Step<Visitor> {
-        while self.pattern.widget
+        while self.loads_files
             && let Err(stop) = self.load_files().await
         {
             self.wait_out(stop).await?;

@@ -23,6 +23,9 @@ use tokio::task::{JoinSet, LocalSet, spawn_blocking};
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 use wire::Result;
 
+/// A customer who starts later than this has the widget's files in the browser's cache. Behind nginx they hardly reach a node, but
+/// they take most of the load's core.
+const BEHIND: Duration = Duration::from_millis(20);
 /// A customer who starts later than this is not offered: the generator is the limit.
 const LATE: Duration = Duration::from_millis(100);
 /// Likewise beyond so many customers at once, with two connections each.
@@ -118,7 +121,11 @@ impl Load {
                     inbox.tally.borrow_mut().not_offered += 1;
                     return false;
                 }
-                Customer::new(&inbox, address, pattern).visit(None).await
+                let mut customer = Customer::new(&inbox, address, pattern);
+                if due.elapsed() > BEHIND {
+                    customer.skip_files();
+                }
+                customer.visit(None).await
             });
         }
         let served = inbox.tally.borrow().served;
