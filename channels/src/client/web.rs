@@ -181,7 +181,7 @@ impl WebClient {
         let Some(new) = &self.new else { return ("/v1/web/ws".to_owned(), hello) };
         let path = format!("/v1/web/ws?inbox={}", utf8_percent_encode(&new.inbox, NON_ALPHANUMERIC));
         let resume = match self.conversation.as_str() {
-            _ if new.identity.is_some() => "any",
+            _ if new.identity.is_some() || !self.link.token.is_empty() => "any",
             "" if new.visitor.is_some() => "any",
             "" => return (path, hello),
             conversation => conversation,

@@ -31,10 +31,10 @@ export function credentials(): Omit<Schemas["OpenSession"], "inbox"> {
 
 const knownConversation = (): string | undefined => conversation.peek() ?? saved.get("conversation") ?? undefined;
 
-/** The socket's query. By it an overloaded node refuses at once, unless the customer may have an open contact. */
+/** The socket's query. By it an overloaded node refuses at once, unless the customer is admitted or may have an open contact. */
 export function socketQuery(): URLSearchParams {
   const { identity, visitor } = credentials();
-  const resume = identity ? "any" : (conversation.peek() ?? (visitor && (knownConversation() ?? "any")));
+  const resume = identity || hasFreshToken() ? "any" : (conversation.peek() ?? (visitor && (knownConversation() ?? "any")));
   return new URLSearchParams({ inbox, ...(resume && { resume }) });
 }
 
