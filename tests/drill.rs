@@ -1,5 +1,6 @@
 //! `tidegate drill` on real nodes: its own, and one that the test starts from a prepared set-up.
 
+use crate::support::nginx::{EXAMPLE, Nginx};
 use crate::support::node::{Node, Serve};
 use crate::support::run::{tidegate, tidegate_in};
 use crate::support::sip::until;
@@ -75,6 +76,17 @@ fn sum(by_channel: &Value, field: &str) -> u64 {
     CHANNELS.iter().filter_map(|channel| by_channel[channel][field].as_u64()).sum()
 }
 
+/// The number at a JSON pointer.
+#[track_caller]
+fn number(result: &Value, pointer: &str) -> f64 {
+    result.pointer(pointer).and_then(Value::as_f64).unwrap_or_else(|| panic!("no {pointer}: {result:#}"))
+}
+
+#[track_caller]
+fn count(result: &Value, pointer: &str) -> u64 {
+    number(result, pointer) as u64
+}
+
 #[track_caller]
 fn assert_agree_on_all_channels(result: &Value, served_least: u64) {
     let ledger = &result["ledger"];
@@ -90,7 +102,13 @@ fn assert_agree_on_all_channels(result: &Value, served_least: u64) {
 fn its_own_node_serves_all_four_channels_and_the_ledgers_agree() {
     let (place, channels) = (Place::new(), "web,wechat,email,voice");
     let ran = place.drill(&["--channels", channels, "--json", "--lang", "zh", "--report", &place.path("drill.html")]);
-    assert_agree_on_all_channels(&json(&ran.ends(0, &["6 名坐席"]).out), 1);
+    let result = json(&ran.ends(0, &["6 名坐席"]).out);
+    assert_agree_on_all_channels(&result, 1);
+    let web = |key: &str| count(&result, &format!("/load/web/{key}"));
+    assert_eq!(web("sessions_by_post") + web("queries"), 0, "{result:#}");
+    for key in ["sessions_in_hello", "returning", "downloaded", "not_modified", "cached"] {
+        assert!(web(key) > 0, "{key}: {result:#}");
+    }
     let page = fs::read_to_string(place.path("drill.html")).expect("a page");
     assert!(page.contains("饱和曲线") && page.contains("<polyline") && page.contains("&lt;b&gt;rush"), "{page}");
 }
@@ -124,6 +142,8 @@ fn refusals_are_counted_and_a_contact_that_the_drill_did_not_make_fails_it() {
         "{ledger:#}"
     );
     assert!(result["load"]["refusals"]["voice"].as_u64() > Some(0), "{result:#}");
+    assert!(result["not_predicted"].as_array().is_some_and(|gaps| gaps.contains(&"ledger".into())), "{result:#}");
+    assert!(result["prediction"].as_array().is_some_and(|rows| rows.iter().all(|row| row["within"] == false)), "{result:#}");
 }
 
 #[test]
@@ -154,10 +174,48 @@ fn a_drill_runs_against_a_node_with_tls() {
 }
 
 #[test]
+fn returning_visitors_with_the_old_widget_go_on_in_earlier_conversations() {
+    let place = Place::new();
+    let node = place.node(|text| text);
+    let ran = place.drill(&["--url", &node.base(), "--channels", "web", "--widget", "old", "--returning", "1", "--json"]);
+    let result = json(&ran.ends(0, &[]).out);
+    let (contacts, web) = (count(&result, "/ledger/counter"), |key: &str| count(&result, &format!("/load/web/{key}")));
+    assert!(web("sessions_in_hello") == 0 && web("sessions_by_post") >= contacts, "{result:#}");
+    // Three after the welcome, and two each when the contact is queued and when it ends.
+    assert!(web("queries") + web("failed") >= 7 * contacts && web("queries") > web("failed"), "{result:#}");
+    assert!(web("returning") > 0 && web("cached") >= 2 * web("returning"), "{result:#}");
+}
+
+#[test]
+fn a_rush_behind_nginx_is_refused_retried_and_predicted_but_not_lost() {
+    let (place, mut nginx) = (Place::new(), Nginx::under("/support"));
+    let scenario: Vec<_> = SCENARIO.lines().filter(|line| !line.starts_with("redial")).collect();
+    fs::write(place.path("rush.toml"), format!("start = '23:59'\nwarm_up = '10s'{}", scenario.join("\n"))).expect("written");
+    let node = place.node(|text| format!("{text}\n{}[web]\nsessions_per_second = 8\n", nginx.section()));
+    nginx.start(EXAMPLE, &node.address());
+    let (scenario, dir) = (place.path("rush.toml"), place.path("setup"));
+    let certificate = nginx.dir.path().join("certificate.pem").display().to_string();
+    let arguments = ["drill", &scenario, "--dir", &dir, "--against", &nginx.base, "--channels", "web", "--rush", "24", "--json"];
+    let result = json(&tidegate_in(arguments, &[("SSL_CERT_FILE", &certificate)]).ends(0, &[]).out);
+
+    let at = |pointer: &str| count(&result, pointer);
+    assert_eq!((at("/rush_at_s"), at("/load/rush/offered"), at("/ledger/lost")), (60, 24, 0), "{result:#}");
+    assert!(at("/load/rush_pages_open") > 0 && at("/load/rush/retried") > 0, "{result:#}");
+    let [offered, admitted, refused, retried, turned_away] =
+        ["offered", "admitted", "refused", "retried", "turned_away"].map(|key| at(&format!("/load/total/{key}")));
+    assert!(turned_away > 0 && retried < refused && refused <= at("/load/refusals/web"), "{result:#}");
+    assert_eq!([offered - turned_away, at("/ledger/counter"), at("/prediction/0/predicted")], [admitted; 3], "{result:#}");
+    assert_eq!((&result["not_played"], &result["prediction"][0]["within"]), (&serde_json::json!(["warm_up"]), &true.into()));
+}
+
+#[test]
 fn bad_options_are_refused_before_anything_starts() {
     let place = Place::new();
     place.drill(&["--scale", "NaN"]).ends(2, &["write a number from"]);
     place.drill(&["--channels", "fax=1"]).ends(2, &["web, wechat, email and voice"]);
+    place.drill(&["--returning", "30"]).ends(2, &["write a number from 0 to 1"]);
+    place.drill(&["--rush", "5", "--rush-at", "noon"]).ends(2, &["00:00 or 90min"]);
+    place.drill(&["--rush", "5", "--rush-at", "3min"]).ends(3, &["the scenario ends before the rush"]);
     place.drill(&["--kill-leader"]).ends(2, &["--cluster"]);
     place.drill(&["--against", "http://127.0.0.1:1"]).ends(3, &["--prepare"]);
     assert!(!place.0.path().join("setup").exists());
@@ -174,6 +232,31 @@ mod nightly {
         assert!(sum(&result["ledger"]["drill"], "contacts") > 1_500, "{result:#}");
         assert!(result["killed"]["at_s"].as_f64() >= Some(60.0), "midnight is after 60 s: {}", result["killed"]);
         assert!(result["load"]["unanswered"].as_u64() > Some(0), "no customer met the dead node: {result:#}");
+    }
+
+    /// Without its plan, the scenario has a service level of 18 % and 36 % abandonment.
+    #[test]
+    fn a_drill_with_a_peak_plan_agrees_with_simulate() {
+        let file = "drill/assets/overflow-plan.toml";
+        let simulated = json(&tidegate(["simulate", file, "--json"]).ends(0, &[]).out);
+        let result = json(&tidegate(["drill", file, "--speed", "120", "--channels", "web=1", "--json"]).ends(0, &[]).out);
+        let level = number(&simulated, "/report/all/service_level/served_within_of_offered/mean");
+        assert!((number(&result, "/prediction/4/scenario") - level).abs() < 1e-6, "{level}: {result:#}");
+        for side in ["measured", "predicted"] {
+            let metric = |at: usize| number(&result, &format!("/prediction/{at}/{side}"));
+            assert!((metric(4) - level).abs() < 0.1, "{level}: {result:#}");
+            let abandoned = number(&simulated, "/report/all/abandoned_share/mean");
+            assert!((metric(2) / metric(0) - abandoned).abs() < 0.05, "{abandoned}: {result:#}");
+        }
+        assert!(result["not_played"] == serde_json::json!([]) && result["not_predicted"] == serde_json::json!([]), "{result:#}");
+    }
+
+    #[test]
+    fn a_rush_on_three_nodes_loses_no_contact() {
+        let ran = Place::new().drill(&["--cluster", "3", "--channels", "web", "--rush", "300", "--rush-at", "1min", "--json"]);
+        let result = json(&ran.ends(0, &[]).out);
+        assert_eq!(["/load/rush/offered", "/load/rush_pages_open", "/ledger/lost"].map(|at| count(&result, at)), [300, 300, 0]);
+        assert!(count(&result, "/load/rush/admitted") > 0, "{result:#}");
     }
 
     #[test]

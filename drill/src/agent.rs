@@ -20,6 +20,9 @@ const LINGER: Duration = Duration::from_millis(500);
 
 struct Claim {
     conversation: String,
+    contact: u64,
+    /// Whether the items being read are those of another contact of a returning customer.
+    is_reading_history: bool,
     assigned: Instant,
     brief: Option<Brief>,
     /// Work done so far, at the pace of an agent with one contact.
@@ -159,6 +162,8 @@ impl Agent {
         self.run.advance(&seen.conversation, Stage::Assigned);
         self.claims.entry(seen.claim.clone()).or_insert_with(|| Claim {
             conversation: seen.conversation.clone(),
+            contact: seen.contact,
+            is_reading_history: false,
             assigned: Instant::now(),
             brief: None,
             done: Duration::ZERO,
@@ -195,6 +200,12 @@ impl Agent {
         let is_its = |claim: &Claim| claim.conversation == item.conversation && claim.wrap_up.is_none() && claim.read < item.n;
         let Some((id, claim)) = self.claims.iter_mut().find(|(_, claim)| is_its(claim)) else { return };
         claim.read = item.n;
+        if item.kind == "began" {
+            claim.is_reading_history = item.contact != claim.contact;
+        }
+        if claim.is_reading_history {
+            return;
+        }
         if let Some(brief) = Brief::find(&item.text) {
             claim.brief = Some(brief);
             claim.awaits_customer = [Channel::Web as usize, Channel::Wechat as usize].contains(&brief.channel);

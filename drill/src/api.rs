@@ -1,11 +1,13 @@
-//! The nodes that a drill runs against, and its requests to their administration API.
+//! The nodes that a drill runs against, its requests to their administration API, and how an attempt can fail.
 
 use crate::{Channel, Error, Script, Site, random_hex};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::time::Duration;
+use tidegate_channels::client::ClientError;
 use tidegate_channels::client::http::send;
+use tidegate_channels::provider::http::Answered;
 use tokio::time::{Instant, sleep, timeout};
 
 /// How long one attempt may take, and how long a request is repeated. The latter covers an election and a restart.
@@ -13,6 +15,51 @@ pub const ATTEMPT_MAX: Duration = Duration::from_secs(15);
 pub const RETRY_MAX: Duration = Duration::from_secs(60);
 /// Between two attempts.
 pub const PAUSE: Duration = Duration::from_millis(100);
+
+/// The pause after a refusal that names none.
+pub(crate) const BACK_OFF: Duration = Duration::from_secs(1);
+
+/// What came of one attempt to deliver something.
+pub(crate) type Attempt<T> = Result<T, Setback>;
+
+/// Why an attempt did not succeed.
+pub(crate) enum Setback {
+    /// The node is overloaded, and asks for this pause.
+    Refused(Duration),
+    /// No answer, to something that cannot have begun a contact.
+    Unanswered,
+    /// No answer: it may have been taken.
+    Lost,
+    /// A retry cannot help.
+    Failed(String),
+}
+
+impl Setback {
+    /// An HTTP response that is not a success.
+    pub(crate) fn of_response(answer: &Answered) -> Self {
+        let pause_s = answer.headers.get("retry-after").and_then(|value| value.to_str().ok()?.parse::<u16>().ok());
+        match answer.status.as_u16() {
+            429 | 503 => Self::Refused(pause_s.map_or(BACK_OFF, |pause_s| Duration::from_secs(pause_s.into()))),
+            500.. => Self::Lost,
+            _ => Self::Failed(answer.status.to_string()),
+        }
+    }
+
+    /// An error on a WebSocket.
+    pub(crate) fn of_client(error: ClientError) -> Self {
+        match error {
+            ClientError::Busy { retry_after } => Self::Refused(retry_after),
+            ClientError::Refused { status: 429, .. } => Self::Refused(BACK_OFF),
+            error @ ClientError::Refused { status: ..500, .. } => Self::Failed(error.to_string()),
+            _ => Self::Lost,
+        }
+    }
+
+    /// The same, of a request that cannot begin a contact.
+    pub(crate) fn before_contact(self) -> Self {
+        if matches!(self, Self::Lost) { Self::Unanswered } else { self }
+    }
+}
 
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
@@ -45,7 +92,9 @@ impl Target {
         let node = |(url, site): &(String, Site)| {
             let base = url.trim_end_matches('/').to_owned();
             let rest = base.strip_prefix("http://").or_else(|| base.strip_prefix("https://"));
-            let address = rest.and_then(|rest| rest.split('/').next()?.to_socket_addrs().ok());
+            // Only the host is needed, and a proxy's URL may have no port.
+            let resolve = |host: &str| host.to_socket_addrs().or_else(|_| format!("{host}:0").to_socket_addrs()).ok();
+            let address = rest.and_then(|rest| resolve(rest.split('/').next()?));
             let address = address.and_then(|mut all| all.find(|one| one.is_ipv4() == site.phones.is_ipv4()));
             let invalid = || Error::Input(format!("{url}: expected the address of a node, as http://HOST:PORT"));
             let host = address.ok_or_else(invalid)?.ip();

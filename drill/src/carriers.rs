@@ -3,9 +3,8 @@
 //! These protocols show a customer no assignment and no exit, so the drill's desks witness them. A refusal may hide a contact that
 //! began, so a visit without an acknowledgement is marked as in doubt.
 
-use crate::api::RETRY_MAX;
-use crate::customer::{Attempt, Customer, FOLLOW_UPS, refusal};
-use crate::ledger::Entry;
+use crate::api::{Attempt, BACK_OFF, RETRY_MAX, Setback};
+use crate::customer::{Customer, FOLLOW_UPS, Retries};
 use crate::run::Stage;
 use crate::site::{APP_ID, DOMAIN};
 use crate::{Channel, Error, Script, Site};
@@ -28,8 +27,6 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-/// The pause after a refusal that names none.
-const BACK_OFF: Duration = Duration::from_secs(1);
 /// SIP repeats an INVITE after T1, and gives up after 64 times that.
 const T1: Duration = Duration::from_millis(500);
 
@@ -88,7 +85,7 @@ impl Watched<'_> {
 
     /// Whether an agent takes the contact before the customer gives up.
     async fn is_answered(&mut self) -> bool {
-        let until = self.customer.gives_up(self.customer.due);
+        let until = self.customer.gives_up(Instant::now());
         timeout_at(until, self.stage.wait_for(|stage| *stage >= Stage::Assigned)).await.is_ok()
     }
 
@@ -107,7 +104,7 @@ impl Drop for Watched<'_> {
 impl Customer {
     fn watch(&self, conversation: ConversationId) -> Watched<'_> {
         let (id, (sender, stage)) = (format!("{:032x}", conversation.0), watch::channel(Stage::Waiting));
-        self.run.register(&id, Entry::new(self.channel));
+        self.run.register(&id, self.channel);
         self.run.stages.lock().insert(id.clone(), sender);
         Watched { customer: self, id, stage }
     }
@@ -148,12 +145,12 @@ impl Customer {
         let attempt = |turn| async move {
             let url = format!("{}/v1/callbacks/{account}", self.run.target.node(turn).base);
             match self.run.carriers.wechat.push_once(&url, name, record).await {
-                Some(answer) if answer.status.is_success() => Attempt::Taken(()),
-                Some(answer) => refusal(answer.status, &answer.headers),
-                None => Attempt::Lost,
+                Some(answer) if answer.status.is_success() => Ok(()),
+                Some(answer) => Err(Setback::of_response(&answer)),
+                None => Err(Setback::Lost),
             }
         };
-        self.deliver(is_newcomer, attempt).await.is_some()
+        self.deliver(is_newcomer, attempt).await
     }
 
     /// Whether an agent took the contact. Mail cannot be withdrawn, so a customer gives up over the API.
@@ -166,7 +163,7 @@ impl Customer {
         let message = &format!("{head}Content-Type: text/plain; charset=utf-8\r\n\r\n{question}\r\n");
         let envelope = &Envelope::new(from.parse().ok(), to.parse().into_iter().collect());
         let attempt = |turn| async move {
-            let Ok(envelope) = envelope else { return Attempt::Failed("invalid address".into()) };
+            let Ok(envelope) = envelope else { return Err(Setback::Failed("invalid address".into())) };
             let sent = async {
                 let (server, hello) = (self.run.target.node(turn).smtp, ClientId::Domain(DOMAIN.into()));
                 let mut connection = AsyncSmtpConnection::connect_tokio1(server, None, &hello, None, None).await?;
@@ -174,14 +171,13 @@ impl Customer {
                 tokio::spawn(timeout(BACK_OFF, async move { connection.quit().await }));
                 Ok::<_, lettre::transport::smtp::Error>(())
             };
-            match sent.await {
-                Ok(()) => Attempt::Taken(()),
-                Err(error) if error.is_transient() => Attempt::Refused(BACK_OFF),
-                Err(error) if error.is_permanent() || error.is_client() => Attempt::Failed(error.to_string()),
-                Err(_) => Attempt::Lost,
-            }
+            sent.await.map_err(|error| match error {
+                error if error.is_transient() => Setback::Refused(BACK_OFF),
+                error if error.is_permanent() || error.is_client() => Setback::Failed(error.to_string()),
+                _ => Setback::Lost,
+            })
         };
-        let is_taken = self.deliver(true, attempt).await.is_some();
+        let is_taken = self.deliver(true, attempt).await;
         self.count(is_taken);
         if !watched.begins(is_taken, 1) {
             return false;
@@ -198,15 +194,17 @@ impl Customer {
     /// Whether an agent took the call. SIP has no id that makes a second call harmless, so each try is a conversation of its own.
     pub async fn call(&self) -> bool {
         let account = self.run.target.site.account(Channel::Voice, self.demand);
-        for turn in self.number.. {
+        let mut retries = Retries::new(self, true);
+        loop {
+            let turn = retries.turn;
             let (call_id, dialled) = (format!("{}t{turn}", self.name()), Instant::now());
             let mut watched = self.watch(Host::conversation(&account, &call_id));
             let call = self.dial(turn, call_id).await;
             // A node that died and restarted may have taken both the INVITE and its repetition.
             self.run.note(&watched.id, |entry| entry.is_in_doubt = dialled.elapsed() >= T1);
-            watched.begins(matches!(call, Attempt::Taken(_)), 0);
-            match call {
-                Attempt::Taken(mut call) => {
+            watched.begins(call.is_ok(), 0);
+            let setback = match call {
+                Ok(mut call) => {
                     self.count(true);
                     if !watched.is_answered().await {
                         return false;
@@ -216,24 +214,19 @@ impl Customer {
                     let _hung_up = timeout(T1, call.ended()).await;
                     return true;
                 }
-                Attempt::Refused(_) => *self.run.meter.lock().load.refusals.entry(Channel::Voice).or_default() += 1,
-                Attempt::Lost => self.run.meter.lock().load.unanswered += 1,
-                Attempt::Failed(why) => {
-                    self.run.error("voice", why);
-                    break;
-                }
-            }
-            if Instant::now() + BACK_OFF > self.gives_up(self.due).min(self.run.end()) {
+                // The next try is another conversation, so the caller may give up even if this one began.
+                Err(setback) => setback.before_contact(),
+            };
+            if !retries.wait(setback).await {
                 break;
             }
-            sleep(BACK_OFF).await;
         }
         self.count(false);
         false
     }
 
     async fn dial(&self, turn: usize, call_id: String) -> Attempt<Call> {
-        let (target, Some(phone)) = (&self.run.target, &self.run.carriers.phone) else { return Attempt::Lost };
+        let (target, Some(phone)) = (&self.run.target, &self.run.carriers.phone) else { return Err(Setback::Lost) };
         // As a carrier does, pass over nodes that are down: UDP would not say so for half a minute.
         for server in (turn..turn + target.nodes.len()).map(|turn| target.node(turn).sip) {
             if !matches!(timeout(4 * T1, TcpStream::connect(server)).await, Ok(Ok(_))) {
@@ -241,15 +234,15 @@ impl Customer {
             }
             let mut call = match phone.dial(&self.visit.brief.word(), &target.site.number(self.demand), server, call_id).await {
                 Ok(call) => call,
-                Err(error) => return Attempt::Failed(error.to_string()),
+                Err(error) => return Err(Setback::Failed(error.to_string())),
             };
             return match (timeout(66 * T1, call.answered()).await, call.refusal()) {
-                (Ok(true), _) => Attempt::Taken(call),
-                (_, Some(503)) => Attempt::Refused(BACK_OFF),
-                (_, None | Some(408)) => Attempt::Lost,
-                (_, Some(status)) => Attempt::Failed(format!("SIP {status}")),
+                (Ok(true), _) => Ok(call),
+                (_, Some(503)) => Err(Setback::Refused(BACK_OFF)),
+                (_, None | Some(408)) => Err(Setback::Lost),
+                (_, Some(status)) => Err(Setback::Failed(format!("SIP {status}"))),
             };
         }
-        Attempt::Lost
+        Err(Setback::Lost)
     }
 }

@@ -2,9 +2,12 @@
 //!
 //! Each has a random stream of their own, so their first visit is the same in every run and on every shard.
 
-use crate::api::{ATTEMPT_MAX, PAUSE, RETRY_MAX};
+use crate::api::{ATTEMPT_MAX, Attempt, BACK_OFF, PAUSE, RETRY_MAX, Setback};
+use crate::browser::Browser;
+use crate::meter::Interval;
 use crate::run::Run;
 use crate::{Channel, Error};
+use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_sim::kernel::sample::{Uniform, pick};
@@ -15,6 +18,12 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 /// What a chat customer writes once an agent has joined. The agent does not end the chat before the last of them, because a
 /// message after the end would begin another contact.
 pub const FOLLOW_UPS: [&str; 2] = ["我的订单还没有发货。 When will it ship?", "谢谢。 Thank you."];
+
+/// An admission within this time counts as goodput.
+const PROMPT: Duration = Duration::from_secs(1);
+/// The widget's pause after an attempt without an answer doubles from the first to the second.
+const RECONNECT_FIRST: Duration = Duration::from_millis(150);
+const RECONNECT_MAX: Duration = Duration::from_secs(8);
 
 /// A demand's distributions.
 pub struct Habits {
@@ -74,7 +83,10 @@ impl Brief {
 /// One visit's draws.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Visit {
+    /// In the queue, from admission on.
     pub patience: Duration,
+    /// With refusals. A draw of its own, so that those who get in are no more patient than the scenario says.
+    retries_for: Duration,
     pub brief: Brief,
     /// The time with an AI agent first, and whether that solves the problem.
     pub ai: Option<(Duration, bool)>,
@@ -86,15 +98,27 @@ impl Visit {
     }
 }
 
-/// What came of one attempt to deliver something.
-pub enum Attempt<T> {
-    Taken(T),
-    /// The node is overloaded, and asks for this pause.
-    Refused(Duration),
-    /// No answer: it may have been taken.
-    Lost,
-    /// A retry cannot help.
-    Failed(String),
+/// What has happened to a customer at admission.
+#[derive(Default)]
+struct Admission {
+    /// In the present visit.
+    was_refused: bool,
+    has_retried: bool,
+    /// In any visit.
+    was_admitted: bool,
+}
+
+/// The attempts to deliver one thing, at node after node.
+pub(crate) struct Retries<'a> {
+    customer: &'a Customer,
+    /// Chooses the node.
+    pub(crate) turn: usize,
+    /// Whether nothing can have been taken yet, so that the customer may give up.
+    pub(crate) is_newcomer: bool,
+    is_arrival: bool,
+    until: Instant,
+    back_off: Duration,
+    random: Random,
 }
 
 /// A hashed counter.
@@ -124,20 +148,36 @@ pub struct Customer {
     pub visit: Visit,
     has_met_ai: bool,
     random: Random,
+    /// For what the simulator does not draw.
+    extra: Random,
+    admission: Mutex<Admission>,
+    pub(crate) browser: Browser,
 }
 
 impl Customer {
     /// The script's customer of this number, unless another shard plays them.
     pub fn new(run: &Arc<Run>, number: usize) -> Option<Self> {
-        let (script, (after, demand)) = (&run.script, run.script.arrivals[number]);
+        let (script, (after, demand)) = (&run.script, run.script.arrival(number));
         let mut random = Random(Random(Random(script.base().seed).next_u64() ^ number as u64).next_u64());
-        let (channel, due) = (script.options.mix.pick(random.next_u01()), run.start() + after);
-        let (run, visit) = (Arc::clone(run), Visit::default());
-        let mut customer = Self { run, number, demand, channel, due, visits: 0, visit, has_met_ai: false, random };
+        let (channel, extra) = (script.options.mix.pick(random.next_u01()), Random(Random(!random.0).next_u64()));
+        let mut customer = Self {
+            run: Arc::clone(run),
+            number,
+            demand,
+            channel,
+            due: run.start() + after,
+            visits: 0,
+            visit: Visit::default(),
+            has_met_ai: false,
+            random,
+            extra,
+            admission: Mutex::default(),
+            browser: Browser::default(),
+        };
         customer.draw();
         // Only web chat can stay with a bot, and a WeChat message cannot ask for a class or a skill.
         let asks_more = customer.kind().class.is_some() || !customer.kind().needs.is_empty();
-        if customer.visit.is_contained() || channel == Channel::Wechat && asks_more {
+        if customer.is_in_rush() || customer.visit.is_contained() || channel == Channel::Wechat && asks_more {
             customer.channel = Channel::Web;
         }
         let (shard, shards) = script.options.shard;
@@ -148,20 +188,33 @@ impl Customer {
         &self.run.script.base().demand[self.demand]
     }
 
+    /// Whether this visit is one of the rush.
+    fn is_in_rush(&self) -> bool {
+        self.visits == 0 && self.number >= self.run.script.arrivals.len()
+    }
+
+    /// The time with an AI agent that passes before the node hears of this visit.
+    fn time_elsewhere(&self) -> Duration {
+        self.visit.ai.filter(|_| self.channel != Channel::Web).map_or(Duration::ZERO, |(lasts, _)| lasts)
+    }
+
     /// A name for this visit that no other has.
     pub fn name(&self) -> String {
         format!("{}n{}v{}", self.run.id, self.number, self.visits)
     }
 
     fn draw(&mut self) {
-        let Self { run, random, .. } = self;
+        let Self { run, random, extra, .. } = self;
         let (script, habits) = (&run.script, &run.habits[self.demand]);
         let demand = &script.base().demand[self.demand];
         let now_ms = (self.due - run.start()).as_secs_f64() * 1e3 * script.options.speed;
         let factor = |profile: &Option<Profile>| {
             profile.as_ref().map_or(1.0, |own| own.factors[((now_ms / own.grid.ms()) as usize).min(own.factors.len() - 1)])
         };
-        let patience = habits.patience.as_ref().map_or(f64::MAX, |own| own.sample(random) * factor(&demand.patience_profile));
+        let draw_patience = |random: &mut Random| {
+            script.real(habits.patience.as_ref().map_or(f64::MAX, |own| own.sample(random) * factor(&demand.patience_profile)))
+        };
+        let (patience, retries_for) = (draw_patience(random), draw_patience(extra));
         let mut work = habits.handle.sample(random) * factor(&demand.handle_profile);
         let wrap_up = script.real(habits.wrap_up.as_ref().map_or(0.0, |own| own.sample(random)));
         let mut ai = None;
@@ -178,25 +231,41 @@ impl Customer {
             }
         }
         let brief = Brief { work: script.real(work), wrap_up, demand: self.demand, channel: 0 };
-        self.visit = Visit { patience: script.real(patience), brief, ai };
+        self.visit = Visit { patience, retries_for, brief, ai };
     }
 
     /// Visits until the customer has no reason to come back.
     pub async fn play(mut self) {
+        let mut is_returning = self.extra.next_u01() < self.run.script.options.returning;
         loop {
             self.visit.brief.channel = self.channel as usize;
-            if self.channel != Channel::Web {
-                self.due += self.visit.ai.map_or(Duration::ZERO, |(lasts, _)| lasts);
+            self.due += self.time_elsewhere();
+            if self.is_in_rush() {
+                sleep_until(self.due.checked_sub(self.run.script.open_before_rush(self.number)).unwrap_or(self.due)).await;
+            } else {
+                sleep_until(self.due).await;
+                self.run.meter.lock().lag.record(self.due.elapsed());
             }
-            sleep_until(self.due).await;
-            self.run.meter.lock().lag.record(self.due.elapsed());
+            if self.channel == Channel::Web && std::mem::take(&mut is_returning) {
+                self.recall_last_visit();
+            }
             let was_served = match self.channel {
                 Channel::Web => Box::pin(self.chat()).await,
                 Channel::Wechat => Box::pin(self.write_on_wechat()).await,
                 Channel::Email => Box::pin(self.mail()).await,
                 Channel::Voice => Box::pin(self.call()).await,
             };
-            let Some(due) = self.comes_back(was_served).filter(|due| *due < self.run.end()) else { return };
+            if !was_served && Instant::now() >= self.run.cut_off() && self.admission.get_mut().was_admitted {
+                self.run.played.lock().not_predicted.insert("cut_off");
+            }
+            if !self.run.script.keeps_conversations() {
+                *self.browser.visitor.get_mut() = None;
+            }
+            let Some(due) = self.comes_back(was_served).filter(|due| *due < self.run.end()) else {
+                self.run.visitors.lock()[self.demand].extend(self.browser.visitor.get_mut().take());
+                return;
+            };
+            self.has_met_ai &= self.admission.get_mut().was_admitted;
             (self.due, self.visits) = (due, self.visits.saturating_add(1));
             self.draw();
             if self.visit.is_contained() {
@@ -223,48 +292,95 @@ impl Customer {
 
     /// Counts this visit as admitted now, or as turned away.
     pub fn count(&self, is_admitted: bool) {
-        self.run.meter.lock().arrival(self.due - self.run.start(), is_admitted.then(|| self.due.elapsed()));
+        let (mut admission, due, took) = (self.admission.lock(), self.due - self.run.start(), self.due.elapsed());
+        let counts = Interval {
+            offered: 1,
+            admitted: is_admitted.into(),
+            prompt: (is_admitted && took <= PROMPT).into(),
+            refused: admission.was_refused.into(),
+            retried: admission.has_retried.into(),
+            turned_away: (!is_admitted).into(),
+        };
+        self.run.meter.lock().arrival(due, counts, took, self.is_in_rush());
+        // The simulator is given each customer's first admission, and draws their later visits itself.
+        let mut played = self.run.played.lock();
+        if !admission.was_admitted {
+            played.admitted[self.number] = is_admitted.then(|| (due + took).saturating_sub(self.time_elsewhere()));
+        } else if !is_admitted {
+            played.not_predicted.insert("refused_redials");
+        }
+        *admission = Admission { was_admitted: admission.was_admitted || is_admitted, ..Admission::default() };
     }
 
-    /// Tries node after node. A newcomer retries refusals while their patience lasts. Everything else, and any attempt whose
-    /// answer was lost, is repeated until it is acknowledged; `attempt` must send the same id each time.
-    pub async fn deliver<T, F>(&self, mut is_newcomer: bool, attempt: impl Fn(usize) -> F) -> Option<T>
+    /// Whether the node took it, with [`Retries`]. `attempt` must send the same id each time.
+    pub async fn deliver<F>(&self, is_newcomer: bool, attempt: impl Fn(usize) -> F) -> bool
     where
-        F: Future<Output = Attempt<T>>,
+        F: Future<Output = Attempt<()>>,
     {
-        let (gives_up, last, mut turn) = (self.gives_up(self.due).min(self.run.end()), Instant::now() + RETRY_MAX, self.number);
+        let mut retries = Retries::new(self, is_newcomer);
         loop {
-            let pause = match timeout(ATTEMPT_MAX, attempt(turn)).await.unwrap_or(Attempt::Lost) {
-                Attempt::Taken(taken) => return Some(taken),
-                Attempt::Failed(why) => break self.run.error(self.channel.name(), why),
-                Attempt::Refused(pause) => {
-                    *self.run.meter.lock().load.refusals.entry(self.channel).or_default() += 1;
-                    pause.max(PAUSE)
-                }
-                Attempt::Lost => {
-                    self.run.meter.lock().load.unanswered += 1;
-                    is_newcomer = false;
-                    PAUSE
-                }
-            };
-            if is_newcomer && Instant::now() + pause > gives_up {
-                break;
-            } else if !is_newcomer && Instant::now() + pause > last {
-                break self.run.error(self.channel.name(), "no acknowledgement");
+            let Err(setback) = timeout(ATTEMPT_MAX, attempt(retries.turn)).await.unwrap_or(Err(Setback::Lost)) else { return true };
+            if !retries.wait(setback).await {
+                return false;
             }
-            sleep(pause).await;
-            turn += 1;
         }
-        None
     }
 }
 
-/// An HTTP response that is not a success.
-pub fn refusal<T>(status: axum::http::StatusCode, headers: &axum::http::HeaderMap) -> Attempt<T> {
-    let pause_s = headers.get("retry-after").and_then(|value| value.to_str().ok()?.parse::<u16>().ok());
-    match status.as_u16() {
-        429 | 503 => Attempt::Refused(Duration::from_secs(pause_s.unwrap_or(1).into())),
-        500.. => Attempt::Lost,
-        _ => Attempt::Failed(status.to_string()),
+impl<'a> Retries<'a> {
+    /// A newcomer retries while their patience lasts. Everything else, and any attempt that may have been taken, is repeated until
+    /// it is acknowledged.
+    pub(crate) fn new(customer: &'a Customer, is_newcomer: bool) -> Self {
+        let gives_up = (customer.due + customer.visit.retries_for).min(customer.run.end());
+        let until = if is_newcomer { gives_up } else { Instant::now() + RETRY_MAX };
+        let (turn, random) = (customer.number, Random(!customer.extra.0));
+        Self { customer, turn, is_newcomer, is_arrival: is_newcomer, until, back_off: RECONNECT_FIRST, random }
+    }
+
+    /// Counts a setback, and waits until the next attempt is due. False if there is none.
+    pub(crate) async fn wait(&mut self, setback: Setback) -> bool {
+        let Customer { run, channel, admission, .. } = self.customer;
+        let is_refused_arrival = self.is_arrival && matches!(setback, Setback::Refused(_));
+        if self.is_newcomer && matches!(setback, Setback::Lost) {
+            (self.is_newcomer, self.until) = (false, Instant::now() + RETRY_MAX);
+        }
+        let pause = match setback {
+            Setback::Failed(why) => {
+                run.error(channel.name(), why);
+                return false;
+            }
+            Setback::Refused(pause) => {
+                *run.meter.lock().load.refusals.entry(*channel).or_default() += 1;
+                pause.max(PAUSE)
+            }
+            Setback::Unanswered | Setback::Lost => {
+                run.meter.lock().load.unanswered += 1;
+                self.next_back_off()
+            }
+        };
+        admission.lock().was_refused |= is_refused_arrival;
+        if Instant::now() + pause > self.until {
+            if !self.is_newcomer {
+                run.error(channel.name(), "no acknowledgement");
+            }
+            return false;
+        }
+        sleep(pause).await;
+        admission.lock().has_retried |= is_refused_arrival;
+        self.turn += 1;
+        true
+    }
+
+    fn next_back_off(&mut self) -> Duration {
+        match self.customer.channel {
+            Channel::Web => {
+                // Half of it at random, so that pages that were cut together do not come back together.
+                let pause = self.back_off.mul_f64(self.random.next_u01().midpoint(1.0));
+                self.back_off = (2 * self.back_off).min(RECONNECT_MAX);
+                pause
+            }
+            Channel::Voice => BACK_OFF,
+            Channel::Wechat | Channel::Email => PAUSE,
+        }
     }
 }

@@ -124,6 +124,10 @@ pub struct Comparison {
     pub counter: u64,
     /// Contacts that began without an acknowledgement, and that the drill learned of from the transcript.
     pub unacknowledged: u64,
+    /// Contacts that were acknowledged, but that the node has no record of, or ended as `failed`.
+    pub lost: u64,
+    /// Customers' messages that were acknowledged, but that the node has no record of.
+    pub lost_messages: u64,
     /// Conversations that differ.
     pub differing: usize,
     /// The first hundred of them.
@@ -145,10 +149,13 @@ pub fn compare(own: &BTreeMap<String, Entry>, node: &NodeLedger, counter: u64, i
         result.node.entry(channel).or_default().add(node);
         let drill_exits = ours.map(|ours| ours.exits.clone()).unwrap_or_default();
         let node_exits: Vec<_> = theirs.records.iter().map(|record| record.exit.clone()).collect();
+        let failed = node_exits.iter().filter(|exit| *exit == "failed").count() as u64;
+        result.lost += drill.contacts.saturating_sub(node.contacts) + failed;
+        result.lost_messages += drill.messages.saturating_sub(node.messages);
         // A customer who was missed is shown an ordinary end.
         let is_shown_as = |(shown, exit): (&String, &String)| shown == exit || exit == "missed" && is_served(shown);
         let were_shown = drill_exits.len() == node_exits.len() && drill_exits.iter().zip(&node_exits).all(is_shown_as);
-        if drill != node || channel == Channel::Web && !were_shown || node_exits.iter().any(|exit| exit == "failed") {
+        if drill != node || channel == Channel::Web && !were_shown || failed > 0 {
             result.differing += 1;
             if result.differences.len() < LISTED_MAX {
                 result.differences.push(Difference { conversation: id.clone(), drill, node, drill_exits, node_exits });
@@ -205,6 +212,7 @@ mod tests {
             let result = compare(&own, &node, 3, true);
             let named: Vec<_> = result.differences.iter().map(|one| one.conversation.as_str()).collect();
             assert_eq!((result.agree, named), (false, vec![id]), "fault {at}");
+            assert_eq!((result.lost, result.lost_messages), (u64::from(at == 0 || at == 7), u64::from(at == 2)), "fault {at}");
         }
         assert!(!compare(&own, &sound, 4, true).agree, "a contact that was counted and never ended");
     }

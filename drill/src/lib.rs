@@ -7,10 +7,12 @@
 
 mod agent;
 mod api;
+mod browser;
 mod carriers;
 mod compat;
 mod customer;
 mod events;
+mod fields;
 mod knee;
 mod ledger;
 mod limits;
@@ -27,10 +29,10 @@ pub use api::Target;
 pub use knee::{Knee, Step};
 pub use ledger::{Comparison, Difference, Totals};
 pub use limits::check_limits;
-pub use meter::{Interval, Latency, Load};
+pub use meter::{Interval, Latency, Load, WebLoad};
 pub use report::{Predicted, Report};
 pub use run::Drill;
-pub use script::{Channel, Mix, Options, Script};
+pub use script::{Channel, Mix, Options, Script, Widget};
 pub use site::Site;
 
 /// Why a drill could not be run.

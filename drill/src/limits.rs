@@ -1,6 +1,6 @@
 //! Checks before a drill that this machine has the open files and ports for it, so that its own limits are not blamed on the node.
 
-use crate::{Channel, Error, Script, Target};
+use crate::{Channel, Error, Script, Target, Widget};
 use rustix::process::{Resource, getrlimit};
 
 /// Redials and a slow node keep more customers connected than the simulator sees.
@@ -9,6 +9,8 @@ const MARGIN: f64 = 2.0;
 const CALLS_MAX: u64 = 1_596;
 /// How long Linux keeps the port of a closed connection. It reuses those on loopback at once.
 const TIME_WAIT_S: f64 = 60.0;
+/// How long a browser keeps the connection that loaded its page.
+const KEEP_ALIVE_S: f64 = 30.0;
 
 /// Checks a script against this process's open-file limit and this machine's ports.
 ///
@@ -31,7 +33,10 @@ fn check(script: &Script, files_max: u64, ports_max: u64, is_loopback: bool) -> 
     let (open, shards) = (script.open_max as f64 * MARGIN, script.options.shard.1 as f64);
     let share = |channel| if script.plays(channel) { script.options.mix.share(channel) } else { 0.0 };
     let desks = if script.is_first_shard() { script.agents() as u64 } else { 0 };
-    let (sockets, calls) = ((open * share(Channel::Web) / shards) as u64 + desks, (open * share(Channel::Voice)) as u64);
+    let rush = script.options.rush as f64;
+    let loaded = (script.open_max as f64).min(script.peak_per_s() * KEEP_ALIVE_S) * share(Channel::Web) + rush;
+    let web = open * share(Channel::Web) + rush + if script.options.widget == Widget::None { 0.0 } else { loaded };
+    let (sockets, calls) = ((web / shards) as u64 + desks, (open * share(Channel::Voice)) as u64);
     // A chat opens two connections, an e-mail or a call one.
     let per_s = script.peak_per_s() * (2.0 * share(Channel::Web) / shards + share(Channel::Email) + share(Channel::Voice));
     let closing = if is_loopback { 0.0 } else { per_s * TIME_WAIT_S.min(script.length().as_secs_f64()) };
@@ -62,5 +67,7 @@ mod tests {
         assert!(problem(&script, 65_536, 28_000, false).is_some_and(|text| text.contains("ip_local_port_range")));
         script.options.shard = (2, 4);
         assert_eq!(problem(&script, 65_536, 28_000, false), None);
+        script.options.rush = 200_000;
+        assert!(problem(&script, 65_536, 28_000, true).is_some_and(|text| text.contains("ulimit")));
     }
 }

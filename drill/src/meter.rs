@@ -8,8 +8,6 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// An admission within this time counts as goodput.
-const PROMPT: Duration = Duration::from_secs(1);
 const INTERVALS_MAX: u64 = 48;
 /// Distinct texts of errors that are kept.
 const ERRORS_MAX: usize = 20;
@@ -24,6 +22,55 @@ pub struct Interval {
     pub admitted: u64,
     /// Those admitted within a second.
     pub prompt: u64,
+    /// Those who were refused at least once.
+    pub refused: u64,
+    /// Those who tried again after a refusal.
+    pub retried: u64,
+    /// Those who were never admitted.
+    pub turned_away: u64,
+}
+
+impl Interval {
+    fn add(&mut self, other: Self) {
+        self.offered += other.offered;
+        self.admitted += other.admitted;
+        self.prompt += other.prompt;
+        self.refused += other.refused;
+        self.retried += other.retried;
+        self.turned_away += other.turned_away;
+    }
+}
+
+/// What the web customers' browsers did.
+#[derive(Clone, Copy, Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct WebLoad {
+    /// Customers who came with a visitor id and a warm cache.
+    pub returning: u64,
+    /// Sessions that were opened in the WebSocket's `hello`.
+    pub sessions_in_hello: u64,
+    /// Sessions that were opened by `POST /v1/web/sessions`.
+    pub sessions_by_post: u64,
+    /// Files and settings that were downloaded.
+    pub downloaded: u64,
+    /// Those that were answered with 304.
+    pub not_modified: u64,
+    /// Those that the browser's cache served without a request.
+    pub cached: u64,
+    /// The old widget's answered requests for hours, availability, calls and agents' names.
+    pub queries: u64,
+    /// Requests for files, settings and queries that were refused or not answered.
+    pub failed: u64,
+}
+
+impl WebLoad {
+    pub(crate) fn add_requests(&mut self, other: &Self) {
+        self.downloaded += other.downloaded;
+        self.not_modified += other.not_modified;
+        self.cached += other.cached;
+        self.queries += other.queries;
+        self.failed += other.failed;
+    }
 }
 
 /// Percentiles of a latency.
@@ -44,6 +91,12 @@ pub struct Latency {
 pub struct Load {
     /// All intervals together.
     pub total: Interval,
+    /// The part of the total that came in the rush.
+    pub rush: Interval,
+    /// Pages of the rush that were connected when it began.
+    pub rush_pages_open: u64,
+    /// The requests of web customers.
+    pub web: WebLoad,
     /// Attempts that the node refused. A customer may make several.
     pub refusals: BTreeMap<Channel, u64>,
     /// Attempts that got no answer.
@@ -96,16 +149,14 @@ impl Meter {
         Self { load, admission: Timings::new(), agents: Timings::new(), lag: Timings::new() }
     }
 
-    /// A customer who was `due` after the start, and was admitted after so long, or not at all.
-    pub fn arrival(&mut self, due: Duration, admitted_after: Option<Duration>) {
-        let Load { total, intervals, interval_s, .. } = &mut self.load;
+    /// One customer who was `due` after the start, and whose admission or giving up took so long.
+    pub fn arrival(&mut self, due: Duration, counts: Interval, took: Duration, is_in_rush: bool) {
+        let Load { total, rush, intervals, interval_s, .. } = &mut self.load;
         let at = ((due.as_secs() / *interval_s) as usize).min(intervals.len() - 1);
-        for counts in [total, &mut intervals[at]] {
-            counts.offered += 1;
-            counts.admitted += u64::from(admitted_after.is_some());
-            counts.prompt += u64::from(admitted_after.is_some_and(|took| took <= PROMPT));
+        [total, &mut intervals[at]].into_iter().chain(is_in_rush.then_some(rush)).for_each(|sum| sum.add(counts));
+        if counts.admitted > 0 {
+            self.admission.record(took);
         }
-        admitted_after.into_iter().for_each(|took| self.admission.record(took));
     }
 
     pub fn error(&mut self, text: String) {

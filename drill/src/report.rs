@@ -1,8 +1,14 @@
 //! A drill's result, and the simulator's prediction beside what the node recorded.
+//!
+//! The simulator is given the customers that the node admitted, at their times, so the prediction covers the rush and refusals.
 
 use crate::ledger::{NodeLedger, is_served};
-use crate::{Comparison, Load, Script};
+use crate::{Comparison, Error, Load, Script, Widget};
 use serde::Serialize;
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tidegate_sim::floor::Setup;
+use tidegate_sim::scenario::{Arrivals, Span};
 
 /// Replications of a prediction; fewer for a drill so large that they would take minutes.
 const REPLICATIONS: std::ops::RangeInclusive<usize> = 20..=200;
@@ -28,6 +34,13 @@ pub struct Report {
     pub length_s: f64,
     /// Keys of the scenario and the policy that neither the drill nor the prediction used.
     pub not_played: Vec<&'static str>,
+    /// What happened in the drill but not in the prediction: `refused_redials`, `refusals_of_shards`, `cut_off`, `errors` or
+    /// `ledger`. With any of them, no metric is `within`.
+    pub not_predicted: Vec<&'static str>,
+    /// Whose requests web customers made.
+    pub widget: Widget,
+    /// When the rush began, in scenario seconds.
+    pub rush_at_s: Option<f64>,
     /// The load.
     pub load: Load,
     /// The ledgers.
@@ -44,12 +57,45 @@ pub struct Predicted {
     pub metric: &'static str,
     /// From the node's records.
     pub measured: f64,
-    /// The mean of the simulator's replications.
+    /// The mean of the simulator's replications, for the customers that the node admitted.
     pub predicted: f64,
     /// The range of the middle 90 % of them.
     pub range: [f64; 2],
-    /// Whether the measurement is in that range.
+    /// Whether the measurement is in that range, and the prediction covers all that happened.
     pub within: bool,
+    /// The simulator's mean for the scenario's own random arrivals, without the rush or refusals, as `simulate` gives it.
+    pub scenario: f64,
+}
+
+/// What the prediction needs to know of a run.
+#[derive(Default)]
+pub(crate) struct Played {
+    /// By the customer's number: when they were first admitted.
+    pub(crate) admitted: Vec<Option<Duration>>,
+    pub(crate) not_predicted: BTreeSet<&'static str>,
+}
+
+impl Played {
+    /// Everybody is admitted when due. The customers of other shards stay so.
+    pub(crate) fn as_scripted(script: &Script) -> Self {
+        Self { admitted: (0..script.customers()).map(|number| Some(script.arrival(number).0)).collect(), ..Self::default() }
+    }
+
+    /// The script's scenario with exactly these arrivals.
+    fn setup(&self, script: &Script) -> Result<Setup, Error> {
+        let mut scenario = script.base().clone();
+        // A customer who was due in time may be admitted after the end.
+        let (last_s, mut times) = (scenario.length.seconds() - 0.001, vec![Vec::new(); scenario.demand.len()]);
+        for (number, at) in self.admitted.iter().enumerate() {
+            let at = at.and_then(|at| Span::from_seconds((at.as_secs_f64() * script.options.speed).min(last_s)));
+            times[script.arrival(number).1].extend(at);
+        }
+        for (demand, mut times) in scenario.demand.iter_mut().zip(times) {
+            times.sort_by(|a: &Span, b| a.seconds().total_cmp(&b.seconds()));
+            demand.arrivals = Some(Arrivals { recorded: Some(times), ..Arrivals::default() });
+        }
+        script.setup.with_base(scenario).map_err(|error| Error::Failed(error.to_string()))
+    }
 }
 
 #[derive(Default)]
@@ -71,9 +117,21 @@ impl Sums {
 }
 
 impl Report {
-    pub(crate) fn new(script: &Script, load: Load, ledger: Comparison, node: &NodeLedger) -> Self {
+    pub(crate) fn new(
+        script: &Script,
+        mut played: Played,
+        load: Load,
+        ledger: Comparison,
+        node: &NodeLedger,
+    ) -> Result<Self, Error> {
         let (scenario, options) = (script.base(), script.options);
-        Self {
+        let gaps = [
+            ("refusals_of_shards", options.shard.1 > 1 && load.total.refused + load.total.turned_away > 0),
+            ("errors", !load.errors.is_empty()),
+            ("ledger", !ledger.agree),
+        ];
+        played.not_predicted.extend(gaps.into_iter().filter_map(|(gap, is_there)| is_there.then_some(gap)));
+        Ok(Self {
             scenario: scenario.name.clone(),
             scale: options.scale,
             speed: options.speed,
@@ -82,10 +140,13 @@ impl Report {
             agents: script.agents(),
             length_s: script.length().as_secs_f64(),
             not_played: script.not_played.iter().copied().collect(),
+            not_predicted: played.not_predicted.iter().copied().collect(),
+            widget: options.widget,
+            rush_at_s: (options.rush > 0).then_some(options.rush_at.as_secs_f64()),
             load,
             ledger,
-            prediction: predict(script, measure(script, node).metrics()),
-        }
+            prediction: predict(script, &played, measure(script, node).metrics())?,
+        })
     }
 }
 
@@ -106,11 +167,10 @@ fn measure(script: &Script, node: &NodeLedger) -> Sums {
     sums
 }
 
-fn predict(script: &Script, measured: [f64; 6]) -> Vec<Predicted> {
-    let count = (2_000_000 / script.customers()).clamp(*REPLICATIONS.start(), *REPLICATIONS.end());
-    let replicate = |number: usize| {
-        let (setup, mut sums) = (&script.setup, Sums::default());
-        for demand in setup.replicate(script.base().seed, number as u64, false, &mut setup.tallies()).demands {
+fn replicate(setup: &Setup, count: usize) -> Vec<[f64; 6]> {
+    let one = |number: usize| {
+        let mut sums = Sums::default();
+        for demand in setup.replicate(setup.whole_scenario().base().seed, number as u64, false, &mut setup.tallies()).demands {
             sums.offered += demand.counts.offered;
             sums.served += demand.counts.served;
             sums.abandoned += demand.counts.abandoned;
@@ -120,13 +180,73 @@ fn predict(script: &Script, measured: [f64; 6]) -> Vec<Predicted> {
         }
         sums.metrics()
     };
-    let replications: Vec<_> = (0..count).map(replicate).collect();
-    let row = |(at, metric)| {
-        let mut values: Vec<f64> = replications.iter().map(|one: &[f64; 6]| one[at]).collect();
+    (0..count).map(one).collect()
+}
+
+fn predict(script: &Script, played: &Played, measured: [f64; 6]) -> Result<Vec<Predicted>, Error> {
+    let count = (2_000_000 / script.customers()).clamp(*REPLICATIONS.start(), *REPLICATIONS.end());
+    let as_admitted = replicate(&played.setup(script)?, count);
+    let as_written = replicate(&script.setup, (script.base().replications as usize).clamp(1, count));
+    let row = |(at, metric): (usize, &'static str)| {
+        let mean = |all: &[[f64; 6]]| all.iter().map(|one| one[at]).sum::<f64>() / all.len() as f64;
+        let mut values: Vec<f64> = as_admitted.iter().map(|one| one[at]).collect();
         values.sort_by(f64::total_cmp);
         let (low, high, measured) = (values[count / 20], values[count - 1 - count / 20], measured[at]);
-        let predicted = values.iter().sum::<f64>() / count as f64;
-        Predicted { metric, measured, predicted, range: [low, high], within: (low..=high).contains(&measured) }
+        let within = played.not_predicted.is_empty() && (low..=high).contains(&measured);
+        Predicted { metric, measured, predicted: mean(&as_admitted), range: [low, high], within, scenario: mean(&as_written) }
     };
-    METRICS.into_iter().enumerate().map(row).collect()
+    Ok(METRICS.into_iter().enumerate().map(row).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Options;
+    use tidegate_sim::scenario::WholeScenario;
+
+    const OFFERED: usize = 0;
+    const SERVICE_LEVEL: usize = 4;
+
+    fn spill(rush: usize, has_plan: bool) -> Script {
+        let mut scenario = WholeScenario::parse("", include_str!("../assets/overflow-plan.toml")).expect("valid");
+        if !has_plan {
+            scenario.set_peak_periods(Vec::new());
+        }
+        let policy = scenario.base().policy_text.clone().expect("a policy");
+        let options = Options::new(1.0, 120.0, "web".parse().expect("a mix"));
+        Script::from_whole(scenario, &policy, Options { rush, rush_at: Duration::from_secs(600), ..options }).expect("a script")
+    }
+
+    fn prediction(script: &Script, played: &Played) -> Vec<Predicted> {
+        predict(script, played, [script.customers() as f64; 6]).expect("a prediction")
+    }
+
+    #[test]
+    fn the_prediction_plays_the_peak_plan() {
+        for (has_plan, expected) in [(true, 0.78..0.88), (false, 0.1..0.35)] {
+            let script = spill(0, has_plan);
+            let level = &prediction(&script, &Played::as_scripted(&script))[SERVICE_LEVEL];
+            assert!(expected.contains(&level.predicted) && expected.contains(&level.scenario), "{level:?}");
+        }
+    }
+
+    #[test]
+    fn the_prediction_has_the_rush_and_not_those_who_were_turned_away() {
+        let script = spill(300, true);
+        let (mut played, regular) = (Played::as_scripted(&script), script.arrivals.len());
+        assert_eq!((script.arrival(regular).0, script.lead()), (Duration::from_secs(5), Duration::from_millis(2_600)));
+        let rushed = prediction(&script, &played);
+        assert!(rushed[OFFERED].within && rushed[SERVICE_LEVEL].predicted < 0.5, "{rushed:?}");
+        assert!(rushed[SERVICE_LEVEL].scenario > 0.78, "{rushed:?}");
+
+        played.not_predicted.insert("cut_off");
+        assert!(!prediction(&script, &played)[OFFERED].within);
+
+        played.admitted[regular..].fill(None);
+        let refused = prediction(&script, &played);
+        assert!(refused[OFFERED].range[1] as usize == regular && refused[SERVICE_LEVEL].predicted > 0.78, "{refused:?}");
+
+        played.admitted.fill(None);
+        assert_eq!(prediction(&script, &played)[OFFERED].range[1] as usize, 0);
+    }
 }

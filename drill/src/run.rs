@@ -1,14 +1,16 @@
 //! One run: sets the tenant up, starts each customer when due whatever became of the others, and closes both ledgers.
 
 use crate::api::{Counters, PAUSE, RETRY_MAX};
+use crate::browser::{Page, Visitor};
 use crate::carriers::Carriers;
 use crate::customer::{Customer, Habits};
 use crate::ledger::{self, Entry, NodeLedger};
 use crate::meter::Meter;
-use crate::{Error, Report, Script, Target, agent, check_limits, events, peak_plans, random_hex};
+use crate::report::Played;
+use crate::{Channel, Error, Report, Script, Target, Widget, agent, check_limits, events, peak_plans, random_hex};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::watch;
@@ -34,6 +36,10 @@ pub(crate) struct Run {
     pub target: Target,
     pub habits: Vec<Habits>,
     pub carriers: Arc<Carriers>,
+    /// By demand: what the widget loads, and the visitors who have finished and may return.
+    pub pages: Vec<Page>,
+    pub visitors: Mutex<Vec<VecDeque<Visitor>>>,
+    pub played: Mutex<Played>,
     /// Makes this run's customers differ from those of any other.
     pub id: String,
     start: OnceLock<Instant>,
@@ -58,8 +64,9 @@ impl Run {
         self.end() + (self.script.length() / 4).max(Duration::from_secs(30))
     }
 
-    pub fn register(&self, conversation: &str, entry: Entry) {
-        self.ledger.lock().insert(conversation.to_owned(), entry);
+    /// Enters a conversation in the ledger, unless an earlier visit has.
+    pub fn register(&self, conversation: &str, channel: Channel) {
+        self.ledger.lock().entry(conversation.to_owned()).or_insert_with(|| Entry::new(channel));
     }
 
     /// Changes a conversation's entry, if it is one of this run's.
@@ -100,7 +107,16 @@ impl Drill {
             Some(before) => Arc::clone(&before.run.carriers),
             None => Arc::new(Carriers::start(&script, &target.site).await?),
         };
+        let (demands, mut pages) = (script.base().demand.len(), Vec::new());
+        if script.options.widget != Widget::None {
+            for demand in 0..demands {
+                pages.push(Page::discover(target, demand).await?);
+            }
+        }
         let run = Arc::new(Run {
+            pages,
+            visitors: Mutex::new(vec![VecDeque::new(); demands]),
+            played: Mutex::new(Played::as_scripted(&script)),
             habits: Habits::of(script.base())?,
             meter: Mutex::new(Meter::new(script.length())),
             id: random_hex::<6>()?,
@@ -128,13 +144,19 @@ impl Drill {
         &self.run.script
     }
 
-    /// Plays the script from `start` on, and compares the ledgers. Shards must be given the same moment.
+    /// Plays the script from `start` on, and compares the ledgers. Shards must be given the same moment, at least
+    /// [`Script::lead`] from now.
     ///
     /// # Errors
     /// No node answers. Ledgers that differ are a result, not an error.
     pub async fn play(&mut self, start: Instant) -> Result<Report, Error> {
         let (run, node, mut reader) = (&self.run, Arc::new(Mutex::new(NodeLedger::default())), JoinSet::new());
         run.start.get_or_init(|| start);
+        let (mut customers, regular) = (JoinSet::new(), run.script.arrivals.len());
+        // The pages of the rush may open before the start.
+        for customer in (regular..run.script.customers()).filter_map(|number| Customer::new(run, number)) {
+            customers.spawn(customer.play());
+        }
         sleep_until(start.checked_sub(SKEW).unwrap_or(start)).await;
         let before = idle(&run.target, Instant::now() + RETRY_MAX, |_| true).await?;
         reader.spawn(events::follow(run.target.clone(), Arc::clone(&node)).await?);
@@ -145,8 +167,7 @@ impl Drill {
             switching.spawn(peak_plans::play(Arc::clone(run)));
         }
 
-        let mut customers = JoinSet::new();
-        for customer in (0..run.script.customers()).filter_map(|number| Customer::new(run, number)) {
+        for customer in (0..regular).filter_map(|number| Customer::new(run, number)) {
             sleep_until(customer.due).await;
             customers.spawn(customer.play());
             while let Some(ended) = customers.try_join_next() {
@@ -183,7 +204,8 @@ impl Drill {
         drop(found);
         let node = std::mem::take(&mut *node.lock());
         let ledger = crate::Comparison { unacknowledged, ..ledger::compare(&own, &node, rise(after), is_whole) };
-        Ok(Report::new(&run.script, run.meter.lock().load(), ledger, &node))
+        let (load, played) = (run.meter.lock().load(), std::mem::take(&mut *run.played.lock()));
+        Report::new(&run.script, played, load, ledger, &node)
     }
 }
 

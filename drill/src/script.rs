@@ -2,19 +2,23 @@
 //!
 //! Arrivals and rosters come from one replication of the simulator, so every shard computes the same [`Script`].
 
-use crate::{Error, peak_plans, policy};
+use crate::{Error, fields, peak_plans, policy};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::str::FromStr;
 use std::time::Duration;
 use tidegate_sim::floor::{Happened, Setup};
-use tidegate_sim::scenario::{Arrivals, AtEnd, PeakPeriod, Rate, Scenario, Span, Staffing, WholeScenario};
+use tidegate_sim::scenario::{Arrivals, PeakPeriod, Rate, Scenario, Span, Staffing, WholeScenario};
 
 /// Bounds the memory of the ledger.
 const CONTACTS_MAX: f64 = 5e6;
 /// A desk's token lasts 12 hours.
 const LENGTH_MAX: Duration = Duration::from_secs(9 * 3_600);
+/// The pages of a rush open this far apart, and the last of them so long before it. A node counts a `begin` as a new arrival
+/// only if its session is more than five seconds old.
+const PAGES_APART: Duration = Duration::from_millis(2);
+const PAGES_IDLE: Duration = Duration::from_secs(7);
 
 /// How a customer reaches the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -74,6 +78,19 @@ impl Mix {
     }
 }
 
+/// Whose requests a web customer makes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Widget {
+    /// The page's files, and a WebSocket that opens its own session. As [`Self::Old`] if the node is too old for that.
+    Current,
+    /// The page's files, a request for the session, a WebSocket, and requests for hours, availability and agents' names.
+    Old,
+    /// Only a request for the session and a WebSocket, as from an app.
+    None,
+}
+
 /// How a scenario is played.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
@@ -88,12 +105,30 @@ pub struct Options {
     pub seed: Option<u64>,
     /// This part, from 1, and the number of parts. The first plays the agents and every channel; the others play web chat.
     pub shard: (u64, u64),
+    /// Whose requests web customers make.
+    pub widget: Widget,
+    /// The share of web customers who come with a visitor id and a warm cache, 0 to 1.
+    pub returning: f64,
+    /// Pages that are open beforehand and begin at once, on top of the scenario's arrivals. `scale` does not multiply them.
+    pub rush: usize,
+    /// When they begin, in scenario time since the start.
+    pub rush_at: Duration,
 }
 
 impl Options {
-    /// The whole drill on one machine, with the scenario's seed.
+    /// The whole drill on one machine, with the scenario's seed, the current widget, 30 % returning visitors and no rush.
     pub fn new(scale: f64, speed: f64, mix: Mix) -> Self {
-        Self { scale, speed, mix, seed: None, shard: (1, 1) }
+        Self {
+            scale,
+            speed,
+            mix,
+            seed: None,
+            shard: (1, 1),
+            widget: Widget::Current,
+            returning: 0.3,
+            rush: 0,
+            rush_at: Duration::ZERO,
+        }
     }
 }
 
@@ -113,7 +148,7 @@ pub struct Script {
     original_policy: String,
     pub(crate) policy: String,
     pub(crate) not_played: BTreeSet<&'static str>,
-    /// First arrivals with their demands, in order.
+    /// First arrivals with their demands, in order, without the rush.
     pub(crate) arrivals: Vec<(Duration, usize)>,
     pub(crate) shifts: Vec<Shift>,
     /// The most contacts open at once if the node adds no delay.
@@ -128,9 +163,12 @@ impl Script {
     /// # Errors
     /// The scenario is not valid once scaled, or is too large or too long.
     pub fn from_whole(mut whole: WholeScenario, original_policy: &str, options: Options) -> Result<Self, Error> {
-        let mut not_played = simplify(&mut whole);
+        let mut not_played = fields::keep_played(&mut whole)?;
         let scenario = whole.base_mut();
-        scale(scenario, options.scale)?;
+        if options.rush > 0 && options.rush_at.as_secs_f64() >= scenario.length.seconds() {
+            return Err(Error::Input("the scenario ends before the rush; choose an earlier --rush-at".into()));
+        }
+        scale(scenario, options.scale, options.rush)?;
         scenario.seed = options.seed.unwrap_or(scenario.seed);
         let real = |ms: u64| Duration::from_secs_f64(ms as f64 / 1e3 / options.speed);
         if real(scenario.length.whole_ms()) > LENGTH_MAX {
@@ -168,7 +206,11 @@ impl Script {
         let busiest = (0..arrivals.len()).map(stretch).max_by_key(ExactSizeIterator::len);
         let busiest = busiest.ok_or_else(|| Error::Input("no customer arrives at this scale; raise --scale".into()))?;
         let (setup, original_policy) = (setup(whole)?, original_policy.to_owned());
-        Ok(Self { options, setup, original_policy, policy, not_played, arrivals, shifts, open_max, busiest })
+        let mut script = Self { options, setup, original_policy, policy, not_played, arrivals, shifts, open_max, busiest };
+        if !script.keeps_conversations() {
+            script.not_played.insert("last_seat_within");
+        }
+        Ok(script)
     }
 
     /// The arrival rates and the staffing of the peak, held for `lasts` and multiplied by `factor`.
@@ -202,7 +244,7 @@ impl Script {
         let periods = periods.collect();
         let mut scenario = self.setup.whole_scenario().with_base(scenario);
         scenario.set_peak_periods(periods);
-        let mut held = Self::from_whole(scenario, &self.original_policy, Options { scale: factor, ..self.options })?;
+        let mut held = Self::from_whole(scenario, &self.original_policy, Options { scale: factor, rush: 0, ..self.options })?;
         held.options.scale *= self.options.scale;
         held.not_played.clone_from(&self.not_played);
         Ok(held)
@@ -213,9 +255,32 @@ impl Script {
         self.setup.whole_scenario().base()
     }
 
-    /// First arrivals, of all shards.
+    /// First arrivals, of all shards and with the rush.
     pub fn customers(&self) -> usize {
-        self.arrivals.len()
+        self.arrivals.len() + self.options.rush
+    }
+
+    /// When a customer is first due, and their demand. The rush has the last numbers, and the demands of the busiest interval.
+    pub(crate) fn arrival(&self, number: usize) -> (Duration, usize) {
+        let Some(page) = number.checked_sub(self.arrivals.len()) else { return self.arrivals[number] };
+        (self.options.rush_at.div_f64(self.options.speed), self.arrivals[self.busiest.start + page % self.busiest.len()].1)
+    }
+
+    /// How long before the rush one of its customers opens their page.
+    pub(crate) fn open_before_rush(&self, number: usize) -> Duration {
+        PAGES_IDLE + PAGES_APART * (self.customers() - number) as u32
+    }
+
+    /// How long before the start the first page of the rush opens.
+    pub fn lead(&self) -> Duration {
+        let first = self.arrivals.len();
+        if self.options.rush == 0 { Duration::ZERO } else { self.open_before_rush(first).saturating_sub(self.arrival(first).0) }
+    }
+
+    /// Whether web customers come back to their conversations. Not if the node would then prefer their last agent, because the
+    /// simulator does not.
+    pub(crate) fn keeps_conversations(&self) -> bool {
+        self.setup.whole_policy().base().last_seat_within.0 == 0
     }
 
     /// Agents on the roster.
@@ -259,53 +324,14 @@ fn head_count(staffing: &Staffing) -> usize {
     staffing.agents.or_else(by_interval).unwrap_or_else(|| staffing.shift.iter().map(|shift| shift.agents).sum()) as usize
 }
 
-/// Removes what a drill does not play, so that the prediction is of the same traffic. Returns the keys that were set.
-fn simplify(whole: &mut WholeScenario) -> BTreeSet<&'static str> {
-    let mut removed = BTreeSet::new();
-    let mut note = |key, was_set: bool| removed.extend(was_set.then_some(key));
-    for channel in whole.base().channel.clone() {
-        note("channel.trunks", whole.trunks(&channel.name).is_some());
-        note("channel.preferred_agents", !whole.preferred_agents(&channel.name).is_empty());
-        whole.set_trunks(&channel.name, None);
-        whole.set_preferred_agents(&channel.name, Vec::new());
-    }
-    note("demand.turns", whole.has_turns());
-    for demand in whole.base().demand.clone() {
-        whole.set_turns(&demand.name, None);
-    }
-    let scenario = whole.base_mut();
-    (scenario.warm_up, scenario.cool_down, scenario.at_end) = (Span::default(), Span::default(), AtEnd::Finish);
-    (scenario.plan, scenario.fairness) = (None, None);
-    for demand in &mut scenario.demand {
-        note("demand.transfer", demand.transfer.take().is_some());
-        note("demand.callback", demand.callback.take().is_some());
-        note("demand.arrivals.busyness", demand.arrivals.as_mut().and_then(|arrivals| arrivals.busyness.take()).is_some());
-    }
-    for group in &mut scenario.group {
-        note("group.accept", group.accept.take().is_some());
-        note("group.hidden_idle", group.hidden_idle.take().is_some());
-        note("group.steps_away", group.steps_away.take().is_some());
-        note("group.learning", group.learning.take().is_some());
-        note("group.handle_cv", take(&mut group.handle_cv) > 0.0);
-        note("group.handle_factor", !take(&mut group.handle_factor).is_empty());
-        note("group.handle_factors", !take(&mut group.handle_factors).is_empty());
-    }
-    for pool in &mut scenario.ai {
-        note("ai.slots", std::mem::replace(&mut pool.slots, 1_000_000) < 1_000_000);
-        note("ai.requests_per_minute", take(&mut pool.requests_per_minute) > 0);
-        note("ai.tokens_per_minute", take(&mut pool.tokens_per_minute) > 0);
-    }
-    removed
-}
-
-fn scale(scenario: &mut Scenario, by: f64) -> Result<(), Error> {
+fn scale(scenario: &mut Scenario, by: f64, rush: usize) -> Result<(), Error> {
     let (length_s, mut contacts) = (scenario.length.seconds(), 0.0);
     for arrivals in scenario.demand.iter().filter_map(|demand| demand.arrivals.as_ref()) {
         let usual = arrivals.rate.map_or(0.0, Rate::in_a_second) * length_s + arrivals.contacts.iter().flatten().sum::<f64>();
         let phases = arrivals.phase.iter().map(|one| one.contacts + usual * (one.factor - 1.0) * one.lasts.seconds() / length_s);
         contacts += usual + phases.sum::<f64>() + f64::from(arrivals.backlog) + arrivals.recorded.iter().flatten().count() as f64;
     }
-    if contacts * by > CONTACTS_MAX {
+    if contacts * by + rush as f64 > CONTACTS_MAX {
         return Err(Error::Input("the drill would have more than 5,000,000 customers; lower --scale".into()));
     }
     let whole = |count: u32| (f64::from(count) * by).round() as u32;

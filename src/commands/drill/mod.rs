@@ -15,8 +15,9 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use tidegate_drill::{self as drill, Knee, Mix, Options, Report, Script, Site, Target};
+use tidegate_drill::{self as drill, Knee, Mix, Options, Report, Script, Site, Target, Widget};
 use tidegate_server::system::{random_token, wall_ms};
+use tidegate_sim::scenario::{ClockTime, Span};
 use tokio::time::{Instant, sleep_until};
 
 /// The default directory of a set-up.
@@ -26,6 +27,7 @@ const LEAD: Duration = Duration::from_secs(1);
 /// Seats with a phone for each agent of the scenario, so that a set-up also serves a larger scale or a search.
 const SEATS_PER_AGENT: usize = 16;
 const SEATS_MAX: usize = 10_000;
+const DAY_S: u32 = 86_400;
 
 /// `tidegate drill`.
 #[derive(Debug, Args)]
@@ -34,7 +36,7 @@ pub struct Drill {
     #[arg(required_unless_present = "node")]
     scenario: Option<PathBuf>,
     /// Running nodes, as `http(s)://HOST:PORT`, separated by commas. Without it the drill starts its own.
-    #[arg(long, value_name = "URL", value_delimiter = ',', conflicts_with_all = ["cluster", "kill_leader"])]
+    #[arg(long, alias = "url", value_name = "URL", value_delimiter = ',', conflicts_with_all = ["cluster", "kill_leader"])]
     against: Vec<String>,
     /// Write the configuration that --against needs into --dir, and exit.
     #[arg(long, conflicts_with_all = ["against", "cluster", "kill_leader", "find_limit", "report", "shard"])]
@@ -63,6 +65,18 @@ pub struct Drill {
     /// Weights of the channels among customers.
     #[arg(long, value_name = "WEIGHTS", default_value = "web=60,wechat=25,email=5,voice=10")]
     channels: Mix,
+    /// Whose requests web customers make: the current widget's, the old widget's, or only a session and a WebSocket.
+    #[arg(long, default_value = "current", value_parser = ["current", "old", "none"])]
+    widget: String,
+    /// The share of web customers who return with a visitor id and a warm cache.
+    #[arg(long, value_name = "SHARE", default_value_t = 0.3, value_parser = |text: &str| between(text, 0.0, 1.0))]
+    returning: f64,
+    /// Add a rush: this many pages are open beforehand and begin at once.
+    #[arg(long, value_name = "PAGES", conflicts_with = "find_limit", value_parser = value_parser!(u32).range(1..=1_000_000))]
+    rush: Option<u32>,
+    /// With --rush: a time on the scenario's clock, or a duration since its start, such as 90min.
+    #[arg(long, value_name = "TIME", default_value = "00:00", requires = "rush", value_parser = rush_at)]
+    rush_at: RushAt,
     /// Random seed; defaults to the scenario's.
     #[arg(long)]
     seed: Option<u64>,
@@ -98,6 +112,33 @@ pub struct Drill {
     node: Option<PathBuf>,
 }
 
+#[derive(Clone, Copy, Debug)]
+enum RushAt {
+    Clock(ClockTime),
+    After(Span),
+}
+
+fn rush_at(text: &str) -> Result<RushAt, &'static str> {
+    let read = text.parse().map(RushAt::Clock).or_else(|_| text.parse().map(RushAt::After));
+    read.map_err(|_| "write a time of day or a duration, such as 00:00 or 90min")
+}
+
+fn options(args: &Drill, start: ClockTime) -> Options {
+    let mut options = Options::new(args.scale, args.speed, args.channels);
+    (options.seed, options.shard) = (args.seed, args.shard.unwrap_or((1, 1)));
+    (options.returning, options.rush) = (args.returning, args.rush.unwrap_or(0) as usize);
+    options.widget = match args.widget.as_str() {
+        "old" => Widget::Old,
+        "none" => Widget::None,
+        _ => Widget::Current,
+    };
+    options.rush_at = Duration::from_secs_f64(match args.rush_at {
+        RushAt::Clock(at) => ((at.seconds() + DAY_S - start.seconds()) % DAY_S).into(),
+        RushAt::After(after) => after.seconds(),
+    });
+    options
+}
+
 fn between(text: &str, least: f64, most: f64) -> Result<f64, String> {
     text.parse()
         .ok()
@@ -122,8 +163,7 @@ pub fn run(args: &Drill, lang: Lang) -> Result<(), Failure> {
     // For errors with the file's own lines.
     simulate::read_in(&path, lang)?;
     let texts = simulate::texts_in(&path, lang)?;
-    let mut options = Options::new(args.scale, args.speed, args.channels);
-    (options.seed, options.shard) = (args.seed, args.shard.unwrap_or((1, 1)));
+    let options = options(args, texts.scenario.base().start);
     let script = Script::from_whole(texts.scenario, &texts.policy, options)?;
     if args.prepare {
         return prepare(args, &script, lang);
@@ -262,7 +302,7 @@ async fn play(
     if wait.is_some_and(|wait| !(3..=86_400).contains(&wait.as_secs())) {
         return Err(Failure::Input(anyhow!("--start-at must be at least 3 seconds after the set-up ends, and within a day")));
     }
-    let (start, peak, mut killed) = (Instant::now() + wait.unwrap_or(LEAD), drill.script().peak(), None);
+    let (start, peak, mut killed) = (Instant::now() + wait.unwrap_or(LEAD.max(drill.script().lead())), drill.script().peak(), None);
     eprintln!("{}", output::announcement(drill.script(), lang));
     let kill = async {
         let Some(nodes) = nodes.filter(|_| args.kill_leader) else { return Ok(()) };

@@ -3,7 +3,7 @@
 use crate::commands::columns::aligned;
 use crate::say::Lang;
 use serde_json::Value;
-use tidegate_drill::{Knee, Latency, Report, Script};
+use tidegate_drill::{Interval, Knee, Latency, Report, Script, WebLoad};
 use tidegate_report::Language;
 use tidegate_report::blocks::{self, paragraph};
 use tidegate_report::html::{Html, visible_name};
@@ -84,12 +84,61 @@ fn lag_warning(lang: Lang) -> String {
     .to_owned()
 }
 
+/// What the browsers did, and how far the prediction holds.
+fn coverage(report: &Report, lang: Lang) -> Vec<String> {
+    let say = |en: String, zh: String| if lang == Lang::En { en } else { zh };
+    let WebLoad { returning, sessions_in_hello: in_hello, sessions_by_post: by_post, not_modified, cached, failed, .. } =
+        report.load.web;
+    let requests = report.load.web.downloaded + not_modified + report.load.web.queries + failed;
+    let mut sentences = Vec::new();
+    sentences.extend((in_hello + by_post + requests > 0).then(|| {
+        say(
+            format!(
+                "Browsers opened {in_hello} sessions in hello and {by_post} by POST; {returning} visitors were returning. \
+                 Of {requests} other requests, {not_modified} got 304 and {failed} failed; caches saved {cached} more."
+            ),
+            format!(
+                "浏览器在 hello 中建立了 {in_hello} 个会话，通过 POST 建立了 {by_post} 个；{returning} 位是回访客户。\
+                 其他 {requests} 个请求中，{not_modified} 个得到 304，{failed} 个失败；缓存另省去 {cached} 个。"
+            ),
+        )
+    }));
+    sentences.extend(report.rush_at_s.map(|at_s| {
+        let (open, pages) = (report.load.rush_pages_open, report.load.rush.offered);
+        say(
+            format!("The rush began {at_s:.0} s into the scenario, with {open} of {pages} pages connected."),
+            format!("集中进线开始于场景的第 {at_s:.0} 秒，{pages} 个页面中有 {open} 个已连接。"),
+        )
+    }));
+    let (not_played, not_predicted) = (report.not_played.join(", "), report.not_predicted.join(", "));
+    sentences.extend((!not_played.is_empty()).then(|| {
+        say(format!("Left out of the drill and the prediction: {not_played}."), format!("演练和预测均未使用：{not_played}。"))
+    }));
+    sentences.extend((!not_predicted.is_empty()).then(|| {
+        say(
+            format!("The prediction is not judged, because it does not cover: {not_predicted}."),
+            format!("预测未涵盖以下情况，因此不作评判：{not_predicted}。"),
+        )
+    }));
+    sentences
+}
+
+fn arrivals(report: &Report, lang: Lang) -> Table {
+    let counts = |name, of: &Interval| row(name, [of.offered, of.admitted, of.refused, of.retried, of.turned_away]);
+    let rush = report.rush_at_s.map(|_| counts(lang.say("in the rush", "集中进线"), &report.load.rush));
+    Table::new(
+        lang.say("Arrivals", "到达"),
+        lang.say("customers|offered|admitted|refused|retried|turned away", "客户|到达|接入|曾被拒绝|曾重试|未能接入"),
+        [counts(lang.say("all", "全部"), &report.load.total)].into_iter().chain(rush),
+    )
+}
+
 pub fn of_run(report: &Report, killed: Option<(usize, f64)>, lang: Lang) -> Shown {
     let Report { load, ledger, scale, speed, shard: (shard, shards), .. } = report;
     let contacts: u64 = ledger.drill.values().map(|totals| totals.contacts).sum();
     let (differing, counter, ended) = (ledger.differing, ledger.counter, ledger.exits.values().sum::<u64>());
     let (offered, admitted, prompt, unanswered) = (load.total.offered, load.total.admitted, load.total.prompt, load.unanswered);
-    let (unacknowledged, not_played) = (ledger.unacknowledged, report.not_played.join(", "));
+    let (unacknowledged, lost, lost_messages) = (ledger.unacknowledged, ledger.lost, ledger.lost_messages);
     let say = |en: String, zh: String| if lang == Lang::En { en } else { zh };
     let mut sentences = vec![
         if ledger.agree {
@@ -100,6 +149,10 @@ pub fn of_run(report: &Report, killed: Option<(usize, f64)>, lang: Lang) -> Show
                 format!("两份账目在 {differing} 个对话上不一致。节点开始了 {counter} 个会话，结束了 {ended} 个。"),
             )
         },
+        say(
+            format!("Lost after an acknowledgement: {lost} contacts and {lost_messages} messages."),
+            format!("确认后丢失：{lost} 个会话、{lost_messages} 条消息。"),
+        ),
         say(
             format!("Scale {scale}, speed {speed}, shard {shard}/{shards}."),
             format!("规模 {scale}，倍速 {speed}，分片 {shard}/{shards}。"),
@@ -123,9 +176,7 @@ pub fn of_run(report: &Report, killed: Option<(usize, f64)>, lang: Lang) -> Show
             format!("{unacknowledged} 个会话已开始但未得到确认，已通过会话记录查明。"),
         )
     }));
-    sentences.extend((!not_played.is_empty()).then(|| {
-        say(format!("Left out of the drill and the prediction: {not_played}."), format!("演练和预测均未使用：{not_played}。"))
-    }));
+    sentences.extend(coverage(report, lang));
     sentences.extend((load.lag.p99_ms > LAG_MAX_MS).then(|| lag_warning(lang)));
     sentences.extend(faults(report, lang));
 
@@ -149,10 +200,13 @@ pub fn of_run(report: &Report, killed: Option<(usize, f64)>, lang: Lang) -> Show
             "service_level" => (lang.say("service level, %", "服务水平，%"), 100.0),
             _ => (lang.say("mean wait, s", "平均等待，秒"), 1.0),
         };
-        let [measured, mean, low, high] = [one.measured, one.predicted, one.range[0], one.range[1]].map(|value| value * times);
-        row(name, [format!("{measured:.0}"), format!("{mean:.0}"), format!("{low:.0} – {high:.0}"), yes(one.within, lang)])
+        let values = [one.measured, one.predicted, one.range[0], one.range[1], one.scenario];
+        let [measured, mean, low, high, scenario] = values.map(|value| format!("{:.0}", value * times));
+        let within = if report.not_predicted.is_empty() { yes(one.within, lang) } else { "–".to_owned() };
+        row(name, [measured, mean, format!("{low} – {high}"), within, scenario])
     });
     let tables = vec![
+        arrivals(report, lang),
         Table::new(
             lang.say("Ledgers: drill / node", "账目：演练 / 节点"),
             lang.say("channel|contacts|served|messages|refusals", "渠道|会话|已服务|消息|拒绝"),
@@ -160,14 +214,14 @@ pub fn of_run(report: &Report, killed: Option<(usize, f64)>, lang: Lang) -> Show
         ),
         Table::new(lang.say("Latency, ms", "延迟，毫秒"), lang.say("of|p50|p99|max", "项目|p50|p99|最大"), latencies),
         Table::new(
-            lang.say("Prediction, in scenario time", "预测（按场景时间）"),
-            lang.say("metric|node|simulator|90 % range|within", "指标|节点|仿真|90 % 区间|在区间内"),
+            lang.say("Prediction for the admitted customers, in scenario time", "对已接入客户的预测（按场景时间）"),
+            lang.say("metric|node|simulator|90 % range|within|scenario's mean", "指标|节点|仿真|90 % 区间|在区间内|场景均值"),
             predictions,
         ),
     ];
 
     let width_s = load.interval_s as f64;
-    let point = |(at, one): (usize, &tidegate_drill::Interval)| {
+    let point = |(at, one): (usize, &Interval)| {
         let (from_s, until_s) = (at as f64 * width_s, ((at + 1) as f64 * width_s).min(report.length_s));
         (from_s.midpoint(until_s), [one.prompt, one.offered].map(|count| count as f64 / (until_s - from_s).max(1.0)))
     };
