@@ -88,11 +88,12 @@ impl Centre {
 
     /// What a node that has watched for `observed_ms` knows at [`NOW`].
     fn snapshot(&self, lives: &[Life], observed_ms: u64) -> Snapshot {
-        let kind = Kind { class: ClassName::of("regular"), weight: 1 };
+        let kind = Kind { class: ClassName::of("regular"), weight: 1, can_abandon: true };
         let queue = |(q, name): (usize, &str)| {
             let history = History { observed_ms, spells: Vec::new() };
             let (waits, work) = (history.clone(), history);
-            let mut state = QueueState { name: name.into(), within_ms: WITHIN_MS, waits, work, mix: vec![kind], open: Vec::new() };
+            let mut state =
+                QueueState { name: name.into(), within_ms: WITHIN_MS, waits, work, mix: vec![kind], ..QueueState::default() };
             for life in lives.iter().filter(|life| life.queue == q) {
                 let wait = (&mut state.waits, life.asked, life.met.min(life.abandoned), life.abandoned, None);
                 for (history, began, ended, completed, agent) in
@@ -123,6 +124,7 @@ impl Centre {
             agents: agents.collect(),
             accept_ms: Vec::new(),
             queues: QUEUES.into_iter().enumerate().map(queue).collect(),
+            shifts: Vec::new(),
         }
     }
 }
@@ -175,7 +177,7 @@ fn coverage(hours: u64, case: impl Fn(u64) -> (Centre, Traffic)) -> [[u64; 9]; 2
 fn mixed(hour: u64) -> (Centre, Traffic) {
     let (agents, load) = (10 + 2 * (hour % 5) as u32, 0.85 + 0.075 * (hour % 7) as f64);
     let (arrivals, traffic) = match hour % 4 {
-        0 => ("", Traffic { uncertainty: 0.0, ..Traffic::default() }),
+        0 => ("", Traffic { uncertainty: Some(0.0), ..Traffic::default() }),
         1 => (
             ", phase = [{ name = 'midnight', from = '80min', lasts = '1h', factor = 2 }]",
             Traffic { from_ms: 20 * 60_000, factor: 2.0, ..Traffic::default() },

@@ -17,6 +17,7 @@ mod erlang_varying;
 mod floor;
 mod forecast_accuracy;
 mod look_ahead;
+mod look_ahead_stored;
 mod output_coverage;
 mod output_student;
 mod output_sums;

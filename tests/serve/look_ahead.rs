@@ -29,7 +29,9 @@ pub fn forecast_with(ask: impl Fn() -> Answer, waiting: u64, in_service: u64) ->
         assert_eq!(answer.status, 200, "{}", answer.text);
         let forecast = answer.json()["forecast"].clone();
         let sales = &forecast["basis"]["queues"][0];
-        if sales["handled"] == 30 && sales["waiting"] == waiting && sales["in_service"] == in_service {
+        // Until the node has stored its accounts' channels, it takes their contacts for tasks.
+        let is_live = sales["cannot_abandon"] == 0.0;
+        if is_live && sales["handled"] == 30 && sales["waiting"] == waiting && sales["in_service"] == in_service {
             return forecast;
         }
         assert!(began.elapsed() < PATIENCE, "{}", answer.text);

@@ -15,7 +15,7 @@ import { t } from "./messages";
 import { PLANS_COMPARED, planStates, useOutlook } from "./outlook";
 import { CURRENT_COLOR, NoForecast, PLAN_COLORS } from "./parts";
 import { PlanCard } from "./plan";
-import { Details } from "./tables";
+import { Details, Learnt } from "./tables";
 import { TrafficForm, TrafficLevels } from "./traffic";
 import { Scenarios, Summary } from "./verdict";
 import "./peak.css";
@@ -53,6 +53,7 @@ export default function Peak(): VNode {
           <Summary forecast={forecast} atMs={outlook.atMs} target={target} chosen={chosen} isStale={isStale} reload={reload} />
           <HourChart forecast={forecast} atMs={outlook.atMs} scenarios={scenarios} chosen={chosen} target={target} />
           <Scenarios forecast={forecast} scenarios={scenarios} chosen={chosen} onChoose={pick} />
+          <Learnt forecast={forecast} catalog={catalog} />
           {isDiverting && <p class="hint">{t("diverting")}</p>}
           {plans.length > PLANS_COMPARED && <p class="hint">{t("comparison-first", { count: PLANS_COMPARED })}</p>}
         </div>

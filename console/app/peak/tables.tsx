@@ -3,11 +3,23 @@
 import type { VNode } from "preact";
 import type { Schemas } from "../api/client";
 import { count, seconds } from "../lib/format";
+import { locale } from "../lib/language";
 import { Card, type Column, Table } from "../ui/layout";
 import { type Catalog, queueName } from "../ui/names";
 import { type Forecast, METRICS } from "./forecast";
 import { t } from "./messages";
 import { Ranged } from "./parts";
+
+/** What the forecast has learnt from, in one line. */
+export function Learnt({ forecast: { current, basis }, catalog }: { forecast: Forecast; catalog?: Catalog }): VNode {
+  const unusual = basis.queues.filter((queue) => queue.unusual).map(({ name }) => queueName(catalog, name));
+  const sentences = [
+    basis.stored_days ? t("learnt", { days: basis.stored_days }) : t("learnt-nothing"),
+    unusual.length > 0 && t("learnt-unusual", { queues: new Intl.ListFormat(locale()).format(unusual) }),
+    current.agents_at_end !== current.agents && t("learnt-shifts", { now: current.agents, then: current.agents_at_end }),
+  ];
+  return <p class="hint">{sentences.filter(Boolean).join(" ")}</p>;
+}
 
 export function Details({ forecast: { current, basis, runs }, catalog }: { forecast: Forecast; catalog?: Catalog }): VNode {
   const queue: Column<{ name: string }> = { label: t("queue"), cell: (row) => <bdi>{queueName(catalog, row.name)}</bdi> };

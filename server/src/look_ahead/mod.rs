@@ -1,16 +1,20 @@
-//! The what-if route's work: copies a tenant's state (`copy`), and runs the simulator on a low-priority thread of its own.
+//! The what-if route's work: copies a tenant's state (`copy`), adds its `stored` history, and runs the simulator on a low-priority
+//! thread of its own.
 
 mod copy;
+mod stored;
 
 use serde_json::Value;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tidegate_core::policy::WholePolicy;
+use tidegate_history::History;
 use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
-use tidegate_router::http::{Problem, WhatIf, WhatIfError};
+use tidegate_router::http::{Forecaster, Problem, WhatIf, WhatIfError};
 use tidegate_router::node::NodeHandle;
-use tidegate_sim::internal::ahead::{self, ForecastError, Proposal, Question, Traffic};
+use tidegate_sim::internal::ahead::{self, ForecastError, Proposal, Question, Snapshot, Traffic};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 /// About a tenth of a core that another thread wants. The lowest priority would starve a forecast when it is needed most.
@@ -20,8 +24,15 @@ const TIME_MAX: Duration = Duration::from_secs(20);
 /// Fixed, so that two forecasts differ only by what they were asked.
 const SEED: u64 = 1;
 
-/// The API's [`Forecaster`](tidegate_router::http::Forecaster).
-pub(crate) fn forecast(
+/// The API's forecaster, for a node that starts now.
+pub(crate) fn forecaster(history: History) -> Forecaster {
+    let (cache, started) = (Arc::new(stored::Cache::new(history)), Instant::now());
+    Box::new(move |node, tenant, request, permit| forecast(Arc::clone(&cache), started, node, tenant, request, permit))
+}
+
+fn forecast(
+    cache: Arc<stored::Cache>,
+    started: Instant,
     node: NodeHandle,
     tenant: TenantId,
     request: WhatIf,
@@ -29,12 +40,13 @@ pub(crate) fn forecast(
 ) -> BoxFuture<Result<Value, WhatIfError>> {
     Box::pin(async move {
         let until = Instant::now() + TIME_MAX;
-        let copy = copy::Copied::take(&node, tenant).await?;
+        let copy = copy::Copied::take(&node, tenant, started.elapsed()).await?;
         let (sender, receiver) = oneshot::channel();
         let work = move || {
             // On Linux this affects the calling thread only.
             let _unchanged = rustix::process::setpriority_process(None, NICE);
-            let result = run(copy, request, &|| !sender.is_closed() && Instant::now() < until);
+            let past = cache.past(tenant, copy.wanted(&cache));
+            let result = run(&copy.snapshot(&past), request, &|| !sender.is_closed() && Instant::now() < until);
             drop(permit);
             let _caller_gone = sender.send(result);
         };
@@ -44,12 +56,12 @@ pub(crate) fn forecast(
     })
 }
 
-fn run(copy: copy::Copied, request: WhatIf, goes_on: &dyn Fn() -> bool) -> Result<Value, WhatIfError> {
+fn run(snapshot: &Snapshot, request: WhatIf, goes_on: &dyn Fn() -> bool) -> Result<Value, WhatIfError> {
     let traffic = Traffic {
         from_ms: request.from_minute as u64 * 60_000,
         factor: request.percent as f64 / 100.0,
         per_hour: request.per_hour.into_iter().map(|(queue, contacts)| (queue, contacts as f64)).collect(),
-        uncertainty: request.uncertainty_percent as f64 / 100.0,
+        uncertainty: request.uncertainty_percent.map(|percent| percent as f64 / 100.0),
         accepts: request.accepts_percent as f64 / 100.0,
         ai_resolves: request.ai_resolves_percent as f64 / 100.0,
     };
@@ -58,7 +70,7 @@ fn run(copy: copy::Copied, request: WhatIf, goes_on: &dyn Fn() -> bool) -> Resul
         if request.has_proposal { (plans_ms.collect(), Vec::new()) } else { (BTreeMap::new(), plans_ms.collect()) };
     let policy = request.policy.map(|text| WholePolicy::parse("policy.toml", &text)).transpose().map_err(WhatIfError::Policy)?;
     let proposal = request.has_proposal.then(|| Proposal { policy, agents: BTreeMap::from_iter(request.agents), peak_plans_ms });
-    match ahead::forecast(&copy.snapshot(), &Question { traffic, proposal, compared_plans_ms, seed: SEED }, goes_on) {
+    match ahead::forecast(snapshot, &Question { traffic, proposal, compared_plans_ms, seed: SEED }, goes_on) {
         Ok(forecast) => Ok(serde_json::json!(forecast)),
         Err(ForecastError::TooLittleHistory(detail)) => Err(WhatIfError::TooLittleHistory(detail)),
         Err(ForecastError::Question { field, problem }) => Err(Problem::field(field, problem).into()),

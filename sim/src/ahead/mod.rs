@@ -2,12 +2,18 @@
 //!
 //! [`forecast`] takes a [`Snapshot`] and a [`Question`]. Every run first draws arrival rates, handle times and patience from what the
 //! history allows (`estimate`), and then plays the hour from the copied state (`variant`). So the spread of the runs holds both chance and
-//! the error of the estimates (`summary`). All variants of a run meet the same customers.
+//! the error of the estimates (`summary`). All variants of a run meet the same customers. Where earlier days are `stored`, arrivals follow
+//! their `pattern`, agents their `shifts`, and `durations` start from theirs.
 
+mod durations;
 mod estimate;
+mod pattern;
+mod shifts;
+mod stored;
 mod summary;
 mod variant;
 
+pub use stored::{SHIFT_TIMES, SLOT_MS, SLOTS, STORED_DAYS, Shift, Slot, Stored, same_time, shift_times, window_start};
 pub use summary::{Basis, Figures, Forecast, Outlook, PlanOutlook, QueueBasis, QueueFigures, Range, Step};
 
 use estimate::Model;
@@ -41,7 +47,7 @@ const BUDGET: f64 = 3e6;
 /// What a node knows of a tenant at one instant.
 #[derive(Clone, Debug)]
 pub struct Snapshot {
-    /// Log time, for opening hours.
+    /// The real time, for opening hours and earlier days.
     pub now: Timestamp,
     /// For how long the node has watched the tenant.
     pub observed_ms: u64,
@@ -55,6 +61,8 @@ pub struct Snapshot {
     pub accept_ms: Vec<u64>,
     /// The queues of the active policy.
     pub queues: Vec<QueueState>,
+    /// The agents at this time one week ago, two weeks ago and so on. A week that is missing has none.
+    pub shifts: Vec<Vec<Shift>>,
 }
 
 /// One queue's present and recent past.
@@ -72,6 +80,8 @@ pub struct QueueState {
     pub mix: Vec<Kind>,
     /// Contacts that wait or are being handled.
     pub open: Vec<Open>,
+    /// Its earlier days.
+    pub stored: Stored,
 }
 
 /// Every duration that was under way at some time in the last `observed_ms`.
@@ -94,13 +104,15 @@ pub struct Spell {
     pub is_complete: bool,
 }
 
-/// What routing knows of a contact besides its queue.
+/// What matters of a contact besides its queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Kind {
     /// Its priority class.
     pub class: ClassName,
     /// Units of an agent that it takes.
     pub weight: u16,
+    /// False for work that nobody waits on the line for, such as an e-mail.
+    pub can_abandon: bool,
 }
 
 /// An open contact.
@@ -127,17 +139,18 @@ pub struct Question {
     pub seed: u64,
 }
 
-/// Expected traffic. The recent rates hold until `from_ms`.
+/// Expected traffic. The estimated rates hold until `from_ms`.
 #[derive(Clone, Debug)]
 pub struct Traffic {
     /// When `factor` and `per_hour` begin to apply.
     pub from_ms: u64,
-    /// Multiplies the recent rate of the queues that `per_hour` does not name.
+    /// Multiplies the estimated rate of the queues that `per_hour` does not name.
     pub factor: f64,
     /// Contacts an hour, by queue.
     pub per_hour: BTreeMap<String, f64>,
-    /// Coefficient of variation of the hour's volume around the expected one, shared by all queues.
-    pub uncertainty: f64,
+    /// Coefficient of variation of the hour's volume around the expected one, shared by all queues. By default it is
+    /// a tenth, except for the rates that are learnt from earlier days, which have their own uncertainty.
+    pub uncertainty: Option<f64>,
     /// Share of customers who accept a peak plan's offer of a callback or to leave a message.
     pub accepts: f64,
     /// Share that AI agents resolve of the contacts that a peak plan sends to them.
@@ -146,7 +159,7 @@ pub struct Traffic {
 
 impl Default for Traffic {
     fn default() -> Self {
-        Self { from_ms: 0, factor: 1.0, per_hour: BTreeMap::new(), uncertainty: 0.1, accepts: 0.5, ai_resolves: 0.5 }
+        Self { from_ms: 0, factor: 1.0, per_hour: BTreeMap::new(), uncertainty: None, accepts: 0.5, ai_resolves: 0.5 }
     }
 }
 

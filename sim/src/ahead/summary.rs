@@ -2,7 +2,8 @@
 //!
 //! The k-th least and the k-th greatest of n runs enclose one more run with probability 1 - 2k / (n + 1), whatever the distribution.
 
-use super::estimate::{Model, handled};
+use super::durations::completed;
+use super::estimate::{Model, contacts};
 use super::variant::{Played, Variant};
 use super::{HORIZON_MS, Question, STEP_MS, Snapshot};
 use crate::floor::Stopped;
@@ -56,8 +57,12 @@ pub struct Step {
 /// What a forecast starts from.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Basis {
-    /// Length of the history.
+    /// Length of the recent history.
     pub history_s: u64,
+    /// The most earlier days that a queue's arrivals are learnt from.
+    pub stored_days: usize,
+    /// Earlier days whose shift changes are played.
+    pub shift_days: usize,
     /// The queues with traffic.
     pub queues: Vec<QueueBasis>,
     /// Queues whose `relax` or `preferred_score` the forecast leaves out: its contacts have no own skills or preferred agents.
@@ -81,10 +86,24 @@ pub struct QueueBasis {
     pub handle_s: f64,
     /// Whether the handle time is that of all queues together.
     pub handle_pooled: bool,
-    /// Finished contacts in the history.
+    /// Finished contacts in the recent history.
     pub handled: usize,
-    /// Abandoned contacts in the history.
+    /// Abandoned contacts in the recent history.
     pub abandoned: usize,
+    /// Earlier days that its arrivals are learnt from.
+    pub stored_days: usize,
+    /// Stored handle times.
+    pub stored_handled: usize,
+    /// Stored abandonments.
+    pub stored_abandoned: usize,
+    /// Its contacts in this hour of an ordinary such weekday.
+    pub usual_contacts: Option<f64>,
+    /// Its contacts in the next hour, before what the caller states.
+    pub expected_contacts: f64,
+    /// Whether the last minutes are unlike the earlier days, so that the forecast follows the recent rate.
+    pub unusual: bool,
+    /// The share of its arrivals that cannot abandon.
+    pub cannot_abandon: f64,
 }
 
 /// One variant, or the difference of two.
@@ -92,6 +111,8 @@ pub struct QueueBasis {
 pub struct Outlook {
     /// Ready agents.
     pub agents: i64,
+    /// Ready agents when the hour ends, after the usual shift changes.
+    pub agents_at_end: i64,
     /// All queues together.
     pub total: Figures,
     /// The queues with traffic.
@@ -157,9 +178,11 @@ impl Forecast {
                 let ends = |run: &Vec<Played>| [step - 1, step].map(|at| run[variant].course[at as usize]);
                 Step::new(step * STEP_MS / 1_000, &played.iter().map(ends).collect::<Vec<_>>())
             };
+            let agents = |count: fn(&Variant) -> i64| count(&variants[variant]) - minus.map_or(0, |other| count(&variants[other]));
             let queues = model.queues.iter().enumerate();
             Outlook {
-                agents: variants[variant].agents as i64 - minus.map_or(0, |other| variants[other].agents as i64),
+                agents: agents(Variant::agents),
+                agents_at_end: agents(Variant::agents_at_end),
                 total: figures(0..model.queues.len()),
                 queues: queues
                     .map(|(q, queue)| QueueFigures { name: queue.state.name.clone(), figures: figures(q..q + 1) })
@@ -167,7 +190,8 @@ impl Forecast {
                 steps: (1..=HORIZON_MS / STEP_MS).filter(|_| minus.is_none()).map(step).collect(),
             }
         };
-        let queues = model.queues.iter().map(|queue| {
+        let queues = model.queues.iter().enumerate().map(|(q, queue)| {
+            let patient = model.demands.iter().filter(|demand| demand.queue == q && !demand.kind.can_abandon);
             let waiting = queue.state.open.iter().filter(|open| open.agent.is_none()).count();
             QueueBasis {
                 name: queue.state.name.clone(),
@@ -177,10 +201,18 @@ impl Forecast {
                 per_hour: (queue.recent_per_ms() * 3_600_000.0).round(),
                 handle_s: queue.work.mean_ms().round() / 1_000.0,
                 handle_pooled: queue.is_pooled,
-                handled: handled(queue.state),
-                abandoned: queue.patience.events,
+                handled: completed(&queue.state.work.spells),
+                abandoned: completed(&queue.state.waits.spells),
+                stored_days: queue.pattern.as_ref().map_or(0, |pattern| pattern.days.len()),
+                stored_handled: completed(&queue.state.stored.work),
+                stored_abandoned: completed(&queue.state.stored.waits),
+                usual_contacts: queue.pattern.as_ref().map(|pattern| pattern.usual_ahead().round()),
+                expected_contacts: contacts(&queue.expected_rates()).round(),
+                unusual: queue.is_unusual,
+                cannot_abandon: (patient.map(|demand| demand.share).sum::<f64>() * 1e4).round() / 1e4 + 0.0,
             }
         });
+        let queues: Vec<QueueBasis> = queues.collect();
         let simplified: std::collections::BTreeSet<String> = variants.iter().flat_map(Variant::simplified_queues).collect();
         let has_proposal = question.proposal.is_some();
         let plans = question.compared_plans_ms.iter().zip(1 + usize::from(has_proposal)..);
@@ -193,7 +225,9 @@ impl Forecast {
             runs: played.len(),
             basis: Basis {
                 history_s: snapshot.observed_ms / 1_000,
-                queues: queues.collect(),
+                stored_days: queues.iter().map(|queue| queue.stored_days).max().unwrap_or(0),
+                shift_days: model.shifts.len(),
+                queues,
                 simplified_queues: simplified.into_iter().collect(),
             },
             current: outlook(0, None),

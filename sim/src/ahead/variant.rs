@@ -3,7 +3,10 @@
 //! The clock starts when the oldest open contact did, so that waiting contacts pass through their steps. Agents start work, and new
 //! contacts start to arrive, at the time of the snapshot.
 
-use super::estimate::{Drawn, Model, span};
+use super::durations::span;
+use super::estimate::{Drawn, Model};
+use super::shifts::{self, Member, likeness};
+use super::stored::Shift;
 use super::{AGENTS_MAX, CONTACTS_MAX, ForecastError, HORIZON_MS, Proposal, STEP_MS, Snapshot, at_most, unknown, unknown_queue};
 use crate::floor::{Resumed, Setup, Stopped};
 use crate::report::Tally;
@@ -14,9 +17,6 @@ use tidegate_core::policy::{PeakAction, WholePolicy};
 use tidegate_model::ClassName;
 use tidegate_model::policy::{AgentProfile, Policy, Queue, Step};
 
-/// An agent, with the index in the snapshot unless the proposal adds them.
-type Member = (AgentProfile, Option<usize>);
-
 /// One run of one variant.
 pub(super) struct Played {
     /// By queue, when the hour ends.
@@ -26,40 +26,41 @@ pub(super) struct Played {
 }
 
 pub(super) struct Variant {
+    /// One for each earlier day's shifts, and at least one.
+    days: Vec<Day>,
+}
+
+/// A variant with one course of the head count.
+struct Day {
     setup: Setup,
     tallies: Vec<Tally>,
     /// The time of the snapshot on the run's clock.
     now_ms: u64,
     /// Open contacts, each with its index in the model.
     open: Vec<(usize, Resumed)>,
-    pub agents: usize,
+    /// Ready agents now, and when the hour ends.
+    agents: [usize; 2],
 }
 
 impl Variant {
     pub(super) fn new(snapshot: &Snapshot, model: &Model<'_>, proposal: &Proposal) -> Result<Self, ForecastError> {
-        let policy = proposal.policy.as_ref().unwrap_or(&snapshot.policy);
-        let queues = model.queues.iter().map(|queue| successor(policy.base(), &queue.state.name));
-        let queues = queues.collect::<Result<Vec<_>, _>>()?;
-        let mut staff: Vec<Member> = snapshot.agents.iter().cloned().zip((0..).map(Some)).collect();
-        for (name, change) in &proposal.agents {
-            change_staff(&mut staff, policy.base(), name, *change)?;
-        }
-        at_most("ready agents", staff.len(), AGENTS_MAX)?;
-        staff.sort_by_cached_key(|(agent, _)| format!("{:?}", (&agent.skills, agent.units, agent.cost_ms)));
-        let now_ms = model.open.first().map_or(0, |oldest| oldest.age_ms) + 1;
-        let scenario = scenario(snapshot, model, policy, &queues, &staff, now_ms);
-        let invalid = |problem: String| ForecastError::Question { field: "/proposal", problem };
-        let mut scenario: WholeScenario = serde_json::from_value(scenario).map_err(|error| invalid(error.to_string()))?;
-        let profiles = staff.chunk_by(is_alike).map(|group| group[0].0.clone());
-        scenario.set_peak_periods(peak_periods(snapshot, proposal, policy, now_ms, model.traffic.accepts)?);
-        let setup = Setup::for_resuming(scenario, policy.clone(), profiles).map_err(|error| invalid(error.to_string()))?;
-        let open = place(model, &queues, &staff, now_ms);
-        Ok(Self { tallies: setup.tallies(), setup, now_ms, open, agents: staff.len() })
+        let days = (0..model.shifts.len().max(1)).map(|day| model.shifts.get(day).copied().unwrap_or_default());
+        Ok(Self { days: days.map(|shifts| Day::new(snapshot, model, proposal, shifts)).collect::<Result<_, _>>()? })
+    }
+
+    /// Ready agents now.
+    pub(super) fn agents(&self) -> i64 {
+        self.days[0].agents[0] as i64
+    }
+
+    /// Ready agents when the hour ends, on average.
+    pub(super) fn agents_at_end(&self) -> i64 {
+        ((self.days.iter().map(|day| day.agents[1]).sum::<usize>() + self.days.len() / 2) / self.days.len()) as i64
     }
 
     /// The queues with steps that depend on a contact's own skills or preferred agents.
     pub(super) fn simplified_queues(&self) -> impl Iterator<Item = String> {
-        let policy = self.setup.whole_policy();
+        let policy = self.days[0].setup.whole_policy();
         let depends = |queue: &&Queue| {
             policy.routing(&queue.name).steps.values().any(|step| step.preferred_score.is_some() || !step.relax.is_empty())
         };
@@ -75,17 +76,49 @@ impl Variant {
         run: u64,
         goes_on: &dyn Fn() -> bool,
     ) -> Option<Played> {
-        let change_ms = self.now_ms + model.traffic.from_ms.min(HORIZON_MS);
+        let day = run as usize % self.days.len();
+        self.days[day].play(model, drawn, seed, run, goes_on)
+    }
+}
+
+impl Day {
+    fn new(snapshot: &Snapshot, model: &Model<'_>, proposal: &Proposal, shifts: &[Shift]) -> Result<Self, ForecastError> {
+        let policy = proposal.policy.as_ref().unwrap_or(&snapshot.policy);
+        let queues = model.queues.iter().map(|queue| successor(policy.base(), &queue.state.name));
+        let queues = queues.collect::<Result<Vec<_>, _>>()?;
+        let mut staff = shifts::staff(&snapshot.agents, shifts);
+        for (name, change) in &proposal.agents {
+            change_staff(&mut staff, policy.base(), name, *change)?;
+        }
+        let agents = [0, HORIZON_MS].map(|at_ms| staff.iter().filter(|member| member.works_ms.contains(&at_ms)).count());
+        at_most("ready agents", agents[0].max(agents[1]), AGENTS_MAX)?;
+        staff.sort_by_cached_key(|member| (likeness(&member.agent), member.works_ms.start, member.works_ms.end));
+        let now_ms = model.open.first().map_or(0, |oldest| oldest.age_ms) + 1;
+        let scenario = scenario(snapshot, model, policy, &queues, &staff, now_ms);
+        let invalid = |problem: String| ForecastError::Question { field: "/proposal", problem };
+        let mut scenario: WholeScenario = serde_json::from_value(scenario).map_err(|error| invalid(error.to_string()))?;
+        let profiles = staff.chunk_by(is_alike).map(|group| group[0].agent.clone());
+        scenario.set_peak_periods(peak_periods(snapshot, proposal, policy, now_ms, model.traffic.accepts)?);
+        let setup = Setup::for_resuming(scenario, policy.clone(), profiles).map_err(|error| invalid(error.to_string()))?;
+        let open = place(model, &queues, &staff, now_ms);
+        Ok(Self { tallies: setup.tallies(), setup, now_ms, open, agents })
+    }
+
+    fn play(&mut self, model: &Model<'_>, drawn: &Drawn, seed: u64, run: u64, goes_on: &dyn Fn() -> bool) -> Option<Played> {
         let spreads: Vec<[Spread; 2]> = drawn.queues.iter().map(|queue| [queue.work.spread(), queue.patience.spread()]).collect();
         for (d, demand) in model.demands.iter().enumerate() {
-            let [before, after] = drawn.queues[demand.queue].rates.map(|per_ms| per_ms * 1_000.0 * demand.share);
             let phase = |(from, until, factor): (u64, u64, f64)| {
                 let (from, lasts) = (span(from as f64), span((until - from) as f64));
                 Phase { name: String::new(), from, lasts, factor, contacts: 0.0 }
             };
-            let phases = [(0, self.now_ms, 0.0), (self.now_ms, change_ms, before), (change_ms, self.now_ms + HORIZON_MS, after)];
-            let arrivals = Arrivals { rate: Rate::per_second(1.0), phase: phases.map(phase).into(), ..Arrivals::default() };
-            self.setup.redraw(d, arrivals, &spreads[demand.queue]);
+            let mut phases = vec![(0, self.now_ms, 0.0)];
+            for (until_ms, per_ms) in &drawn.queues[demand.queue].rates {
+                phases.push((phases[phases.len() - 1].1, self.now_ms + until_ms, per_ms * 1_000.0 * demand.share));
+            }
+            let arrivals =
+                Arrivals { rate: Rate::per_second(1.0), phase: phases.into_iter().map(phase).collect(), ..Arrivals::default() };
+            let [work, patience] = &spreads[demand.queue];
+            self.setup.redraw(d, arrivals, work, Some(patience).filter(|_| demand.kind.can_abandon));
         }
         let open = self.open.iter().map(|(index, contact)| (*contact, drawn.lasts_ms[*index]));
         let stops_ms = (0..=HORIZON_MS / STEP_MS).map(|step| self.now_ms + step * STEP_MS);
@@ -96,8 +129,9 @@ impl Variant {
     }
 }
 
-fn is_alike((one, _): &Member, (other, _): &Member) -> bool {
-    (&one.skills, one.units, one.cost_ms) == (&other.skills, other.units, other.cost_ms)
+fn is_alike(one: &Member, other: &Member) -> bool {
+    let (ours, theirs) = (&one.agent, &other.agent);
+    (&ours.skills, ours.units, ours.cost_ms, &one.works_ms) == (&theirs.skills, theirs.units, theirs.cost_ms, &other.works_ms)
 }
 
 /// The queue of this policy that takes the contacts of the queue `name`.
@@ -133,8 +167,8 @@ fn change_staff(staff: &mut Vec<Member>, policy: &Policy, name: &str, change: i6
     const FIELD: &str = "/proposal/agents";
     let queue = policy.queues.iter().find(|queue| queue.name == name).ok_or_else(|| unknown_queue(FIELD, name, policy))?;
     let admitted = |step: &Step| -> Vec<usize> {
-        let has = |at: usize, skill: &str, level| staff[at].0.skills.iter().any(|own| own.skill == skill && own.level >= level);
-        (0..staff.len()).filter(|at| step.admits(|skill, level| has(*at, skill, level))).collect()
+        let has = |at: usize, skill: &str, level| staff[at].agent.skills.iter().any(|own| own.skill == skill && own.level >= level);
+        (0..staff.len()).filter(|at| staff[*at].works_ms.start == 0 && step.admits(|skill, level| has(*at, skill, level))).collect()
     };
     let serving = queue.steps.iter().map(admitted).find(|serving| !serving.is_empty()).unwrap_or_default();
     let count = change.unsigned_abs() as usize;
@@ -143,7 +177,8 @@ fn change_staff(staff: &mut Vec<Member>, policy: &Policy, name: &str, change: i6
         at_most("ready agents", staff.len().saturating_add(count), AGENTS_MAX)?;
         let needs = queue.steps.last().and_then(|step| step.any_of.first()).map(|needs| needs.requires.clone());
         let plain = AgentProfile { name: String::new(), skills: needs.unwrap_or_default(), units: 1, cost_ms: 0 };
-        let added: Vec<Member> = (0..count).map(|n| (nth(n).map_or(&plain, |at| &staff[at].0).clone(), None)).collect();
+        let added: Vec<Member> =
+            (0..count).map(|n| Member::added(nth(n).map_or(&plain, |at| &staff[at].agent).clone(), 0)).collect();
         staff.extend(added);
     } else if count <= serving.len() {
         (0..count).rev().filter_map(nth).for_each(|at| drop(staff.swap_remove(at)));
@@ -174,7 +209,9 @@ fn scenario(
     let accept: Vec<_> = snapshot.accept_ms.iter().map(|ms| span(*ms as f64)).collect();
     let accept = (!accept.is_empty()).then(|| json!(Spread::Empirical { values: accept }));
     let groups = staff.chunk_by(is_alike).enumerate().map(|(g, group)| {
-        let shift = json!({ "from": now, "lasts": length, "agents": group.len() });
+        let (from_ms, until_ms) = (group[0].works_ms.start, group[0].works_ms.end.min(2 * HORIZON_MS));
+        let (from, lasts) = (span((now_ms + from_ms) as f64), span((until_ms - from_ms) as f64));
+        let shift = json!({ "from": from, "lasts": lasts, "agents": group.len() });
         json!({ "name": g.to_string(), "staffing": { "shift": [shift] }, "accept": accept })
     });
     // One AI pool without a limit takes what `ai-first` rules divert, and hands back at once what it does not resolve.
@@ -195,7 +232,7 @@ fn scenario(
 
 /// The open contacts of this variant. It leaves out those of removed agents, and those that their agent has no capacity for.
 fn place(model: &Model<'_>, queues: &[&Queue], staff: &[Member], now_ms: u64) -> Vec<(usize, Resumed)> {
-    let seats = staff.iter().enumerate().filter_map(|(id, (agent, index))| Some(((*index)?, (id as u32, agent.units))));
+    let seats = staff.iter().enumerate().filter_map(|(id, member)| Some((member.index?, (id as u32, member.agent.units))));
     let mut seats: BTreeMap<usize, (u32, u16)> = seats.collect();
     let placed = model.open.iter().enumerate().filter_map(|(index, open)| {
         let demand = &model.demands[open.demand];
@@ -235,11 +272,12 @@ mod tests {
                 agents: Vec::new(),
                 accept_ms: Vec::new(),
                 queues: vec![QueueState { name: "sales".into(), ..QueueState::default() }],
+                shifts: Vec::new(),
             };
             let model = Model::new(&snapshot, &traffic).expect("a model");
             let other = Proposal { policy: Some(read(tidegate_harness::sample_policy(!seed))), ..Proposal::default() };
             for (proposal, seed) in [(Proposal::default(), seed), (other, !seed)] {
-                let setup = Variant::new(&snapshot, &model, &proposal).expect("a variant").setup;
+                let setup = Variant::new(&snapshot, &model, &proposal).expect("a variant").days.remove(0).setup;
                 assert_eq!(*setup.whole_policy(), played(seed), "seed {seed}");
                 let [period] = setup.whole_scenario().peak_periods() else { panic!("seed {seed}: one plan is on") };
                 assert_eq!((period.name.as_str(), period.lasts.whole_ms()), ("rush", 60_000));

@@ -78,11 +78,11 @@ impl Setup {
         Ok(setup)
     }
 
-    /// Replaces a demand's arrivals, handle time and patience.
-    pub(crate) fn redraw(&mut self, demand: usize, arrivals: Arrivals, spreads: &[Spread; 2]) {
-        let [handle, patience] = spreads.each_ref().map(|table| Sampler::new(table).expect("every table has a sampler"));
+    /// Replaces a demand's arrivals, handle time and patience. Without patience nobody abandons.
+    pub(crate) fn redraw(&mut self, demand: usize, arrivals: Arrivals, handle: &Spread, patience: Option<&Spread>) {
+        let sampler = |table: &Spread| Sampler::new(table).expect("every table has a sampler");
         self.scenario.base_mut().demand[demand].arrivals = Some(arrivals);
-        (self.demands[demand].handle, self.demands[demand].patience) = (handle, Some(patience));
+        (self.demands[demand].handle, self.demands[demand].patience) = (sampler(handle), patience.map(sampler));
     }
 
     /// Plays one run, and counts it by demand at each of `stops_ms`; none if `goes_on` said no. `open` is in order of time, each with its

@@ -20,7 +20,7 @@ mod factors;
 pub(crate) mod irregular;
 pub(crate) mod one_off;
 pub mod paths;
-mod profile;
+pub(crate) mod profile;
 mod recent;
 
 pub mod answer;

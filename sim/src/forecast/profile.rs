@@ -13,7 +13,7 @@ const WIDTHS: [usize; 5] = [0, 1, 2, 4, 8];
 const LATEST_DAYS: usize = 21;
 
 /// The shares by weekday and interval of `days`, which ascend, and the width that they were averaged with.
-pub(super) fn fit(series: &Series, days: &[DayNumber]) -> (Vec<Vec<f64>>, usize) {
+pub(crate) fn fit(series: &Series, days: &[DayNumber]) -> (Vec<Vec<f64>>, usize) {
     let (older, latest) = days.split_at(days.len().saturating_sub(LATEST_DAYS));
     let before = Shapes::of(series, older);
     let error = |width: usize| {

@@ -38,7 +38,9 @@ const PER_HOUR: RangeInclusive<i64> = 0..=300_000;
 const AGENTS: RangeInclusive<i64> = -20_000..=20_000;
 
 /// Computes a forecast in the shape of the response's `forecast`. It keeps the permit for as long as it works.
-pub type Forecaster = fn(NodeHandle, TenantId, WhatIf, OwnedSemaphorePermit) -> BoxFuture<Result<serde_json::Value, WhatIfError>>;
+pub type Forecaster = Box<
+    dyn Fn(NodeHandle, TenantId, WhatIf, OwnedSemaphorePermit) -> BoxFuture<Result<serde_json::Value, WhatIfError>> + Send + Sync,
+>;
 
 pub(super) struct LookAhead {
     forecaster: Forecaster,
@@ -48,14 +50,14 @@ pub(super) struct LookAhead {
 /// A request whose fields are within their limits.
 #[derive(Clone, Debug)]
 pub struct WhatIf {
-    /// Expected traffic, in percent of the recent rates.
+    /// Expected traffic, in percent of the estimated rates.
     pub percent: i64,
     /// Expected contacts an hour, by queue.
     pub per_hour: Vec<(String, i64)>,
     /// When those two begin to apply.
     pub from_minute: i64,
-    /// How far the hour's volume may be from the expected one.
-    pub uncertainty_percent: i64,
+    /// How far the hour's volume may be from the expected one, if the caller says.
+    pub uncertainty_percent: Option<i64>,
     /// How many customers accept a peak plan's offer.
     pub accepts_percent: i64,
     /// How many of the contacts that a peak plan sends to AI agents are resolved there.
@@ -126,7 +128,8 @@ pub(super) fn operation() -> Op {
         .named("policies", "whatIf", "Forecast the next hour, as things are and under a proposal")
         .says(
             "Copies the live state into the simulator and changes nothing. `traffic` states what you expect: from `from_minute` on, \
-             `per_hour` contacts in the queues that it names, and `percent` of the recent rate in the others. `proposal` gives a \
+             `per_hour` contacts in the queues that it names, and `percent` of the estimated rate in the others. Estimates come from the last hour and four weeks of stored history. \
+             `proposal` gives a \
              policy's text, `agents` more or fewer by queue, or `peak_plans` with the minutes for which each is on. Instead of a proposal, \
              `compare_peak_plans` plays each of up to eight plans by itself, on for so many minutes or off for zero. A node runs one \
              forecast at a time, for at most 20 s.",
@@ -167,11 +170,13 @@ fn read(body: &[u8]) -> Result<WhatIf, Problem> {
     if has_proposal && !compared.is_empty() {
         return Err(Problem::field("/compare_peak_plans", "give either a proposal or plans to compare"));
     }
+    let is_uncertainty_stated = traffic.has("uncertainty_percent");
     let request = WhatIf {
         percent: traffic.integer("percent", PERCENT, Some(100))?,
         per_hour: traffic.levels("per_hour", QUEUES_MAX, NAME_BYTES_MAX, PER_HOUR)?,
         from_minute: traffic.integer("from_minute", FROM_MINUTE, Some(0))?,
-        uncertainty_percent: traffic.integer("uncertainty_percent", UNCERTAINTY_PERCENT, Some(10))?,
+        uncertainty_percent: Some(traffic.integer("uncertainty_percent", UNCERTAINTY_PERCENT, Some(10))?)
+            .filter(|_| is_uncertainty_stated),
         accepts_percent: traffic.integer("accepts_percent", SHARE_PERCENT, Some(50))?,
         ai_resolves_percent: traffic.integer("ai_resolves_percent", SHARE_PERCENT, Some(50))?,
         has_proposal,
@@ -241,8 +246,12 @@ struct ForecastStep {
 /// What the forecast starts from.
 #[derive(Serialize, Deserialize, ToSchema)]
 struct ForecastBasis {
-    /// Length of this node's history, at most an hour.
+    /// Length of the history in this node's memory, at most an hour.
     history_s: u64,
+    /// The most earlier days that a queue's arrivals are learnt from, up to 28. With none, the recent rates are assumed to hold.
+    stored_days: u64,
+    /// Earlier days on this weekday whose shift changes are played, up to 4. With none, the ready agents stay for the hour.
+    shift_days: u64,
     /// The queues with traffic.
     queues: Vec<ForecastQueueBasis>,
     /// Queues whose `relax` or `preferred_score` the forecast leaves out: its contacts have no own skills or preferred agents.
@@ -265,10 +274,24 @@ struct ForecastQueueBasis {
     handle_s: f64,
     /// Whether the queue had too few contacts, so that the handle time is that of all queues.
     handle_pooled: bool,
-    /// Finished contacts in the history.
+    /// Finished contacts in the last hour.
     handled: u64,
-    /// Abandoned contacts in the history. With few, patience is largely assumed.
+    /// Abandoned contacts in the last hour. With few here and in `stored_abandoned`, patience is largely assumed.
     abandoned: u64,
+    /// Ordinary earlier days that the arrivals are learnt from.
+    stored_days: u64,
+    /// Handle times from the stored history.
+    stored_handled: u64,
+    /// Abandonments from the stored history.
+    stored_abandoned: u64,
+    /// Contacts in this hour on an ordinary such weekday; null without stored days.
+    usual_contacts: Option<f64>,
+    /// Contacts expected in the next hour, before `traffic` is applied.
+    expected_contacts: f64,
+    /// Whether the last minutes are unlike the stored days, so that the forecast follows the recent rate.
+    unusual: bool,
+    /// The share of arrivals that cannot abandon, such as e-mail; 0 to 1.
+    cannot_abandon: f64,
 }
 
 /// One variant, or the difference of two.
@@ -276,6 +299,8 @@ struct ForecastQueueBasis {
 struct ForecastVariant {
     /// Ready human agents.
     agents: i64,
+    /// Ready human agents when the hour ends, after the usual shift changes.
+    agents_at_end: i64,
     total: ForecastMetrics,
     queues: Vec<ForecastQueue>,
     /// The course of the hour; empty in a difference.
