@@ -8,7 +8,18 @@ use serde_json::json;
 use tidegate_model::QueueName;
 use tidegate_model::output::Item;
 
-on_both!(a_forecast_follows_the_stored_days_by_local_time);
+#[tokio::test(flavor = "multi_thread")]
+async fn a_forecast_learns_from_sqlite() {
+    a_forecast_follows_the_stored_days_by_local_time(Centre::new(None)).await;
+}
+
+mod nightly {
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_forecast_learns_from_postgres() {
+        let centre = super::Centre::new(Some(crate::support::postgres::Postgres::new()));
+        super::a_forecast_follows_the_stored_days_by_local_time(centre).await;
+    }
+}
 
 /// Four weeks before Tuesday, 30 March 2027, two days after the change to summer time in Berlin.
 ///
