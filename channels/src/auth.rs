@@ -7,6 +7,7 @@
 //! signatures are compared in constant time. The clock is passed in. No token, secret or subject is ever printed.
 
 use crate::ids;
+use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use hmac::{Hmac, KeyInit, Mac};
 use jsonwebtoken::crypto::{CryptoProvider, JwtSigner, JwtVerifier, KeyUtils};
 use jsonwebtoken::errors::{Error, ErrorKind};
@@ -338,7 +339,8 @@ impl Authenticator for TokenAuthority {
             exp: u64,
         }
         // The token has been verified, and will be again before the connection goes on.
-        let exp = jsonwebtoken::dangerous::insecure_decode::<Expiry>(token).map_or(0, |token| token.claims.exp);
+        let claims = token.split('.').nth(1).and_then(|claims| BASE64_URL_SAFE_NO_PAD.decode(claims).ok());
+        let exp = claims.and_then(|claims| serde_json::from_slice::<Expiry>(&claims).ok()).map_or(0, |claims| claims.exp);
         Millis::from_secs(exp.saturating_add(LEEWAY_S).saturating_sub((self.clock)()).clamp(1, RECHECK_S_MAX))
     }
 }

@@ -61,6 +61,7 @@ mod request;
 pub mod service;
 mod shared;
 mod socket;
+mod wakeup;
 pub mod web;
 pub mod wechat;
 

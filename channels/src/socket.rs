@@ -2,44 +2,48 @@
 //!
 //! The upgrade's response is computed by tungstenite and the stream stays ours, so that a close frame still reaches a client
 //! that is in the middle of a giant message: what it sends further is read and thrown away, within bounds, before the socket
-//! is dropped. Every write has a deadline; a pipe never buffers more than one frame beyond its small write buffer.
+//! is dropped. Every write has a deadline; a pipe never buffers more than one frame beyond its small write buffer,
+//! and has no write buffer at all while it is idle.
 
 use axum::body::Body;
 use axum::extract::Request;
 use axum::response::sse::Event;
 use axum::response::{IntoResponse, Response};
-use futures_util::{SinkExt, StreamExt};
+use futures_util::{FutureExt, SinkExt, StreamExt};
 use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
-use std::future::{Future, pending};
-use std::pin::Pin;
+use std::future::{Future, pending, poll_fn};
 use std::time::Duration;
 use tidegate_model::Millis;
 use tidegate_model::port::BoxFuture;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::mpsc;
-use tokio::time::{Instant, Sleep, sleep_until, timeout};
+use tokio::time::timeout;
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::Utf8Bytes;
 use tokio_tungstenite::tungstenite::error::{Error, ProtocolError};
 use tokio_tungstenite::tungstenite::handshake::server::create_response;
-use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
+use tokio_tungstenite::tungstenite::protocol::frame::FrameHeader;
+use tokio_tungstenite::tungstenite::protocol::frame::coding::{CloseCode, Control, Data, OpCode};
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Message, Role, WebSocketConfig};
 
 use crate::config::FRAME_BYTES_MAX;
 use crate::connection::close;
 use crate::gauges::{Counters, bump};
 use crate::problem::Problem;
+use crate::wakeup::Gate;
 
 /// Read buffer of a connection, in bytes: idle connections should be cheap.
-const READ_BUFFER: usize = 1_024;
+const READ_BUFFER: usize = 512;
 /// Written at once at the latest when so much is waiting, in bytes.
 const WRITE_BUFFER: usize = 8 * 1_024;
-/// A connection never holds more unsent bytes than this.
+/// Room for the frames of a usual write, in bytes.
+const WRITE_BUFFER_FIRST: usize = 1_024;
+/// A connection never holds more bytes of unsent pongs than this.
 const WRITE_BUFFER_MAX: usize = 128 * 1_024;
-/// So many rounds of a connection's loop are written together at most. The answer to an act, its items and its notices come by different
-/// ways, a moment after each other: the loop lets them come before it writes, and one write is cheaper than three.
-pub(crate) const ROUNDS_MAX: u32 = 4;
+/// A connection's loop writes when it has nothing else to do, and after so many rounds at the latest. An acknowledgement, its items
+/// and its notices take a round each, and one write is cheaper than three.
+pub(crate) const ROUNDS_MAX: u32 = 32;
 /// Bytes that are read and thrown away after a close.
 const DISCARD_MAX: usize = 16 * 1_024 * 1_024;
 /// How long the end of a connection may take.
@@ -95,24 +99,69 @@ pub(crate) trait Pipe: Send + Sized {
     fn finish(self, code: u16, reason: &'static str) -> impl Future<Output = ()> + Send;
 }
 
-/// A connection's timer. Moving one that is registered costs less than registering a new one in each round of the loop.
-pub(crate) struct Alarm(Pin<Box<Sleep>>);
-
-impl Alarm {
-    pub(crate) fn new() -> Self {
-        Self(Box::pin(sleep_until(Instant::now())))
-    }
-
-    pub(crate) async fn until(&mut self, deadline: Instant) {
-        if self.0.deadline() != deadline {
-            self.0.as_mut().reset(deadline);
-        }
-        self.0.as_mut().await;
-    }
+/// A server's end of a WebSocket.
+pub(crate) struct Ws {
+    /// It reads, answers pings and closes. Its write buffer would never shrink, so other frames bypass it.
+    stream: Box<WebSocketStream<TokioIo<Upgraded>>>,
+    readable: Gate,
+    /// Encoded frames, of which the first `written` bytes have left.
+    out: Vec<u8>,
+    written: usize,
+    /// The stream may hold a part of a pong, which must leave before anything else.
+    may_owe_pong: bool,
 }
 
-/// A server's end of a WebSocket.
-pub(crate) struct Ws(WebSocketStream<TokioIo<Upgraded>>);
+impl Ws {
+    async fn new(upgraded: Upgraded) -> Self {
+        let config = WebSocketConfig::default()
+            .read_buffer_size(READ_BUFFER)
+            .write_buffer_size(WRITE_BUFFER)
+            .max_write_buffer_size(WRITE_BUFFER_MAX)
+            .max_message_size(Some(FRAME_BYTES_MAX))
+            .max_frame_size(Some(FRAME_BYTES_MAX));
+        let stream = Box::new(WebSocketStream::from_raw_socket(TokioIo::new(upgraded), Role::Server, Some(config)).await);
+        Self { stream, readable: Gate::new(), out: Vec::new(), written: 0, may_owe_pong: false }
+    }
+
+    /// Writes what is queued. Safe to cancel: the next call goes on where this one stopped.
+    async fn write(&mut self) -> Result<(), Cut> {
+        if self.may_owe_pong {
+            self.stream.flush().await.map_err(|_| Cut::Gone)?;
+            self.may_owe_pong = false;
+        }
+        let io = WebSocketStream::get_mut(&mut self.stream);
+        while self.written < self.out.len() {
+            self.written += io.write(&self.out[self.written..]).await.ok().filter(|bytes| *bytes > 0).ok_or(Cut::Gone)?;
+        }
+        (self.out, self.written) = (Vec::new(), 0);
+        io.flush().await.map_err(|_| Cut::Gone)
+    }
+
+    async fn close(mut self, frame: CloseFrame) {
+        let say = async {
+            self.write().await?;
+            self.stream.send(Message::Close(Some(frame))).await.map_err(|_| Cut::Gone)
+        };
+        // A reader that had stalled gets the rest of its write buffer, then this, if it wakes up in time.
+        if timeout(FINISH, say).await != Ok(Ok(())) {
+            return;
+        }
+        let goodbye = async {
+            while let Some(Ok(_)) = self.stream.next().await {}
+            let io = WebSocketStream::get_mut(&mut self.stream);
+            let _ = io.shutdown().await;
+            // Dropping a socket with unread bytes resets it, and the reset may overtake the close frame.
+            let (mut sink, mut thrown) = (vec![0_u8; 4_096], 0);
+            while let Ok(read) = io.read(&mut sink).await {
+                thrown += read;
+                if read == 0 || thrown > DISCARD_MAX {
+                    break;
+                }
+            }
+        };
+        let _ = timeout(FINISH, goodbye).await;
+    }
+}
 
 /// Answers an upgrade and runs `then` on the socket.
 pub(crate) fn upgrade<F, R>(mut request: Request, then: F) -> Response
@@ -127,13 +176,8 @@ where
         Ok(response) => {
             tokio::spawn(async move {
                 let Ok(upgraded) = on_upgrade.await else { return };
-                let config = WebSocketConfig::default()
-                    .read_buffer_size(READ_BUFFER)
-                    .write_buffer_size(WRITE_BUFFER)
-                    .max_write_buffer_size(WRITE_BUFFER_MAX)
-                    .max_message_size(Some(FRAME_BYTES_MAX))
-                    .max_frame_size(Some(FRAME_BYTES_MAX));
-                then(Ws(WebSocketStream::from_raw_socket(TokioIo::new(upgraded), Role::Server, Some(config)).await)).await;
+                let ws = Ws::new(upgraded).await;
+                then(ws).await;
             });
             response.map(|()| Body::empty())
         }
@@ -158,54 +202,38 @@ fn classify(message: Option<Result<Message, Error>>) -> Heard {
     }
 }
 
-async fn within(stall: Millis, write: impl Future<Output = Result<(), Error>> + Send) -> Result<(), Cut> {
-    match timeout(Duration::from_millis(stall.0), write).await {
-        Ok(Ok(())) => Ok(()),
-        Ok(Err(_)) => Err(Cut::Gone),
-        Err(_) => Err(Cut::Slow),
-    }
-}
-
 impl Pipe for Ws {
     const ONE_WAY: bool = false;
 
     async fn recv(&mut self) -> Heard {
-        classify(self.0.next().await)
+        let message = poll_fn(|cx| self.readable.poll(cx, |cx| self.stream.poll_next_unpin(cx))).await;
+        self.may_owe_pong |= matches!(message, Some(Ok(Message::Ping(_))));
+        classify(message)
     }
 
     async fn feed(&mut self, out: Out, stall: Millis) -> Result<(), Cut> {
-        let message = match out {
-            Out::Text(text) | Out::Item { text, .. } => Message::text(text),
-            Out::Ping => Message::Ping(Vec::new().into()),
+        let (opcode, payload) = match out {
+            Out::Text(text) | Out::Item { text, .. } => (OpCode::Data(Data::Text), text),
+            Out::Ping => (OpCode::Control(Control::Ping), String::new()),
         };
-        within(stall, self.0.feed(message)).await
+        if self.out.is_empty() {
+            self.out.reserve(WRITE_BUFFER_FIRST);
+        }
+        FrameHeader { opcode, ..FrameHeader::default() }.format(payload.len() as u64, &mut self.out).map_err(|_| Cut::Gone)?;
+        self.out.append(&mut payload.into_bytes());
+        if self.out.len() < WRITE_BUFFER { Ok(()) } else { self.flush(stall).await }
     }
 
     async fn flush(&mut self, stall: Millis) -> Result<(), Cut> {
-        within(stall, self.0.flush()).await
+        if let Some(written) = self.write().now_or_never() {
+            return written;
+        }
+        // Boxed, as all that is rare: it would otherwise lie in the future of every connection, idle ones too.
+        Box::pin(timeout(Duration::from_millis(stall.0), self.write())).await.unwrap_or(Err(Cut::Slow))
     }
 
-    async fn finish(mut self, code: u16, reason: &'static str) {
-        let frame = CloseFrame { code: CloseCode::from(code), reason: Utf8Bytes::from_static(reason) };
-        // A reader that had stalled gets the rest of its write buffer, then this, if it wakes up in time.
-        if !matches!(timeout(FINISH, self.0.send(Message::Close(Some(frame)))).await, Ok(Ok(()))) {
-            return;
-        }
-        let goodbye = async {
-            while let Some(Ok(_)) = self.0.next().await {}
-            let io = self.0.get_mut();
-            let _ = io.shutdown().await;
-            // Dropping a socket with unread bytes resets it, and the reset may overtake the close frame.
-            // On the heap: as an array it would lie in the future of every connection, idle ones too.
-            let (mut sink, mut thrown) = (vec![0_u8; 4_096], 0);
-            while let Ok(read) = io.read(&mut sink).await {
-                thrown += read;
-                if read == 0 || thrown > DISCARD_MAX {
-                    break;
-                }
-            }
-        };
-        let _ = timeout(FINISH, goodbye).await;
+    fn finish(self, code: u16, reason: &'static str) -> impl Future<Output = ()> + Send {
+        Box::pin(self.close(CloseFrame { code: CloseCode::from(code), reason: Utf8Bytes::from_static(reason) }))
     }
 }
 

@@ -6,6 +6,7 @@
 //! for himself. It refuses to know ports and clocks.
 
 use tidegate_answers::dialogue::LABELS;
+use tidegate_answers::internal::wants_person;
 use tidegate_answers::signals::{Aside, Language, Mood, Signals, Topics};
 use tidegate_model::output::{About, HandOver, Item};
 use tidegate_model::port::{Standing, TranscriptItem};
@@ -47,14 +48,13 @@ pub fn asked(text: &str, has: Has) -> Option<About> {
         Aside::HandOver => About::HandOver,
         Aside::Answer => About::Answer,
     });
-    if aside.is_none() && has == Has::Machine {
-        return None;
-    }
-    let signals = Signals::of(text);
     if has != Has::Machine {
-        return aside.or_else(|| signals.wants_person.then_some(About::Wait));
+        return aside.or_else(|| wants_person(text).then_some(About::Wait));
     }
-    aside.filter(|_| !signals.wants_person && signals.topics == Topics::default() && signals.mood != Mood::Angry)
+    aside.filter(|_| {
+        let signals = Signals::of(text);
+        !signals.wants_person && signals.topics == Topics::default() && signals.mood != Mood::Angry
+    })
 }
 
 impl Contact<'_> {

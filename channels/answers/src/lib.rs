@@ -21,6 +21,8 @@ pub mod containment;
 pub mod dialogue;
 pub mod faq;
 pub mod find;
+#[doc(hidden)]
+pub mod internal;
 pub mod judge;
 pub mod linear;
 pub mod review;

@@ -15,20 +15,21 @@ use crate::problem::Problem;
 use crate::recheck::Recheck;
 use crate::request::Reply;
 use crate::shared::Shared;
-use crate::socket::{self, Alarm, Cut, Ending, Heard, Out, Pipe, ROUNDS_MAX, close_code, maybe};
+use crate::socket::{self, Cut, Ending, Heard, Out, Pipe, ROUNDS_MAX, close_code, maybe};
+use crate::wakeup::{Alarm, gated};
 use axum::extract::{Request, State};
 use futures_util::FutureExt;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use std::future::ready;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::input::{SeatAct, SeatInput};
 use tidegate_model::output::{Outcome, Refusal, SeatNotice};
 use tidegate_model::port::{AgentGrant, BoxFuture, Catalogue, PortError, SeatSink, Watch};
-use tidegate_model::{ConversationId, Millis, SeatId, TenantId};
+use tidegate_model::{ConversationId, Millis, SeatId, TenantId, Timestamp};
 use tokio::sync::OwnedMutexGuard;
-use tokio::task::yield_now;
 use tokio::time::{sleep, timeout};
 
 use super::seats::Link;
@@ -99,7 +100,7 @@ async fn run<P: Pipe>(desk: &Arc<DeskService>, pipe: &mut P, hold: &mut Option<H
     if let Some(retry_after) = *drain.borrow_and_update() {
         machine.on_drain(retry_after);
     }
-    let (mut alarm, mut draining) = (Alarm::new(), pin!(drain.changed().fuse()));
+    let (mut alarm, mut draining) = (Alarm::new(shared.instant(Timestamp(0))), pin!(gated(drain.changed()).fuse()));
     let (mut unwritten, mut recheck) = (0, Recheck::default());
     loop {
         // The lease runs as after any cut, so a desk that has renewed its token resumes.
@@ -283,11 +284,11 @@ async fn run<P: Pipe>(desk: &Arc<DeskService>, pipe: &mut P, hold: &mut Option<H
                 Heard::Fault { code, reason } => machine.on_fault(code, reason),
                 Heard::Closed => return Err(Cut::Gone),
             },
-            () = yield_now(), if unwritten > 0 => {
+            () = ready(()), if unwritten > 0 => {
                 unwritten = 0;
                 pipe.flush(limits.stall).await?;
             }
-            () = alarm.until(shared.instant(deadline)) => machine.on_time(shared.now()),
+            () = alarm.until(deadline) => machine.on_time(shared.now()),
         }
     }
 }

@@ -5,13 +5,13 @@
 
 use crate::config::DeskLimits;
 use crate::gauges::Level;
+use crate::wakeup::Signal;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use tidegate_model::ConversationId;
 use tidegate_model::output::SeatNotice;
 use tidegate_model::port::{Replies, SeatSink};
-use tokio::sync::Notify;
 
 /// What was left since the last time.
 #[derive(Debug, Default)]
@@ -32,24 +32,24 @@ pub(crate) struct Mail {
 #[derive(Debug)]
 pub(crate) struct Sink {
     mail: Mutex<Mail>,
-    bell: Notify,
+    bell: Signal,
     limits: DeskLimits,
     level: Arc<Level>,
 }
 
 impl Sink {
     pub(crate) fn new(limits: DeskLimits, level: &Arc<Level>) -> Arc<Self> {
-        Arc::new(Self { mail: Mutex::default(), bell: Notify::new(), limits, level: Arc::clone(level) })
+        Arc::new(Self { mail: Mutex::default(), bell: Signal::default(), limits, level: Arc::clone(level) })
     }
 
     /// Waits until something was left.
     pub(crate) async fn rung(&self) {
-        self.bell.notified().await;
+        self.bell.raised().await;
     }
 
     /// Rings again: something was left in the box on purpose.
     pub(crate) fn ring(&self) {
-        self.bell.notify_one();
+        self.bell.raise();
     }
 
     /// Takes what may be taken. Notices stay while `hold`: before the first snapshot they would be told twice.
@@ -86,7 +86,7 @@ impl SeatSink for Sink {
             self.level.shift(0, 1);
         }
         drop(mail);
-        self.bell.notify_one();
+        self.bell.raise();
     }
 
     fn wake(&self, conversation: ConversationId, n: u32) {
@@ -98,7 +98,7 @@ impl SeatSink for Sink {
             None => mail.overflow = true,
         }
         drop(mail);
-        self.bell.notify_one();
+        self.bell.raise();
     }
 
     fn typing(&self, conversation: ConversationId) {
@@ -108,7 +108,7 @@ impl SeatSink for Sink {
         }
         mail.typing.insert(conversation);
         drop(mail);
-        self.bell.notify_one();
+        self.bell.raise();
     }
 
     fn replies(&self, conversation: ConversationId, replies: Replies) {
@@ -118,22 +118,22 @@ impl SeatSink for Sink {
             mail.replies.insert(conversation, replies);
         }
         drop(mail);
-        self.bell.notify_one();
+        self.bell.raise();
     }
 
     fn policy_changed(&self) {
         self.mail.lock().policy_changed = true;
-        self.bell.notify_one();
+        self.bell.raise();
     }
 
     fn check_access(&self) {
         self.mail.lock().check_access = true;
-        self.bell.notify_one();
+        self.bell.raise();
     }
 
     fn replaced(&self) {
         self.mail.lock().replaced = true;
-        self.bell.notify_one();
+        self.bell.raise();
     }
 }
 

@@ -7,20 +7,20 @@
 use crate::gauges::{Part, Slot, bump};
 use crate::recheck::Recheck;
 use crate::shared::Shared;
-use crate::socket::{Alarm, Cut, Ending, Heard, Out, Pipe, ROUNDS_MAX, close_code, maybe};
+use crate::socket::{Cut, Ending, Heard, Out, Pipe, ROUNDS_MAX, close_code, maybe};
+use crate::wakeup::{Alarm, Signal, gated};
 use crate::web::frame::Submission;
 use crate::web::machine::{Act, Machine};
 use crate::web::service::{WebService, accept};
 use crate::web::sign_in::superseded;
 use futures_util::FutureExt;
+use std::future::ready;
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, CustomerGrant, Egress, PortError, TranscriptItem, Watch};
-use tidegate_model::{ConversationId, SeatId};
-use tokio::sync::Notify;
-use tokio::task::yield_now;
+use tidegate_model::{ConversationId, SeatId, Timestamp};
 
 /// The newest number, who types, and a bell.
 #[derive(Debug, Default)]
@@ -28,13 +28,13 @@ pub(crate) struct Bell {
     n: AtomicU32,
     /// A seat that types and was not told yet; 0 for none.
     typing: AtomicU64,
-    bell: Notify,
+    bell: Signal,
 }
 
 impl Bell {
     /// Waits for a ring; the number is the newest one.
     pub(crate) async fn rung(&self) -> u32 {
-        self.bell.notified().await;
+        self.bell.raised().await;
         self.n.load(Ordering::Acquire)
     }
 
@@ -48,12 +48,12 @@ impl Bell {
 impl Egress for Bell {
     fn wake(&self, _: ConversationId, n: u32) {
         self.n.fetch_max(n, Ordering::AcqRel);
-        self.bell.notify_one();
+        self.bell.raise();
     }
 
     fn typing(&self, _: ConversationId, seat: SeatId) {
         self.typing.store(seat.0, Ordering::Release);
-        self.bell.notify_one();
+        self.bell.raise();
     }
 }
 
@@ -124,23 +124,27 @@ fn follow_inbox(
 ) -> Option<BoxFuture<CustomerGrant>> {
     let (inbox, may_write) = shared.check_grant(&grant, origin).map_err(|problem| machine.on_denied(&problem)).ok()?;
     machine.set_may_write(may_write);
-    Some(Box::pin(inbox.replaced().map(move |()| grant)))
+    Some(Box::pin(gated(inbox.replaced()).map(move |()| grant)))
 }
 
 /// Serves a connection to its end.
-pub(crate) async fn serve<P: Pipe>(
+#[expect(clippy::manual_async_fn, reason = "the future of an `async fn` would hold the machine twice")]
+pub(crate) fn serve<P: Pipe>(
     web: Arc<WebService>,
     mut pipe: P,
     mut machine: Machine,
     origin: Option<String>,
     recheck: Recheck,
     slot: Slot,
-) {
-    let (code, reason) = close_code(&web.shared.counters, run(&web, &mut pipe, &mut machine, origin.as_deref(), recheck).await);
-    if code != 0 {
-        pipe.finish(code, reason).await;
+) -> impl Future<Output = ()> + Send {
+    async move {
+        let ending = run(&web, &mut pipe, &mut machine, origin.as_deref(), recheck).await;
+        let (code, reason) = close_code(&web.shared.counters, ending);
+        if code != 0 {
+            pipe.finish(code, reason).await;
+        }
+        drop(slot);
     }
-    drop(slot);
 }
 
 /// Runs until the connection ends.
@@ -158,13 +162,14 @@ async fn run<P: Pipe>(
     let mut watched_tenant = None;
     let mut submit = None;
     let mut fetch = None;
+    let mut lookup = None;
     let mut inbox_changed = None;
     let mut drain = web.drain.subscribe();
     let mut part = Part::new(&web.pending);
     if let Some(retry_after) = *drain.borrow_and_update() {
         machine.on_drain(retry_after);
     }
-    let (mut alarm, mut draining) = (Alarm::new(), pin!(drain.changed().fuse()));
+    let (mut alarm, mut draining) = (Alarm::new(shared.instant(Timestamp(0))), pin!(gated(drain.changed()).fuse()));
     let mut unwritten = 0;
     loop {
         if let Some(problem) = recheck.refusal(shared, |auth, token| auth.customer(token)) {
@@ -234,6 +239,9 @@ async fn run<P: Pipe>(
             unwritten = 0;
             pipe.flush(stall).await?;
         }
+        if let Some(wanted) = machine.take_lookup() {
+            lookup = Some(web.look_up(wanted));
+        }
         part.set(machine.pending());
         let deadline = machine.next_deadline().unwrap_or_default().min(recheck.due());
         let wants_input = machine.wants_input();
@@ -254,6 +262,7 @@ async fn run<P: Pipe>(
                 Some(page) => machine.on_page(shared.now(), page),
                 None => machine.on_denied(&superseded()),
             },
+            found = maybe(&mut lookup) => machine.on_found(shared.now(), found),
             n = bell.rung() => {
                 if let Some(Err(error)) = watched_tenant.map(|tenant| shared.ingress.check_active(tenant)) {
                     machine.on_denied(&crate::problem::Problem::port(&error));
@@ -282,11 +291,11 @@ async fn run<P: Pipe>(
                 Heard::Fault { code, reason } => machine.on_fault(code, reason),
                 Heard::Closed => return Err(Cut::Gone),
             },
-            () = yield_now(), if unwritten > 0 => {
+            () = ready(()), if unwritten > 0 => {
                 unwritten = 0;
                 pipe.flush(stall).await?;
             }
-            () = alarm.until(shared.instant(deadline)) => machine.on_time(shared.now()),
+            () = alarm.until(deadline) => machine.on_time(shared.now()),
         }
     }
 }

@@ -5,7 +5,7 @@
 
 use crate::cell::support::{Driver, Hand, Kept, TENANT, bootstrap, config, count, push, seed};
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, mpsc};
 use tidegate_core::rig::RigConfig;
 use tidegate_journal::{Disk, FaultyDisk, RealDisk};
 use tidegate_model::codec;
@@ -14,7 +14,7 @@ use tidegate_model::limits::Limits;
 use tidegate_model::output::{Item, Outcome, Output};
 use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, ConversationId};
-use tidegate_router::cell::{Cell, CellConfig, CellHandle, NoSink, Retain, TenantSeed};
+use tidegate_router::cell::{Cell, CellConfig, CellHandle, CellSink, NoSink, Retain, TenantSeed};
 
 fn said(conversation: u64, i: u64, act: InboundAct<'_>) -> Inbound<'_> {
     crate::support::inbound(
@@ -31,6 +31,27 @@ fn say(cell: &CellHandle, conversation: u64, i: u64, text: &str) -> u32 {
         Ok(Outcome::Done { n, .. }) => n,
         other => panic!("{other:?}"),
     }
+}
+
+#[test]
+fn a_message_is_in_memory_before_anybody_hears_of_it() {
+    struct Reader(Arc<OnceLock<CellHandle>>, mpsc::SyncSender<Option<Arc<[u8]>>>);
+    impl CellSink for Reader {
+        fn outputs(&mut self, tenant: tidegate_model::TenantId, outputs: &[Output]) {
+            for output in outputs {
+                if let Output::Transcript { conversation, n, item: Item::FromCustomer, .. } = output {
+                    let read = self.0.get().unwrap().recent_transcript(tenant, *conversation, n - 1, 1);
+                    self.1.send(read.map(|items| items.unwrap().remove(0).body)).unwrap();
+                }
+            }
+        }
+    }
+    let (handle, (sender, read)) = (Arc::<OnceLock<_>>::default(), mpsc::sync_channel(1));
+    let (cell, _) = Cell::start(config(&Arc::default()), FaultyDisk::new(1), Box::new(Reader(handle.clone(), sender))).unwrap();
+    bootstrap(handle.get_or_init(|| cell.clone()), TENANT);
+    say(&cell, 1, 0, "hello");
+    assert_eq!(read.try_recv().unwrap().as_deref(), Some(&b"hello"[..]), "read without the disk");
+    cell.drain().unwrap();
 }
 
 /// Every transcript item that a crowd caused, from its outputs, is what the index gives: live, and after each restart.

@@ -94,7 +94,7 @@ async fn foreign_and_unknown_names_are_answered_by_name() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_idle_half_goes_to_rest_and_comes_back_at_the_next_event() {
+async fn an_idle_actor_stops_while_its_connection_is_still_woken_and_typing_starts_it_again() {
     let node = node(1, 1).await;
     let anna = Customer::new(&node, TENANT, WEB, 77);
     anna.begin().await;
@@ -105,6 +105,10 @@ async fn an_idle_half_goes_to_rest_and_comes_back_at_the_next_event() {
     assert!(resting.rested >= 1);
     let Outcome::Done { n, .. } = anna.says("still there?").await else { panic!("refused") };
     within("the wake after the rest", anna.woken().reaches(n)).await;
+    assert_eq!(node.live().status().conversations_started, resting.conversations_started, "an item needs no actor");
+    let key = ConversationKey { tenant: TENANT, conversation: anna.conversation };
+    assert!(node.live().signal(key, Party::Seat(SeatId(1)), Duration::from_secs(5)));
+    until("the actor for the typing", async || node.live().status().conversations_started > resting.conversations_started).await;
     drop(anna);
     until("nothing is left", async || node.live().status().conversations.slots == 0).await;
 }
@@ -247,6 +251,51 @@ async fn a_connection_that_panics_is_let_go_and_the_others_are_served() {
     let status = node.live().status();
     assert_eq!((bomb.0.load(Ordering::Relaxed), status.watchers_dropped), (1, 1));
     assert!(status.restarts >= 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_panic_in_the_delivery_loop_is_left_to_the_actor_and_delivery_goes_on() {
+    /// Panics when it is woken for the item with this number, and at a desk's first offer.
+    struct Bomb(AtomicU64, Arc<DeskSink>);
+    impl Egress for Bomb {
+        fn wake(&self, _: ConversationId, n: u32) {
+            assert!(u64::from(n) != self.0.load(Ordering::Relaxed), "planted: a connection's fault");
+        }
+    }
+    impl tidegate_model::port::SeatSink for Bomb {
+        fn notice(&self, notice: SeatNotice) {
+            let is_first_offer = matches!(notice, SeatNotice::Offered { .. }) && self.0.fetch_add(1, Ordering::Relaxed) == 0;
+            assert!(!is_first_offer, "planted: a desk's fault");
+            self.1.notice(notice);
+        }
+        fn wake(&self, _: ConversationId, _: u32) {}
+        fn replaced(&self) {}
+    }
+    let mut config = config(vec![tenant(1, 1, 1)]);
+    config.live.idle_after = Duration::from_secs(600);
+    let node = node_with(config).await;
+    let (told, hand) = (Arc::<DeskSink>::default(), Desk::acting(&node, TENANT, 1));
+    let _desk = SeatPort::watch(&node, TENANT, SeatId(1), Arc::new(Bomb(AtomicU64::new(0), told.clone())));
+    hand.sign_in().await;
+    within("the sign-in", hand.watching(&told, |state| state.notices.first().map(|_| ()))).await;
+    let bomb = Arc::new(Bomb(AtomicU64::new(0), Arc::default()));
+    let connection = Ingress::watch(&node, TENANT, ConversationId(7), bomb.clone());
+    let anna = Customer::new(&node, TENANT, WEB, 7);
+    anna.begin().await;
+    within("the offer again", hand.watching(&told, |state| state.offers.keys().next().copied())).await;
+
+    let Outcome::Done { n, .. } = anna.says("hello").await else { panic!("refused") };
+    within("the wake before the fault", anna.woken().reaches(n)).await;
+    bomb.0.store(u64::from(n) + 1, Ordering::Relaxed);
+    for next in n + 1..=n + 2 {
+        anna.says("hello?").await;
+        within("a wake past the bomb", anna.woken().reaches(next)).await;
+    }
+    until("both actors were started again", async || node.live().status().restarts >= 2).await;
+    let status = node.live().status();
+    assert_eq!((status.watchers_dropped, status.conversations.watchers, status.seats.watchers), (1, 1, 1));
+    drop((anna, connection));
+    until("the actor stops with its last connection", async || node.live().status().conversations.slots == 0).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

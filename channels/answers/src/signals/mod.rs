@@ -14,7 +14,7 @@ mod aside;
 mod language;
 pub mod lexicon;
 pub mod mood;
-mod person;
+pub(crate) mod person;
 mod solved;
 mod topic;
 

@@ -17,7 +17,7 @@ const WORDS: [&str; 5] = ["agent", "human", "operator", "representative", "perso
 const POLITE: &str = " a an the please pls now i want need get me to talk speak with hi hello hey real live just ";
 
 /// Whether plain text asks for a person.
-pub(super) fn wanted(plain: &str) -> bool {
+pub(crate) fn wanted(plain: &str) -> bool {
     let lexicon = lexicon();
     let (asks, whole) = (lexicon.section("asks"), lexicon.section("whole"));
     let bare = plain.trim_matches(|letter: char| !letter.is_alphanumeric());

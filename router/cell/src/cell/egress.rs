@@ -237,8 +237,6 @@ impl Egress {
         stages.record_all(Stage::CommittedToEffect, between(decided.durable, now), submitted);
         self.passages(&decided);
         self.events(&decided);
-        let messages = decided.entries.into_iter().filter(|carried| codec::holds_body(&carried.bytes));
-        self.shared.transcripts.tail().add(messages.map(|carried| (carried.position, carried.bytes)));
         self.shared.emitted.fetch_max(last, Ordering::Release);
         if !self.shared.node.is_none() {
             self.shared.told.advance(last);
@@ -260,6 +258,9 @@ impl Egress {
 
     /// Items go to the index (`recover::index` does the same), digests are kept.
     fn index(&mut self, decided: &Decided) {
+        // The bodies first: a reader that found an item without its body in memory would go to the disk for it.
+        let messages = decided.entries.iter().filter(|carried| codec::holds_body(&carried.bytes));
+        self.shared.transcripts.tail().add(messages.map(|carried| (carried.position, carried.bytes.clone())));
         let mut from = 0;
         let mut entry = 0;
         for run in &decided.runs {

@@ -1,6 +1,6 @@
 //! Recent message bodies in memory, bounded by bytes: most transcript reads ask for what was written a moment ago.
 //!
-//! The egress moves the bytes of message entries in (nothing is copied); the oldest leave when the bound is passed. Entries
+//! The egress copies message entries in before it announces them; the oldest leave when the bound is passed. Entries
 //! come in order of position, so a body is found by binary search. It refuses to know conversations.
 
 use super::body_of;

@@ -1,14 +1,17 @@
 //! The live half of a conversation: wakes the connections that watch it and holds its passing signals (typing).
 //!
 //! Connections stay registered in the slot, not in the actor: an idle conversation's actor goes to rest (passivation) with
-//! its watchers in place, the next event starts it again, and a crash loses nothing. A wake carries the newest number and
+//! its watchers in place, typing or a fault starts it again, and a crash loses nothing. A wake carries the newest number and
 //! nothing else, so any number of events between two looks costs one wake. Signals are ephemeral by contract: bounded,
 //! expiring by themselves, never logged.
+//!
+//! The first event starts the actor. For later ones the delivery loop wakes the connections itself ([`Conversations::deliver`]).
 //!
 //! It refuses to know bodies, sockets and decisions. Driven by [`Conversations::wake`] (the dispatcher), by `watch` and
 //! `signal` (channels), and by its nursery.
 
 use super::cell_port::Back;
+use super::delivery::{Due, Queued};
 use super::supervisor::{Family, NurseryRef, Spawned, spawn_half};
 use super::wake::{Bell, Knock, on_drop};
 use super::{Counters, LiveConfig, RESTED};
@@ -16,6 +19,7 @@ use dashmap::DashMap;
 use dashmap::mapref::entry::Entry;
 use parking_lot::Mutex;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -64,6 +68,9 @@ pub(crate) struct Conversations {
 pub(crate) struct Slot {
     key: ConversationKey,
     bell: Bell,
+    queued: Queued,
+    /// Held by whoever wakes the watchers: the actor or the delivery loop. True once an actor has looked at the slot.
+    turn: Mutex<bool>,
     /// Newest number that exists, as far as was heard.
     newest: AtomicU32,
     /// Milliseconds since the table's epoch of the last look.
@@ -97,10 +104,50 @@ impl Conversations {
     }
 
     /// Items up to `n` exist. Without a connection there is nobody to tell, and no half is started for it.
-    pub(crate) fn wake(&self, key: ConversationKey, n: u32) {
+    pub(super) fn wake(&self, key: ConversationKey, n: u32, due: &mut Due) {
         let Some(slot) = self.slot(key) else { return };
         slot.newest.fetch_max(n, Ordering::AcqRel);
-        self.ring(&slot);
+        if slot.queued.enter() {
+            due.conversations.push(slot);
+        }
+    }
+
+    /// Wakes the connections of these slots, or has their actors do it.
+    pub(super) fn deliver(&self, slots: impl Iterator<Item = Arc<Slot>>) {
+        let now_ms = self.now_ms();
+        for slot in slots {
+            slot.queued.leave();
+            let Some(_turn) = slot.turn.try_lock().filter(|has_looked| **has_looked && slot.waking.load(Ordering::Acquire) == 0)
+            else {
+                self.ring(&slot);
+                continue;
+            };
+            if catch_unwind(AssertUnwindSafe(|| self.tell(&slot, now_ms))).is_err() {
+                // The actor's successor drops that connection and wakes the others.
+                slot.bell.tell(Knock::Fail("a connection panicked"));
+                self.ring(&slot);
+            }
+        }
+    }
+
+    /// Tells every connection how far the conversation goes. The caller holds the slot's turn.
+    fn tell(&self, slot: &Slot, now_ms: u64) {
+        let n = slot.newest.load(Ordering::Acquire);
+        slot.looked_at.store(now_ms, Ordering::Relaxed);
+        if n == 0 {
+            return;
+        }
+        let typing = slot.typing.swap(0, Ordering::AcqRel);
+        let watchers = slot.watchers.lock().clone();
+        for watcher in watchers {
+            slot.waking.store(watcher.id, Ordering::Release);
+            watcher.egress.wake(slot.key.conversation, n);
+            if typing != 0 {
+                watcher.egress.typing(slot.key.conversation, SeatId(typing));
+            }
+        }
+        slot.waking.store(0, Ordering::Release);
+        self.counters.wakes.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Wakes every connection of a tenant, whether or not there is a new item. O(conversations with a connection).
@@ -193,7 +240,11 @@ impl Conversations {
     fn unwatch(&self, key: ConversationKey, id: u64) {
         if let Some(slot) = self.slot(key) {
             slot.watchers.lock().retain(|watcher| watcher.id != id);
-            self.drop_unused(key);
+            if slot.watchers.lock().is_empty() {
+                // At once, so that the next contact gets the actor's memory while it is still mapped.
+                slot.bell.tell(Knock::Rest);
+                self.drop_unused(key);
+            }
         }
     }
 
@@ -224,10 +275,12 @@ impl Slot {
         Self {
             key,
             bell: Bell::default(),
+            queued: Queued::default(),
+            turn: Mutex::new(false),
             newest: AtomicU32::new(0),
             looked_at: AtomicU64::new(0),
             waking: AtomicU64::new(0),
-            watchers: Mutex::new(Vec::new()),
+            watchers: Mutex::new(Vec::with_capacity(1)),
             signals: Mutex::new(Vec::new()),
             typing: AtomicU64::new(0),
         }
@@ -252,24 +305,21 @@ struct ConversationHalf {
 impl ConversationHalf {
     /// Looks at the slot and tells every connection how far the conversation goes.
     fn look(&self) {
+        let mut has_looked = self.slot.turn.lock();
+        *has_looked = true;
         self.slot.bell.answer();
         let Some(table) = self.table.upgrade() else { return };
-        let n = self.slot.newest.load(Ordering::Acquire);
-        self.slot.looked_at.store(table.now_ms(), Ordering::Relaxed);
-        if n == 0 {
-            return;
+        let guilty = self.slot.waking.swap(0, Ordering::AcqRel);
+        if guilty != 0 {
+            // Its fault is its own: the connection that panicked when woken is let go, the others are served.
+            self.slot.watchers.lock().retain(|watcher| watcher.id != guilty);
+            table.counters.watchers_dropped.fetch_add(1, Ordering::Relaxed);
         }
-        let typing = self.slot.typing.swap(0, Ordering::AcqRel);
-        let watchers = self.slot.watchers.lock().clone();
-        for watcher in watchers {
-            self.slot.waking.store(watcher.id, Ordering::Release);
-            watcher.egress.wake(self.slot.key.conversation, n);
-            if typing != 0 {
-                watcher.egress.typing(self.slot.key.conversation, SeatId(typing));
-            }
+        table.tell(&self.slot, table.now_ms());
+        if self.slot.watchers.lock().is_empty() {
+            // The last connection has left meanwhile. The slot may be out of the table, where no sweep would find it.
+            self.slot.bell.tell(Knock::Rest);
         }
-        self.slot.waking.store(0, Ordering::Release);
-        table.counters.wakes.fetch_add(1, Ordering::Relaxed);
     }
 }
 
@@ -289,14 +339,6 @@ impl Actor for ConversationHalf {
             let head = table.back.head(self.slot.key.tenant, self.slot.key.conversation);
             self.slot.newest.fetch_max(head, Ordering::AcqRel);
         }
-        let guilty = self.slot.waking.swap(0, Ordering::AcqRel);
-        if guilty != 0 {
-            // Its fault is its own: the connection that panicked when woken is let go, the others are served.
-            self.slot.watchers.lock().retain(|watcher| watcher.id != guilty);
-            if let Some(table) = self.table.upgrade() {
-                table.counters.watchers_dropped.fetch_add(1, Ordering::Relaxed);
-            }
-        }
         self.look();
         Ok(())
     }
@@ -313,7 +355,7 @@ impl Actor for ConversationHalf {
                     myself.stop(Some(RESTED.to_owned()));
                 }
             }
-            Knock::Fail => return Err("planted fault".into()),
+            Knock::Fail(reason) => return Err(reason.into()),
         }
         Ok(())
     }
@@ -352,21 +394,14 @@ impl Family for Conversations {
         &slot.bell
     }
 
-    fn sweep(&self) {
-        let now = self.now_ms();
-        let idle_ms = self.config.idle_after.as_millis() as u64;
-        let mut unused = Vec::new();
-        for slot in &self.slots {
-            if !slot.bell.is_installed() {
-                if slot.watchers.lock().is_empty() {
-                    unused.push(slot.key);
-                }
-            } else if now.saturating_sub(slot.looked_at.load(Ordering::Relaxed)) >= idle_ms {
+    fn sweep(&self, running: impl Iterator<Item = ConversationKey>) {
+        let (now, idle_ms) = (self.now_ms(), self.config.idle_after.as_millis() as u64);
+        for slot in running.filter_map(|key| self.slot(key)) {
+            // The next sign of typing would only start it again.
+            let is_typing = || slot.signals.lock().iter().any(|(_, end)| *end > Instant::now());
+            if now.saturating_sub(slot.looked_at.load(Ordering::Relaxed)) >= idle_ms && !is_typing() {
                 slot.bell.tell(Knock::Rest);
             }
-        }
-        for key in unused {
-            self.drop_unused(key);
         }
     }
 

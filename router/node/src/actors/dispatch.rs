@@ -1,10 +1,11 @@
 //! From the cell's outputs to slots and bells: the only code of the live halves that runs on the cell's egress thread.
 //!
-//! It writes a number, a notice or a row into a bounded slot and rings; it counts contacts and decisions. It never waits for
+//! It writes a number, a notice or a row into a bounded slot, and wakes the delivery loop once at the end; it counts contacts and decisions. It never waits for
 //! an actor, a desk or a provider: a wake that finds one pending is merged into it, a notice too many becomes a
 //! resynchronisation, a row too many stays in the machine. It refuses to know what anything means beyond its address.
 
 use super::conversation::ConversationKey;
+use super::delivery::{Deliveries, Due};
 use super::outbox::OpenRow;
 use super::root::Tree;
 use super::seat::SeatKey;
@@ -63,26 +64,29 @@ pub struct Dispatcher {
     shared: Arc<Shared>,
     feed: Feed,
     tally: statistics::Feed,
+    deliveries: Deliveries,
+    /// The slots that the outputs in hand have touched.
+    due: Due,
 }
 
 impl Dispatcher {
-    pub(crate) fn new(tree: Tree, shared: Arc<Shared>, feed: Feed, tally: statistics::Feed) -> Self {
-        Self { tree, shared, feed, tally }
+    pub(super) fn new(tree: Tree, shared: Arc<Shared>, feed: Feed, tally: statistics::Feed, deliveries: Deliveries) -> Self {
+        Self { tree, shared, feed, tally, deliveries, due: Due::default() }
     }
 
-    fn output(&self, tenant: TenantId, output: &Output) {
+    fn output(&mut self, tenant: TenantId, output: &Output) {
         match output {
             Output::Transcript { conversation, n, seat, .. } => {
-                self.tree.conversations.wake(ConversationKey { tenant, conversation: *conversation }, *n);
+                self.tree.conversations.wake(ConversationKey { tenant, conversation: *conversation }, *n, &mut self.due);
                 if !seat.is_none() {
-                    self.tree.seats.wake(SeatKey { tenant, seat: *seat }, *conversation, *n);
+                    self.tree.seats.wake(SeatKey { tenant, seat: *seat }, *conversation, *n, &mut self.due);
                 }
             }
             Output::Seat { seat, notice: SeatNotice::Heard { conversation, n } } => {
-                self.tree.seats.wake(SeatKey { tenant, seat: *seat }, *conversation, *n);
+                self.tree.seats.wake(SeatKey { tenant, seat: *seat }, *conversation, *n, &mut self.due);
             }
             Output::Seat { seat, notice } => {
-                self.tree.seats.notice(SeatKey { tenant, seat: *seat }, *notice);
+                self.tree.seats.notice(SeatKey { tenant, seat: *seat }, *notice, &mut self.due);
                 if let SeatNotice::Offered { conversation, .. } | SeatNotice::Assigned { conversation, .. } = notice
                     && let Some(engaged) = self.shared.engaged.get()
                 {
@@ -170,6 +174,7 @@ impl CellSink for Dispatcher {
         for output in outputs {
             self.output(tenant, output);
         }
+        self.deliveries.hand_over(&mut self.due);
     }
 
     fn asked(&mut self, _: TenantId, inbound: &Inbound<'_>) {

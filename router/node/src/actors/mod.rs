@@ -6,14 +6,15 @@
 //!               └ nursery of outboxes ─────── one half an account that calls a provider
 //! ```
 //!
-//! None stands between commit and apply: [`Live::sink`] takes the cell's outputs, writes them into slots and rings bells,
-//! without waiting. Slots are bounded and outlive their actors, so that a crash loses nothing: the next half reads its slot,
+//! None stands between commit and apply: [`Live::sink`] takes the cell's outputs, writes them into slots and wakes the
+//! delivery loop, without waiting. Slots are bounded and outlive their actors, so that a crash loses nothing: the next half reads its slot,
 //! asks the cell for what it cannot know, and tells it again. It refuses to know how anything is decided, stored or sent.
 //!
 //! Drive it: [`Live::new`], give [`Live::sink`] to the cell, then [`Live::start`] with the cell's handle.
 
 mod cell_port;
 mod conversation;
+mod delivery;
 mod desk_state;
 mod dispatch;
 mod outbox;
@@ -38,6 +39,7 @@ use crate::statistics::Tallies;
 use cell_port::Back;
 pub(crate) use cell_port::Withhold;
 use conversation::Conversations;
+use delivery::{Deliveries, DeliveryLoop};
 use outbox::Outboxes;
 use root::{Tree, Warden};
 use seat::Seats;
@@ -64,7 +66,7 @@ pub(crate) const RESTED: &str = "rested";
 /// How the live halves behave. None of it reaches a decision.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LiveConfig {
-    /// A conversation's half goes to rest after so long without anything to tell; its connections stay registered.
+    /// A conversation's half goes to rest after so long without anything to tell; its connections are still woken.
     pub idle_after: Duration,
     /// Conversations with a connection at most; further connections are not woken and must poll.
     pub conversations_max: usize,
@@ -184,6 +186,9 @@ struct Inner {
     tree: Tree,
     back: Back,
     dispatch: Arc<dispatch::Shared>,
+    deliveries: Deliveries,
+    /// Until it starts.
+    delivery_loop: parking_lot::Mutex<Option<DeliveryLoop>>,
     standings: Standings,
     tallies: Tallies,
     typing: Limiter,
@@ -237,17 +242,20 @@ impl Live {
             gauges.register(name, limit as u64, move || Some(starts.load(Ordering::Relaxed)));
         }
         let dispatch = Arc::new(dispatch::Shared::default());
+        let (deliveries, delivery_loop) = Deliveries::new(&conversations, &seats);
+        let delivery_loop = parking_lot::Mutex::new(Some(delivery_loop));
         let tree = Tree { conversations, seats, outboxes, config, counters };
         let (standings, typing) = (Standings::new(gauges), Limiter::new(gauges));
         let tallies = Tallies::new(gauges);
         let warden = tokio::sync::OnceCell::new();
-        Self { inner: Arc::new(Inner { tree, back, dispatch, standings, tallies, typing, warden }) }
+        Self { inner: Arc::new(Inner { tree, back, dispatch, deliveries, delivery_loop, standings, tallies, typing, warden }) }
     }
 
     /// What the cell hands its outputs to.
     pub fn sink(&self) -> Dispatcher {
         let inner = &self.inner;
-        Dispatcher::new(inner.tree.clone(), Arc::clone(&inner.dispatch), inner.standings.feed(), inner.tallies.feed())
+        let (standings, tallies) = (inner.standings.feed(), inner.tallies.feed());
+        Dispatcher::new(inner.tree.clone(), Arc::clone(&inner.dispatch), standings, tallies, inner.deliveries.clone())
     }
 
     /// Has `engaged` told the conversation of every offer and assignment; once. It must not block.
@@ -263,6 +271,9 @@ impl Live {
     pub async fn start(&self, cell: CellHandle) -> Result<(), LiveError> {
         self.inner.back.attach(cell.clone());
         self.inner.standings.start(cell).await;
+        if let Some(delivery_loop) = self.inner.delivery_loop.lock().take() {
+            tokio::spawn(delivery_loop.run());
+        }
         let tree = self.inner.tree.clone();
         self.inner.warden.get_or_try_init(|| Warden::start(tree)).await.map_err(|error| LiveError::Tree(Box::new(error)))?;
         Ok(())

@@ -323,7 +323,7 @@ impl Actor for OutboxHalf {
         match knock {
             Knock::Look => self.look().await,
             Knock::Rest => {}
-            Knock::Fail => return Err("planted fault".into()),
+            Knock::Fail(reason) => return Err(reason.into()),
         }
         Ok(())
     }
@@ -359,7 +359,7 @@ impl Family for Outboxes {
         &slot.bell
     }
 
-    fn sweep(&self) {}
+    fn sweep(&self, _: impl Iterator<Item = OutboxKey>) {}
 
     fn nursery(&self) -> &NurseryRef<OutboxKey> {
         &self.nursery

@@ -5,9 +5,12 @@
 //! The same happens at a start, at a restart after a fault, and when another desk signs in. So a desk sees each claim
 //! assigned and released once, and an open offer at least once (by its id).
 //!
+//! Between resynchronisations, the delivery loop tells the desk in the actor's place ([`Seats::deliver`]).
+//!
 //! It refuses to know sockets, leases and decisions. Driven by the dispatcher, by `watch`, and by its nursery.
 
 use super::cell_port::Back;
+use super::delivery::{Due, Queued};
 use super::desk_state::Told;
 use super::supervisor::{Family, NurseryRef, Spawned, spawn_half};
 use super::wake::{Bell, Knock, on_drop};
@@ -17,7 +20,8 @@ use dashmap::mapref::entry::Entry;
 use parking_lot::Mutex;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
 use std::collections::VecDeque;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::SystemTime;
 use tidegate_cell::gauge::Gauges;
@@ -62,8 +66,11 @@ pub(crate) struct Seats {
 pub(crate) struct Slot {
     key: SeatKey,
     bell: Bell,
+    queued: Queued,
+    /// Held by whoever tells the desk: the actor, also while it reads a snapshot, or the delivery loop.
+    turn: tokio::sync::Mutex<()>,
     inbox: Mutex<Inbox>,
-    desk: Mutex<Option<Desk>>,
+    desk: Mutex<Option<Arc<Desk>>>,
 }
 
 #[derive(Default)]
@@ -76,15 +83,14 @@ struct Inbox {
     resync: bool,
 }
 
-#[derive(Clone)]
 struct Desk {
     id: u64,
     opened: SystemTime,
     sink: Arc<dyn SeatSink>,
     told: Arc<Mutex<Told>>,
-    strikes: Arc<AtomicU64>,
+    strikes: AtomicU64,
     /// Set while the sink runs: still set when the next half starts, the sink took its predecessor down.
-    busy: Arc<std::sync::atomic::AtomicBool>,
+    busy: AtomicBool,
 }
 
 impl Seats {
@@ -102,7 +108,7 @@ impl Seats {
     }
 
     /// A notice of the machine; dropped when no desk is registered, which will read a snapshot anyway.
-    pub(crate) fn notice(&self, key: SeatKey, notice: SeatNotice) {
+    pub(super) fn notice(&self, key: SeatKey, notice: SeatNotice, due: &mut Due) {
         let Some(slot) = self.slot(key) else { return };
         {
             let mut inbox = slot.inbox.lock();
@@ -113,11 +119,11 @@ impl Seats {
             }
             inbox.notices.push_back(notice);
         }
-        self.ring(&slot);
+        slot.enqueue(due);
     }
 
     /// A conversation of the seat has items up to `n`.
-    pub(crate) fn wake(&self, key: SeatKey, conversation: ConversationId, n: u32) {
+    pub(super) fn wake(&self, key: SeatKey, conversation: ConversationId, n: u32, due: &mut Due) {
         let Some(slot) = self.slot(key) else { return };
         {
             let mut inbox = slot.inbox.lock();
@@ -133,7 +139,53 @@ impl Seats {
                 None => inbox.wakes.push((conversation, n)),
             }
         }
-        self.ring(&slot);
+        slot.enqueue(due);
+    }
+
+    /// Tells a desk what waits for it, or has the seat's actor do it.
+    pub(super) fn deliver(&self, slot: &Slot) {
+        slot.queued.leave();
+        let desk = slot.desk.lock().clone();
+        let (Ok(_turn), Some(desk)) = (slot.turn.try_lock(), desk) else { return self.ring(slot) };
+        let Some(inbox) = slot.take_unless_resync().filter(|_| !desk.busy.load(Ordering::Acquire)) else {
+            slot.inbox.lock().resync = true;
+            return self.ring(slot);
+        };
+        if catch_unwind(AssertUnwindSafe(|| self.tell(&desk, inbox))).is_err() {
+            // The actor's successor counts the strike and makes up for what was not told.
+            slot.inbox.lock().resync = true;
+            slot.bell.tell(Knock::Fail("a desk panicked"));
+            self.ring(slot);
+        }
+    }
+
+    /// The caller holds the slot's turn.
+    fn tell(&self, desk: &Desk, Inbox { notices, wakes, typing, replies, policy_changed, .. }: Inbox) {
+        self.counters.notices.fetch_add(notices.len() as u64, Ordering::Relaxed);
+        if notices.iter().any(|notice| matches!(notice, SeatNotice::Released { .. })) {
+            // A desk reads no further once a claim is released, and a snooze has no wrap-up in which to catch up.
+            wakes.iter().for_each(|(conversation, n)| desk.wake(*conversation, *n));
+        }
+        for notice in notices {
+            if matches!(notice, SeatNotice::Presence { presence: Presence::SignedOut }) {
+                desk.guarded(|sink| sink.check_access());
+            }
+            if desk.told.lock().is_news(&notice) {
+                desk.tell(notice);
+            }
+        }
+        for (conversation, n) in wakes {
+            desk.wake(conversation, n);
+        }
+        if policy_changed {
+            desk.guarded(|sink| sink.policy_changed());
+        }
+        for conversation in typing {
+            desk.guarded(|sink| sink.typing(conversation));
+        }
+        for (conversation, replies) in replies {
+            desk.guarded(|sink| sink.replies(conversation, replies));
+        }
     }
 
     /// The customer of a conversation that the seat serves is writing. False when there is no desk, or no room.
@@ -169,7 +221,7 @@ impl Seats {
     /// Has every desk of a tenant check its access. O(seats with a desk).
     pub(crate) fn check_access(&self, tenant: TenantId) {
         let own = self.slots.iter().filter(|slot| slot.key().tenant == tenant);
-        let desks: Vec<Desk> = own.filter_map(|slot| slot.desk.lock().clone()).collect();
+        let desks: Vec<_> = own.filter_map(|slot| slot.desk.lock().clone()).collect();
         desks.iter().for_each(|desk| desk.sink.check_access());
     }
 
@@ -186,7 +238,8 @@ impl Seats {
     /// Registers the seat's desk; an earlier one is told that it was replaced.
     pub(crate) fn watch(&self, key: SeatKey, sink: Arc<dyn SeatSink>, memory: DeskMemory) -> Box<dyn Watch> {
         let id = self.next_desk.fetch_add(1, Ordering::Relaxed);
-        let desk = Desk { id, opened: SystemTime::now(), sink, told: memory.0, strikes: Arc::default(), busy: Arc::default() };
+        let (strikes, busy) = Default::default();
+        let desk = Arc::new(Desk { id, opened: SystemTime::now(), sink, told: memory.0, strikes, busy });
         // Counted before the entry is held: counting locks every shard, the entry's own included.
         let full = self.slots.len() >= self.config.seats_max;
         let (slot, replaced) = match self.slots.entry(key) {
@@ -259,8 +312,21 @@ impl Seats {
 }
 
 impl Slot {
-    fn new(key: SeatKey, desk: Desk) -> Self {
-        Self { key, bell: Bell::default(), inbox: Mutex::default(), desk: Mutex::new(Some(desk)) }
+    fn enqueue(self: Arc<Self>, due: &mut Due) {
+        if self.queued.enter() {
+            due.seats.push(self);
+        }
+    }
+
+    fn new(key: SeatKey, desk: Arc<Desk>) -> Self {
+        let (bell, queued, turn, inbox) = Default::default();
+        Self { key, bell, queued, turn, inbox, desk: Mutex::new(Some(desk)) }
+    }
+
+    /// Empties the inbox; nothing if a resynchronisation must come first.
+    fn take_unless_resync(&self) -> Option<Inbox> {
+        let mut inbox = self.inbox.lock();
+        (!inbox.resync).then(|| std::mem::take(&mut *inbox))
     }
 }
 
@@ -293,74 +359,39 @@ struct SeatHalf {
 
 impl SeatHalf {
     async fn look(&self) {
+        let _turn = self.slot.turn.lock().await;
         self.slot.bell.answer();
         let Some(table) = self.table.upgrade() else { return };
         loop {
             let Some(desk) = self.slot.desk.lock().clone() else {
-                *self.slot.inbox.lock() = Inbox::default();
+                // A desk that came just now keeps its resynchronisation.
+                let desk = self.slot.desk.lock();
+                *self.slot.inbox.lock() = Inbox { resync: desk.is_some(), ..Inbox::default() };
                 return;
             };
-            let resync = {
+            if let Some(inbox) = self.slot.take_unless_resync() {
+                return table.tell(&desk, inbox);
+            }
+            {
+                // Notices from here on are kept: they are newer than the snapshot, or repeat what it says in order.
                 let mut inbox = self.slot.inbox.lock();
-                if inbox.resync {
-                    // Notices from here on are kept: they are newer than the snapshot, or repeat what it says in order.
-                    inbox.notices.clear();
-                    inbox.wakes.clear();
-                    inbox.resync = false;
-                    true
-                } else {
-                    false
-                }
-            };
-            if resync {
-                let again = Again(&self.slot);
-                let snapshot = table.back.seat(self.slot.key.tenant, self.slot.key.seat).await;
-                std::mem::forget(again);
-                // A sign-out may be among the notices that were dropped.
-                desk.guarded(|sink| sink.check_access());
-                if let Some(snapshot) = snapshot {
-                    let difference = desk.told.lock().difference(&snapshot);
-                    for notice in difference {
-                        desk.tell(notice);
-                    }
-                    for claim in &snapshot.claims {
-                        desk.wake(claim.conversation, claim.n);
-                    }
-                }
-                continue;
+                inbox.notices.clear();
+                inbox.wakes.clear();
+                inbox.resync = false;
             }
-            let Inbox { notices, wakes, typing, replies, policy_changed, .. } = {
-                let mut inbox = self.slot.inbox.lock();
-                let resync = inbox.resync;
-                std::mem::replace(&mut *inbox, Inbox { resync, ..Inbox::default() })
-            };
-            if notices.is_empty() && wakes.is_empty() && typing.is_empty() && replies.is_empty() && !policy_changed {
-                return;
-            }
-            table.counters.notices.fetch_add(notices.len() as u64, Ordering::Relaxed);
-            if notices.iter().any(|notice| matches!(notice, SeatNotice::Released { .. })) {
-                // A desk reads no further once a claim is released, and a snooze has no wrap-up in which to catch up.
-                wakes.iter().for_each(|(conversation, n)| desk.wake(*conversation, *n));
-            }
-            for notice in notices {
-                if matches!(notice, SeatNotice::Presence { presence: Presence::SignedOut }) {
-                    desk.guarded(|sink| sink.check_access());
-                }
-                if desk.told.lock().is_news(&notice) {
+            let again = Again(&self.slot);
+            let snapshot = table.back.seat(self.slot.key.tenant, self.slot.key.seat).await;
+            std::mem::forget(again);
+            // A sign-out may be among the notices that were dropped.
+            desk.guarded(|sink| sink.check_access());
+            if let Some(snapshot) = snapshot {
+                let difference = desk.told.lock().difference(&snapshot);
+                for notice in difference {
                     desk.tell(notice);
                 }
-            }
-            for (conversation, n) in wakes {
-                desk.wake(conversation, n);
-            }
-            if policy_changed {
-                desk.guarded(|sink| sink.policy_changed());
-            }
-            for conversation in typing {
-                desk.guarded(|sink| sink.typing(conversation));
-            }
-            for (conversation, replies) in replies {
-                desk.guarded(|sink| sink.replies(conversation, replies));
+                for claim in &snapshot.claims {
+                    desk.wake(claim.conversation, claim.n);
+                }
             }
         }
     }
@@ -387,6 +418,9 @@ impl Actor for SeatHalf {
 
     async fn post_start(&self, _: ActorRef<Knock>, (): &mut ()) -> Result<(), ActorProcessingErr> {
         {
+            // Otherwise a call of the delivery loop that is under way would pass for one that panicked.
+            let _turn = self.slot.turn.lock().await;
+            self.slot.inbox.lock().resync = true;
             let mut desk = self.slot.desk.lock();
             if let Some(at) = desk.as_ref()
                 && at.busy.swap(false, Ordering::AcqRel)
@@ -398,7 +432,6 @@ impl Actor for SeatHalf {
                 }
             }
         }
-        self.slot.inbox.lock().resync = true;
         self.look().await;
         Ok(())
     }
@@ -415,7 +448,7 @@ impl Actor for SeatHalf {
                     myself.stop(Some(RESTED.to_owned()));
                 }
             }
-            Knock::Fail => return Err("planted fault".into()),
+            Knock::Fail(reason) => return Err(reason.into()),
         }
         Ok(())
     }
@@ -454,9 +487,9 @@ impl Family for Seats {
         &slot.bell
     }
 
-    fn sweep(&self) {
-        for slot in &self.slots {
-            if slot.bell.is_installed() && slot.desk.lock().is_none() {
+    fn sweep(&self, running: impl Iterator<Item = SeatKey>) {
+        for slot in running.filter_map(|key| self.slot(key)) {
+            if slot.desk.lock().is_none() {
                 slot.bell.tell(Knock::Rest);
             }
         }

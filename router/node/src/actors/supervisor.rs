@@ -63,8 +63,8 @@ pub(crate) trait Family: Send + Sync + 'static {
     /// A slot's bell.
     fn bell(slot: &Self::Slot) -> &Bell;
 
-    /// Puts idle halves to rest and drops slots without use.
-    fn sweep(&self);
+    /// Stops those of the `running` actors that are idle. Slots without an actor cost nothing here.
+    fn sweep(&self, running: impl Iterator<Item = Self::Key>);
 
     /// Where the family keeps its nursery.
     fn nursery(&self) -> &NurseryRef<Self::Key>;
@@ -84,7 +84,7 @@ pub(crate) trait Family: Send + Sync + 'static {
     /// Plants a panic in a half.
     fn fail(&self, key: Self::Key) {
         if let Some(slot) = self.slot(key) {
-            Self::bell(&slot).tell(Knock::Fail);
+            Self::bell(&slot).tell(Knock::Fail("planted fault"));
         }
     }
 
@@ -214,7 +214,7 @@ impl<F: Family> Actor for Nursery<F> {
             }
             NurseryMsg::StartAgain(key) => state.spawn_if_wanted(key, &myself).await,
             NurseryMsg::Sweep => {
-                state.family.sweep();
+                state.family.sweep(state.children.values().copied());
                 let now = Instant::now();
                 state.faults.retain(|_, (_, last)| now.duration_since(*last) < FAULT_WINDOW);
                 drop(myself.send_after(state.sweep_every, || NurseryMsg::Sweep));

@@ -35,8 +35,8 @@ pub(crate) enum Knock {
     Look,
     /// Stop, if nothing has come since.
     Rest,
-    /// Panic: a planted fault of tests and drills.
-    Fail,
+    /// Fail for this reason, and be started again.
+    Fail(&'static str),
 }
 
 /// One half's doorbell and the half itself, while there is one.
