@@ -87,7 +87,7 @@ pub mod internal {
     pub use tidegate_cell::internal::{CellBuilder, policy_hashes};
     pub use tidegate_cluster::internal::config_for_cell;
     pub use tidegate_node::internal::NodeBuilder;
-    pub use tidegate_node::internal::{create_tenant_in, recall_statistics, report_sent_to, set_admission_share};
+    pub use tidegate_node::internal::{create_tenant_in, has_contact, recall_statistics, report_sent_to, set_admission_share};
     pub use tidegate_store::internal::set_file_quota;
     pub use tidegate_store::internal::{is_record_key, know_deleted_tenants};
 }

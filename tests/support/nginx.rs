@@ -59,8 +59,11 @@ impl Nginx {
             assert!(site.contains(from), "the example has no {from}");
             site.replace(from, to)
         });
+        let site = site.replace("/var/cache", dir);
         let paths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(|name| format!("{name}_temp_path {name};")).concat();
-        let main = format!("daemon off; master_process off; pid pid; events {{}} http {{ access_log off; {paths}\n{site} }}");
+        let main = format!(
+            "daemon off; master_process off; pid pid; events {{ worker_connections 19000; }} http {{ access_log off; {paths}\n{site} }}"
+        );
         std::fs::write(self.dir.path().join("nginx.conf"), main).expect("written");
         let child = Command::new("/usr/sbin/nginx").args(["-p", dir, "-c", "nginx.conf"]).spawn();
         let child = self.child.insert(child.expect("nginx runs"));

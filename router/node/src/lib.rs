@@ -43,6 +43,11 @@ pub mod internal {
         tallies.recall(tenant, outputs);
     }
 
+    /// Whether a conversation has an open contact, so that admission control lets its customer pass.
+    pub fn has_contact(cells: &crate::node::Cells, tenant: TenantId, conversation: tidegate_model::ConversationId) -> bool {
+        cells.of(tenant).live().has_contact(tenant, conversation)
+    }
+
     /// Gives a tenant a weight and priority accounts. Without a weight it is never refused, unless it was listed at the start.
     pub fn set_admission_share(
         admission: &crate::admission::Admission,

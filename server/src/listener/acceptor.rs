@@ -3,10 +3,12 @@
 //! A full queue drops the connections of admitted customers along with the newcomers'. So the queue is as long as the system allows,
 //! and is emptied in long turns. A refused connection is never registered with the runtime.
 
+use super::connection::FirstRead;
 use super::screen::{Screen, Screened};
 use std::collections::VecDeque;
 use std::io;
 use std::net::{self, SocketAddr};
+use std::os::fd::OwnedFd;
 use std::time::Duration;
 use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
@@ -53,8 +55,12 @@ pub(super) struct Acceptor {
 
 impl Acceptor {
     pub fn new(listener: TcpListener, screen: Option<Screen>) -> io::Result<Self> {
+        // Small frames both ways: waiting to fill a segment would cost tens of milliseconds. Connections inherit the option from
+        // their listener, for which the standard library has no method.
+        let socket = net::TcpStream::from(OwnedFd::from(listener.into_std()?));
+        socket.set_nodelay(true)?;
         #[expect(deprecated, reason = "sound for a type that owns its descriptor; the replacement is unsafe")]
-        let listener = AsyncFd::with_interest(listener.into_std()?, Interest::READABLE)?;
+        let listener = AsyncFd::with_interest(net::TcpListener::from(OwnedFd::from(socket)), Interest::READABLE)?;
         Ok(Self { listener, screen, silent: VecDeque::new(), taken: 0 })
     }
 
@@ -62,8 +68,8 @@ impl Acceptor {
         self.listener.get_ref().local_addr()
     }
 
-    /// The next connection to serve. Meanwhile it holds at most `room` silent ones.
-    pub async fn next(&mut self, room: u64) -> (TcpStream, SocketAddr) {
+    /// The next connection to serve, with the bytes that were read from it. Meanwhile it holds at most `room` silent ones.
+    pub async fn next(&mut self, room: u64) -> (TcpStream, SocketAddr, FirstRead) {
         loop {
             self.taken = (self.taken + 1) % TURN;
             if self.taken == 0 {
@@ -80,18 +86,19 @@ impl Acceptor {
             };
             let screened = match &self.screen {
                 Some(screen) => screen.pass(stream),
-                None => Screened::Passed(stream),
+                None => Screened::Passed(stream, FirstRead::default()),
             };
-            match screened {
+            let (stream, read) = match screened {
                 Screened::Silent(stream) if tries < TRIES_MAX && (self.silent.len() as u64) < room => {
                     self.silent.push_back((Instant::now() + SCREEN_AGAIN, Arrival { stream, address, tries: tries + 1 }));
+                    continue;
                 }
-                Screened::Passed(stream) | Screened::Silent(stream) => {
-                    if let Ok(stream) = TcpStream::from_std(stream) {
-                        return (stream, address);
-                    }
-                }
-                Screened::Closed => {}
+                Screened::Silent(stream) => (stream, FirstRead::default()),
+                Screened::Passed(stream, read) => (stream, read),
+                Screened::Closed => continue,
+            };
+            if let Ok(stream) = TcpStream::from_std(stream) {
+                return (stream, address, read);
             }
         }
     }
@@ -131,7 +138,8 @@ mod tests {
         let connect = |_| TcpStream::connect_timeout(&address, Duration::from_secs(10)).expect("room in the queue");
         let clients: Vec<_> = (0..400).map(connect).collect();
         for client in clients {
-            assert_eq!(acceptor.next(0).await.1, client.local_addr().expect("an address"));
+            let (stream, peer, _) = acceptor.next(0).await;
+            assert_eq!((peer, stream.nodelay().expect("an option")), (client.local_addr().expect("an address"), true));
         }
     }
 }

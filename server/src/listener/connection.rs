@@ -13,16 +13,15 @@ use super::Admission;
 use axum::body::{Body, HttpBody};
 use axum::extract::Request;
 use axum::http::{HeaderValue, StatusCode, Version, header};
-use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use futures_util::task::AtomicWaker;
 use http_body_util::BodyExt;
 use std::io::{self, IoSlice};
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::atomic::{AtomicBool, AtomicU32};
+use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -30,11 +29,22 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, Sleep, sleep_until, timeout_at};
 use tower_http::timeout::{TimeoutBody, TimeoutError};
 
+/// How much of a connection is read at first, however little is asked for.
+const FIRST_READ: usize = 2_048;
+
 /// See the module head.
 #[derive(Clone, Copy, Debug)]
 pub struct Timeouts {
     pub idle: Duration,
     pub client: Duration,
+}
+
+/// What the screen has read of a new connection.
+#[derive(Debug, Default)]
+pub struct FirstRead {
+    pub bytes: Vec<u8>,
+    /// They are a request that it has let pass.
+    pub is_screened: bool,
 }
 
 /// What the requests of a connection tell its socket.
@@ -48,9 +58,12 @@ struct Activity {
     has_answered: AtomicBool,
     is_websocket: AtomicBool,
     is_http2: AtomicBool,
+    is_screened: AtomicBool,
     has_stalled_body: AtomicBool,
     /// The task that reads the socket: it must start the idle timer when a response ends.
     reader: AtomicWaker,
+    /// What follows the next response, which is the last.
+    closing: OnceLock<Box<[u8]>>,
 }
 
 /// A connection as its requests see it.
@@ -74,28 +87,43 @@ impl Drop for Exchange {
         self.activity.streams.fetch_sub(u32::from(self.is_stream), SeqCst);
         self.activity.has_answered.store(true, SeqCst);
         self.activity.requests.fetch_sub(1, SeqCst);
-        self.activity.reader.wake();
+        if !self.activity.is_websocket.load(SeqCst) {
+            self.activity.reader.wake();
+        }
     }
 }
 
 impl Client {
+    /// Has these bytes written together with the next response: a 101 whose socket nobody takes, and which so ends the connection.
+    pub fn close_with(&self, frames: Vec<u8>) {
+        self.activity.closing.get_or_init(|| frames.into());
+    }
+
+    /// Whether the screen has already let this request pass, right after `accept`.
+    pub fn take_screened(&self) -> bool {
+        self.activity.is_screened.swap(false, Relaxed)
+    }
+
+    pub fn closing(&self) -> Option<&[u8]> {
+        self.activity.closing.get().map(|frames| &**frames)
+    }
+
     /// Runs a request. Its body must keep coming, and the connection is not idle until the response has ended.
-    pub async fn exchange(&self, mut request: Request, next: Next) -> Response {
+    pub async fn exchange<F: Future<Output = Response>>(&self, mut request: Request, run: impl FnOnce(Request) -> F) -> Response {
         let activity = &self.activity;
         activity.requests.fetch_add(1, SeqCst);
         activity.is_http2.store(request.version() == Version::HTTP_2, SeqCst);
         let mut exchange = Exchange { activity: Arc::clone(activity), is_stream: false };
-        let has_stalled = Arc::new(AtomicBool::new(false));
-        if !request.body().is_end_stream() {
-            let has_stalled = Arc::clone(&has_stalled);
+        let has_stalled = (!request.body().is_end_stream()).then(|| Arc::new(AtomicBool::new(false)));
+        if let Some(has_stalled) = has_stalled.clone() {
             let note = move |error: axum::BoxError| {
                 has_stalled.store(error.is::<TimeoutError>(), SeqCst);
                 error
             };
             request = request.map(|body| Body::new(TimeoutBody::new(self.timeouts.client, body).map_err(note)));
         }
-        let mut response = next.run(request).await;
-        if has_stalled.load(SeqCst) {
+        let mut response = run(request).await;
+        if has_stalled.is_some_and(|has_stalled| has_stalled.load(SeqCst)) {
             // The handler only knows that it could not read the body.
             activity.has_stalled_body.store(true, SeqCst);
             return (StatusCode::REQUEST_TIMEOUT, [(header::CONNECTION, "close")]).into_response();
@@ -109,6 +137,9 @@ impl Client {
         if exchange.is_stream {
             // Otherwise nginx holds events back until its buffer is full.
             response.headers_mut().insert("x-accel-buffering", HeaderValue::from_static("no"));
+        }
+        if response.body().is_end_stream() {
+            return response;
         }
         // The closure ties the exchange to the body; unlike other adapters, `map_err` keeps the body's length.
         let hold = move |error| {
@@ -136,6 +167,8 @@ impl Timer {
 /// A socket that counts against the connection limit for as long as it is open, also as a WebSocket.
 pub struct Connection {
     stream: TcpStream,
+    /// Bytes that were taken from the socket but not read yet; `None` before the first of them.
+    unread: Option<Vec<u8>>,
     pub client: Client,
     admission: Arc<Admission>,
     /// When it was opened, last ended a response or last wrote.
@@ -154,6 +187,7 @@ impl Connection {
         let now = Instant::now();
         Self {
             stream,
+            unread: None,
             client: Client { address, is_surplus, timeouts, activity: Arc::default() },
             admission,
             idle_since: now,
@@ -162,6 +196,31 @@ impl Connection {
             read_timer: Timer::default(),
             write_timer: Timer::default(),
             has_timed_out: false,
+        }
+    }
+
+    /// Puts back what the screen has read.
+    pub fn after_reading(mut self, FirstRead { bytes, is_screened }: FirstRead) -> Self {
+        self.client.activity.is_screened.store(is_screened, Relaxed);
+        self.unread = (!bytes.is_empty()).then_some(bytes);
+        self
+    }
+
+    /// The HTTP server first reads a few bytes to tell the version, which would cost a system call of its own.
+    fn poll_buffered(&mut self, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        if self.unread.is_none() {
+            let mut bytes = [std::mem::MaybeUninit::uninit(); FIRST_READ];
+            let mut first = ReadBuf::uninit(&mut bytes);
+            ready!(Pin::new(&mut self.stream).poll_read(cx, &mut first))?;
+            self.unread = Some(first.filled().to_vec());
+        }
+        match &mut self.unread {
+            Some(unread) if !unread.is_empty() => {
+                let rest = unread.split_off(unread.len().min(buffer.remaining()));
+                buffer.put_slice(&std::mem::replace(unread, rest));
+                Poll::Ready(Ok(()))
+            }
+            _ => Pin::new(&mut self.stream).poll_read(cx, buffer),
         }
     }
 
@@ -208,7 +267,7 @@ impl Drop for Connection {
 impl AsyncRead for Connection {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let this = self.get_mut();
-        let read = Pin::new(&mut this.stream).poll_read(cx, buffer);
+        let read = this.poll_buffered(cx, buffer);
         let Client { activity, timeouts, .. } = &this.client;
         if activity.is_websocket.load(SeqCst) {
             this.read_timer = Timer::default();

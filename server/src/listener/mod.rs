@@ -2,13 +2,14 @@
 //!
 //! [`Admission`] derives the limit from the open-file limit and the files that the node has open, and turns surplus connections
 //! away. [`Screen`] refuses new visitors under overload. `connection` times the accepted ones. `stream` adds TLS, and `proxy`
-//! finds the client behind a proxy. [`serve`] runs a router behind them.
+//! finds the client behind a proxy. `service` takes each request through them, and [`serve`] runs a router behind it.
 
 mod acceptor;
 mod certificate;
 mod connection;
 mod proxy;
 mod screen;
+mod service;
 mod stream;
 
 pub use acceptor::bind;
@@ -17,25 +18,26 @@ pub use screen::Screen;
 use crate::config::HttpSettings;
 use acceptor::Acceptor;
 use anyhow::ensure;
-use axum::extract::{ConnectInfo, Request, State};
-use axum::http::{HeaderValue, StatusCode, header};
-use axum::middleware::{self, Next};
-use axum::response::{IntoResponse, Response};
-use axum::serve::Listener;
+use axum::serve::{IncomingStream, Listener};
 use certificate::Certificate;
-use connection::{Client, Connection, Timeouts};
+use connection::{Connection, Timeouts};
 use parking_lot::RwLock;
 use proxy::Proxies;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use service::{Requests, Routes};
+use std::convert::Infallible;
+use std::future::{Ready, ready};
 use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Weak};
+use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 use stream::Stream;
 use tidegate_journal::RealDisk;
 use tidegate_router::gauge::Gauges;
 use tokio::net::TcpListener;
+use tower::Service;
 
 /// Descriptors that only the log, the snapshots and the keys can use.
 const SPARE_DESCRIPTORS: usize = 16;
@@ -43,8 +45,6 @@ const SPARE_DESCRIPTORS: usize = 16;
 const SURPLUS_MAX: u64 = 16;
 /// How long one of those may take.
 const SURPLUS_TIMEOUT: Duration = Duration::from_secs(2);
-/// What they may request. A full node is healthy, and must not be restarted or drop out of monitoring.
-const MONITORING: [&str; 3] = ["/healthz", "/metrics", "/v1/status"];
 /// The least time between two counts of the open files.
 const RECOUNT: Duration = Duration::from_secs(1);
 /// The least time between two warnings about refused connections.
@@ -138,13 +138,12 @@ impl Admission {
         Ok(changed)
     }
 
-    /// Sets the limit; returns how many descriptors are not for connections. Blocks for O(open files).
+    /// Sets the limit; returns how many descriptors are not for connections. May block for O(open files).
     fn recount(&self) -> u64 {
         RealDisk::keep_spare_descriptors(SPARE_DESCRIPTORS);
         let connections = || self.open.load(Relaxed) + self.surplus.load(Relaxed);
         let before = connections();
-        if let Ok(descriptors) = std::fs::read_dir("/dev/fd") {
-            let all = descriptors.count() as u64;
+        if let Some(all) = open_files() {
             self.other_files.store(all.saturating_sub(before.min(connections())), Relaxed);
         }
         let (files, &HttpSettings { max_connections, reserved_files, .. }) = (open_file_limit(), &self.settings);
@@ -165,18 +164,24 @@ fn open_file_limit() -> u64 {
     getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX)
 }
 
+fn open_files() -> Option<u64> {
+    // Since Linux 6.2 this directory's size is the number of its entries, which spares listing them.
+    let size = std::fs::metadata("/proc/self/fd").ok().map(|directory| directory.len()).filter(|size| *size > 0);
+    size.filter(|_| cfg!(target_os = "linux")).or_else(|| Some(std::fs::read_dir("/dev/fd").ok()?.count() as u64))
+}
+
 async fn keep_counting(admission: Weak<Admission>) {
     let mut took = Duration::ZERO;
     loop {
-        // With very many connections a count is slow: it gets a fiftieth of one thread at most.
-        tokio::time::sleep(RECOUNT.max(took * 50)).await;
+        // With very many connections a count is slow: it gets half a per cent of one thread at most.
+        tokio::time::sleep(RECOUNT.max(took * 200)).await;
         let Some(admission) = admission.upgrade() else { return };
         let count = move || {
             let began = Instant::now();
             admission.recount();
             began.elapsed()
         };
-        took = tokio::task::spawn_blocking(count).await.unwrap_or_default().min(RECOUNT);
+        took = tokio::task::spawn_blocking(count).await.unwrap_or_default().min(RECOUNT / 4);
     }
 }
 
@@ -188,35 +193,28 @@ pub async fn serve(
     routes: axum::Router,
     shutdown: impl Future<Output = ()> + Send + 'static,
 ) -> io::Result<()> {
-    // The screen cannot read an encrypted request.
-    let screen = screen.filter(|_| !admission.is_tls());
-    let routes = routes
-        .layer(middleware::from_fn_with_state(Arc::clone(&admission), handle))
-        .into_make_service_with_connect_info::<Client>();
-    axum::serve(Limited { acceptor: Acceptor::new(listener, screen)?, admission, warned: None }, routes)
-        .with_graceful_shutdown(shutdown)
-        .await
+    // The acceptor cannot read an encrypted request.
+    let acceptor = Acceptor::new(listener, screen.clone().filter(|_| !admission.is_tls()))?;
+    // `with_state` turns the handlers into services now, and not for each request.
+    let routes = Arc::new(Routes { admission: Arc::clone(&admission), screen, router: routes.with_state(()) });
+    axum::serve(Limited { acceptor, admission, warned: None }, Connect(routes)).with_graceful_shutdown(shutdown).await
 }
 
-async fn handle(
-    State(admission): State<Arc<Admission>>,
-    ConnectInfo(client): ConnectInfo<Client>,
-    mut request: Request,
-    next: Next,
-) -> Response {
-    // Rate limits and the audit use this address.
-    let address = admission.proxies.read().resolve(client.address.ip(), admission.is_tls(), request.headers_mut());
-    request.extensions_mut().insert(ConnectInfo(SocketAddr::new(address, client.address.port())));
-    if !client.is_surplus {
-        return client.exchange(request, next).await;
+/// Makes the service of each connection.
+struct Connect(Arc<Routes>);
+
+impl Service<IncomingStream<'_, Limited>> for Connect {
+    type Response = Requests;
+    type Error = Infallible;
+    type Future = Ready<Result<Requests, Infallible>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
     }
-    let mut response = if MONITORING.contains(&request.uri().path()) {
-        client.exchange(request, next).await
-    } else {
-        (StatusCode::SERVICE_UNAVAILABLE, [(header::CONTENT_TYPE, PROBLEM_JSON), (header::RETRY_AFTER, "1")], BUSY).into_response()
-    };
-    response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
-    response
+
+    fn call(&mut self, stream: IncomingStream<'_, Limited>) -> Self::Future {
+        ready(Ok(Requests { routes: Arc::clone(&self.0), client: stream.io().client.clone() }))
+    }
 }
 
 struct Limited {
@@ -243,7 +241,7 @@ impl Listener for Limited {
         let HttpSettings { idle_timeout_s, client_timeout_s, .. } = self.admission.settings;
         loop {
             let room = self.admission.limit.load(Relaxed).saturating_sub(self.admission.open.load(Relaxed));
-            let (stream, address) = self.acceptor.next(room).await;
+            let (stream, address, read) = self.acceptor.next(room).await;
             let limit = self.admission.limit.load(Relaxed);
             let is_surplus = self.admission.open.load(Relaxed) >= limit;
             let mut timeouts =
@@ -262,9 +260,8 @@ impl Listener for Limited {
                 }
                 timeouts = Timeouts { idle: SURPLUS_TIMEOUT, client: SURPLUS_TIMEOUT };
             }
-            // Small frames both ways: waiting to fill a segment would cost tens of milliseconds.
-            drop(stream.set_nodelay(true));
-            let connection = Connection::new(stream, address, Arc::clone(&self.admission), is_surplus, timeouts);
+            let connection =
+                Connection::new(stream, address, Arc::clone(&self.admission), is_surplus, timeouts).after_reading(read);
             return (Stream::new(connection, self.admission.certificate.as_deref().map(Certificate::acceptor)), address);
         }
     }

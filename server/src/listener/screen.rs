@@ -1,32 +1,61 @@
-//! The cheapest refusal: an overloaded node answers a new visitor's first request right after `accept`.
+//! The cheapest refusals: an overloaded node answers a visitor's request for a session or a socket before the router sees it.
 //!
-//! No task or HTTP state is created for it. Only a whole, anonymous `POST /v1/web/sessions` qualifies. Anything else is left unread
-//! for the router, whose handler asks admission control too.
+//! [`Screen::pass`] reads a plain connection's first request right after `accept`, so that no task or HTTP state is created for it.
+//! [`Screen::check`] gets every other request: later ones, those under TLS, and those that arrive in pieces. Both refuse only an
+//! anonymous visitor who has no open contact. The rest go to their handlers, which ask admission control too.
 
+use super::PROBLEM_JSON;
+use super::connection::{Client, FirstRead};
+use axum::body::{Body, HttpBody, to_bytes};
+use axum::extract::Request;
+use axum::http::{HeaderValue, Method, StatusCode, Version, header};
+use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
+use std::borrow::Cow;
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
+use std::ops::ControlFlow::{self, Break, Continue};
 use std::sync::Arc;
-use tidegate_channels::internal::Inboxes;
+use tidegate_channels::ids;
+use tidegate_channels::internal::{Inboxes, derive_accept_key, percent_decode_str};
 use tidegate_channels::problem::Problem;
+use tidegate_model::{ConversationId, Millis};
 use tidegate_router::admission::Admission;
+use tidegate_router::internal::has_contact;
+use tidegate_router::node::Cells;
 
 /// A longer request takes the usual way.
 const REQUEST_BYTES_MAX: usize = 4_096;
+const SESSIONS: &str = "/v1/web/sessions";
+const SOCKET: &str = "/v1/web/ws";
+/// A WebSocket's close frame with the code 1013, "try again later".
+const TRY_LATER: [u8; 4] = [0x88, 2, 0x03, 0xF5];
 
-/// A request for a session that cannot belong to an open contact.
-#[derive(Deserialize)]
+/// An anonymous visitor, as a request names them. A signed-in one may have several conversations, which only the handler can find.
+#[derive(Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct NewVisitor<'a> {
-    inbox: &'a str,
+struct Visitor<'a> {
+    #[serde(borrow)]
+    inbox: Cow<'a, str>,
+    #[serde(borrow, rename = "visitor")]
+    id: Option<&'a str>,
+    #[serde(skip)]
+    conversation: Option<ConversationId>,
     #[serde(rename = "name")]
     _name: Option<IgnoredAny>,
 }
 
+/// What a connection's first request asks for.
+#[derive(Debug, PartialEq)]
+enum Wanted<'a> {
+    Session,
+    Socket { key: &'a [u8] },
+}
+
 /// What became of a new, non-blocking connection.
 pub(super) enum Screened {
-    Passed(TcpStream),
+    Passed(TcpStream, FirstRead),
     /// It has sent nothing yet.
     Silent(TcpStream),
     /// It was refused, or has failed.
@@ -34,79 +63,209 @@ pub(super) enum Screened {
 }
 
 /// See the module head.
+#[derive(Clone)]
 pub struct Screen {
     admission: Arc<Admission>,
     inboxes: Arc<Inboxes>,
+    cells: Option<Cells>,
 }
 
 impl Screen {
     pub fn new(admission: Arc<Admission>, inboxes: Arc<Inboxes>) -> Self {
-        Self { admission, inboxes }
+        Self { admission, inboxes, cells: None }
+    }
+
+    /// Lets it look for open contacts, without which it passes every returning visitor.
+    pub(crate) fn with_cells(self, cells: Cells) -> Self {
+        Self { cells: Some(cells), ..self }
     }
 
     /// Refuses the connection if its request has arrived and admission control would refuse it.
     pub(super) fn pass(&self, stream: TcpStream) -> Screened {
-        if self.admission.is_limiting() { self.examine(stream).unwrap_or(Screened::Closed) } else { Screened::Passed(stream) }
+        if self.admission.is_limiting() {
+            self.examine(stream).unwrap_or(Screened::Closed)
+        } else {
+            Screened::Passed(stream, FirstRead::default())
+        }
+    }
+
+    /// Answers a request that admission control would refuse, and hands any other back.
+    pub(super) async fn check(&self, request: Request, client: &Client) -> ControlFlow<Response, Request> {
+        if client.take_screened() || !self.admission.is_limiting() {
+            return Continue(request);
+        }
+        let is_short = request.body().size_hint().upper().is_some_and(|length| length <= REQUEST_BYTES_MAX as u64);
+        if request.method() == Method::POST && request.uri().path() == SESSIONS && is_short {
+            let (parts, body) = request.into_parts();
+            // The handler reports a broken body as an empty one.
+            let body = to_bytes(body, REQUEST_BYTES_MAX).await.unwrap_or_default();
+            let refusal = serde_json::from_slice(&body).ok().and_then(|visitor| self.refuse(&visitor));
+            return match refusal {
+                Some(retry_after) => Break(busy(retry_after)),
+                None => Continue(Request::from_parts(parts, Body::from(body))),
+            };
+        }
+        match self.refuse_upgrade(&request, client) {
+            Some(response) => Break(response),
+            None => Continue(request),
+        }
+    }
+
+    fn refuse_upgrade(&self, request: &Request, client: &Client) -> Option<Response> {
+        let target =
+            request.uri().path_and_query().filter(|_| request.method() == Method::GET && request.version() == Version::HTTP_11)?;
+        let (visitor, key) = upgrade_of(target.as_str(), |name| request.headers().get(name).map(HeaderValue::as_bytes))?;
+        client.close_with(closing_frames(self.refuse(&visitor)?));
+        let accept = [(header::SEC_WEBSOCKET_ACCEPT, derive_accept_key(key))];
+        let upgrade = [(header::CONNECTION, "upgrade"), (header::UPGRADE, "websocket")];
+        Some((StatusCode::SWITCHING_PROTOCOLS, upgrade, accept, ()).into_response())
+    }
+
+    /// Counts the refusal for the inbox's tenant, or keeps a place for the visitor.
+    fn refuse(&self, visitor: &Visitor<'_>) -> Option<Millis> {
+        let (tenant, account) = self.inboxes.account(&visitor.inbox)?;
+        if let Some(conversation) = visitor.conversation.or_else(|| visitor.id.map(|id| ids::conversation(account, id, false)))
+            && has_contact(self.cells.as_ref()?, tenant, conversation)
+        {
+            return None;
+        }
+        self.admission.reserve(tenant, account)
     }
 
     fn examine(&self, mut stream: TcpStream) -> io::Result<Screened> {
-        let mut bytes = [0; REQUEST_BYTES_MAX];
-        let length = match stream.peek(&mut bytes) {
+        let mut buffer = [0; REQUEST_BYTES_MAX];
+        let length = match stream.read(&mut buffer) {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(Screened::Silent(stream)),
             length => length?,
         };
-        let inbox = inbox_of(&bytes[..length]).and_then(|name| self.inboxes.account(name));
-        let Some(retry_after) = inbox.and_then(|(tenant, account)| self.admission.refuse_early(tenant, account)) else {
-            return Ok(Screened::Passed(stream));
+        let bytes = &buffer[..length];
+        let request = first_request(bytes);
+        let is_screened = request.is_some();
+        let response = match request.and_then(|(visitor, wanted)| Some((wanted, self.refuse(&visitor)?))) {
+            None => return Ok(Screened::Passed(stream, FirstRead { bytes: bytes.to_vec(), is_screened })),
+            Some((Wanted::Session, retry_after)) => {
+                let (seconds, body) = (retry_after.0.div_ceil(1_000), problem(retry_after));
+                format!(
+                    "HTTP/1.1 503 Service Unavailable\r\ncontent-type: {PROBLEM_JSON}\r\nretry-after: {seconds}\r\n\
+                     access-control-allow-origin: *\r\ncache-control: no-store\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}",
+                    body.len()
+                )
+                .into_bytes()
+            }
+            Some((Wanted::Socket { key }, retry_after)) => {
+                let head =
+                    b"HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: websocket\r\nsec-websocket-accept: ";
+                [&head[..], derive_accept_key(key).as_bytes(), b"\r\n\r\n", &closing_frames(retry_after)].concat()
+            }
         };
-        let body = serde_json::to_string(&Problem::busy(retry_after)).unwrap_or_default();
-        // Any origin may read this: it holds nothing but the delay.
-        let response = format!(
-            "HTTP/1.1 503 Service Unavailable\r\ncontent-type: {}\r\nretry-after: {}\r\naccess-control-allow-origin: *\r\n\
-             cache-control: no-store\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}",
-            super::PROBLEM_JSON,
-            retry_after.0.div_ceil(1_000),
-            body.len()
-        );
-        // Closing a socket with unread bytes would reset it.
-        stream.read_exact(&mut bytes[..length])?;
-        stream.write_all(response.as_bytes())?;
+        stream.write_all(&response)?;
         Ok(Screened::Closed)
     }
 }
 
-/// The inbox, if these bytes are exactly one request of a new visitor.
-fn inbox_of(bytes: &[u8]) -> Option<&str> {
+fn problem(retry_after: Millis) -> String {
+    serde_json::to_string(&Problem::busy(retry_after)).unwrap_or_default()
+}
+
+fn busy(retry_after: Millis) -> Response {
+    let mut response = Response::new(Body::from(problem(retry_after)));
+    *response.status_mut() = StatusCode::SERVICE_UNAVAILABLE;
+    response.headers_mut().extend([
+        (header::CONTENT_TYPE, HeaderValue::from_static(PROBLEM_JSON)),
+        (header::RETRY_AFTER, retry_after.0.div_ceil(1_000).into()),
+        // Any origin may read this: it holds nothing but the delay.
+        (header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*")),
+        (header::CACHE_CONTROL, HeaderValue::from_static("no-store")),
+    ]);
+    response
+}
+
+/// An `error` frame and a close frame. A page cannot read the status of a failed upgrade, so the delay must come this way.
+fn closing_frames(retry_after: Millis) -> Vec<u8> {
+    let text = format!(r#"{{"type":"error","problem":{}}}"#, problem(retry_after));
+    // A final text frame with the 16-bit length that 126 bytes and more need.
+    [&[0x81, 126][..], &(text.len() as u16).to_be_bytes(), text.as_bytes(), &TRY_LATER].concat()
+}
+
+/// The visitor and the key of an upgrade whose address names an inbox, and at most one conversation.
+fn upgrade_of<'a>(target: &'a str, header: impl Fn(&str) -> Option<&'a [u8]>) -> Option<(Visitor<'a>, &'a [u8])> {
+    let query = target.strip_prefix(SOCKET)?.strip_prefix("?inbox=")?;
+    let (inbox, conversation) = match query.split_once("&resume=") {
+        Some((inbox, id)) => (inbox, Some(ConversationId(u128::from_str_radix(id, 16).ok()?))),
+        None => (query, None),
+    };
+    let inbox = percent_decode_str(&inbox.replace('+', " ")).decode_utf8().ok()?.into_owned().into();
+    let is_upgrade = header("upgrade")?.eq_ignore_ascii_case(b"websocket") && header("sec-websocket-version")? == b"13";
+    let key = header("sec-websocket-key").filter(|_| is_upgrade)?;
+    Some((Visitor { inbox, id: None, conversation, _name: None }, key))
+}
+
+/// What these bytes ask for, if they are exactly one request whose refusal may end the connection.
+fn first_request(bytes: &[u8]) -> Option<(Visitor<'_>, Wanted<'_>)> {
     let mut headers = [httparse::EMPTY_HEADER; 48];
     let mut request = httparse::Request::new(&mut headers);
     let httparse::Status::Complete(head) = request.parse(bytes).ok()? else { return None };
-    let length = request.headers.iter().find(|header| header.name.eq_ignore_ascii_case("content-length"))?;
-    let length: usize = std::str::from_utf8(length.value).ok()?.parse().ok()?;
-    let is_session = (request.method, request.path) == (Some("POST"), Some("/v1/web/sessions")) && bytes.len() - head == length;
-    is_session.then(|| serde_json::from_slice::<NewVisitor<'_>>(&bytes[head..]).ok()).flatten().map(|visitor| visitor.inbox)
+    let header =
+        |name: &str| request.headers.iter().find(|header| header.name.eq_ignore_ascii_case(name)).map(|header| header.value);
+    match (request.method?, request.path?) {
+        ("GET", target) if head == bytes.len() => {
+            upgrade_of(target, header).map(|(visitor, key)| (visitor, Wanted::Socket { key }))
+        }
+        ("POST", SESSIONS) => {
+            let length: usize = std::str::from_utf8(header("content-length")?).ok()?.parse().ok()?;
+            // A proxy would only open another connection for its next visitor.
+            let is_reused = header("x-forwarded-for").is_some() && header("connection").is_none_or(|wish| wish != b"close");
+            let body = Some(&bytes[head..]).filter(|body| body.len() == length && !is_reused)?;
+            Some((serde_json::from_slice(body).ok()?, Wanted::Session))
+        }
+        _ => None,
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::inbox_of;
+    use super::*;
 
     fn request(line: &str, body: &str) -> String {
         format!("{line} HTTP/1.1\r\nhost: a\r\nContent-Length: {}\r\n\r\n{body}", body.len())
     }
 
+    fn upgrade(query: &str) -> String {
+        format!("GET /v1/web/ws{query} HTTP/1.1\r\nUpgrade: WebSocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: k\r\n\r\n")
+    }
+
     #[test]
-    fn only_a_whole_request_of_a_new_visitor_is_screened() {
-        let whole = request("POST /v1/web/sessions", r#"{"name":"王","inbox":"shop"}"#);
-        assert_eq!(inbox_of(whole.as_bytes()), Some("shop"));
-        assert!((0..whole.len()).all(|cut| inbox_of(&whole.as_bytes()[..cut]).is_none()));
+    fn only_a_whole_request_of_an_anonymous_visitor_is_screened() {
+        let session = request("POST /v1/web/sessions", r#"{"name":"王","inbox":"shop","visitor":"v"}"#);
+        let socket = upgrade("?inbox=shop&resume=0000000000000000000000000000002a");
+        for (whole, id, conversation, wanted) in [
+            (&session, Some("v"), None, Wanted::Session),
+            (&socket, None, Some(ConversationId(42)), Wanted::Socket { key: b"k" }),
+            (&upgrade("?inbox=sh%6Fp"), None, None, Wanted::Socket { key: b"k" }),
+        ] {
+            let (visitor, found) = first_request(whole.as_bytes()).expect("screened");
+            assert_eq!((&*visitor.inbox, visitor.id, visitor.conversation, found), ("shop", id, conversation, wanted));
+            assert!((0..whole.len()).all(|cut| first_request(&whole.as_bytes()[..cut]).is_none()));
+        }
         for other in [
-            whole.repeat(2),
+            session.repeat(2),
+            session.replace("host: a", "X-Forwarded-For: 192.0.2.1"),
             request("POST /v1/web/messages", r#"{"inbox":"shop"}"#),
             request("PUT /v1/web/sessions", r#"{"inbox":"shop"}"#),
-            request("POST /v1/web/sessions", r#"{"inbox":"shop","visitor":"0123456789abcdef"}"#),
             request("POST /v1/web/sessions", r#"{"inbox":"shop","identity":"a.b.c"}"#),
+            request("POST /v1/web/sessions", r#"{"inbox":"shop","conversation":"2a"}"#),
+            socket.replace("13", "8"),
+            upgrade(""),
+            upgrade("?inbox=shop&resume=any"),
         ] {
-            assert_eq!(inbox_of(other.as_bytes()), None, "{other}");
+            assert_eq!(first_request(other.as_bytes()), None, "{other}");
         }
+    }
+
+    #[test]
+    fn the_error_frame_is_long_enough_for_its_length_field() {
+        let frames = closing_frames(Millis(1_000));
+        let length = usize::from(u16::from_be_bytes([frames[2], frames[3]]));
+        assert!(length >= 126 && frames.len() == length + 8, "{length}");
     }
 }

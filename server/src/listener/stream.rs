@@ -2,10 +2,8 @@
 //!
 //! The handshake runs in the connection's own task and under its timeouts, so a slow client never holds up `accept`.
 
+use super::PROBLEM_JSON;
 use super::connection::{Client, Connection};
-use super::{Limited, PROBLEM_JSON};
-use axum::extract::connect_info::Connected;
-use axum::serve::IncomingStream;
 use futures_util::future::BoxFuture;
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -25,14 +23,8 @@ enum State {
 }
 
 pub(super) struct Stream {
-    client: Client,
+    pub client: Client,
     state: State,
-}
-
-impl Connected<IncomingStream<'_, Limited>> for Client {
-    fn connect_info(stream: IncomingStream<'_, Limited>) -> Self {
-        stream.io().client.clone()
-    }
 }
 
 impl Stream {
@@ -43,6 +35,13 @@ impl Stream {
             None => State::Open(Box::new(connection)),
         };
         Self { client, state }
+    }
+
+    /// Writes a response and the connection's closing frames in one segment, so that the client has both before it sends anything.
+    fn poll_write_last(&mut self, cx: &mut Context<'_>, parts: &[IoSlice<'_>]) -> Poll<io::Result<usize>> {
+        let length: usize = parts.iter().map(|part| part.len()).sum();
+        let all = parts.iter().map(|part| &**part).chain(self.client.closing()).collect::<Vec<_>>().concat();
+        ready!(self.poll_open(cx))?.poll_write(cx, &all).map_ok(|written| written.min(length))
     }
 
     fn poll_open(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Pin<&mut Box<dyn Io>>>> {
@@ -80,10 +79,16 @@ impl AsyncRead for Stream {
 
 impl AsyncWrite for Stream {
     fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        if self.client.closing().is_some() {
+            return self.get_mut().poll_write_last(cx, &[IoSlice::new(bytes)]);
+        }
         ready!(self.get_mut().poll_open(cx))?.poll_write(cx, bytes)
     }
 
     fn poll_write_vectored(self: Pin<&mut Self>, cx: &mut Context<'_>, parts: &[IoSlice<'_>]) -> Poll<io::Result<usize>> {
+        if self.client.closing().is_some() {
+            return self.get_mut().poll_write_last(cx, parts);
+        }
         ready!(self.get_mut().poll_open(cx))?.poll_write_vectored(cx, parts)
     }
 

@@ -221,7 +221,7 @@ impl Server {
             desk.apply(config);
         });
         let sockets = sockets.context("[[tenant.inbox]] did not start")?;
-        let (screen, inboxes) = (Screen::new(control, sockets.inboxes()), sockets.inboxes());
+        let (screen, inboxes) = (Screen::new(control, sockets.inboxes()).with_cells(cells.clone()), sockets.inboxes());
         followers.push(sockets.clone());
         let (registry, chat_mail) = channels::chat_mail::connect(parts.registry, &accounts, &cells);
         followers.push(Arc::new(chat_mail));
@@ -268,7 +268,7 @@ impl Server {
         }
         let others = Some(channels::openapi());
         let api = http::Api::beside(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others).guarded(guard);
-        let api = api.forecasting(crate::look_ahead::forecast);
+        let api = api.forecasting(crate::look_ahead::forecaster(history.history.clone()));
         api.attach_history(history.history.clone());
         api.attach_workplace(workplace);
         let resources =

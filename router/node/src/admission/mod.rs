@@ -1,17 +1,20 @@
 //! Admission control: refuses new customers while the node is late, so that agents and admitted customers keep their service.
 //!
-//! A thread measures how long a task waits for the runtime, and the ports measure how long an input waits for its answer. The
-//! limiter turns both into a rate for each tenant. [`Admission::start`] starts it, and `Cells::admit_with` puts it behind
-//! `Ingress::admit`. Nothing here is logged or reaches a routing decision.
+//! A thread measures how long a task waits for the runtime, and the ports measure how long an input waits for its answer.
+//! `capacity` turns both into a rate, and `limiter` divides it among the tenants. [`Admission::start`] starts it, and
+//! `Cells::admit_with` puts it behind `Ingress::admit`. Nothing here is logged or reaches a routing decision.
 
+mod capacity;
 mod limiter;
+#[cfg(test)]
+mod model;
 mod probe;
 
 pub use limiter::TenantCounts;
 
 use limiter::Limiter;
 use parking_lot::{Mutex, RwLock};
-use probe::{Probe, Timing};
+use probe::{Filter, Probe, Sample, Timing};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock, Weak};
@@ -23,7 +26,7 @@ use tokio::runtime::Handle;
 /// The time between two probes of the runtime.
 const PROBE_EVERY: Duration = Duration::from_millis(25);
 /// The time between two adjustments of the limit.
-const TICK: Duration = Duration::from_millis(100);
+const TICK: Duration = Duration::from_millis(50);
 
 /// Round trips that an input takes on an idle cluster at most: to the leader, for a new conversation's key, to a majority behind
 /// an earlier batch, and back with the news of its commit.
@@ -88,7 +91,8 @@ impl Admission {
     /// # Errors
     /// Its thread could not be started.
     pub fn start(config: AdmissionConfig, runtime: Handle, gauges: &Gauges) -> std::io::Result<Arc<Self>> {
-        let limiter = Limiter::new(config.weights.iter().map(|(tenant, weight)| (*tenant, *weight)), config.min_per_second).into();
+        let weights = config.weights.iter().map(|(tenant, weight)| (*tenant, *weight));
+        let limiter = Limiter::new(weights, config.min_per_second, config.enabled).into();
         let (is_limiting, inputs, network, runtime_delay_us, input_delay_us) = Default::default();
         let priority_accounts = RwLock::new(config.priority_accounts.clone());
         let admission =
@@ -115,13 +119,23 @@ impl Admission {
             it.config.input_delay.as_micros() as u64
         });
         let watched = Arc::downgrade(&admission);
-        std::thread::Builder::new().name("admission".into()).spawn(move || watch(&watched, &runtime))?;
+        let filter = Filter::new(admission.config.runtime_delay, admission.config.input_delay);
+        std::thread::Builder::new().name("admission".into()).spawn(move || watch(&watched, &runtime, filter))?;
         Ok(admission)
     }
 
     /// Whether the rate of new customers is limited now.
     pub fn is_limiting(&self) -> bool {
         self.is_limiting.load(Relaxed)
+    }
+
+    /// Whether the node limits, or a delay is above half of its limit. Work that can wait should then wait.
+    #[doc(hidden)]
+    pub fn is_near_limit(&self) -> bool {
+        let is_near = |delay_us: &AtomicU64, limit: Duration| Duration::from_micros(delay_us.load(Relaxed)) > limit / 2;
+        self.is_limiting()
+            || is_near(&self.runtime_delay_us, self.config.runtime_delay)
+            || is_near(&self.input_delay_us, self.config.input_delay)
     }
 
     /// Admits one new customer.
@@ -135,6 +149,12 @@ impl Admission {
     /// Refuses a new customer if [`Self::admit`] would. Otherwise it changes nothing, and the caller must still ask that.
     pub fn refuse_early(&self, tenant: TenantId, account: AccountId) -> Option<Millis> {
         self.limiter.lock().refuse(tenant, self.has_priority(tenant, account))
+    }
+
+    /// Like [`Self::refuse_early`], but keeps a place for a second for the customer who passes. Ask only once for each attempt.
+    #[doc(hidden)]
+    pub fn reserve(&self, tenant: TenantId, account: AccountId) -> Option<Millis> {
+        self.limiter.lock().reserve(tenant, self.has_priority(tenant, account))
     }
 
     /// Every tenant's counts.
@@ -164,20 +184,19 @@ impl Admission {
         self.priority_accounts.read().contains(&(tenant, account))
     }
 
-    fn tick(&self, elapsed: Duration, runtime_delay: Duration) {
+    fn tick(&self, elapsed: Duration, runtime: Sample, filter: &mut Filter) {
         let baseline = self.network.get().map_or(Duration::ZERO, |network| network.0() * ROUND_TRIPS_PER_INPUT);
-        let input_delay = self.inputs.take().saturating_sub(baseline);
+        let input = self.inputs.take().minus(baseline);
+        let (runtime_delay, input_delay) = (runtime.delay(), input.delay());
         self.runtime_delay_us.store(runtime_delay.as_micros() as u64, Relaxed);
         self.input_delay_us.store(input_delay.as_micros() as u64, Relaxed);
-        let load =
-            runtime_delay.div_duration_f64(self.config.runtime_delay).max(input_delay.div_duration_f64(self.config.input_delay));
         let is_limiting = {
             let mut limiter = self.limiter.lock();
-            limiter.tick(elapsed, if self.config.enabled { load } else { 0.0 });
+            limiter.tick(elapsed, filter.read(elapsed, runtime, input));
             limiter.is_limiting()
         };
         match (self.is_limiting.swap(is_limiting, Relaxed), is_limiting) {
-            (false, true) => tracing::info!(?runtime_delay, ?input_delay, "the node is late: new customers are limited"),
+            (false, true) => tracing::info!(?runtime_delay, ?input_delay, "the node is overloaded: new customers are limited"),
             (true, false) => tracing::info!("new customers are no longer limited"),
             _ => {}
         }
@@ -185,7 +204,7 @@ impl Admission {
 }
 
 /// The probe is spawned from outside the runtime, because that is how the routing threads wake connections.
-fn watch(admission: &Weak<Admission>, runtime: &Handle) {
+fn watch(admission: &Weak<Admission>, runtime: &Handle, mut filter: Filter) {
     let (probe, mut ticked) = (Arc::<Probe>::default(), Instant::now());
     loop {
         if let Some(timing) = probe.start() {
@@ -199,7 +218,7 @@ fn watch(admission: &Weak<Admission>, runtime: &Handle) {
         let Some(admission) = admission.upgrade() else { return };
         if ticked.elapsed() >= TICK {
             let elapsed = std::mem::replace(&mut ticked, Instant::now()).elapsed();
-            admission.tick(elapsed, probe.take());
+            admission.tick(elapsed, probe.take(), &mut filter);
         }
     }
 }
