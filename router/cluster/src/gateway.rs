@@ -6,13 +6,13 @@
 
 use super::Cluster;
 use super::health::Fitness;
-use super::messages::{Said, read, write};
+use super::messages::{Said, write};
 use std::time::Duration;
 use tidegate_cell::cell::{CellHandle, Submitted};
 use tidegate_model::input::{Input, SeatAct, SeatInput};
 use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::{BoxFuture, PortError};
-use tidegate_model::wire::{Refused, Request, Service, ServiceId, WireError};
+use tidegate_model::wire::{Refused, Request, Service, WireError};
 use tidegate_model::{ContactId, Millis, NodeId, SeatId, Seq, TenantId, codec};
 use tidegate_store::keys::Need;
 use tokio::time::{Instant, timeout};
@@ -21,8 +21,6 @@ use tokio::time::{Instant, timeout};
 const PATIENCE: Duration = Duration::from_secs(8);
 /// While nobody else is known to lead it is asked again for so long only: this node may be the one that is cut off.
 const ALONE: Duration = Duration::from_secs(2);
-/// How long a leader may take for one answer before it is asked again.
-const ANSWER: Millis = Millis(3_000);
 /// Between two questions.
 const PAUSE_LEAST: Duration = Duration::from_millis(5);
 const PAUSE_MOST: Duration = Duration::from_millis(80);
@@ -140,24 +138,13 @@ impl Cluster {
 
     /// Asks the leader, for as long as it is one.
     async fn send(&self, leader: NodeId, entry: &[u8]) -> Result<Outcome, PortError> {
-        let request = Request { service: ServiceId::Cell, cell: self.cell(), body: entry.to_vec() };
-        let asked = self.inner.transport.request(leader, request, ANSWER);
-        let answer = tokio::select! {
-            answer = asked => answer,
-            // Nobody need wait for a silence to be noticed.
-            () = self.replaced(leader) => Err(WireError::Lost),
-        };
-        let again = Err(PortError::AskAgain { leader: None });
-        let said: Said = match answer {
-            Ok(answer) => match read(&answer) {
-                Ok(said) => said,
-                Err(_) => return again,
-            },
+        let said = match self.forward(leader, entry).await {
+            Ok(said) => said,
             Err(WireError::Refused(Refused::Invalid(what))) => return Err(PortError::Invalid { what }),
             Err(WireError::TooLong { bytes, limit }) => {
                 return Err(PortError::Invalid { what: format!("input: {bytes} bytes; expected at most {limit}") });
             }
-            Err(_) => return again,
+            Err(_) => return Err(PortError::AskAgain { leader: None }),
         };
         let (outcome, at) = said.told()?;
         if let Some(cell) = self.inner.cell.get() {
@@ -181,7 +168,7 @@ impl Cluster {
     }
 
     /// Takes an encoded input here.
-    async fn take(&self, entry: &[u8]) -> Said {
+    pub(super) async fn take(&self, entry: &[u8]) -> Said {
         let answer = self.give(entry, CellHandle::submit).await;
         Said::of(answer, self.inner.cell.get().map_or(Seq(0), CellHandle::applied))
     }
@@ -279,6 +266,11 @@ pub(super) struct Counter(pub Cluster);
 impl Service for Counter {
     fn serve(&self, _: NodeId, request: Request) -> BoxFuture<Result<Vec<u8>, Refused>> {
         let cluster = self.0.clone();
-        Box::pin(async move { Ok(write(&cluster.take(&request.body).await)) })
+        Box::pin(async move {
+            match &request.body[..] {
+                [super::forward::MARK, batch @ ..] => cluster.take_batch(batch).await,
+                entry => Ok(write(&cluster.take(entry).await)),
+            }
+        })
     }
 }

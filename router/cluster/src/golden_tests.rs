@@ -1,6 +1,6 @@
 //! Golden messages of the cluster's services: control, forwarded inputs, placement, the replicated stores and forwarded requests.
 
-use super::{Passed, leader_term, messages, placement, stores};
+use super::{Passed, forward, leader_term, messages, placement, stores};
 use crate::golden_check_tests::Encoding::{Json, Postcard};
 use crate::golden_check_tests::check;
 
@@ -17,6 +17,17 @@ fn control_responses() {
 #[test]
 fn responses_to_forwarded_inputs() {
     check::<messages::Said>("input-response", Json);
+}
+
+#[test]
+fn batches_of_forwarded_inputs() {
+    assert_eq!(forward::MARK, 0xfe);
+    check::<forward::Batch>("input-batch-request", Postcard);
+}
+
+#[test]
+fn responses_to_batches_of_forwarded_inputs() {
+    check::<forward::Answers>("input-batch-response", Postcard);
 }
 
 #[test]

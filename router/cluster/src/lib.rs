@@ -5,7 +5,7 @@
 //! ```
 //!
 //! Every node applies everything; one leads, takes inputs and lets effects out. [`Cluster`] starts the log (`log`, `snapshots`), founds
-//! the group once, sends inputs to whoever leads (`gateway`) and tells the others how this node stands (`peers`). Keys and what accounts
+//! the group once, sends inputs to whoever leads (`gateway`, `forward`) and tells the others how this node stands (`peers`). Keys and what accounts
 //! remember lie on a majority of the nodes (`stores`), and so do webhooks; both work where the cell is led
 //! (`leader_term`). API tokens are good everywhere. Nodes come and go with their list (`members`). One that is cut off or limps
 //! sends its people to the others (`health`, `monitor`). All of that is once a cell. Cells share a log and a transport (`site`), agree on their tenants' homes
@@ -20,6 +20,7 @@ mod catch_up;
 mod clock;
 mod compat;
 mod conditional;
+mod forward;
 mod gateway;
 mod health;
 mod hints;
@@ -208,8 +209,8 @@ struct Inner {
     responses: responses::Keeper,
     peers: Mutex<Peers>,
     clocks: Arc<clock::Clocks>,
-    /// Waiting to be sent.
-    hints: Mutex<messages::Hints>,
+    forwarder: forward::Forwarder,
+    hints: Mutex<hints::Queue>,
     depot: stores::Depot,
     helm: leader_term::Helm,
     lookout: Arc<Lookout>,
@@ -253,6 +254,7 @@ impl Cluster {
             lookout: Arc::clone(&site.lookouts[place_of(cell).unwrap_or(0)]),
             site,
             clocks: Arc::new(clock::Clocks::new(me, group.clone())),
+            forwarder: forward::Forwarder::default(),
             hints: Mutex::default(),
             group,
             decides,

@@ -144,6 +144,10 @@ impl CellLog for Replicated {
         }
     }
 
+    fn set_spacing(&mut self, spacing: Duration) {
+        self.group.set_spacing(spacing);
+    }
+
     fn committed(&mut self) -> Option<Committed> {
         self.look();
         match self.next.take() {

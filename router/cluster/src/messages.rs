@@ -119,11 +119,14 @@ pub(super) struct News {
     /// Its round trip to a majority, when it leads.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub round_trip: Option<std::time::Duration>,
+    /// Whether it takes forwarded inputs in batches.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub takes_batches: bool,
     /// Digests that it has not told this peer yet: tenant, entry, state, outputs.
     pub digests: Vec<(TenantId, Seq, u64, u64)>,
 }
 
-/// What came of an input at the leader's.
+/// What came of an input at the leader's. The response to a batch has it in postcard, so new variants go last.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Said {

@@ -187,6 +187,7 @@ impl Cluster {
             leaves: self.is_leaving(),
             vitals: self.inner.lookout.vitals(),
             round_trip: leads.then(|| self.round_trip()),
+            takes_batches: true,
             digests: digests.into_iter().map(|d| (d.tenant, d.seq, d.state, d.outputs)).collect(),
         }
     }
@@ -217,6 +218,8 @@ impl Cluster {
         self.inner.depot.gaps.fetch_add(u64::from(!peer.is_in_touch()), Ordering::AcqRel);
         (peer.heard, peer.skew_ms) = (Some(Instant::now()), skew_ms);
         peer.news = News { digests: Vec::new(), ..news };
+        drop(peers);
+        self.inner.forwarder.is_enabled.store(self.all_take_batches(), Ordering::Relaxed);
     }
 
     /// Whether a peer was heard so lately that this node cannot have missed a write of its since.

@@ -5,6 +5,7 @@
 //! says so. There is no way back. It refuses to know what a version changes: that is the deciding code's matter.
 
 use super::Cluster;
+use super::messages::News;
 use std::time::Duration;
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::{NodeId, TenantId};
@@ -17,14 +18,24 @@ const FIRST_WAIT: Duration = Duration::from_secs(3);
 const FIRST_LOOK: Duration = Duration::from_millis(20);
 
 impl Cluster {
-    /// The newest version that every node has said to know; nothing while a voter was never heard. A spare gateway that is
+    /// The least of what this node and every other has said; nothing while a voter was never heard. A spare gateway that is
     /// listed but has not run holds nothing back.
-    fn known_by_all(&self) -> Option<u32> {
+    fn least_of_all<T: Ord + Copy>(&self, own: T, of: fn(&News) -> T) -> Option<T> {
         let others = self.others();
         let peers = self.inner.peers.lock();
-        let known = |node: &NodeId| peers.get(node).filter(|peer| peer.was_heard()).map(|peer| peer.news.decides);
-        let known = |node: &NodeId| known(node).or(self.is_gateway(*node).then_some(u32::MAX));
-        others.iter().try_fold(self.inner.decides, |least, node| Some(least.min(known(node)?)))
+        let known = |node: &NodeId| peers.get(node).filter(|peer| peer.was_heard()).map(|peer| of(&peer.news));
+        let known = |node: &NodeId| known(node).or(self.is_gateway(*node).then_some(own));
+        others.iter().try_fold(own, |least, node| Some(least.min(known(node)?)))
+    }
+
+    /// The newest version that every node knows.
+    fn known_by_all(&self) -> Option<u32> {
+        self.least_of_all(self.inner.decides, |news| news.decides)
+    }
+
+    /// Whether inputs may be forwarded in batches, whichever node leads.
+    pub(super) fn all_take_batches(&self) -> bool {
+        self.least_of_all(true, |news| news.takes_batches) == Some(true)
     }
 
     /// Raises the tenants that still have a new machine's version 1. Otherwise a new cluster would be ready and refuse tasks, mail

@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
+use std::time::Duration;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{CellId, NodeId, Term};
 
@@ -113,6 +114,20 @@ impl Group {
     /// [`ProposeError`](crate::ProposeError), with the parts given back: nothing of them will ever be in the log.
     pub fn propose(&self, term: Term, parts: Vec<Vec<u8>>) -> Result<u64, (ProposeError, Vec<Vec<u8>>)> {
         self.core.desk.propose(term.0, parts)
+    }
+
+    /// Says that the owner proposes a record every `spacing` at present, so that followers can learn of a commit with the next record.
+    /// It is zero at the start of each term.
+    #[doc(hidden)]
+    pub fn set_spacing(&self, spacing: Duration) {
+        self.core.desk.set_spacing(spacing);
+    }
+
+    /// What [`Self::set_spacing`] said last in this term.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn spacing(&self) -> Duration {
+        self.core.desk.spacing()
     }
 
     /// Whether this node leads in that term now: everything that survives of earlier terms is committed, and it may propose.

@@ -11,6 +11,7 @@ use crate::signal::{Signal, lock};
 use bytes::Bytes;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 /// See the module head.
 pub struct Desk {
@@ -35,6 +36,8 @@ struct Inner {
     number: u64,
     waiting: VecDeque<Arc<Packet>>,
     bytes: usize,
+    /// How far apart the owner's records are at present; zero when it does not pace them.
+    spacing: Duration,
 }
 
 /// Why a record was not taken. Nothing of it will ever be in the log.
@@ -141,6 +144,16 @@ impl Desk {
     /// Bytes that wait to be committed, and their limit.
     pub fn bytes(&self) -> (usize, usize) {
         (lock(&self.inner).bytes, self.limits.proposed_bytes)
+    }
+
+    /// Holds until it is set again, or the term ends.
+    pub fn set_spacing(&self, spacing: Duration) {
+        lock(&self.inner).spacing = spacing;
+    }
+
+    /// How far apart the owner's records are at present.
+    pub fn spacing(&self) -> Duration {
+        lock(&self.inner).spacing
     }
 
     /// Takes a record and returns its number in the term.

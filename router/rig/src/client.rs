@@ -94,6 +94,11 @@ impl Desk {
 
 /// A client, until the desk is closed.
 pub async fn client(desk: Arc<Desk>, seed: u64) {
+    paced_client(desk, seed, Duration::ZERO).await;
+}
+
+/// A client that announces its next record within `spacing`, truly or not, so that the leader delays its commit index.
+pub(crate) async fn paced_client(desk: Arc<Desk>, seed: u64, spacing: Duration) {
     let mut random = SplitMix64::new(seed);
     while !desk.closed.load(Ordering::Relaxed) {
         Rig::sleep(Duration::from_micros(500 + random.below(50_000))).await;
@@ -116,6 +121,7 @@ pub async fn client(desk: Arc<Desk>, seed: u64) {
             let _heard = sender.send(());
         };
         let bytes = operations.iter().map(|number| operation(*number)).collect();
+        door.group.set_spacing(spacing);
         match door.owner.propose(&door.group, bytes, tell) {
             // Most wait for the end; some go on at once, so that several are under way.
             Some(_) if random.chance(70) => drop(Rig::timeout(Duration::from_secs(1), answer).await),

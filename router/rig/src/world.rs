@@ -11,7 +11,7 @@ mod degraded;
 pub use degraded::run_degraded;
 
 use crate::bugs::{Bug, OnTheWire};
-use crate::client::{Desk, Door, client};
+use crate::client::{Desk, Door, paced_client};
 use crate::host::Host;
 use crate::judge::{Told, Violation, judge};
 use crate::net::{Net, Tamper, Weather};
@@ -169,6 +169,8 @@ struct World {
     random: SplitMix64,
     faults: Vec<Fault>,
     trouble: Duration,
+    /// The spacing of records that the clients announce.
+    spacing: Duration,
     desk: Arc<Desk>,
     sums: Sums,
     violations: Vec<Violation>,
@@ -199,15 +201,16 @@ impl World {
         let host = |number| Host::new(NodeId(number), net.clone(), trace.clone(), plan.bug, random.next_u64(), number == 1);
         let hosts = (1..=count).map(host).collect();
         let trouble = Duration::from_secs(plan.trouble_s);
+        let spacing = Duration::from_millis(if plan.seed % 4 == 3 { 10 } else { 0 });
         let desk = Arc::default();
-        Self { hosts, net, trace, random, faults, trouble, desk, sums: Sums::default(), violations: Vec::new() }
+        Self { hosts, net, trace, random, faults, trouble, spacing, desk, sums: Sums::default(), violations: Vec::new() }
     }
 
     async fn run(mut self) -> Outcome {
         let served = self.found().await;
         if served {
             for _ in 0..3 {
-                Rig::spawn(client(Arc::clone(&self.desk), self.random.next_u64()));
+                Rig::spawn(paced_client(Arc::clone(&self.desk), self.random.next_u64(), self.spacing));
             }
             let rivals = Rig::spawn(rivals(Arc::clone(&self.desk), self.trace.clone()));
             self.trouble().await;

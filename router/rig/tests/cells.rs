@@ -66,3 +66,44 @@ fn idle_cells_beat_together_and_each_has_its_own_log() {
         assert_eq!(terms(), before, "nobody was taken for dead");
     });
 }
+
+/// A paced log needs one request to each follower for a record, not two. The last commit reaches them although no record follows it.
+#[test]
+fn the_commit_index_travels_with_the_next_record() {
+    const RECORDS: u64 = 200;
+    const APART: Duration = Duration::from_millis(5);
+    Rig::with_seed(17).block_on(async {
+        let net = Net::new(17, None);
+        let nodes: Vec<Node> = (1..=NODES).map(|number| open(&net, number)).collect();
+        let mut groups = Vec::new();
+        for (node, otherwise) in nodes.iter().zip([Otherwise::Found, Otherwise::Wait, Otherwise::Wait]) {
+            groups.push(node.start(CellId(1), otherwise, Arc::new(NoSnapshots)).await.expect("it starts"));
+        }
+        let leader = &groups[0];
+        let mut status = leader.status();
+        while status.role != Role::Leader {
+            status = leader.changed(status.change).await;
+        }
+        leader.change_members((1..=NODES).map(NodeId).collect()).await.expect("all can vote");
+        let mut messages = Vec::new();
+        for spacing in [Duration::ZERO, APART] {
+            leader.set_spacing(spacing);
+            let before = net.messages();
+            for _ in 0..RECORDS {
+                leader.propose(status.term, vec![vec![1]]).expect("it leads");
+                Rig::sleep(APART).await;
+            }
+            messages.push(net.messages() - before);
+        }
+        // Four messages are a request to each follower and its answer. Heartbeats add less than one.
+        assert!(messages[0] > 7 * RECORDS && messages[1] < 5 * RECORDS, "{messages:?}");
+        // More often than heartbeats come, which carry the commit index too.
+        for _ in 0..5 {
+            let before = leader.status().committed;
+            leader.propose(status.term, vec![vec![2]]).expect("it leads");
+            Rig::sleep(APART * 3).await;
+            assert!(groups.iter().all(|group| group.status().committed > before));
+            assert!(groups.iter().all(|group| group.status().committed == leader.status().committed));
+        }
+    });
+}

@@ -35,6 +35,10 @@ pub struct Hub {
     answered: Notify,
     /// Whether nodes refuse the requests for stores that the first release does not know.
     pub is_first_release: AtomicBool,
+    /// Whether nodes behave like a release that takes forwarded inputs only one by one.
+    lacks_batches: AtomicBool,
+    /// Requests with one forwarded input, and with a batch of them.
+    forwarded: [AtomicU64; 2],
 }
 
 /// One node's end of it.
@@ -53,10 +57,23 @@ impl Wire for End {
             if hub.is_first_release.load(Ordering::SeqCst) && request.service == ServiceId::Blob && request.body[0] >= 11 {
                 return Err(WireError::Refused(Refused::Invalid("unknown variant".into())));
             }
+            let lacks_batches = hub.lacks_batches.load(Ordering::SeqCst);
+            if request.service == ServiceId::Cell {
+                let is_batch = request.body[0] == 0xfe;
+                hub.forwarded[usize::from(is_batch)].fetch_add(1, Ordering::SeqCst);
+                if is_batch && lacks_batches {
+                    return Ok(br#"{"invalid":"input: unknown format"}"#.to_vec());
+                }
+            }
+            let is_older = lacks_batches && request.service == ServiceId::Control;
+            let as_sent = |body: Vec<u8>| {
+                if is_older { String::from_utf8_lossy(&body).replace(r#""takes_batches":true,"#, "").into_bytes() } else { body }
+            };
+            let request = Request { body: as_sent(request.body), ..request };
             let answer = service.ok_or(WireError::Unreachable)?.serve(from, request);
             let answer = tokio::time::timeout(Duration::from_millis(deadline.0), answer).await;
             hub.answered.notify_waiters();
-            answer.map_err(|_| WireError::TimedOut)?.map_err(WireError::Refused)
+            answer.map_err(|_| WireError::TimedOut)?.map(as_sent).map_err(WireError::Refused)
         })
     }
 }
@@ -351,6 +368,46 @@ async fn a_node_whose_log_is_gone_everywhere_is_sent_a_snapshot() {
     assert_eq!(told, events[1..].iter().map(|event| event.no.to_string()).collect::<Vec<_>>());
     drop(stream);
     for node in [c, b, a] {
+        within("a drain", node.drain()).await.expect("clean");
+    }
+}
+
+/// A follower's inputs share requests, and none is lost, repeated or reordered when the leader changes or an older release returns.
+/// With one thread, inputs that are submitted together are all queued before the first is sent.
+#[tokio::test]
+async fn forwarded_inputs_travel_in_batches_unless_a_node_is_older() {
+    const CUSTOMERS: u64 = 40;
+    let hub = Arc::<Hub>::default();
+    let nodes = all(&hub, &[21, 22, 23].map(FaultyDisk::new), |_| {}).await;
+    hub.until("a leader", async || leader(&nodes).is_some()).await;
+    let first = leader(&nodes).unwrap_or_default();
+    let (follower, heir) = (&nodes[(first + 1) % 3], NODES[(first + 2) % 3]);
+    let customers: Vec<_> = (1..=CUSTOMERS).map(|number| Customer::new(follower, TENANT, WEB, number.into())).collect();
+    let all_say = async |text: &str| {
+        futures_util::future::join_all(customers.iter().map(|customer| customer.says(text))).await;
+    };
+    let requests = || hub.forwarded.each_ref().map(|count| count.swap(0, Ordering::SeqCst));
+    // Batches begin once the follower has heard every node.
+    let knows_all = || follower.cluster().expect("one of several").standings().iter().all(|node| node.decides > 0);
+    hub.until("every node's news", async || knows_all()).await;
+    futures_util::future::join_all(customers.iter().map(Customer::begin)).await;
+    requests();
+    all_say("one").await;
+    all_say("two").await;
+    let [alone, batches] = requests();
+    assert!(alone == 0 && (2..CUSTOMERS / 2).contains(&batches), "{alone} single inputs and {batches} batches");
+
+    tokio::join!(all_say("three"), nodes[first].cluster().expect("one of several").hand_over(Some(heir)));
+    hub.lacks_batches.store(true, Ordering::SeqCst);
+    requests();
+    all_say("four").await;
+    assert!(requests()[0] >= CUSTOMERS, "each input has a request of its own");
+    for customer in &customers {
+        let texts: Vec<String> = customer.texts().await.into_iter().map(|(_, text)| text).collect();
+        assert_eq!(texts, ["one", "two", "three", "four"]);
+    }
+    hub.agree(&nodes.iter().collect::<Vec<_>>()).await;
+    for node in nodes {
         within("a drain", node.drain()).await.expect("clean");
     }
 }

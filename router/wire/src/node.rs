@@ -17,7 +17,7 @@ use crate::trust::{AllowList, Trust};
 use crate::view::{Counts, PeerView, Reading};
 use bytes::Bytes;
 use quinn::crypto::rustls::{QuicClientConfig, QuicServerConfig};
-use quinn::{AsyncUdpSocket, EndpointConfig, Runtime, TokioRuntime, TransportConfig, VarInt};
+use quinn::{AckFrequencyConfig, AsyncUdpSocket, EndpointConfig, Runtime, TokioRuntime, TransportConfig, VarInt};
 use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -361,7 +361,11 @@ fn transport(config: &Config) -> TransportConfig {
     let mut transport = TransportConfig::default();
     let silence = config.pace.silence;
     let window = u32::try_from(config.limits.outbox_bytes).unwrap_or(u32::MAX);
+    // A busy peer answers soon anyway, and its answer carries the acknowledgement. By default every second packet costs a datagram.
+    let mut acks = AckFrequencyConfig::default();
+    acks.ack_eliciting_threshold(VarInt::from_u32(3)).reordering_threshold(VarInt::from_u32(1));
     transport
+        .ack_frequency_config(Some(acks))
         .max_concurrent_bidi_streams(VarInt::from_u32(0))
         .max_concurrent_uni_streams(VarInt::from_u32(65))
         .datagram_receive_buffer_size(None)

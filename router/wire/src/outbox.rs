@@ -125,6 +125,8 @@ impl Outbox {
                 }
             } else if stage == Stage::Open {
                 self.work.notified().await;
+                // Other tasks that are ready now add their frames first, so that all share a datagram.
+                tokio::task::yield_now().await;
             } else {
                 // An error means that the stream has ended already.
                 let _ = stream.finish();

@@ -10,6 +10,7 @@ use super::layers::Path as Field;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use tidegate_core::SEM_VERSION;
 use tidegate_model::{CellId, NodeId, TenantId};
 use tidegate_router::cluster::CELLS_MAX;
@@ -19,6 +20,8 @@ use tidegate_wire::{Identity, KeyId};
 const NODES_MAX: usize = 7;
 /// Gateways at most: the leader sends the whole log to each.
 const GATEWAYS_MAX: usize = 24;
+/// The largest `batch_ms`. An input at a follower can wait three times as long, and admission control acts at 100 ms.
+const BATCH_MS_MAX: u64 = 20;
 /// The shortest secret.
 const SECRET_BYTES_MIN: usize = 32;
 
@@ -41,6 +44,8 @@ pub struct Membership {
     pub decides: u32,
     /// So many cells.
     pub cells: u32,
+    /// The time between two batches of a busy log.
+    pub batch_spacing: Duration,
 }
 
 /// A node of a cluster.
@@ -123,6 +128,9 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
     if !(1..=CELLS_MAX).contains(&cluster.cells) {
         faults.add(&at.then("cells"), "cluster.cells", format!("must be 1 to {CELLS_MAX}, found {}", cluster.cells));
     }
+    if cluster.batch_ms > BATCH_MS_MAX {
+        faults.add(&at.then("batch_ms"), "cluster.batch_ms", format!("must be 0 to {BATCH_MS_MAX}, found {}", cluster.batch_ms));
+    }
     if cluster.name.is_empty() {
         faults.add(&at.then("name"), "cluster.name", "a cluster name is required; nodes with a different one are rejected");
     }
@@ -158,7 +166,8 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
     }
     let digest: [u8; 32] = Sha256::digest(cluster.name.as_bytes()).into();
     let id = u64::from_le_bytes(digest[..8].try_into().ok()?);
-    Some(Membership { cluster: id, me: me.id, listen, key_files, nodes, secret: secret?, decides, cells: cluster.cells })
+    let (cells, batch_spacing) = (cluster.cells, Duration::from_millis(cluster.batch_ms));
+    Some(Membership { cluster: id, me: me.id, listen, key_files, nodes, secret: secret?, decides, cells, batch_spacing })
 }
 
 fn secret(base: &Path, cluster: &Cluster, at: &Field, faults: &mut Faults<'_>) -> Option<Vec<u8>> {

@@ -116,6 +116,10 @@ const fn segment_mib() -> u32 {
     64
 }
 
+const fn batch_ms() -> u64 {
+    5
+}
+
 const fn one_cell() -> u32 {
     1
 }
@@ -157,6 +161,11 @@ pub struct Cluster {
     #[serde(default = "one_cell")]
     #[schemars(range(min = 1, max = 64))]
     pub cells: u32,
+    /// Milliseconds between two replicated batches under load: 0 to 20. A higher value saves CPU and adds latency at a peak. An input
+    /// that comes alone never waits.
+    #[serde(default = "batch_ms")]
+    #[schemars(range(min = 0, max = 20))]
+    pub batch_ms: u64,
     /// Every node, this one included.
     #[serde(default)]
     pub node: Vec<ClusterNode>,

@@ -26,7 +26,7 @@ use tidegate_router::webhook::WebhooksConfig;
 /// The most time between two batches of a busy log. Nobody on a network notices it, and it saves most syncs and wake-ups.
 const BATCH_SPACING: Duration = Duration::from_millis(2);
 /// A conversation's actor stops after this long without an event, so that a waiting customer does not hold its memory.
-const ACTOR_IDLE: Duration = Duration::from_secs(4);
+const ACTOR_IDLE: Duration = Duration::from_secs(1);
 
 /// Builds a [`Server`]. Only [`Self::config_file`] is required.
 #[derive(Default)]
@@ -188,7 +188,8 @@ fn cell_of(checked: &Checked, dir: &Path, cell: CellId, clock: Option<&Arc<dyn C
         .with_segment_bytes(checked.segment_bytes)
         .with_retain(checked.retain)
         .with_prefault_bytes(checked.prefault_bytes * tenants.len() as u64 / checked.tenants.len().max(1) as u64)
-        .with_company(BATCH_SPACING);
+        .with_company(BATCH_SPACING)
+        .with_replicated_spacing(checked.cluster.as_ref().map(|cluster| cluster.batch_spacing));
     let source = super::clock::Believed(clock.unwrap_or(cell.source()).clone(), checked.max_downtime);
     NodeBuilder::new(name_of(checked), cell.with_source(Arc::new(source)), tenants)
         .with_live(LiveConfig { idle_after: ACTOR_IDLE, ..LiveConfig::default() })

@@ -4,6 +4,8 @@
 //! from a few thousand entries a second on, a handful at a time. So two batches begin a span apart that grows with the rate, up to
 //! the configured company. Whoever comes alone never waits. Lineage: the group commit timers of Helland et al., 1987. It refuses to know
 //! what an entry is, and reads no clock.
+//!
+//! A replicated batch costs a sync on every node and several datagrams, so its span rises earlier ([`Pace::replicated`]).
 
 use crate::primitive::Instant;
 use std::time::Duration;
@@ -12,10 +14,16 @@ use std::time::Duration;
 const WINDOW: Duration = Duration::from_millis(10);
 /// Seconds between two batches for each entry a second: 1 ms at 1,000.
 const SPAN_BY_RATE: f64 = 1e-6;
+/// The window of a replicated log, which must hold several of its longer spans.
+const REPLICATED_WINDOW: Duration = Duration::from_millis(50);
+/// Entries a second at which a replicated log reaches its longest span. Below it the span falls with the square of the rate, so that a
+/// few callers who each wait for their answer are hardly slowed.
+const REPLICATED_FULL_RATE: f64 = 1_500.0;
 
 /// See the module head.
 pub(super) struct Pace {
     company: Duration,
+    is_replicated: bool,
     since: Instant,
     entries: usize,
     /// By the rate of the last window.
@@ -25,17 +33,26 @@ pub(super) struct Pace {
 
 impl Pace {
     pub fn new(company: Duration, now: Instant) -> Self {
-        Self { company, since: now, entries: 0, span: Duration::ZERO, had_company: false }
+        Self { company, is_replicated: false, since: now, entries: 0, span: Duration::ZERO, had_company: false }
     }
 
-    /// A batch of so many entries begins.
-    pub fn count(&mut self, entries: usize, now: Instant) {
+    /// For a replicated log, with spans of up to `longest`.
+    pub fn replicated(longest: Duration, now: Instant) -> Self {
+        Self { is_replicated: true, ..Self::new(longest, now) }
+    }
+
+    /// A batch of so many entries begins. If it `overlaps` one that is not committed yet, even a single entry did not come alone.
+    pub fn count(&mut self, entries: usize, overlaps: bool, now: Instant) {
         self.entries += entries;
-        self.had_company = entries > 1;
+        self.had_company = entries > 1 || overlaps;
         let watched = now.saturating_duration_since(self.since);
-        if watched >= WINDOW {
+        if watched >= if self.is_replicated { REPLICATED_WINDOW } else { WINDOW } {
             let rate = self.entries as f64 / watched.as_secs_f64();
-            self.span = Duration::from_secs_f64(rate * SPAN_BY_RATE).min(self.company);
+            self.span = if self.is_replicated {
+                self.company.mul_f64((rate / REPLICATED_FULL_RATE).min(1.0).powi(2))
+            } else {
+                Duration::from_secs_f64(rate * SPAN_BY_RATE).min(self.company)
+            };
             (self.since, self.entries) = (now, 0);
         }
     }
@@ -54,12 +71,15 @@ mod tests {
 
     /// The span in microseconds after each of these stretches: a tenth of a second of batches of so many entries, so many microseconds apart.
     fn spans<const N: usize>(company: Duration, stretches: [(usize, u64); N]) -> [u64; N] {
-        let mut now = Instant::now();
-        let mut pace = Pace::new(company, now);
+        spans_of(Pace::new(company, Instant::now()), false, stretches)
+    }
+
+    fn spans_of<const N: usize>(mut pace: Pace, overlaps: bool, stretches: [(usize, u64); N]) -> [u64; N] {
+        let mut now = pace.since;
         stretches.map(|(entries, apart_us)| {
             for _ in 0..100_000 / apart_us {
                 now += Duration::from_micros(apart_us);
-                pace.count(entries, now);
+                pace.count(entries, overlaps, now);
             }
             (pace.span().as_secs_f64() * 1e6).round() as u64
         })
@@ -74,5 +94,20 @@ mod tests {
     #[test]
     fn a_caller_who_waits_for_each_answer_is_never_held_up() {
         assert_eq!(spans(COMPANY, [(1, 10), (25, 500), (1, 10)]), [0, 500, 0]);
+    }
+
+    fn replicated() -> Pace {
+        Pace::replicated(Duration::from_millis(5), Instant::now())
+    }
+
+    #[test]
+    fn a_replicated_log_reaches_its_longest_span_only_under_load() {
+        assert_eq!(spans_of(replicated(), false, [(3, 10_000), (3, 5_000), (10, 5_000), (3, 10_000)]), [200, 800, 5_000, 200]);
+    }
+
+    #[test]
+    fn single_entries_are_spaced_only_when_they_overlap() {
+        assert_eq!(spans_of(replicated(), false, [(1, 500)]), [0]);
+        assert_eq!(spans_of(replicated(), true, [(1, 500)]), [5_000]);
     }
 }

@@ -50,6 +50,7 @@ pub struct CellBuilder {
     pub(crate) batch_bytes: usize,
     pub(crate) batches_ahead: usize,
     pub(crate) company: Duration,
+    pub(crate) replicated_spacing: Option<Duration>,
     pub(crate) apply_age_max: Duration,
     pub(crate) apply_backlog_max: u64,
     pub(crate) hash_every: u64,
@@ -83,6 +84,7 @@ impl Default for CellBuilder {
             batch_bytes: 1 << 20,
             batches_ahead: 512,
             company: Duration::from_micros(500),
+            replicated_spacing: None,
             apply_age_max: Duration::from_millis(200),
             apply_backlog_max: 1 << 15,
             hash_every: 4_096,
@@ -139,6 +141,11 @@ impl CellBuilder {
     /// The longest time that a batch waits for more entries.
     pub fn with_company(self, company: Duration) -> Self {
         Self { company, ..self }
+    }
+
+    /// For a replicated log: the time between two batches under load. It replaces [`Self::with_company`].
+    pub fn with_replicated_spacing(self, replicated_spacing: Option<Duration>) -> Self {
+        Self { replicated_spacing, ..self }
     }
 
     /// How much of the old log is kept.
@@ -245,6 +252,7 @@ impl CellBuilder {
         range("batch_bytes", self.batch_bytes as u64, 64 << 10, 16 << 20, "65536 to 16777216 bytes")?;
         range("batches_ahead", self.batches_ahead as u64, 1, 1_024, "1 to 1024 batches")?;
         range("company", self.company.as_micros() as u64, 0, 5_000, "0 to 5000 microseconds")?;
+        range("replicated_spacing", self.replicated_spacing.unwrap_or_default().as_millis() as u64, 0, 20, "0 to 20 ms")?;
         range("apply_age_max", self.apply_age_max.as_millis() as u64, 1, 60_000, "1 to 60000 ms")?;
         range("apply_backlog_max", self.apply_backlog_max, 1, 1 << 24, "1 to 16777216 entries")?;
         range("hash_every", self.hash_every, 16, 1 << 24, "16 to 16777216 entries")?;

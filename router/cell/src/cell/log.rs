@@ -69,6 +69,12 @@ pub trait CellLog: Send + 'static {
     /// those who wait for it can be told.
     fn propose(&mut self, batch: Committed) -> Result<(), (LogError, Committed)>;
 
+    /// Called before each batch: the next one is expected `spacing` after it. Zero says nothing about the next one.
+    #[doc(hidden)]
+    fn set_spacing(&mut self, spacing: std::time::Duration) {
+        let _ = spacing;
+    }
+
     /// The next durable batch, in order; `None` when there is none now, or a [`Turn`] stands before it. Every entry of it
     /// survives whatever the log promises to survive.
     fn committed(&mut self) -> Option<Committed>;

@@ -60,6 +60,8 @@ pub(crate) struct Proposer {
     tenants: BTreeMap<TenantId, Own>,
     own: VecDeque<Vec<u8>>,
     next: Seq,
+    /// The newest entry that the log has committed.
+    committed: Seq,
     limits: Limits,
     pace: Pace,
     /// When it proposed last.
@@ -139,8 +141,12 @@ impl Proposer {
             tenants: BTreeMap::new(),
             own: first.unwrap_or_default().into(),
             next,
+            committed: Seq(next.0.saturating_sub(1)),
             limits,
-            pace: Pace::new(config.company, Instant::now()),
+            pace: match config.replicated_spacing {
+                Some(longest) => Pace::replicated(longest, Instant::now()),
+                None => Pace::new(config.company, Instant::now()),
+            },
             proposed: Instant::now(),
             looked: Timestamp(0),
             unapplied: VecDeque::new(),
@@ -192,13 +198,17 @@ impl Proposer {
             }
             let gathering = self.pace.span().saturating_sub(self.proposed.elapsed());
             if !ended && !gathering.is_zero() && self.fair.waiting() < self.limits.entries / 2 {
-                // Unarmed: a push does not wake us, the whole wait is for company.
-                parker.park(Some(gathering));
+                // A push does not wake us: the whole wait is for company. A commit does, because its callers wait for it.
+                if !self.log.poll_news(&mut parker.context()) {
+                    parker.park(Some(gathering));
+                }
                 continue;
             }
             self.proposed = Instant::now();
+            let overlaps = self.committed.0 + 1 < self.next.0;
             let batch = self.batch(now);
-            self.pace.count(batch.len(), self.proposed);
+            self.pace.count(batch.len(), overlaps, self.proposed);
+            self.log.set_spacing(self.pace.span());
             if let Some(Err(error)) = self.shared.sealer.as_ref().map(|sealer| sealer.make_durable()) {
                 return self.failed(&error, Some(batch));
             }
@@ -520,6 +530,7 @@ impl Proposer {
     /// A batch is durable: publish, measure, pass on.
     fn committed(&mut self, mut batch: Committed) {
         let last = batch.last();
+        self.committed = last;
         // Others' entries; a leader is always ahead of what is committed.
         self.next = self.next.max(Seq(last.0 + 1));
         if !planted(Plant::AnswerBeforeWatermark) {

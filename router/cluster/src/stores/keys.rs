@@ -19,7 +19,7 @@ use tidegate_model::{ConversationId, CustomerId, Millis, TenantId};
 use tidegate_store::keys::{EraseError, Keys, Need, Whom};
 use tidegate_store::replicated::{AT_ONCE, Name, Object, Shelf};
 use tokio::sync::{Notify, oneshot};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until};
 
 /// Inputs that wait for a key at most; one more is told to come again.
 pub(crate) const SETTLING_MAX: usize = 1 << 14;
@@ -34,6 +34,11 @@ const BORROW_PATIENCE: Duration = Duration::from_secs(5);
 const BORROW_ANSWER: Millis = Millis(2_000);
 /// Between two tries.
 const PAUSE: Duration = Duration::from_millis(50);
+
+/// Under load, keys are settled once for this many batches of the log. Only a conversation's first text waits for it, and a round costs
+/// more than a batch: two exchanges, and a sync on every node.
+const BATCHES_PER_ROUND: u32 = 4;
+const ROUND_SPACING_MAX: Duration = Duration::from_millis(20);
 
 type Answer = Result<(), PortError>;
 
@@ -125,7 +130,12 @@ impl Cluster {
     pub(crate) async fn keep_settling(self) {
         let Some(keys) = self.inner.depot.keys().cloned() else { return };
         let settling = &self.inner.depot.settling;
+        let mut began = Instant::now();
         while !self.has_ended() {
+            let due = began + (self.inner.group.spacing() * BATCHES_PER_ROUND).min(ROUND_SPACING_MAX);
+            if due > Instant::now() && settling.length() < AT_ONCE as u64 / 2 {
+                sleep_until(due).await;
+            }
             let batch: Vec<_> = {
                 let mut waiting = settling.waiting.lock();
                 let count = waiting.len().min(AT_ONCE);
@@ -136,6 +146,7 @@ impl Cluster {
                 let _rung = tokio::time::timeout(Duration::from_secs(1), settling.rung.notified()).await;
                 continue;
             }
+            began = Instant::now();
             let mut needs = BTreeMap::<Name, Need>::new();
             for (need, _) in &batch {
                 let known = needs.entry(need.name).or_insert(*need);

@@ -11,6 +11,7 @@
 
 mod answer;
 mod beats;
+mod commit_delay;
 mod keeper;
 mod machine;
 mod peer;

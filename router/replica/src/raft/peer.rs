@@ -5,22 +5,24 @@
 //! told which life the node's replica has now. A replica that denies what it has acknowledged in the same term has forgotten: the
 //! engine would believe it or panic, so it never hears of that; the replica does. Questions may be asked twice: every one of them can be.
 
+use super::commit_delay::delay_commits;
 use super::machine::Named;
 use super::replica::{Desktop, Replica};
 use super::types::{self, Bid, Types};
 use crate::Runtime;
 use crate::codec::message::{Address, Answer, Candidate, Question, put_append};
 use crate::config::Timing;
-use crate::log::Shard;
+use crate::group::Core;
 use crate::log::entry::{Member, Reign, Stamp};
 use crate::signal::{Signal, lock};
-use crate::snapshot::Snapshots;
 use bytes::Bytes;
+use futures_util::Stream;
 use openraft::async_runtime::Select2;
+use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
-use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
+use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2, stream_append_sequential};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderError, TransferLeaderRequest,
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult, TransferLeaderError, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{LogId, OptionalSend};
@@ -91,8 +93,7 @@ pub struct Network<R> {
 /// The way to one member.
 pub struct Way<R> {
     desktop: Arc<Desktop>,
-    shard: Arc<Shard>,
-    snapshots: Arc<dyn Snapshots>,
+    core: Arc<Core>,
     peers: Arc<Peers>,
     me: Member,
     to: Member,
@@ -103,8 +104,7 @@ impl<R> Clone for Way<R> {
     fn clone(&self) -> Self {
         Self {
             desktop: Arc::clone(&self.desktop),
-            shard: Arc::clone(&self.shard),
-            snapshots: Arc::clone(&self.snapshots),
+            core: Arc::clone(&self.core),
             peers: Arc::clone(&self.peers),
             runtime: PhantomData,
             ..*self
@@ -140,8 +140,7 @@ impl<R: Runtime> Way<R> {
     pub fn new(replica: &Replica<R>, me: Member, to: Member) -> Self {
         Self {
             desktop: Arc::clone(&replica.desktop),
-            shard: Arc::clone(&replica.core.shard),
-            snapshots: Arc::clone(&replica.core.snapshots),
+            core: Arc::clone(&replica.core),
             peers: Arc::clone(&replica.peers),
             me,
             to,
@@ -154,7 +153,7 @@ impl<R: Runtime> Way<R> {
     }
 
     fn address(&self) -> Address {
-        Address { origin: self.shard.state().origin, to: self.to.life, from: self.me.life }
+        Address { origin: self.core.shard.state().origin, to: self.to.life, from: self.me.life }
     }
 
     /// Asks a question and reads the answer.
@@ -164,7 +163,7 @@ impl<R: Runtime> Way<R> {
 
     async fn exchange(&self, body: Vec<u8>, deadline: Duration) -> Result<Answer, Unanswered> {
         // The wire keeps the deadline; one that does not must not hold the stream all the same.
-        let request = Request { service: ServiceId::Raft, cell: self.shard.cell, body };
+        let request = Request { service: ServiceId::Raft, cell: self.core.shard.cell, body };
         let ms = u64::try_from(deadline.as_millis()).unwrap_or(u64::MAX).max(1);
         let asked = self.desktop.wire.request(self.to.node, request, Millis(ms));
         self.read(R::timeout(deadline.saturating_mul(2), asked).await.unwrap_or(Err(WireError::TimedOut)))
@@ -172,7 +171,7 @@ impl<R: Runtime> Way<R> {
 
     /// As [`Way::exchange`], for what can wait a moment.
     async fn exchange_with_others(&self, body: Vec<u8>, deadline: Duration) -> Result<Answer, Unanswered> {
-        let asked = super::beats::ask::<R>(&self.desktop, self.to.node, self.shard.cell, body, deadline);
+        let asked = super::beats::ask::<R>(&self.desktop, self.to.node, self.core.shard.cell, body, deadline);
         self.read(R::timeout(deadline.saturating_mul(2), asked).await.unwrap_or(Err(WireError::TimedOut)))
     }
 
@@ -183,7 +182,7 @@ impl<R: Runtime> Way<R> {
         })?;
         match Answer::decode(&bytes) {
             Ok(Answer::Life { life, origin, .. }) if self.to.life != 0 => {
-                if origin == 0 || origin == self.shard.state().origin {
+                if origin == 0 || origin == self.core.shard.state().origin {
                     self.peers.met(self.to.node, life);
                 }
                 Err(Unanswered::Later(format!("{} was reset", self.to)))
@@ -199,7 +198,7 @@ impl<R: Runtime> Way<R> {
 
     /// The member denies what it acknowledged: it is told, and the engine is not.
     async fn tell_forgotten(&self, stamp: Stamp) {
-        tracing::warn!(cell = %self.shard.cell, member = %self.to, %stamp, "a replica is missing an entry that it acknowledged: it must be rebuilt");
+        tracing::warn!(cell = %self.core.shard.cell, member = %self.to, %stamp, "a replica is missing an entry that it acknowledged: it must be rebuilt");
         let deadline = self.timing().append;
         // Unheard, it is said again at the next denial.
         let _heard = self.ask(&Question::Forgot(stamp), deadline).await;
@@ -228,7 +227,7 @@ impl<R: Runtime> Way<R> {
         let mut offset = 0;
         while offset < named.bytes {
             let piece = self.desktop.config.limits.piece_bytes;
-            let snapshots = Arc::clone(&self.snapshots);
+            let snapshots = Arc::clone(&self.core.snapshots);
             let read = self.desktop.hands.run::<R, _>(move || snapshots.read(&named, offset, piece)).await;
             let bytes = read.and_then(|read| read).map_err(|error| Unanswered::Later(error.to_string()))?;
             if bytes.is_empty() {
@@ -268,6 +267,8 @@ impl<R: Runtime> Way<R> {
         }
     }
 }
+
+type Appended<'s, R> = BoxStream<'s, Result<StreamAppendResult<Types<R>>, RPCError<Types<R>>>>;
 
 type Offered = openraft::Snapshot<Reign, Member, (), Named>;
 
@@ -320,6 +321,14 @@ impl<R: Runtime> RaftNetworkV2<Types<R>> for Way<R> {
             Answer::Higher(vote) => Ok(AppendEntriesResponse::HigherVote(types::raft_vote(vote))),
             answer => Err(rpc(self.unexpected(&answer))),
         }
+    }
+
+    fn stream_append<'s, S>(&'s mut self, input: S, option: RPCOption) -> BoxFuture<'s, Result<Appended<'s, R>, RPCError<Types<R>>>>
+    where
+        S: Stream<Item = AppendEntriesRequest<Types<R>>> + OptionalSend + Unpin + 'static,
+    {
+        let input = delay_commits::<R>(input, Arc::clone(&self.core));
+        stream_append_sequential(self, input, option)
     }
 
     async fn vote(&mut self, rpc: VoteRequest<Types<R>>, _option: RPCOption) -> Result<VoteResponse<Types<R>>, RPCError<Types<R>>> {

@@ -218,7 +218,15 @@ impl Keys {
         self.need_of(tenant, conversation, customer)
     }
 
-    /// The same of a thread whose customer may be known by now.
+    /// A follower's guess whether the leader must settle a key before it can seal this input. Does not read the disk.
+    pub fn may_need_key(&self, tenant: TenantId, input: &Input<'_>) -> bool {
+        let Some((conversation, customer)) = self.said(tenant, input).map(|said| said.thread) else { return false };
+        let cache = self.table.cache.read();
+        let held = cache.held(By::Conversation(tenant, conversation));
+        held.is_none_or(|(_, held)| held.is_grave() || !customer.is_none() && held.customer != customer)
+    }
+
+    /// As [`Self::need`], of a thread whose customer may be known by now.
     pub fn need_of(&self, tenant: TenantId, conversation: ConversationId, customer: CustomerId) -> Option<Need> {
         let shared = self.inner.shared.as_ref()?;
         let need = Need { name: name(tenant, conversation), customer };
