@@ -49,6 +49,7 @@ agent = Agent
 customer = Customer
 contact-numbered = Contact { $id }
 history-behind = The history is catching up. The newest contacts may be missing.
+index-behind = Search is catching up after heavy traffic. Some recent conversations may be missing from these results.
 email = E-mail
 tags = Tags
 findings = Review findings

@@ -9,6 +9,7 @@ show-list = Show the list: { $list }
 go-to-list = Go to the list
 search-hint = Search conversations
 search-history = Search the history
+index-behind = Search is catching up after heavy traffic. Some recent conversations may be missing from these results.
 overdue = { $count } overdue
 filter-status = Status
 filter-channel = Channel

@@ -9,6 +9,7 @@ show-list = 显示列表：{ $list }
 go-to-list = 转到会话列表
 search-hint = 搜索会话
 search-history = 在历史会话中搜索
+index-behind = 流量高峰期间的搜索索引正在补建，结果中可能缺少部分近期会话。
 overdue = { $count } 个超时
 filter-status = 状态
 filter-channel = 渠道

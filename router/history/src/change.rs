@@ -171,7 +171,12 @@ pub(crate) struct Queue {
 
 impl Change {
     fn bytes(&self) -> usize {
-        size_of::<Self>() + if let What::Item { body, .. } = &self.what { body.len() } else { 0 }
+        let owned = match &self.what {
+            What::Item { body, .. } => body.len(),
+            What::Ended(_) => size_of::<ContactRecord>(),
+            _ => 0,
+        };
+        size_of::<Self>() + owned
     }
 }
 

@@ -94,6 +94,8 @@ pub(crate) struct Changed<'a> {
     pub hourly: BTreeMap<(u64, &'static str, u64, u64), u64>,
     pub labels: BTreeMap<(&'static str, u64), &'a str>,
     pub has_left: bool,
+    /// The node is under pressure, so contacts are only queued for the search index.
+    pub defers_indexing: bool,
     /// Also when a scheduled task has started or ended. After either, contacts' ids and start times may differ in order.
     pub has_set_clock: bool,
 }

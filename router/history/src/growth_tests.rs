@@ -18,9 +18,9 @@ use tidegate_model::{
     AccountId, CellId, ContactId, ConversationId, CustomerId, Millis, QueueName, SeatId, Seq, TenantId, Timestamp,
 };
 
-const TENANT: TenantId = TenantId(1);
+pub(crate) const TENANT: TenantId = TenantId(1);
 /// One contact begins in each such span.
-const GAP_MS: u64 = HOUR_MS / 10;
+pub(crate) const GAP_MS: u64 = HOUR_MS / 10;
 
 thread_local!(static STEPS: RefCell<BTreeMap<String, i32>> = const { RefCell::new(BTreeMap::new()) });
 
@@ -30,7 +30,8 @@ pub fn count(sql: &str, steps: i32) {
 
 #[derive(Default)]
 pub(crate) struct Node {
-    has_erased: AtomicBool,
+    pub has_erased: AtomicBool,
+    pub is_overloaded: AtomicBool,
 }
 
 impl Host for Node {
@@ -40,6 +41,10 @@ impl Host for Node {
 
     fn has_keys(&self) -> bool {
         true
+    }
+
+    fn is_overloaded(&self) -> bool {
+        self.is_overloaded.load(Ordering::Relaxed)
     }
 
     fn decrypt(&self, _: TenantId, _: ConversationId, _: &Item, body: Arc<[u8]>) -> Arc<[u8]> {
@@ -75,10 +80,10 @@ fn changes(number: u64) -> impl Iterator<Item = Change> {
     all.into_iter().map(move |what| Change { tenant: TENANT, seq: Seq(number), logged_at: began_at, at: began_at, what })
 }
 
-fn project(history: &History, numbers: Range<u64>) {
+pub(crate) fn project(history: &History, numbers: Range<u64>, defers_indexing: bool) {
     let changes: Vec<_> = numbers.clone().flat_map(changes).collect();
     let written = history.shared.write(|db| {
-        let (mut open, mut changed) = (store::load(db, TENANT, CellId(1))?, Changed::default());
+        let (mut open, mut changed) = (store::load(db, TENANT, CellId(1))?, Changed { defers_indexing, ..Changed::default() });
         changes.iter().for_each(|change| open.apply(change, &mut changed));
         store::write(&history.shared, db, TENANT, &open, &changed)?;
         let segments: Vec<_> = numbers.map(|number| crate::sql::params![number, at(number)]).collect();
@@ -93,10 +98,12 @@ fn steps(stored: u64) -> BTreeMap<String, i32> {
     let retention = Retention { messages: Some(Millis(11 * GAP_MS)), records: Some(Millis(16 * GAP_MS)), ..Retention::default() };
     let settings = Settings { schema: None, database: None, retention: [(TENANT, retention)].into() };
     let history = History::new(settings, home.path().into(), 0, b"secret", node.clone());
-    project(&history, 1..stored);
+    project(&history, 1..stored, false);
     STEPS.take();
 
-    project(&history, stored..stored + 10);
+    project(&history, stored..stored + 5, false);
+    project(&history, stored + 5..stored + 10, true);
+    assert!(history.index_all(TENANT));
     let (middle, conversation) = (stored / 2, ConversationId((stored / 2).into()));
     assert_eq!(history.transcript(TENANT, conversation, 0, 10).expect("read").len(), 5);
     assert_eq!(history.head(TENANT, conversation), Ok(5));

@@ -1,10 +1,13 @@
 //! Writes the search index: for each contact, the keyed hashes of its words.
 //!
 //! A contact is indexed in the transaction that ends it. What would slow the projector down goes through a queue, which is a range of
-//! rows in `progress`: open contacts, contacts with e-mails, whose stored files must be read, and the contacts of earlier releases.
+//! rows in `progress`: open contacts, contacts with e-mails, whose stored files must be read, the contacts of earlier releases,
+//! and all contacts while the node is under pressure. A row names a contact and holds no text, so whatever is erased or has expired by
+//! its turn is never indexed.
+//!
 //! [`History::index_due`] works the queue off in the background, and [`History::index_all`] before a search.
 
-use crate::rows::conversation_of;
+use crate::rows::{conversation_of, upsert};
 use crate::sql::{Db, Dialect, params};
 use crate::words::{Hashes, Term, Text, hashes_text};
 use crate::{Error, History, Shared};
@@ -20,9 +23,9 @@ use tidegate_model::{ContactId, ConversationId, CustomerId, Millis, TenantId, Ti
 /// The contacts of a tenant are numbered below this in the index.
 const CONTACTS_MAX: u64 = 1 << 32;
 /// An open contact is indexed in the background at most once in this time, however many messages it gets.
-const OPEN_DELAY: Millis = Millis(60_000);
-/// Queued contacts in one transaction.
-const BATCH: u64 = 16;
+pub(crate) const OPEN_DELAY: Millis = Millis(60_000);
+/// Queued contacts in one transaction. Under pressure, a round or a search does only one.
+pub(crate) const BATCH: u64 = 128;
 /// How long one round in the background, and one search, work on the queue.
 const ROUND: Duration = Duration::from_millis(250);
 const BEFORE_SEARCH: Duration = Duration::from_secs(2);
@@ -33,19 +36,29 @@ const MAIL_BYTES_MAX: usize = 128 << 10;
 const HASHES_MAX: usize = 50_000;
 /// The task in `progress` for indexing earlier contacts again; those below its id remain. Rename it when the tokens change.
 const REINDEX: &str = "search 3";
-/// Adds a row to `progress`. One that is there keeps its time, and is locked.
-const ENQUEUE: &str = "INSERT INTO progress VALUES (?1, ?2, ?3, ?4) ON CONFLICT (tenant, task) DO UPDATE SET id = excluded.id";
+/// Adds a row to `progress`. One that is there keeps the earlier time, and is locked.
+const ENQUEUE: &str = "INSERT INTO progress VALUES (?1, ?2, ?3, ?4) ON CONFLICT (tenant, task) DO UPDATE SET id = excluded.id,
+                       at_ms = CASE WHEN excluded.at_ms < progress.at_ms THEN excluded.at_ms ELSE progress.at_ms END";
 
 type Place = (ContactId, ConversationId);
 /// The hashes of the e-mails that have been read: of each one's text, and of its senders.
 type Mails = BTreeMap<FileHash, (Hashes, Hashes)>;
+
+/// What working off the queue does while the node is under pressure.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Pace {
+    /// It stops after one batch.
+    Yielding,
+    /// It goes on.
+    Full,
+}
 
 pub(crate) fn row_id(tenant: TenantId, contact: u64) -> u64 {
     u64::from(tenant.0) << 32 | contact.min(CONTACTS_MAX - 1)
 }
 
 /// A contact's row in the queue. Letters and digits alone sort alike under every collation.
-fn task(contact: u64) -> String {
+pub(crate) fn task(contact: u64) -> String {
     format!("index{contact:010}")
 }
 
@@ -81,6 +94,19 @@ pub fn tenants_to_index(history: &History, mut tenants: Vec<TenantId>) -> Result
     idle.sort_unstable();
     tenants.retain(|tenant| idle.binary_search(&tenant.0.into()).is_err());
     Ok(tenants)
+}
+
+/// How many contacts of these tenants are overdue for indexing. The time grows with their number. Blocking.
+///
+/// # Errors
+/// The database cannot be read.
+pub fn index_backlog(history: &History, tenants: &[TenantId]) -> Result<u64, Error> {
+    let sql = "SELECT count(*) FROM progress WHERE tenant = ?1 AND task > 'index' AND task < ?2 AND at_ms <= ?3";
+    let sets: Vec<_> =
+        tenants.iter().map(|tenant| params![tenant.0, task(CONTACTS_MAX), history.shared.host.now(*tenant)]).collect();
+    let mut count = 0;
+    history.read(|db| db.each(sql, &sets, &mut |_, row| count += row.int(0)))?;
+    Ok(count)
 }
 
 /// Who sent the customer's first e-mail among a contact's items, or else to whom an agent's first went, unless it is erased or has
@@ -142,7 +168,9 @@ fn write_entries(db: &mut Db, entries: &[(u64, Hashes)], replaces: bool) -> Resu
     if is_marked {
         secure(db, 1)?;
     }
-    let (empty, full): (Vec<_>, Vec<_>) = entries.iter().partition(|(_, hashes)| hashes.is_empty());
+    let (empty, mut full): (Vec<_>, Vec<_>) = entries.iter().partition(|(_, hashes)| hashes.is_empty());
+    // FTS5 writes out what it has gathered whenever a row id is lower than the one before.
+    full.sort_unstable_by_key(|(id, _)| *id);
     db.run_all("DELETE FROM search WHERE rowid = ?1", &empty.iter().map(|(id, _)| params![*id]).collect::<Vec<_>>())?;
     let sql = match db.dialect() {
         Dialect::Sqlite => "INSERT OR REPLACE INTO search (rowid, tokens) VALUES (?1, ?2)",
@@ -177,22 +205,29 @@ impl Shared {
     /// Brings the entries of these contacts up to what can be read of them now; one with e-mails is queued for that. Returns those
     /// whose bodies are all erased or expired.
     pub(crate) fn index(&self, db: &mut Db, tenant: TenantId, contacts: &[Place]) -> Result<Vec<ContactId>, Error> {
-        self.index_with(db, tenant, contacts, &[], None)
+        self.index_with(db, tenant, contacts, &BTreeMap::new(), None)
     }
 
-    /// As [`Self::index`], and queues the `open` contacts. With `mails`, it is the queue that is being worked off.
+    /// As [`Self::index`], and queues the contacts in `queued`, each after its delay. With `mails`, it is the queue that is being worked off.
     pub(crate) fn index_with(
         &self,
         db: &mut Db,
         tenant: TenantId,
         contacts: &[Place],
-        open: &[ContactId],
+        queued: &BTreeMap<ContactId, Millis>,
         mails: Option<&Mails>,
     ) -> Result<Vec<ContactId>, Error> {
+        let (now, key, mut rows) = (self.host.now(tenant), self.search_key(tenant), queued.clone());
         // The rows in the queue are also locks: nodes that share a database take turns on a contact, and lock in one order.
-        let (now, key) = (self.host.now(tenant), self.search_key(tenant));
-        let all: BTreeSet<u64> = contacts.iter().map(|(contact, _)| contact).chain(open).map(|contact| contact.0).collect();
-        enqueue(db, tenant, all.into_iter(), now + OPEN_DELAY)?;
+        for (contact, _) in contacts {
+            if db.dialect() == Dialect::Sqlite {
+                rows.remove(contact);
+            } else {
+                rows.insert(*contact, OPEN_DELAY);
+            }
+        }
+        let rows = rows.into_iter().map(|(contact, delay)| params![tenant.0, task(contact.0), now + delay, contact.0]);
+        db.run_all(ENQUEUE, &rows.collect::<Vec<_>>())?;
         let (items, stored) = (self.items_of(db, tenant, contacts, true)?, stored_hashes(db, tenant, contacts)?);
         let (mut erased, mut done, mut later, mut entries, mut replaces) = (Vec::new(), Vec::new(), Vec::new(), Vec::new(), false);
         let profiles = self.earlier_profiles(db, tenant, contacts)?;
@@ -202,9 +237,9 @@ impl Shared {
             if read.iter().all(Option::is_some) {
                 done.push(params![tenant.0, task(contact.0)]);
             } else if mails.is_some() {
-                later.push(params![tenant.0, task(contact.0), now + OPEN_DELAY]);
+                later.push(params![tenant.0, task(contact.0), now + OPEN_DELAY, contact.0]);
             } else {
-                later.push(params![tenant.0, task(contact.0), now]);
+                later.push(params![tenant.0, task(contact.0), now, contact.0]);
                 continue;
             }
             // Only erasure and expiry take hashes away, and not a key or a file that is out of reach for a moment.
@@ -228,28 +263,30 @@ impl Shared {
             }
         }
         write_entries(db, &entries, replaces)?;
-        db.run_all("UPDATE progress SET at_ms = ?3 WHERE tenant = ?1 AND task = ?2", &later)?;
+        db.run_all(&upsert("progress", "task", "task, at_ms, id"), &later)?;
         db.run_all("DELETE FROM progress WHERE tenant = ?1 AND task = ?2", &done).map(|()| erased)
     }
 }
 
 impl History {
-    /// Indexes everything that is queued, so that a search finds the newest messages. False if that takes too long or fails. Blocking.
+    /// Indexes everything that is queued, so that a search finds the newest messages. False if that takes too long or fails, or if the
+    /// node is under pressure and more than a few contacts are queued. Blocking.
     pub fn index_all(&self, tenant: TenantId) -> bool {
-        self.work_off(tenant, Timestamp(i64::MAX.cast_unsigned()), Instant::now() + BEFORE_SEARCH) == Ok(true)
+        self.work_off(tenant, Timestamp(i64::MAX.cast_unsigned()), Instant::now() + BEFORE_SEARCH, Pace::Yielding) == Ok(true)
     }
 
-    /// Does a short round of indexing: the queued contacts that are due, and then those that an earlier release indexed. Blocking.
+    /// Does a short round of indexing: the queued contacts that are due, and then those that an earlier release indexed. Says
+    /// whether that was all of them. Blocking.
     ///
     /// # Errors
     /// The database cannot be written.
-    pub fn index_due(&self, tenant: TenantId) -> Result<(), Error> {
-        self.index_until(tenant, self.shared.host.now(tenant), Instant::now() + ROUND).map(drop)
+    pub fn index_due(&self, tenant: TenantId) -> Result<bool, Error> {
+        self.index_until(tenant, self.shared.host.now(tenant), Instant::now() + ROUND, Pace::Yielding)
     }
 
     /// Indexes the queued contacts that are due by `due`, and those of earlier releases. False if the time ran out.
-    pub(crate) fn index_until(&self, tenant: TenantId, due: Timestamp, until: Instant) -> Result<bool, Error> {
-        while self.work_off(tenant, due, until)? {
+    pub(crate) fn index_until(&self, tenant: TenantId, due: Timestamp, until: Instant, pace: Pace) -> Result<bool, Error> {
+        while self.work_off(tenant, due, until, pace)? {
             if !self.enqueue_earlier(tenant)? {
                 return Ok(true);
             }
@@ -273,7 +310,7 @@ impl History {
     }
 
     /// Goes once through the queued contacts that are due by `due`, newest first. False if the time ran out.
-    fn work_off(&self, tenant: TenantId, due: Timestamp, until: Instant) -> Result<bool, Error> {
+    fn work_off(&self, tenant: TenantId, due: Timestamp, until: Instant, pace: Pace) -> Result<bool, Error> {
         let sql = "SELECT p.id, c.conversation FROM progress p LEFT JOIN contact c ON c.tenant = ?1 AND c.id = p.id
                    WHERE p.tenant = ?1 AND p.task > 'index' AND p.task < ?2 AND p.at_ms <= ?3 ORDER BY p.task DESC LIMIT ?4";
         let (shared, key, mut below) = (&*self.shared, self.shared.search_key(tenant), CONTACTS_MAX);
@@ -281,7 +318,7 @@ impl History {
             let (contacts, items) = self.read(|db| {
                 let place = |row: &dyn crate::sql::Row| (ContactId(row.int(0)), conversation_of(row.text(1)));
                 let contacts = db.all(sql, params![tenant.0, task(below), due, BATCH], place)?;
-                shared.items_of(db, tenant, &contacts, true).map(|items| (contacts, items))
+                shared.items_where(db, tenant, &contacts, "AND content = 'file'").map(|items| (contacts, items))
             })?;
             if contacts.is_empty() {
                 return Ok(true);
@@ -297,8 +334,11 @@ impl History {
                 }
                 taken += 1;
             }
-            shared.write(|db| shared.index_with(db, tenant, &contacts[..taken], &[], Some(&mails)))?;
+            shared.write(|db| shared.index_with(db, tenant, &contacts[..taken], &BTreeMap::new(), Some(&mails)))?;
             below = contacts[taken - 1].0.0;
+            if pace == Pace::Yielding && taken as u64 == BATCH && shared.is_under_pressure() {
+                break;
+            }
         }
         Ok(false)
     }

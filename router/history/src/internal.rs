@@ -1,7 +1,8 @@
 //! Shared with other Tidegate crates only; not covered by the compatibility promise.
 
-pub use crate::index::{first_sender, tenants_to_index};
+pub use crate::index::{first_sender, index_backlog, tenants_to_index};
 pub use crate::migrate::{Migration, MigrationError, migrate};
+pub use crate::pressure::is_under_pressure;
 pub use crate::responses::{
     Durations, Grouping, OpeningHours, Resolution, ResponseMetrics, Story, Tags, contact_stories, open_stories, response_report,
 };
@@ -12,4 +13,5 @@ pub use crate::senders::{chat_sender, conversations_with_mail_from};
 pub use crate::stays::{Levels, StayMetrics, levels_at, stay_report};
 pub use crate::tenant::{conversations_after, remove_tenants};
 pub use crate::timeline::Timeline;
+pub use crate::traffic::{ReadyMinutes, SlotTraffic, StaySample, TrafficScope, ready_minutes, slot_traffic, traffic_scope};
 pub use crate::words::PartQuery;

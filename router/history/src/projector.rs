@@ -21,10 +21,15 @@ use tidegate_model::{CellId, ContactId, Seq, TenantId, Timestamp};
 
 /// The time between two transactions, unless somebody waits for one.
 const ROUND: Duration = Duration::from_millis(500);
+/// The same after a large round on SQLite, where each transaction writes every page that it touched. Nodes that share a database
+/// keep the short round, because a reader on one cannot wake the writer on another.
+const LONG_ROUND: Duration = Duration::from_secs(2);
+/// A round with no more changes, about twenty chats, costs too little to put anything off.
+const SMALL: usize = 512;
 /// How often an idle projector checks that the database still has what it stored.
 const ROLLBACK_CHECK: Duration = Duration::from_secs(10);
 /// Changes in one transaction, give or take an entry.
-const BATCH: usize = 16_384;
+const BATCH: usize = 32_768;
 /// How long it waits for another node's copy, or for the cell that a tenant comes from.
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -58,6 +63,8 @@ pub(crate) struct Projector {
     /// How often the database had been replaced when the cursor was read.
     copies: u64,
     checked: Instant,
+    /// Changes written in this round.
+    written: usize,
     tenants: HashMap<TenantId, Open>,
 }
 
@@ -72,6 +79,7 @@ impl Projector {
             cursor: None,
             copies: 0,
             checked: Instant::now(),
+            written: 0,
             tenants: HashMap::new(),
         }
     }
@@ -88,6 +96,7 @@ impl Projector {
                 done = self.round();
             }
             let (database, was_failing) = (self.shared.pool.database(), self.inbox.set_failing(done.is_err()));
+            let is_busy = std::mem::take(&mut self.written) > SMALL && done.is_ok() && matches!(database, Database::Sqlite(_));
             match done {
                 Ok(()) if was_failing => tracing::info!("the history in {database} is being written again"),
                 Ok(()) => {}
@@ -104,7 +113,7 @@ impl Projector {
                     is_last |= self.inbox.is_closed();
                 }
             }
-            is_open = self.inbox.pause(ROUND);
+            is_open = self.inbox.pause(if is_busy { LONG_ROUND } else { ROUND });
         }
     }
 
@@ -226,7 +235,10 @@ impl Projector {
                 inherit(db, change.tenant, open, id)?;
             }
         }
+        self.written += changes.len();
+        let defers_indexing = changes.len() > SMALL && self.shared.is_under_pressure();
         for (tenant, changed) in by_tenant {
+            let changed = Changed { defers_indexing, ..changed };
             let Some(mut open) = self.tenants.remove(&tenant) else { continue };
             store::write(&self.shared, db, tenant, &open, &changed)?;
             open.settle(&changed);

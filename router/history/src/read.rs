@@ -4,7 +4,7 @@ use crate::people::FormerAgents;
 use crate::rows::{CONTACT, Contact, Content, HOUR_MS, conversation_of, conversation_text, exit_of};
 use crate::sql::{Db, Row, params};
 use crate::{Error, History, Shared};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::file::{FileHash, FileRef};
@@ -120,7 +120,33 @@ impl Shared {
         contacts: &[(ContactId, ConversationId)],
         bodies_only: bool,
     ) -> Result<Vec<Vec<TranscriptItem>>, Error> {
-        let only = if bodies_only { "AND content <> ''" } else { "" };
+        self.items_where(db, tenant, contacts, if bodies_only { "AND content <> ''" } else { "" })
+    }
+
+    /// Those of the contacts whose newest body is erased or has expired.
+    pub(crate) fn with_last_body_erased(
+        &self,
+        db: &mut Db,
+        tenant: TenantId,
+        contacts: &[(ContactId, ConversationId)],
+    ) -> Result<BTreeSet<ContactId>, Error> {
+        let sql = "SELECT n, at_ms, item, body FROM item WHERE tenant = ?1 AND contact = ?2 AND content <> ''
+                   ORDER BY conversation DESC, at_ms DESC, n DESC LIMIT 1";
+        let sets: Vec<_> = contacts.iter().map(|(contact, _)| params![tenant.0, contact.0]).collect();
+        let mut found = Vec::new();
+        db.each(sql, &sets, &mut |place, row| found.extend(item_of(row).map(|item| (contacts[place], item))))?;
+        let erased = |((contact, conversation), item)| self.open(tenant, conversation, item).is_erased().then_some(contact);
+        Ok(found.into_iter().filter_map(erased).collect())
+    }
+
+    /// The decrypted items of each contact that meet the conditions in `only`.
+    pub(crate) fn items_where(
+        &self,
+        db: &mut Db,
+        tenant: TenantId,
+        contacts: &[(ContactId, ConversationId)],
+        only: &str,
+    ) -> Result<Vec<Vec<TranscriptItem>>, Error> {
         let sql = format!(
             "SELECT n, at_ms, item, body FROM item WHERE tenant = ?1 AND contact = ?2 {only} ORDER BY conversation, at_ms, n"
         );

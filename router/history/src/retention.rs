@@ -3,11 +3,13 @@
 //! A body reads as expired from the moment it is too old. It is removed once its whole contact is, in small transactions.
 
 use crate::erasure::under_key;
+use crate::index::task;
 use crate::rows::{Content, conversation_of, conversation_text};
 use crate::search::row_id;
 use crate::sql::{Db, params};
 use crate::store::{progress, set_progress};
 use crate::{Error, History, Shared};
+use std::collections::BTreeSet;
 use tidegate_model::output::Item;
 use tidegate_model::port::ERASED;
 use tidegate_model::{ContactId, ConversationId, Millis, TenantId, Timestamp};
@@ -144,6 +146,10 @@ impl History {
 
 fn expire_records(db: &mut Db, tenant: TenantId, before: Timestamp) -> Result<bool, Error> {
     let found = ended(db, tenant, (Timestamp(0), 0), before)?;
+    // Their rows in the index's queue are also locks, which are taken in this order.
+    let queued: BTreeSet<_> = found.iter().map(|(_, contact, _)| task(contact.0)).collect();
+    let queued: Vec<_> = queued.into_iter().map(|task| params![tenant.0, task]).collect();
+    db.run_all("DELETE FROM progress WHERE tenant = ?1 AND task = ?2", &queued)?;
     let sets: Vec<_> = found.iter().map(|(_, contact, _)| params![tenant.0, contact.0, row_id(tenant, contact.0)]).collect();
     for (table, column) in
         [("item", "contact"), ("segment", "contact"), ("stay", "contact"), ("finding", "contact"), ("contact", "id")]

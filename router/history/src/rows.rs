@@ -155,6 +155,12 @@ pub(crate) static WRITE_CONTACT: LazyLock<String> = LazyLock::new(|| {
     upsert("contact", "id", CONTACT_COLUMNS).replace("customer = excluded.customer", customer)
 });
 
+/// The same for a contact that is stored already. It leaves out the conversation and the customer: SQLite rewrites the index entries
+/// of every column that is set, and theirs lie on scattered pages.
+pub(crate) static REWRITE_CONTACT: LazyLock<String> = LazyLock::new(|| {
+    upsert("contact", "id", CONTACT_COLUMNS).replace("conversation = excluded.conversation, customer = excluded.customer, ", "")
+});
+
 /// The answers in three columns from `first` on.
 pub(crate) fn answers_of(row: &dyn Row, first: usize) -> [Option<Word>; 3] {
     Question::ALL.map(|question| Word::new(question, row.optional(first + question as usize)? as u8))

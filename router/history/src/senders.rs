@@ -1,6 +1,6 @@
 //! Finds the conversations in which somebody has written an e-mail or was sent a chat's replies, whoever their customer is.
 
-use crate::index::is_mail_note;
+use crate::index::{Pace, is_mail_note};
 use crate::search::{Search, ids_within};
 use crate::words::Term;
 use crate::{Error, History};
@@ -35,7 +35,8 @@ pub fn conversations_with_mail_from(
         return Ok((found, true));
     }
     let is_current = history.catch_up();
-    let is_indexed = history.index_until(tenant, Timestamp(i64::MAX.cast_unsigned()), Instant::now() + STEP_TIME_MAX) == Ok(true);
+    let is_indexed =
+        history.index_until(tenant, Timestamp(i64::MAX.cast_unsigned()), Instant::now() + STEP_TIME_MAX, Pace::Full) == Ok(true);
     let (shared, until, mut is_complete) = (&history.shared, Instant::now() + STEP_TIME_MAX, is_current && is_indexed);
     let clauses = [senders.iter().map(|sender| vec![Term::sender(*sender)]).collect::<Vec<_>>()];
     let (search, mut ids) = (Search { max: BATCH, ..Search::default() }, history.read(|db| ids_within(db, tenant, None, None))?);

@@ -1,17 +1,18 @@
 //! Loads a tenant's open rows, and writes what a batch has changed.
 
 use crate::fold::{Agent, Changed, Open};
+use crate::index::OPEN_DELAY;
 use crate::rows::{
-    CONTACT, Contact, Content, SEGMENT, Segment, Stay, WRITE_CONTACT, WRITE_SEGMENT, conversation_text, customer_text, sender_of,
-    upsert,
+    CONTACT, Contact, Content, REWRITE_CONTACT, SEGMENT, Segment, Stay, WRITE_CONTACT, WRITE_SEGMENT, conversation_text,
+    customer_text, sender_of, upsert,
 };
 use crate::sql::{Db, Value, params};
 use crate::{Error, Shared};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tidegate_model::output::Item;
 use tidegate_model::record::Direction;
 use tidegate_model::survey::Question;
-use tidegate_model::{CellId, ContactId, ConversationId, SeatId, TenantId, Timestamp};
+use tidegate_model::{CellId, ContactId, ConversationId, Millis, SeatId, TenantId, Timestamp};
 use tidegate_outcomes::WEEK;
 
 /// The task in `progress` whose id is the cell that writes a tenant's rows; 0 between two cells.
@@ -78,7 +79,17 @@ pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open,
         db.run(sql, params![tenant.0, ahead, behind])?;
     }
     let contact = |id| open.contacts.get(id).map(|(contact, _)| contact);
-    db.run_all(&WRITE_CONTACT, &changed.contacts.iter().filter_map(contact).map(|row| row.values(tenant)).collect::<Vec<_>>())?;
+    let began = changed.items.iter().filter_map(|new| new.contact.filter(|_| matches!(new.item, Item::Began { .. })));
+    let began: BTreeSet<ContactId> = began.collect();
+    let (new, stored): (Vec<&Contact>, Vec<_>) =
+        changed.contacts.iter().filter_map(contact).partition(|row| began.contains(&row.id));
+    db.run_all(
+        "UPDATE contact SET customer = ?3 WHERE tenant = ?1 AND id = ?2 AND ended_ms + 0 IS NULL AND customer <> ?3",
+        &stored.iter().map(|row| params![tenant.0, row.id.0, customer_text(row.customer)]).collect::<Vec<_>>(),
+    )?;
+    for (sql, rows) in [(&*REWRITE_CONTACT, stored), (&*WRITE_CONTACT, new)] {
+        db.run_all(sql, &rows.iter().map(|row| row.values(tenant)).collect::<Vec<_>>())?;
+    }
     let segments = changed.segments.iter().filter_map(|id| open.segments.get(id));
     db.run_all(&WRITE_SEGMENT, &segments.map(|row| row.values(tenant)).collect::<Vec<_>>())?;
     let stays = changed.stays.iter().chain(changed.contacts.iter().filter_map(|id| open.stays.get(id)));
@@ -96,7 +107,7 @@ pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open,
     db.run_all("INSERT INTO former_agent VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO NOTHING", &removed.collect::<Vec<_>>())?;
     let periods =
         changed.periods.iter().map(|(since, seat, until, (state, why))| params![tenant.0, *since, seat.0, *until, *state, why.0]);
-    db.run_all("INSERT INTO agent_state VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO NOTHING", &periods.collect::<Vec<_>>())?;
+    db.insert_new("agent_state", periods)?;
     let hourly =
         changed.hourly.iter().map(|((hour, kind, id, reason), total)| params![tenant.0, *hour, *kind, *id, *reason, *total]);
     db.run_all(
@@ -108,12 +119,19 @@ pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open,
     let ended: Vec<&Contact> = changed.ended.iter().filter_map(contact).collect();
     let mut searchable = write_items(db, tenant, changed)?;
     searchable.extend(ended.iter().map(|contact| (contact.id, contact.conversation)));
-    let written: Vec<ContactId> = changed.items.iter().filter(|new| new.item.has_body()).filter_map(|new| new.contact).collect();
-    let erased = shared.index_with(db, tenant, &searchable.into_iter().collect::<Vec<_>>(), &written, None)?;
+    let written = changed.items.iter().filter(|new| new.item.has_body()).filter_map(|new| new.contact);
+    let mut queued: BTreeMap<ContactId, Millis> = written.map(|id| (id, OPEN_DELAY)).collect();
+    if changed.defers_indexing {
+        // An erased customer's id must not wait, and indexing is what finds such a contact.
+        let named = ended.iter().filter(|contact| !contact.customer.is_none()).map(|contact| (contact.id, contact.conversation));
+        let urgent = shared.with_last_body_erased(db, tenant, &named.collect::<Vec<_>>())?;
+        queued.extend(searchable.keys().map(|id| (*id, Millis(0))));
+        searchable.retain(|id, _| urgent.contains(id));
+    }
+    let erased = shared.index_with(db, tenant, &searchable.into_iter().collect::<Vec<_>>(), &queued, None)?;
     forget_customers(db, tenant, erased.into_iter().filter(|id| changed.ended.contains(id)))?;
     // A contact counts as a return when it begins, and again at its end, by when its customer may have become known.
-    let began = changed.items.iter().filter_map(|new| new.contact.filter(|_| matches!(new.item, Item::Began { .. })));
-    let returns: Vec<ContactId> = began.filter(|id| !changed.ended.contains(id)).collect();
+    let returns: Vec<ContactId> = began.into_iter().filter(|id| !changed.ended.contains(id)).collect();
     let is_customers = |contact: &&Contact| contact.ticket.is_none() && contact.direction == Direction::Inbound;
     mark_returns(db, tenant, returns.iter().filter_map(contact).chain(ended).filter(is_customers).collect())?;
     if changed.has_left { set_progress(db, tenant, WRITER, (Timestamp(0), 0)) } else { Ok(()) }
@@ -143,21 +161,9 @@ fn write_items(db: &mut Db, tenant: TenantId, changed: &Changed<'_>) -> Result<B
             }
         },
     )?;
-    let (mut items, mut findings, mut answers) = (Vec::new(), Vec::new(), <[Vec<Vec<Value>>; 3]>::default());
-    for (new, contact) in changed.items.iter().zip(contacts) {
-        let conversation = if contact.is_none() { conversation_text(new.conversation) } else { String::new() };
-        let content = Content::of(&new.item).map_or("", Content::slug);
-        items.push(params![
-            tenant.0,
-            contact.0,
-            conversation,
-            new.at,
-            new.n,
-            json(&new.item),
-            content,
-            sender_of(&new.item),
-            new.body
-        ]);
+    let (mut findings, mut answers) = (Vec::new(), <[Vec<Vec<Value>>; 3]>::default());
+    let mut items: Vec<_> = changed.items.iter().zip(contacts).collect();
+    for (new, contact) in &items {
         match new.item {
             Item::Flagged { rule, gravity, .. } => {
                 findings.push(params![tenant.0, contact.0, new.n, new.at, rule.0, gravity.slug()])
@@ -168,7 +174,14 @@ fn write_items(db: &mut Db, tenant: TenantId, changed: &Changed<'_>) -> Result<B
             _ => {}
         }
     }
-    db.run_all("INSERT INTO item VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9) ON CONFLICT DO NOTHING", &items)?;
+    // In the order of their keys, rows are appended to a page instead of splitting it.
+    items.sort_by_key(|(_, contact)| *contact);
+    let rows = items.into_iter().map(|(new, contact)| {
+        let conversation = if contact.is_none() { conversation_text(new.conversation) } else { String::new() };
+        let content = Content::of(&new.item).map_or("", Content::slug);
+        params![tenant.0, contact.0, conversation, new.at, new.n, json(&new.item), content, sender_of(&new.item), new.body]
+    });
+    db.insert_new("item", rows)?;
     db.run_all("INSERT INTO finding VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO NOTHING", &findings)?;
     for (question, answers) in Question::ALL.into_iter().zip(answers) {
         db.run_all(&format!("UPDATE contact SET {} = ?3 WHERE tenant = ?1 AND id = ?2", question.slug()), &answers)?;

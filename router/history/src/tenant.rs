@@ -1,6 +1,6 @@
 //! One tenant as a whole: listing its conversations for an export, and removing all of its rows.
 
-use crate::index::row_id;
+use crate::index::{row_id, task};
 use crate::rows::{CONTACT, Contact, conversation_of, conversation_text};
 use crate::sql::{Db, Dialect, params};
 use crate::{Error, History};
@@ -75,6 +75,10 @@ fn remove_some(db: &mut Db, tenant: TenantId) -> Result<bool, Error> {
     for (table, key) in LARGE {
         let last = format!("SELECT {key} FROM {table} WHERE tenant = ?1 ORDER BY {key} LIMIT 1 OFFSET {BATCH}");
         if let Some(last) = db.int(&last, params![tenant.0])? {
+            if table == "contact" {
+                // After a peak, the index's queue may be as long.
+                db.run("DELETE FROM progress WHERE tenant = ?1 AND task > 'index' AND task <= ?2", params![tenant.0, task(last)])?;
+            }
             return db
                 .run(&format!("DELETE FROM {table} WHERE tenant = ?1 AND {key} <= ?2"), params![tenant.0, last])
                 .map(|()| true);

@@ -76,6 +76,10 @@ impl Host for NodeHost {
         self.joined().is_some_and(|joined| joined.cells.all().iter().all(is_current))
     }
 
+    fn is_overloaded(&self) -> bool {
+        self.joined().is_some_and(|joined| joined.cells.first().admission().is_some_and(|admission| admission.is_near_limit()))
+    }
+
     fn decrypt(&self, tenant: TenantId, conversation: ConversationId, item: &Item, body: Arc<[u8]>) -> Arc<[u8]> {
         let Some(joined) = self.joined() else { return Arc::default() };
         let home = &joined.cells.all()[joined.cells.home_of(tenant)];

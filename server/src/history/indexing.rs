@@ -1,11 +1,14 @@
 //! Keeps the search index up to date in the background, and reads stored e-mails for it.
 
-use std::time::Duration;
+use parking_lot::Mutex;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
 use tidegate_channels::ids;
 use tidegate_channels::internal::ChatNote;
 use tidegate_channels::provider::media::whole;
 use tidegate_email::{Message, Person};
-use tidegate_history::internal::{chat_sender, tenants_to_index};
+use tidegate_history::internal::{chat_sender, index_backlog, is_under_pressure, tenants_to_index};
 use tidegate_history::{Database, History};
 use tidegate_model::file::FileHash;
 use tidegate_model::port::{BlobError, Blobs, TranscriptItem};
@@ -15,9 +18,69 @@ use tidegate_router::node::Cells;
 const ROUND: Duration = Duration::from_secs(1);
 /// While no log moves and nothing is queued, only one of so many rounds looks, because a look reads a row of every tenant.
 const QUIET_ROUNDS: u64 = 5;
+/// Under pressure, a round begins no more work after this time.
+const SHORT_ROUND: Duration = Duration::from_millis(10);
+/// Indexing under pressure, and counting the backlog, pause this many times as long as they took, up to [`PAUSE_MAX`].
+const PAUSE_FACTOR: u32 = 50;
+const PAUSE_MAX: Duration = Duration::from_secs(30);
 
-pub(super) async fn run(history: History, cells: Cells) {
-    let is_own = matches!(history.database(), Database::Sqlite(_));
+/// Works off the tenants' queues, and counts what is left.
+struct Indexer {
+    history: History,
+    backlog: Arc<AtomicU64>,
+    /// Under pressure, a round begins with the tenant after this one, so that each gets a turn.
+    last: TenantId,
+    paused_until: Instant,
+    next_count: Instant,
+}
+
+fn after_pause(began: Instant) -> Instant {
+    Instant::now() + (PAUSE_FACTOR * began.elapsed()).min(PAUSE_MAX)
+}
+
+impl Indexer {
+    /// Says whether any of the tenants has a queue. A failure is the database's, which the projector reports; the contacts stay queued.
+    fn round(&mut self, tenants: Vec<TenantId>) -> bool {
+        let due = if tenants.is_empty() { Ok(tenants) } else { tenants_to_index(&self.history, tenants) };
+        let Ok(mut due) = due else { return false };
+        due.sort_unstable_by_key(|tenant| (*tenant <= self.last, *tenant));
+        let (began, mut has_worked, mut finished) = (Instant::now(), false, 0);
+        for tenant in &due {
+            let is_pressed = is_under_pressure(&self.history);
+            if is_pressed && (began < self.paused_until || (has_worked && began.elapsed() > SHORT_ROUND)) {
+                break;
+            }
+            finished += usize::from(self.history.index_due(*tenant) == Ok(true));
+            (self.last, has_worked) = (*tenant, true);
+        }
+        if has_worked {
+            self.paused_until = after_pause(began);
+        }
+        let began = Instant::now();
+        if finished == due.len() {
+            self.backlog.store(0, Ordering::Relaxed);
+        } else if began >= self.next_count
+            && let Ok(count) = index_backlog(&self.history, &due)
+        {
+            self.backlog.store(count, Ordering::Relaxed);
+            self.next_count = after_pause(began);
+        }
+        !due.is_empty()
+    }
+}
+
+/// Exports the backlog at once, and indexes for as long as the result is polled.
+pub(super) fn start(history: History, cells: Cells) -> impl Future<Output = ()> {
+    let backlog = Arc::new(AtomicU64::new(0));
+    let counted = Arc::clone(&backlog);
+    let help = "Contacts whose words are overdue for the search index";
+    cells.first().gauges().export("tidegate_history_index_backlog_contacts", help, move || counted.load(Ordering::Relaxed));
+    run(Indexer { history, backlog, last: TenantId(0), paused_until: Instant::now(), next_count: Instant::now() }, cells)
+}
+
+async fn run(indexer: Indexer, cells: Cells) {
+    let is_own = matches!(indexer.history.database(), Database::Sqlite(_));
+    let indexer = Arc::new(Mutex::new(indexer));
     let (mut applied, mut quiet_rounds) = (Vec::new(), 0_u64);
     loop {
         let now: Vec<_> = cells.all().iter().map(|node| (node.is_ready(), node.cell().applied())).collect();
@@ -30,13 +93,10 @@ pub(super) async fn run(history: History, cells: Cells) {
         }
         // Nodes that share a database leave this to the leader.
         let nodes = cells.all().iter().filter(|node| node.is_ready() && (is_own || node.cell().leads()));
-        let (all, reader) = (nodes.flat_map(|node| node.residents()).collect::<Vec<_>>(), history.clone());
-        let due = tokio::task::spawn_blocking(move || if all.is_empty() { Ok(all) } else { tenants_to_index(&reader, all) }).await;
-        for tenant in due.ok().and_then(Result::ok).unwrap_or_default() {
+        let tenants: Vec<_> = nodes.flat_map(|node| node.residents()).collect();
+        let indexer = Arc::clone(&indexer);
+        if tokio::task::spawn_blocking(move || indexer.lock().round(tenants)).await.unwrap_or_default() {
             quiet_rounds = 0;
-            let history = history.clone();
-            // A failure is the database's, which the projector reports. The contacts stay queued.
-            let _tried_again = tokio::task::spawn_blocking(move || history.index_due(tenant)).await;
         }
         tokio::time::sleep(ROUND).await;
     }

@@ -88,7 +88,7 @@ impl Running {
             },
         );
         let upkeep = upkeep::run(history.clone(), cells.clone(), Arc::clone(&self.account_names), audit);
-        let indexing = indexing::run(history.clone(), cells.clone());
+        let indexing = indexing::start(history.clone(), cells.clone());
         self.upkeep = Some(tokio::spawn(async move { tokio::join!(upkeep, trust, indexing).0 }));
         Ok(())
     }

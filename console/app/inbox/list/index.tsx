@@ -16,7 +16,7 @@ import { FIRST_ROW, LISTS, ListTabs, Overdue, SearchField, Toolbar } from "./hea
 import { ChangeDialog } from "./menu";
 import { t } from "./messages";
 import { hasStatus, showsChat } from "./model";
-import { openRow, shownRows, startSearch, tabRows } from "./rows";
+import { isIndexing, openRow, shownRows, startSearch, tabRows } from "./rows";
 import { Scroller } from "./scroller";
 import { showsEnded, shownSources } from "./sources";
 import "./list.css";
@@ -53,6 +53,7 @@ function Footer(): VNode {
         <Button small kind="quiet" id="list-snoozed" icon={AlarmClock} onClick={() => (filters.status.value = "snoozed")}>{t("snoozed-count", { count: snoozed })}</Button>
       )}
       {isCut && !showsEnded() && <p class="hint">{t("list-cut")}</p>}
+      {isIndexing(text) && <p class="hint">{t("index-behind")}</p>}
       {(text || showsEnded()) && <Button small kind="quiet" id="list-history" icon={Search} onClick={() => openHistory("", text)}>{t("search-history")}</Button>}
       {filters.list.value === "all" && !leadMay("read_floor") && !isEmpty && <p class="hint">{t("all-own")}</p>}
     </div>

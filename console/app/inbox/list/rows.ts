@@ -74,7 +74,9 @@ export const tabRows = computed((): Row[] => {
 });
 
 /** The conversations in which the node's own search found the text. */
-const found = signal({ text: "", conversations: new Set<string>() });
+const found = signal({ text: "", conversations: new Set<string>(), isIndexing: false });
+/** Whether the node said that its search for this text may have missed some. */
+export const isIndexing = (text: string): boolean => found.value.text === text && found.value.isIndexing;
 
 function searchText(row: Row): string {
   const summary = summaryOf(row);
@@ -121,7 +123,7 @@ export function startSearch(): () => void {
       const page = await ok(isLead
         ? staff.GET("/v1/tenants/{tenant}/history", { params: { path: deskTenant(), query: { q, max: 100 } } })
         : desk.GET("/v1/desk/contacts", { params: { query: { q } } })).catch(() => undefined);
-      if (isCurrent && page) found.value = { text: q, conversations: new Set(page.contacts.map(({ conversation }) => conversation)) };
+      if (isCurrent && page) found.value = { text: q, conversations: new Set(page.contacts.map(({ conversation }) => conversation)), isIndexing: !!page.indexing };
     }, SEARCH_AFTER_MS);
     return () => {
       isCurrent = false;

@@ -18,6 +18,10 @@ const READERS_MAX: usize = 8;
 /// How long a read waits for one of them.
 const READER_WAIT: Duration = Duration::from_secs(5);
 
+/// Rows in one statement of a bulk insert, and such statements that are prepared in memory at once.
+const BULK_ROWS: usize = 32;
+const BULK_STATEMENTS: usize = 32;
+
 /// A parameter. Unsigned numbers keep their bits, so the largest ones read as negative in SQL.
 #[derive(Clone, Debug)]
 pub(crate) enum Value {
@@ -109,6 +113,35 @@ impl Db {
 
     pub fn run_all(&mut self, sql: &str, sets: &[Vec<Value>]) -> Result<(), Error> {
         self.each(sql, sets, &mut |_, _| ())
+    }
+
+    /// Inserts whole rows, many with each statement. A row whose key is taken is left out.
+    pub fn insert_new(&mut self, table: &str, rows: impl Iterator<Item = Vec<Value>>) -> Result<(), Error> {
+        let mut rows = rows.peekable();
+        let Some(width) = rows.peek().map(Vec::len) else { return Ok(()) };
+        // With `ON CONFLICT`, SQLite would keep a journal to undo each statement.
+        let (or, end) = if self.dialect() == Dialect::Sqlite { (" OR IGNORE", "") } else { ("", " ON CONFLICT DO NOTHING") };
+        let sql = |count: usize| {
+            let row = |row: usize| (1..=width).map(|column| format!("?{}", row * width + column)).collect::<Vec<_>>().join(", ");
+            format!("INSERT{or} INTO {table} VALUES ({}){end}", (0..count).map(row).collect::<Vec<_>>().join("), ("))
+        };
+        let mut bulk = None;
+        while rows.peek().is_some() {
+            let (mut sets, mut rest) = (Vec::new(), Vec::with_capacity(BULK_ROWS));
+            for row in rows.by_ref().take(BULK_ROWS * BULK_STATEMENTS) {
+                rest.push(row);
+                if rest.len() == BULK_ROWS {
+                    let mut set = Vec::with_capacity(BULK_ROWS * width);
+                    rest.drain(..).for_each(|row| set.extend(row));
+                    sets.push(set);
+                }
+            }
+            if !sets.is_empty() {
+                self.run_all(bulk.get_or_insert_with(|| sql(BULK_ROWS)), &sets)?;
+            }
+            self.run_all(&sql(1), &rest)?;
+        }
+        Ok(())
     }
 
     pub fn scan(&mut self, sql: &str, params: Vec<Value>, mut row: impl FnMut(&dyn Row)) -> Result<(), Error> {

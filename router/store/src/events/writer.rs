@@ -24,6 +24,10 @@ const MARK_EVERY: u64 = 64 << 10;
 const SYNC_BYTES: usize = 1 << 20;
 /// How long the writer looks away at most while it waits for company: nothing wakes it when the ring is full, or closed.
 const NAP_MAX: Duration = Duration::from_millis(10);
+/// When this many records have come during the wait, the node is busy and the wait is made longer: a sync costs the same for many.
+const BUSY_RECORDS: usize = 8;
+/// The wait is then five times as long, up to this.
+const BUSY_WAIT_MAX: Duration = Duration::from_millis(50);
 
 /// Reading, whatever the disk.
 pub(super) trait Shelf: Send + Sync {
@@ -303,7 +307,7 @@ fn redact<D: Disk>(writer: &mut Writer<D>, Redaction { segment, tenants, done }:
 
 /// Waits a moment for more, unless somebody waits for us. Unarmed: what comes does not wake us, the whole wait is for company.
 fn company(ring: &mut spsc::Consumer<Batch>, parker: &Parker, pen: &Pen, shared: &Shared, batches: &mut Vec<Batch>) {
-    let until = Instant::now() + shared.config.company;
+    let (began, wait) = (Instant::now(), shared.config.company);
     let mut bytes: usize = batches.iter().map(|batch| batch.bytes.len()).sum();
     while bytes < SYNC_BYTES && !batches.is_empty() {
         match ring.try_pop() {
@@ -313,7 +317,9 @@ fn company(ring: &mut spsc::Consumer<Batch>, parker: &Parker, pen: &Pen, shared:
             }
             Pop::Closed => return,
             Pop::Empty => {
-                let left = until.saturating_duration_since(Instant::now());
+                let is_busy = batches.iter().flat_map(|batch| &batch.spans).nth(BUSY_RECORDS - 1).is_some();
+                let wait = if is_busy { (5 * wait).min(BUSY_WAIT_MAX).max(wait) } else { wait };
+                let left = wait.saturating_sub(began.elapsed());
                 if left.is_zero() || shared.wanted.load(Ordering::SeqCst) > pen.last.0 {
                     return;
                 }

@@ -136,7 +136,10 @@ impl Files {
         unmarked.into_iter().try_for_each(|file| self.mark(file))?;
         for of_file in slots.chunk_by(|one, next| one.0 / FILE_SLOTS == next.0 / FILE_SLOTS) {
             let file = self.handle(of_file[0].0 / FILE_SLOTS)?;
-            of_file.iter().try_for_each(|(slot, bytes)| file.write_all_at(bytes, offset(*slot)))?;
+            for run in of_file.chunk_by(|one, next| one.0 + 1 == next.0) {
+                let bytes: Vec<_> = run.iter().map(|(_, bytes)| *bytes).collect();
+                file.write_all_at(bytes.as_flattened(), offset(run[0].0))?;
+            }
             file.sync_data()?;
         }
         Ok(())

@@ -12,7 +12,7 @@ use std::collections::HashMap;
 use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
 
 pub(super) const FILE: &str = "key-index.db";
@@ -79,6 +79,8 @@ pub(super) struct Index {
     writer: Mutex<Connection>,
     /// Set until the index has been rebuilt; lookups fail meanwhile.
     is_damaged: AtomicBool,
+    /// Updates that have begun and not ended. Between updates the reader stays in one transaction, which saves each lookup two file locks.
+    updates: AtomicU32,
 }
 
 /// A transaction on the index.
@@ -134,6 +136,7 @@ impl Index {
             reader: Mutex::new(None),
             writer: Mutex::new(Connection::open_in_memory().map_err(io::Error::other)?),
             is_damaged: AtomicBool::new(false),
+            updates: AtomicU32::new(0),
         };
         match index.connect() {
             Err(_) if index.is_damaged() => index.reset()?,
@@ -223,6 +226,9 @@ impl Index {
         let reader = self.reader.lock();
         self.check()?;
         let found = match &*reader {
+            Some(reader) if reader.is_autocommit() && self.updates.load(Ordering::Acquire) == 0 => {
+                reader.execute_batch("BEGIN").and_then(|()| select(reader, sql, values, read))
+            }
             Some(reader) => select(reader, sql, values, read),
             None => select(&self.writer.lock(), sql, values, read),
         };
@@ -309,6 +315,14 @@ impl Index {
 
     /// Changes the index in one transaction, which is durable when this returns. The inner error is the caller's own.
     pub fn update(&self, change: impl FnOnce(&mut Update<'_>) -> Sql<io::Result<()>>) -> io::Result<()> {
+        self.updates.fetch_add(1, Ordering::AcqRel);
+        // An open transaction would hide the changes from lookups, and keep the write-ahead log from being emptied.
+        let ended = self
+            .reader
+            .lock()
+            .iter()
+            .filter(|reader| !reader.is_autocommit())
+            .try_for_each(|reader| reader.execute_batch("ROLLBACK"));
         let connection = self.writer.lock();
         let update = || {
             let transaction = connection.unchecked_transaction()?;
@@ -326,7 +340,9 @@ impl Index {
             // An empty log keeps the next start short, and keeps no erased customer's id.
             connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(Ok(())))
         };
-        update().map_err(|error| self.failure(error))?
+        let updated = ended.and_then(|()| update());
+        self.updates.fetch_sub(1, Ordering::AcqRel);
+        updated.map_err(|error| self.failure(error))?
     }
 }
 

@@ -57,6 +57,10 @@ pub(in crate::http) struct HistoryPage {
     next: Option<String>,
     /// False while the history or its search index is behind the node.
     current: bool,
+    /// Present and true if some recent contacts are not in the search index yet, as during and after a peak. A search by `q` or
+    /// `reference` may miss them; every other search finds them.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    indexing: bool,
 }
 
 /// A contact in the history. Times are log time, in milliseconds since the Unix epoch.
@@ -325,7 +329,7 @@ async fn page(
             PastContact { sender, customer_name, preview, items, ..row(found, &context, with_attributes) }
         };
         let (contacts, next) = (found.into_iter().map(row).collect(), next.map(|next| next.0.to_string()));
-        Ok((HistoryPage { contacts, next, current: context.is_current && is_indexed }, whose))
+        Ok((HistoryPage { contacts, next, current: context.is_current && is_indexed, indexing: !is_indexed }, whose))
     });
     let (mut page, whose) = read.await?;
     if with_summaries {

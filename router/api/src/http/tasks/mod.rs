@@ -203,7 +203,11 @@ async fn open_contact(api: &Api, tenant: TenantId, contact: ContactId) -> Result
 async fn past_contact(api: &Api, tenant: TenantId, contact: ContactId) -> Option<(AccountId, ConversationId)> {
     let mut wanted = tidegate_history::Search::default();
     (wanted.ids, wanted.max) = (Some(contact.0..contact.0.saturating_add(1)), 1);
-    let found = api.read_history(tenant, move |history| history.search(tenant, &wanted)).await.ok()?.0.pop()?;
+    let read = api.read_history(tenant, move |history| {
+        history.catch_up();
+        history.search(tenant, &wanted)
+    });
+    let found = read.await.ok()?.0.pop()?;
     Some((found.contact.account, found.contact.conversation))
 }
 
