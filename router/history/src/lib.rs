@@ -20,8 +20,11 @@ mod index;
 #[doc(hidden)]
 pub mod internal;
 mod migrate;
+#[cfg(test)]
+mod peak_tests;
 mod people;
 mod periods;
+mod pressure;
 mod projector;
 mod read;
 mod report;
@@ -37,6 +40,7 @@ mod stays;
 mod store;
 mod tenant;
 mod timeline;
+mod traffic;
 mod trial;
 mod words;
 
@@ -186,6 +190,12 @@ pub trait Host: Send + Sync + 'static {
     /// False while a cluster node is still fetching its keys.
     fn has_keys(&self) -> bool;
 
+    /// Whether the node is overloaded or nearly so. Search indexing is then put off.
+    #[doc(hidden)]
+    fn is_overloaded(&self) -> bool {
+        false
+    }
+
     /// A body as it was written; [`ERASED`](tidegate_model::port::ERASED) if its key is destroyed.
     fn decrypt(&self, tenant: TenantId, conversation: ConversationId, item: &Item, body: Arc<[u8]>) -> Arc<[u8]>;
 
@@ -227,6 +237,7 @@ struct Shared {
     inboxes: Vec<Arc<Inbox>>,
     threads: Mutex<Vec<JoinHandle<()>>>,
     errors: AtomicU64,
+    overload: pressure::Overload,
     is_foreign: AtomicBool,
     /// Set from when the database is found to have lost erasures until they are applied again.
     lacks_erasures: AtomicBool,
@@ -262,6 +273,7 @@ impl History {
             inboxes: (0..cells).map(|_| Arc::default()).collect(),
             threads: Mutex::default(),
             errors: AtomicU64::new(0),
+            overload: pressure::Overload::default(),
             is_foreign: AtomicBool::new(false),
             lacks_erasures: AtomicBool::new(false),
             copies: AtomicU64::new(0),

@@ -123,6 +123,16 @@ drill-interrupted = 演练已中断
     .en = the drill was interrupted
 drill-late = --start-at 须晚于准备完成至少 3 秒，且在一天之内
     .en = --start-at must be at least 3 seconds after the set-up ends, and within a day
+drill-rush-late = 场景在集中进线之前就已结束
+    .en = the scenario ends before the rush
+drill-rush-earlier = 请将 --rush-at 提前
+    .en = choose an earlier --rush-at
+drill-rush-at = 请写时刻或时长，如 00:00 或 90min
+    .en = write a time of day or a duration, such as 00:00 or 90min
+drill-no-widget = 没有节点提供挂件的文件
+    .en = no node serves the widget's files
+drill-widget-none = 请检查代理，或使用 --widget none
+    .en = check the proxy, or use --widget none
 drill-number = 请写 { $a } 到 { $b } 之间的数
     .en = write a number from { $a } to { $b }
 
