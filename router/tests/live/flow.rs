@@ -314,6 +314,7 @@ async fn every_queue_of_a_node_is_listed_with_its_limit() {
         "proposer_seats",
         "proposer_customers",
         "proposer_effects",
+        "deliveries",
         "conversation_wakes",
         "conversation_starts",
         "seat_starts",

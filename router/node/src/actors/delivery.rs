@@ -9,7 +9,7 @@ use super::seat::{self, Seats};
 use parking_lot::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
-use tokio::sync::mpsc;
+use tokio::sync::watch;
 
 /// Whether a slot is in a [`Due`]. It is in one at most, so the tables' limits bound the queue.
 #[derive(Debug, Default)]
@@ -38,22 +38,32 @@ pub(super) struct Due {
 #[derive(Clone)]
 pub(super) struct Deliveries {
     due: Arc<Mutex<Due>>,
-    bell: mpsc::Sender<()>,
+    bell: watch::Sender<()>,
 }
 
 /// The loop before it runs. It holds the tables weakly, because they hold the cell, whose sink holds the [`Deliveries`].
 pub(super) struct DeliveryLoop {
     due: Arc<Mutex<Due>>,
-    bell: mpsc::Receiver<()>,
+    bell: watch::Receiver<()>,
     conversations: Weak<Conversations>,
     seats: Weak<Seats>,
 }
 
 impl Deliveries {
     pub(super) fn new(conversations: &Arc<Conversations>, seats: &Arc<Seats>) -> (Self, DeliveryLoop) {
-        let (due, (sender, bell)) = (Arc::<Mutex<Due>>::default(), mpsc::channel(1));
+        let (due, (sender, bell)) = (Arc::<Mutex<Due>>::default(), watch::channel(()));
         let (conversations, seats) = (Arc::downgrade(conversations), Arc::downgrade(seats));
         (Self { due: Arc::clone(&due), bell: sender }, DeliveryLoop { due, bell, conversations, seats })
+    }
+
+    /// Reads the length of the loop's queue, for as long as there is one.
+    pub(super) fn length(&self) -> impl Fn() -> Option<u64> + Send + use<> {
+        let due = Arc::downgrade(&self.due);
+        move || {
+            let due = due.upgrade()?;
+            let due = due.lock();
+            Some((due.conversations.len() + due.seats.len()) as u64)
+        }
     }
 
     /// Empties `batch` into the loop's queue. Never waits for the loop.
@@ -66,14 +76,14 @@ impl Deliveries {
             due.conversations.append(&mut batch.conversations);
             due.seats.append(&mut batch.seats);
         }
-        let _already_rung = self.bell.try_send(());
+        self.bell.send_replace(());
     }
 }
 
 impl DeliveryLoop {
     pub(super) async fn run(mut self) {
         let mut batch = Due::default();
-        while self.bell.recv().await.is_some() {
+        while self.bell.changed().await.is_ok() {
             let (Some(conversations), Some(seats)) = (self.conversations.upgrade(), self.seats.upgrade()) else { return };
             std::mem::swap(&mut batch, &mut self.due.lock());
             // Agents first, as in the input rings.

@@ -243,6 +243,7 @@ impl Live {
         }
         let dispatch = Arc::new(dispatch::Shared::default());
         let (deliveries, delivery_loop) = Deliveries::new(&conversations, &seats);
+        gauges.register("deliveries", (config.conversations_max + config.seats_max) as u64, deliveries.length());
         let delivery_loop = parking_lot::Mutex::new(Some(delivery_loop));
         let tree = Tree { conversations, seats, outboxes, config, counters };
         let (standings, typing) = (Standings::new(gauges), Limiter::new(gauges));
