@@ -29,6 +29,8 @@ const UNCERTAINTY: f64 = 0.1;
 const SHARED: f64 = 0.5;
 /// A surge grows with the usual rate by at most this factor.
 const SURGE_GROWTH_MAX: f64 = 3.0;
+/// Beyond so many times the usual rate, a surge is other traffic, of which the usual shape says nothing.
+const SURGE_SHAPED_MAX: f64 = 10.0;
 /// A queue that usually has fewer contacts in the hour, and has had none lately, is left out.
 const USUAL_MIN: f64 = 0.05;
 
@@ -128,7 +130,10 @@ impl<'s> Model<'s> {
             let votes = patterns().filter(|pattern| pattern.days.contains(&(7 * week))).count();
             votes > 0 && 2 * votes >= patterns().count()
         };
-        let weeks = snapshot.shifts.iter().zip(1..).filter(|(shifts, week)| !shifts.is_empty() && is_ordinary(*week));
+        // When half as many agents again have come in for a surge, today has a roster of its own.
+        let is_unusual = model.queues.iter().any(|queue| queue.is_unusual);
+        let fits_today = |agents: usize| agents > 0 && !(is_unusual && 2 * snapshot.agents.len() > 3 * agents);
+        let weeks = snapshot.shifts.iter().zip(1..).filter(|(shifts, week)| fits_today(shifts.len()) && is_ordinary(*week));
         model.shifts = weeks.map(|(shifts, _)| &shifts[..]).collect();
         model.open.sort_by_key(|open| std::cmp::Reverse(open.age_ms));
         Ok(model)
@@ -226,8 +231,9 @@ impl QueueModel<'_> {
         let Some(pattern) = &self.pattern else { return vec![(HORIZON_MS, recent)] };
         let (before, grows) = (pattern.usual_before(self.arrivals.window_ms) / self.arrivals.window_ms, grows());
         let rate = |usual: f64| {
-            let growth = 1.0 + grows * ((usual / before).min(SURGE_GROWTH_MAX) - 1.0);
-            if recent < before { usual * recent / before } else { usual + (recent - before) * growth }
+            let growth = grows * ((usual / before).min(SURGE_GROWTH_MAX) - 1.0);
+            let shaped = recent.min(SURGE_SHAPED_MAX * before) - before;
+            if recent < before { usual * recent / before } else { usual + recent - before + shaped * growth }
         };
         pattern.usual_rates().map(|(until_ms, usual)| (until_ms, rate(usual))).collect()
     }

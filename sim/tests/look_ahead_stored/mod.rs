@@ -134,6 +134,17 @@ fn a_surge_and_its_end_are_followed_within_five_minutes() {
 }
 
 #[test]
+fn a_sale_that_dwarfs_the_usual_day_takes_neither_its_shape_nor_its_shifts() {
+    let lines = world(&[Queue { peak: 6.0, ..SALES }], 29, 2, |at| if at >= NOW - HOUR { 100.0 } else { 1.0 });
+    let mut known = snapshot(&lines, NOW, HOUR);
+    known.agents = vec![known.agents; 4].concat();
+    let forecast = ask(&known, Traffic::default());
+    let basis = &forecast.basis.queues[0];
+    assert!(basis.unusual && is_near(basis.expected_contacts, basis.per_hour, 0.1), "{basis:?}");
+    assert_eq!((forecast.basis.shift_days, forecast.current.agents_at_end), (0, forecast.current.agents));
+}
+
+#[test]
 fn a_restarted_node_forecasts_at_once_and_its_downtime_is_no_lull() {
     let lines = shop(|at| f64::from(!(NOW - 2 * HOUR..NOW).contains(&at)));
     let mut known = snapshot(&lines, NOW, 0);
