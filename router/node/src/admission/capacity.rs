@@ -63,12 +63,12 @@ pub(super) struct Estimator {
 
 impl Estimator {
     /// Admissions per second, just now.
-    pub const fn recent(&self) -> f64 {
+    pub(crate) const fn recent(&self) -> f64 {
         self.recent
     }
 
     /// `None` while the node does not limit.
-    pub fn estimate(&self) -> Option<Estimate> {
+    pub(crate) fn estimate(&self) -> Option<Estimate> {
         self.capacity.map(|capacity| Estimate { limit: capacity * self.factor(), capacity, proven: self.proven.max(capacity) })
     }
 
@@ -77,7 +77,7 @@ impl Estimator {
     }
 
     /// `admitted` is the rate in this tick, which must be well under [`RECENT_S`]. The capacity never falls below `least`.
-    pub fn tick(&mut self, seconds: f64, reading: Reading, admitted: f64, has_refused: bool, least: f64) {
+    pub(crate) fn tick(&mut self, seconds: f64, reading: Reading, admitted: f64, has_refused: bool, least: f64) {
         self.recent += (admitted - self.recent) * seconds / RECENT_S;
         self.sustained += (admitted - self.sustained) * seconds / SUSTAINED_S;
         self.proven = self.proven.max(self.sustained);
@@ -106,7 +106,7 @@ impl Estimator {
     }
 
     /// Excuses the lateness that follows a stall of this length.
-    pub fn note_stall(&mut self, seconds: f64) {
+    pub(crate) fn note_stall(&mut self, seconds: f64) {
         self.settling_s = (self.settling_s + 1.5 * seconds).min(SETTLING_MAX_S);
     }
 

@@ -17,7 +17,7 @@ use std::time::Duration;
 const SPACING_MIN: Duration = Duration::from_millis(2);
 
 /// The engine's requests to one follower, without those that the next one replaces.
-pub fn delay_commits<R: Runtime>(
+pub(crate) fn delay_commits<R: Runtime>(
     requests: impl Stream<Item = AppendEntriesRequest<Types<R>>> + Send + Unpin + 'static,
     core: Arc<Core>,
 ) -> BoxStream<'static, AppendEntriesRequest<Types<R>>> {
