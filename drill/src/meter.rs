@@ -96,7 +96,7 @@ pub struct Load {
     /// Pages of the rush that were connected when it began.
     pub rush_pages_open: u64,
     /// The requests of web customers.
-    pub web: WebLoad,
+    pub(crate) web: WebLoad,
     /// Attempts that the node refused. A customer may make several.
     pub refusals: BTreeMap<Channel, u64>,
     /// Attempts that got no answer.

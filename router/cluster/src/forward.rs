@@ -100,7 +100,12 @@ impl Cluster {
     fn lane(&self, leader: NodeId, entry: &[u8]) -> Option<Lane> {
         let decoded = codec::decode(entry).ok().filter(|_| entry.len() <= BATCH_BYTES)?;
         let tenant = decoded.tenant;
-        let needs_key = self.home(tenant).inner.depot.keys().is_some_and(|keys| keys.may_need_key(tenant, &decoded.input));
+        let needs_key = self
+            .home(tenant)
+            .inner
+            .depot
+            .keys()
+            .is_some_and(|keys| tidegate_store::internal::may_need_key(keys, tenant, &decoded.input));
         Some(Lane { leader, class: codec::precedence(entry), tenant, needs_key })
     }
 

@@ -191,7 +191,6 @@ pub trait Host: Send + Sync + 'static {
     fn has_keys(&self) -> bool;
 
     /// Whether the node is overloaded or nearly so. Search indexing is then put off.
-    #[doc(hidden)]
     fn is_overloaded(&self) -> bool {
         false
     }

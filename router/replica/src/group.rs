@@ -118,13 +118,11 @@ impl Group {
 
     /// Says that the owner proposes a record every `spacing` at present, so that followers can learn of a commit with the next record.
     /// It is zero at the start of each term.
-    #[doc(hidden)]
     pub fn set_spacing(&self, spacing: Duration) {
         self.core.desk.set_spacing(spacing);
     }
 
     /// What [`Self::set_spacing`] said last in this term.
-    #[doc(hidden)]
     #[must_use]
     pub fn spacing(&self) -> Duration {
         self.core.desk.spacing()

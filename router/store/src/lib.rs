@@ -33,6 +33,15 @@ pub mod internal {
         keys.know_deleted(Box::new(is_deleted));
     }
 
+    /// A follower's guess whether the leader must settle a key before it can seal this input. Does not read the disk.
+    pub fn may_need_key(
+        keys: &crate::keys::Keys,
+        tenant: tidegate_model::TenantId,
+        input: &tidegate_model::input::Input<'_>,
+    ) -> bool {
+        keys.may_need_key(tenant, input)
+    }
+
     /// Gives a tenant another file quota than the store's own. Files that it has already stay.
     pub fn set_file_quota<D: tidegate_journal::Disk>(
         store: &crate::blobs::Store<D>,

@@ -45,7 +45,7 @@ pub struct Membership {
     /// So many cells.
     pub cells: u32,
     /// The time between two batches of a busy log.
-    pub batch_spacing: Duration,
+    pub(crate) batch_spacing: Duration,
 }
 
 /// A node of a cluster.

@@ -165,7 +165,7 @@ pub struct Cluster {
     /// that comes alone never waits.
     #[serde(default = "batch_ms")]
     #[schemars(range(min = 0, max = 20))]
-    pub batch_ms: u64,
+    pub(crate) batch_ms: u64,
     /// Every node, this one included.
     #[serde(default)]
     pub node: Vec<ClusterNode>,

@@ -3,7 +3,8 @@
 use crate::commands::columns::aligned;
 use crate::say::Lang;
 use serde_json::Value;
-use tidegate_drill::{Interval, Knee, Latency, Report, Script, WebLoad};
+use tidegate_drill::internal::{WebLoad, web_load};
+use tidegate_drill::{Interval, Knee, Latency, Report, Script};
 use tidegate_report::Language;
 use tidegate_report::blocks::{self, paragraph};
 use tidegate_report::html::{Html, visible_name};
@@ -87,9 +88,18 @@ fn lag_warning(lang: Lang) -> String {
 /// What the browsers did, and how far the prediction holds.
 fn coverage(report: &Report, lang: Lang) -> Vec<String> {
     let say = |en: String, zh: String| if lang == Lang::En { en } else { zh };
-    let WebLoad { returning, sessions_in_hello: in_hello, sessions_by_post: by_post, not_modified, cached, failed, .. } =
-        report.load.web;
-    let requests = report.load.web.downloaded + not_modified + report.load.web.queries + failed;
+    let WebLoad {
+        returning,
+        sessions_in_hello: in_hello,
+        sessions_by_post: by_post,
+        downloaded,
+        not_modified,
+        cached,
+        queries,
+        failed,
+        ..
+    } = web_load(&report.load);
+    let requests = downloaded + not_modified + queries + failed;
     let mut sentences = Vec::new();
     sentences.extend((in_hello + by_post + requests > 0).then(|| {
         say(

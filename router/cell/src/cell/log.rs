@@ -70,7 +70,6 @@ pub trait CellLog: Send + 'static {
     fn propose(&mut self, batch: Committed) -> Result<(), (LogError, Committed)>;
 
     /// Called before each batch: the next one is expected `spacing` after it. Zero says nothing about the next one.
-    #[doc(hidden)]
     fn set_spacing(&mut self, spacing: std::time::Duration) {
         let _ = spacing;
     }

@@ -130,7 +130,6 @@ impl Admission {
     }
 
     /// Whether the node limits, or a delay is above half of its limit. Work that can wait should then wait.
-    #[doc(hidden)]
     pub fn is_near_limit(&self) -> bool {
         let is_near = |delay_us: &AtomicU64, limit: Duration| Duration::from_micros(delay_us.load(Relaxed)) > limit / 2;
         self.is_limiting()
@@ -152,7 +151,6 @@ impl Admission {
     }
 
     /// Like [`Self::refuse_early`], but keeps a place for a second for the customer who passes. Ask only once for each attempt.
-    #[doc(hidden)]
     pub fn reserve(&self, tenant: TenantId, account: AccountId) -> Option<Millis> {
         self.limiter.lock().reserve(tenant, self.has_priority(tenant, account))
     }

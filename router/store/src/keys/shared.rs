@@ -219,7 +219,7 @@ impl Keys {
     }
 
     /// A follower's guess whether the leader must settle a key before it can seal this input. Does not read the disk.
-    pub fn may_need_key(&self, tenant: TenantId, input: &Input<'_>) -> bool {
+    pub(crate) fn may_need_key(&self, tenant: TenantId, input: &Input<'_>) -> bool {
         let Some((conversation, customer)) = self.said(tenant, input).map(|said| said.thread) else { return false };
         let cache = self.table.cache.read();
         let held = cache.held(By::Conversation(tenant, conversation));
