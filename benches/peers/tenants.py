@@ -17,17 +17,11 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from node_setup import ONE_TENANT, TOKEN
+
 ROOT = Path(__file__).resolve().parents[2]
-TOKEN = uuid.uuid4().hex
 # The node lists its files every ten seconds, so a watch covers three such rounds.
 SETTLE_SECONDS, WATCH_SECONDS = 10, 30
-CONFIG = """listen = "127.0.0.1:0"
-data_dir = "node"
-admin = [{ name = "bench", scope = "admin", token_file = "token" }]
-[[tenant]]
-id = 1
-policy = "policy.toml"
-"""
 POLICY = """name = "shop"
 default_queue = "bot"
 default_class = "regular"
@@ -99,7 +93,7 @@ class Node:
 def main(tidegate: str, count: int) -> None:
     with contextlib.ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        for name, text in [("tidegate.toml", CONFIG), ("policy.toml", POLICY), ("token", TOKEN)]:
+        for name, text in [("tidegate.toml", ONE_TENANT), ("policy.toml", POLICY), ("token", TOKEN)]:
             (directory / name).write_text(text)
         command = [tidegate, "serve", "--json", "-c", str(directory / "tidegate.toml")]
         server = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE))
