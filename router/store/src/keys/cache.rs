@@ -7,12 +7,14 @@ use super::KEYS_MAX;
 use super::index::Row;
 use super::slots::Held;
 use crate::replicated::Digests;
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use tidegate_model::ids::{ConversationId, TenantId};
 
 /// Groups of slots for which the latest use of an evicted key is kept.
 const USE_GROUPS: usize = 4_096;
+/// Conversations that are remembered to have no key.
+const ABSENT_MAX: usize = 4_096;
 
 /// How a key is looked up.
 #[derive(Clone, Copy)]
@@ -40,6 +42,8 @@ pub(super) struct Cache {
     queue: VecDeque<u32>,
     conversations: HashMap<(TenantId, ConversationId), u32>,
     bases: HashMap<u64, u32>,
+    /// Conversations for which the index named no slot. A new customer is looked up several times before they have a key.
+    absent: HashSet<(TenantId, ConversationId)>,
     evicted_in_use_until_ms: Vec<u64>,
     /// Slots that the index is behind on, each with the number of its latest change.
     changed: HashMap<u32, u64>,
@@ -88,6 +92,21 @@ impl Cache {
         let entry = self.entries.get(&slot)?;
         entry.is_referenced.store(true, Ordering::Relaxed);
         Some((slot, entry))
+    }
+
+    /// Whether [`Self::get`] has the answer, which may be that there is no key.
+    pub fn knows(&self, by: By) -> bool {
+        self.get(by).is_some()
+            || matches!(by, By::Conversation(tenant, conversation) if self.absent.contains(&(tenant, conversation)))
+    }
+
+    /// Remembers that the disk has no key for a conversation.
+    pub fn note_absent(&mut self, by: By) {
+        let By::Conversation(tenant, conversation) = by else { return };
+        if self.absent.len() >= ABSENT_MAX {
+            self.absent.clear();
+        }
+        self.absent.insert((tenant, conversation));
     }
 
     pub fn held(&self, by: By) -> Option<(u32, &Held)> {
@@ -143,6 +162,7 @@ impl Cache {
         for slot in std::mem::take(&mut self.queue) {
             if self.is_changed(slot) { self.queue.push_back(slot) } else { self.evict(slot) }
         }
+        self.absent.clear();
         self.epoch += 1;
     }
 
@@ -184,6 +204,7 @@ impl Cache {
         }
         if let Some(new) = &new {
             self.conversations.insert((new.tenant, new.conversation), slot);
+            self.absent.remove(&(new.tenant, new.conversation));
             self.bases.extend(new.shared.map(|mark| (mark.base, slot)));
             self.count += 1;
             self.unwritten_keys += u64::from(old.is_none());

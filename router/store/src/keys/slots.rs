@@ -28,6 +28,8 @@ pub const SLOT_BYTES: usize = 128;
 /// Slots of a file.
 pub const FILE_SLOTS: u32 = 8_192;
 pub(super) const FILE_BYTES: u64 = FILE_SLOTS as u64 * SLOT_BYTES as u64;
+/// A new file is written in such pieces. Linux may cache each write as one unit, all of whose blocks every later write and sync visits.
+const PIECE_BYTES: usize = 64 << 10;
 const WRAP: &str = "wrap.key";
 /// The wrap key of a directory whose creation has not finished.
 const NEW_WRAP: &str = "wrap.new";
@@ -213,7 +215,8 @@ pub(super) fn add_file(disk: &impl Disk, number: u32, is_shared: bool) -> io::Re
     }
     let file = disk.create(UNFINISHED)?;
     let slot = if is_shared { ZEROES } else { UNUSED };
-    file.write_all_at(&[&slot.repeat(FILE_SLOTS as usize), TRAILER].concat(), 0)?;
+    let bytes = [&slot.repeat(FILE_SLOTS as usize), TRAILER].concat();
+    (0..).step_by(PIECE_BYTES).zip(bytes.chunks(PIECE_BYTES)).try_for_each(|(at, piece)| file.write_all_at(piece, at))?;
     file.sync_data()?;
     disk.rename(UNFINISHED, &name(number))?;
     disk.sync_dir()

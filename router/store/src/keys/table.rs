@@ -57,7 +57,7 @@ impl Table {
     /// Locks the cache for reading, with the key in it if there is one.
     pub fn find(&self, by: By) -> io::Result<RwLockReadGuard<'_, Cache>> {
         let cache = self.cache.read();
-        if cache.get(by).is_some() {
+        if cache.knows(by) {
             return Ok(cache);
         }
         drop(cache);
@@ -67,11 +67,14 @@ impl Table {
     /// The same for writing.
     pub fn find_mut(&self, by: By) -> io::Result<RwLockWriteGuard<'_, Cache>> {
         let mut cache = self.cache.write();
-        while cache.get(by).is_none() {
+        while !cache.knows(by) {
             let epoch = cache.epoch;
             let read = RwLockWriteGuard::unlocked(&mut cache, || self.read(by)).inspect_err(|error| self.read_failed(error))?;
             if cache.epoch != epoch || cache.get(by).is_some() {
                 continue;
+            }
+            if read.is_empty() {
+                cache.note_absent(by);
             }
             for (slot, content) in read {
                 let held = match (cache.get(By::Slot(slot)), content) {

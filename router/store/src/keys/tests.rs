@@ -111,6 +111,23 @@ fn overwrite(path: &Path, at: u64, bytes: &[u8]) {
 }
 
 #[test]
+fn a_conversation_without_a_key_is_remembered_until_it_gets_one() {
+    let dir = tempdir().expect("a directory");
+    let keys = open(&dir, MANUAL);
+    let threads = || keys.threads_of(TENANT, Whom::Conversation(id(1)));
+    let is_known = || keys.table.cache.read().knows(By::Conversation(TENANT, id(1)));
+    assert!(!is_known() && threads().is_empty() && is_known());
+    let texts = fill(&keys, 1..=1);
+    // Other keys push it out of memory.
+    for from in [100, 200, 300] {
+        fill(&keys, from..=from + 49);
+        keys.table.update_index(1).expect("indexed");
+    }
+    assert!(!is_known());
+    assert_eq!((threads(), sealed(&keys, 1)), (vec![id(1)], texts[0].clone()));
+}
+
+#[test]
 fn keys_leave_memory_and_come_back() {
     let dir = tempdir().expect("a directory");
     let keys = open(&dir, SMALL);
