@@ -34,6 +34,12 @@ pub fn set_ai_timelines(table: &crate::NameTable, tenant: TenantId, seats: BTree
     table.set_ai_timelines(tenant, seats);
 }
 
+/// Empties the table's cache of a tenant's agents' names. Nothing is cached before the first call; from then on, call it whenever an
+/// agent changes.
+pub fn reset_agent_names(table: &crate::NameTable, tenant: TenantId) {
+    table.reset_agent_names(tenant);
+}
+
 /// Gives a host the table that [`was_ai`] reads.
 pub fn set_names(host: &mut Host, names: Arc<crate::NameTable>) {
     host.names = Some(names);

@@ -6,6 +6,7 @@
 //! is told so. Lookups are for display only; no decision reads them.
 
 use dashmap::{DashMap, DashSet};
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -32,6 +33,9 @@ struct Learned {
 /// For each seat: whether it is an AI agent's now, and when that changed, oldest first.
 pub(crate) type AiTimelines = BTreeMap<SeatId, (bool, Vec<Timestamp>)>;
 
+/// The names of a tenant's agents that were looked up since one of them last changed.
+pub(crate) type AgentNames = Arc<Mutex<HashMap<SeatId, String>>>;
+
 /// Text of symbols.
 #[derive(Debug, Default)]
 pub struct NameTable {
@@ -43,6 +47,8 @@ pub struct NameTable {
     uses: AtomicU64,
     ai: DashSet<(TenantId, SeatId)>,
     timelines: DashMap<TenantId, Box<[(SeatId, Timeline)]>>,
+    /// Only of tenants whose host reports every change to their agents.
+    agents: DashMap<TenantId, AgentNames>,
 }
 
 impl NameTable {
@@ -141,6 +147,15 @@ impl NameTable {
             let seats = seats.into_iter().map(|(seat, (is_ai_now, changes))| (seat, Timeline { is_ai_now, changes }));
             self.timelines.insert(tenant, seats.collect());
         }
+    }
+
+    /// Take it before asking the router: an answer that a change overtakes is then stored where nobody looks.
+    pub(crate) fn agent_names(&self, tenant: TenantId) -> Option<AgentNames> {
+        self.agents.get(&tenant).map(|names| Arc::clone(&names))
+    }
+
+    pub(crate) fn reset_agent_names(&self, tenant: TenantId) {
+        self.agents.insert(tenant, AgentNames::default());
     }
 
     /// Whether an AI agent had the seat when it wrote an item of this time.

@@ -2,14 +2,14 @@
 //!
 //! A name is learned from its log entry, before the entry is answered. A task then has the table hold on to all names of that
 //! tenant; it does the same for tenants that come from a snapshot or from another cell. It also tells the table when each seat was an
-//! AI agent's.
+//! AI agent's, and when the agents' names that it has cached are out of date.
 
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::NameTable;
-use tidegate_channels::internal::set_ai_timelines;
+use tidegate_channels::internal::{reset_agent_names, set_ai_timelines};
 use tidegate_core::Tenant;
 use tidegate_core::internal::ai_timelines;
 use tidegate_core::policy::WholePolicy;
@@ -95,6 +95,7 @@ impl Names {
         }
         let mut is_done = true;
         for tenant in tenants {
+            reset_agent_names(&self.table, tenant);
             if !cells.of(tenant).has_tenant(tenant) {
                 tidegate_channels::internal::declare_names(&self.table, tenant, &[]);
                 set_ai_timelines(&self.table, tenant, BTreeMap::new());
@@ -123,6 +124,7 @@ impl Names {
     }
 
     fn read_again(&self, tenant: TenantId) {
+        reset_agent_names(&self.table, tenant);
         self.stale.lock().tenants.insert(tenant);
         self.wanted.notify_one();
     }
@@ -138,7 +140,7 @@ impl Names {
             Ok(Input::Admin(Admin::Names { names })) => {
                 names.split(|byte| *byte == 0xff).for_each(|name| self.table.learn(&String::from_utf8_lossy(name)));
             }
-            Ok(Input::Admin(Admin::Agent { .. })) => self.read_again(tenant),
+            Ok(Input::Admin(Admin::Agent { .. } | Admin::Delete)) => self.read_again(tenant),
             _ => {}
         }
     }

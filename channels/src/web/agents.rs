@@ -30,7 +30,16 @@ pub(super) async fn name_of(shared: &Shared, grant: &CustomerGrant, seat: SeatId
     if shared.inboxes.of(grant.tenant, grant.account)?.brand.hides_agents || shared.config.names.is_ai(grant.tenant, seat) {
         return None;
     }
-    display_name(&shared.desk_port.catalogue(grant.tenant, seat).await?.agent).map(str::to_owned)
+    let cache = shared.config.names.agent_names(grant.tenant);
+    if let Some(name) = cache.as_ref().and_then(|cache| cache.lock().get(&seat).cloned()) {
+        return display_name(&name).map(str::to_owned);
+    }
+    let name = shared.desk_port.catalogue(grant.tenant, seat).await?.agent;
+    let shown = display_name(&name).map(str::to_owned);
+    if let Some(cache) = cache {
+        cache.lock().insert(seat, name);
+    }
+    shown
 }
 
 pub(crate) async fn agent(State(web): State<Arc<WebService>>, headers: HeaderMap, RawQuery(query): RawQuery) -> Reply {

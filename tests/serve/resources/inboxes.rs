@@ -1,7 +1,9 @@
 //! Web inboxes that are created, changed and deleted while the node runs.
 
+use super::ADMIN;
 use crate::serve::configured::Site;
 use crate::serve::talk::{meet, soon};
+use crate::serve::workplace::ok;
 use crate::support::node::{Answer, Node};
 use serde_json::{Value, json};
 use std::time::UNIX_EPOCH;
@@ -183,6 +185,8 @@ async fn an_inbox_has_its_brand_and_names_its_agents_unless_told_not_to() {
     let assigned = items.as_array().expect("items").iter().find(|item| item["kind"] == "assigned").expect("an agent");
     let path = format!("/v1/web/agent?n={}", assigned["n"]);
     assert_eq!((ask(&path).json(), ask("/v1/web/agent?n=1").json()), (json!({"name": "Lin"}), json!({})));
+    ok(&node, ADMIN, "PUT", "~/agents/1", json!({"name": "Lin Wei"}));
+    assert_eq!(ask(&path).json(), json!({"name": "Lin Wei"}));
     ask("/v1/web/agent?n=0").problem(400, "bad-parameter");
     let stranger = node.customer_of("store").await;
     assert_eq!(node.admin_request("GET", &path, stranger.token(), "", "").json(), json!({}));
