@@ -5,7 +5,7 @@
 
 use futures_util::task::AtomicWaker;
 use std::future::poll_fn;
-use std::pin::{Pin, pin};
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker, ready};
@@ -69,10 +69,10 @@ impl Gate {
     }
 }
 
-/// A future behind a [`Gate`].
-pub(crate) async fn gated<F: Future>(future: F) -> F::Output {
-    let (gate, mut future) = (Gate::new(), pin!(future));
-    poll_fn(|cx| gate.poll(cx, |cx| future.as_mut().poll(cx))).await
+/// A future behind a [`Gate`]. The caller pins it, because an `async fn` would hold it twice.
+pub(crate) fn gated<F: Future + Unpin>(mut future: F) -> impl Future<Output = F::Output> + Unpin {
+    let gate = Gate::new();
+    poll_fn(move |cx| gate.poll(cx, |cx| Pin::new(&mut future).poll(cx)))
 }
 
 /// A connection's timer, on a clock that counts from `origin`.

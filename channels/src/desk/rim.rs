@@ -100,7 +100,8 @@ async fn run<P: Pipe>(desk: &Arc<DeskService>, pipe: &mut P, hold: &mut Option<H
     if let Some(retry_after) = *drain.borrow_and_update() {
         machine.on_drain(retry_after);
     }
-    let (mut alarm, mut draining) = (Alarm::new(shared.instant(Timestamp(0))), pin!(gated(drain.changed()).fuse()));
+    let drain_changed = pin!(drain.changed());
+    let (mut alarm, mut draining) = (Alarm::new(shared.instant(Timestamp(0))), gated(drain_changed).fuse());
     let (mut unwritten, mut recheck) = (0, Recheck::default());
     loop {
         // The lease runs as after any cut, so a desk that has renewed its token resumes.

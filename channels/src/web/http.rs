@@ -332,6 +332,7 @@ pub(crate) async fn websocket(State(web): State<Arc<WebService>>, request: Reque
     Ok(socket::upgrade(request, move |ws| async move {
         let shared = &*web.shared;
         let machine = Machine::new(shared.config.web, Arc::clone(&shared.config.names), shared.now(), shared.wall());
-        rim::serve(web, ws, machine, origin, Recheck::default(), slot).await;
+        // In a task of its own, so that a waiting customer does not hold the memory of the upgrade.
+        tokio::spawn(rim::serve(web, ws, machine, origin, Recheck::default(), slot));
     }))
 }

@@ -17,7 +17,7 @@ use crate::item;
 use crate::names::NameTable;
 use crate::problem::Problem;
 use crate::web::frame::{BadFrame, ClientFrame, ServerFrame, StandingFrame, Submission, answer, decode};
-use crate::web::updates::{Found, Lookup, Updates};
+use crate::web::updates::{AVAILABILITY_EVERY, Found, Lookup, Updates};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use tidegate_model::output::{Item, Outcome};
@@ -33,6 +33,8 @@ const AGAIN: Millis = Millis(50);
 pub const STANDING_EVERY: Millis = Millis(2_000);
 /// Connections look up at moments of their own within this span, so that many that opened at once drift apart.
 const STANDING_SPREAD_MS: u64 = 256;
+/// Far back in a queue, a look that is due within this time goes along with a ping: one wake-up and one write do for both.
+const WITH_PING: Millis = Millis(6_000);
 
 /// The time until the next look at a queue position. Far back in a long queue, updates cost the most and matter the least:
 /// each place adds 20 ms, up to 30 s or a tenth of the expected wait.
@@ -154,6 +156,8 @@ struct StandingWatch {
     /// The contact waits, as far as items and look-ups say.
     waits: bool,
     wanted: bool,
+    /// The next look is further away than availability's interval, which then waits for it.
+    is_far_back: bool,
     look_at: Option<Timestamp>,
     told: Option<Standing>,
     told_at: Option<Timestamp>,
@@ -428,7 +432,7 @@ impl Machine {
         let spread = Millis(admission.grant.conversation.0 as u64 % STANDING_SPREAD_MS);
         let watch = &mut self.standing;
         let Some(found) = found else {
-            watch.told = None;
+            (watch.told, watch.is_far_back) = (None, false);
             // Items say that it waits and the view does not yet, or not any more: it is looked at again, at the same pace.
             watch.look_at = watch.waits.then(|| now + STANDING_EVERY + spread);
             return;
@@ -436,8 +440,9 @@ impl Machine {
         if let Some(updates) = &mut self.updates {
             updates.on_waiting(now, found.queue);
         }
-        watch.waits = true;
-        watch.look_at = Some(now + standing_interval(Some(&found)) + spread);
+        let interval = standing_interval(Some(&found));
+        (watch.waits, watch.is_far_back) = (true, interval.0 > AVAILABILITY_EVERY.0);
+        watch.look_at = Some(now + interval + spread);
         let same = |told: &Standing| Standing { at: found.at, ..*told } == found;
         if !watch.told.as_ref().is_some_and(same) {
             watch.told = Some(found);
@@ -461,7 +466,7 @@ impl Machine {
         let watch = &mut self.standing;
         match item {
             Item::Queued { .. } => {
-                watch.waits = true;
+                (watch.waits, watch.is_far_back) = (true, false);
                 match watch.told_at {
                     // Told a moment ago: the pace is kept.
                     Some(told_at) => watch.look_at = Some(told_at + STANDING_EVERY),
@@ -487,20 +492,22 @@ impl Machine {
             self.again_at = None;
             self.dirty = true;
         }
-        if self.standing.look_at.is_some_and(|at| now >= at) {
+        let was_pinged = self.pinged;
+        self.check_silence(now);
+        let horizon = if self.standing.is_far_back && self.pinged && !was_pinged { now + WITH_PING } else { now };
+        if self.standing.look_at.is_some_and(|at| horizon >= at) {
             self.standing.look_at = None;
             self.standing.wanted = true;
         }
         if let Some(updates) = &mut self.updates {
             updates.on_time(now);
         }
-        self.check_silence(now);
     }
 
     /// When [`Self::on_time`] is wanted next.
     pub fn next_deadline(&self) -> Option<Timestamp> {
         let or_never = |at: Option<Timestamp>| at.unwrap_or(Timestamp::NEVER);
-        let updates = or_never(self.updates.as_ref().map(Updates::deadline));
+        let updates = or_never(self.updates.as_ref().map(Updates::deadline).filter(|_| !self.standing.is_far_back));
         Some(self.silence_deadline()?.min(updates).min(or_never(self.again_at)).min(or_never(self.standing.look_at)))
     }
 
@@ -542,5 +549,55 @@ impl Machine {
         self.pending.shrink_to_fit();
         self.page = std::vec::IntoIter::default();
         None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::web::updates::Availability;
+    use tidegate_model::{AccountId, ConversationId, CustomerId, TenantId};
+
+    /// The first wake-ups of a page at this place of an unstaffed queue: the time, and what it did.
+    fn wake_ups(position: u32) -> Vec<(u64, Vec<&'static str>)> {
+        let (mut now, queue) = (Timestamp(0), QueueName::of("retail"));
+        let (tenant, account, conversation) = (TenantId(1), AccountId(1), ConversationId(256));
+        let grant = CustomerGrant { tenant, account, conversation, customer: CustomerId::NONE };
+        let availability = Availability { open: true, opens_at: None, takes_messages: None, staffed: Some(false), call: false };
+        let mut machine = Machine::new(WebLimits::default(), NameTable::new(["retail"]), now, now);
+        machine.follow_updates(queue);
+        machine.on_admitted(Admission { grant, may_write: true }, 0);
+        let mut wake_ups = Vec::new();
+        for _ in 0..4 {
+            let mut done = Vec::new();
+            while let Some(act) = machine.poll() {
+                match act {
+                    Act::Fetch { .. } => machine.on_page(now, Ok(Vec::new())),
+                    Act::Standing { .. } => {
+                        done.push("position");
+                        machine.on_standing(now, Some(Standing { queue, position, waiting: position, wait: None, at: now }));
+                    }
+                    Act::Ping => {
+                        done.push("ping");
+                        machine.on_heard(now);
+                    }
+                    _ => {}
+                }
+            }
+            if machine.take_lookup().is_some() {
+                done.push("availability");
+                machine.on_found(now, Found::Availability { availability, opens_in: None });
+            }
+            wake_ups.push((now.0, done));
+            now = machine.next_deadline().expect("it is open");
+            machine.on_time(now);
+        }
+        wake_ups.split_off(1)
+    }
+
+    #[test]
+    fn only_far_back_in_a_queue_does_one_wake_up_do_everything() {
+        assert_eq!(wake_ups(15_000), [25_000, 50_000, 75_000].map(|at| (at, vec!["ping", "position", "availability"])));
+        assert_eq!(wake_ups(700), [(14_000, vec!["position"]), (15_000, vec!["availability"]), (25_000, vec!["ping"])]);
     }
 }

@@ -124,7 +124,7 @@ fn follow_inbox(
 ) -> Option<BoxFuture<CustomerGrant>> {
     let (inbox, may_write) = shared.check_grant(&grant, origin).map_err(|problem| machine.on_denied(&problem)).ok()?;
     machine.set_may_write(may_write);
-    Some(Box::pin(gated(inbox.replaced()).map(move |()| grant)))
+    Some(Box::pin(gated(Box::pin(inbox.replaced())).map(move |()| grant)))
 }
 
 /// Serves a connection to its end.
@@ -169,7 +169,8 @@ async fn run<P: Pipe>(
     if let Some(retry_after) = *drain.borrow_and_update() {
         machine.on_drain(retry_after);
     }
-    let (mut alarm, mut draining) = (Alarm::new(shared.instant(Timestamp(0))), pin!(gated(drain.changed()).fuse()));
+    let drain_changed = pin!(drain.changed());
+    let (mut alarm, mut draining) = (Alarm::new(shared.instant(Timestamp(0))), gated(drain_changed).fuse());
     let mut unwritten = 0;
     loop {
         if let Some(problem) = recheck.refusal(shared, |auth, token| auth.customer(token)) {

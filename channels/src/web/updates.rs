@@ -10,7 +10,7 @@ use tidegate_model::port::CustomerGrant;
 use tidegate_model::{Millis, QueueName, SeatId, Timestamp};
 
 /// How often availability is looked up again while the customer waits, or the queue is closed or unstaffed.
-const AVAILABILITY_EVERY: Millis = Millis(15_000);
+pub(super) const AVAILABILITY_EVERY: Millis = Millis(15_000);
 /// The most agents that one connection names.
 const AGENTS_MAX: usize = 64;
 

@@ -103,8 +103,9 @@ pub(crate) struct Changed<'a> {
 /// See the module head.
 #[derive(Debug, Default)]
 pub(crate) struct Open {
-    /// Those that have not ended, and those with an unreleased segment; each with the number of such segments.
-    pub contacts: HashMap<ContactId, (Contact, u32)>,
+    /// Those that have not ended, and those with an unreleased segment; each with the number of such segments. Boxed, because
+    /// a table has up to half of its places empty, and keeps them all after a peak.
+    pub contacts: HashMap<ContactId, (Box<Contact>, u32)>,
     pub segments: HashMap<u64, Segment>,
     /// Each contact's stay that has not ended.
     pub stays: HashMap<ContactId, Stay>,
@@ -125,7 +126,7 @@ impl Open {
             if contact.ended_at.is_none() {
                 open.by_conversation.insert(contact.conversation, contact.id);
             }
-            open.contacts.insert(contact.id, (contact, 0));
+            open.contacts.insert(contact.id, (Box::new(contact), 0));
         }
         for segment in segments {
             open.contacts.entry(segment.contact).and_modify(|(_, unreleased)| *unreleased += 1);
@@ -157,7 +158,7 @@ impl Open {
                 let (id, conversation, account, customer) = (*id, *conversation, *account, *customer);
                 let contact = Contact { id, conversation, account, customer, began_at: at, ticket, ..Contact::default() };
                 self.by_conversation.insert(conversation, id);
-                self.contacts.insert(id, (contact, 0));
+                self.contacts.insert(id, (Box::new(contact), 0));
                 changed.contacts.insert(id);
             }
             What::Item { conversation, n, item, body } => {
@@ -421,7 +422,7 @@ impl Open {
         let Some(segment) = self.segments.get_mut(&id) else { return };
         let before = segment.clone();
         let mut contact = self.contacts.get_mut(&segment.contact);
-        change(segment, contact.as_mut().map(|(contact, _)| contact));
+        change(segment, contact.as_mut().map(|(contact, _)| &mut **contact));
         if let Some((contact, unreleased)) = contact {
             *unreleased = unreleased.saturating_sub(u32::from(before.released_at.is_none() && segment.released_at.is_some()));
             changed.contacts.insert(contact.id);

@@ -78,7 +78,7 @@ pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open,
         let sql = "INSERT INTO clock VALUES (?1, ?2, ?3) ON CONFLICT (tenant) DO UPDATE SET ahead_ms = ?2, behind_ms = ?3";
         db.run(sql, params![tenant.0, ahead, behind])?;
     }
-    let contact = |id| open.contacts.get(id).map(|(contact, _)| contact);
+    let contact = |id| open.contacts.get(id).map(|(contact, _)| &**contact);
     let began = changed.items.iter().filter_map(|new| new.contact.filter(|_| matches!(new.item, Item::Began { .. })));
     let began: BTreeSet<ContactId> = began.collect();
     let (new, stored): (Vec<&Contact>, Vec<_>) =

@@ -16,7 +16,8 @@ use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tidegate_router::node::Cells;
 
 const ROUND: Duration = Duration::from_secs(1);
-/// While no log moves and nothing is queued, only one of so many rounds looks, because a look reads a row of every tenant.
+/// While no log moves and nothing is overdue, only one of so many rounds looks, because a look reads a row of every tenant and
+/// the queue of open contacts.
 const QUIET_ROUNDS: u64 = 5;
 /// Under pressure, a round begins no more work after this time.
 const SHORT_ROUND: Duration = Duration::from_millis(10);
@@ -39,7 +40,7 @@ fn after_pause(began: Instant) -> Instant {
 }
 
 impl Indexer {
-    /// Says whether any of the tenants has a queue. A failure is the database's, which the projector reports; the contacts stay queued.
+    /// Says whether overdue contacts are left. A failure is the database's, which the projector reports; the contacts stay queued.
     fn round(&mut self, tenants: Vec<TenantId>) -> bool {
         let due = if tenants.is_empty() { Ok(tenants) } else { tenants_to_index(&self.history, tenants) };
         let Ok(mut due) = due else { return false };
@@ -59,13 +60,17 @@ impl Indexer {
         let began = Instant::now();
         if finished == due.len() {
             self.backlog.store(0, Ordering::Relaxed);
-        } else if began >= self.next_count
+            return false;
+        }
+        if began >= self.next_count
             && let Ok(count) = index_backlog(&self.history, &due)
         {
-            self.backlog.store(count, Ordering::Relaxed);
+            self.backlog.store(count.max(1), Ordering::Relaxed);
             self.next_count = after_pause(began);
         }
-        !due.is_empty()
+        // The count is taken rarely and leaves out what is not overdue, but 0 means that the index is not behind.
+        self.backlog.fetch_max(1, Ordering::Relaxed);
+        true
     }
 }
 

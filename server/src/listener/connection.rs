@@ -87,8 +87,9 @@ impl Drop for Exchange {
         self.activity.streams.fetch_sub(u32::from(self.is_stream), SeqCst);
         self.activity.has_answered.store(true, SeqCst);
         self.activity.requests.fetch_sub(1, SeqCst);
-        if !self.activity.is_websocket.load(SeqCst) {
-            self.activity.reader.wake();
+        // Also taken for a WebSocket, which would otherwise keep the memory of the finished HTTP task.
+        if let Some(reader) = self.activity.reader.take().filter(|_| !self.activity.is_websocket.load(SeqCst)) {
+            reader.wake();
         }
     }
 }
@@ -314,5 +315,33 @@ impl AsyncWrite for Connection {
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.stream).poll_shutdown(cx)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::task::{Wake, Waker};
+
+    #[derive(Default)]
+    struct Task(AtomicBool);
+
+    impl Wake for Task {
+        fn wake(self: Arc<Self>) {
+            self.0.store(true, SeqCst);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_response_wakes_the_reader_and_an_upgrade_only_releases_it() {
+        for (status, is_woken) in [(StatusCode::NO_CONTENT, true), (StatusCode::SWITCHING_PROTOCOLS, false)] {
+            let timeouts = Timeouts { idle: Duration::ZERO, client: Duration::ZERO };
+            let address = SocketAddr::from(([127, 0, 0, 1], 1));
+            let client = Client { address, is_surplus: false, timeouts, activity: Arc::default() };
+            let task = Arc::new(Task::default());
+            client.activity.reader.register(&Waker::from(Arc::clone(&task)));
+            drop(client.exchange(Request::new(Body::empty()), |_| std::future::ready(status.into_response())).await);
+            assert_eq!((task.0.load(SeqCst), Arc::strong_count(&task)), (is_woken, 1), "{status}");
+        }
     }
 }

@@ -95,7 +95,8 @@ impl Default for LiveConfig {
 
 impl LiveConfig {
     fn sweep_every(&self) -> Duration {
-        (self.idle_after / 4).max(Duration::from_millis(10))
+        // A short idle time must not keep an idle node busy.
+        (self.idle_after / 4).max(self.idle_after.clamp(Duration::from_millis(10), Duration::from_millis(250)))
     }
 }
 
