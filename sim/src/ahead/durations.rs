@@ -1,7 +1,7 @@
 //! Handle times and patience, each with its uncertainty.
 //!
 //! They are Nelson-Aalen curves, because most waits are censored by an answer and the longest contacts are still open. Earlier days
-//! give a curve its shape, and the last hour a factor on its hazard.
+//! give a curve its shape, and today a factor on its hazard.
 
 use super::pattern::SURPRISE;
 use super::stored::DAY_MS;
@@ -43,7 +43,7 @@ struct Step {
 }
 
 impl Curve {
-    /// The curve of earlier days, moved towards the recent spells as far as days differ. Recent ones that contradict it replace it.
+    /// The curve of earlier days, moved towards today's spells as far as days differ. Recent ones that contradict it replace it.
     pub(super) fn learn(stored: &[Spell], recent: &History, prior_mean_ms: Option<f64>) -> Self {
         let own = (&recent.spells[..], recent.observed_ms);
         if completed(stored) < HANDLED_MIN {
@@ -60,6 +60,7 @@ impl Curve {
         }
         // Merged steps make the hazard a little off, for the recent spells as for the stored ones.
         let scale = completed(stored) as f64 / days.values().map(|day| day.1).sum::<f64>().max(1.0);
+        let mut earlier_today = days.get(&0).map_or((0.0, 0.0), |(events, hazard)| (*events, hazard * scale));
         let days = || days.values().map(|(events, hazard)| (*events, hazard * scale));
         let excess: f64 = days().map(|(events, expected)| (events - expected) * (events - expected) - expected).sum();
         let mut variance =
@@ -70,9 +71,9 @@ impl Curve {
             if events >= HANDLED_MIN {
                 return Self::fit([own], prior_mean_ms);
             }
-            variance = 1.0;
+            (variance, earlier_today) = (1.0, (0.0, 0.0));
         }
-        let (shape, rate) = (1.0 / variance + events as f64, 1.0 / variance + expected);
+        let (shape, rate) = (1.0 / variance + earlier_today.0 + events as f64, 1.0 / variance + earlier_today.1 + expected);
         Self { factor: Some((shape / rate, (1.0 / shape).max(FACTOR_VARIANCE_MIN))), ..curve }
     }
 

@@ -4,7 +4,7 @@
 //! [`Pattern`]. Without one the recent rate holds, and so does the difference from a pattern that does not explain the last minutes.
 
 use super::durations::{Curve, Survival, completed, gamma};
-use super::pattern::{Pattern, SHOCKS, SURPRISE};
+use super::pattern::{LEVEL_SHOCKS, Pattern, SHOCKS, SURPRISE};
 use super::stored::Shift;
 use super::{
     ForecastError, HANDLED_MIN, HORIZON_MS, History, KINDS_MAX, Kind, OBSERVED_MS_MIN, QueueState, Snapshot, Traffic, at_most,
@@ -25,7 +25,7 @@ const AGE_MS_MAX: u64 = 7 * 24 * 3_600_000;
 const WINDOWS: [u64; 6] = [1, 2, 4, 8, 15, 30];
 /// The default of [`Traffic::uncertainty`].
 const UNCERTAINTY: f64 = 0.1;
-/// The part of a learnt rate's variance that all queues share.
+/// The part of the variance between days and hours that all queues share.
 const SHARED: f64 = 0.5;
 /// A surge grows with the usual rate by at most this factor.
 const SURGE_GROWTH_MAX: f64 = 3.0;
@@ -171,6 +171,11 @@ impl<'s> Model<'s> {
         Err(ForecastError::TooLittleHistory(problem))
     }
 
+    /// Whether some queue's arrivals are learnt from earlier days.
+    pub(super) fn is_learnt(&self) -> bool {
+        self.queues.iter().any(|queue| queue.pattern.is_some())
+    }
+
     /// Open contacts and expected arrivals.
     pub(super) fn expected_contacts(&self) -> f64 {
         let expected = |queue: &QueueModel<'_>| contacts(&queue.stated(&queue.expected_rates(), self.traffic, [1.0; 2]));
@@ -182,8 +187,7 @@ impl<'s> Model<'s> {
         let uncertainty = self.traffic.uncertainty.unwrap_or(UNCERTAINTY);
         let variance = uncertainty * uncertainty;
         let volume = if variance > 0.0 { gamma(1.0 / variance, stream) * variance } else { 1.0 };
-        let has_pattern = self.queues.iter().any(|queue| queue.pattern.is_some());
-        let shared = if has_pattern { std::array::from_fn(|_| normal_quantile(stream.next_u01())) } else { [0.0; SHOCKS] };
+        let shared = if self.is_learnt() { std::array::from_fn(|_| normal_quantile(stream.next_u01())) } else { [0.0; SHOCKS] };
         let queue = |queue: &QueueModel<'_>| DrawnQueue {
             rates: queue.draw_rates(self.traffic, volume, shared, stream),
             work: queue.work.draw(stream),
@@ -220,7 +224,12 @@ impl QueueModel<'_> {
             let recent = self.arrivals.draw(stream);
             return self.stated(&self.continued(recent, || stream.next_u01()), traffic, [volume; 2]);
         };
-        let shocks = shared.map(|shared| SHARED.sqrt() * shared + (1.0 - SHARED).sqrt() * normal_quantile(stream.next_u01()));
+        // The error of a level that is read from a queue's own arrivals is its own.
+        let of_level = SHARED * pattern.unexplained();
+        let shocks = std::array::from_fn(|at| {
+            let part = if at < LEVEL_SHOCKS { of_level } else { SHARED };
+            part.sqrt() * shared[at] + (1.0 - part).sqrt() * normal_quantile(stream.next_u01())
+        });
         let is_guess = self.stated_per_ms.is_some() || (traffic.factor - 1.0).abs() > f64::EPSILON;
         let volumes = [false, is_guess].map(|is_guess| if is_guess || traffic.uncertainty.is_some() { volume } else { 1.0 });
         self.stated(&pattern.draw(shocks, stream), traffic, volumes)

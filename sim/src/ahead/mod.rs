@@ -41,6 +41,8 @@ pub const OBSERVED_MS_MIN: u64 = 60_000;
 /// The least and the greatest of 19 runs are a 90 % prediction interval.
 const RUNS_MIN: usize = 19;
 const RUNS_MAX: usize = 99;
+/// With stored days the estimates are good enough for the chance in the runs themselves to matter.
+const RUNS_MAX_LEARNT: usize = 199;
 /// Contacts in all runs together, unless [`RUNS_MIN`] needs more.
 const BUDGET: f64 = 3e6;
 
@@ -238,7 +240,8 @@ pub fn forecast(snapshot: &Snapshot, question: &Question, goes_on: &dyn Fn() -> 
     at_most("open and expected contacts", contacts as usize, CONTACTS_MAX)?;
     // Every agent signs in anew in each run, and intervals are exact for one run less than a multiple of 20.
     let affordable = BUDGET / ((contacts + snapshot.agents.len() as f64 + 1.0) * variants.len() as f64);
-    let runs = (affordable as usize / 20 * 20).clamp(RUNS_MIN + 1, RUNS_MAX + 1) - 1;
+    let most = if model.is_learnt() { RUNS_MAX_LEARNT } else { RUNS_MAX };
+    let runs = (affordable as usize / 20 * 20).clamp(RUNS_MIN + 1, most + 1) - 1;
     let mut played = Vec::with_capacity(runs);
     for run in 0..runs as u64 {
         let drawn = model.draw(question.seed, run);

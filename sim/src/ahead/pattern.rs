@@ -22,6 +22,8 @@ const QUARTER: usize = (QUARTER_MS / SLOT_MS) as usize;
 const QUARTERS_AHEAD: usize = 5;
 /// Standard normal values that one draw takes.
 pub(super) const SHOCKS: usize = 1 + 2 * QUARTERS_AHEAD;
+/// The first of them, which decide today's present level.
+pub(super) const LEVEL_SHOCKS: usize = 2;
 /// Standard deviations beyond which a count is no longer put down to chance.
 pub(super) const SURPRISE: f64 = 3.5;
 
@@ -145,6 +147,11 @@ impl Pattern {
     /// Today's rate over the usual one.
     pub(super) fn level(&self) -> f64 {
         self.mean(Filter::level).max(0.0)
+    }
+
+    /// The share of the level's variance between days that today's arrivals leave open.
+    pub(super) fn unexplained(&self) -> f64 {
+        self.mean(|filter| (filter.level_variance() - filter.sizes.noise) / (filter.sizes.day + filter.sizes.drift)).clamp(0.0, 1.0)
     }
 
     /// Whether so many contacts in a window that ends now fit today's level, and both fit the earlier days.
@@ -332,5 +339,45 @@ fn usual(series: &Series, alike: &[[bool; 7]; 7], day: DayNumber) -> Vec<f64> {
     let level = total(&totals) / totals.len() as f64;
     // A slot that has always been empty may still bring somebody.
     let least = 0.5 / (SLOTS * others.len()) as f64;
-    profile::fit(series, &others).0[day.weekday()].iter().map(|share| (level * share).max(least)).collect()
+    let sums: Vec<f64> = (0..SLOTS).map(|at| others.iter().map(|other| series.days[other][at]).sum()).collect();
+    let shares = &profile::fit(series, &others).0[day.weekday()];
+    let reach = best_reach(&sums);
+    (0..SLOTS).map(|at| around(shares, at, reach)).map(|near| (level * total(near) / near.len() as f64).max(least)).collect()
+}
+
+/// A slot with as many neighbours on each side, up to `reach`.
+fn around(slots: &[f64], at: usize, reach: usize) -> &[f64] {
+    let reach = reach.min(at).min(slots.len() - 1 - at);
+    &slots[at - reach..=at + reach]
+}
+
+/// The reach of the moving average with the least expected error for these Poisson counts (Mallows' Cp). A sharp peak keeps it zero.
+fn best_reach(counts: &[f64]) -> usize {
+    let error = |reach: usize| {
+        let of_slot = |(at, count): (usize, &f64)| {
+            let near = around(counts, at, reach);
+            let off = count - total(near) / near.len() as f64;
+            off * off + 2.0 * count / near.len() as f64
+        };
+        counts.iter().enumerate().map(of_slot).sum::<f64>()
+    };
+    (0..=QUARTER).map(|reach| (reach, error(reach))).min_by(|one, other| one.1.total_cmp(&other.1)).map_or(0, |best| best.0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn chance_is_averaged_away_and_a_sharp_peak_is_not() {
+        let mut counts: Vec<f64> = (400_u32..)
+            .step_by(5)
+            .zip([20.0, -20.0].into_iter().cycle())
+            .take(SLOTS)
+            .map(|(rising, chance)| f64::from(rising) + chance)
+            .collect();
+        assert!(best_reach(&counts) >= 2);
+        counts[40] *= 2.0;
+        assert_eq!(best_reach(&counts), 0);
+    }
 }

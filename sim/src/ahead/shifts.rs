@@ -41,6 +41,9 @@ pub(super) fn staff(ready: &[AgentProfile], day: &[Shift]) -> Vec<Member> {
         let present: Vec<usize> = (0..staff.len()).filter(|at| staff[*at].works_ms.end > at_ms).collect();
         let usual: Vec<usize> = (0..day.len()).filter(|at| day[*at].is_ready[time]).collect();
         let change = head_count(ready.len() as i64, count(0), count(time)) - present.len() as i64;
+        let wanted = wanted(&likenesses[..ready.len()], day, &then, time);
+        // Where no kind of agent is wanted but the total grows, the earlier day says who comes.
+        let usual = if wanted.is_empty() { usual } else { wanted };
         let (ours, theirs) = ((&present[..], &likenesses[..]), (&usual[..], &then[..]));
         if change > 0 {
             for at in surplus_first(theirs, ours).into_iter().cycle().take(change as usize) {
@@ -62,6 +65,23 @@ pub(super) fn staff(ready: &[AgentProfile], day: &[Shift]) -> Vec<Member> {
 fn head_count(now: i64, before: i64, after: i64) -> i64 {
     let (moved, lasting) = (now + after - before, (after + 5) / 10);
     (after + (now - before).clamp(-lasting, lasting)).clamp(now.min(moved), now.max(moved))
+}
+
+/// The earlier day's agents at one of its times, with as many of each kind as today should then have. So a team that is short today
+/// stays short, and another does not make up for it.
+fn wanted(ready: &[String], day: &[Shift], likenesses: &[String], time: usize) -> Vec<usize> {
+    let mut kinds: BTreeMap<&str, (i64, i64, Vec<usize>)> = BTreeMap::new();
+    for (at, shift) in day.iter().enumerate() {
+        let (_, before, after) = kinds.entry(&likenesses[at]).or_default();
+        *before += i64::from(shift.is_ready[0]);
+        after.extend(shift.is_ready[time].then_some(at));
+    }
+    ready.iter().for_each(|kind| kinds.entry(kind).or_default().0 += 1);
+    let scaled = |(now, before, after): (i64, i64, Vec<usize>)| {
+        let count = head_count(now, before, after.len() as i64);
+        after.into_iter().cycle().take(count as usize)
+    };
+    kinds.into_values().flat_map(scaled).collect()
 }
 
 /// Some agents, as places in a list of likenesses.
@@ -104,5 +124,14 @@ mod tests {
         let early = [vec![agent(1); 4], vec![agent(2); 6]].concat();
         assert_eq!([0, 10].map(|minute| present(&early, minute).iter().sum::<usize>()), [10, 11]);
         assert_eq!(present(&[], 10).iter().sum::<usize>(), 6);
+    }
+
+    #[test]
+    fn a_team_that_is_short_today_gets_only_its_own_shift() {
+        let agent = |units| AgentProfile { name: String::new(), skills: Vec::new(), units, cost_ms: 0 };
+        let shift = |units, from: usize| Shift { agent: agent(units), is_ready: std::array::from_fn(|at| at >= from) };
+        let day = [vec![shift(1, 0); 20], vec![shift(2, 0); 20], vec![shift(2, 3); 4]].concat();
+        let staff = staff(&[vec![agent(1); 18], vec![agent(2); 22]].concat(), &day);
+        assert_eq!([1, 2].map(|units| staff.iter().filter(|one| one.agent.units == units).count()), [18, 26]);
     }
 }

@@ -1,6 +1,7 @@
 //! The answer of a look-ahead: order statistics of the runs.
 //!
 //! The k-th least and the k-th greatest of n runs enclose one more run with probability 1 - 2k / (n + 1), whatever the distribution.
+//! So do any two runs that are as many ranks apart, and for a skewed metric those nearer its mode are closer together.
 
 use super::durations::completed;
 use super::estimate::{Model, contacts};
@@ -136,7 +137,7 @@ pub struct QueueFigures {
 pub struct Figures {
     /// How many ask for an agent.
     pub contacts: Option<Range>,
-    /// Share answered within the threshold, of those for whom that is decided by the end of the hour.
+    /// Share answered within the threshold, of those for whom that is decided. A backlog beyond reach counts as late.
     pub service_level: Option<Range>,
     /// Share that abandon within the hour.
     pub abandonment: Option<Range>,
@@ -157,6 +158,9 @@ pub struct Range {
     pub high: f64,
 }
 
+/// Fewer runs cannot show which interval is the shortest.
+const SHORTEST_RUNS_MIN: usize = 99;
+
 type Metric = fn(&Stopped) -> Option<f64>;
 
 impl Forecast {
@@ -172,7 +176,8 @@ impl Forecast {
             let figures = |queues: std::ops::Range<usize>| {
                 let sum = |outcome: &Played| Stopped::sum(&outcome.queues[queues.clone()]);
                 let runs: Vec<_> = played.iter().map(|run| (sum(&run[variant]), minus.map(|other| sum(&run[other])))).collect();
-                Figures::new(&runs)
+                // Whether a difference excludes zero is a test, which needs equal tails.
+                Figures::new(&runs, if model.is_learnt() && minus.is_none() { Range::shortest } else { Range::of })
             };
             let step = |step: u64| {
                 let ends = |run: &Vec<Played>| [step - 1, step].map(|at| run[variant].course[at as usize]);
@@ -239,18 +244,18 @@ impl Forecast {
 }
 
 impl Figures {
-    /// Of each run's outcome, less the second one if there is one.
-    fn new(runs: &[(Stopped, Option<Stopped>)]) -> Self {
-        let range = |metric: Metric| {
+    /// Of each run's outcome, less the second one if there is one. `skewed` makes the intervals of the shares and of the wait.
+    fn new(runs: &[(Stopped, Option<Stopped>)], skewed: fn(Vec<f64>) -> Option<Range>) -> Self {
+        let values = |metric: Metric| -> Vec<f64> {
             let value = |(own, other): &(Stopped, Option<Stopped>)| Some(metric(own)? - other.as_ref().map_or(Some(0.0), metric)?);
-            Range::of(runs.iter().filter_map(value).collect())
+            runs.iter().filter_map(value).collect()
         };
         Self {
-            contacts: range(|run| Some(run.offered as f64)),
-            service_level: range(|run| ratio(run.answered_within, run.offered - run.undecided)),
-            abandonment: range(|run| ratio(run.abandoned, run.offered)),
-            mean_wait_s: range(|run| ratio(run.wait_ms, run.offered * 1_000)),
-            waiting_at_end: range(|run| Some(run.waiting as f64)),
+            contacts: Range::of(values(|run| Some(run.offered as f64))),
+            service_level: skewed(values(|run| ratio(run.answered_within, run.offered - run.undecided))),
+            abandonment: skewed(values(|run| ratio(run.abandoned, run.offered))),
+            mean_wait_s: skewed(values(|run| ratio(run.wait_ms, run.offered * 1_000))),
+            waiting_at_end: Range::of(values(|run| Some(run.waiting as f64))),
         }
     }
 }
@@ -282,12 +287,54 @@ fn ratio(part: u64, whole: u64) -> Option<f64> {
 }
 
 impl Range {
+    /// With equal tails.
     fn of(mut values: Vec<f64>) -> Option<Self> {
         values.sort_by(f64::total_cmp);
         let last = values.len().checked_sub(1)?;
         let outside = ((values.len() + 1) / 20).saturating_sub(1);
+        Some(Self::between(&values, outside, last - outside))
+    }
+
+    /// The shortest interval. Choosing it favours runs that lie close by chance, which one more rank in a hundred makes up for.
+    fn shortest(mut values: Vec<f64>) -> Option<Self> {
+        if values.len() < SHORTEST_RUNS_MIN {
+            return Self::of(values);
+        }
+        values.sort_by(f64::total_cmp);
+        let gaps = values.len() + 1;
+        let ranks = gaps - gaps / 10 + gaps.div_ceil(100);
+        let width = |low: &usize| values[low + ranks] - values[*low];
+        let low = (0..values.len() - ranks).min_by(|one, other| width(one).total_cmp(&width(other)))?;
+        Some(Self::between(&values, low, low + ranks))
+    }
+
+    fn between(sorted: &[f64], low: usize, high: usize) -> Self {
         // Adding zero turns a negative zero into a plain one.
-        let at = |index: usize| (values[index] * 1e4).round() / 1e4 + 0.0;
-        Some(Self { low: at(outside), median: at(last / 2), high: at(last - outside) })
+        let at = |index: usize| (sorted[index] * 1e4).round() / 1e4 + 0.0;
+        Self { low: at(low), median: at((sorted.len() - 1) / 2), high: at(high) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::kernel::Mrg32k3a;
+
+    #[test]
+    fn the_shortest_interval_holds_nine_tenths_of_a_skewed_distribution() {
+        // The sum of three exponentials.
+        let below = |x: f64| 1.0 - libm::exp(-x) * (1.0 + x + x * x / 2.0);
+        let mut stream = Mrg32k3a::from_seed(1);
+        for runs in [19, 99, 139, 199] {
+            let (mut held, mut widths) = (0.0, [0.0; 2]);
+            for _ in 0..1_000 {
+                let values: Vec<f64> = (0..runs).map(|_| (0..3).map(|_| -libm::log(stream.next_u01())).sum()).collect();
+                let [short, equal] = [Range::shortest(values.clone()), Range::of(values)].map(|range| range.expect("runs"));
+                held += (below(short.high) - below(short.low)) / 1_000.0;
+                widths = [widths[0] + short.high - short.low, widths[1] + equal.high - equal.low];
+            }
+            assert!((0.895..0.91).contains(&held), "{runs} runs: {held}");
+            assert!(runs < SHORTEST_RUNS_MIN || widths[0] < 0.98 * widths[1], "{runs} runs: {widths:?}");
+        }
     }
 }

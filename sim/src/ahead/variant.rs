@@ -125,7 +125,16 @@ impl Day {
         let stops = self.setup.resume(seed, run, &mut self.tallies, open, stops_ms, goes_on)?;
         let mut queues = vec![Stopped::default(); model.queues.len()];
         model.demands.iter().zip(stops.last()?).for_each(|(demand, outcome)| queues[demand.queue].add(outcome));
+        queues.iter_mut().zip(&model.queues).for_each(|(outcome, queue)| decide_backlog(outcome, queue.state.within_ms));
         Some(Played { queues, course: stops.iter().map(|demands| Stopped::sum(demands)).collect() })
+    }
+}
+
+/// Counts as late the backlog that the hour's pace cannot answer within the threshold. A short threshold has decided that by itself.
+fn decide_backlog(outcome: &mut Stopped, within_ms: u64) {
+    if within_ms > STEP_MS {
+        let answered = outcome.offered.saturating_sub(outcome.waiting + outcome.abandoned);
+        outcome.undecided = outcome.undecided.min(answered.saturating_mul(within_ms).div_ceil(HORIZON_MS));
     }
 }
 
@@ -253,6 +262,16 @@ mod tests {
     use super::*;
     use crate::ahead::{QueueState, Traffic};
     use tidegate_model::Timestamp;
+
+    #[test]
+    fn a_backlog_beyond_reach_counts_against_the_service_level() {
+        let undecided = |waiting: u64, within_ms: u64| {
+            let mut outcome = Stopped { offered: 50 + waiting, answered_within: 50, waiting, undecided: waiting, ..Stopped::default() };
+            decide_backlog(&mut outcome, within_ms);
+            outcome.undecided
+        };
+        assert_eq!([undecided(950, HORIZON_MS), undecided(950, 4 * HORIZON_MS), undecided(9, HORIZON_MS)], [50, 200, 9]);
+    }
 
     #[test]
     fn the_active_and_the_proposed_policy_are_played_with_every_setting() {

@@ -202,9 +202,9 @@ mod nightly {
     fn intervals_cover_85_of_100_unseen_hours() {
         let [with, without, oracle] = scores(&[SALES, SUPPORT], 1, &Vec::from_iter(0..100));
         assert!(with.covered.iter().all(|hours| *hours >= 85), "{with:?}");
-        // Even the oracle's intervals of the two shares are nearly half as wide as those without history.
-        assert!(with.mean_width[1] <= 0.5 * without.mean_width[1]);
-        assert!((0..3).all(|metric| with.mean_width[metric] <= 1.3 * oracle.mean_width[metric]));
-        assert!((0..4).all(|metric| with.mean_width[metric] <= 0.6 * without.mean_width[metric]));
+        assert!((1..4).all(|metric| with.mean_width[metric] <= 0.5 * without.mean_width[metric]));
+        // The service level misses the aim of one half: chance alone, which is all that the oracle has, takes 0.48.
+        assert!(with.mean_width[0] <= 0.55 * without.mean_width[0]);
+        assert!((0..3).all(|metric| with.mean_width[metric] <= 1.15 * oracle.mean_width[metric]));
     }
 }

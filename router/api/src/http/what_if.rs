@@ -208,7 +208,7 @@ enum WhatIfStatus {
 /// The next hour. `proposed` and `change` are null without a proposal; `change` is proposed minus current, on identical traffic.
 #[derive(Serialize, Deserialize, ToSchema)]
 struct Forecast {
-    /// Simulated hours of each variant, 19 to 99.
+    /// Simulated hours of each variant, 19 to 199.
     runs: u32,
     basis: ForecastBasis,
     current: ForecastVariant,
