@@ -168,10 +168,17 @@ impl Group {
 
     /// The status once it has changed since `seen` (a [`Status::change`]).
     pub async fn changed(&self, seen: u64) -> Status {
-        std::future::poll_fn(|cx| self.poll_changed(seen, cx)).await
+        loop {
+            let count = self.core.board.news.seen();
+            let status = self.core.status();
+            if status.change != seen {
+                return status;
+            }
+            self.core.board.news.since(count).await;
+        }
     }
 
-    /// As [`Group::changed`], for any task, or a thread that parks behind a waker.
+    /// As [`Group::changed`], for a thread that parks behind a waker. The waker is kept until the next change.
     pub fn poll_changed(&self, seen: u64, cx: &mut Context<'_>) -> Poll<Status> {
         self.core.board.poll_changed(seen, cx).map(|_| self.core.status())
     }
