@@ -272,6 +272,43 @@ fn new_contacts_are_refused_while_apply_is_behind_and_agents_are_not() {
 }
 
 #[test]
+fn a_flood_that_makes_apply_late_costs_only_its_own_tenant_new_contacts() {
+    let (hand, quiet, gate) = (Arc::new(Hand::default()), TenantId(2), Gate::default());
+    let mut config = config(&hand);
+    config.apply_age_max = Duration::from_millis(1);
+    config.tenants.push(TenantSeed { id: quiet, limits: Limits::SMALL });
+    let (cell, _) = Cell::start(config, FaultyDisk::new(1), Box::new(NoSink)).unwrap();
+    bootstrap(&cell, TENANT);
+    bootstrap(&cell, quiet);
+    // A query holds the apply thread.
+    gate.set(true);
+    let held = gate.clone();
+    let _query = cell.query(TENANT, move |_| held.pass());
+    gate.wait_for_proposer();
+    let is_refused = |tenant| {
+        let act = InboundAct::Begin { with: FirstOwner::Bot, request: ContactRequest::default() };
+        busy(&cell.submit_nowait(tenant, &Input::Inbound(Inbound { act, ..message(1, 5_000) })))
+    };
+    let floods = |tenant, other| {
+        (0..1_500).for_each(|i| cell.submit_nowait(tenant, &Input::Inbound(message(1, i))).unwrap());
+        let began = std::time::Instant::now();
+        // The intake is judged before each batch, so also before the second of these.
+        for _ in 0..2 {
+            cell.commit(tenant, &Input::Inbound(message(1, 0))).wait().unwrap();
+        }
+        while cell.intake() == Intake::Open {
+            assert!(began.elapsed() < Duration::from_secs(60), "the intake never narrowed");
+            std::thread::yield_now();
+        }
+        [is_refused(tenant), is_refused(other)]
+    };
+    let refused = [floods(TENANT, quiet), floods(quiet, TENANT)];
+    gate.set(false);
+    assert_eq!(refused, [[true, false]; 2]);
+    cell.drain().unwrap();
+}
+
+#[test]
 fn inputs_out_of_their_limits_are_refused_by_name() {
     let hand = Arc::new(Hand::default());
     let (cell, _) = Cell::start(config(&hand), FaultyDisk::new(1), Box::new(NoSink)).unwrap();

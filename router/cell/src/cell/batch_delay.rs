@@ -2,7 +2,7 @@
 //!
 //! A sync costs much the same whatever it carries, and so does each hand-over behind it. Natural batching alone syncs without a pause
 //! from a few thousand entries a second on, a handful at a time. So two batches begin a span apart that grows with the rate, up to
-//! the configured company. Whoever comes alone never waits. Lineage: the group commit timers of Helland et al., 1987. It refuses to know
+//! the configured company. A caller who is alone never waits. Lineage: the group commit timers of Helland et al., 1987. It refuses to know
 //! what an entry is, and reads no clock.
 //!
 //! A replicated batch costs a sync on every node and several datagrams, so its span rises earlier ([`Pace::replicated`]).
@@ -12,13 +12,15 @@ use std::time::Duration;
 
 /// How long the rate is watched before it is judged.
 const WINDOW: Duration = Duration::from_millis(10);
-/// Seconds between two batches for each entry a second: 1 ms at 1,000.
-const SPAN_BY_RATE: f64 = 1e-6;
+/// Seconds between two batches for each entry a second: 2 ms at 1,000.
+const SPAN_BY_RATE: f64 = 2e-6;
 /// The window of a replicated log, which must hold several of its longer spans.
 const REPLICATED_WINDOW: Duration = Duration::from_millis(50);
 /// Entries a second at which a replicated log reaches its longest span. Below it the span falls with the square of the rate, so that a
 /// few callers who each wait for their answer are hardly slowed.
-const REPLICATED_FULL_RATE: f64 = 1_500.0;
+const REPLICATED_FULL_RATE: f64 = 800.0;
+/// Spacing ends after this many lone entries in a row. One is often chance, and without spacing the next ones would come alone too.
+const LONE_MAX: u8 = 4;
 
 /// See the module head.
 pub(super) struct Pace {
@@ -28,12 +30,13 @@ pub(super) struct Pace {
     entries: usize,
     /// By the rate of the last window.
     span: Duration,
-    had_company: bool,
+    /// The last batches that were a lone entry each.
+    lone: u8,
 }
 
 impl Pace {
     pub fn new(company: Duration, now: Instant) -> Self {
-        Self { company, is_replicated: false, since: now, entries: 0, span: Duration::ZERO, had_company: false }
+        Self { company, is_replicated: false, since: now, entries: 0, span: Duration::ZERO, lone: LONE_MAX }
     }
 
     /// For a replicated log, with spans of up to `longest`.
@@ -44,7 +47,7 @@ impl Pace {
     /// A batch of so many entries begins. If it `overlaps` one that is not committed yet, even a single entry did not come alone.
     pub fn count(&mut self, entries: usize, overlaps: bool, now: Instant) {
         self.entries += entries;
-        self.had_company = entries > 1 || overlaps;
+        self.lone = if entries > 1 || overlaps { 0 } else { self.lone.saturating_add(1) };
         let watched = now.saturating_duration_since(self.since);
         if watched >= if self.is_replicated { REPLICATED_WINDOW } else { WINDOW } {
             let rate = self.entries as f64 / watched.as_secs_f64();
@@ -59,7 +62,7 @@ impl Pace {
 
     /// The least time from the beginning of the last batch to that of the next.
     pub fn span(&self) -> Duration {
-        if self.had_company { self.span } else { Duration::ZERO }
+        if self.lone < LONE_MAX { self.span } else { Duration::ZERO }
     }
 }
 
@@ -87,7 +90,7 @@ mod tests {
 
     #[test]
     fn the_span_follows_the_rate_up_to_the_company_and_down_again() {
-        assert_eq!(spans(COMPANY, [(2, 20_000), (2, 10_000), (25, 500), (1_024, 1_000), (2, 50_000)]), [100, 200, 500, 500, 40]);
+        assert_eq!(spans(COMPANY, [(2, 20_000), (2, 10_000), (25, 500), (1_024, 1_000), (2, 50_000)]), [200, 400, 500, 500, 80]);
         assert_eq!(spans(Duration::ZERO, [(25, 500)]), [0]);
     }
 
@@ -96,13 +99,24 @@ mod tests {
         assert_eq!(spans(COMPANY, [(1, 10), (25, 500), (1, 10)]), [0, 500, 0]);
     }
 
+    #[test]
+    fn a_lone_entry_among_many_does_not_end_the_spacing() {
+        let mut pace = Pace::new(COMPANY, Instant::now());
+        let now = pace.since + Duration::from_millis(10);
+        let spans = [100, 1, 1, 1, 1, 2].map(|entries| {
+            pace.count(entries, false, now);
+            pace.span().as_micros()
+        });
+        assert_eq!(spans, [500, 500, 500, 500, 0, 500]);
+    }
+
     fn replicated() -> Pace {
         Pace::replicated(Duration::from_millis(5), Instant::now())
     }
 
     #[test]
     fn a_replicated_log_reaches_its_longest_span_only_under_load() {
-        assert_eq!(spans_of(replicated(), false, [(3, 10_000), (3, 5_000), (10, 5_000), (3, 10_000)]), [200, 800, 5_000, 200]);
+        assert_eq!(spans_of(replicated(), false, [(2, 12_500), (4, 10_000), (10, 5_000), (2, 12_500)]), [200, 1_250, 5_000, 200]);
     }
 
     #[test]

@@ -87,6 +87,8 @@ pub(crate) struct Front {
     opening: Mutex<Publisher<Doors>>,
     replies: ReplySlots<Result<Outcome, PortError>>,
     intake: AtomicU8,
+    /// The only tenant whose new contacts a narrowed intake refuses; 0 for all.
+    flooder: AtomicU64,
     /// How often a lead began or ended here; by the proposer. Poisoned once the intake is closed for good.
     turns: Watermark,
     /// How often a tenant came or went; by apply. Poisoned likewise.
@@ -121,6 +123,7 @@ impl Front {
             opening: Mutex::new(opening),
             replies,
             intake: AtomicU8::new(OPEN),
+            flooder: AtomicU64::new(0),
             turns: Watermark::new(0),
             moves: Watermark::new(0),
             leader: AtomicU64::new(0),
@@ -202,6 +205,11 @@ impl Front {
         let _lost = self.intake.compare_exchange(from, to, Ordering::AcqRel, Ordering::Relaxed);
     }
 
+    /// Says whose new contacts a narrowed intake refuses: one tenant's, or everybody's.
+    pub(super) fn set_flooder(&self, tenant: Option<TenantId>) {
+        self.flooder.store(tenant.map_or(0, |tenant| tenant.0.into()), Ordering::Relaxed);
+    }
+
     /// Another node leads, or nobody does: inputs are sent there. Does nothing once the intake is closed.
     pub fn follow(&self, leader: Option<NodeId>) {
         self.leader.store(leader.unwrap_or_default().0, Ordering::Release);
@@ -265,7 +273,8 @@ impl Front {
                         act: InboundAct::Begin { .. } | InboundAct::Task(Task { action: TaskAction::Create { .. }, .. }),
                         ..
                     })
-                ) {
+                ) && [0, u64::from(tenant.0)].contains(&self.flooder.load(Ordering::Relaxed))
+                {
                     return Err(self.busy(2));
                 }
             }

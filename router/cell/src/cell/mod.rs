@@ -46,6 +46,7 @@ mod divergence;
 mod egress;
 mod explain;
 mod fair;
+mod flood;
 mod follow;
 pub(crate) mod handle;
 mod ingress;

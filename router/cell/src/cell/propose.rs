@@ -17,6 +17,7 @@ use super::batch::{Carried, Committed};
 use super::batch_delay::Pace;
 use super::config::CellBuilder;
 use super::fair::Fair;
+use super::flood::Flood;
 use super::ingress::{Reply, Submission};
 use super::leader_term::{Accession, Step};
 use super::log::{CellLog, Turn};
@@ -64,6 +65,7 @@ pub(crate) struct Proposer {
     committed: Seq,
     limits: Limits,
     pace: Pace,
+    flood: Flood,
     /// When it proposed last.
     proposed: Instant,
     /// Log time of the last look for due tenants.
@@ -147,6 +149,7 @@ impl Proposer {
                 Some(longest) => Pace::replicated(longest, Instant::now()),
                 None => Pace::new(config.company, Instant::now()),
             },
+            flood: Flood::default(),
             proposed: Instant::now(),
             looked: Timestamp(0),
             unapplied: VecDeque::new(),
@@ -184,6 +187,14 @@ impl Proposer {
             if ended && planted(Plant::DropsAtDrain) {
                 self.fair.drain().for_each(drop);
             }
+            let gathering = self.pace.span().saturating_sub(self.proposed.elapsed());
+            if !ended && !gathering.is_zero() && self.fair.waiting() < self.limits.entries / 2 {
+                // A push does not wake us: the whole wait is for company. A commit does, because its callers wait for it.
+                if !self.log.poll_news(&mut parker.context()) {
+                    parker.park(Some(gathering));
+                }
+                continue;
+            }
             if self.own.is_empty() && self.fair.is_empty() {
                 if ended && self.finished(now) {
                     break;
@@ -194,14 +205,6 @@ impl Proposer {
             if !self.log.has_room() || !ended && self.proposed.elapsed() < self.spacing() {
                 // Whatever comes until then goes into the next batch.
                 self.sleep(&parker);
-                continue;
-            }
-            let gathering = self.pace.span().saturating_sub(self.proposed.elapsed());
-            if !ended && !gathering.is_zero() && self.fair.waiting() < self.limits.entries / 2 {
-                // A push does not wake us: the whole wait is for company. A commit does, because its callers wait for it.
-                if !self.log.poll_news(&mut parker.context()) {
-                    parker.park(Some(gathering));
-                }
                 continue;
             }
             self.proposed = Instant::now();
@@ -411,7 +414,8 @@ impl Proposer {
         }
     }
 
-    /// Narrows the intake while apply is behind, and widens it again at half of the limits.
+    /// Narrows the intake while apply is behind, and widens it again at half of the limits. While apply is only late, a flood's
+    /// tenant alone is refused.
     fn admission(&mut self) {
         let applied = self.shared.applied.load(Ordering::Acquire);
         while self.unapplied.front().is_some_and(|(last, _)| *last <= applied) {
@@ -419,10 +423,12 @@ impl Proposer {
         }
         let age = self.unapplied.front().map_or(Duration::ZERO, |(_, durable)| durable.elapsed());
         let backlog = (self.next.0 - 1).saturating_sub(applied);
+        if age <= self.limits.age_max / 2 && backlog <= self.limits.backlog_max / 2 {
+            return self.shared.front.admit_new_contacts(true);
+        }
+        self.shared.front.set_flooder(self.flood.tenant().filter(|_| backlog <= self.limits.backlog_max / 2));
         if age > self.limits.age_max || backlog > self.limits.backlog_max {
             self.shared.front.admit_new_contacts(false);
-        } else if age <= self.limits.age_max / 2 && backlog <= self.limits.backlog_max / 2 {
-            self.shared.front.admit_new_contacts(true);
         }
     }
 
@@ -489,6 +495,7 @@ impl Proposer {
         let mut place = |this: &mut Self, mut bytes: Vec<u8>, mut reply: Option<Reply>, submitted| {
             codec::stamp(&mut bytes, Seq(seq), now);
             let tenant_id = codec::tenant(&bytes).unwrap_or_default();
+            this.flood.count(tenant_id);
             let hash_every = this.limits.hash_every;
             let tenant = this.own(tenant_id);
             tenant.proposed = seq;

@@ -37,8 +37,8 @@ const PAUSE: Duration = Duration::from_millis(50);
 
 /// Under load, keys are settled once for this many batches of the log. Only a conversation's first text waits for it, and a round costs
 /// more than a batch: two exchanges, and a sync on every node.
-const BATCHES_PER_ROUND: u32 = 4;
-const ROUND_SPACING_MAX: Duration = Duration::from_millis(20);
+const BATCHES_PER_ROUND: u32 = 3;
+const ROUND_SPACING_MAX: Duration = Duration::from_millis(30);
 
 type Answer = Result<(), PortError>;
 
@@ -173,10 +173,15 @@ impl Cluster {
         let names = needs.iter().map(|need| need.name).collect();
         let newest = self.gather(Kind::Keys, term, names).await.ok_or(NOT_NOW)?;
         let mut objects = Vec::with_capacity(needs.len());
-        for need in needs {
-            match keys.wanted(&need, newest.get(&need.name), term) {
+        // It may read the key index, which must not delay Raft.
+        let store = keys.clone();
+        let wanted = tokio::task::spawn_blocking(move || {
+            needs.iter().map(|need| (need.name, store.wanted(need, newest.get(&need.name), term))).collect::<Vec<_>>()
+        });
+        for (name, wanted) in wanted.await.map_err(|_| PortError::Closed)? {
+            match wanted {
                 Ok(object) => objects.push(object),
-                Err(error) => drop(refused.insert(need.name, error)),
+                Err(error) => drop(refused.insert(name, error)),
             }
         }
         self.write_all(Kind::Keys, term, objects.clone(), false).await.ok_or(NOT_NOW)?;

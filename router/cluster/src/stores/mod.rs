@@ -207,7 +207,8 @@ impl Cluster {
             cell.unwrap_or_else(|| group.status().term.0)
         });
         let _first = self.inner.depot.keys.set(keys).is_ok();
-        self.inner.runtime.spawn(self.clone().keep_settling());
+        // A round takes several turns of its runtime. On the clients' runtime, each would wait behind a whole crowd.
+        self.inner.site.consensus.spawn(self.clone().keep_settling());
     }
 
     /// Removes this node's copies of deleted tenants' account notes and webhooks. Blocking.
@@ -258,7 +259,7 @@ impl Cluster {
         let patience = if let Asked::File(asked) = &asked { self.patience_with(asked) } else { PATIENCE };
         let ask = |peer| {
             let (cluster, asked, counts) = (self.clone(), asked.clone(), voters.contains(&peer));
-            self.inner.runtime.spawn(async move { cluster.ask_depot(peer, &asked, patience).await.filter(|_| counts) })
+            self.inner.site.consensus.spawn(async move { cluster.ask_depot(peer, &asked, patience).await.filter(|_| counts) })
         };
         let mut others: FuturesUnordered<_> =
             self.others().into_iter().filter(|peer| !is_read || voters.contains(peer)).map(ask).collect();
