@@ -21,9 +21,10 @@ const BACKLOG: u32 = 65_535;
 /// Connections taken before other tasks get their turn. Tokio's own 128 do not keep up while a round of all tasks takes 20 ms.
 const TURN: u32 = 1_024;
 /// How long a silent connection is held before it is screened again.
-const SCREEN_AGAIN: Duration = Duration::from_millis(5);
-/// After so many tries it takes the usual way: browsers open connections before they need them.
-const TRIES_MAX: u32 = 4;
+const SCREEN_AGAIN: Duration = Duration::from_millis(10);
+/// After so many tries it takes the usual way: browsers open connections before they need them. A busy proxy may take tens
+/// of milliseconds to send its request.
+const TRIES_MAX: u32 = 12;
 /// The pause after an error such as a lack of descriptors.
 const PAUSE: Duration = Duration::from_millis(100);
 

@@ -5,6 +5,9 @@
 
 /// Limiting begins when load times seconds of unbroken lateness add up to this. A tick counts for a load of 2 at most.
 const ONSET: f64 = 0.5;
+/// It begins at the second late tick if the node admits twice its proven rate, and at least this rate. Every further tick of such a
+/// surge would admit half a second of work.
+const SURGE_MIN: f64 = 200.0;
 /// Limiting ends after this long without lateness or a refusal.
 const CALM_S: f64 = 2.0;
 /// How much of the estimate is added on an idle node.
@@ -18,6 +21,9 @@ const RESTORE_AFTER_S: f64 = 0.5;
 const EXPLORE_AFTER_S: f64 = 2.0;
 /// The backlog of a stall is excused for this long at most.
 const SETTLING_MAX_S: f64 = 4.0;
+/// An overload shows the node's capacity once it has lasted for the first time. That is remembered for the second.
+const MEASURED_AFTER_S: f64 = 10.0;
+const MEASURED_FOR_S: f64 = 3_600.0;
 
 /// The time constants of the averages.
 pub(super) const RECENT_S: f64 = 0.5;
@@ -59,12 +65,21 @@ pub(super) struct Estimator {
     calm_s: f64,
     idle_s: f64,
     settling_s: f64,
+    limiting_s: f64,
+    /// The sustained rate in the last long overload, and how much longer it is remembered.
+    measured: f64,
+    measured_s: f64,
 }
 
 impl Estimator {
     /// Admissions per second, just now.
     pub(crate) const fn recent(&self) -> f64 {
         self.recent
+    }
+
+    /// Admissions per second in a recent, long overload.
+    pub(crate) fn measured(&self) -> Option<f64> {
+        (self.measured_s > 0.0).then_some(self.measured)
     }
 
     /// `None` while the node does not limit.
@@ -84,6 +99,7 @@ impl Estimator {
         let Reading::Load(load) = reading else { return };
         let limit = self.estimate().map_or(0.0, |estimate| estimate.limit);
         let (is_late, is_settling) = (load > 1.0, self.settling_s > 0.0);
+        let is_surge = is_late && self.lateness > 0.0 && self.recent > SURGE_MIN.max(2.0 * self.proven);
         self.load = load;
         self.settling_s = (self.settling_s - seconds).max(0.0);
         self.lateness = if is_late && !is_settling { self.lateness + load.min(2.0) * seconds } else { 0.0 };
@@ -92,13 +108,20 @@ impl Estimator {
         if self.lateness > 0.0 {
             self.proven -= self.proven * seconds / PROVEN_S;
         }
+        self.limiting_s = if self.capacity.is_some() { self.limiting_s + seconds } else { 0.0 };
+        self.measured_s -= seconds;
+        if self.lateness > 0.0 && has_refused && self.limiting_s >= MEASURED_AFTER_S {
+            (self.measured, self.measured_s) = (self.sustained, MEASURED_FOR_S);
+        }
         let towards = |capacity: f64, rate: f64| capacity + (rate - capacity) * seconds / CAPACITY_S;
         let capacity = match self.capacity {
             // What has just been admitted was too much.
-            None => (has_refused || self.lateness >= ONSET).then(|| self.sustained.max(self.recent / 2.0)),
+            None => (has_refused || is_surge || self.lateness >= ONSET).then(|| self.sustained.max(self.recent / 2.0)),
             Some(_) if self.calm_s >= CALM_S => None,
             // A limit that nobody uses up is no measure of capacity.
-            Some(capacity) if is_late && !is_settling => Some(towards(capacity, limit.min(admitted))),
+            Some(capacity) if is_late && !is_settling => {
+                Some(towards(capacity, if has_refused { limit } else { limit.min(admitted) }))
+            }
             Some(capacity) if !is_late && has_refused => Some(towards(capacity, limit) * (1.0 + self.growth(capacity) * seconds)),
             unchanged => unchanged,
         };

@@ -4,7 +4,7 @@
 //!
 //! | tenant | rate | depth |
 //! |---|---|---|
-//! | any, while the node does not limit | twice what the node admits, and at least [`BURST`] | one second |
+//! | any, while the node does not limit | twice what the node admits, and at least [`BURST`] | a second of its capacity, or two of what it admits |
 //! | asks for clearly less than the busiest | its weighted max-min share of the proven rate | its share of [`BURST`] |
 //! | the others | its weighted max-min share of the limit | a quarter of a second |
 //!
@@ -15,8 +15,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tidegate_model::{Millis, TenantId};
 
-/// Customers that a tenant may bring at once to a node that does not limit.
+/// Customers that a tenant may bring at once to a lone node whose capacity is not known.
 const BURST: f64 = 1_000.0;
+/// No lone node allows fewer, however slow it is.
+const BURST_MIN: f64 = 300.0;
+/// Both for a cluster's node. The customers of all nodes meet at one leader, whose backlog delays every tenant's messages.
+const BURST_CLUSTERED: f64 = 150.0;
 /// The least depth of a bucket: while its tenant is over its share, and otherwise.
 const DEPTH_OVER: f64 = 10.0;
 const DEPTH_MIN: f64 = 50.0;
@@ -77,8 +81,8 @@ struct Levels {
 #[derive(Clone, Copy, Debug)]
 struct Terms {
     min_per_second: f64,
-    /// Each tenant's rate while there are no `levels`.
-    unlimited: f64,
+    /// Each tenant's rate and depth while there are no `levels`.
+    unlimited: (f64, f64),
     levels: Option<Levels>,
 }
 
@@ -89,6 +93,7 @@ pub(super) struct Limiter {
     /// The tenants with a demand or a new attempt. A tick looks at no others, and their buckets count as full.
     active: BTreeSet<TenantId>,
     is_enabled: bool,
+    is_clustered: bool,
     /// Since the older reservations were last dropped.
     reserved_s: f64,
     estimator: Estimator,
@@ -107,14 +112,14 @@ impl Share {
 
 impl Terms {
     fn rate(&self, share: &Share, level: impl Fn(Estimate) -> f64) -> f64 {
-        self.levels.map_or(self.unlimited, |levels| level(levels.rates) * share.weight).max(self.min_per_second)
+        self.levels.map_or(self.unlimited.0, |levels| level(levels.rates) * share.weight).max(self.min_per_second)
     }
 
     /// The rate and the depth.
     fn bucket(&self, share: &Share) -> (f64, f64) {
         let limit = self.rate(share, |rates| rates.limit);
         match &self.levels {
-            None => (limit, limit),
+            None => (limit, self.unlimited.1.max(self.min_per_second)),
             Some(levels) if share.over_s > 0.0 && share.exceeds(levels) => (limit, (limit / 4.0).max(DEPTH_OVER)),
             Some(levels) if share.is_quiet(levels) => {
                 let rate = self.rate(share, |rates| rates.proven).max(limit);
@@ -129,8 +134,21 @@ impl Limiter {
     /// Unless `is_enabled`, it only counts.
     pub fn new(weights: impl Iterator<Item = (TenantId, u32)>, min_per_second: u32, is_enabled: bool) -> Self {
         let shares = weights.map(|(tenant, weight)| (tenant, Share { weight: weight.max(1).into(), ..Share::default() })).collect();
-        let terms = Terms { min_per_second: min_per_second.max(1).into(), unlimited: BURST, levels: None };
-        Self { shares, active: BTreeSet::new(), is_enabled, reserved_s: 0.0, estimator: Estimator::default(), terms }
+        let terms = Terms { min_per_second: min_per_second.max(1).into(), unlimited: (BURST, BURST), levels: None };
+        Self {
+            shares,
+            active: BTreeSet::new(),
+            is_enabled,
+            is_clustered: false,
+            reserved_s: 0.0,
+            estimator: Estimator::default(),
+            terms,
+        }
+    }
+
+    /// Holds from the next tick.
+    pub const fn set_clustered(&mut self, is_clustered: bool) {
+        self.is_clustered = is_clustered;
     }
 
     /// Lists a tenant, changes its weight, or removes it.
@@ -145,6 +163,11 @@ impl Limiter {
 
     pub const fn is_limiting(&self) -> bool {
         self.terms.levels.is_some()
+    }
+
+    /// Whether hardly a customer has come in the last seconds.
+    pub fn is_idle(&self) -> bool {
+        self.is_enabled && self.estimator.recent() < PEAK_MIN
     }
 
     pub fn counts(&self) -> Vec<(TenantId, TenantCounts)> {
@@ -225,7 +248,10 @@ impl Limiter {
             share.peak > PEAK_MIN || share.reserved != [0, 0]
         });
         self.estimator.tick(seconds, reading, admitted as f64 / seconds, refused > 0, self.terms.min_per_second);
-        self.terms.unlimited = BURST.max(2.0 * self.estimator.recent());
+        let (usual, least) = if self.is_clustered { (BURST_CLUSTERED, BURST_CLUSTERED) } else { (BURST, BURST_MIN) };
+        let burst = self.estimator.measured().unwrap_or(usual).max(least);
+        let twice_recent = 2.0 * self.estimator.recent();
+        self.terms.unlimited = (BURST.max(twice_recent), burst.max(twice_recent));
         self.terms.levels = self.estimator.estimate().map(|estimate| self.levels(estimate));
         for tenant in &self.active {
             let Some(share) = self.shares.get_mut(tenant) else { continue };

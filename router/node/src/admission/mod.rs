@@ -25,6 +25,8 @@ use tokio::runtime::Handle;
 
 /// The time between two probes of the runtime.
 const PROBE_EVERY: Duration = Duration::from_millis(25);
+/// The same while the node is on time and no customers come. Their buckets cover the first moment of a surge.
+const PROBE_IDLE_EVERY: Duration = Duration::from_millis(100);
 /// The time between two adjustments of the limit.
 const TICK: Duration = Duration::from_millis(50);
 
@@ -32,8 +34,8 @@ const TICK: Duration = Duration::from_millis(50);
 /// an earlier batch, and back with the news of its commit.
 const ROUND_TRIPS_PER_INPUT: u32 = 7;
 
-/// The round trip between a cluster's nodes.
-struct Network(Box<dyn Fn() -> Duration + Send + Sync>);
+/// The round trip between a cluster's nodes; `None` on a lone node.
+struct Network(Box<dyn Fn() -> Option<Duration> + Send + Sync>);
 
 impl std::fmt::Debug for Network {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -169,7 +171,7 @@ impl Admission {
     }
 
     /// Distance is no load: refusing customers would not shorten it.
-    pub(crate) fn measure_network_with(&self, round_trip: impl Fn() -> Duration + Send + Sync + 'static) {
+    pub(crate) fn measure_network_with(&self, round_trip: impl Fn() -> Option<Duration> + Send + Sync + 'static) {
         self.network.get_or_init(|| Network(Box::new(round_trip)));
     }
 
@@ -183,13 +185,14 @@ impl Admission {
     }
 
     fn tick(&self, elapsed: Duration, runtime: Sample, filter: &mut Filter) {
-        let baseline = self.network.get().map_or(Duration::ZERO, |network| network.0() * ROUND_TRIPS_PER_INPUT);
-        let input = self.inputs.take().minus(baseline);
+        let round_trip = self.network.get().and_then(|network| network.0());
+        let input = self.inputs.take().minus(round_trip.unwrap_or_default() * ROUND_TRIPS_PER_INPUT);
         let (runtime_delay, input_delay) = (runtime.delay(), input.delay());
         self.runtime_delay_us.store(runtime_delay.as_micros() as u64, Relaxed);
         self.input_delay_us.store(input_delay.as_micros() as u64, Relaxed);
         let is_limiting = {
             let mut limiter = self.limiter.lock();
+            limiter.set_clustered(round_trip.is_some());
             limiter.tick(elapsed, filter.read(elapsed, runtime, input));
             limiter.is_limiting()
         };
@@ -203,7 +206,7 @@ impl Admission {
 
 /// The probe is spawned from outside the runtime, because that is how the routing threads wake connections.
 fn watch(admission: &Weak<Admission>, runtime: &Handle, mut filter: Filter) {
-    let (probe, mut ticked) = (Arc::<Probe>::default(), Instant::now());
+    let (probe, mut ticked, mut is_idle) = (Arc::<Probe>::default(), Instant::now(), false);
     loop {
         if let Some(timing) = probe.start() {
             runtime.spawn(async move {
@@ -212,11 +215,12 @@ fn watch(admission: &Weak<Admission>, runtime: &Handle, mut filter: Filter) {
                 drop(timing);
             });
         }
-        std::thread::park_timeout(PROBE_EVERY);
+        std::thread::park_timeout(if is_idle { PROBE_IDLE_EVERY } else { PROBE_EVERY });
         let Some(admission) = admission.upgrade() else { return };
         if ticked.elapsed() >= TICK {
             let elapsed = std::mem::replace(&mut ticked, Instant::now()).elapsed();
             admission.tick(elapsed, probe.take(), &mut filter);
+            is_idle = !admission.is_near_limit() && admission.limiter.lock().is_idle();
         }
     }
 }

@@ -174,6 +174,36 @@ fn a_rush_is_caught_at_once_and_all_of_it_is_served_in_turn() {
 }
 
 #[test]
+fn a_burst_is_as_large_as_what_the_node_has_shown_it_can_take() {
+    let burst = |node: &mut Node, idle_s| {
+        node.run(idle_s, []);
+        (0..2_000).filter(|_| node.limiter.admit(TenantId(1), false).is_ok()).count()
+    };
+    let mut node = Node::new(&[1], 0);
+    assert_eq!(burst(&mut node, 1), 1_000);
+    assert_eq!(burst(&mut node, 30), 1_000, "one burst is no measurement");
+    node.agents = 0.6;
+    node.run(30, [flood(2)]);
+    let measured = burst(&mut node, 30);
+    assert!((330..450).contains(&measured), "{measured}");
+    assert_eq!(burst(&mut node, 3_600), 1_000);
+    node.limiter.set_clustered(true);
+    assert_eq!(burst(&mut node, 30), 150);
+}
+
+#[test]
+fn brief_lateness_starts_the_limit_only_in_a_surge() {
+    let mut node = Node::new(&[1], 0);
+    node.run(30, [(1, CAPACITY * 3 / 4, false)]);
+    let mut late_tick = |attempts| {
+        assert!((0..attempts).all(|_| node.limiter.admit(TenantId(1), false).is_ok()));
+        node.limiter.tick(TICK, Reading::Load(1.5));
+        node.limiter.is_limiting()
+    };
+    assert_eq!([15, 15, 15, 300].map(&mut late_tick), [false, false, false, true]);
+}
+
+#[test]
 fn tenants_that_all_flood_share_by_weight() {
     let (mut node, streams) = (Node::new(&[1, 3, 100], 0), [flood(6), (2, 2 * CAPACITY, false)]);
     node.run(20, streams);

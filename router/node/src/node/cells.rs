@@ -97,7 +97,7 @@ impl Cells {
         self.parts.iter().for_each(|part| drop(part.inner.admission.set(Arc::clone(admission))));
         let parts: Vec<_> = self.parts.iter().map(NodeHandle::downgrade).collect();
         let round_trip = |part: &super::WeakNode| Some(part.upgrade()?.cluster()?.round_trip());
-        admission.measure_network_with(move || parts.iter().filter_map(round_trip).max().unwrap_or_default());
+        admission.measure_network_with(move || parts.iter().filter_map(round_trip).max());
     }
 
     /// Whether the node takes inputs for all of them.
