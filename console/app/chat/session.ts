@@ -8,6 +8,11 @@ import { conversation, newest, saved } from "./state";
 
 /** A token is renewed once this share of its life has passed. */
 const RENEW_AT = 0.8;
+/** A refused customer may open a contact on another device meanwhile. Every so many attempts let the node look for it. */
+const LOOK_EVERY = 4;
+
+/** Since the last session. */
+let refusals = 0;
 
 export const session: { token?: string; renewAt: number; name?: string } = { renewAt: 0 };
 
@@ -34,15 +39,21 @@ const knownConversation = (): string | undefined => conversation.peek() ?? saved
 /** The socket's query. By it an overloaded node refuses at once, unless the customer is admitted or may have an open contact. */
 export function socketQuery(): URLSearchParams {
   const { identity, visitor } = credentials();
-  const resume = identity || hasFreshToken() ? "any" : (conversation.peek() ?? (visitor && (knownConversation() ?? "any")));
+  const unsigned = conversation.peek() ?? (visitor && (knownConversation() ?? "any"));
+  const signedIn = refusals % LOOK_EVERY ? knownConversation() : "any";
+  const resume = hasFreshToken() ? "any" : identity ? signedIn : unsigned;
   return new URLSearchParams({ inbox, ...(resume && { resume }) });
 }
 
 /** What a refused session means for the connection. */
-export const failureOf = (status: number, after?: number): HelloFailure => ([429, 503].includes(status) ? { state: "busy", after } : { final: status < 500 });
+export function failureOf(status: number, after?: number): HelloFailure {
+  if (status === 503) refusals += 1;
+  return [429, 503].includes(status) ? { state: "busy", after } : { final: status < 500 };
+}
 
 /** False if the session is of another conversation. The page then loads again. */
 export function takeSession(opened: OpenedSession): boolean {
+  refusals = 0;
   if (opened.visitor) {
     saved.set("visitor", opened.visitor);
     saved.set("conversation", opened.conversation);
