@@ -17,6 +17,11 @@ pub trait Node: Send + Sync + 'static {
         Box::pin(std::future::ready(()))
     }
 
+    /// Whether [`Self::caught_up`] has resolved. Until then, an account that it does not know may exist.
+    fn has_caught_up(&self) -> bool {
+        true
+    }
+
     /// Whether it decides for a tenant.
     fn leads(&self, tenant: TenantId) -> bool;
 

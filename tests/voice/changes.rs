@@ -116,3 +116,21 @@ fn a_removed_bot_is_signed_out() {
     reload(&centre.node, "reloaded:");
     is("signed_out");
 }
+
+#[test]
+fn a_starting_node_tells_its_trunk_to_try_another_until_the_line_is_in_force() {
+    let (site, listener) = (site("", ""), SocketAddr::from(([127, 0, 0, 1], lease_ports(10))));
+    let config = std::fs::read_to_string(site.path("tidegate.toml")).expect("read");
+    let config = config.replace("sip.listen = '127.0.0.1:0'", &format!("sip.listen = '{listener}'"));
+    std::fs::write(site.path("tidegate.toml"), config).expect("written");
+    let probing = std::thread::spawn(move || {
+        let (trunk, mut bytes) = (Phone { peer: listener, ..Phone::new(0.0) }, [0; 2_048]);
+        until("an answer other than 503", || {
+            trunk.send(&trunk.text("OPTIONS", "", ""));
+            let (length, _) = trunk.socket.recv_from(&mut bytes).ok()?;
+            Some(Sip(String::from_utf8_lossy(&bytes[..length]).into_owned()).status()).filter(|status| *status != 503)
+        })
+    });
+    let _centre = Centre::of(site);
+    assert_eq!(probing.join().expect("an answer"), 200);
+}

@@ -117,6 +117,12 @@ impl Session {
         self.endpoint.mailboxes.read().iter().find(|mailbox| mailbox.settings.owns(address)).cloned()
     }
 
+    /// Whether mailboxes may have been created while this node was down, which it does not know yet.
+    fn is_starting(&self) -> bool {
+        let mailboxes = self.endpoint.mailboxes.read();
+        mailboxes.first().and_then(|first| first.host.node.as_ref()).is_some_and(|node| !node.has_caught_up())
+    }
+
     fn tls(&self) -> Result<Option<tokio_rustls::TlsAcceptor>, String> {
         let settings = self.endpoint.settings.read().clone();
         listener_tls(&settings)
@@ -232,6 +238,7 @@ impl Session {
                     self.recipients.push((mailbox, to.address.to_string()));
                     "250 2.1.5 OK"
                 }
+                None if self.is_starting() => "451 4.3.2 The server is starting; try again later",
                 None => "550 5.1.1 No such mailbox here, and this server does not relay",
             },
             Request::Data => "503 5.5.1 No valid recipient",

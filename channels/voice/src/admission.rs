@@ -77,6 +77,10 @@ impl Owner for Admission {
         self.exchange.upgrade().is_some_and(|exchange| !exchange.is_finishing() && is_ready(&exchange))
     }
 
+    fn is_starting(&self) -> bool {
+        self.exchange.upgrade().is_none_or(|exchange| exchange.is_starting())
+    }
+
     fn invited(self: Arc<Self>, invite: Invite) {
         let Some(exchange) = self.exchange.upgrade() else { return };
         let (host, now_s) = (invite.flow.host(), (exchange.host.ports.clock)());

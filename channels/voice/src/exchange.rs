@@ -43,6 +43,8 @@ pub struct Exchange {
     pub woken: Mutex<BTreeSet<TenantId>>,
     /// Conversations that were just offered, in tenants whose agents have SIP phones.
     pub offered: Mutex<BTreeSet<Key>>,
+    /// Set once the lines that it starts with are in force.
+    is_started: AtomicBool,
     is_finishing: AtomicBool,
     is_stopped: AtomicBool,
     opened: Once,
@@ -128,6 +130,7 @@ impl Exchange {
             sweep,
             woken: Mutex::default(),
             offered: Mutex::default(),
+            is_started: AtomicBool::new(false),
             is_finishing: AtomicBool::new(false),
             is_stopped: AtomicBool::new(false),
             opened: Once::new(),
@@ -149,6 +152,7 @@ impl Exchange {
             exchange.put(account, config).await.inspect_err(|_| exchange.stop())?;
         }
         drop(opened);
+        exchange.is_started.store(true, Ordering::Release);
         Ok(exchange)
     }
 
@@ -177,6 +181,7 @@ impl Exchange {
         lines.retired.remove(&line.id());
         lines.in_force.insert(line.id(), Arc::clone(&line));
         drop(lines);
+        self.serve(&line.listener);
         old.iter().for_each(|old| self.end_registrations(old));
         self.wake(line.account.tenant);
         Ok(())
@@ -223,10 +228,14 @@ impl Exchange {
             tracing::error!(%error, "the listener of [resources.sip] did not open");
             "the shared SIP listener did not open; the server's log tells its operator why".to_owned()
         })?;
-        let admission = admission::Admission { exchange: Arc::downgrade(self), bound: listener.stack.bound };
-        listener.stack.serve(Arc::downgrade(listener.owner.get_or_init(|| Arc::new(admission))));
         self.listeners.lock().push(Arc::clone(&listener));
         Ok(listener)
+    }
+
+    /// Has a listener take requests. Before its first line is in force, it would refuse that line's trunks as strangers.
+    fn serve(self: &Arc<Self>, listener: &Listener) {
+        let admission = admission::Admission { exchange: Arc::downgrade(self), bound: listener.stack.bound };
+        listener.stack.serve(Arc::downgrade(listener.owner.get_or_init(|| Arc::new(admission))));
     }
 
     /// The node outlives the exchange, so it holds it weakly.
@@ -327,6 +336,11 @@ impl Exchange {
         let mut listeners = self.listeners.lock();
         listeners.retain(|listener| Arc::strong_count(listener) > 1 || listener.stack.census().0 > 0);
         listeners.is_empty()
+    }
+
+    /// Whether lines may be missing or out of date: those of its start, or those that changed while the node was down.
+    pub(crate) fn is_starting(&self) -> bool {
+        !self.is_started.load(Ordering::Acquire) || !self.node.has_caught_up()
     }
 
     pub fn is_finishing(&self) -> bool {

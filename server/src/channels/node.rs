@@ -68,6 +68,10 @@ impl Node for ThisNode {
         })
     }
 
+    fn has_caught_up(&self) -> bool {
+        *self.caught_up.borrow()
+    }
+
     fn leads(&self, tenant: TenantId) -> bool {
         self.cells.of(tenant).cluster().is_none_or(|cluster| cluster.leads())
     }

@@ -16,8 +16,8 @@ use tokio::time::timeout;
 const PATHS: [&str; 7] = ["/v1/tenants", "/v1/users", "/v1/tokens", "/v1/desk/", "/v1/auth/", "/v1/voice/", "/v1/web/files"];
 /// Paths whose writes give access. On an old copy of a user or token, they would undo its removal.
 const GRANTS: [&str; 5] = ["/v1/users", "/v1/tokens", "/v1/auth/password", "/v1/auth/invitation", "/v1/auth/oidc/callback"];
-/// Paths of inboxes and mailboxes. A node that has just started may still have some that were deleted.
-const ACCOUNTS: [&str; 2] = ["/v1/web/", "/v1/mail/"];
+/// Paths of accounts. A node that has just started may lack new ones, and still have deleted ones or old secrets.
+const ACCOUNTS: [&str; 3] = ["/v1/web/", "/v1/mail/", "/v1/callbacks/"];
 /// After this, as during an election, the node answers from what it has.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 

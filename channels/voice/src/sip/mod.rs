@@ -52,6 +52,11 @@ pub trait Owner: Send + Sync {
     /// False while a proxy that probes should send its calls to another node.
     fn is_available(&self) -> bool;
 
+    /// Whether it may not know all its trunks and numbers yet.
+    fn is_starting(&self) -> bool {
+        false
+    }
+
     /// A valid INVITE from a host that it knows. It must not block.
     fn invited(self: Arc<Self>, invite: Invite);
 }
@@ -126,7 +131,7 @@ impl Stack {
         Ok(stack)
     }
 
-    /// Until then every new request is refused.
+    /// Until then every new request gets a 503.
     pub fn serve(&self, owner: Weak<dyn Owner>) {
         self.owner.get_or_init(|| owner);
     }
@@ -167,6 +172,9 @@ impl Stack {
     }
 
     fn refuse(&self, request: &Message, flow: &Flow, status: u16, extra: &str) {
+        // A carrier takes these as final. While the node starts or stops, it must try another.
+        let is_premature = matches!(status, 403 | 404 | 603) && self.owner().is_none_or(|owner| owner.is_starting());
+        let status = if is_premature { 503 } else { status };
         if !request.start.starts_with("SIP/") && request.method() != "ACK" && !request.header("Via").is_empty() {
             tracing::debug!(peer = %flow.peer, status, "a SIP request was answered without a transaction");
             flow.write(&request.refusal(status, extra, flow.peer));
@@ -226,8 +234,6 @@ impl Stack {
             return;
         }
         match (is_known(), message.method()) {
-            // The node is starting or stopping, and a carrier may try another.
-            (None, _) if message.tag("To").is_none() && self.owner().is_none() => self.refuse(&message, flow, 503, ""),
             (None, _) if message.tag("To").is_none() => self.refuse(&message, flow, 403, ""),
             (Some(owner), "OPTIONS") if message.tag("To").is_none() => {
                 let status = if owner.is_available() { 200 } else { 503 };
