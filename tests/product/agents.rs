@@ -3,6 +3,7 @@
 use super::customers::{self, SUPPLIER};
 use super::failure::Checked;
 use super::ledger::{Channel, Contact, Direction, Text, name_of};
+use super::search;
 use super::site::{DAY_MS, HOUR_MS, MINUTE_MS, QUEUES, SEATS, list, text};
 use super::tenant::{Claim, Tenant, choose};
 use serde_json::{Value, json};
@@ -231,6 +232,13 @@ pub(crate) fn start_thread(tenant: &mut Tenant, seat: u32, choice: u32) -> Check
 pub(crate) fn end(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<bool> {
     let Some(claim) = any_claim(tenant, seat, choice)? else { return Ok(false) };
     end_claim(tenant, &claim, choice % 4 < 3).map(|()| true)
+}
+
+/// As [`end`], and the contact's words are indexed later.
+pub(crate) fn end_in_peak(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<bool> {
+    let Some(claim) = any_claim(tenant, seat, choice)? else { return Ok(false) };
+    end_claim(tenant, &claim, choice % 4 < 3)?;
+    search::put_off(tenant, claim.contact).map(|()| true)
 }
 
 pub(crate) fn close(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<bool> {

@@ -6,9 +6,9 @@ use super::failure::{Check, Checked};
 use super::ledger::{Channel, name_of};
 use super::peers::Delivery;
 use super::removal::Deleted;
-use super::secrets;
-use super::site::{ADMIN, SEATS, list, text, words};
+use super::site::{SEATS, list, text, words};
 use super::tenant::{Tenant, id_of};
+use super::{search, secrets};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -124,8 +124,7 @@ pub(crate) fn erased_are_nowhere(tenant: &Tenant, customers: &[u32]) -> Checked 
     let recent = tenant.ledger.texts.iter().rev().filter(|text| customers.contains(&text.customer)).take(8);
     let addresses = customers.iter().filter(|who| Channel::of(**who) == Channel::Mail).map(|who| name_of(*who));
     for query in recent.map(|text| text.word.clone()).chain(addresses) {
-        let found = tenant.site.get_current(ADMIN, &tenant.path(&format!("history?q=%22{query}%22")))?;
-        Check::Removal.require(list(&found["contacts"]).is_empty(), || format!("a search finds the erased {query}: {found}"))?;
+        Check::Removal.require(!search::finds(tenant, &query)?, || format!("a search finds the erased {query}"))?;
     }
     let directory = tenant.admin("GET", "customers?max=200", Value::Null)?.to_string();
     let left = customers.iter().find(|who| directory.contains(&format!("\"{}\"", name_of(**who))));

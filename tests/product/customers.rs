@@ -3,9 +3,10 @@
 use super::assistant::Turn;
 use super::failure::{Check, Checked};
 use super::ledger::{Channel, Contact, Direction, LATE_MS, name_of};
+use super::pushes::{inbox, uses_hello};
 use super::setup::WECHAT_KEY;
 use super::site::{ADMIN, text, words};
-use super::sockets::Owner;
+use super::sockets::{Owner, Socket};
 use super::tenant::{Tenant, choose};
 use serde_json::{Value, json};
 use tidegate_channels::auth::{sign_identity, system_clock};
@@ -36,8 +37,15 @@ fn post_wechat(tenant: &Tenant, who: u32, mut fields: Value) -> Checked {
     tenant.site.flush(tenant.id)
 }
 
-fn inbox(tenant: &Tenant, who: u32) -> String {
-    format!("{}{}", Channel::of(who).queue(), tenant.setup.label)
+/// A session, and the socket that opened it unless that was a request.
+fn open_session(tenant: &Tenant, who: u32, mut fields: Value) -> Checked<(Value, Option<Socket>)> {
+    if uses_hello(who) {
+        let socket = tenant.greet(who, &json!({ "type": "hello", "session": fields }))?;
+        let session = socket.received().session.clone();
+        return Ok((session, Some(socket)));
+    }
+    fields["inbox"] = json!(inbox(tenant, who));
+    tenant.site.demand("", "POST", "/v1/web/sessions", fields).map(|session| (session, None))
 }
 
 /// What the site signs for a customer who has signed in.
@@ -60,7 +68,8 @@ fn send(tenant: &mut Tenant, who: u32, word: &str) -> Checked<Option<String>> {
     match Channel::of(who) {
         Channel::Chat | Channel::LiveChat | Channel::Assistant => {
             if customer.conversation.is_none() {
-                let session = site.demand("", "POST", "/v1/web/sessions", json!({ "inbox": inbox(tenant, who) }))?;
+                let (session, socket) = open_session(tenant, who, json!({}))?;
+                socket.map_or(Ok(()), |socket| tenant.adopt(Owner::Visitor(who), socket))?;
                 customer.visitor = Some(text(&session["visitor"]));
                 (customer.key, customer.conversation) = (text(&session["token"]), Some(text(&session["conversation"])));
             }
@@ -146,8 +155,8 @@ pub(crate) fn sign_in_to_site(tenant: &mut Tenant, _: u32, choice: u32) -> Check
     let chatting = ledger.open().map(|contact| contact.customer).filter(|who| !ledger.is_blocked(*who));
     let anonymous = chatting.filter_map(|who| Some((who, ledger.customers[&who].visitor.clone()?)));
     let Some((who, visitor)) = choose(anonymous, choice) else { return Ok(false) };
-    let body = json!({ "inbox": inbox(tenant, who), "identity": identity(tenant, who, &name_of(who)), "from_visitor": visitor });
-    let (session, customer) = (tenant.site.demand("", "POST", "/v1/web/sessions", body)?, tenant.ledger.customer(who));
+    let fields = json!({ "identity": identity(tenant, who, &name_of(who)), "from_visitor": visitor });
+    let ((session, socket), customer) = (open_session(tenant, who, fields)?, tenant.ledger.customer(who));
     let is_kept = session["kept"] == true && session["conversation"].as_str() == customer.conversation.as_deref();
     Check::Visibility.require(is_kept, || format!("customer {who} signed in and lost the chat: {session}"))?;
     let old_token = std::mem::replace(&mut customer.key, text(&session["token"]));
@@ -155,7 +164,11 @@ pub(crate) fn sign_in_to_site(tenant: &mut Tenant, _: u32, choice: u32) -> Check
     let (status, answer) = tenant.site.request(&old_token, "GET", "/v1/web/transcript?wait_s=0", Value::Null)?;
     Check::Removal.require(status == 401, || format!("the anonymous token of customer {who} reads {answer}"))?;
     tenant.await_dismissal(Owner::Visitor(who))?;
-    tenant.connect(Owner::Visitor(who)).map(|()| true)
+    match socket {
+        Some(socket) => tenant.adopt(Owner::Visitor(who), socket),
+        None => tenant.connect(Owner::Visitor(who)),
+    }
+    .map(|()| true)
 }
 
 /// A delivery report says that the last reply in a thread did not arrive. That was no answer, and the thread wakes or reopens.

@@ -11,6 +11,8 @@ pub(crate) enum Check {
     Reports,
     /// A removed agent gets nothing more, and an erased customer or a deleted tenant is nowhere.
     Removal,
+    /// A search finds every message that is kept, and none that has expired.
+    Search,
     /// An agent merges only a customer whom they serve.
     Directory,
     /// A resource or a part of the policy is in force as it was last set.

@@ -24,6 +24,7 @@ pub(crate) enum Fault {
     MergeReplaces,
     MentionIsDropped,
     AnybodyMerges,
+    IndexStaysBehind,
 }
 
 impl Fault {
@@ -32,6 +33,7 @@ impl Fault {
         match self {
             Self::NoteIsSent | Self::MentionIsDropped => Check::Delivery,
             Self::AnybodyMerges => Check::Directory,
+            Self::IndexStaysBehind => Check::Search,
             Self::SnoozeCloses => Check::Visibility,
             Self::SpamIsAnOrdinaryEnd => Check::Reports,
             Self::ErasureIsDropped | Self::DeletionIsDropped => Check::Removal,
@@ -82,6 +84,7 @@ impl Proxy {
             Fault::MergeReplaces if method == "PATCH" => *body = json!({ "attributes": body["merge_attributes"] }),
             Fault::MentionIsDropped if method == "PUT" && path.ends_with("/mentions") => return Some(200),
             Fault::AnybodyMerges if path.ends_with("/customer/merge") => return Some(200),
+            Fault::IndexStaysBehind if path.contains("/history?q=") => return Some(200),
             _ => {}
         }
         None

@@ -194,6 +194,8 @@ pub(crate) struct Text {
     pub erased_ms: Option<u64>,
     /// Retention may remove it from then on.
     pub kept_until_ms: u64,
+    /// Whether the last search for it had to find it.
+    pub was_found: Option<bool>,
 }
 
 impl Text {
@@ -323,6 +325,7 @@ impl Ledger {
             may_reach: BTreeSet::new(),
             erased_ms: None,
             kept_until_ms: at_ms + HORIZON_MS,
+            was_found: None,
         });
         self.texts.last_mut().expect("it was just added")
     }

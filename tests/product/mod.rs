@@ -21,6 +21,7 @@ mod removal;
 mod reports;
 mod resources;
 mod script;
+mod search;
 mod secrets;
 mod setup;
 mod shrink;
@@ -98,7 +99,7 @@ fn every_action_has_an_effect() {
          finish; finish 1 2; finish 1 3; hang_up_in_menu; abandon_call; answer_call; dial; dial 1 1 1; sign_out 1 2; sign_out 1 3
          finish; finish; write 1 6; reply_past_limit; finish; write 1 7; merge_threads; finish; bounce; write 1 1; sign_in_to_site
          merge 1 6; unmerge; audit; change_policy_part; schedule_task 1 1 2; merge_attributes; change_resource; replace_resource 1 1 1
-         suspend; suspend_over_restart; catch_up; wait 1 0 1500; shorten_retention; delete_tenant; audit",
+         suspend; suspend_over_restart; catch_up; wait 1 0 1500; shorten_retention; write 1 9; end_in_peak; delete_tenant; audit",
     );
     let effective = assert_passes("the tour", &script);
     let idle = actions::ACTIONS.iter().filter(|action| action.weight > 0 && !effective.contains(action.name));
@@ -146,6 +147,14 @@ fn mentions_merges_and_mail_work_in_a_new_tenant_and_after_restarts() {
 }
 
 #[test]
+fn what_ends_in_a_peak_is_found_later_unless_it_is_erased_or_has_expired() {
+    let script = "write 1 0; end_in_peak; wait 1 0 1500; write 1 3; end_in_peak; shorten_retention; write 1 9; write 1 2; reply
+        end_in_peak; end_in_peak; erase 1 9; write 1 10; end_in_peak; restart; audit";
+    let effective = assert_passes("the peak", &parse(script));
+    assert!(effective.is_superset(&["end_in_peak", "shorten_retention", "erase"].into()), "{effective:?}");
+}
+
+#[test]
 fn faults_in_resources_tenants_tasks_and_desks_are_found() {
     for (fault, script) in [
         (Fault::ChangeKeepsTheSecret, "change_resource 1 1 1"),
@@ -158,6 +167,7 @@ fn faults_in_resources_tenants_tasks_and_desks_are_found() {
         (Fault::TimeoutIsIgnored, "schedule_task; wait 1 0 10; write"),
         (Fault::MergeReplaces, "schedule_task; merge_attributes"),
         (Fault::MentionIsDropped, "write 1 0; mention"),
+        (Fault::IndexStaysBehind, "write 1 0; audit"),
         (Fault::AnybodyMerges, "write 1 2; write 1 7; merge_served"),
     ] {
         let failure = run(&parse(script), Some(fault)).err().map(|(_, failure)| failure);

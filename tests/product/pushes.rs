@@ -1,22 +1,55 @@
 //! Opens and closes a tenant's sockets, and compares what is pushed to them with the ledger.
 
 use super::failure::{Check, Checked};
-use super::ledger::{HORIZON_MS, Text, name_of};
+use super::ledger::{Channel, HORIZON_MS, Text, name_of};
 use super::secrets;
 use super::sockets::{Owner, Socket};
 use super::tenant::Tenant;
 use super::wait::wait_for;
 use serde_json::{Value, json};
 
+pub(crate) fn inbox(tenant: &Tenant, who: u32) -> String {
+    format!("{}{}", Channel::of(who).queue(), tenant.setup.label)
+}
+
+/// Whether a visitor's page opens its sessions in the socket's `hello`. Every inbox has visitors of both sorts.
+pub(crate) fn uses_hello(who: u32) -> bool {
+    who % 2 == 1
+}
+
 impl Tenant {
     /// Opens a socket, which signs an agent in. The owner's earlier one is closed after that, so that the seat's link never drops.
     pub(crate) fn connect(&mut self, owner: Owner) -> Checked {
         let socket = match owner {
             Owner::Desk(seat) => Socket::open(&self.site, "/v1/desk/ws", &json!({ "type": "sign_in", "token": self.token(seat) })),
-            Owner::Visitor(who) => {
-                Socket::open(&self.site, "/v1/web/ws", &json!({ "type": "hello", "token": self.ledger.customers[&who].key }))
-            }
+            Owner::Visitor(who) => self.reopen_page(who),
         }?;
+        self.adopt(owner, socket)
+    }
+
+    /// An anonymous visitor whose page opens sessions in its `hello` gets a new one, in the same conversation.
+    fn reopen_page(&self, who: u32) -> Checked<Socket> {
+        let customer = &self.ledger.customers[&who];
+        let with_token = json!({ "type": "hello", "token": customer.key });
+        if !uses_hello(who) {
+            return Socket::open(&self.site, "/v1/web/ws", &with_token);
+        }
+        let Some(visitor) = customer.visitor.as_ref().filter(|_| !self.ledger.is_blocked(who)) else {
+            return self.greet(who, &with_token);
+        };
+        let socket = self.greet(who, &json!({ "type": "hello", "session": { "visitor": visitor } }))?;
+        let session = socket.received().session.clone();
+        let is_kept = session["conversation"].as_str() == customer.conversation.as_deref();
+        Check::Visibility.require(is_kept, || format!("customer {who} came back and lost the chat: {session}")).map(|()| socket)
+    }
+
+    /// Opens a socket whose URL names the customer's inbox.
+    pub(crate) fn greet(&self, who: u32, hello: &Value) -> Checked<Socket> {
+        Socket::open(&self.site, &format!("/v1/web/ws?inbox={}", inbox(self, who)), hello)
+    }
+
+    /// Gives an owner an open socket, and closes their earlier one.
+    pub(crate) fn adopt(&mut self, owner: Owner, socket: Socket) -> Checked {
         self.disconnect(owner)?;
         self.sockets.insert(owner, socket);
         Ok(())

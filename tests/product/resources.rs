@@ -7,7 +7,7 @@ use super::site::{ADMIN, AI_QUEUE, DAY_MS, RETENTION_DAYS, list, text};
 use super::sockets::Owner;
 use super::tenant::{Tenant, choose, id_of};
 use super::wait::wait_for;
-use super::{assistant, customers};
+use super::{assistant, customers, search};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -205,6 +205,7 @@ pub(crate) fn shorten_retention(tenant: &mut Tenant, _: u32, _: u32) -> Checked<
         })?;
         expired.extend((!is_shown).then_some(place));
     }
+    expired.iter().rev().take(4).try_for_each(|place| search::misses_expired(tenant, &ledger.texts[*place]))?;
     expired.iter().for_each(|place| tenant.ledger.texts[*place].kept_until_ms = now_ms);
     tenant.admin("PUT", &path, body(tenant, Resource::Retention, None, false)).map(|_| !expired.is_empty())
 }

@@ -1,6 +1,6 @@
 //! The WebSocket of a desk or of a visitor's page. It only listens: commands go over HTTP.
 
-use super::failure::{Check, Checked};
+use super::failure::{Check, Checked, Failure};
 use super::secrets;
 use super::site::{Site, text, words};
 use super::wait::wait_for;
@@ -20,6 +20,10 @@ pub(crate) enum Owner {
 #[derive(Default)]
 pub(crate) struct Received {
     is_welcome: bool,
+    /// The session that its `hello` opened.
+    pub session: Value,
+    /// The status of the problem with which it was refused.
+    refusal: Option<u16>,
     /// Each with the conversation that its frame names.
     pub words: BTreeSet<(String, String)>,
     /// The frames that have a secret.
@@ -48,8 +52,11 @@ impl Socket {
         });
         let socket = Self { opened_ms: site.now_ms(), received, reader };
         wait_for("a welcome", || Ok((socket.is_closed() || socket.received().is_welcome).then_some(())))?;
-        let is_welcome = socket.received().is_welcome;
-        Check::Lifetime.require(is_welcome, || format!("{path} refuses a valid token")).map(|()| socket)
+        if socket.received().is_welcome {
+            return Ok(socket);
+        }
+        let status = socket.received().refusal;
+        Err(Failure { status, ..Check::Lifetime.failed(format!("{path} refuses a valid first frame with {status:?}")) })
     }
 
     pub(crate) fn is_closed(&self) -> bool {
@@ -69,6 +76,10 @@ impl Received {
         }
         let frame: Value = serde_json::from_str(frame.as_str()).unwrap_or_default();
         self.is_welcome |= frame["type"] == "welcome";
+        if frame["type"] == "session" {
+            self.session.clone_from(&frame);
+        }
+        self.refusal = self.refusal.or_else(|| frame["problem"]["status"].as_u64()?.try_into().ok());
         // Tokens and ids in other fields may look like words.
         let content = format!("{} {}", frame["text"], frame["task"]);
         self.words.extend(words(&content).map(|word| (word.to_owned(), text(&frame["conversation"]))));
