@@ -89,6 +89,18 @@ WebSocket.prototype.send = function (text) {
   plainSend.call(this, text);
 };
 
+// A chosen file is shown once it is read. A later press must not count as the one that brought it.
+const [{ readAsDataURL: plainRead }, { arrayBuffer: plainBytes }] = [FileReader.prototype, Blob.prototype];
+FileReader.prototype.readAsDataURL = function (file) {
+  pending.add(this);
+  this.addEventListener("loadend", () => (activity += pending.delete(this)), { once: true });
+  plainRead.call(this, file);
+};
+File.prototype.arrayBuffer = function () {
+  pending.add(this);
+  return plainBytes.call(this).finally(() => (activity += pending.delete(this)));
+};
+
 /** The mark lasts for the promises that lead to a poll's request, and never into another task. */
 async function markPoll() {
   isPolling = true;

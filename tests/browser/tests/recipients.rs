@@ -288,16 +288,25 @@ async fn a_merged_letter_is_shown_in_its_place_and_is_the_one_answered() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_woken_conversation_takes_neither_the_focus_nor_the_draft() {
-    let policy = patient().replacen("offer_timeout", "async = true\nquiet_after = \"1s\"\noffer_timeout", 1);
-    let (node, browser) = (Node::with("127.0.0.1:0", CONFIG, &policy, &[]).await, Browser::start(1440, 900, AWAKE).await);
+    let policy =
+        |quiet: &str| patient().replacen("offer_timeout", &format!("async = true\nquiet_after = \"{quiet}\"\noffer_timeout"), 1);
+    let (node, browser) = (Node::with("127.0.0.1:0", CONFIG, &policy("1s"), &[]).await, Browser::start(1440, 900, AWAKE).await);
+    let quiet_after = async |quiet: &str| {
+        let source = json!({ "text": policy(quiet) }).to_string();
+        assert_eq!(node.say("PUT", "/v1/tenants/1/policy", &source).await["activated"], true);
+    };
     desk(&browser, node.base(), node.agent(0)).await;
     let first = waits(&node).await;
     press(&browser, "Go ready").await;
     press(&browser, "Accept").await;
     browser.until(&shows(1)).await;
     browser.keys(FIELD, &format!("Which order?{ENTER}")).await;
+    browser.until(&button("Resume now")).await;
+    // Resuming starts the silence too, which must outlast the typing.
+    quiet_after("10min").await;
     press(&browser, "Resume now").await;
     browser.until(&button("Send")).await;
+    quiet_after("1s").await;
     browser.keys(FIELD, &format!("Or the date?{ENTER}")).await;
     browser.until("document.querySelectorAll('[data-kind=pending]').length === 2").await;
     waits(&node).await;

@@ -6,7 +6,8 @@ pub(crate) mod sip;
 use crate::support::{ALT, AWAKE, LIVE, chat, desk, pictures, says, write};
 use serde_json::json;
 use sip::{AGENT, Baresip, CALLER, COLLEAGUE, Listener, SippCaller, tone, wav};
-use tidegate_browser::{Browser, CONFIG, Node, patient};
+use std::net::UdpSocket;
+use tidegate_browser::{Browser, CONFIG, Node, PATIENCE, patient};
 
 /// Sends what the page plays through an analyser, and keeps the microphones that it opens.
 const TAP: &str = "const own = Object.getOwnPropertyDescriptor(HTMLMediaElement.prototype, 'srcObject');
@@ -60,6 +61,23 @@ async fn hears(browser: &Browser, hertz: f32) {
 async fn act(node: &Node, seat: u64, command: serde_json::Value) {
     let answer = node.say("POST", &format!("/v1/tenants/1/seats/{seat}/commands"), &command.to_string()).await;
     assert!(answer.get("type").is_none(), "{command}: {answer}");
+}
+
+/// Accepts a voicemail and calls its customer, who does not answer.
+async fn call_back(browser: &Browser, carrier: &UdpSocket) {
+    accept(browser).await;
+    browser.press("#call-dial").await;
+    browser.until("document.querySelector('.call[data-state=ringing]')").await;
+    let mut datagram = [0; 4_096];
+    carrier.set_read_timeout(Some(PATIENCE)).expect("a time limit");
+    let length = carrier.recv(&mut datagram).expect("an INVITE");
+    let request = String::from_utf8_lossy(&datagram[..length]);
+    assert!(request.starts_with("INVITE sip:+15550123@"), "{request}");
+    browser.press("#call-hang-up").await;
+    // The contact stays, so that the agent can try again.
+    browser.until("document.querySelector('#call-dial')").await;
+    browser.press("#end").await;
+    browser.press(".wrapup button").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -160,10 +178,27 @@ async fn a_customer_calls_from_the_chat_in_the_same_conversation() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_desk_that_has_lost_its_microphone_says_so_and_the_call_goes_to_a_colleague() {
-    let colleague = Baresip::start(COLLEAGUE);
-    let node = start("", &format!("[[tenant.voice.phone]]\nseat = 2\naddress = 'sip:agent@127.0.0.1:{}'", colleague.port)).await;
+async fn a_desk_calls_a_voicemail_back_and_without_its_microphone_leaves_a_call_to_a_colleague() {
+    let (colleague, dir) = (Baresip::start(COLLEAGUE), tempfile::tempdir().expect("a directory"));
+    let carrier = UdpSocket::bind("127.0.0.1:0").expect("a port");
+    let (prompts, menu) = (dir.path().join("prompts"), dir.path().join("menu.wav"));
+    std::fs::create_dir_all(prompts.join("en")).expect("a directory");
+    for name in ["greeting", "voicemail-start", "voicemail-done"] {
+        sip::write_wav(&prompts.join(format!("en/{name}.wav")), &[0; 160]);
+    }
+    sip::write_wav(&menu, &[0; 8_000]);
+    let tables = format!(
+        "server = 'sip:{}'\n[tenant.voice.menu.main]\nprompt = {menu:?}\ntimeout_s = 60\nkeys.1.queue = 'sales'\n\
+         keys.9.voicemail = true\n[[tenant.voice.phone]]\nseat = 2\naddress = 'sip:agent@127.0.0.1:{}'",
+        carrier.local_addr().expect("an address"),
+        colleague.port
+    );
+    let node = start(&format!("prompts = {prompts:?}\ndial = ['+1555*']\nvoicemail.length_s = 2"), &tables).await;
+    // The message is spoken while the browser starts.
+    let voicemail = SippCaller::call(node.sip(), '9');
     let browser = ready_desk(&node).await;
+    voicemail.ends_well();
+    call_back(&browser, &carrier).await;
     browser
         .until("document.querySelector('main').dataset.presence === 'ready' && !document.querySelector('[data-microphone]')")
         .await;
