@@ -40,6 +40,10 @@ struct SessionFrame<'a> {
     session: &'a Session,
 }
 
+pub(crate) fn session_frame(session: &Session) -> String {
+    to_json(&SessionFrame { session })
+}
+
 /// Why a connection ends before its welcome.
 enum Failure {
     Refused(Problem),
@@ -124,7 +128,7 @@ async fn accept(web: &WebService, inbox: &str, origin: Option<&str>, bytes: &[u8
         (Some(token), None) => (shared.admit(&token, origin)?, Recheck::of(shared, &token), None),
         (None, Some(fields)) => {
             let session = session::open(web, origin, Ok((inbox.into(), fields))).await?;
-            let (recheck, answer) = (Recheck::of(shared, &session.token), to_json(&SessionFrame { session: &session }));
+            let (recheck, answer) = (Recheck::of(shared, &session.token), session_frame(&session));
             // Whoever may not write gets no session.
             (Admission { grant: session.grant, may_write: true }, recheck, Some(answer))
         }

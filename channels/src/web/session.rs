@@ -20,22 +20,22 @@ use tidegate_model::{ConversationId, CustomerId, Millis};
 
 /// An open session, as the client is told it.
 #[derive(Serialize)]
-pub(super) struct Session {
+pub(crate) struct Session {
     #[serde(skip)]
-    pub(super) grant: CustomerGrant,
-    pub(super) token: String,
-    conversation: String,
+    pub(crate) grant: CustomerGrant,
+    pub(crate) token: String,
+    pub(crate) conversation: String,
     #[serde(skip_serializing_if = "Option::is_none")]
-    visitor: Option<String>,
-    verified: bool,
-    expires_in_s: u64,
+    pub(crate) visitor: Option<String>,
+    pub(crate) verified: bool,
+    pub(crate) expires_in_s: u64,
     /// With `from_visitor`: whether the session goes on in that visitor's conversation.
     #[serde(skip_serializing_if = "Option::is_none")]
-    kept: Option<bool>,
+    pub(crate) kept: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) staffed: Option<bool>,
+    pub(crate) staffed: Option<bool>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    others: Vec<Other>,
+    pub(crate) others: Vec<Other>,
 }
 
 /// `named` is the inbox's name and the request's other fields. A request that could not be read counts against a rate too.

@@ -40,11 +40,11 @@ struct Summary {
 
 /// Another conversation of a verified customer on the same inbox.
 #[derive(Serialize)]
-pub(super) struct Other {
-    conversation: String,
-    open: bool,
-    at: u64,
-    reply_n: u32,
+pub(crate) struct Other {
+    pub(crate) conversation: String,
+    pub(crate) open: bool,
+    pub(crate) at: u64,
+    pub(crate) reply_n: u32,
 }
 
 /// The conversation of a verified session.

@@ -123,6 +123,26 @@ fn customers_are_told_as_in_version_1() {
 }
 
 #[test]
+fn customers_get_their_session_as_in_version_1() {
+    use tidegate_model::{CustomerId, port::CustomerGrant};
+    use web::{session::Session, sign_in::Other};
+    let anonymous = || Session {
+        grant: CustomerGrant { tenant: TenantId(1), account: AccountId(1), conversation: CONVERSATION, customer: CustomerId::NONE },
+        token: "a.b.c".to_owned(),
+        conversation: item::conversation_text(CONVERSATION),
+        visitor: Some("0123456789abcdef0123456789abcdef".to_owned()),
+        verified: false,
+        expires_in_s: 3_600,
+        kept: None,
+        staffed: None,
+        others: Vec::new(),
+    };
+    let other = Other { conversation: item::conversation_text(ConversationId(43)), open: true, at: 1_700_000_000_000, reply_n: 4 };
+    let signed_in = Session { visitor: None, verified: true, kept: Some(true), others: vec![other], ..anonymous() };
+    sent("web-session.txt", &[anonymous(), signed_in].map(|session| web::hello::session_frame(&session)));
+}
+
+#[test]
 fn customers_get_updates_as_in_version_1() {
     use web::updates::{Availability, Found, Updates};
     let open = Availability { open: true, opens_at: None, takes_messages: None, staffed: Some(true), call: true };
