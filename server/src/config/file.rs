@@ -117,7 +117,7 @@ const fn segment_mib() -> u32 {
 }
 
 const fn batch_ms() -> u64 {
-    5
+    10
 }
 
 const fn one_cell() -> u32 {

@@ -24,9 +24,9 @@ use tidegate_router::log_time::ClockSource;
 use tidegate_router::webhook::WebhooksConfig;
 
 /// The most time between two batches of a busy log. Nobody on a network notices it, and it saves most syncs and wake-ups.
-const BATCH_SPACING: Duration = Duration::from_millis(2);
+const BATCH_SPACING: Duration = Duration::from_millis(4);
 /// A conversation's actor stops after this long without an event, so that a waiting customer does not hold its memory.
-const ACTOR_IDLE: Duration = Duration::from_secs(1);
+const ACTOR_IDLE: Duration = Duration::from_millis(250);
 
 /// Builds a [`Server`]. Only [`Self::config_file`] is required.
 #[derive(Default)]
