@@ -1,6 +1,9 @@
 //! `POST what-if` on real nodes: the history it needs, the state it copies, proposals, and bad requests.
 
+use crate::serve::configured::Site;
+use crate::serve::mail::{WEI, letter};
 use crate::serve::talk::{meet, soon};
+use crate::support::mail::{SUPPORT, eventually};
 use crate::support::node::{Answer, Node, PATIENCE, Serve};
 use serde_json::{Value, json};
 use std::time::Instant;
@@ -94,4 +97,56 @@ async fn a_forecast_starts_from_the_live_state_and_changes_nothing() {
     ] {
         assert_eq!(ask(&node, &body).problem(status, kind)["field"], field, "{body}");
     }
+}
+
+#[tokio::test]
+async fn mail_tickets_and_asynchronous_conversations_cannot_abandon() {
+    let site = Site::new();
+    let mailbox = format!(
+        "[[tenant.email]]\nname = 'help'\naccount = 25\naddress = '{SUPPORT}'\nqueue = 'support'\npost_token_file = 'post.token'\n\
+         send.directory = 'sent'\nverify.trusted_header = 'mx.shop.example'\n[[tenant.agent]]"
+    );
+    let queues = "[[queue]]\nname = 'inbox'\nasync = true\nstep = [{ name = 'any' }]\n\
+                  [[queue]]\nname = 'office'\nstep = [{ name = 'any' }]\n\
+                  [[order_kind]]\nname = 'refund'\nqueue = 'office'\n[[order_kind]]\nname = 'quote'\nqueue = 'sales'\n[desk]";
+    let post_token = "a-token-for-the-inbound-parse-service";
+    std::fs::write(site.path("post.token"), post_token).expect("written");
+    site.edit("tidegate.toml", "[[tenant.agent]]", &mailbox);
+    site.edit("tidegate.toml", r#"["sales", "support"]"#, "['sales', 'inbox']");
+    site.edit("policy.toml", "[desk]", queues);
+    let node = site.start();
+    let (mut desk, mut page) = (node.desk("Lin").await, node.customer().await);
+    let _served = make_history(&node, &mut desk).await;
+    let claim = meet(&mut page, &mut desk).await.claim;
+
+    // Nobody is ready for two tickets, a chat in a live queue and one in an asynchronous queue, and an e-mail.
+    soon("pause", desk.pause("break")).await;
+    for kind in ["refund", "quote"] {
+        soon("a ticket", desk.act(json!({ "type": "order", "claim": claim, "kind": kind, "text": "20 back" }))).await;
+    }
+    let mut pages = [(node.customer().await, "sales"), (node.customer().await, "inbox")];
+    for (page, queue) in &mut pages {
+        soon("begin", page.begin(&Begin { queue: Some((*queue).to_owned()), ..Begin::default() })).await;
+        soon("a message", page.send_text("Hello")).await;
+    }
+    let posted = node.admin_request("POST", "/v1/mail/help", post_token, "message/rfc822", &letter(WEI, "1", &[], "Hello"));
+    assert_eq!(posted.status, 204, "{}", posted.text);
+
+    // By queue: sales, support, inbox and office.
+    let each = |part: &Value, pointer: &str| -> Value {
+        part["queues"].as_array().into_iter().flatten().map(|queue| queue.pointer(pointer).cloned()).collect()
+    };
+    // Stated rates need no minute of traffic.
+    let nobody_comes = json!({ "traffic": { "per_hour": { "sales": 0, "support": 0, "inbox": 0, "office": 0 } } }).to_string();
+    let ask = || node.admin_request("POST", PATH, Site::ADMIN, "application/json", &nobody_comes).json();
+    // Until the node has stored its accounts' channels, it takes the chats for tasks.
+    let is_whole = |forecast: &Value| {
+        let basis = &forecast["basis"];
+        each(basis, "/waiting") == json!([2, 1, 1, 1]) && basis["queues"][0]["cannot_abandon"].as_f64() < Some(0.1)
+    };
+    let forecast = eventually("a forecast with all five", || Some(ask()["forecast"].take()).filter(is_whole));
+    let shares = each(&forecast["basis"], "/cannot_abandon");
+    assert!((1_usize..4).all(|queue| shares[queue] == 1.0), "{shares}");
+    assert_eq!(each(&forecast["current"], "/abandonment/high"), json!([0.5, 0.0, 0.0, 0.0]), "only the live chat leaves");
+    assert_eq!(each(&forecast["current"], "/waiting_at_end/low"), json!([1.0, 1.0, 1.0, 1.0]));
 }
