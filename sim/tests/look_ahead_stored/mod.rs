@@ -207,4 +207,13 @@ mod nightly {
         assert!(with.mean_width[0] <= 0.55 * without.mean_width[0]);
         assert!((0..3).all(|metric| with.mean_width[metric] <= 1.15 * oracle.mean_width[metric]));
     }
+
+    /// Chance weighs less in a larger centre, so more of an interval's width can be learnt away.
+    #[test]
+    fn intervals_of_a_larger_centre_are_at_most_half_as_wide() {
+        let queues = [SALES, SUPPORT].map(|queue| Queue { peak: 4.0 * queue.peak, ..queue });
+        let [with, without, _] = scores(&queues, 1, &Vec::from_iter(0..100));
+        assert!(with.covered.iter().all(|hours| *hours >= 85), "{with:?}");
+        assert!((0..4).all(|metric| with.mean_width[metric] <= 0.5 * without.mean_width[metric]));
+    }
 }
