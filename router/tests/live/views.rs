@@ -1,7 +1,7 @@
 //! Views and signals beside the log, on a real node by its ports: standings, what a desk sees before it accepts, typing,
 //! catalogues; and that a standing is there again as soon as a node is.
 
-use crate::live::support::*;
+use crate::live::support::{self, *};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tidegate_journal::RealDisk;
@@ -75,6 +75,35 @@ async fn standings_follow_the_queue_from_arrival_to_exit() {
     assert_eq!(node.standing(tidegate_model::TenantId(2), ben.conversation), None, "another tenant's is nobody's");
     let gauge = node.gauges().read().into_iter().find(|gauge| gauge.name == "standing_contacts").expect("listed");
     assert_eq!(gauge.length, 2);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_wait_is_estimated_only_while_a_ready_agent_serves_the_queue() {
+    let node = node(1, 1).await;
+    let customers: Vec<_> = (1..=16).map(|id| Customer::new(&node, TENANT, WEB, id)).collect();
+    for customer in &customers {
+        customer.begin().await;
+    }
+    let last = &customers[15];
+    let arrived = standing(&node, last, 16, 16).await.at;
+    // A pace needs some time to have passed.
+    support::until("the clock to move", async || {
+        node.standing(TENANT, last.conversation).is_some_and(|now| now.at.since(arrived).0 > 5)
+    })
+    .await;
+    for customer in &customers[..13] {
+        customer.act(fresh(), InboundAct::Leave).await.expect("taken");
+    }
+    assert_eq!(standing(&node, last, 3, 3).await.wait, None, "the queue moves by abandonments alone");
+
+    let has_wait = || node.standing(TENANT, last.conversation).expect("it waits").wait.is_some();
+    let desk = Desk::open(&node, TENANT, 1);
+    desk.sign_in().await;
+    let (offer, _) = within("an offer", desk.offer()).await;
+    desk.accept(offer).await;
+    support::until("an estimate while the agent is busy", async || has_wait()).await;
+    desk.act(SeatAct::Pause { reason: ReasonName::NONE }).await.expect("taken");
+    support::until("the estimate to go", async || !has_wait()).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -80,7 +80,6 @@ async fn a_standing_is_shown_as_the_node_tells_it_and_a_wait_only_when_it_is_kno
     for _ in 0..9 {
         serves(&mut agent, "sold").await;
     }
-    agent.pause("break").await.expect("paused");
     browser.until(&format!("{STANDING}.startsWith('You are number 3 of 3')")).await;
     // The same numbers on a socket of somebody else's, one place ahead.
     let ahead = before.pop().expect("eleven");
@@ -90,6 +89,9 @@ async fn a_standing_is_shown_as_the_node_tells_it_and_a_wait_only_when_it_is_kno
     }
     browser.until(&format!("{STANDING}.includes('Estimated wait: under a minute.')")).await;
     pictures(&browser, "chat-standing").await;
+    // Without a ready agent, no wait is promised.
+    agent.pause("break").await.expect("paused");
+    browser.until(&format!("{STANDING}.includes('We cannot estimate the wait yet.')")).await;
     // Whoever leaves before gives way, and whoever closes the page and comes back keeps the place.
     assert_eq!(post(&node, &ahead, "leave", &json!({"client_msg_id": "l"})).await.0, 200);
     browser.until("document.querySelector('.standing strong')?.textContent.includes('2')").await;

@@ -16,6 +16,7 @@ mod line;
 mod names;
 mod pace;
 mod quantile;
+mod staffing;
 mod view;
 
 pub use names::NAMES_MAX;
@@ -57,6 +58,8 @@ pub(crate) struct Standings {
 
 struct Inner {
     views: DashMap<TenantId, Arc<Mutex<View>>>,
+    /// The queues with a known pace that a ready agent serves, for each tenant that [`staffing`] follows.
+    staffed: DashMap<TenantId, Vec<QueueName>>,
     names: Mutex<Known<Arc<str>>>,
     replies: Mutex<Known<Replies>>,
     cell: ArcSwapOption<CellHandle>,
@@ -110,6 +113,7 @@ impl Standings {
         let (sender, receiver) = gauges.channel("standing_batches", BATCHES_MAX);
         let inner = Arc::new(Inner {
             views: DashMap::new(),
+            staffed: DashMap::new(),
             names: Mutex::default(),
             replies: Mutex::default(),
             cell: ArcSwapOption::empty(),
@@ -151,8 +155,9 @@ impl Standings {
         let at = self.inner.cell.load().as_ref()?.log_time();
         let view = self.inner.view(tenant)?;
         let place = view.lock().place(conversation, at)?;
+        let is_staffed = self.inner.staffed.get(&tenant).is_some_and(|queues| queues.contains(&place.queue));
         // Quantiles cost microseconds: not under the lock that the keeper waits for.
-        let wait = place.observed.interval(place.position);
+        let wait = if is_staffed { place.observed.interval(place.position) } else { None };
         Some(Standing { queue: place.queue, position: place.position, waiting: place.waiting, wait, at })
     }
 
@@ -356,6 +361,7 @@ async fn keep(inner: Weak<Inner>, mut receiver: mpsc::Receiver<Batch>) {
         } else if inner.apply(&batch) {
             inner.rebuild(batch.tenant).await;
         }
+        staffing::follow(&inner, batch.tenant);
         inner.applied.fetch_add(taken, Ordering::AcqRel);
         inner.moved.notify_waiters();
     }

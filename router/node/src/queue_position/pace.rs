@@ -104,9 +104,14 @@ impl Pace {
 }
 
 impl Observed {
+    /// Whether enough is known for an interval.
+    pub(crate) fn is_enough(&self) -> bool {
+        self.departures >= DEPARTURES_MIN && self.span_ms > 0
+    }
+
     /// The interval for the contact at `place` (from 1); nothing when too little is known.
     pub(crate) fn interval(&self, place: u32) -> Option<WaitInterval> {
-        if self.departures < DEPARTURES_MIN || self.span_ms == 0 {
+        if !self.is_enough() {
             return None;
         }
         // From a departure to now: d gaps and the age of the one that is under way, which is exponential, too. So the span is

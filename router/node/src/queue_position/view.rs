@@ -186,6 +186,11 @@ impl View {
         Some(Place { queue: contact.queue, position, waiting: queue.line.len(), observed: queue.pace.observed(now) })
     }
 
+    /// The queues with enough recent departures for an estimate.
+    pub(crate) fn paced_queues(&mut self, now: Timestamp) -> Vec<QueueName> {
+        self.queues.iter_mut().filter_map(|(name, queue)| queue.pace.observed(now).is_enough().then_some(*name)).collect()
+    }
+
     /// Since when the longest waiting contact of each queue waits, where somebody does.
     pub(crate) fn oldest(&self) -> Vec<(QueueName, Timestamp)> {
         let oldest = |(name, queue): (&QueueName, &Queue)| Some((*name, *queue.ages.first_key_value()?.0));
