@@ -17,6 +17,8 @@ import { face, isPutOff, items, nameAgent, newest, outbox, position, stage, typi
 const FALLBACK_EVERY = 3;
 /** A shorter delay is not worth a notice. */
 const PUT_OFF_FROM_MS = 1_000;
+/** Another tab has this long to deliver its own commands. */
+const TAKE_OVER_MS = 1_000;
 const TYPING_EVERY_MS = 2_000;
 const TYPING_SHOWN_MS = 5_000;
 
@@ -46,6 +48,12 @@ export const isLive = computed(() => link.state.value === "live");
 export const linkState = computed(() => (!isLive.value ? link.state.value : isPutOff.value ? "busy" : isPolling.value ? "polling" : "live"));
 
 addEventListener("pagehide", endFallback);
+addEventListener("storage", ({ key }) => key?.includes(".out.") && setTimeout(takeOver, TAKE_OVER_MS));
+
+function takeOver(): void {
+  outbox.merge();
+  flush();
+}
 
 /** A visitor who never opens the widget gets no session and no connection. */
 export function connect(): void {
@@ -96,6 +104,7 @@ function take(frame: Frame): void {
       attempts = 0;
       isPolling.value = !!fallback;
       namesToldAfter.value = getsUpdates ? (frame.n ?? 0) : Infinity;
+      outbox.merge();
       link.live();
       followQueue();
       if (!getsUpdates) checkCalls();

@@ -3,14 +3,14 @@ import type { Store } from "../lib/storage";
 import type { Item } from "../transcript/item";
 import { Outbox } from "./outbox";
 
-function setUp(stored = new Map<string, string>()) {
+function setUp(stored = new Map<string, string>(), conversation = "a") {
   const store: Store = {
     get: (key) => stored.get(key) ?? null,
     set: (key, value) => void (value === null ? stored.delete(key) : stored.set(key, value)),
     keys: () => [...stored.keys()],
   };
   const items: Item[] = [];
-  const outbox = new Outbox(store, () => items);
+  const outbox = new Outbox(store, () => items, () => conversation);
   outbox.recall();
   function arrive(item: Partial<Item>): void {
     items.push({ n: items.length + 1, at: 0, kind: "customer", ...item });
@@ -96,4 +96,31 @@ test("a refused message stays over a reload and is not sent by itself", () => {
   for (const { id } of sendDue()) outbox.refuse(id, "/problems/too-long");
   const again = setUp(stored);
   expect([again.pending(), again.outbox.due()]).toEqual([["long"], []]);
+});
+
+test("what a closed tab left is shown in an open one, and sent once before later messages", () => {
+  const { outbox, stored, arrive, sendDue, pending } = setUp();
+  setUp(stored).outbox.add("message", { text: "left" });
+  outbox.add("message", { text: "later" });
+  outbox.merge();
+  expect(pending()).toEqual(["left", "later"]);
+  const sent = sendDue();
+  expect(sent.map((one) => one.body.text)).toEqual(["left", "later"]);
+  sent.forEach(({ id, body }, at) => {
+    outbox.acknowledge(id, at + 1);
+    outbox.merge();
+    arrive({ text: body.text });
+  });
+  expect([outbox.commands.value, stored.size]).toEqual([[], 0]);
+});
+
+test("a message that its own tab delivers leaves the others, and never reaches another conversation", () => {
+  const writer = setUp();
+  const [same, other] = [setUp(writer.stored), setUp(writer.stored, "b")];
+  writer.outbox.add("message", { text: "mine" });
+  for (const tab of [same, other]) tab.outbox.merge();
+  expect([same.pending(), other.pending()]).toEqual([["mine"], []]);
+  writer.outbox.acknowledge(writer.sendDue()[0].id, 1);
+  same.outbox.merge();
+  expect(same.pending()).toEqual([]);
 });

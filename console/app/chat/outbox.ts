@@ -24,6 +24,8 @@ export interface Command {
   order: number;
   path: CommandType;
   body: Body;
+  /** Where it was written, if that was known. */
+  conversation?: string;
   /** On the current connection. */
   sent?: boolean;
   /** It may have reached the server. */
@@ -38,27 +40,39 @@ export interface Command {
 }
 
 const hasBody = ({ body }: Command, item: Item): boolean => (body.file ? body.file === item.file?.file : body.text === item.text);
+const byOrder = (a: Command, b: Command): number => a.order - b.order;
 
 export class Outbox {
   readonly commands = signal<Command[]>([]);
 
-  constructor(private readonly store: Store, private readonly items: () => Item[]) {}
+  private readonly ofOtherTabs = new WeakSet<Command>();
+
+  constructor(
+    private readonly store: Store,
+    private readonly items: () => Item[],
+    private readonly conversation: () => string | undefined,
+  ) {}
 
   /** Reads what earlier page views left. */
   recall(): void {
-    const stored = this.store.keys().filter((key) => key.startsWith("out.")).flatMap((key): Command[] => {
-      try {
-        return [{ ...JSON.parse(this.store.get(key) ?? ""), sent: false }];
-      } catch {
-        return [];
-      }
-    });
-    this.commands.value = stored.filter((one) => one.id && one.body).sort((a, b) => a.order - b.order);
+    this.commands.value = this.stored().sort(byOrder);
+  }
+
+  /** Takes over what other tabs of this conversation have not delivered. If they send it too, its id makes it count once. */
+  merge(): void {
+    const [all, stored] = [this.commands.peek(), this.stored()];
+    const isSettledElsewhere = (one: Command): boolean =>
+      this.ofOtherTabs.has(one) && (!one.sent || !!one.failed) && !one.done && !stored.some(({ id }) => id === one.id);
+    const kept = all.filter((one) => !isSettledElsewhere(one));
+    const added = stored.filter((one) => !this.find(one.id) && (!one.conversation || one.conversation === this.conversation()));
+    for (const command of added) this.ofOtherTabs.add(command);
+    if (added.length || kept.length < all.length) this.commands.value = [...kept, ...added].sort(byOrder);
   }
 
   add(path: CommandType, body: Body = {}): void {
+    this.merge();
     const all = this.commands.peek();
-    const command = { id: freshId(), order: Math.max(0, ...all.map((one) => one.order)) + 1, path, body };
+    const command = { id: freshId(), order: Math.max(0, ...all.map((one) => one.order)) + 1, path, body, conversation: this.conversation() };
     this.save(command);
     this.commands.value = [...all, command];
   }
@@ -116,6 +130,17 @@ export class Outbox {
   remove(command: Command): void {
     this.erase(command);
     this.commands.value = this.commands.peek().filter((one) => one.id !== command.id);
+  }
+
+  private stored(): Command[] {
+    const stored = this.store.keys().filter((key) => key.startsWith("out.")).flatMap((key): Command[] => {
+      try {
+        return [{ ...JSON.parse(this.store.get(key) ?? ""), sent: false }];
+      } catch {
+        return [];
+      }
+    });
+    return stored.filter((one) => one.id && one.body);
   }
 
   private settleBegin(): void {

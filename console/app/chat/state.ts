@@ -32,7 +32,7 @@ export const saved = storeAt(ownPrefix);
 export const face = signal<Face>({});
 export const conversation = signal<string | undefined>(undefined);
 export const items = signal<Item[]>([]);
-export const outbox = new Outbox(saved, () => items.peek());
+export const outbox = new Outbox(saved, () => items.peek(), () => conversation.peek() ?? saved.get("conversation") ?? undefined);
 export const position = signal<QueuePosition | undefined>(undefined);
 /** The seat of the agent who is typing. */
 export const typist = signal<string | undefined>(undefined);

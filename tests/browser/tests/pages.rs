@@ -403,6 +403,35 @@ async fn written_offline_is_sent_once_and_in_order() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn what_a_closed_tab_left_unsent_is_sent_by_an_open_one() {
+    let node = Node::start().await;
+    let way = Cutter::before(node.address()).await;
+    let browser = Browser::start(1280, 860, AWAKE).await;
+    let has = |count: usize| format!("document.querySelectorAll('[data-n][data-kind=customer]').length === {count}");
+    let first = browser.window().await;
+    chat(&browser, way.base()).await;
+    write(&browser, "one").await;
+    browser.until(&has(1)).await;
+    browser.another(true).await;
+    chat(&browser, way.base()).await;
+    browser.until(&has(1)).await;
+    way.set(Way::Shut);
+    way.cut();
+    browser.until("document.querySelector('main')?.dataset.link === 'reconnecting'").await;
+    write(&browser, "two").await;
+    browser.until("document.querySelectorAll('li.own').length === 2").await;
+    browser.go("about:blank").await;
+    browser.switch(&first).await;
+    browser.until("document.querySelectorAll('li.own').length === 2").await;
+    write(&browser, "three").await;
+    way.set(Way::Open);
+    browser.until(&format!("{} && document.querySelectorAll('li.own').length === 3", has(3))).await;
+    let texts: Vec<_> = shown(&browser).await.into_iter().map(|(_, _, text)| text).collect();
+    assert_eq!(texts, ["one", "two", "three"]);
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn without_websockets_the_page_takes_the_other_path() {
     let node = Node::start().await;
     let way = Cutter::before(node.address()).await;
