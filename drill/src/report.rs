@@ -34,8 +34,8 @@ pub struct Report {
     pub length_s: f64,
     /// Keys of the scenario and the policy that neither the drill nor the prediction used.
     pub not_played: Vec<&'static str>,
-    /// What happened in the drill but not in the prediction: `refused_redials`, `refusals_of_shards`, `cut_off`, `errors` or
-    /// `ledger`. With any of them, no metric is `within`.
+    /// What happened in the drill but not in the prediction: `refused_redials`, `refusals_of_shards`, `cut_off`, `lag`, `errors`
+    /// or `ledger`. With any of them, no metric is `within`.
     pub not_predicted: Vec<&'static str>,
     /// Whose requests web customers made.
     pub widget: Widget,
@@ -127,6 +127,7 @@ impl Report {
         let (scenario, options) = (script.base(), script.options);
         let gaps = [
             ("refusals_of_shards", options.shard.1 > 1 && load.total.refused + load.total.turned_away > 0),
+            ("lag", lags(&load, options.speed)),
             ("errors", !load.errors.is_empty()),
             ("ledger", !ledger.agree),
         ];
@@ -148,6 +149,11 @@ impl Report {
             prediction: predict(script, &played, measure(script, node).metrics())?,
         })
     }
+}
+
+/// Whether the usual delays of the drill and of agents' actions, which the speed multiplies, exceed ten scenario seconds.
+fn lags(load: &Load, speed: f64) -> bool {
+    (load.lag.p50_ms + load.agents.p50_ms) * speed > 10_000.0
 }
 
 fn measure(script: &Script, node: &NodeLedger) -> Sums {
@@ -206,6 +212,13 @@ mod tests {
 
     const OFFERED: usize = 0;
     const SERVICE_LEVEL: usize = 4;
+
+    #[test]
+    fn the_same_delays_are_a_lag_only_at_a_high_speed() {
+        let mut load = Load::default();
+        (load.lag.p50_ms, load.agents.p50_ms) = (19.0, 12.0);
+        assert_eq!([lags(&load, 120.0), lags(&load, 600.0)], [false, true]);
+    }
 
     fn spill(rush: usize, has_plan: bool) -> Script {
         let mut scenario = WholeScenario::parse("", include_str!("../assets/overflow-plan.toml")).expect("valid");

@@ -138,7 +138,7 @@ fn arrivals(report: &Report, lang: Lang) -> Table {
     let rush = report.rush_at_s.map(|_| counts(lang.say("in the rush", "集中进线"), &report.load.rush));
     Table::new(
         lang.say("Arrivals", "到达"),
-        lang.say("customers|offered|admitted|refused|retried|turned away", "客户|到达|接入|曾被拒绝|曾重试|未能接入"),
+        lang.say("customers|offered|admitted|ever refused|retried|turned away", "客户|到达|接入|曾被拒绝|曾重试|未能接入"),
         [counts(lang.say("all", "全部"), &report.load.total)].into_iter().chain(rush),
     )
 }
@@ -169,9 +169,11 @@ pub fn of_run(report: &Report, killed: Option<(usize, f64)>, lang: Lang) -> Show
         ),
         say(
             format!(
-                "Of {offered} arrivals, {admitted} were admitted, {prompt} within a second. {unanswered} attempts got no answer."
+                "Of {offered} arrivals, {admitted} were admitted, {prompt} within a second (retries included). {unanswered} attempts got no answer."
             ),
-            format!("{offered} 次到达中，{admitted} 次被接入，{prompt} 次在 1 秒内接入。{unanswered} 次尝试没有得到响应。"),
+            format!(
+                "{offered} 次到达中，{admitted} 次被接入，{prompt} 次在 1 秒内接入（含重试）。{unanswered} 次尝试没有得到响应。"
+            ),
         ),
     ];
     sentences.extend(killed.map(|(node, at_s)| {
