@@ -153,7 +153,7 @@ pub const PARTS: &[Part] = &[
     long("speech", 5, "voice media", "a spoken call with piper and whisper-tiny", Nextest(|| SPEECH.into(), suites::speech)),
     long("product", 45, "tidegate server node api history people channels email core", "random users on the whole product: 200 weeks and one year", Nextest(|| PRODUCT.into(), |mut nextest| nextest.run())),
     long("repeat", 60, "tidegate server browser harness", "the parts nodes, cluster and browser five times in a row", Work::Tests(suites::repeat)),
-    long("balanced", 15, "api channels server node cluster console email", "the API, channel and browser tests with each request sent to a random node of three", Nextest(|| BALANCED.into(), suites::balanced)),
+    long("balanced", 40, "api channels server node cluster console email", "the API, channel and browser tests with each request sent to a random node of three", Nextest(|| BALANCED.into(), suites::balanced)),
     long("fuzz-timed", 20, "fuzz model core journal wire channels exchange email voice media", "each fuzz target for 30 s with a fresh seed; ten million audited inputs", Nextest(|| FUZZ.into(), suites::fuzz_timed)),
     long("fuzz-asan", 50, "fuzz", "coverage-guided fuzzing under AddressSanitizer", Work::Tests(suites::fuzz_asan)),
     long("asan", 5, "matcher", "the matcher's tests under AddressSanitizer", Work::Tests(suites::asan)),

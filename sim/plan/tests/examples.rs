@@ -159,18 +159,6 @@ fn a_banks_first_morning() {
     check(&day, QUICK);
 }
 
-#[test]
-fn a_small_double_11() {
-    let night = example("double-11.toml", |scenario| {
-        for demand in &mut scenario.demand {
-            let arrivals = demand.arrivals.as_mut().expect("they come");
-            arrivals.rate = arrivals.rate.map(|rate| format!("{}/s", rate.in_a_second() / 40.0).parse().expect("a rate"));
-        }
-    });
-    // So few refunds come that a tight plan takes 17,000 replications to confirm. With fewer, the planner adds an agent instead.
-    check(&night, Played { effort: Effort { judgement: 1_000_000, ..QUICK.effort }, ..QUICK });
-}
-
 /// A search whose rounds end early leaves a pool at what it began with.
 #[test]
 fn a_pool_that_is_many_times_too_large_does_not_stay_it() {
@@ -190,7 +178,7 @@ fn a_pool_that_is_many_times_too_large_does_not_stay_it() {
 }
 
 mod nightly {
-    use super::{Effort, Played, check, example};
+    use super::{Effort, Played, QUICK, check, example};
 
     fn check_in_full(name: &str) {
         check(&example(name, |_| {}), Played { effort: Effort::default(), replications: u64::MAX, each: true });
@@ -199,6 +187,18 @@ mod nightly {
     #[test]
     fn a_banks_week() {
         check_in_full("bank-week.toml");
+    }
+
+    #[test]
+    fn a_small_double_11() {
+        let night = example("double-11.toml", |scenario| {
+            for demand in &mut scenario.demand {
+                let arrivals = demand.arrivals.as_mut().expect("they come");
+                arrivals.rate = arrivals.rate.map(|rate| format!("{}/s", rate.in_a_second() / 40.0).parse().expect("a rate"));
+            }
+        });
+        // So few refunds come that a tight plan takes 17,000 replications to confirm. With fewer, the planner adds an agent instead.
+        check(&night, Played { effort: Effort { judgement: 1_000_000, ..QUICK.effort }, ..QUICK });
     }
 
     #[test]
