@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { bestOf, METRICS, overall, switched, targetOf, verdictOf, whatIf } from "./forecast";
+import { bestOf, METRICS, missesOf, overall, switched, targetOf, verdictOf, whatIf } from "./forecast";
 
 test("a change is clear only if its range excludes zero", () => {
   const verdicts = (low: number, median: number, high: number) => METRICS.map((metric) => verdictOf(metric, { low, median, high }));
@@ -29,6 +29,12 @@ test("the target follows the expected contacts", () => {
   const queues = [{ name: "a", ...metrics(0, 0, 0, 30) }, { name: "b", ...metrics(0, 0, 0, 10) }, { name: "c", ...metrics(0, 0, 0, 99) }];
   expect(targetOf(queues, (name) => ({ a: 90, b: 50 })[name])).toBe(0.8);
   expect(targetOf([], () => 80)).toBeUndefined();
+});
+
+test("each queue is held to its own target", () => {
+  const queue = (name: string, level: number, contacts: number) => ({ name, ...metrics(level, 0, 0, contacts) });
+  const queues = [queue("chat", 0.95, 900), queue("phone", 0.85, 20), queue("mail", 0.1, 50), queue("returns", 0.8, 9), queue("idle", 0, 0)];
+  expect(missesOf(queues, (name) => (name === "phone" ? 90 : 80)).map(({ name }) => name)).toEqual(["mail", "phone"]);
 });
 
 test("a forecast that nobody wants any more is not requested", async () => {

@@ -11,6 +11,15 @@ export type Plan = Schemas["PeakPlanState"];
 export type Traffic = NonNullable<Schemas["WhatIf"]["traffic"]>;
 export type Verdict = "better" | "worse" | "unclear";
 
+/** A queue below its target. Shares are 0 to 1. */
+export interface Miss {
+  name: string;
+  level: number;
+  target: number;
+  /** When the hour ends. */
+  waiting: number;
+}
+
 export interface Metric {
   name: keyof Schemas["ForecastMetrics"];
   text(value: number | null | undefined): string;
@@ -75,6 +84,13 @@ export function targetOf(queues: Schemas["ForecastQueue"][], percentOf: (queue: 
   const known = queues.flatMap(({ name, contacts }) => (percentOf(name) === undefined ? [] : [[percentOf(name) ?? 0, contacts.median] as const]));
   const contacts = known.reduce((sum, [, weight]) => sum + weight, 0);
   return contacts ? known.reduce((sum, [target, weight]) => sum + target * weight, 0) / contacts / 100 : undefined;
+}
+
+/** The queues that are expected to miss their own target, the furthest below it first. A good total can hide them. */
+export function missesOf(queues: Schemas["ForecastQueue"][], percentOf: (queue: string) => number | undefined): Miss[] {
+  const levels = queues.flatMap(({ name, contacts, service_level, waiting_at_end }): Miss[] =>
+    (service_level && contacts.median > 0 ? [{ name, level: service_level.median, target: (percentOf(name) ?? 0) / 100, waiting: waiting_at_end.median }] : []));
+  return levels.filter(({ level, target }) => level < target).toSorted((a, b) => a.level - a.target - (b.level - b.target));
 }
 
 let running: Promise<unknown> = Promise.resolve();

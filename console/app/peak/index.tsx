@@ -10,7 +10,7 @@ import { Empty, Problem } from "../ui/feedback";
 import { Card, Page } from "../ui/layout";
 import { useCatalog } from "../ui/names";
 import { HourChart } from "./charts";
-import { bestOf, type Scenario, targetOf, type Traffic } from "./forecast";
+import { bestOf, missesOf, type Scenario, targetOf, type Traffic } from "./forecast";
 import { t } from "./messages";
 import { PLANS_COMPARED, planStates, useOutlook } from "./outlook";
 import { CURRENT_COLOR, NoForecast, PLAN_COLORS } from "./parts";
@@ -41,8 +41,9 @@ export default function Peak(): VNode {
   const named = (name?: string): Scenario | undefined => scenarios.find(({ plan }) => plan.name === name);
   const chosen = named(picked) ?? named(first.current) ?? scenarios.find(({ plan }) => plan.on) ?? bestOf(scenarios) ?? scenarios[0];
   first.current = chosen?.plan.name;
-  const target = targetOf(forecast?.current.queues ?? [], (queue) => catalog?.queues.find(({ name }) => name === queue)?.service_level?.target_percent);
-  const isDiverting = plans.some(({ on, rules }) => on && rules.some(({ to }) => to));
+  const percentOf = (queue: string): number | undefined => catalog?.queues.find(({ name }) => name === queue)?.service_level?.target_percent;
+  const target = targetOf(forecast?.current.queues ?? [], percentOf);
+  const isDiverting = plans.some(({ on, rules }) => on && rules.some(({ action }) => action === "ai-first"));
   return (
     <Page title={t("title")} lead={t("lead")} actions={<TrafficLevels traffic={traffic} onApply={assume} />}>
       <Problem error={error ?? failure} />
@@ -50,7 +51,8 @@ export default function Peak(): VNode {
       {outlook && !forecast && !isStale && <Card><NoForecast result={outlook.result} /></Card>}
       {forecast && (
         <div class="peak-forecast" aria-busy={isStale}>
-          <Summary forecast={forecast} atMs={outlook.atMs} target={target} chosen={chosen} isStale={isStale} reload={reload} />
+          <Summary forecast={forecast} atMs={outlook.atMs} target={target} misses={missesOf(forecast.current.queues, percentOf)} catalog={catalog}
+            chosen={chosen} isStale={isStale} reload={reload} />
           <HourChart forecast={forecast} atMs={outlook.atMs} scenarios={scenarios} chosen={chosen} target={target} />
           <Scenarios forecast={forecast} scenarios={scenarios} chosen={chosen} onChoose={pick} />
           <Learnt forecast={forecast} catalog={catalog} />

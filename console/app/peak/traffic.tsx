@@ -21,11 +21,10 @@ interface TrafficProps {
 
 export function TrafficLevels({ traffic, onApply }: TrafficProps): VNode {
   const options = LEVELS.map((value) => ({ value, label: value === 100 ? t("traffic-recent") : `+${value - 100}%`, attributes: { "data-traffic": value } }));
-  const value = Object.keys(traffic.per_hour ?? {}).length ? undefined : (traffic.percent ?? 100);
   return (
     <div class="row">
       <span class="hint">{t("traffic")}</span>
-      <Segments label={t("traffic")} options={options} value={value} onChoose={(percent) => onApply({ ...traffic, percent, per_hour: {} })} />
+      <Segments label={t("traffic")} options={options} value={traffic.percent ?? 100} onChoose={(percent) => onApply({ ...traffic, percent })} />
     </div>
   );
 }
@@ -34,8 +33,7 @@ export function TrafficForm({ catalog, traffic, onApply }: TrafficProps): VNode 
   const [fields, bind, set] = useFields<Record<string, string>>({ percent: "100", from_minute: "0", accepts_percent: "50", ai_resolves_percent: "50" });
   const queues = catalog?.queues ?? [];
   useEffect(() => {
-    const rates = queues.map(({ name }) => [`rate ${name}`, String(traffic.per_hour?.[name] ?? "")]);
-    set({ ...Object.fromEntries(rates), percent: String(traffic.percent ?? 100) });
+    set({ percent: String(traffic.percent ?? 100) });
   }, [traffic]);
   function apply(): void {
     const rates = queues.flatMap(({ name }) => (fields[`rate ${name}`] ? [[name, Number(fields[`rate ${name}`])]] : []));

@@ -10,19 +10,22 @@ import { locale } from "../lib/language";
 import { visibleName } from "../lib/text";
 import { Button } from "../ui/button";
 import { Badge, Problem } from "../ui/feedback";
+import { type Catalog, queueName } from "../ui/names";
 import { gradeOf } from "../ui/service-level";
-import { bestOf, changed, type Forecast, JUDGED, overall, percent, type Scenario, switchOn, type Verdict } from "./forecast";
+import { bestOf, changed, type Forecast, JUDGED, type Miss, overall, percent, type Scenario, switchOn, type Verdict } from "./forecast";
 import { t } from "./messages";
 import { CURRENT_COLOR, rangeText, scenarioName, VerdictBadge } from "./parts";
 
 const HOUR_S = 3_600;
 const GROWTH_MENTIONED_MIN = 3;
-const TONES = { "on-target": "good", "at-risk": "warn", "below": "warn", "far-below": "bad", "unstaffed": "bad", "quiet": "plain" } as const;
+const MISSES_MENTIONED_MAX = 3;
+const TONES = { "on-target": "good", "at-risk": "warn", "queue-below": "warn", "below": "warn", "far-below": "bad", "unstaffed": "bad", "quiet": "plain" } as const;
 
-function stateOf({ agents, total: { service_level: level } }: Forecast["current"], target = 0): keyof typeof TONES {
+function stateOf({ agents, total: { service_level: level } }: Forecast["current"], misses: Miss[], target = 0): keyof typeof TONES {
   if (!level) return "quiet";
   if (agents === 0) return "unstaffed";
   const grade = gradeOf({ offered: 1, served_within: level.median, target_percent: target * 100 });
+  if (grade === "good" && misses.length > 0) return "queue-below";
   return grade === "bad" ? "far-below" : grade === "warn" ? "below" : level.low < target ? "at-risk" : "on-target";
 }
 
@@ -45,23 +48,30 @@ interface VerdictProps {
   forecast: Forecast;
   atMs: number;
   target?: number;
+  misses: Miss[];
+  catalog?: Catalog;
   chosen?: Scenario;
   isStale: boolean;
   reload(): Promise<void>;
 }
 
-export function Summary({ forecast, atMs, target, chosen, isStale, reload }: VerdictProps): VNode | null {
+export function Summary({ forecast, atMs, target, misses, catalog, chosen, isStale, reload }: VerdictProps): VNode | null {
   const [{ current }, switching] = [forecast, useAction()];
-  const state = stateOf(current, target);
+  const state = stateOf(current, misses, target);
   if (target === undefined && state !== "quiet") return null;
   const Icon = state === "on-target" || state === "quiet" ? CircleCheck : TriangleAlert;
   const plan = chosen?.plan;
   return (
-    <section id="verdict" class={`card peak-verdict ${TONES[state]}`} data-verdict={state}>
+    <section id="verdict" class={`card peak-verdict ${isStale ? "plain" : TONES[state]}`} data-verdict={state}>
       <Icon size={26} aria-hidden />
       <div class="grow">
-        <h2>{t(`verdict-${state}`)}</h2>
+        <h2>{t(`verdict-${state}`)}{isStale && <> <Badge tone="plain">{t("outdated")}</Badge></>}</h2>
         {state !== "quiet" && <p>{outlookText(forecast, atMs, target ?? 0)}</p>}
+        {current.queues.length > 1 && misses.slice(0, MISSES_MENTIONED_MAX).map((miss) => (
+          <p key={miss.name} data-miss={miss.name}>
+            {t("outlook-miss", { queue: queueName(catalog, miss.name), level: percent(miss.level), target: percent(miss.target), count: count(miss.waiting) })}
+          </p>
+        ))}
         {chosen && state !== "quiet" && <p class="peak-effect">{effectText(chosen, current)}</p>}
         <Problem error={switching.error} />
       </div>

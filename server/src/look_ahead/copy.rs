@@ -3,6 +3,7 @@
 //! The tenant says what is open; the node's history says since when. AI agents and what they answer are left out, so that the
 //! forecast is of the work that reaches people.
 
+use super::diverted::{self, Period, Switches};
 use super::stored::{Cache, Past, Wanted};
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -38,6 +39,8 @@ pub(super) struct Copied {
     recent: Recent,
     /// Service level thresholds, in the order of the policy's queues.
     within: Vec<Millis>,
+    /// When peak plans were on.
+    periods: Vec<Period>,
 }
 
 struct Setup {
@@ -79,7 +82,7 @@ impl Setup {
 }
 
 impl Copied {
-    pub(super) async fn take(node: &NodeHandle, tenant: TenantId, uptime: Duration) -> Result<Self, Problem> {
+    pub(super) async fn take(node: &NodeHandle, tenant: TenantId, uptime: Duration, switches: &Switches) -> Result<Self, Problem> {
         let setup = node.query(tenant, Setup::of).await.map_err(|error| Problem::of_port(&error))?;
         let setup = setup.ok_or_else(|| Problem::of("no-policy", "a forecast needs an active policy"))?;
         let (mut open, mut next) = (Vec::new(), Some(0));
@@ -107,7 +110,8 @@ impl Copied {
             .read(tenant, |tally| (tally.recent().clone(), queues().map(|queue| tally.target(queue).within).collect()));
         let (recent, within) = history.unwrap_or_default();
         let now = node.cell().log_time();
-        Ok(Self { now, started: now.before(Millis(uptime.as_millis() as u64)), setup, open, recent, within })
+        let periods = switches.observe(tenant, now, &setup.peak_plans_until);
+        Ok(Self { now, started: now.before(Millis(uptime.as_millis() as u64)), setup, open, recent, within, periods })
     }
 
     fn real(&self, at: Timestamp) -> Timestamp {
@@ -147,6 +151,8 @@ impl Copied {
             self.add_stored(queue, sampled(&queue.name), past, &patient);
         }
         self.add_open(&mut queues, &people, &ai, past, &patient);
+        let is_entrance = |name: &str| name == setup.policy.base().default_queue || setup.entrances.contains(&QueueName::of(name));
+        diverted::give_back(&mut queues, setup.policy.peak_plans(), &self.periods, *now, is_entrance);
         let roster: Vec<&AgentView> = setup.agents.iter().filter(|agent| !is_ai(agent)).collect();
         let roster: Vec<_> = roster.iter().map(|agent| agent.seat).zip(self.profiles(&roster)).collect();
         Snapshot {
@@ -178,14 +184,19 @@ impl Copied {
             recent.iter().flat_map(|recent| &recent.mix).map(|(_, account)| *account).chain(open.map(|view| view.account));
         let mut abandoned: HashMap<AccountId, usize> = accounts.map(|account| (account, 0)).collect();
         samples.iter().for_each(|sample| *abandoned.entry(sample.account).or_default() += usize::from(sample.has_abandoned));
+        let lately = recent.map_or(0, |recent| recent.waits.ended.iter().filter(|wait| wait.is_complete).count());
         let is_patient = |account: &AccountId| match channels.map(|channels| channels.get(account).map(String::as_str)) {
             _ if has_only_tickets => true,
             // An account without a channel brings tasks through the API.
             Some(Some("email") | None) => true,
             Some(Some("voice")) => false,
-            _ => self.setup.policy.async_queue(name).is_some(),
+            // A customer can also end an asynchronous chat.
+            _ => {
+                self.setup.policy.async_queue(name).is_some()
+                    && lately == 0
+                    && abandoned.get(account).is_none_or(|count| *count == 0)
+            }
         };
-        let lately = recent.map_or(0, |recent| recent.waits.ended.iter().filter(|wait| wait.is_complete).count());
         if lately >= ABANDONED_MIN && abandoned.keys().all(is_patient) {
             return Vec::new();
         }

@@ -2,6 +2,7 @@
 //! thread of its own.
 
 mod copy;
+mod diverted;
 mod stored;
 
 use serde_json::Value;
@@ -27,11 +28,15 @@ const SEED: u64 = 1;
 /// The API's forecaster, for a node that starts now.
 pub(crate) fn forecaster(history: History) -> Forecaster {
     let (cache, started) = (Arc::new(stored::Cache::new(history)), Instant::now());
-    Box::new(move |node, tenant, request, permit| forecast(Arc::clone(&cache), started, node, tenant, request, permit))
+    let switches = Arc::new(diverted::Switches::default());
+    Box::new(move |node, tenant, request, permit| {
+        forecast(Arc::clone(&cache), Arc::clone(&switches), started, node, tenant, request, permit)
+    })
 }
 
 fn forecast(
     cache: Arc<stored::Cache>,
+    switches: Arc<diverted::Switches>,
     started: Instant,
     node: NodeHandle,
     tenant: TenantId,
@@ -40,7 +45,7 @@ fn forecast(
 ) -> BoxFuture<Result<Value, WhatIfError>> {
     Box::pin(async move {
         let until = Instant::now() + TIME_MAX;
-        let copy = copy::Copied::take(&node, tenant, started.elapsed()).await?;
+        let copy = copy::Copied::take(&node, tenant, started.elapsed(), &switches).await?;
         let (sender, receiver) = oneshot::channel();
         let work = move || {
             // On Linux this affects the calling thread only.
