@@ -266,7 +266,8 @@ mod tests {
     #[test]
     fn a_backlog_beyond_reach_counts_against_the_service_level() {
         let undecided = |waiting: u64, within_ms: u64| {
-            let mut outcome = Stopped { offered: 50 + waiting, answered_within: 50, waiting, undecided: waiting, ..Stopped::default() };
+            let mut outcome =
+                Stopped { offered: 50 + waiting, answered_within: 50, waiting, undecided: waiting, ..Stopped::default() };
             decide_backlog(&mut outcome, within_ms);
             outcome.undecided
         };

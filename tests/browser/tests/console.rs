@@ -464,8 +464,11 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
     let _lin = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
     open(&browser, &node, node.admin()).await;
     click(&browser, "[data-section=peak]").await;
+    browser.press("#traffic summary").await;
+    fill(&browser, "[name='rate sales']", "400").await;
     click(&browser, "[data-traffic='150']").await;
     browser.until("document.querySelector('#traffic [name=percent]').value === '150'").await;
+    browser.until("document.querySelector('#traffic [name=\"rate sales\"]').value === '400'").await;
     // A token without a seat may hand out a waiting contact, but not join it.
     click(&browser, "[data-section=live]").await;
     click(&browser, "[data-watch]").await;
