@@ -1096,6 +1096,7 @@ effect-now = 保持现状
 effect-on = 启用此预案
 effect-off = 停用此预案
 effect-change = 变化
+effect-points = { $n } 个百分点
 effect-verdict = 结论
 effect-better = 改善
 effect-worse = 变差

@@ -13,12 +13,14 @@ import { Button } from "../ui/button";
 import { Badge, Problem } from "../ui/feedback";
 import { type Column, Field, Table } from "../ui/layout";
 import { type Catalog, queueName } from "../ui/names";
-import { type Forecast, type Metric, METRICS, type Plan, type Result, switched, switchOn, type Traffic, verdictOf, whatIf } from "./forecast";
+import { type Forecast, type Metric, METRICS, percent, type Plan, type Result, switched, switchOn, type Traffic, verdictOf, whatIf } from "./forecast";
 import { t } from "./messages";
 import { NoForecast, Ranged, VerdictBadge } from "./parts";
 
 const WEEK_S = 7 * 86_400;
 const DAY_MS = 86_400_000;
+
+const points: Metric["text"] = (share) => t("effect-points", { n: Math.round((share ?? 0) * 100) });
 
 const signed = (text: Metric["text"]): Metric["text"] => (value) => {
   const size = text(Math.abs(value ?? 0));
@@ -30,7 +32,7 @@ function Effect({ forecast: { current, proposed, change }, isOn }: { forecast: F
     { label: t("metric"), cell: ({ name }) => t(`metric-${name}`) },
     { label: t("effect-now"), number: true, cell: ({ name, text }) => <Ranged range={current.total[name]} text={text} /> },
     { label: t(isOn ? "effect-off" : "effect-on"), number: true, cell: ({ name, text }) => <Ranged range={proposed?.total[name]} text={text} /> },
-    { label: t("effect-change"), number: true, cell: ({ name, text }) => <Ranged range={change?.total[name]} text={signed(text)} /> },
+    { label: t("effect-change"), number: true, cell: ({ name, text }) => <Ranged range={change?.total[name]} text={signed(text === percent ? points : text)} /> },
     { label: t("effect-verdict"), number: true, cell: (metric) => <VerdictBadge verdict={verdictOf(metric, change?.total[metric.name])} /> },
   ];
   return <Table caption={t("effect")} columns={columns} rows={METRICS} attributes={({ name }) => ({ "data-effect": name })} />;

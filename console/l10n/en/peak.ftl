@@ -40,6 +40,7 @@ effect-now = As now
 effect-on = With this plan
 effect-off = Without this plan
 effect-change = Change
+effect-points = { $n } pts
 effect-verdict = Result
 effect-better = Better
 effect-worse = Worse
