@@ -56,7 +56,9 @@ pub(crate) fn merge_served(tenant: &mut Tenant, seat: u32, choice: u32) -> Check
     let merge = |by: u32| site.request(tenant.token(by), "PUT", &format!("{customer}/merge"), json!({ "into": name_of(other) }));
     let is_merged = || -> Checked<bool> {
         let shown = site.expect_or(&[404], tenant.token(seat), "GET", &customer, Value::Null)?;
-        Ok(shown.unwrap_or_default().to_string().contains(&name_of(other)))
+        // A customer who was merged away before their address was saved is shown under the address that they were merged into.
+        let shown = shown.unwrap_or_default().to_string();
+        Ok(ledger.group(other).iter().any(|one| can_be_named(one) && shown.contains(&name_of(*one))))
     };
     if let Some(stranger) = outsider(tenant, &conversation) {
         let (status, answer) = merge(stranger)?;
