@@ -23,10 +23,6 @@ const TYPING_EVERY_MS = 2_000;
 const TYPING_SHOWN_MS = 5_000;
 
 const isPolling = signal(false);
-/** The number of the last item when this connection began. */
-let welcomedAt = 0;
-/** The position may arrive before the items up to this number, but it is newer than they are. */
-let positionAfter = 0;
 let isWanted = false;
 let attempts = 0;
 /** A node of an older release was met, which takes only a token in its `hello`. */
@@ -107,7 +103,6 @@ function take(frame: Frame): void {
     case "welcome":
       attempts = 0;
       isPolling.value = !!fallback;
-      welcomedAt = frame.n ?? 0;
       namesToldAfter.value = getsUpdates ? (frame.n ?? 0) : Infinity;
       outbox.merge();
       link.live();
@@ -129,7 +124,6 @@ function take(frame: Frame): void {
       break;
     case "standing":
       position.value = frame;
-      positionAfter = welcomedAt;
       break;
     case "typing":
       typist.value = frame.seat;
@@ -182,7 +176,9 @@ function receive(item: Item): void {
   items.value = [...items.peek(), item];
   outbox.receive(item);
   if (isReply(item) || item.kind === "ended") typist.value = undefined;
-  if (item.n > positionAfter && ["assigned", "ended", "transferred", "began"].includes(item.kind)) position.value = undefined;
+  // After a reload, the position may arrive before the items that led to it.
+  const isAfterPosition = item.at > (position.peek()?.at ?? 0);
+  if (isAfterPosition && ["assigned", "ended", "transferred", "began"].includes(item.kind)) position.value = undefined;
   if (item.kind === "began") isPutOff.value = false;
   if (!getsUpdates && ["queued", "ended"].includes(item.kind)) checkHours();
 }

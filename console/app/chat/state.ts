@@ -17,6 +17,8 @@ export interface QueuePosition {
   position: number;
   waiting: number;
   wait_ms?: { p50: number; p90: number } | null;
+  /** When it was looked up, on the clock of the items. */
+  at: number;
 }
 
 const NOTE_MS = 8_000;
