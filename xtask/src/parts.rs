@@ -167,7 +167,7 @@ pub const PARTS: &[Part] = &[
     seeds!("seeds-sim", 50, "sim", "the simulator at full count"),
     seeds!("seeds-plan", 10, "plan exchange report", "the planner, its file readers and its reports at full count"),
     seeds!("seeds-channels", 10, "channels answers ai model-client email voice media http", "channels and AI agents at full count"),
-    seeds!("seeds-replica", 30, "replica rig wire", "replication and transport at full count"),
+    seeds!("seeds-replica", 30, "replica rig wire remote", "replication and transport at full count"),
     seeds!("seeds-store", 15, "store cipher history", "the stores at full count, with five million keys"),
     seeds!("seeds-router", 40, "router cell cluster node webhook diagnostics people api", "the router at full count"),
     long("seeds-node", 120, "tidegate server node api history drill email voice", "the end-to-end tests at full count", Nextest(|| filters::of_crates("tidegate server drill"), |mut nextest| nextest.run())),

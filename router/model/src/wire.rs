@@ -34,6 +34,12 @@ pub enum ServiceId {
     History = 7,
     /// Whether a node still serves an account that another has lost.
     Accounts = 8,
+    /// The directory of tenants, and what else the shards share.
+    Shards = 9,
+    /// A tenant that moves to another shard.
+    Moves = 10,
+    /// What a node needs to hold the sockets of another shard's tenant.
+    Sockets = 11,
 }
 
 impl ServiceId {
@@ -48,6 +54,9 @@ impl ServiceId {
             6 => Self::Channel,
             7 => Self::History,
             8 => Self::Accounts,
+            9 => Self::Shards,
+            10 => Self::Moves,
+            11 => Self::Sockets,
             _ => return None,
         })
     }

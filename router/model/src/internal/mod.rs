@@ -1,6 +1,9 @@
 //! Items that Tidegate's crates share only with each other.
 
+mod shard;
 pub mod since;
+
+pub use shard::ShardId;
 
 /// Why a contact is cancelled when its channel account is closed.
 pub const ACCOUNT_CLOSED: crate::ReasonName = crate::ReasonName::of(crate::record::ACCOUNT_CLOSED);
