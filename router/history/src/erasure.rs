@@ -119,7 +119,8 @@ impl History {
                 let _noting = self.shared.noting.lock();
                 fs::rename(&noted, &taken)?;
             }
-            // The erased customer's last messages may still be on their way to the database.
+            // The erased customer's last entries may still be on their way to this node, and from there to the database.
+            self.shared.host.catch_up();
             self.catch_up();
             let text = String::from_utf8_lossy(&fs::read(&taken)?).into_owned();
             let parse = |line: &str| {

@@ -190,6 +190,9 @@ pub trait Host: Send + Sync + 'static {
     /// False while a cluster node is still fetching its keys.
     fn has_keys(&self) -> bool;
 
+    /// Waits, for a few seconds at most, until this node has applied what the cells' leaders have.
+    fn catch_up(&self) {}
+
     /// Whether the node is overloaded or nearly so. Search indexing is then put off.
     fn is_overloaded(&self) -> bool {
         false

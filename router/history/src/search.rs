@@ -334,6 +334,10 @@ impl History {
         if query.as_ref().is_some_and(|query| query.clauses.is_empty()) {
             return Err(Error::Invalid { field: "q", what: "expected at least one word".into() });
         }
+        if search.customer.is_some() || search.among.is_some() {
+            // An erasure that another node carried out must not leave its contacts under the customer's id here.
+            let _retried_in_the_background = self.purge_erased();
+        }
         let reference = search.reference.as_deref().map(|reference| vec![vec![Term::reference(reference)]]);
         let indexed: Vec<_> = query.iter().flat_map(|query| query.clauses.iter().cloned()).chain(reference).collect();
         self.read(|db| {

@@ -76,6 +76,12 @@ impl Host for NodeHost {
         self.joined().is_some_and(|joined| joined.cells.all().iter().all(is_current))
     }
 
+    fn catch_up(&self) {
+        if let Some(cluster) = self.joined().and_then(|joined| joined.cells.first().cluster().cloned()) {
+            self.wait(async move { cluster.catch_up_all().await });
+        }
+    }
+
     fn is_overloaded(&self) -> bool {
         self.joined().is_some_and(|joined| joined.cells.first().admission().is_some_and(|admission| admission.is_near_limit()))
     }
