@@ -17,6 +17,7 @@ use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
+use serde::{Deserialize, Serialize};
 
 /// Longest media type, in bytes.
 pub const MEDIA_TYPE_BYTES_MAX: usize = 127;
@@ -229,7 +230,7 @@ pub struct FileOwner {
 }
 
 /// Why blobs did not take or give something. Nothing is acknowledged then.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum BlobError {
     /// Longer than the largest file.

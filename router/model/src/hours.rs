@@ -98,7 +98,7 @@ impl Hours {
 }
 
 /// What to tell a customer who comes outside opening hours. No decision reads it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Closure {
     /// The time that it describes.

@@ -20,6 +20,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::future::Future;
 use core::pin::Pin;
+use serde::{Deserialize, Serialize};
 
 pub use crate::file::{BlobError, BlobPart, BlobReader, BlobWriter, Blobs, FileFacts, FileHash, FileOwner, FileRef, Uploader};
 pub use crate::provider::{Delivery, NoteError, Notes, Promise, PushAnswer, PushChannel, Replies, Undelivered};
@@ -28,7 +29,7 @@ pub use crate::provider::{Delivery, NoteError, Notes, Promise, PushAnswer, PushC
 pub type BoxFuture<T> = Pin<Box<dyn Future<Output = T> + Send + 'static>>;
 
 /// Why a port did not take something. Nothing of it was logged unless the variant says so.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum PortError {
     /// Queues are full; try again after the span.
@@ -191,7 +192,7 @@ pub trait Egress: Send + Sync + 'static {
 }
 
 /// Where a waiting contact stands.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Standing {
     /// The queue.
     pub queue: QueueName,
@@ -206,7 +207,7 @@ pub struct Standing {
 }
 
 /// Quantiles of the remaining wait.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WaitInterval {
     /// Over within this span with probability one half.
     pub p50: Millis,
@@ -322,7 +323,7 @@ pub trait SeatPort: Send + Sync + 'static {
 }
 
 /// See [`SeatPort::status`].
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct SeatStatus {
     /// Tokens of an earlier generation have ended: the agent was disabled or removed since.
@@ -351,7 +352,7 @@ impl SeatStatus {
 }
 
 /// Another conversation of a customer whom an agent serves.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OtherConversation {
     /// Which.
     pub conversation: ConversationId,
@@ -364,7 +365,7 @@ pub struct OtherConversation {
 }
 
 /// Which items of another conversation are wanted.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct HistoryPage {
     /// Of which.
     pub of: ConversationId,
@@ -405,7 +406,7 @@ pub struct Catalogue {
 }
 
 /// A queue as a desk needs it.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CatalogueQueue {
     /// Its name.
     pub name: String,
@@ -444,7 +445,7 @@ pub trait SeatSink: Send + Sync + 'static {
 }
 
 /// A seat as the machine sees it.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct SeatSnapshot {
     /// Presence.
     pub presence: Presence,
@@ -457,7 +458,7 @@ pub struct SeatSnapshot {
 }
 
 /// An open offer.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OpenOffer {
     /// The offer.
     pub offer: OfferId,
@@ -474,7 +475,7 @@ pub struct OpenOffer {
 }
 
 /// A claim.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OpenClaim {
     /// The claim.
     pub claim: ClaimId,
