@@ -23,12 +23,29 @@ pub(crate) fn run() -> Result<()> {
     copy_sources(&copy)?;
     let script = |name: &str| command("npm", "run --silent").arg(name).current_dir(copy.join("console")).run();
     script("schema")?;
-    let mut failed: Vec<_> = ["types", "lint", "test", "build"].into_iter().filter(|name| script(name).is_err()).collect();
+    let mut failed: Vec<_> = ["test", "build"].into_iter().filter(|name| script(name).is_err()).collect();
+    // As with clippy, sources that have passed are not analysed again.
+    let analysed = tools::once("pages-analysed", &sources_hash()?, |passed| {
+        let (types, lint) = (script("types"), script("lint"));
+        types.and(lint)?;
+        Ok(fs::create_dir_all(passed)?)
+    });
+    failed.extend(analysed.is_err().then_some("types or lint"));
     if contents(&copy.join("console/dist"))? != contents(&root().join("console/dist"))? {
         failed.push("console/dist is out of date; run `npm run build` in console/");
     }
     ensure!(failed.is_empty(), "failed: {}", failed.join(", "));
     Ok(())
+}
+
+fn sources() -> Result<Vec<String>> {
+    let listed = command("git", "ls-files -z --cached --others --exclude-standard console docs/api/openapi.json").read()?;
+    Ok(listed.split_terminator('\0').filter(|path| root().join(path).is_file()).map(str::to_owned).collect())
+}
+
+fn sources_hash() -> Result<String> {
+    let sources = sources()?;
+    Ok(command("git", "hash-object --").args(&sources).read()? + &sources.join("\n"))
 }
 
 fn copy_sources(to: &Path) -> Result<()> {
@@ -37,8 +54,7 @@ fn copy_sources(to: &Path) -> Result<()> {
             fs::remove_dir_all(directory)?;
         }
     }
-    let listed = command("git", "ls-files -z --cached --others --exclude-standard console docs/api/openapi.json").read()?;
-    for path in listed.split_terminator('\0').filter(|path| root().join(path).is_file()) {
+    for path in &sources()? {
         fs::create_dir_all(to.join(path).parent().unwrap_or(to))?;
         fs::copy(root().join(path), to.join(path))?;
     }

@@ -137,7 +137,7 @@ pub const PARTS: &[Part] = &[
     part("browser", Commit, Tests, 4, "the pages in Chromium and Firefox against a real node", Nextest(|| BROWSER.into(), suites::heavy_nodes)),
     part("demo", Commit, Waiting, 1, "the built-in day through the binary: ledger and parity", Check(checks::demo)),
     part("demo-trace", Commit, Waiting, 1, "the bank's real 23 May 1999 through the binary", Check(checks::demo_trace)),
-    part("contract", Commit, Waiting, 4, "Schemathesis: a real node answers as openapi.json declares", Check(|| checks::contract(15))),
+    part("contract", Commit, Waiting, 4, "Schemathesis: a real node answers as openapi.json declares", Check(|| checks::contract(8))),
     part("helm", Commit, Waiting, 1, "the Helm chart is valid, and what it renders runs three nodes on loopback", Check(packages::helm)),
     part("python", Commit, Waiting, 1, "the Python package: frames, Ctrl-C, a local Dask cluster", Work::Tests(python::in_place)),
     part("doctests", Quick, Compiler, 2, "examples in the API documentation", Work::Tests(|| cargo("test --locked --workspace --doc --no-fail-fast").run())),

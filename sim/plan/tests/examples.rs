@@ -159,26 +159,26 @@ fn a_banks_first_morning() {
     check(&day, QUICK);
 }
 
-/// A search whose rounds end early leaves a pool at what it began with.
-#[test]
-fn a_pool_that_is_many_times_too_large_does_not_stay_it() {
-    let night = example("double-11.toml", |scenario| {
-        *scenario = scenario.clone().with_peak(3.0).expect("a peak");
-        for demand in &mut scenario.demand {
-            let arrivals = demand.arrivals.as_mut().expect("they come");
-            arrivals.rate = arrivals.rate.map(|rate| format!("{}/s", rate.in_a_second() / 10.0).parse().expect("a rate"));
-        }
-    });
-    let (scenario, policy) = (night.scenario(), night.policy());
-    let effort = Effort { judgement: 4_000_000, ..QUICK.effort };
-    let question = Question { scenario, policy, crew: &Alone, seed: scenario.seed, effort, watch: &|_, _| {} };
-    let planned = plan(&question).expect("a plan");
-    println!("{:?}, cost {}", planned.pools, planned.cost);
-    assert!(planned.pools[0].slots <= 60, "{:?}", planned.pools);
-}
-
 mod nightly {
-    use super::{Effort, Played, QUICK, check, example};
+    use super::{Alone, Effort, Played, QUICK, Question, check, example, plan};
+
+    /// A search whose rounds end early leaves a pool at what it began with.
+    #[test]
+    fn a_pool_that_is_many_times_too_large_does_not_stay_it() {
+        let night = example("double-11.toml", |scenario| {
+            *scenario = scenario.clone().with_peak(3.0).expect("a peak");
+            for demand in &mut scenario.demand {
+                let arrivals = demand.arrivals.as_mut().expect("they come");
+                arrivals.rate = arrivals.rate.map(|rate| format!("{}/s", rate.in_a_second() / 10.0).parse().expect("a rate"));
+            }
+        });
+        let (scenario, policy) = (night.scenario(), night.policy());
+        let effort = Effort { judgement: 4_000_000, ..QUICK.effort };
+        let question = Question { scenario, policy, crew: &Alone, seed: scenario.seed, effort, watch: &|_, _| {} };
+        let planned = plan(&question).expect("a plan");
+        println!("{:?}, cost {}", planned.pools, planned.cost);
+        assert!(planned.pools[0].slots <= 60, "{:?}", planned.pools);
+    }
 
     fn check_in_full(name: &str) {
         check(&example(name, |_| {}), Played { effort: Effort::default(), replications: u64::MAX, each: true });
