@@ -126,6 +126,7 @@ fn a_plan_is_a_page() {
     for words in ["lang=\"zh-CN\"", "可达成目标", "人数构成", "随机余量", "经验法"] {
         assert!(page.contains(words), "{words}");
     }
+    assert_eq!(plan["why"]["adds_up"], true, "{plan:#}");
     for group in plan["groups"].as_array().expect("groups") {
         assert!(page.contains(group["name"].as_str().expect("a name")), "{group}");
     }
