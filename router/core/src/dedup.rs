@@ -45,10 +45,32 @@ pub(crate) struct Dedup {
 impl Dedup {
     /// Keeps `events` ids, rounded up to a power of two.
     pub(crate) fn new(events: u32) -> Self {
-        let buckets = (events as usize / WAYS).next_power_of_two().max(1);
+        let buckets = Self::buckets_for(events);
         let mut new = Self { buckets: vec![[[0; WAYS]; 2]; buckets], oldest: vec![0; buckets] };
         release_zeroes(new.buckets.as_flattened_mut().as_flattened_mut());
         new
+    }
+
+    fn buckets_for(events: u32) -> usize {
+        (events as usize / WAYS).next_power_of_two().max(1)
+    }
+
+    /// Keeps `events` ids from now on. None is lost, because a new bucket takes ids from one old bucket only. O(old room).
+    pub(crate) fn grow(&mut self, events: u32) {
+        if Self::buckets_for(events) <= self.buckets.len() {
+            return;
+        }
+        let old = core::mem::replace(self, Self::new(events));
+        let mask = self.buckets.len() - 1;
+        for (bucket, ([ids, outcomes], oldest)) in old.buckets.iter().zip(&old.oldest).enumerate() {
+            // A stored id lacks the lowest bit of its hash. Its bucket has that bit, unless there is only one: then both are tried.
+            let low_bits = if old.buckets.len() == 1 { 0..2 } else { bucket % 2..bucket % 2 + 1 };
+            for way in (0..WAYS).map(|age| (usize::from(*oldest) + age) % WAYS).filter(|way| ids[*way] != 0) {
+                for low_bit in low_bits.clone() {
+                    self.put((ids[way] as usize & mask & !1) | low_bit, ids[way], outcomes[way]);
+                }
+            }
+        }
     }
 
     fn place(&self, key: u128) -> (usize, u64) {
@@ -65,9 +87,13 @@ impl Dedup {
 
     pub(crate) fn insert(&mut self, key: u128, kept: Kept) {
         let (bucket, id) = self.place(key);
+        self.put(bucket, id, kept.to_word());
+    }
+
+    fn put(&mut self, bucket: usize, id: u64, outcome: u64) {
         let way = self.oldest[bucket] as usize;
         let [ids, outcomes] = &mut self.buckets[bucket];
-        (ids[way], outcomes[way]) = (id, kept.to_word());
+        (ids[way], outcomes[way]) = (id, outcome);
         self.oldest[bucket] = ((way + 1) % WAYS) as u8;
     }
 
@@ -107,5 +133,26 @@ impl Dedup {
             self.oldest[bucket as usize] = oldest % WAYS as u8;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn growth_keeps_exactly_the_ids_that_were_kept() {
+        for (before, after) in [(1, 16), (8, 64), (16, 32), (64, 4_096), (64, 64)] {
+            let mut table = Dedup::new(before);
+            for n in 1..=200 {
+                table.insert(u128::from(n), Kept { content: 7, n });
+            }
+            let kept = |table: &Dedup| (1..=200).map(|key| table.find(key)).collect::<Vec<_>>();
+            let expected = kept(&table);
+            assert!(expected.iter().flatten().count() >= WAYS);
+            table.grow(after);
+            assert_eq!(table.buckets.len(), after as usize / WAYS);
+            assert_eq!(kept(&table), expected, "from {before} to {after}");
+        }
     }
 }

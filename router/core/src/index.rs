@@ -1,4 +1,4 @@
-//! From a key to a slot: open addressing over one word an entry, sized once, never grown.
+//! From a key to a slot: open addressing over one word an entry, sized by the tenant's limits.
 //!
 //! A word holds a 32-bit tag (the high half of the hash) and the slot plus one. The home of an entry follows from its tag, so
 //! that deletion shifts back without reading any record. Callers confirm a hit against the record itself. The probe's first
@@ -24,10 +24,22 @@ pub(crate) const fn hash(key: u128) -> u64 {
 impl Index {
     /// Room for `limit` entries at a load of at most one half.
     pub(crate) fn new(limit: u32) -> Self {
-        let bits = (u64::from(limit.max(8)) * 2).next_power_of_two().trailing_zeros();
+        let bits = Self::bits_for(limit);
         let mut words = vec![0; 1 << bits];
         release_zeroes(&mut words);
         Self { words, bits }
+    }
+
+    fn bits_for(limit: u32) -> u32 {
+        (u64::from(limit.max(8)) * 2).next_power_of_two().trailing_zeros()
+    }
+
+    /// Makes room for `limit` entries. O(old room), and reads no record.
+    pub(crate) fn grow(&mut self, limit: u32) {
+        if Self::bits_for(limit) > self.bits {
+            let old = core::mem::replace(self, Self::new(limit));
+            old.words.into_iter().filter(|word| *word != 0).for_each(|word| self.put(word));
+        }
     }
 
     fn home(&self, tag: u32) -> usize {
@@ -72,12 +84,15 @@ impl Index {
 
     /// Adds an entry; the key must not be there.
     pub(crate) fn insert(&mut self, key: u128, slot: u32) {
-        let tag = (hash(key) >> 32) as u32;
-        let mut at = self.home(tag);
+        self.put((hash(key) >> 32) << 32 | u64::from(slot + 1));
+    }
+
+    fn put(&mut self, word: u64) {
+        let mut at = self.home((word >> 32) as u32);
         while self.words[at] != 0 {
             at = (at + 1) & self.mask();
         }
-        self.words[at] = u64::from(tag) << 32 | u64::from(slot + 1);
+        self.words[at] = word;
     }
 
     /// Removes the entry of `key` and `slot`, if there.

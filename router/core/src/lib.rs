@@ -70,6 +70,11 @@ pub mod internal {
     pub const fn latest_seq(tenant: &crate::Tenant) -> tidegate_model::Seq {
         tenant.seq
     }
+
+    /// A tenant's current limits.
+    pub const fn limits(tenant: &crate::Tenant) -> tidegate_model::limits::Limits {
+        tenant.limits
+    }
 }
 
 pub use distributor::Distributor;

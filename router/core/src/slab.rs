@@ -7,7 +7,7 @@ use crate::fields::{Fields, Malformed};
 use alloc::vec::Vec;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use tidegate_matcher::internal::reserved;
+use tidegate_matcher::internal::{grow, reserved};
 use tidegate_matcher::primitive::prefetch_whole;
 use tidegate_matcher::room::touch_spare;
 
@@ -48,8 +48,8 @@ impl<T> Slab<T> {
 
     pub(crate) fn set_limit(&mut self, limit: u32) {
         self.limit = limit;
-        self.slots.reserve_exact((limit as usize).saturating_sub(self.slots.len()));
-        self.free.reserve_exact((limit as usize).saturating_sub(self.free.len()));
+        grow(&mut self.slots, limit as usize);
+        grow(&mut self.free, limit as usize);
     }
 
     pub(crate) fn len(&self) -> u32 {

@@ -39,7 +39,7 @@ impl Default for Timer {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct Entry {
-    deadline: Timestamp,
+    pub(crate) deadline: Timestamp,
     sequence: u64,
     pub(crate) target: Timed,
 }
@@ -96,6 +96,12 @@ impl Timers {
 
     /// Sets a record's deadline ([`Timestamp::NEVER`] for none).
     pub(crate) fn set(&mut self, timer: &mut Timer, target: Timed, deadline: Timestamp) {
+        self.set_staged(timer, target, deadline, Timestamp::NEVER);
+    }
+
+    /// As [`Self::set`]. A new entry comes up at `latest` or before, and then arms itself again.
+    #[inline]
+    pub(crate) fn set_staged(&mut self, timer: &mut Timer, target: Timed, deadline: Timestamp, latest: Timestamp) {
         if timer.deadline == deadline {
             return;
         }
@@ -103,13 +109,14 @@ impl Timers {
         timer.sequence = self.next_sequence;
         self.next_sequence += 1;
         if deadline < timer.armed.0 || (timer.armed.1 == 0 && deadline != Timestamp::NEVER) {
-            self.arm(timer, target);
+            self.arm(timer, target, latest);
         }
     }
 
-    fn arm(&mut self, timer: &mut Timer, target: Timed) {
-        timer.armed = (timer.deadline, timer.sequence);
-        self.runs.push(Entry { deadline: timer.deadline, sequence: timer.sequence, target });
+    fn arm(&mut self, timer: &mut Timer, target: Timed, latest: Timestamp) {
+        let deadline = timer.deadline.min(latest);
+        timer.armed = (deadline, timer.sequence);
+        self.runs.push(Entry { deadline, sequence: timer.sequence, target });
     }
 
     /// The earliest entry at or before `now`, taken off; and a record whose entry comes up soon.
@@ -123,8 +130,8 @@ impl Timers {
         self.runs.first_deadline()
     }
 
-    /// Judges an entry that came up against its record's timer, and re-arms an early one.
-    pub(crate) fn judge(&mut self, entry: &Entry, timer: &mut Timer) -> Due {
+    /// Judges an entry that came up against its record's timer, and re-arms an early one, for `latest` or before.
+    pub(crate) fn judge(&mut self, entry: &Entry, timer: &mut Timer, latest: Timestamp) -> Due {
         if timer.armed != entry.key() {
             return Due::Not;
         }
@@ -134,7 +141,7 @@ impl Timers {
             return Due::Fire;
         }
         if timer.deadline != Timestamp::NEVER {
-            self.arm(timer, entry.target);
+            self.arm(timer, entry.target, latest);
         }
         Due::Not
     }

@@ -52,7 +52,7 @@ pub mod room;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::market::scoring::Scoring;
-    pub use crate::pages::{release_zeroes, reserved};
+    pub use crate::pages::{grow, release_zeroes, reserved};
 }
 
 // The edges.

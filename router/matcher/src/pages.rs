@@ -8,8 +8,20 @@ use core::mem::MaybeUninit;
 
 /// Makes room for `room` elements in all, and releases the pages of the unused part. O(pages).
 pub(crate) fn reserve<T>(values: &mut Vec<T>, room: usize) {
-    values.reserve_exact(room.saturating_sub(values.len()));
+    if values.capacity() < room {
+        // A reallocation would also copy the unused part, and so make it resident.
+        let mut larger = Vec::with_capacity(room);
+        larger.append(values);
+        *values = larger;
+    }
     release(values.spare_capacity_mut());
+}
+
+/// Makes room for `room` elements in all, if there is less. The new pages are not resident. O(elements + pages).
+pub fn grow<T>(values: &mut Vec<T>, room: usize) {
+    if values.capacity() < room {
+        reserve(values, room);
+    }
 }
 
 /// An empty vector with room for `room` elements, whose pages are not resident.

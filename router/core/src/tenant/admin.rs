@@ -114,12 +114,13 @@ impl Tenant {
         Ok(Change::Account { account, profile })
     }
 
-    /// Limits of records may rise; those that size the market and the look-up tables are fixed when the tenant is made.
+    /// No table can shrink. Before [`since::GROWTH`], only those of engagements and effects can grow.
     fn plan_limits(&self, new: &Limits) -> Result<Change, Refusal> {
         let old = &self.limits;
-        let fixed = |l: &Limits| (l.tickets, l.seats, l.lanes, l.classes, l.dedup_events, l.conversations, l.customers);
-        let sane = new.check().is_ok();
-        if fixed(new) != fixed(old) || new.engagements < old.engagements || new.effects < old.effects || !sane {
+        let tables = |l: &Limits| [l.tickets, l.seats, l.lanes, l.classes, l.dedup_events, l.conversations, l.customers];
+        let may_grow = self.version >= since::GROWTH;
+        let fits = tables(new).into_iter().zip(tables(old)).all(|(new, old)| new == old || (may_grow && new > old));
+        if !fits || new.engagements < old.engagements || new.effects < old.effects || new.check().is_err() {
             return Err(Refusal::Malformed);
         }
         Ok(Change::Limits(*new))
@@ -164,10 +165,7 @@ impl Tenant {
             Change::RemoveAccount(account) => self.remove_account(account),
             Change::CloseAccount(account) => self.close_account(account),
             Change::Limits(limits) => {
-                self.engagements.set_limit(limits.engagements);
-                self.effects.set_limit(limits.effects);
-                self.timers.reserve(Self::timer_room(&limits));
-                self.limits = limits;
+                self.grow(limits);
                 self.place_is_free();
             }
             Change::Version(version) => {

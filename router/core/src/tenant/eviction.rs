@@ -5,10 +5,10 @@
 
 use super::Tenant;
 use super::state::{Conversation, Owner};
-use tidegate_model::Millis;
 use tidegate_model::internal::since;
 use tidegate_model::name::mix;
 use tidegate_model::output::{LimitKind, Refusal};
+use tidegate_model::{Millis, Timestamp};
 
 /// A conversation stays at least this long after its last event: surveys, delivery results and follow-ups come soon.
 const IDLE_MIN: Millis = Millis(600_000);
@@ -20,6 +20,8 @@ const STRIDE: u64 = 2_654_435_761;
 const SAMPLE: usize = 16;
 /// Slots that are searched for them.
 const SEARCH_MAX: u32 = 1_024;
+/// The shortest stage of a timer in a full table.
+const STAGE_MIN: Millis = Millis(30_000);
 
 impl Tenant {
     /// The slot to evict before a conversation is added, if the table is full.
@@ -30,6 +32,17 @@ impl Tenant {
         let search = |since: u32, idle_min, stride| self.longest_idle(idle_min, stride).filter(|_| self.version >= since);
         let found = search(since::EVICTION, IDLE_MIN, 1).or_else(|| search(since::EARLY_EVICTION, EARLY_IDLE_MIN, STRIDE));
         found.map(Some).ok_or(Refusal::Limit(LimitKind::Conversations))
+    }
+
+    /// The latest time for which a conversation's timer entry is armed at `now`. The entry arms itself again when it comes up.
+    ///
+    /// An entry stays in the heap until it is due. Armed for the whole of `idle_close_after`, those of evicted conversations would
+    /// pile up for days. In stages that double, one outlives its conversation by about as long as that was idle.
+    pub(super) fn timer_horizon(&self, slot: u32, now: Timestamp) -> Timestamp {
+        if self.conversations.room() > 0 || self.version < since::STAGED_TIMERS {
+            return Timestamp::NEVER;
+        }
+        self.conversations.get(slot).map_or(Timestamp::NEVER, |c| now + now.since(c.last_event_at).max(STAGE_MIN))
     }
 
     fn longest_idle(&self, idle_min: Millis, stride: u64) -> Option<u32> {

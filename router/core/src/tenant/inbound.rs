@@ -563,6 +563,7 @@ impl Tenant {
         let waiting = self.conversations.get(slot).filter(|c| c.owner == Owner::Lane);
         let changes = waiting
             .map_or(Timestamp::NEVER, |c| wait::deadline(&plan.queues[usize::from(c.queue)], &self.wait_of(slot, c, patient)));
+        let latest = self.timer_horizon(slot, self.at);
         let Some(c) = self.conversations.get_mut(slot) else { return };
         // Silence ends no order, and no call. A call keeps a deadline all the same, as every open contact does.
         let on_call = self.calls.has(c.id).then(|| self.at + Millis(3_600_000));
@@ -593,7 +594,7 @@ impl Tenant {
             Owner::Pending => kept.unwrap_or(idle),
             Owner::Bot | Owner::Seat | Owner::Manual => idle,
         };
-        self.timers.set(&mut c.timer, Timed::Conversation(slot), deadline);
+        self.timers.set_staged(&mut c.timer, Timed::Conversation(slot), deadline, latest);
     }
 
     /// The conversation leaves the machine; a later event brings it back with the number it had.

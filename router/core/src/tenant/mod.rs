@@ -106,7 +106,7 @@ const ENTRY_PREFETCHED_BYTES: usize = 320;
 pub struct Tenant {
     id: TenantId,
     guard: Guard,
-    limits: Limits,
+    pub(crate) limits: Limits,
     version: u32,
     /// Newest log time seen.
     now: Timestamp,
@@ -208,8 +208,6 @@ impl Tenant {
     /// If a limit is out of its range: ask [`Limits::check`] first.
     pub fn new(id: TenantId, limits: Limits, guard: Guard) -> Self {
         assert_eq!(limits.check(), Ok(()), "limits are checked before a machine is built");
-        let market_limits =
-            MarketLimits { tickets: limits.tickets, seats: limits.seats, lanes: limits.lanes, classes: limits.classes };
         let mut new = Self {
             id,
             guard,
@@ -231,7 +229,7 @@ impl Tenant {
             customers: Slab::new(limits.customers),
             customer_index: Index::new(limits.customers),
             customer_hand: 0,
-            market: Market::new(market_limits),
+            market: Market::new(Self::market_limits(&limits)),
             ticket_owner: reserved(limits.tickets as usize),
             lane_sets: Vec::new(),
             lane_set_index: BTreeMap::new(),
@@ -279,6 +277,10 @@ impl Tenant {
     fn decide_by(&mut self, version: u32) {
         self.version = version;
         self.market.set_crowd(if version < since::EARLY_RANK_WALK { 2_048 } else { CROWD });
+    }
+
+    const fn market_limits(limits: &Limits) -> MarketLimits {
+        MarketLimits { tickets: limits.tickets, seats: limits.seats, lanes: limits.lanes, classes: limits.classes }
     }
 
     fn timer_room(limits: &Limits) -> usize {
@@ -451,6 +453,10 @@ impl Tenant {
 
     /// A timer entry came up: whether it was a real one.
     fn fire(&mut self, entry: crate::timers::Entry) -> bool {
+        let latest = match entry.target {
+            Timed::Conversation(slot) => self.timer_horizon(slot, entry.deadline),
+            _ => Timestamp::NEVER,
+        };
         let (timer, step) = match entry.target {
             Timed::Conversation(slot) => match self.conversations.get_mut(slot) {
                 Some(c) => {
@@ -474,7 +480,7 @@ impl Tenant {
             },
         };
         let deadline = timer.deadline;
-        if self.timers.judge(&entry, timer) == Due::Not {
+        if self.timers.judge(&entry, timer, latest) == Due::Not {
             return false;
         }
         self.at = self.at.max(deadline);

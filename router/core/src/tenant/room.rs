@@ -1,17 +1,40 @@
-//! The room of a tenant's tables: reserved once by its limits, and written ahead when a node wants that.
+//! The room of a tenant's tables: reserved by its limits, and written ahead when a node wants that.
 //!
-//! Every table that grows with the load is reserved when the machine is made or restored, so that no input copies one; what
-//! is reserved and never touched costs nothing. A node that would rather pay in memory than meet a fresh page inside an
-//! input calls [`Tenant::prefault`]. Neither is state: digests, outputs and snapshots are the same either way.
+//! Every table that grows with the load is reserved when the machine is made, restored or given higher limits, so that no other
+//! input copies one; what is reserved and never touched costs nothing. A node that would rather pay in memory than meet a fresh page
+//! inside an input calls [`Tenant::prefault`]. Neither is state: digests, outputs and snapshots are the same either way.
 
 use super::Tenant;
 use alloc::vec::Vec;
+use tidegate_model::limits::Limits;
 
 impl Tenant {
+    /// Takes new limits, by which no table shrinks. Every record keeps its slot. O(state) for the tables that grow.
+    pub(super) fn grow(&mut self, limits: Limits) {
+        self.conversations.set_limit(limits.conversations);
+        self.conversation_index.grow(limits.conversations);
+        self.contact_index.grow(limits.conversations);
+        self.dirty_conversations.reserve(limits.conversations);
+        self.seats.set_limit(limits.seats);
+        self.seat_index.grow(limits.seats);
+        self.dirty_seats.reserve(limits.seats);
+        self.engagements.set_limit(limits.engagements);
+        self.dirty_engagements.reserve(limits.engagements);
+        self.effects.set_limit(limits.effects);
+        self.customers.set_limit(limits.customers);
+        self.customer_index.grow(limits.customers);
+        self.market.set_limits(Self::market_limits(&limits));
+        tidegate_matcher::internal::grow(&mut self.ticket_owner, limits.tickets as usize);
+        self.dedup.grow(limits.dedup_events);
+        self.timers.reserve(Self::timer_room(&limits));
+        self.backlog.reserve_exact((limits.pending_inputs as usize).saturating_sub(self.backlog.len()));
+        self.limits = limits;
+    }
+
     /// Writes the memory that the tables have reserved, once, the hashed ones first and then a share of each other; at most `budget` bytes.
     /// Gives the bytes that were written. State-neutral. O(bytes), one to two seconds a gigabyte.
     ///
-    /// With [`Limits::LARGE`](tidegate_model::limits::Limits::LARGE), room for two million conversations, it is 1 GB.
+    /// With [`Limits::LARGE`], room for two million conversations, it is 1 GB.
     pub fn prefault(&mut self, budget: usize) -> usize {
         let mut left = budget;
         let left = &mut left;

@@ -9,7 +9,7 @@ use super::{Entry, Timed};
 use alloc::vec::Vec;
 use serde::ser::SerializeSeq;
 use serde::{Serialize, Serializer};
-use tidegate_matcher::internal::reserved;
+use tidegate_matcher::internal::{grow, reserved};
 use tidegate_matcher::primitive::prefetch_slice;
 use tidegate_matcher::room::touch_spare;
 use tidegate_model::Timestamp;
@@ -54,8 +54,8 @@ impl Runs {
     }
 
     pub(super) fn reserve(&mut self, room: usize) {
-        self.firsts.0.reserve_exact(room.saturating_sub(self.firsts.0.len()));
-        self.links.reserve_exact(room.saturating_sub(self.links.len()));
+        grow(&mut self.firsts.0, room);
+        grow(&mut self.links, room);
     }
 
     pub(super) fn capacity(&self) -> usize {

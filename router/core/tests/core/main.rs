@@ -20,6 +20,7 @@ mod explain;
 mod files;
 mod fuel;
 mod full;
+mod growth;
 mod guests;
 mod guide;
 mod identity;

@@ -255,7 +255,10 @@ impl Market {
 
     /// Changes what the market may hold. Lowering a limit below what is held lets nobody out and nobody in.
     pub fn set_limits(&mut self, limits: MarketLimits) {
-        self.limits = MarketLimits { lanes: limits.lanes.min(u32::from(u16::MAX)), ..limits };
+        let limits = MarketLimits { lanes: limits.lanes.min(u32::from(u16::MAX)), ..limits };
+        if core::mem::replace(&mut self.limits, limits) != limits {
+            self.reserve();
+        }
     }
 }
 

@@ -88,3 +88,7 @@ pub const SOLE_AI: u32 = 10;
 pub const AI_CHANGES: u32 = 10;
 /// A contact whose call a node cuts ends as failed, not as abandoned.
 pub const FAILED_CALLS: u32 = 10;
+/// Every table of a running tenant can grow.
+pub const GROWTH: u32 = 10;
+/// While the table of conversations is full, their timers are armed in stages, so that an evicted one soon leaves nothing behind.
+pub const STAGED_TIMERS: u32 = 10;

@@ -1,0 +1,43 @@
+//! The sizes of tenants that the configuration and the API name.
+
+use crate::limits::Limits;
+
+/// Limits for a tenant with millions of open conversations.
+pub const HUGE: Limits = Limits {
+    conversations: 1 << 23,
+    tickets: 1 << 22,
+    seats: 1 << 18,
+    lanes: 1 << 13,
+    classes: 1 << 17,
+    engagements: 1 << 22,
+    effects: 1 << 20,
+    customers: 1 << 22,
+    dedup_events: 1 << 24,
+    pending_inputs: 1 << 18,
+    fuel: Limits::LARGE.fuel,
+};
+
+/// Every size by name, smallest first.
+pub const SIZES: [(&str, Limits); 3] = [("small", Limits::SMALL), ("large", Limits::LARGE), ("huge", HUGE)];
+
+/// The name of the largest size whose conversations fit these limits, or of the smallest.
+pub fn name(limits: &Limits) -> &'static str {
+    SIZES.iter().rfind(|(_, size)| size.conversations <= limits.conversations).map_or(SIZES[0].0, |(name, _)| name)
+}
+
+/// `current`, with every table at least as large as in `wanted`. Fuel is no table, and stays.
+pub fn grown(current: &Limits, wanted: &Limits) -> Limits {
+    Limits {
+        conversations: current.conversations.max(wanted.conversations),
+        tickets: current.tickets.max(wanted.tickets),
+        seats: current.seats.max(wanted.seats),
+        lanes: current.lanes.max(wanted.lanes),
+        classes: current.classes.max(wanted.classes),
+        engagements: current.engagements.max(wanted.engagements),
+        effects: current.effects.max(wanted.effects),
+        customers: current.customers.max(wanted.customers),
+        dedup_events: current.dedup_events.max(wanted.dedup_events),
+        pending_inputs: current.pending_inputs.max(wanted.pending_inputs),
+        fuel: current.fuel,
+    }
+}
