@@ -9,7 +9,7 @@ use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundA
 use tidegate_model::internal::{since, size};
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Outcome, Output, Refusal, SeatNotice};
-use tidegate_model::{CommandId, ConversationId, CustomerId, EventId, OfferId, SeatId, Seq, TenantId, Timestamp, codec};
+use tidegate_model::{ClaimId, CommandId, ConversationId, CustomerId, EventId, OfferId, SeatId, Seq, TenantId, Timestamp, codec};
 
 const TINY: Limits =
     Limits { conversations: 64, tickets: 8, seats: 20, engagements: 16, customers: 16, dedup_events: 256, ..Limits::SMALL };
@@ -124,7 +124,7 @@ fn serve_a_peak(limits: Limits, per_second: u64, seconds: u64, handle_ms: u64) -
         send(&mut tenant, 1_000, &agent(seat, SeatAct::SignIn));
         send(&mut tenant, 1_000, &agent(seat, SeatAct::Ready));
     }
-    let mut open = VecDeque::new();
+    let mut open: VecDeque<(u64, SeatId, ClaimId)> = VecDeque::new();
     for number in 1..=per_second * seconds {
         let at = 1_000 + number * 1_000 / per_second;
         while let Some(&(_, seat, claim)) = open.front().filter(|(ends_at, ..)| *ends_at <= at) {
@@ -164,7 +164,7 @@ fn offer_among_outputs(tenant: &mut Tenant) -> Option<(SeatId, OfferId)> {
 
 #[test]
 fn evicted_conversations_leave_no_timers_behind() {
-    let limits = Limits { conversations: 2_048, engagements: 1_024, effects: 1_024, ..Limits::SMALL };
+    let limits = Limits { conversations: 2_048, engagements: 2_048, effects: 2_048, ..Limits::SMALL };
     let timers = |tenant: &Tenant| tenant.room().into_iter().find(|(table, _)| *table == "timers");
     // All 30,000 come and go within the policy's `idle_close_after`.
     let tenant = serve_a_peak(limits, 10, 3_000, 60_000);
