@@ -4,6 +4,7 @@
 
 use crate::primitive::atomic::{AtomicU64, Ordering};
 use crate::primitive::{Mutex, PoisonError};
+use crate::transcript::former::changes_shard;
 use tidegate_core::{Abode, Move, Tenant};
 use tidegate_matcher::ring::Credits;
 
@@ -58,6 +59,16 @@ impl Door {
     pub fn is_deleted(&self) -> bool {
         let stamp = self.stamp.load(Ordering::Acquire);
         stamp != PENDING && stamp & 3 == DELETED
+    }
+
+    /// Whether the tenant lives here, or has gone on to another cell of this shard.
+    pub fn is_known(&self) -> bool {
+        let stamp = self.stamp.load(Ordering::Acquire);
+        if stamp & 3 != Abode::Away as u64 {
+            return stamp != PENDING && stamp & 3 != DELETED;
+        }
+        // Without a move, it has not arrived yet.
+        !self.stay.lock().unwrap_or_else(PoisonError::into_inner).moves.last().is_none_or(changes_shard)
     }
 
     /// Behind how many moves it is decided here; none when it is not.

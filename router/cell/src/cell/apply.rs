@@ -21,6 +21,7 @@ use super::stages::{Stage, between};
 use crate::primitive::Instant;
 use crate::primitive::atomic::{AtomicU64, Ordering};
 use crate::primitive::{Arc, Mutex, PoisonError};
+use crate::transcript::former::returns_from_another_shard;
 use crate::transcript::thread::ELSEWHERE;
 use std::collections::BTreeMap;
 use std::task::Poll;
@@ -299,6 +300,9 @@ impl Apply {
                 }
             };
             self.answers(&mut decided, from, &replayed, &mut entries[i]);
+            if returns_from_another_shard(&decided.outputs[from..], || self.machines.get(replayed.tenant)) {
+                decided.returned.push(replayed.tenant);
+            }
             decided.run(replayed.tenant, from);
             decided.ends.push(decided.outputs.len());
             self.snapshots.since_bytes += entries[i].bytes.len() as u64;

@@ -55,6 +55,8 @@ pub(crate) struct Decided {
     pub ends: Vec<usize>,
     /// Entries of earlier batches that were answered in this one.
     pub late: Vec<(Seq, Carried)>,
+    /// Tenants that came back from another shard in this batch.
+    pub returned: Vec<TenantId>,
     pub snapshot: Option<Wanted>,
     /// Who leads from here on.
     pub change: Option<Change>,
@@ -73,6 +75,7 @@ impl Decided {
             entries: Vec::new(),
             ends: Vec::with_capacity(entries),
             late: Vec::new(),
+            returned: Vec::new(),
             snapshot: None,
             change: None,
         }
@@ -258,6 +261,9 @@ impl Egress {
 
     /// Items go to the index (`recover::index` does the same), digests are kept.
     fn index(&mut self, decided: &Decided) {
+        if !decided.returned.is_empty() {
+            self.shared.transcripts.remove_tenants(|tenant| decided.returned.contains(&tenant));
+        }
         // The bodies first: a reader that found an item without its body in memory would go to the disk for it.
         let messages = decided.entries.iter().filter(|carried| codec::holds_body(&carried.bytes));
         self.shared.transcripts.tail().add(messages.map(|carried| (carried.position, carried.bytes.clone())));

@@ -339,16 +339,16 @@ impl CellHandle {
         self.shared().front.tenants()
     }
 
-    /// The same with those that have moved away, but without those that were deleted here.
+    /// The same with those that have moved to another cell of this shard, but without those that were deleted here.
     #[must_use]
     pub fn known_tenants(&self) -> Vec<TenantId> {
-        self.shared().front.each(|tenant, door| (!door.is_pending() && !door.is_deleted()).then_some(tenant))
+        self.shared().front.each(|tenant, door| door.is_known().then_some(tenant))
     }
 
     /// Whether a tenant is among [`Self::known_tenants`].
     #[must_use]
     pub fn knows(&self, tenant: TenantId) -> bool {
-        self.shared().front.door(tenant).is_some_and(|door| !door.is_pending() && !door.is_deleted())
+        self.shared().front.door(tenant).is_some_and(|door| door.is_known())
     }
 
     /// Whether a tenant was deleted while this cell decided for it.

@@ -14,6 +14,7 @@ use super::machines::{Machines, ReplayError, Replayed};
 use super::snapshots::{NAME, StateError, Unanswered, read_state};
 use super::tap::{EntryTap, TapError};
 use crate::ports::{PastError, Read};
+use crate::transcript::former::returns_from_another_shard;
 use crate::transcript::thread::ELSEWHERE;
 use crate::transcript::{Added, IndexError, Transcripts};
 use std::collections::BTreeMap;
@@ -173,6 +174,9 @@ pub(crate) fn recover<D: Disk>(
         }
         if replayed.owed {
             owed.insert(replayed.seq.0, (replayed.tenant, position));
+        }
+        if returns_from_another_shard(&outputs, || found.machines.get(replayed.tenant)) {
+            transcripts.remove_tenants(|tenant| tenant == replayed.tenant);
         }
         index(transcripts, replayed.tenant, &outputs, &owed, position);
         for output in &outputs {

@@ -24,6 +24,7 @@ use super::snapshots::{self, NAME};
 use super::tap::TapError;
 use crate::primitive::Arc;
 use crate::primitive::atomic::Ordering;
+use crate::transcript::former::{has_left_shard, is_unshared};
 use crate::transcript::{CONVERSATIONS_KEPT, Transcripts};
 use std::collections::{BTreeMap, BTreeSet};
 use std::task::Poll;
@@ -262,9 +263,9 @@ impl<D: Disk> DiskVault<D> {
         if let Some(last) = last {
             snapshots::state(&mut bytes, self.node, &machines, last, seen.max(term), unanswered.into_iter());
         }
-        let has_stayed = |tenant| machines.get(tenant).is_some_and(|machine| machine.moves().is_empty());
-        transcripts.evict(stored_before, CONVERSATIONS_KEPT, has_stayed);
-        transcripts.remove_tenants(|tenant| machines.get(tenant).is_some_and(|machine| machine.is_deleted()));
+        transcripts.evict(stored_before, CONVERSATIONS_KEPT, |tenant| machines.get(tenant).is_some_and(is_unshared));
+        transcripts
+            .remove_tenants(|tenant| machines.get(tenant).is_some_and(|machine| machine.is_deleted() || has_left_shard(machine)));
         drop(machines);
         transcripts.snapshot(&mut bytes);
         Ok((bytes, passed_over))

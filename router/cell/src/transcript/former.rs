@@ -1,13 +1,16 @@
 //! Transcripts of a tenant that has moved: each cell keeps the items that it gave, and whoever reads puts them together.
 //!
-//! So a move copies no text, and what was said goes when its own log lets it go. Every node has a replica of every cell. It refuses to know
-//! which cell decides now.
+//! So a move copies no text, and what was said goes when its own log lets it go. Every node has a replica of every cell of its
+//! shard. What a tenant said in another shard, or before it was there, is read from the history.
 
 use super::Transcripts;
 use super::thread::{Found, Thread};
 use crate::primitive::atomic::{AtomicBool, Ordering};
 use crate::primitive::{Arc, PoisonError, RwLock, Weak};
 use std::collections::HashMap;
+use tidegate_core::{Abode, Move, Tenant};
+use tidegate_model::internal::ShardId;
+use tidegate_model::output::{Moved, Output};
 use tidegate_model::{ConversationId, TenantId};
 
 /// The other cells in which tenants have been.
@@ -51,6 +54,32 @@ impl Transcripts {
             Some((index, look(shard.get(&(tenant.0, conversation.0))?)))
         })
     }
+}
+
+pub(crate) fn changes_shard(made: &Move) -> bool {
+    ShardId::of_cell(made.from).0 != ShardId::of_cell(made.to).0
+}
+
+/// Whether no other cell of this shard has items that belong to the tenant's transcripts.
+pub(crate) fn is_unshared(machine: &Tenant) -> bool {
+    machine.moves().last().is_none_or(changes_shard)
+}
+
+/// Whether the tenant went from this cell to another shard, and was released.
+pub(crate) fn has_left_shard(machine: &Tenant) -> bool {
+    machine.abode() == Abode::Away && machine.moves().last().is_some_and(changes_shard)
+}
+
+/// Whether these outputs bring a tenant back that has been in another shard since it left this cell. Its conversations went on there, so
+/// the items that this cell still has would pass for their ends.
+pub(crate) fn returns_from_another_shard<'m>(outputs: &[Output], machine: impl FnOnce() -> Option<&'m Tenant>) -> bool {
+    outputs.iter().any(|output| matches!(output, Output::Moved(Moved::Came)))
+        && machine().is_some_and(|machine| ends_a_trip_to_another_shard(machine.moves()))
+}
+
+fn ends_a_trip_to_another_shard(moves: &[Move]) -> bool {
+    let left = moves.last().and_then(|last| moves.iter().rposition(|made| made.from == last.to));
+    left.is_some_and(|left| moves[left..].iter().any(changes_shard))
 }
 
 /// One transcript of all items that cells have of a conversation: the newest, and what leads up to it without a gap. One cell may remember
@@ -104,6 +133,17 @@ mod tests {
                 prop_assert_eq!(numbers(cell, after, max), (after + 1..=head).take(max).collect::<Vec<_>>());
             }
         }
+    }
+
+    #[test]
+    fn a_cell_drops_its_old_items_only_if_the_tenant_was_in_another_shard_meanwhile() {
+        use tidegate_model::{CellId, Seq};
+        let drops = |cells: &[u32]| {
+            let made = |pair: &[u32]| Move { from: CellId(pair[0]), to: CellId(pair[1]), left: Seq(1), came: None };
+            ends_a_trip_to_another_shard(&cells.windows(2).map(made).collect::<Vec<_>>())
+        };
+        assert!(drops(&[1, 65, 1]) && drops(&[1, 2, 65, 2, 1]) && drops(&[65, 64, 65]));
+        assert!(!drops(&[1, 64, 1]) && !drops(&[1, 65]) && !drops(&[1, 65, 1, 2, 1]));
     }
 
     #[test]
