@@ -1,6 +1,6 @@
 //! [`Agents`]: the AI agents of all tenants. Every node knows them, and the node that leads a tenant's cell serves their seats.
 //!
-//! An idle agent is two parked tasks: nothing polls for it.
+//! The seats of an agent share its settings, its FAQs and its model. An idle seat is two parked tasks: nothing polls for it.
 
 use super::AiConfig;
 use super::beside::{Beside, Helper};
@@ -46,7 +46,7 @@ struct State {
     cells: Option<Cells>,
     /// The cells that this node leads, by place, each with its tenants in order.
     led: BTreeMap<usize, (Reign, Vec<TenantId>)>,
-    /// The tasks of deleted agents, which hand over their contacts.
+    /// The tasks of deleted seats, which hand over their contacts.
     retiring: BTreeMap<(TenantId, SeatId), JoinHandle<()>>,
     background: JoinSet<()>,
 }
@@ -56,7 +56,7 @@ struct Agent {
     mind: Current,
     settings: watch::Sender<AiAgent>,
     trust: Learnt,
-    run: Option<Run>,
+    runs: BTreeMap<SeatId, Run>,
 }
 
 struct Run {
@@ -136,7 +136,7 @@ impl Agents {
     /// The seats take no more; their contacts wait for the next start.
     pub(crate) async fn stop(&self) {
         let State { tenants, retiring, mut background, .. } = std::mem::take(&mut *self.state.lock());
-        let runs = tenants.into_values().flatten().filter_map(|agent| agent.run);
+        let runs = tenants.into_values().flatten().flat_map(|agent| agent.runs.into_values());
         let tasks: Vec<_> = runs.map(|run| run.end(Order::Stop)).chain(retiring.into_values()).collect();
         background.shutdown().await;
         for task in tasks {
@@ -153,6 +153,7 @@ impl Agents {
         if before.is_empty() && configs.is_empty() {
             return;
         }
+        let old_seats: BTreeSet<_> = before.iter().flat_map(|agent| agent.config.seats()).collect();
         let elders = accounts.of::<Web>().into_iter().filter_map(|(_, inbox)| inbox.face.elder_class);
         let for_people: BTreeSet<_> = elders.map(|class| ClassName::of(&class)).collect();
         let (added, mut now) = (self.documents.list(tenant).into(), Vec::new());
@@ -162,6 +163,7 @@ impl Agents {
             let mut settings =
                 AiAgent { for_people: for_people.clone(), leaves_asides: self.leaves_asides, ..config.agent.clone() };
             settings.modes.learnt = agent.trust.clone();
+            settings.limits.requests_per_minute /= config.seats;
             // The table may be newer than a configuration whose trust has not changed.
             if agent.config.trusted != config.trusted {
                 agent.trust.set(config.trusted.clone());
@@ -176,13 +178,15 @@ impl Agents {
             if is_changed {
                 agent.config = config.clone();
             }
-            self.names.mark_ai(tenant, config.seat);
             now.push(agent);
         }
         state.retiring.retain(|_, task| !task.is_finished());
-        for Agent { config, run, .. } in before {
-            tidegate_channels::internal::unmark_ai(&self.names, tenant, config.seat);
-            state.retiring.extend(run.map(|run| ((tenant, config.seat), run.end(Order::Retire))));
+        let seats: BTreeSet<_> = configs.iter().flat_map(AiConfig::seats).collect();
+        seats.iter().for_each(|seat| self.names.mark_ai(tenant, *seat));
+        old_seats.difference(&seats).for_each(|seat| tidegate_channels::internal::unmark_ai(&self.names, tenant, *seat));
+        let given_up = now.iter_mut().flat_map(Agent::take_spare_runs);
+        for (seat, run) in before.into_iter().flat_map(|agent| agent.runs).chain(given_up) {
+            state.retiring.insert((tenant, seat), run.end(Order::Retire));
         }
         let helper = |agent: &Agent| Helper { mind: agent.mind.clone(), modes: agent.settings.borrow().modes.clone() };
         self.beside.set(tenant, now.iter().map(helper).collect());
@@ -202,7 +206,13 @@ impl Agents {
 impl Agent {
     fn new(config: &AiConfig) -> Self {
         let (settings, trust) = (watch::Sender::new(config.agent.clone()), Learnt::new(config.trusted.clone()));
-        Self { config: config.clone(), mind: Current::default(), settings, trust, run: None }
+        Self { config: config.clone(), mind: Current::default(), settings, trust, runs: BTreeMap::new() }
+    }
+
+    /// The runs of the seats that the agent no longer has.
+    fn take_spare_runs(&mut self) -> BTreeMap<SeatId, Run> {
+        let last = self.config.seats().last().unwrap_or(self.config.seat);
+        last.0.checked_add(1).map(|next| self.runs.split_off(&SeatId(next))).unwrap_or_default()
     }
 }
 
@@ -219,18 +229,23 @@ impl State {
         let home = self.led.iter().find(|(_, (_, tenants))| tenants.binary_search(&tenant).is_ok());
         let wanted =
             if cells.first().cluster().is_none() { Some(None) } else { home.map(|(place, (reign, _))| Some((*place, *reign))) };
-        for agent in agents.iter_mut().filter(|agent| agent.run.as_ref().map(|run| run.term) != wanted) {
-            // Without a last command: whoever leads now has signed the seat in, and would hear that it is gone.
-            if let Some(run) = agent.run.take() {
-                run.task.abort();
+        for agent in agents {
+            for seat in agent.config.seats() {
+                if agent.runs.get(&seat).map(|run| run.term) == wanted {
+                    continue;
+                }
+                // Without a last command: whoever leads now has signed the seat in, and would hear that it is gone.
+                if let Some(run) = agent.runs.remove(&seat) {
+                    run.task.abort();
+                }
+                let Some(term) = wanted else { continue };
+                let (settings, mind) = (agent.settings.subscribe(), agent.mind.clone());
+                let (orders, ordered) = watch::channel(Order::Serve);
+                let serve = Seat { cells: cells.clone(), tenant, seat, settings, mind }.serve(ordered);
+                // An earlier agent on this seat must have signed out first.
+                let earlier = futures_util::future::OptionFuture::from(self.retiring.remove(&(tenant, seat)));
+                agent.runs.insert(seat, Run { term, orders, task: tokio::spawn(earlier.then(move |_| serve)) });
             }
-            let Some(term) = wanted else { continue };
-            let (seat, settings, mind) = (agent.config.seat, agent.settings.subscribe(), agent.mind.clone());
-            let (orders, ordered) = watch::channel(Order::Serve);
-            let serve = Seat { cells: cells.clone(), tenant, seat, settings, mind }.serve(ordered);
-            // An earlier agent on this seat must have signed out first.
-            let earlier = futures_util::future::OptionFuture::from(self.retiring.remove(&(tenant, seat)));
-            agent.run = Some(Run { term, orders, task: tokio::spawn(earlier.then(move |_| serve)) });
         }
     }
 }

@@ -27,6 +27,7 @@ use tidegate_ai::AiAgent;
 use tidegate_answers::dialogue::Mode;
 use tidegate_answers::faq::{Faq, FaqError, Finding, Format};
 use tidegate_channels::channel::Contents;
+use tidegate_model::internal::pool;
 use tidegate_model::policy::AgentProfile;
 use tidegate_model::{SeatId, TenantId};
 
@@ -35,9 +36,11 @@ use tidegate_model::{SeatId, TenantId};
 pub struct AiConfig {
     /// The tenant.
     pub tenant: TenantId,
-    /// Its seat.
+    /// Its first seat.
     pub seat: SeatId,
-    /// The seat's profile in the roster.
+    /// How many seats share its FAQs and its model.
+    pub(crate) seats: u32,
+    /// Each seat's profile in the roster.
     pub profile: AgentProfile,
     /// What it may do.
     pub agent: AiAgent,
@@ -53,9 +56,13 @@ pub struct AiConfig {
 }
 
 impl AiConfig {
+    pub(crate) fn seats(&self) -> impl Iterator<Item = SeatId> + use<> {
+        pool::seats(self.seat, self.seats)
+    }
+
     /// As the roster takes it.
-    pub fn profile(&self) -> (SeatId, AgentProfile) {
-        (self.seat, self.profile.clone())
+    pub(crate) fn profiles(&self) -> impl Iterator<Item = (SeatId, AgentProfile)> + '_ {
+        self.seats().map(|seat| (seat, self.profile.clone()))
     }
 }
 

@@ -7,6 +7,8 @@ use super::AiConfig;
 use super::hand_over;
 use super::minds::Current;
 use crate::system::random;
+use futures_util::StreamExt as _;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_ai::internal::{ClassRules, Hooks, hand_over_all, serve_within};
@@ -29,6 +31,8 @@ const LOOK_MIN: Duration = Duration::from_millis(20);
 const LOOK_MAX: Duration = Duration::from_secs(2);
 /// How long a seat has to sign off. Without a majority its last command is never answered.
 const SIGN_OFF_MAX: Duration = Duration::from_secs(3);
+/// Seats that a reload retires at once.
+const HAND_OVERS_AT_ONCE: usize = 64;
 
 /// What a seat is to do.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -129,13 +133,17 @@ impl Place<'_> {
     }
 }
 
-/// Hands to people the contacts of the agents that a reload removes. Their seats leave the roster next, which would only requeue them.
+/// Hands to people the contacts of the seats that a reload removes. They leave the roster next, which would only requeue them.
 pub(crate) async fn hand_over_removed(cells: &Cells, before: &[AiConfig], after: &[AiConfig]) {
-    for old in
-        before.iter().filter(|old| !after.iter().any(|new| (new.tenant, new.seat) == (old.tenant, old.seat))).collect::<Vec<_>>()
-    {
-        Place { cells, tenant: old.tenant, seat: old.seat }.hand_over(old.agent.people).await;
+    let kept: BTreeSet<_> = after.iter().flat_map(|new| new.seats().map(|seat| (new.tenant, seat))).collect();
+    let mut hand_overs = Vec::new();
+    for old in before {
+        let (tenant, people) = (old.tenant, old.agent.people);
+        for seat in old.seats().filter(|seat| !kept.contains(&(tenant, *seat))) {
+            hand_overs.push(async move { Place { cells, tenant, seat }.hand_over(people).await });
+        }
     }
+    futures_util::stream::iter(hand_overs).buffer_unordered(HAND_OVERS_AT_ONCE).count().await;
 }
 
 impl Seat {

@@ -17,12 +17,14 @@ use tidegate_ai::{AiAgent, Modes};
 use tidegate_answers::dialogue::{Mode, Patience};
 use tidegate_answers::faq::Faq;
 use tidegate_channels::channel::{Channel, Check, Contents};
+use tidegate_model::internal::pool;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::policy::{AI_SKILL, AgentProfile, Closed, Policy, Queue, Requirement};
 use tidegate_model::{Level, Millis, QueueName, SeatId};
 
 /// Contacts that one seat may have at once: the core's own limit.
 const SLOTS_MAX: u16 = 64;
+const SEATS_MAX: u32 = 4_096;
 /// A day.
 const SILENCE_MAX: u32 = 1_440;
 /// FAQ files of an agent that came over the API.
@@ -37,6 +39,10 @@ pub(super) fn read_ai(base: &Path, tenant: &Tenant, at: &Field, policy: &Policy,
         let mut table = table_check(tenant, base, Some(policy));
         if !seats.insert(ai.seat) && ai.seat != 0 {
             table.error("seat", SEAT_PROBLEM);
+        }
+        let further = pool::seats(SeatId(ai.seat), ai.seats.unwrap_or(1).min(SEATS_MAX)).skip(1);
+        if let Some(taken) = further.filter(|seat| !seats.insert(seat.0)).min() {
+            table.error("seats", format!("needs the seat {}, which another agent has", taken.0));
         }
         found.extend(check(ai, &mut table));
         let refuses = |queue: &Queue| queue.name == ai.people && queue.hours.is_some() && queue.closed == Closed::Refuse;
@@ -59,8 +65,15 @@ pub(crate) fn check(ai: &Ai, check: &mut Check<'_>) -> Option<AiConfig> {
         check.error("name", format!("must be 1 to {NAME_BYTES_MAX} bytes"));
     }
     if !(1..=SLOTS_MAX).contains(&ai.slots) {
-        let another = if check.is_confined() { "AI agent" } else { "[[tenant.ai]]" };
-        check.error("slots", format!("must be 1 to {SLOTS_MAX}, found {}; add another {another} for more", ai.slots));
+        check.error("slots", format!("must be 1 to {SLOTS_MAX}, found {}; raise `seats` for more", ai.slots));
+    }
+    let seats = ai.seats.unwrap_or(1);
+    if !(1..=SEATS_MAX).contains(&seats) {
+        check.error("seats", format!("must be 1 to {SEATS_MAX}, found {seats}"));
+    } else if seats > 1 && ai.seat >= pool::STEP {
+        check.error("seat", format!("must be below {} for an AI agent with several seats", pool::STEP));
+    } else if (1..seats).contains(&ai.questions_per_minute) {
+        check.error("questions_per_minute", format!("must be 0, or at least {seats}: one for each seat"));
     }
     if !(1..=SILENCE_MAX).contains(&ai.silence_minutes) {
         check.error("silence_minutes", format!("must be 1 to {SILENCE_MAX} minutes, found {}", ai.silence_minutes));
@@ -79,6 +92,7 @@ pub(crate) fn check(ai: &Ai, check: &mut Check<'_>) -> Option<AiConfig> {
     let config = AiConfig {
         tenant: check.account.tenant,
         seat: SeatId(ai.seat),
+        seats,
         profile: profile(ai),
         agent: agent(ai),
         faqs: read_faqs(ai, check),

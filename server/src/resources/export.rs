@@ -13,7 +13,7 @@ use std::path::Path;
 use tidegate_channels::channel::Channel;
 use tidegate_core::{AccountView, AgentView, Tenant};
 use tidegate_http::Problem;
-use tidegate_model::limits::Limits;
+use tidegate_model::internal::{pool, size};
 use tidegate_model::name::symbol;
 use tidegate_model::policy::{AI_SKILL, AccountProfile, AgentProfile, Delivery};
 use tidegate_model::{Millis, TenantId};
@@ -27,7 +27,7 @@ const LISTENERS: [(&str, &str); 2] = [(tidegate_voice::Voice::SECTION, "sip"), (
 /// What routing knows of a tenant.
 struct Roster {
     policy: Option<[u8; 32]>,
-    is_small: bool,
+    size: &'static str,
     /// Those that the policy declares.
     skills: Vec<String>,
     /// Skills and queues by their symbols.
@@ -43,14 +43,13 @@ impl Roster {
         let skills = policy.map(|policy| policy.skills.clone()).unwrap_or_default();
         let queues = policy.into_iter().flat_map(|policy| &policy.queues).map(|queue| queue.name.as_str());
         let declared = queues.chain(skills.iter().map(String::as_str)).chain([AI_SKILL]).map(|name| (symbol(name), name));
-        let is_small = |(table, _, limit): &(&str, u64, u64)| *table == "seats" && *limit == u64::from(Limits::SMALL.seats);
         let with_access = |agent: AgentView| {
             let is_disabled = machine.seat_access(agent.seat).disabled;
             (agent, is_disabled)
         };
         Self {
             policy: machine.policy_hash(),
-            is_small: machine.pressure().iter().any(is_small),
+            size: size::name(&tidegate_core::internal::limits(machine)),
             names: machine.kept_names().chain(declared).map(|(symbol, name)| (symbol, name.to_owned())).collect(),
             agents: machine.agents().into_iter().map(with_access).collect(),
             accounts: machine.accounts(),
@@ -126,7 +125,7 @@ impl Resources {
         let mut export = Export::default();
         let policy_path = format!("tenant-{}/policy.toml", tenant.0);
         export.add(&policy_path, policy.as_bytes());
-        let (cell, size) = (self.cells.place_of(tenant) + 1, roster.is_small.then_some("small"));
+        let (cell, size) = (self.cells.place_of(tenant) + 1, Some(roster.size).filter(|size| *size != "large"));
         let mut table = json!({ "id": tenant.0, "cell": cell, "size": size, "policy": policy_path });
         let entries = self.catalogue.entries(tenant);
         for entry in entries.iter() {
@@ -160,9 +159,9 @@ impl Resources {
     ) -> Result<(), Problem> {
         let (mut items, mut logins) = declared::read_all(&self.api, tenant).await?;
         // A deleted resource stays on the roster until its contacts have ended.
-        let retired = self.catalogue.documents.get::<Numbers>(tenant, "").unwrap_or_default().retired;
+        let numbers = self.catalogue.documents.get::<Numbers>(tenant, "").unwrap_or_default();
         let is_retired = |key: &str, number: u64| {
-            retired.iter().any(|Retired { place, .. }| match *place {
+            numbers.retired.iter().any(|Retired { place, .. }| match *place {
                 Place::Account(account) | Place::Inbox(account) => key == "account" && u64::from(account) == number,
                 Place::Seat(seat, _) => key == "seat" && seat == number,
             })
@@ -179,14 +178,20 @@ impl Resources {
         }
         for (agent, is_disabled) in &roster.agents {
             let (attributes, login) = (items.remove(&Declared::Attributes(agent.seat)), logins.remove(&agent.seat));
-            match resource("seat", agent.seat.0).filter(|entry| entry.kind == "ai") {
+            let first = entries.iter().find_map(|entry| match &entry.config {
+                Some(Config::Ai(ai)) if pool::has(ai.seat, ai.seats, agent.seat) => Some(ai.seat),
+                _ => None,
+            });
+            let is_ai = agent.skills.iter().any(|(skill, _)| skill.0 == symbol(AI_SKILL));
+            let first = first.unwrap_or_else(|| if is_ai { numbers.first_seat(agent.seat) } else { agent.seat });
+            match resource("seat", first.0).filter(|entry| entry.kind == "ai") {
                 Some(entry) => {
                     let differs = matches!(&entry.config, Some(Config::Ai(ai)) if !has_profile(agent, &ai.profile));
                     if differs || *is_disabled || attributes.is_some() || login.is_some() {
                         export.leave_out("agent", entry.key());
                     }
                 }
-                None if is_retired("seat", agent.seat.0) => {}
+                None if is_retired("seat", first.0) => {}
                 None => {
                     let mut row = roster.agent(agent, *is_disabled, export);
                     row["login"] = login.into();

@@ -60,6 +60,9 @@ pub(super) struct Numbers {
     /// Numbers that people chose.
     pub(super) chosen_accounts: BTreeSet<u64>,
     pub(super) chosen_seats: BTreeSet<u64>,
+    /// The most seats that each AI agent with several has had, by its first seat.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) pools: BTreeMap<u64, u32>,
     /// Accounts that a configuration file has taken away. Only a file may have them again.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) dropped_accounts: BTreeSet<u64>,

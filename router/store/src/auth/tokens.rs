@@ -27,12 +27,12 @@ use std::fmt;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use subtle::ConstantTimeEq;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::limits::NAME_BYTES_MAX;
 
-/// Most tokens of one tenant, and most node-wide ones, the revoked and expired of the last while included. Sessions do not count.
+/// Most tokens of one tenant, and most node-wide ones, unless the node is configured otherwise. Sessions do not count.
 pub const TOKENS_MAX: usize = 1_024;
 /// Length of a token, in bytes.
 pub const TOKEN_BYTES: usize = 3 + ID_DIGITS + 1 + SECRET_DIGITS;
@@ -133,7 +133,7 @@ pub enum TokensError {
         what: String,
     },
     /// Too many.
-    #[error("a tenant may have {TOKENS_MAX} API tokens, and so may the node as a whole; revoke some")]
+    #[error("the limit of API tokens, which each tenant has for itself, is reached; revoke some, or raise api_tokens_max")]
     TooMany,
     /// A name out of its range.
     #[error("a token name must have 1 to {NAME_BYTES_MAX} bytes and no control characters")]
@@ -166,6 +166,8 @@ pub struct Tokens {
     writing: Mutex<()>,
     /// Tenants whose tokens are no longer taken from other nodes.
     deleted: Mutex<BTreeSet<TenantId>>,
+    /// Most tokens of one tenant, and most node-wide ones.
+    pub(crate) limit: AtomicUsize,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -277,6 +279,7 @@ impl Tokens {
             rows: ArcSwap::from_pointee(rows),
             writing: Mutex::new(()),
             deleted: Mutex::default(),
+            limit: AtomicUsize::new(TOKENS_MAX),
         })
     }
 
@@ -343,7 +346,7 @@ impl Tokens {
         }
         self.change(|rows, now| {
             rows.retain(|_, row| now < row.ended_ms().saturating_add(DEAD_KEPT_MS));
-            Share::of(&new.name, new.tenant.map(|tenant| tenant.0)).make_room(rows, now)?;
+            Share::of(&new.name, new.tenant.map(|tenant| tenant.0)).make_room(rows, now, self.limit.load(Ordering::Relaxed))?;
             let id = loop {
                 let id = id.take().map_or_else(digits::<6>, Ok)?;
                 if !rows.contains_key(&id) {

@@ -14,6 +14,11 @@ pub struct Ai {
     /// Seat number, from 1; must differ from every agent's.
     #[schemars(range(min = 1))]
     pub seat: u64,
+    /// Seats that share the FAQs and the model's budget, each with `slots` contacts: 1 to 4096. The default is 1. Each further seat's
+    /// number is 1000000000 above the one before.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 4096))]
+    pub(crate) seats: Option<u32>,
     /// Name.
     pub name: String,
     /// FAQ files, TOML or CSV; relative to this file. Use one per language, or as many as you need.
@@ -41,7 +46,7 @@ pub struct Ai {
     /// Skills in addition to `ai`, with levels from 1 to 10.
     #[serde(default)]
     pub skills: BTreeMap<String, u8>,
-    /// Concurrent contacts: 1 to 64.
+    /// Concurrent contacts of each seat: 1 to 64.
     #[serde(default = "slots")]
     #[schemars(range(min = 1, max = 64))]
     pub slots: u16,
@@ -49,7 +54,8 @@ pub struct Ai {
     #[serde(default = "silence_minutes")]
     #[schemars(range(min = 1, max = 1440))]
     pub silence_minutes: u32,
-    /// Questions per minute; 0 for no limit. A customer who would wait more than ten seconds is handed over to a human agent.
+    /// Questions per minute, divided evenly among the seats; 0 for no limit. A customer who would wait more than ten seconds is handed
+    /// over to a human agent.
     #[serde(default)]
     pub questions_per_minute: u32,
     /// Cost of a contact, in milliseconds of virtual wait.

@@ -2,6 +2,8 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use tidegate_model::internal::size;
+use tidegate_model::limits::Limits;
 
 /// How much a tenant has room for.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Serialize, JsonSchema)]
@@ -12,6 +14,18 @@ pub(crate) enum Size {
     /// 128 times as many.
     #[default]
     Large,
+    /// 262,144 agents, 4 million waiting contacts and 8 million conversations.
+    Huge,
+}
+
+impl Size {
+    pub(crate) const fn limits(self) -> Limits {
+        match self {
+            Self::Small => Limits::SMALL,
+            Self::Large => Limits::LARGE,
+            Self::Huge => size::HUGE,
+        }
+    }
 }
 
 /// How the contacts of an account are routed. If a channel's table has the same number, keys that are left out keep its values.

@@ -69,7 +69,8 @@ impl Tokens {
     fn news(&self, rows: &BTreeMap<String, Arc<Row>>, theirs: &[Row], now: u64) -> Vec<Row> {
         let (mut news, mut used) = (Vec::new(), HashMap::<_, usize>::new());
         rows.values().for_each(|row| *used.entry(Share::of(&row.name, row.tenant)).or_default() += 1);
-        let is_full = |share| used.get(&share).is_some_and(|used| *used >= Share::rows_max(share));
+        let limit = self.limit.load(std::sync::atomic::Ordering::Relaxed);
+        let is_full = |share| used.get(&share).is_some_and(|used| *used >= Share::rows_max(share, limit));
         for row in theirs.iter().filter(|row| !row.is_of(&self.deleted.lock())) {
             let next = match rows.get(&row.id) {
                 Some(own) => own.joined(row),

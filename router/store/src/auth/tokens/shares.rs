@@ -1,6 +1,6 @@
 //! The shares of the token table. Each tenant has its own, and each person one for their sessions, so nobody fills it for another.
 
-use super::{Row, TOKENS_MAX, TokensError};
+use super::{Row, TokensError};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -24,21 +24,21 @@ impl<'a> Share<'a> {
         Self { tenant, person: is_session(name).then_some(name) }
     }
 
-    /// Its rows, dead ones included.
-    pub(super) fn rows_max(self) -> usize {
-        if self.person.is_some() { 2 * SESSIONS_MAX } else { TOKENS_MAX }
+    /// Its rows, dead ones included, if a tenant may have `limit` tokens.
+    pub(super) fn rows_max(self, limit: usize) -> usize {
+        if self.person.is_some() { 2 * SESSIONS_MAX } else { limit }
     }
 
     /// Makes room for one more token.
-    pub(super) fn make_room(self, rows: &mut BTreeMap<String, Arc<Row>>, now: u64) -> Result<(), TokensError> {
+    pub(super) fn make_room(self, rows: &mut BTreeMap<String, Arc<Row>>, now: u64, limit: usize) -> Result<(), TokensError> {
         let own = rows.values().filter(|row| Share::of(&row.name, row.tenant) == self).cloned();
         let (mut live, mut dead): (Vec<_>, Vec<_>) = own.partition(|row| row.is_alive(now));
-        if self.person.is_none() && live.len() >= TOKENS_MAX {
+        if self.person.is_none() && live.len() >= limit {
             return Err(TokensError::TooMany);
         }
         // Expired rows go first: a revoked one still tells a node that was away of its revocation.
         dead.sort_by_key(|row| (row.expires_ms > now, row.ended_ms()));
-        for row in dead.iter().take((live.len() + dead.len() + 1).saturating_sub(self.rows_max())) {
+        for row in dead.iter().take((live.len() + dead.len() + 1).saturating_sub(self.rows_max(limit))) {
             rows.remove(&row.id);
         }
         live.sort_by_key(|row| std::cmp::Reverse(row.changed_ms));

@@ -1,0 +1,40 @@
+//! Gives a running tenant a larger size. One entry does it, on every replica at the same place in the log.
+
+use super::CreateTenantError::{self, NoMemory, OldLeader, Port};
+use super::NodeHandle;
+use super::tenants::can_reserve;
+use std::cmp::Ordering;
+use tidegate_core::internal::limits;
+use tidegate_model::TenantId;
+use tidegate_model::input::{Admin, Input};
+use tidegate_model::internal::{since, size};
+use tidegate_model::limits::Limits;
+use tidegate_model::output::Outcome;
+use tidegate_model::port::PortError;
+
+/// Grows a tenant that is smaller than `wanted`. Returns how its size compared with `wanted` before.
+///
+/// # Errors
+/// [`CreateTenantError`]. The tenant may have grown if the log did not answer; a second call is harmless.
+pub async fn grow_tenant(node: &NodeHandle, tenant: TenantId, wanted: Limits) -> Result<Ordering, CreateTenantError> {
+    let (current, version) = node.query(tenant, |machine| (limits(machine), machine.version())).await.map_err(Port)?;
+    let order = current.conversations.cmp(&wanted.conversations);
+    if order.is_ge() {
+        return Ok(order);
+    }
+    if version < since::GROWTH {
+        return Err(OldLeader);
+    }
+    let grown = size::grown(&current, &wanted);
+    if !can_reserve(&grown) {
+        return Err(NoMemory);
+    }
+    match node.submit(tenant, &Input::Admin(Admin::Limits(grown))).await.map_err(Port)? {
+        Outcome::Done { .. } => {
+            tracing::info!(tenant = tenant.0, size = size::name(&grown), "the tenant has grown");
+            Ok(order)
+        }
+        // It has grown further meanwhile, or is moving.
+        _ => Err(Port(PortError::AskAgain { leader: None })),
+    }
+}
