@@ -8,9 +8,9 @@ use crate::customers::identity::Identity;
 use crate::error::Error;
 use crate::mailer::{Mail, Mailbox, Mailer};
 use crate::users::{NODE, User, hash_of, new_code};
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use tidegate_model::TenantId;
-use tidegate_node::node::NodeHandle;
 use tidegate_store::auth::Role;
 
 const RESET_LIFE_MS: u64 = 3_600_000;
@@ -18,7 +18,7 @@ const RESET_LIFE_MS: u64 = 3_600_000;
 pub const BASE_URL_PATTERN: &str = r"^https?://[A-Za-z0-9\[][A-Za-z0-9._~:/\[\]-]{0,199}$";
 
 /// The language of a message.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Language {
     /// English.
     English,
@@ -27,7 +27,7 @@ pub enum Language {
 }
 
 /// Why a link was not sent.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Serialize, Deserialize)]
 pub enum NotMailed {
     /// There is nowhere to send it.
     #[error("the user has no e-mail address")]
@@ -78,14 +78,43 @@ impl Administration {
         self.mailer.get_or_init(|| mailer);
     }
 
-    /// Whether the node has any mailbox. This says nothing about a user.
+    /// Whether the node has any mailbox, or another shard may. This says nothing about a user.
     pub fn can_send_mail(&self) -> bool {
-        self.mailer.get().is_some_and(|mailer| !mailer.mailboxes().is_empty())
+        self.mailer.get().is_some_and(|mailer| !mailer.mailboxes().is_empty()) || !self.other_shards().is_empty()
     }
 
     /// Mails the link of an invitation. Returns the sender's address.
     pub async fn mail_invitation(&self, user: &User, code: &str, language: Language) -> Result<String, NotMailed> {
-        self.send(self.route(user)?, user, Purpose::Invitation, code, language).await
+        self.mail(user, Some(code), language).await
+    }
+
+    /// Mails an invitation, or else a reset, from the shard that has a mailbox for it.
+    pub(crate) async fn mail(&self, user: &User, invitation: Option<&str>, language: Language) -> Result<String, NotMailed> {
+        if let Some((shard, _)) = self.other_home_of(user.tenant) {
+            return self.mail_at(shard, user, invitation, language).await;
+        }
+        let mut sent = self.mail_from_here(user, invitation, language).await;
+        for shard in self.other_shards() {
+            if user.tenant.is_none() && shard.is_reachable && matches!(sent, Err(NotMailed::NoMailbox)) {
+                sent = self.mail_at(shard.id, user, invitation, language).await;
+            }
+        }
+        sent
+    }
+
+    /// A reset replaces the user's open one. The password works until its link is used.
+    pub(crate) async fn mail_from_here(
+        &self,
+        user: &User,
+        invitation: Option<&str>,
+        language: Language,
+    ) -> Result<String, NotMailed> {
+        let route = self.route(user)?;
+        if let Some(code) = invitation {
+            return self.send(route, user, Purpose::Invitation, code, language).await;
+        }
+        let code = self.open_reset(user).await.map_err(|error| NotMailed::Failed(error.to_string()))?;
+        self.send(route, user, Purpose::Reset, &code, language).await
     }
 
     /// The memberships with a password that have this login or e-mail address. O(users).
@@ -94,13 +123,6 @@ impl Administration {
         users.retain(|user| user.has_password() && (user.login == name || user.email.as_deref() == Some(name)));
         users.retain(|user| user.tenant.is_none_or(|tenant| self.check_active(TenantId(tenant)).is_ok()));
         users
-    }
-
-    /// Replaces a user's open reset, and mails its link. The password works until the link is used.
-    pub(crate) async fn mail_reset(&self, user: &User, language: Language) -> Result<String, NotMailed> {
-        let route = self.route(user)?;
-        let code = self.open_reset(user).await.map_err(|error| NotMailed::Failed(error.to_string()))?;
-        self.send(route, user, Purpose::Reset, &code, language).await
     }
 
     async fn open_reset(&self, user: &User) -> Result<String, Error> {
@@ -135,7 +157,7 @@ impl Administration {
 
     /// The node's only tenant, unless it has an administrator of its own, who must not read the links of users of all tenants.
     fn sole_tenant(&self) -> Option<TenantId> {
-        let tenants: Vec<_> = self.cells.all().iter().flat_map(NodeHandle::residents).collect();
+        let tenants: Vec<_> = self.tenant_ids().into_iter().collect();
         let [tenant] = tenants[..] else { return None };
         let tokens = self.issuer().ok()?.tokens.list();
         let has_token = tokens.iter().any(|token| token.tenant == Some(tenant.0) && token.role == Role::Admin.word());

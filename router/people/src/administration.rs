@@ -3,6 +3,7 @@
 use crate::error::Error;
 use crate::mailer::Mailer;
 use crate::passwords::Hasher;
+use crate::shards::Shards;
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use std::collections::HashMap;
@@ -24,6 +25,7 @@ pub struct Administration {
     store: OnceLock<Store>,
     issuer: OnceLock<Issuer>,
     pub(crate) mailer: OnceLock<Arc<dyn Mailer>>,
+    pub(crate) shards: OnceLock<Arc<dyn Shards>>,
     edits: Mutex<HashMap<TenantId, Arc<tokio::sync::Mutex<()>>>>,
 }
 
@@ -105,6 +107,7 @@ impl Administration {
             store: OnceLock::new(),
             issuer: OnceLock::new(),
             mailer: OnceLock::new(),
+            shards: OnceLock::new(),
             edits: Mutex::default(),
         }
     }
@@ -151,6 +154,7 @@ impl Administration {
         key: &str,
         change: impl FnOnce(Option<D>) -> Result<Option<D>, Error> + Send + 'static,
     ) -> Result<(), Error> {
+        self.check_keeps_documents_of(tenant)?;
         let key = key.to_owned();
         self.write_with(Box::new(move |documents| documents.update(tenant, &key, change))).await
     }

@@ -57,7 +57,7 @@ impl Administration {
     }
 
     pub(crate) async fn is_on_roster(&self, agent: AgentKey) -> Result<bool, Error> {
-        if !self.has_tenant(agent.tenant) {
+        if !self.knows_tenant(agent.tenant) {
             return Ok(false);
         }
         let (access, exists) = self.seat_access(agent.tenant, agent.seat).await?;

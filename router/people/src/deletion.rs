@@ -1,7 +1,7 @@
 //! Carries out the deletion of tenants.
 //!
 //! Each node removes its own copies when it sees a [`Deletion`], and then writes a [`Receipt`]. The deletion is finished when every
-//! listed node has one. Nothing depends on a leader or on remembered progress: every step can be repeated, and a node repeats them
+//! listed node has one, in all shards: each has copies of the users and tokens. Nothing depends on a leader or on remembered progress: every step can be repeated, and a node repeats them
 //! all for every deleted tenant when it starts. So it also removes what a crash left, or a restored backup brought back.
 
 use crate::administration::Administration;
@@ -13,7 +13,6 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_model::port::PortError;
 use tidegate_model::{NodeId, TenantId};
 use tidegate_node::internal::{delete_state, recheck_connections, remove_stored};
 use tidegate_node::node::NodeHandle;
@@ -69,7 +68,9 @@ impl Administration {
         match first.cluster() {
             Some(cluster) => {
                 let nodes = cluster.standings().into_iter().map(|standing| standing.node).filter(is_behind);
-                nodes.map(|node| cluster.name_of(node).unwrap_or_else(|| node.to_string())).collect()
+                let own = nodes.map(|node| cluster.name_of(node).unwrap_or_else(|| node.to_string()));
+                let others = self.other_shards().into_iter().flat_map(|shard| shard.nodes);
+                own.chain(others.filter(|(node, _)| is_behind(node)).map(|(_, name)| name)).collect()
             }
             None => is_behind(&self.this_node()).then(|| first.name().to_owned()).into_iter().collect(),
         }
@@ -163,12 +164,8 @@ impl Administration {
         let is_new =
             |deletion: &&Deletion| deletion.finished_ms.is_none() && !has_receipt(documents, TenantId(deletion.tenant), me);
         let new: Vec<&Deletion> = deletions.iter().copied().filter(is_new).collect();
-        if let Some(cluster) = self.cells.first().cluster()
-            && !cluster.catch_up_on_documents(true).await
-        {
-            // Users are shared between tenants, and must not be changed on an old copy.
-            return Err(Error::Port(PortError::AskAgain { leader: None }).into());
-        }
+        // Users are shared between tenants.
+        self.catch_up_on_users().await?;
         delete_state(&self.cells, &tenants).await.map_err(Error::Port)?;
         remove_stored(&self.cells, &tenants).await?;
         for deletion in &new {

@@ -1,8 +1,10 @@
 //! Why an operation of this crate failed.
 
+use crate::shards::DirectoryError;
 use serde_json::Value;
 use tidegate_core::policy::FileFaults;
 use tidegate_model::Millis;
+use tidegate_model::internal::ShardId;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
 use tidegate_node::node::{ActivateError, CreateTenantError};
@@ -48,6 +50,22 @@ pub enum Error {
     /// A resource is not as the caller expected.
     #[error(transparent)]
     Changed(#[from] Conflict),
+
+    /// No node of this shard answered. It may have acted.
+    #[error("shard {0} does not answer; try again")]
+    SilentShard(ShardId),
+    /// Another shard refused, with this problem.
+    #[error("another shard refused: {}", .0["detail"])]
+    OfShard(Value),
+    /// This shard was asked about a tenant that it does not have now.
+    #[error("the tenant is in another shard, or is moving; try again")]
+    TenantElsewhere,
+    /// The directory of tenants was not changed.
+    #[error(transparent)]
+    Directory(#[from] DirectoryError),
+    /// A tenant cannot be where the field with this JSON pointer wants it, and why.
+    #[error("{1}")]
+    BadPlace(&'static str, &'static str),
 
     /// No such user, or none that the caller may see.
     #[error("there is no user with this login")]
@@ -109,8 +127,8 @@ pub enum Error {
     /// A tenant was not created.
     #[error(transparent)]
     CreateTenant(CreateTenantError),
-    /// A tenant was asked to have other limits than it was created with.
-    #[error("the tenant exists with another size, which cannot change")]
+    /// A tenant was asked to have a smaller size than it has.
+    #[error("the tenant exists with a larger size, and cannot shrink")]
     OtherSize,
 
     /// There is no policy text to edit.
@@ -180,6 +198,10 @@ pub enum SeatError {
     Port(PortError),
     /// The tenant refused the change.
     Refused(Outcome),
+}
+
+impl Error {
+    pub(crate) const CAME_SECOND: Self = Self::NotReplicated("another change came first; try again");
 }
 
 impl From<PortError> for Error {

@@ -19,6 +19,7 @@ mod memberships;
 pub mod oidc;
 mod own_seat;
 mod passwords;
+mod placement;
 mod policy_parts;
 mod policy_text;
 mod policy_versions;
@@ -27,6 +28,8 @@ pub mod rates;
 mod revision;
 mod seats;
 mod sessions;
+mod shard_requests;
+mod shards;
 mod sign_in;
 mod switching;
 mod templates;
@@ -49,16 +52,19 @@ pub mod internal {
     pub use crate::first_administrator::first_administrator_code;
     pub use crate::lifecycle::{Deletion, Lifecycle, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use crate::mailer::{Mail, Mailbox, Mailer};
+    pub use crate::placement::WantedPlace;
     pub use crate::policy_parts::{Part, PartError, PartKind};
     pub use crate::policy_text::{Change, EditedText};
     pub use crate::policy_versions::PolicyVersion;
     pub use crate::queues::QueueDefinition;
     pub use crate::revision::{Precondition, Revision};
     pub use crate::sessions::actor;
+    pub use crate::shard_requests::ShardRequest;
+    pub use crate::shards::{DirectoryError, ListedShard, Placement, Shards};
     pub use crate::sign_in::{Attempt, Credentials, FirstAdministrator, RefusalLog, Session};
     pub use crate::switching::{Choice, Wanted};
     pub use crate::templates::{TEMPLATES, Template};
-    pub use crate::tenants::FirstPolicy;
+    pub use crate::tenants::{FirstPolicy, TenantSummary};
     pub use crate::users::{LOGIN_PATTERN, LOGIN_RULE, User, is_name, login_of};
 
     /// Gives a provider another map of roles. Open sessions stay open.

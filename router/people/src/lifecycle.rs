@@ -17,7 +17,7 @@ use tidegate_store::documents::{Document, Documents};
 use tidegate_store::replicated::tenant_of_file;
 
 /// A tenant's state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Lifecycle {
     /// It is served.
     Active,
@@ -149,6 +149,10 @@ impl Administration {
                 Deletion { tenant: tenant.0, requested_ms: self.documents()?.now_ms(), finished_ms: None, policies }
             }
         };
+        if let Some(shards) = self.sharded().filter(|shards| shards.placement(tenant).is_none_or(|row| !row.is_deleted)) {
+            // First, because the directory decides between a deletion and a move.
+            shards.delete(tenant).await?;
+        }
         self.write_document(NODE, &tenant.0.to_string(), move |now: Option<Deletion>| Ok(now.or(Some(new)))).await
     }
 }

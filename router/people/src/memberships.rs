@@ -2,6 +2,7 @@
 //!
 //! Each membership has its own password hash, invitation and sessions, so nothing that one tenant does touches another's. A login's
 //! first membership is a document of the node, where earlier releases look for it. Further ones are documents of their tenants.
+//! With several shards, so is a tenant's new first one: two shards would overwrite each other in the node's document.
 
 use crate::administration::Administration;
 use crate::error::Error;
@@ -9,7 +10,6 @@ use crate::users::{NODE, User};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use tidegate_model::TenantId;
-use tidegate_node::node::NodeHandle;
 use tidegate_store::documents::Document;
 
 /// A membership that was not its login's first.
@@ -29,7 +29,7 @@ fn home_of(tenant: Option<u32>) -> TenantId {
 
 impl Administration {
     fn homes(&self) -> BTreeSet<TenantId> {
-        self.cells.all().iter().flat_map(NodeHandle::residents).chain([NODE]).collect()
+        self.tenant_ids().into_iter().chain([NODE]).collect()
     }
 
     fn first_membership(&self, login: &str) -> Option<User> {
@@ -70,7 +70,7 @@ impl Administration {
 
     /// Whether a change of this user's tenant leaves their document where it is.
     pub(crate) fn moves_in_place(&self, user: &User) -> bool {
-        self.first_membership(&user.login).is_some_and(|first| first.tenant == user.tenant)
+        self.other_shards().is_empty() && self.first_membership(&user.login).is_some_and(|first| first.tenant == user.tenant)
     }
 
     /// Changes one membership, which is none if it does not exist. It never touches another one of the login.
@@ -80,16 +80,21 @@ impl Administration {
         tenant: Option<u32>,
         change: impl FnOnce(Option<User>) -> Result<Option<User>, Error> + Send + 'static,
     ) -> Result<(), Error> {
+        if let Some(home) = self.other_home_of(tenant).filter(|(_, tenant)| self.deletion(*tenant).is_none()) {
+            let before = self.membership(login, tenant);
+            let after = change(before.clone())?;
+            return self.replace_user_at(home, login, before, after).await;
+        }
         let home = home_of(tenant);
         let is_first = match self.first_membership(login) {
             Some(first) => first.tenant == tenant,
-            None => self.further_membership(login, home).is_none(),
+            None => self.further_membership(login, home).is_none() && (tenant.is_none() || self.other_shards().is_empty()),
         };
         if !is_first {
             return self.write_document(home, login, |now| Ok(change(now.map(|Further(user)| user))?.map(Further))).await;
         }
         let change = move |now: Option<User>| match now {
-            Some(now) if now.tenant != tenant => Err(Error::NotReplicated("another change came first; try again")),
+            Some(now) if now.tenant != tenant => Err(Error::CAME_SECOND),
             now => change(now),
         };
         self.write_document(NODE, login, change).await

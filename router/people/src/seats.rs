@@ -71,7 +71,28 @@ impl Administration {
 
     /// Who may use a seat, and whether the roster has it.
     pub async fn seat_access(&self, tenant: TenantId, seat: SeatId) -> Result<(SeatAccess, bool), Error> {
-        let found = self.node(tenant).query(tenant, move |machine| (machine.seat_access(seat), machine.agent_name(seat).is_some()));
+        Ok(self.seats_access(tenant, vec![seat]).await?.pop().unwrap_or_default())
+    }
+
+    /// The same for several seats, in their order. The tenant may be in any shard.
+    pub(crate) async fn seats_access(&self, tenant: TenantId, seats: Vec<SeatId>) -> Result<Vec<(SeatAccess, bool)>, Error> {
+        if let Some(shard) = self.other_home(tenant) {
+            return self.seats_at(shard, tenant, &seats).await;
+        }
+        let found = self.node(tenant).query(tenant, move |machine| {
+            seats.into_iter().map(|seat| (machine.seat_access(seat), machine.agent_name(seat).is_some())).collect::<Vec<_>>()
+        });
         Ok(found.await?)
+    }
+
+    /// Signs an agent out and ends their desk tokens, unless they have left. The tenant may be in any shard.
+    pub(crate) async fn revoke_seat(&self, agent: AgentKey) -> Result<(), Error> {
+        if let Some(shard) = self.other_home(agent.tenant) {
+            return self.revoke_seat_at(shard, agent).await;
+        }
+        match self.change_access(agent.tenant, agent.seat, agent.removals, AccessChange::Revoke).await {
+            Ok(()) | Err(SeatError::UnknownAgent) => Ok(()),
+            Err(error) => Err(Error::Seat(error)),
+        }
     }
 }

@@ -1,18 +1,25 @@
 //! Opens, renews and ends sessions. An agent's session is a desk token, and anybody else's is an API token.
 
 use crate::administration::Administration;
-use crate::error::{Error, SeatError};
+use crate::error::Error;
 use crate::oidc::Person;
 use crate::users::User;
-use tidegate_core::tenant::AccessChange;
 use tidegate_model::port::AgentGrant;
 use tidegate_store::audit::Actor;
 use tidegate_store::auth::{AdminGrant, NewToken, Role, TokensError, is_session};
 
 impl Administration {
     /// Makes the token of somebody who has proved who they are, and records that before and after. An API token is named as
-    /// `person` is.
-    pub(crate) async fn open_session(&self, person: Person, generation: u32, actor: Actor) -> Result<String, Error> {
+    /// `person` is. `user` is their stored membership, if they have one.
+    pub(crate) async fn open_session(
+        &self,
+        (person, user): (Person, Option<User>),
+        generation: u32,
+        actor: Actor,
+    ) -> Result<String, Error> {
+        if let Some(home) = self.other_home_of(person.tenant.map(|tenant| tenant.0)) {
+            return self.open_session_at(home, (person, user), generation, actor).await;
+        }
         let (issuer, life_s) = (self.issuer()?.clone(), self.sign_in_rules().session_s);
         let done = tokio::task::spawn_blocking(move || {
             let seat = person.seat.map(|seat| ("seat", seat.0.to_string()));
@@ -79,6 +86,9 @@ impl Administration {
         if !user.has_joined {
             return Ok(());
         }
+        if let Some(home) = self.other_home_of(user.tenant) {
+            return self.end_sessions_at(home, user).await;
+        }
         let tokens = self.issuer().map(|issuer| issuer.tokens.list()).unwrap_or_default();
         let (name, now) = (user.session_name(), self.documents()?.now_ms());
         let names = [name, format!("oidc:{}", user.login)];
@@ -86,13 +96,24 @@ impl Administration {
         for token in own.filter(|token| token.revoked_ms.is_none() && now < token.expires_ms) {
             self.end_token(&token.id).await?;
         }
-        for agent in user.agents().into_iter().filter(|agent| self.has_tenant(agent.tenant)) {
-            match self.change_access(agent.tenant, agent.seat, agent.removals, AccessChange::Revoke).await {
-                Ok(()) | Err(SeatError::UnknownAgent) => {}
-                Err(error) => return Err(Error::Seat(error)),
-            }
+        for agent in user.agents().into_iter().filter(|agent| self.knows_tenant(agent.tenant)) {
+            self.revoke_seat(agent).await?;
         }
         Ok(())
+    }
+
+    /// Records what somebody has done for themselves. A tenant's records go to its shard, where its administrators read them.
+    pub(crate) async fn note(&self, action: &str, actor: Actor, tenant: Option<u32>) {
+        if let Some(home) = self.other_home_of(tenant)
+            && self.note_at(home, action, actor.clone()).await.is_ok()
+        {
+            return;
+        }
+        let (audit, own) = (self.issuer().map(|issuer| issuer.audit.clone()), action.to_owned());
+        let note = move || audit.is_ok_and(|audit| audit.note(&own, actor, tenant, "done", &[]).is_ok());
+        if !matches!(tokio::task::spawn_blocking(note).await, Ok(true)) {
+            tracing::error!(action, "audit write failed");
+        }
     }
 
     pub(crate) async fn end_token(&self, id: &str) -> Result<(), Error> {

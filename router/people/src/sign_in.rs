@@ -114,7 +114,7 @@ impl<'a> Attempt<'a> {
             user.password.clone_from(&new_hash);
             user.reset = None;
             self.replace(&before, user, Error::SignInRefused(WRONG)).await?;
-            self.note("user.change_password", self.actor(&user.session_name(), &user.role), user.tenant).await;
+            self.people.note("user.change_password", self.actor(&user.session_name(), &user.role), user.tenant).await;
             people.end_sessions(user).await?;
         }
         self.open(&self.proof(&login, &users)?, None, wanted).await
@@ -144,7 +144,7 @@ impl<'a> Attempt<'a> {
         if user.administers_node() {
             self.people.end_first_invitations().await?;
         }
-        self.note(action, self.actor(&user.session_name(), &user.role), user.tenant).await;
+        self.people.note(action, self.actor(&user.session_name(), &user.role), user.tenant).await;
         let wanted = Wanted { tenant: user.tenant, role: None };
         let users = self.check_code(self.with_password(&user.login, user.password.as_slice(), wanted), None, false).await?;
         self.open(&self.proof(&user.login, &users)?, None, wanted).await
@@ -154,8 +154,8 @@ impl<'a> Attempt<'a> {
     /// [`Rates::reset`], and answers without waiting for it: the time that it takes shows whether there is such a user.
     pub async fn request_reset(&self, name: &str, language: Language) {
         for user in self.people.resettable(name) {
-            self.note("user.request_reset", self.actor(&user.session_name(), &user.role), user.tenant).await;
-            if let Err(why) = self.people.mail_reset(&user, language).await {
+            self.people.note("user.request_reset", self.actor(&user.session_name(), &user.role), user.tenant).await;
+            if let Err(why) = self.people.mail(&user, None, language).await {
                 tracing::warn!(tenant = user.tenant, "a password reset was not sent: {why}");
             }
         }
@@ -225,7 +225,7 @@ impl<'a> Attempt<'a> {
         }
         self.people.end_token(&grant.token).await?;
         let actor = Actor { token: grant.token, ..self.actor(&grant.name, grant.role.word()) };
-        self.note("person.sign_out", actor, grant.tenant.map(|tenant| tenant.0)).await;
+        self.people.note("person.sign_out", actor, grant.tenant.map(|tenant| tenant.0)).await;
         Ok(true)
     }
 
@@ -233,7 +233,7 @@ impl<'a> Attempt<'a> {
     pub async fn sign_out_agent(&self, AgentGrant { tenant, seat }: AgentGrant) -> Result<(), Error> {
         let (access, _) = self.people.seat_access(tenant, seat).await?;
         self.people.change_access(tenant, seat, access.removals, AccessChange::Revoke).await.map_err(Error::Seat)?;
-        self.note("person.sign_out", self.actor(&format!("seat:{}", seat.0), Role::Agent.word()), Some(tenant.0)).await;
+        self.people.note("person.sign_out", self.actor(&format!("seat:{}", seat.0), Role::Agent.word()), Some(tenant.0)).await;
         Ok(())
     }
 
@@ -246,14 +246,6 @@ impl<'a> Attempt<'a> {
         let actor = user.map_or_else(|| self.actor("", "unknown"), |user| self.actor(&user.session_name(), &user.role));
         self.refusals.record(actor, why).await;
         Error::SignInRefused(why)
-    }
-
-    async fn note(&self, action: &'static str, actor: Actor, tenant: Option<u32>) {
-        let audit = self.people.issuer().map(|issuer| issuer.audit.clone());
-        let note = move || audit.is_ok_and(|audit| audit.note(action, actor, tenant, "done", &[]).is_ok());
-        if !matches!(tokio::task::spawn_blocking(note).await, Ok(true)) {
-            tracing::error!(action, "audit write failed");
-        }
     }
 
     /// Stores `after`, unless the membership has changed since it was `before`.
@@ -313,7 +305,7 @@ impl<'a> Attempt<'a> {
             user.totp.clone_from(&next);
             self.replace(&before, user, Error::UserChanged).await?;
             if user.has_totp() && !before.has_totp() {
-                self.note("user.set_up_totp", self.actor(&user.session_name(), &user.role), user.tenant).await;
+                self.people.note("user.set_up_totp", self.actor(&user.session_name(), &user.role), user.tenant).await;
             }
         }
         let detail = match (accepted, code) {
@@ -362,7 +354,8 @@ impl<'a> Attempt<'a> {
             // From now on, a removal has sessions to end.
             self.replace(user, &User { has_joined: true, ..user.clone() }, Error::SessionEnded).await?;
         }
-        let token = people.open_session(person.clone(), *generation, self.actor(&name, person.role.word())).await?;
+        let actor = self.actor(&name, person.role.word());
+        let token = people.open_session((person.clone(), user.clone()), *generation, actor).await?;
         Ok(Session {
             token,
             chosen: people.choice(person),

@@ -143,10 +143,16 @@ impl Administration {
     /// The generation of desk tokens if the access can be used now, or else why not.
     pub(crate) async fn admit(&self, access: &Access) -> Result<u32, Error> {
         let Person { tenant, seat, .. } = access.person;
-        if tenant.is_some_and(|tenant| !self.has_tenant(tenant)) {
+        if tenant.is_some_and(|tenant| !self.knows_tenant(tenant)) {
             return Err(Error::SignInRefused("this user's tenant is not on this node"));
         }
         tenant.map_or(Ok(()), |tenant| self.check_active(tenant))?;
+        if let Some(shard) = tenant.and_then(|tenant| self.other_home(tenant))
+            && self.other_shards().iter().any(|other| other.id == shard && !other.is_reachable)
+        {
+            // So that the sign-in goes on to a tenant whose shard is up.
+            return Err(Error::SilentShard(shard));
+        }
         let Some((tenant, seat)) = tenant.zip(seat) else { return Ok(0) };
         let (now, exists) = self.seat_access(tenant, seat).await?;
         if !exists || now.disabled || access.removals.is_some_and(|then| then != now.removals) {

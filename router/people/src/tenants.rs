@@ -2,15 +2,19 @@
 
 use crate::administration::Administration;
 use crate::error::Error;
+use crate::lifecycle::Lifecycle;
+use crate::placement::WantedPlace;
 use crate::templates::Template;
+use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use tidegate_model::internal::ShardId;
 use tidegate_model::limits::Limits;
 use tidegate_model::policy::{AccountProfile, Delivery};
 use tidegate_model::port::PortError;
-use tidegate_model::{AccountId, TenantId};
+use tidegate_model::{AccountId, CellId, TenantId};
+use tidegate_node::internal::create_tenant_in;
 use tidegate_node::node::{NodeHandle, PolicyText, TenantConfig};
-use tidegate_store::auth::AdminGrant;
 use tidegate_store::documents::Document;
 
 /// Where a new tenant's policy comes from.
@@ -20,6 +24,35 @@ pub enum FirstPolicy {
     Template(Template),
     /// The active policy of another tenant.
     CopyOf(TenantId),
+}
+
+/// A tenant in a list.
+#[derive(Serialize, Deserialize)]
+pub struct TenantSummary {
+    /// Its id.
+    pub tenant: u32,
+    /// None until one is given.
+    pub name: Option<String>,
+    /// None unless the cluster has shards or edges.
+    pub shard: Option<ShardId>,
+    /// The region that it stays in.
+    pub region: Option<String>,
+    /// Its cell within the shard; none if the shard did not answer.
+    pub cell: Option<usize>,
+    /// Its state.
+    pub state: Lifecycle,
+    /// Since when it is suspended, in milliseconds since the Unix epoch.
+    pub suspended_since_ms: Option<u64>,
+}
+
+/// A tenant for a shard to create, or to change if it has it.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct NewTenant {
+    tenant: u32,
+    name: Option<String>,
+    limits: Option<Limits>,
+    policy: String,
+    cell: Option<u32>,
 }
 
 /// What is stored of a tenant beside the log.
@@ -34,10 +67,45 @@ impl Document for TenantName {
 }
 
 impl Administration {
-    /// The tenants that `grant` reaches.
-    pub fn tenants(&self, grant: &AdminGrant) -> BTreeSet<TenantId> {
-        let all = self.cells.all().iter().flat_map(NodeHandle::residents);
-        all.filter(|id| grant.tenant.is_none_or(|only| only == *id) && self.has_tenant(*id)).collect()
+    /// The tenants of all shards by id, or only one; and the shards that did not answer.
+    pub async fn tenants(&self, only: Option<TenantId>) -> (Vec<TenantSummary>, Vec<ShardId>) {
+        let mut all: BTreeMap<_, _> = self.own_tenants(only).into_iter().map(|one| (one.tenant, one)).collect();
+        let others = if only.is_none() { self.other_shards() } else { Vec::new() };
+        let ask = |shard: ShardId| async move { (shard, self.tenants_at::<TenantSummary>(shard).await) };
+        let asked: Vec<_> = others.into_iter().map(|shard| ask(shard.id)).collect();
+        let mut silent = Vec::new();
+        for (shard, answer) in join_all(asked).await {
+            match answer {
+                Ok(theirs) => all.extend(theirs.into_iter().map(|one| (one.tenant, one))),
+                Err(_) => silent.push(shard),
+            }
+        }
+        let listed = self.sharded().filter(|_| only.is_none()).map(|shards| shards.tenants()).unwrap_or_default();
+        for (tenant, shard) in listed {
+            if silent.contains(&shard) || self.placement(tenant).is_some_and(|row| row.is_moving) {
+                all.entry(tenant.0).or_insert_with(|| TenantSummary { shard: Some(shard), cell: None, ..self.summary(tenant) });
+            }
+        }
+        (all.into_values().collect(), silent)
+    }
+
+    pub(crate) fn own_tenants(&self, only: Option<TenantId>) -> Vec<TenantSummary> {
+        let all: BTreeSet<_> = self.cells.all().iter().flat_map(NodeHandle::residents).collect();
+        let is_listed = |id: &TenantId| only.is_none_or(|only| only == *id) && self.has_tenant(*id) && !self.is_elsewhere(*id);
+        all.into_iter().filter(is_listed).map(|id| self.summary(id)).collect()
+    }
+
+    /// Of a tenant of this shard.
+    pub fn summary(&self, tenant: TenantId) -> TenantSummary {
+        TenantSummary {
+            tenant: tenant.0,
+            name: self.tenant_name(tenant),
+            shard: self.sharded().map(|shards| shards.own()),
+            region: self.placement(tenant).and_then(|row| row.region),
+            cell: Some(self.cells.place_of(tenant) + 1),
+            state: self.lifecycle(tenant),
+            suspended_since_ms: self.suspended_since_ms(tenant),
+        }
     }
 
     /// None until one is given.
@@ -50,24 +118,43 @@ impl Administration {
         self.write_document(tenant, "", |_| Ok(name.map(|name| TenantName { name }))).await
     }
 
-    /// Creates a tenant unless it exists, and names it. Returns whether it is new. An existing tenant keeps its policy.
+    /// Creates a tenant unless it exists, and names it. Also returns whether it is new. An existing tenant keeps its policy and place.
     pub async fn put_tenant(
         &self,
         id: TenantId,
-        name: Option<String>,
-        limits: Option<Limits>,
+        (name, limits): (Option<String>, Option<Limits>),
         policy: FirstPolicy,
-    ) -> Result<bool, Error> {
+        place: &WantedPlace,
+    ) -> Result<(TenantSummary, bool), Error> {
         if self.deletion(id).is_some() {
             return Err(PortError::Deleted.into());
         }
-        let text = match policy {
+        let policy = match policy {
             FirstPolicy::Template(template) => template.policy.to_owned(),
-            FirstPolicy::CopyOf(other) => {
-                let hash = self.node(other).policy_hash(other).await?.ok_or(Error::NoPolicy)?;
-                self.node(other).policy_text(hash).await.ok_or(Error::NoPolicy)?.to_string()
-            }
+            FirstPolicy::CopyOf(other) => self.active_policy(other).await?,
         };
+        let new = NewTenant { tenant: id.0, name, limits, policy, cell: place.cell };
+        match self.shard_for(id, place).await? {
+            shard if shard == self.own_shard() => self.put_own_tenant(new).await,
+            shard => self.put_tenant_at(shard, new).await,
+        }
+    }
+
+    /// The text of a tenant's policy. The tenant may be in any shard.
+    pub(crate) async fn active_policy(&self, tenant: TenantId) -> Result<String, Error> {
+        if let Some(shard) = self.other_home(tenant) {
+            return self.policy_at(shard, tenant).await;
+        }
+        let hash = self.node(tenant).policy_hash(tenant).await?.ok_or(Error::NoPolicy)?;
+        Ok(self.node(tenant).policy_text(hash).await.ok_or(Error::NoPolicy)?.to_string())
+    }
+
+    pub(crate) async fn put_own_tenant(&self, new: NewTenant) -> Result<(TenantSummary, bool), Error> {
+        let (id, NewTenant { name, limits, policy: text, cell, .. }) = (TenantId(new.tenant), new);
+        // It would begin anew beside its state, which another shard has.
+        if self.is_elsewhere(id) || !self.has_tenant(id) && self.placement(id).is_some_and(|row| row.has_moved) {
+            return Err(Error::TenantElsewhere);
+        }
         let config = TenantConfig {
             id,
             limits: limits.unwrap_or(Limits::LARGE),
@@ -76,16 +163,19 @@ impl Administration {
             agents: Vec::new(),
         };
         let _editing = self.editing(id).await;
-        let is_new = self.cells.create_tenant(config).await.map_err(Error::CreateTenant)?;
-        if let Some(limits) = limits {
-            let tables = self.node(id).query(id, |machine| machine.pressure()).await?;
-            if tables.iter().any(|(table, _, limit)| *table == "seats" && *limit != u64::from(limits.seats)) {
-                return Err(Error::OtherSize);
-            }
+        let created = match cell {
+            Some(cell) => create_tenant_in(&self.cells, CellId(cell), config).await,
+            None => self.cells.create_tenant(config).await,
+        };
+        let is_new = created.map_err(Error::CreateTenant)?;
+        if let Some(limits) = limits
+            && tidegate_node::internal::grow_tenant(self.node(id), id, limits).await.map_err(Error::CreateTenant)?.is_gt()
+        {
+            return Err(Error::OtherSize);
         }
         if name.is_some() {
             self.name_tenant(id, name).await?;
         }
-        Ok(is_new)
+        Ok((self.summary(id), is_new))
     }
 }

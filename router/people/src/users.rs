@@ -165,7 +165,7 @@ impl Administration {
         let before = self.managed_user(grant, within, &user.login, user.tenant)?;
         expected.check(before.as_ref().map(User::revision))?;
         if let Some(tenant) = user.tenant.map(TenantId) {
-            if !self.has_tenant(tenant) {
+            if !self.tenant_exists(tenant).await {
                 return Err(Error::UnknownTenant);
             }
             if let Some(seat) = user.seat {
@@ -289,12 +289,10 @@ impl Administration {
             }
         }
         let mut found = BTreeSet::new();
-        for (tenant, mut seats) in seated {
-            let removed = self.node(tenant).query(tenant, move |machine| {
-                seats.retain(|(_, seat, removals)| machine.seat_access(*seat).removals != *removals);
-                seats
-            });
-            found.extend(removed.await.into_iter().flatten().map(|(at, ..)| at));
+        for (tenant, seats) in seated {
+            let now = self.seats_access(tenant, seats.iter().map(|(_, seat, _)| *seat).collect()).await.unwrap_or_default();
+            let removed = seats.into_iter().zip(now).filter(|((.., removals), (access, _))| access.removals != *removals);
+            found.extend(removed.map(|((at, ..), _)| at));
         }
         found
     }

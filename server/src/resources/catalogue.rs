@@ -1,7 +1,7 @@
 //! [`Catalogue`]: the resources of every tenant as this node has loaded them, from the configuration file and from documents.
 //!
 //! The file comes first: it hides a stored resource of the same kind and name, and a stored resource whose claim it has is not
-//! in force.
+//! in force. A tenant of another shard has no resources here.
 
 use super::InForce;
 use super::kinds::{Config, DEFAULT, ResourceKind, Surroundings};
@@ -9,6 +9,7 @@ use super::stored::{self, Stored, Unreadable, Vault};
 use crate::ai::AiConfig;
 use crate::channels::{Accounts, Registry};
 use crate::config::{Bounds, Checked, Quotas, file};
+use crate::shards::Directory;
 use parking_lot::{Mutex, RwLock};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -61,6 +62,7 @@ pub(crate) struct Catalogue {
     pub(super) kinds: Vec<ResourceKind>,
     pub(super) documents: Arc<Documents>,
     pub(super) vault: Vault,
+    directory: Option<Arc<Directory>>,
     declared: RwLock<Arc<Declared>>,
     loaded: Mutex<Loaded>,
 }
@@ -68,6 +70,8 @@ pub(crate) struct Catalogue {
 #[derive(Default)]
 struct Loaded {
     tenants: BTreeMap<TenantId, (Arc<[Entry]>, Bounds)>,
+    /// Those that were left out because another shard has them.
+    foreign: BTreeSet<TenantId>,
     claims: Claims,
     /// The file's, whether or not its tenants are loaded again yet.
     declared_claims: Claims,
@@ -82,7 +86,7 @@ impl Config {
                 let own = one.claims.iter().map(|(key, sort, value)| claim(key, sort, value.clone()));
                 own.chain([number("account", one.account.account.0.into())]).collect()
             }
-            Self::Ai(ai) => vec![number("seat", ai.seat.0)],
+            Self::Ai(ai) => ai.seats().map(|seat| number("seat", seat.0)).collect(),
             _ => Vec::new(),
         }
     }
@@ -196,8 +200,12 @@ impl Declared {
 
     fn claims(&self) -> Claims {
         let mut claims = Claims::default();
-        self.tenants.iter().for_each(|(tenant, entries)| entries.iter().for_each(|entry| claims.add(*tenant, entry)));
+        self.entries().for_each(|(tenant, entry)| claims.add(tenant, entry));
         claims
+    }
+
+    pub(super) fn entries(&self) -> impl Iterator<Item = (TenantId, &Entry)> {
+        self.tenants.iter().flat_map(|(tenant, entries)| entries.iter().map(|entry| (*tenant, entry)))
     }
 
     fn has(&self, tenant: TenantId, key: &str) -> bool {
@@ -207,9 +215,15 @@ impl Declared {
 
 impl Catalogue {
     /// Loads every tenant. Blocking.
-    pub(crate) fn open(registry: &Registry, documents: Arc<Documents>, node_secret: &[u8], declared: Declared) -> Self {
+    pub(crate) fn open(
+        registry: &Registry,
+        documents: Arc<Documents>,
+        node_secret: &[u8],
+        declared: Declared,
+        directory: Option<Arc<Directory>>,
+    ) -> Self {
         let (kinds, vault) = (ResourceKind::all(registry), Vault::new(node_secret));
-        let catalogue = Self { kinds, documents, vault, declared: RwLock::default(), loaded: Mutex::default() };
+        let catalogue = Self { kinds, documents, vault, directory, declared: RwLock::default(), loaded: Mutex::default() };
         let tenants = catalogue.declare(declared);
         tenants.into_iter().chain(catalogue.documents.tenants_with::<Stored>()).for_each(|tenant| drop(catalogue.load(tenant)));
         catalogue
@@ -256,6 +270,28 @@ impl Catalogue {
         matches!(lifecycle_of(&self.documents, tenant), Lifecycle::Deleting | Lifecycle::Deleted)
     }
 
+    /// Whether the directory gives a tenant to this node's shard.
+    pub(super) fn is_local(&self, tenant: TenantId) -> bool {
+        self.directory.as_ref().is_none_or(|directory| directory.is_local(tenant))
+    }
+
+    /// Whether another shard had a tenant when it was last loaded.
+    pub(super) fn is_foreign(&self, tenant: TenantId) -> bool {
+        self.loaded.lock().foreign.contains(&tenant)
+    }
+
+    /// The file's tenants that other shards have. Their claims count here too, until they are deleted.
+    pub(super) fn foreign_in_file(&self) -> Vec<TenantId> {
+        self.declared.read().tenants.keys().copied().filter(|tenant| !self.is_local(*tenant)).collect()
+    }
+
+    /// The tenants that have come to this shard or have left it since they were loaded.
+    pub(super) fn misplaced(&self) -> Vec<TenantId> {
+        let loaded = self.loaded.lock();
+        let left = loaded.tenants.keys().filter(|tenant| !self.is_local(**tenant));
+        left.chain(loaded.foreign.iter().filter(|tenant| self.is_local(**tenant))).copied().collect()
+    }
+
     pub(super) fn kind(&self, name: &str) -> Option<&ResourceKind> {
         self.kinds.iter().find(|kind| kind.name() == name)
     }
@@ -275,7 +311,7 @@ impl Catalogue {
 
     pub(crate) fn ai_seats(&self) -> BTreeSet<(TenantId, SeatId)> {
         let ai = self.tenants().into_iter().flat_map(|tenant| in_force(&self.entries(tenant)).ai);
-        ai.map(|ai| (ai.tenant, ai.seat)).collect()
+        ai.flat_map(|ai| ai.seats().map(move |seat| (ai.tenant, seat))).collect()
     }
 
     /// The first claim of `config` that another resource has, with a message.
@@ -298,8 +334,8 @@ impl Catalogue {
         let declared = Arc::clone(&self.declared.read());
         let (before, bounds) = self.loaded.lock().tenants.get(&tenant).cloned().unwrap_or_default();
         let mut entries = Vec::new();
-        let is_deleted = self.is_deleted(tenant);
-        if !is_deleted {
+        let (is_deleted, is_local) = (self.is_deleted(tenant), self.is_local(tenant));
+        if !is_deleted && is_local {
             let mut stored = self.documents.list::<Stored>(tenant);
             stored.retain(|stored| !declared.has(tenant, &stored.key()));
             let read = |stored: Stored| {
@@ -323,8 +359,10 @@ impl Catalogue {
             }
             loaded.claims.add(tenant, entry);
         }
+        loaded.foreign.remove(&tenant);
+        loaded.foreign.extend((!is_local).then_some(tenant));
         let entries: Arc<[Entry]> = entries.into();
-        if entries.is_empty() && (is_deleted || !declared.tenants.contains_key(&tenant)) {
+        if entries.is_empty() && (is_deleted || !is_local || !declared.tenants.contains_key(&tenant)) {
             loaded.tenants.remove(&tenant);
         } else {
             loaded.tenants.insert(tenant, (Arc::clone(&entries), declared.bounds.clone()));

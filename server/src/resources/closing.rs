@@ -184,7 +184,10 @@ impl Closer {
             self.save().await;
             self.silent_since.lock().retain(|key, _| failures.contains_key(key));
             if failures.is_empty() {
-                self.changed.notified().await;
+                tokio::select! {
+                    () = self.changed.notified() => {}
+                    () = self.resources.changed.moved.notified() => {}
+                }
             } else {
                 let _or_due = timeout(super::RETRY, self.changed.notified()).await;
             }
@@ -239,7 +242,9 @@ impl Closer {
     /// Returns what the record says of the account from now on.
     async fn settle(&self, key: Key, known: &Known) -> anyhow::Result<Option<Known>> {
         let (resources, (tenant, account)) = (&self.resources, key);
-        if resources.catalogue.is_deleted(tenant) {
+        // The file has not dropped the accounts of a tenant that another shard has now.
+        if resources.catalogue.is_deleted(tenant) || !resources.catalogue.is_local(tenant) || resources.catalogue.is_foreign(tenant)
+        {
             return Ok(None);
         }
         match resources.serving(key, known.inbox.as_deref()) {

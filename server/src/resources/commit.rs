@@ -6,6 +6,7 @@
 use super::Resources;
 use super::catalogue::in_force;
 use super::kinds::{Config, ResourceKind, Surroundings};
+use super::pools::seat_count;
 use super::stored::{Numbers, Piece, Place, Retired, Stored};
 use super::write::pointer;
 use crate::channels::COMMIT;
@@ -123,6 +124,9 @@ impl Resources {
         let _turn = self.committing.lock().await;
         self.up_to_date().await?;
         let (tenant, documents) = (change.tenant, &self.catalogue.documents);
+        if !self.catalogue.is_local(tenant) || self.catalogue.is_foreign(tenant) {
+            return Err(Problem::of("busy", "the tenant is moving to another shard; try again").after(Millis(250)).into());
+        }
         let before = documents.get::<Stored>(tenant, &change.key);
         if before.as_ref().map(Stored::revision) != change.expected {
             return Err(Refusal::Changed);
@@ -141,6 +145,7 @@ impl Resources {
         store_document(&self.api, tenant, &change.key, next).await.map_err(unknown)?;
         let replaced = before.iter().flat_map(Stored::piece_keys).filter(|key| !kept.contains(key)).collect();
         self.remove_pieces(tenant, replaced).await;
+        self.free_names(tenant).await;
         Ok(())
     }
 
@@ -195,7 +200,7 @@ impl Resources {
         found
     }
 
-    async fn query<R: Send + 'static>(
+    pub(super) async fn query<R: Send + 'static>(
         &self,
         tenant: TenantId,
         read: impl FnOnce(&Tenant) -> R + Send + 'static,
@@ -233,15 +238,22 @@ impl Resources {
             || Problem::of("contradictory", "the leader refuses these settings; [resources] must be the same on every node");
         let config = found.config.ok_or_else(differs)?;
         self.check_claims(tenant, &next.key(), &config, has_number)?;
+        self.check_names(&config)?;
         Ok((config, found.profile))
     }
 
     /// Approves `next`, and writes it into the roster.
     async fn admit(&self, tenant: TenantId, next: &mut Stored, is_new: bool, numbers: &mut Numbers) -> Result<(), Problem> {
         let node = self.cells.of(tenant);
-        let written = match self.approve(tenant, next, is_new, numbers, None).await? {
+        let (config, profile) = self.approve(tenant, next, is_new, numbers, None).await?;
+        self.reserve_names(tenant, &config).await?;
+        let written = match (config, profile) {
             (Config::Account(one), Some(profile)) => node.write_roster(tenant, &[(one.account.account, profile)], &[]).await,
-            (Config::Ai(ai), _) => node.write_roster(tenant, &[], &[(ai.seat, ai.profile.clone())]).await,
+            (Config::Ai(ai), _) => {
+                self.resize_pool(&ai, next, numbers).await?;
+                let profiles: Vec<_> = ai.profiles().collect();
+                node.write_roster(tenant, &[], &profiles).await
+            }
             _ => Ok(()),
         };
         written.map_err(|error| match error {
@@ -298,9 +310,12 @@ impl Resources {
         let is_counted = |one: &Stored| self.catalogue.kind(&one.kind).is_none_or(|kind| kind.number_key().is_some());
         let before = stored.iter().find(|one| one.key() == next.key());
         let most = quotas.as_ref().and_then(|quotas| quotas.resources_max).unwrap_or(RESOURCES_MAX);
-        let count = stored.iter().filter(|one| is_counted(one)).count();
-        if before.is_none() && is_counted(next) && count >= most as usize {
-            let detail = format!("the tenant has {count} resources, and its quota resources_max allows {most}");
+        let weight = |one: &Stored| if is_counted(one) { u64::from(seat_count(&one.settings)) } else { 0 };
+        let (count, old, new) =
+            (stored.iter().map(|one| weight(one)).sum::<u64>(), before.map_or(0, |one| weight(one)), weight(next));
+        if new > old && count - old + new > u64::from(most) {
+            let seats = if new > 1 { "; each seat of an AI agent counts as one" } else { "" };
+            let detail = format!("the tenant has {count} resources, and its quota resources_max allows {most}{seats}");
             return Err(Problem::of("limit-reached", detail));
         }
         let bytes = |one: &Stored| one.file_sizes.values().sum::<usize>();
@@ -342,7 +357,10 @@ impl Resources {
     pub(super) async fn clear_retired(&self, tenant: TenantId) {
         let documents = &self.catalogue.documents;
         let is_leader = self.cells.first().cluster().is_none_or(|cluster| cluster.reign().is_some());
-        if !is_leader || documents.get::<Numbers>(tenant, "").is_none_or(|numbers| numbers.retired.is_empty()) {
+        if !is_leader
+            || !self.catalogue.is_local(tenant)
+            || documents.get::<Numbers>(tenant, "").is_none_or(|numbers| numbers.retired.is_empty())
+        {
             return;
         }
         let _turn = self.committing.lock().await;
@@ -361,6 +379,10 @@ impl Resources {
 
     async fn is_cleared(&self, tenant: TenantId, Retired { place, at_ms }: Retired) -> bool {
         let (key, number) = place.number();
+        let may_wait = self.catalogue.documents.now_ms() < at_ms + HAND_OVER_MS;
+        if matches!(place, Place::Seat(..)) && !self.clear_pool(tenant, SeatId(number), may_wait).await {
+            return false;
+        }
         // The deletion broke off, or the file has the number now.
         if self.catalogue.entries(tenant).iter().any(|entry| entry.settings[key] == number) {
             return true;
@@ -373,7 +395,6 @@ impl Resources {
             }
             Place::Seat(seat, removals) => {
                 let is_busy = move |machine: &Tenant| machine.seats().iter().any(|one| one.seat.0 == seat && one.used > 0);
-                let may_wait = self.catalogue.documents.now_ms() < at_ms + HAND_OVER_MS;
                 if may_wait && self.query(tenant, is_busy).await.unwrap_or(true) {
                     return false;
                 }

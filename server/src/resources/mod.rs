@@ -11,11 +11,13 @@
 mod catalogue;
 mod closing;
 mod commit;
+mod directory;
 mod drift;
 mod export;
 mod first;
 mod kinds;
 mod oauth;
+mod pools;
 mod references;
 mod stored;
 mod write;
@@ -29,6 +31,7 @@ use crate::ai::AiConfig;
 use crate::channels::web::Web;
 use crate::channels::{Accounts, Channels, Sockets, chat_mail};
 use crate::config::{Quotas, RetentionSettings};
+use crate::shards::Shards;
 use futures_util::future::BoxFuture;
 use kinds::Config;
 use parking_lot::Mutex;
@@ -64,7 +67,8 @@ pub(crate) struct InForce {
 
 /// A part of the server that depends on tenants' resources.
 pub(crate) trait Follower: Send + Sync {
-    /// Called at start and after every change, one call at a time. `now` is empty once the tenant is deleted.
+    /// Called at start and after every change, one call at a time. `now` is empty once the tenant is deleted, or has left
+    /// this shard.
     fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()>;
 }
 
@@ -86,6 +90,7 @@ pub(crate) struct Surrounding {
     pub(crate) api: Api,
     pub(crate) host: Host,
     pub(crate) channels: Arc<Channels>,
+    pub(crate) shards: Option<Arc<Shards>>,
 }
 
 /// The resources of a node's tenants.
@@ -95,9 +100,12 @@ pub(crate) struct Resources {
     api: Api,
     host: Host,
     channels: Arc<Channels>,
+    shards: Option<Arc<Shards>>,
     changed: Arc<Changed>,
     /// Held while a tenant is brought into force. Nothing is before the start or after the stop.
     followers: tokio::sync::Mutex<Option<Vec<Arc<dyn Follower>>>>,
+    /// The tenants that the followers know. Of another shard's tenant they hear only once, when it has left this one.
+    in_force: Mutex<BTreeSet<TenantId>>,
     /// What did not start, by tenant and the key of its resource.
     failures: Mutex<BTreeMap<TenantId, BTreeMap<String, String>>>,
     /// Held by the leader while it decides on a change.
@@ -113,13 +121,29 @@ struct Changed {
     now: Mutex<BTreeSet<TenantId>>,
     later: Mutex<BTreeSet<TenantId>>,
     bell: Notify,
+    /// Rung when a tenant has come to this shard or has left it.
+    moved: Notify,
 }
 
 impl Resources {
-    pub(crate) fn new(catalogue: Catalogue, Surrounding { cells, api, host, channels }: Surrounding) -> Arc<Self> {
-        let (changed, followers, failures, committing, testing, watching) = Default::default();
+    pub(crate) fn new(catalogue: Catalogue, Surrounding { cells, api, host, channels, shards }: Surrounding) -> Arc<Self> {
+        let (changed, followers, in_force, failures, committing, testing, watching) = Default::default();
         let catalogue = Arc::new(catalogue);
-        Arc::new(Self { catalogue, cells, api, host, channels, changed, followers, failures, committing, testing, watching })
+        Arc::new(Self {
+            catalogue,
+            cells,
+            api,
+            host,
+            channels,
+            shards,
+            changed,
+            followers,
+            in_force,
+            failures,
+            committing,
+            testing,
+            watching,
+        })
     }
 
     /// Brings every tenant into force, and from then on each that changes.
@@ -135,6 +159,8 @@ impl Resources {
         });
         let stored = documents.tenants_with::<Stored>();
         self.changed.now.lock().extend(self.catalogue.tenants().into_iter().chain(stored));
+        // The channels have started with these.
+        self.in_force.lock().extend(self.catalogue.tenants());
         *self.followers.lock().await = Some(followers);
         self.catch_up().await;
         let this = Arc::downgrade(self);
@@ -163,7 +189,7 @@ impl Resources {
 
     /// What a configuration file would take from resources that were made over the API.
     pub(crate) fn conflicts(&self, next: &Declared) -> Vec<String> {
-        self.catalogue.conflicts(next)
+        [self.catalogue.conflicts(next), self.conflicts_with_other_shards(next)].concat()
     }
 
     /// Brings another configuration file into force. Returns how many of its resources changed, and which did not start.
@@ -216,7 +242,8 @@ impl Resources {
             // A caller may be dropped half-way.
             let unfinished = Unfinished(&self.changed, tenant);
             if tenant == TenantId(0) {
-                let deleted = self.catalogue.tenants().into_iter().filter(|tenant| self.catalogue.is_deleted(*tenant));
+                let deleted = self.catalogue.tenants().into_iter().chain(self.catalogue.foreign_in_file());
+                let deleted = deleted.filter(|tenant| self.catalogue.is_deleted(*tenant));
                 let deleted: Vec<_> = deleted.collect();
                 self.changed.now.lock().extend(deleted);
             } else {
@@ -229,10 +256,18 @@ impl Resources {
     async fn bring_into_force(&self, tenant: TenantId, followers: &[Arc<dyn Follower>]) {
         let catalogue = Arc::clone(&self.catalogue);
         let Ok(entries) = tokio::task::spawn_blocking(move || catalogue.load(tenant)).await else { return };
+        let is_foreign = self.catalogue.is_foreign(tenant);
+        if is_foreign == self.catalogue.is_local(tenant) {
+            // The directory changed while the tenant was loaded.
+            self.changed.now.lock().insert(tenant);
+        }
+        if is_foreign && !self.in_force.lock().contains(&tenant) {
+            return;
+        }
         let now = catalogue::in_force(&entries);
         let inboxes = now.accounts.0.iter().filter(|one| one.section == Web::SECTION);
         let inboxes = inboxes.map(|one| (one.account.account, one.account.name.clone())).collect();
-        tidegate_channels::internal::list_tenant(&self.host, tenant, inboxes, now.ai.iter().map(|ai| ai.seat).collect());
+        tidegate_channels::internal::list_tenant(&self.host, tenant, inboxes, now.ai.iter().flat_map(AiConfig::seats).collect());
         for follower in followers {
             follower.update(tenant, &now).await;
         }
@@ -244,6 +279,10 @@ impl Resources {
         for (account, cause) in self.channels.update(tenant, &now.accounts, &deleted).await {
             let section = now.accounts.0.iter().find(|one| one.account == account).map_or("", |one| one.section);
             failures.insert(stored::key(section, &account.name), cause);
+        }
+        let has_moved = if is_foreign { self.in_force.lock().remove(&tenant) } else { self.in_force.lock().insert(tenant) };
+        if has_moved && self.shards.as_ref().is_some_and(|shards| shards.is_sharded()) {
+            self.changed.moved.notify_one();
         }
         let mut known = self.failures.lock();
         let before = known.remove(&tenant).unwrap_or_default();

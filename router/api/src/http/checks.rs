@@ -39,7 +39,7 @@ impl Api {
         let id = decimal(tenant).and_then(|id| u32::try_from(id).ok()).map(TenantId);
         // A tenant of somebody else and one that does not exist look the same.
         let id = id.filter(|id| grant.tenant.is_none_or(|only| only == *id));
-        id.map_or(Ok(()), |id| self.check_not_deleted(id))?;
+        id.map_or(Ok(()), |id| self.check_not_deleted(id).and_then(|()| self.check_not_elsewhere(id)))?;
         match id.filter(|id| self.node(*id).has_tenant(*id)) {
             Some(id) => self.node(id).check_past_start(id).map(|()| (grant, id)).map_err(|_| catching_up()),
             None => {

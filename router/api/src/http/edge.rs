@@ -28,7 +28,7 @@ pub(super) async fn edge(State(api): State<Api>, request: Request, next: Next) -
     let mut response = match left {
         Err(problem) => problem.into_response(),
         Ok(left) => {
-            let response = answered(&api, address, next.run(request).await);
+            let response = answered(&api, address, super::shards::run(&api, request, next).await);
             with_rates(&api, left, response)
         }
     };

@@ -25,6 +25,11 @@ pub(super) fn to_problem(error: Error) -> Problem {
         Error::Changed(Conflict::Exists) => Problem::of("changed", detail).at("If-None-Match"),
         Error::Changed(_) => Problem::of("changed", detail).at("If-Match"),
 
+        Error::SilentShard(_) | Error::Directory(_) => Problem::of("busy", detail).after(Millis(1_000)),
+        Error::TenantElsewhere => Problem::of("busy", detail).after(Millis(250)),
+        Error::OfShard(problem) => Problem::told(problem),
+        Error::BadPlace(field, _) => Problem::field(field, detail),
+
         Error::UnknownUser => Problem::not_found("unknown-item", detail).at("login"),
         Error::UnknownTenant => Problem::not_found("unknown-tenant", detail).at("/tenant"),
         Error::UnknownSeat => Problem::not_found("unknown-seat", format!("{detail}: PUT the agent first")).at("/seat"),

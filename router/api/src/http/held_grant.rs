@@ -38,11 +38,12 @@ impl HeldGrant {
         self.grant.tenant
     }
 
-    /// Fails once the token has ended, or has another role, or its tenant is no longer active.
+    /// Fails once the token has ended, or has another role, or its tenant is no longer active or in this shard.
     pub(super) fn check(&mut self) -> Result<(), Problem> {
         if Instant::now() >= self.due {
             self.subject.map_or(Ok(()), |tenant| self.api.check_not_deleted(tenant))?;
             self.grant.tenant.map_or(Ok(()), |tenant| self.api.check_active(tenant))?;
+            self.subject.or(self.grant.tenant).map_or(Ok(()), |tenant| self.api.check_not_elsewhere(tenant))?;
             if self.api.who(&self.headers).ok().as_ref() != Some(&self.grant) {
                 return Err(Problem::of("unauthorised", "the token has expired, or was revoked or changed").at("Authorization"));
             }

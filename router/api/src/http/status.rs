@@ -119,6 +119,9 @@ pub(super) async fn status(asked: Asked) -> Result<Json<Value>, Problem> {
     let mut shown = document(asked.api.cells()).await;
     // To be noted elsewhere: a chain alone does not see its own end cut off.
     shown["audit"] = json!(asked.api.security().map(|security| security.audit.head().to_string()));
+    if let (Some(all), Some(Value::Object(more))) = (shown.as_object_mut(), asked.api.people().sharded().map(|it| it.status())) {
+        all.extend(more);
+    }
     Ok(Json(shown))
 }
 

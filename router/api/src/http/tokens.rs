@@ -67,7 +67,7 @@ impl Api {
 pub(super) async fn create(sent: Sent) -> Result<Response, Problem> {
     let (grant, security) = (sent.api.grant(&sent.headers, sent.need)?, sent.api.secured()?);
     let ready = sent.json(grant, BODY_BYTES_MAX).await?;
-    let new = new_token(&ready.api, &ready.grant, &ready.body)?;
+    let new = new_token(&ready.api, &ready.grant, &ready.body).await?;
     let request = idempotency::key(&ready.headers, &ready.grant.name, "tokens")?.map(|key| key.of_tenant(ready.grant.tenant));
     let id = request.map(|request| security.tokens.id_of_request(&request, KEPT_FOR.as_secs() * 1_000));
     // The first request may have reached another node, or this one before a restart.
@@ -116,7 +116,7 @@ pub(super) async fn revoke(Path(id): Path<String>, asked: Asked) -> Result<Respo
     let (_, security) = known(&asked.api, &asked.headers, asked.need, &id)?;
     asked.query(&[])?;
     let view = blocking(move || security.tokens.revoke(&id)).await?;
-    if !asked.api.people().tell_of_token(&view.id).await {
+    if !asked.api.people().tell_of_token(&view.id).await || !asked.api.people().reaches_shards_of(view.tenant.map(TenantId)) {
         let why = "the token is revoked on this node, and will be on the others once they respond; retry to confirm";
         return Err(Problem::of("busy", why).after(Millis(1_000)));
     }
@@ -176,7 +176,7 @@ pub(super) async fn audit(asked: Asked) -> Result<Json<Value>, Problem> {
     Ok(Json(json!({ "records": records, "next": next, "head": head.to_string() })))
 }
 
-fn new_token(api: &Api, grant: &AdminGrant, body: &[u8]) -> Result<NewToken, Problem> {
+fn read_new_token(grant: &AdminGrant, body: &[u8]) -> Result<NewToken, Problem> {
     let fields = Fields::read(body)?;
     let name = fields.text("name", 1..=NAME_BYTES_MAX)?;
     let words = Role::ALL.map(|role| (role.word(), role));
@@ -192,14 +192,21 @@ fn new_token(api: &Api, grant: &AdminGrant, body: &[u8]) -> Result<NewToken, Pro
     if grant.tenant.is_some() && tenant != grant.tenant {
         return Err(Problem::field("/tenant", "this token can create tokens only for its own tenant"));
     }
-    if tenant.is_some_and(|tenant| !api.node(tenant).has_tenant(tenant)) {
-        return Err(Problem::not_found("unknown-tenant", "no such tenant on this node").at("/tenant"));
+    Ok(NewToken { name, role, tenant, seat, life_s })
+}
+
+async fn new_token(api: &Api, grant: &AdminGrant, body: &[u8]) -> Result<NewToken, Problem> {
+    let new = read_new_token(grant, body)?;
+    if let Some(tenant) = new.tenant
+        && !api.people().tenant_exists(tenant).await
+    {
+        return Err(to_problem(Error::UnknownTenant));
     }
     // A seat's token is for the one seat: whoever may draw desk tokens may make it.
-    if role != Role::Agent && !role.is_within(grant.role) {
-        return Err(checks::forbidden(format!("the role {role} has permissions that {} lacks", grant.role)));
+    if new.role != Role::Agent && !new.role.is_within(grant.role) {
+        return Err(checks::forbidden(format!("the role {} has permissions that {} lacks", new.role, grant.role)));
     }
-    Ok(NewToken { name, role, tenant, seat, life_s })
+    Ok(new)
 }
 
 /// A token that the caller may see.

@@ -7,11 +7,16 @@
 //!
 //! Drive it: `GET /v1/wall/events?token=…`, scope viewer; `EventSource` cannot set headers, hence the parameter.
 
+mod merge;
+
+use super::Api;
 use super::held_grant::HeldGrant;
 use super::request::Asked;
+use super::shards::OwnRequest;
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
+use futures_util::future::join_all;
 use futures_util::stream;
 use serde_json::{Value, json};
 use std::collections::{HashMap, VecDeque};
@@ -23,17 +28,20 @@ use tidegate_core::tenant::{QueueView, SeatView};
 use tidegate_http::Problem;
 use tidegate_model::fair::FAIREST_PPM;
 use tidegate_model::ids::TenantId;
+use tidegate_model::internal::ShardId;
 use tidegate_model::name::{ClassName, QueueName, ReasonName};
 use tidegate_model::output::Presence;
 use tidegate_model::policy::Code;
 use tidegate_model::time::Timestamp;
 use tidegate_node::internal::{add_set_aside, earliest_entries};
-use tidegate_node::node::Cells;
 use tidegate_node::shares::Shares;
 use tidegate_node::statistics::{ClassWaits, Evenness, REFUSALS, Tally, WINDOW};
 use tokio::sync::Mutex;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
+pub(super) const PATH: &str = "/v1/wall/events";
+/// How long another shard may take to send its view.
+const SHARD_WITHIN: Duration = Duration::from_secs(1);
 /// Viewers at once with one tenant's tokens, and with node-wide ones.
 pub const VIEWERS_MAX: usize = 64;
 /// How often a view is pushed: twice a second, so that a change is on the screen within one.
@@ -51,7 +59,12 @@ const FINDINGS_SHOWN: usize = 8;
 pub(super) struct Wall {
     seats: Arc<Shares>,
     views: Mutex<Views>,
+    /// Apart from `views`, so that a slow shard delays no tenant's own wallboard.
+    others: Mutex<Option<(Instant, OtherViews)>>,
 }
+
+/// The view of each other shard; none for one that did not answer.
+type OtherViews = Arc<[(ShardId, Option<Value>)]>;
 
 #[derive(Default)]
 struct Views {
@@ -64,15 +77,34 @@ struct Kept {
     frame: Bytes,
     /// When, log time, offered and left: the newest last.
     past: VecDeque<(Instant, u64, u64, u64)>,
+    /// The shards that are missing from it.
+    silent: Vec<ShardId>,
 }
 
 impl Wall {
     pub(super) fn new(gauges: &Gauges) -> Self {
-        Self { seats: Shares::new(gauges, "wall_viewers", VIEWERS_MAX), views: Mutex::new(Views::default()) }
+        Self { seats: Shares::new(gauges, "wall_viewers", VIEWERS_MAX), views: Mutex::default(), others: Mutex::default() }
+    }
+
+    /// At most [`FRESH`] old.
+    async fn other_views(&self, api: &Api) -> OtherViews {
+        let mut kept = self.others.lock().await;
+        if let Some((_, views)) = kept.as_ref().filter(|(made, _)| made.elapsed() < FRESH) {
+            return Arc::clone(views);
+        }
+        let ask = |shard: ShardId| async move {
+            (shard, api.people().ask_shard::<Value>(shard, json!(OwnRequest::Wallboard), SHARD_WITHIN).await.ok())
+        };
+        let asked: Vec<_> = api.people().other_shards().into_iter().map(|shard| ask(shard.id)).collect();
+        let views: OtherViews = join_all(asked).await.into();
+        *kept = Some((Instant::now(), Arc::clone(&views)));
+        views
     }
 
     /// The view as it stands, at most [`FRESH`] old.
-    async fn frame(&self, cells: &Cells, only: Option<TenantId>) -> Bytes {
+    async fn frame(&self, api: &Api, only: Option<TenantId>) -> Bytes {
+        let is_of_all_shards = only.is_none() && api.people().sharded().is_some();
+        let others = if is_of_all_shards { self.other_views(api).await } else { OtherViews::default() };
         let mut views = self.views.lock().await;
         let now = Instant::now();
         let at = views.kept.iter().position(|(tenant, _)| *tenant == only);
@@ -82,7 +114,20 @@ impl Wall {
             return views.kept[at].1.frame.clone();
         }
         let mut past = at.map(|at| std::mem::take(&mut views.kept[at].1.past)).unwrap_or_default();
-        let mut view = look(cells, only).await;
+        let (mut view, mut silent) = (look(api, only).await, Vec::new());
+        for (shard, theirs) in others.iter() {
+            match theirs {
+                Some(theirs) => merge::merge(&mut view, theirs),
+                None => silent.push(*shard),
+            }
+        }
+        if is_of_all_shards {
+            view["silent_shards"] = json!(silent);
+        }
+        // The totals jump when a shard leaves the view or returns, and that is no traffic.
+        if at.is_some_and(|at| views.kept[at].1.silent != silent) {
+            past.clear();
+        }
         let count = |name: &str| view["totals"][name].as_u64().unwrap_or(0);
         past.push_back((now, view["log_time"].as_u64().unwrap_or(0), count("offered"), count("left")));
         if past.len() > RATE_VIEWS {
@@ -90,7 +135,7 @@ impl Wall {
         }
         rates(&mut view, &past);
         let frame = Bytes::from(format!("event: wall\ndata: {view}\n\n"));
-        let kept = Kept { made: now, frame: frame.clone(), past };
+        let kept = Kept { made: now, frame: frame.clone(), past, silent };
         match at {
             Some(at) => views.kept[at].1 = kept,
             None => views.kept.push((only, kept)),
@@ -111,9 +156,12 @@ fn rates(view: &mut Value, past: &VecDeque<(Instant, u64, u64, u64)>) {
     view["speed"] = json!((last.1.saturating_sub(first.1) as f64 / 1_000.0 / seconds).round().max(1.0));
 }
 
-async fn look(cells: &Cells, only: Option<TenantId>) -> Value {
+/// The view of this shard's tenants, or of one.
+pub(super) async fn look(api: &Api, only: Option<TenantId>) -> Value {
+    let cells = api.cells();
     let log_time = only.map_or(cells.first(), |tenant| cells.of(tenant)).cell().log_time();
-    let tenants: Vec<TenantId> = cells.all().iter().flat_map(|node| node.residents()).collect();
+    let tenants: Vec<TenantId> =
+        cells.all().iter().flat_map(|node| node.residents()).filter(|id| !api.people().is_elsewhere(*id)).collect();
     let (mut queues, mut agents, mut codes, mut since) = (Vec::new(), [0_u64; 6], Vec::new(), None);
     let (mut offered, mut waiting, mut in_service, mut pending) = (0, 0, 0, 0);
     let (mut served, mut abandoned, mut missed, mut left) = (0, 0, 0, 0);
@@ -295,7 +343,7 @@ pub(super) async fn events(mut asked: Asked) -> Result<Response, Problem> {
         if api.cells().first().is_draining() {
             return None;
         }
-        let frame = api.wall().frame(api.cells(), tenant).await;
+        let frame = api.wall().frame(api, tenant).await;
         Some((Ok::<_, Infallible>(frame), (grant, tick, place)))
     });
     let kind = [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-store")];

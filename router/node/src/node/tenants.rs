@@ -35,7 +35,7 @@ pub enum CreateTenantError {
     #[error("this id belongs to a tenant that is or was configured for another cell; choose another id")]
     Taken,
     /// The leader does not know the request.
-    #[error("the leader runs an older release; finish the upgrade before you create tenants")]
+    #[error("a node runs an older release; finish the upgrade before you create or grow tenants")]
     OldLeader,
     /// The log did not take an entry.
     #[error("the tenant could not be logged: {0:?}")]
@@ -115,12 +115,11 @@ impl Cells {
         Ok(loads.into_iter().min_by_key(|(load, _)| *load).map_or(self.first(), |(_, node)| node))
     }
 
-    /// A version of the routing logic that every node knows, even one that is down now: the newest that any tenant uses.
+    /// A version of the routing logic that every node knows, even one that is down now: the newest that any tenant uses, or that
+    /// every node has reported. A new shard has no tenant yet.
     async fn common_version(&self) -> u32 {
-        if self.first().cluster().is_none() {
-            return SEM_VERSION;
-        }
-        let mut newest = 0;
+        let Some(cluster) = self.first().cluster() else { return SEM_VERSION };
+        let mut newest = cluster.standings().iter().map(|node| node.decides).min().unwrap_or(0);
         for tenant in self.all().iter().flat_map(NodeHandle::residents).collect::<Vec<_>>() {
             if newest < SEM_VERSION {
                 newest = newest.max(self.of(tenant).query(tenant, Tenant::version).await.unwrap_or(0));
@@ -133,7 +132,7 @@ impl Cells {
 /// Whether the process could reserve a new tenant's tables. A logged entry that cannot be applied would stop every later start.
 ///
 /// Snapshots and the history each hold a copy of all tenants at times, so there must be room for those too.
-fn can_reserve(limits: &Limits) -> bool {
+pub(super) fn can_reserve(limits: &Limits) -> bool {
     const BYTES_PER_CONVERSATION: usize = 1_024;
     const COPIES: usize = 3;
     const TABLES_MAX: usize = 64;

@@ -132,6 +132,7 @@ impl Api {
         self.check_knows_grants()?;
         let (grant, generation) = self.workplace()?.authenticator.agent_with_generation(token).map_err(|_| refused())?;
         self.check_active(grant.tenant)?;
+        self.check_not_elsewhere(grant.tenant)?;
         if !self.node(grant.tenant).has_tenant(grant.tenant) {
             return Err(refused());
         }

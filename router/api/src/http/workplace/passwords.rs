@@ -323,9 +323,8 @@ async fn me(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMa
         Some(user) => api.people().seat_of(user).await.map_err(to_problem)?,
         None => seat,
     };
-    let residents = api.cells().all().iter().flat_map(|node| node.residents());
-    let mut tenants: Vec<u32> = residents.filter(|id| tenant.is_none_or(|only| only == *id)).map(|id| id.0).collect();
-    tenants.sort_unstable();
+    let reached = api.people().tenant_ids().into_iter().filter(|id| tenant.is_none_or(|only| only == *id));
+    let tenants: Vec<u32> = reached.map(|id| id.0).collect();
     let seats = match &user {
         Some(user) => api.people().seats_of(user).await.into_iter().map(OwnSeat::from).collect(),
         None => Vec::new(),

@@ -12,15 +12,15 @@ use axum::extract::Path;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use serde::Serialize;
+use tidegate_cluster::CELLS_MAX;
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
-use tidegate_model::internal::since;
+use tidegate_model::internal::size::SIZES;
+use tidegate_model::internal::{ShardId, since};
 use tidegate_model::limits::{Limits, NAME_BYTES_MAX};
-use tidegate_people::internal::{FirstPolicy, TEMPLATES};
+use tidegate_people::internal::{FirstPolicy, TEMPLATES, TenantSummary, WantedPlace};
 use tidegate_store::auth::{AdminGrant, Permission};
 use utoipa::ToSchema;
-
-const SIZES: [(&str, Limits); 2] = [("small", Limits::SMALL), ("large", Limits::LARGE)];
 
 /// A tenant. Its metrics have its counts and limits.
 #[derive(Serialize, ToSchema)]
@@ -28,9 +28,16 @@ struct TenantRow {
     tenant: u32,
     /// Null until one is given.
     name: Option<String>,
-    /// The cell that routes for it.
+    /// Its shard. Only in a cluster with shards or edges.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    shard: Option<u32>,
+    /// The region that its content stays in, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    region: Option<String>,
+    /// The cell that routes for it, counted within its shard; 0 while it is `unavailable`.
     cell: usize,
-    /// `active`, `suspended`, or `deleting` for a moment after a deletion was asked for.
+    /// `active`, `suspended`, or `deleting` for a moment after a deletion was asked for. In a list, `unavailable` if its shard
+    /// did not answer for it.
     state: &'static str,
     /// Null unless it is suspended.
     suspended_since_ms: Option<u64>,
@@ -67,6 +74,9 @@ struct TenantTemplateList {
 #[derive(Serialize, ToSchema)]
 struct TenantList {
     tenants: Vec<TenantRow>,
+    /// The shards that did not answer, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    silent_shards: Option<Vec<u32>>,
 }
 
 pub(super) fn operations() -> Vec<Op> {
@@ -75,6 +85,9 @@ pub(super) fn operations() -> Vec<Op> {
         ("size", false, shape::words(&SIZES.map(|(word, _)| word))),
         ("template", false, shape::words(&TEMPLATES.map(|template| template.name))),
         ("copy_policy_from", false, shape::integer(1, u32::MAX.into())),
+        ("shard", false, shape::integer(1, u32::MAX.into())),
+        ("cell", false, shape::integer(1, CELLS_MAX.into())),
+        ("region", false, shape::line(1, NAME_BYTES_MAX)),
     ];
     let switch = |op: Op| {
         op.needs(Permission::WriteAccounts)
@@ -97,9 +110,11 @@ pub(super) fn operations() -> Vec<Op> {
             .named("tenants", "putTenant", "Create or rename a tenant")
             .says(
                 "A new tenant has the account 1, and the policy of its `template` or a copy of another tenant's; by default, the queue \
-                 `default` and the classes `normal` and `high`. An existing tenant keeps its policy. `size` cannot change \
-                 later: `small` has room for 1,024 agents and 8,192 waiting contacts, and `large`, the default, for 128 times as \
-                 many. The token must not be limited to one tenant.",
+                 `default` and the classes `normal` and `high`. An existing tenant keeps its policy. `size` can be raised \
+                 later, while the tenant serves, but not lowered: `small` has room for 1,024 agents and 8,192 waiting contacts, \
+                 `large`, the default, for 128 times as many, and `huge` for 262,144 agents and 4 million waiting contacts. \
+                 A new tenant goes to the shard and the cell with the least load, unless `shard` and `cell` name them. With a \
+                 `region`, it stays on that region's shards for good. The token must not be limited to one tenant.",
             )
             .needs(Permission::WriteAccounts)
             .keyed(false)
@@ -133,28 +148,30 @@ pub(super) fn operations() -> Vec<Op> {
     ]
 }
 
-fn row(api: &Api, tenant: TenantId) -> TenantRow {
-    let people = api.people();
-    TenantRow {
-        tenant: tenant.0,
-        name: people.tenant_name(tenant),
-        cell: api.cells().place_of(tenant) + 1,
-        state: people.lifecycle(tenant).word(),
-        suspended_since_ms: people.suspended_since_ms(tenant),
+impl From<TenantSummary> for TenantRow {
+    fn from(TenantSummary { tenant, name, shard, region, cell, state, suspended_since_ms }: TenantSummary) -> Self {
+        let (shard, state) = (shard.map(|shard| shard.0), cell.map_or("unavailable", |_| state.word()));
+        Self { tenant, name, shard, region, cell: cell.unwrap_or(0), state, suspended_since_ms }
     }
 }
 
+fn row(api: &Api, tenant: TenantId) -> TenantRow {
+    api.people().summary(tenant).into()
+}
+
 async fn list(asked: Asked) -> Result<Json<TenantList>, Problem> {
-    let (api, grant) = (&asked.api, asked.api.grant(&asked.headers, asked.need)?);
+    let grant = asked.api.grant(&asked.headers, asked.need)?;
     asked.query(&[])?;
-    Ok(Json(TenantList { tenants: api.people().tenants(&grant).into_iter().map(|id| row(api, id)).collect() }))
+    let (tenants, silent) = asked.api.people().tenants(grant.tenant).await;
+    let silent_shards = (!silent.is_empty()).then(|| silent.iter().map(|shard| shard.0).collect());
+    Ok(Json(TenantList { tenants: tenants.into_iter().map(TenantRow::from).collect(), silent_shards }))
 }
 
 async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Json<TenantRow>, Problem> {
     Ok(Json(row(&asked.api, asked.read_at(&tenant, &[])?.0)))
 }
 
-fn read_body(api: &Api, body: &[u8]) -> Result<(Option<String>, Option<Limits>, FirstPolicy), Problem> {
+fn read_body(body: &[u8]) -> Result<(Option<String>, Option<Limits>, FirstPolicy, WantedPlace), Problem> {
     let fields = Fields::read(body)?;
     let name = fields.optional_text("name", 1..=NAME_BYTES_MAX)?;
     let limits = fields.word("size", &SIZES.map(|(word, limits)| (word, Some(limits))), Some(None))?;
@@ -164,13 +181,13 @@ fn read_body(api: &Api, body: &[u8]) -> Result<(Option<String>, Option<Limits>, 
         (Some(_), Some(_)) => {
             return Err(Problem::field("/copy_policy_from", "send either template or copy_policy_from, not both"));
         }
-        (None, Some(source)) if !api.node(source).has_tenant(source) => {
-            return Err(Problem::not_found("unknown-tenant", "there is no such tenant to copy from").at("/copy_policy_from"));
-        }
         (None, Some(source)) => FirstPolicy::CopyOf(source),
         (template, None) => FirstPolicy::Template(template.unwrap_or(TEMPLATES[0])),
     };
-    fields.end().map(|()| (name, limits, policy))
+    let number = |key, most: u32| fields.integer(key, 1..=most.into(), Some(0)).map(|n| u32::try_from(n).ok().filter(|n| *n > 0));
+    let (shard, cell) = (number("shard", u32::MAX)?.map(ShardId), number("cell", CELLS_MAX)?);
+    let place = WantedPlace { shard, cell, region: fields.optional_text("region", 1..=NAME_BYTES_MAX)? };
+    fields.end().map(|()| (name, limits, policy, place))
 }
 
 async fn write(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Problem> {
@@ -178,9 +195,14 @@ async fn write(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Probl
     let id = TenantId(checks::id("tenant", &tenant)?);
     let ready = sent.json(grant, BODY_BYTES_MAX).await?;
     let change = async {
-        let (api, (name, limits, policy)) = (&ready.api, read_body(&ready.api, &ready.body)?);
-        let is_new = api.people().put_tenant(id, name, limits, policy).await.map_err(to_problem)?;
-        Ok(Answer::of(if is_new { StatusCode::CREATED } else { StatusCode::OK }, &row(api, id)))
+        let (people, (name, limits, policy, place)) = (ready.api.people(), read_body(&ready.body)?);
+        if let FirstPolicy::CopyOf(source) = policy
+            && !people.tenant_exists(source).await
+        {
+            return Err(Problem::not_found("unknown-tenant", "there is no such tenant to copy from").at("/copy_policy_from"));
+        }
+        let (tenant, is_new) = people.put_tenant(id, (name, limits), policy, &place).await.map_err(to_problem)?;
+        Ok(Answer::of(if is_new { StatusCode::CREATED } else { StatusCode::OK }, &TenantRow::from(tenant)))
     };
     ready.once(&tenant, change).await
 }
