@@ -41,12 +41,14 @@ function toggleFullScreen(): void {
 }
 
 function Board({ view }: { view: WallView }): VNode {
-  const status = link.value === "live" ? statusOf(view) : "unknown";
+  const silent = view.silent_shards?.join(", ");
+  const status = link.value === "live" && !silent ? statusOf(view) : "unknown";
   return (
     <main class="wall" data-link={link.value} data-status={status}>
       <header>
         <h1>{t("title")}</h1>
         <strong class="wall-status" data-grade={STATUS_GRADES[status]} role="status">{t(`status-${status}`)}</strong>
+        {silent && <span class="wall-soft" role="status">{t("silent-shards", { shards: silent })}</span>}
         <span class="grow" />
         {(view.speed ?? 1) > 1 && <span class="wall-soft">{t("speed", { speed: view.speed ?? 1 })}</span>}
         <span class="wall-link">{t(`link-${link.value}`, { seconds: silentSeconds.value })}</span>

@@ -6,6 +6,8 @@ import { type Grade, gradeOf, isLate, overallLevel, type QueueRow, shareOf, tota
 export interface WallView {
   log_time?: number;
   speed?: number;
+  /** Their tenants are missing from every figure. */
+  silent_shards?: number[];
   queues: QueueRow[];
   agents: Record<string, number | undefined>;
   rates?: { in_per_min: number; out_per_min: number } | null;

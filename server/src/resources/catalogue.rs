@@ -200,12 +200,8 @@ impl Declared {
 
     fn claims(&self) -> Claims {
         let mut claims = Claims::default();
-        self.entries().for_each(|(tenant, entry)| claims.add(tenant, entry));
+        self.tenants.iter().for_each(|(tenant, entries)| entries.iter().for_each(|entry| claims.add(*tenant, entry)));
         claims
-    }
-
-    pub(super) fn entries(&self) -> impl Iterator<Item = (TenantId, &Entry)> {
-        self.tenants.iter().flat_map(|(tenant, entries)| entries.iter().map(|entry| (*tenant, entry)))
     }
 
     fn has(&self, tenant: TenantId, key: &str) -> bool {

@@ -4,7 +4,6 @@
 //! resource has. The leader compares both now and then, which finishes what a crash broke off. The names of the configuration
 //! file need no entry, because every node reads them there.
 
-use super::catalogue::Declared;
 use super::kinds::Config;
 use super::write::pointer;
 use super::{RETRY, Resources};
@@ -68,25 +67,6 @@ impl Resources {
             self.catch_up().await;
             let _or_at_the_next_look = timeout(FREE_WITHIN, self.publish_names(shards, tenant)).await;
         }
-    }
-
-    /// What a configuration file would take from resources that other shards' tenants made over the API, one line each.
-    pub(super) fn conflicts_with_other_shards(&self, next: &Declared) -> Vec<String> {
-        let (Some(shards), mut found) = (self.sharded(), Vec::new()) else { return Vec::new() };
-        for (tenant, entry) in next.entries() {
-            for name in entry.config.iter().flat_map(|config| names_of(config).into_keys()) {
-                let is_rival =
-                    |other: &TenantId| *other != tenant && !shards.is_local(*other) && shards.names_of(*other).contains(&name);
-                found.extend(shards.tenant_named(&name).filter(is_rival).map(|other| {
-                    let (key, PublicName { sort, value }) = (entry.key(), &name);
-                    format!(
-                        "tenant {}: {key}: the {sort} {value} belongs to a resource that tenant {} made over the API",
-                        tenant.0, other.0
-                    )
-                }));
-            }
-        }
-        found
     }
 
     /// The names that the directory lacks, and those that it has too many.

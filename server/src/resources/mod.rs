@@ -189,7 +189,7 @@ impl Resources {
 
     /// What a configuration file would take from resources that were made over the API.
     pub(crate) fn conflicts(&self, next: &Declared) -> Vec<String> {
-        [self.catalogue.conflicts(next), self.conflicts_with_other_shards(next)].concat()
+        self.catalogue.conflicts(next)
     }
 
     /// Brings another configuration file into force. Returns how many of its resources changed, and which did not start.

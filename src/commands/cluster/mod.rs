@@ -5,6 +5,7 @@
 //! wait for one that can.
 
 mod members;
+mod shards;
 
 use super::{heard, print_json, runtime};
 use crate::cli::{Asked, Cluster};
@@ -180,6 +181,9 @@ fn status(at: &Asked, as_json: bool, lang: Lang) -> Result<(), Failure> {
                 .map(|cell| json!({ "id": cell["id"], "tenants": cell["tenants"], "cluster": cell["cluster"] }))
                 .collect();
         }
+        for member in ["shard", "shards", "edges"].into_iter().filter(|member| !answer[*member].is_null()) {
+            shown[member] = answer[member].clone();
+        }
         print_json(&shown)?;
     }
     for cell in cells.iter().filter(|_| !as_json) {
@@ -205,13 +209,14 @@ fn status(at: &Asked, as_json: bool, lang: Lang) -> Result<(), Failure> {
             }
         }
     }
+    shards::lines(&answer, lang).iter().filter(|_| !as_json).try_for_each(|line| say(line))?;
     if cells.iter().any(|cell| cell["cluster"]["leader"].is_null()) || answer["ready"] != true {
         return Err(Failure::check(
             "this node cannot serve: there is no leader, or the node is unhealthy or has no state yet; if most nodes have lost their \
              data, see `tidegate cluster rebuild`",
         ));
     }
-    Ok(())
+    shards::check(&answer)
 }
 
 fn line(node: &Value, lang: Lang) -> String {

@@ -1,4 +1,4 @@
-// The state of this node, its log and its cluster.
+// The state of this node, its log, its cluster and the other shards.
 
 import type { ComponentChildren, VNode } from "preact";
 import { ok } from "../../api/client";
@@ -25,6 +25,27 @@ interface Member {
 interface CellStatus {
   cell: { committed: number; applied: number; acknowledged_on_disks: number; broken?: unknown; log_failure?: unknown; scrubbed?: { damaged?: unknown[] } };
   cluster?: { leader?: unknown; failure?: unknown; unfit?: unknown; nodes: Member[] };
+}
+
+interface ShardStatus {
+  id: number;
+  region: string | null;
+  state: "ready" | "not_ready" | "silent";
+  tenants: number;
+  nodes: { name: string; ready: boolean }[];
+}
+
+interface EdgeStatus {
+  name: string;
+  region: string | null;
+  connected: boolean;
+}
+
+/** Only in a cluster with shards or edges. */
+export interface ShardsStatus {
+  shard?: number;
+  shards?: ShardStatus[];
+  edges?: EdgeStatus[];
 }
 
 const REFRESH_MS = 5000;
@@ -57,11 +78,34 @@ function Cell({ status: { cell, cluster }, title }: { status: CellStatus; title:
   );
 }
 
+function Shards({ status: { shards, edges = [] } }: { status: ShardsStatus }): VNode | null {
+  if (!shards) return null;
+  const region = { label: t("region"), cell: (one: { region: string | null }) => one.region };
+  const shardColumns: Column<ShardStatus>[] = [
+    { label: t("shard"), cell: ({ id }) => id },
+    region,
+    { label: t("state"), cell: ({ state }) => (state === "silent" ? <Badge tone="bad">{t("no-answer")}</Badge> : readiness(state === "ready")) },
+    { label: t("tab-tenants"), cell: ({ tenants }) => count(tenants) },
+    { label: t("nodes"), cell: ({ nodes }) => <div class="row">{nodes.map(({ name, ready }) => <Badge key={name} tone={ready ? "good" : "bad"}>{name}{t("comma")}{t(ready ? "ready" : "not-ready")}</Badge>)}</div> },
+  ];
+  const edgeColumns: Column<EdgeStatus>[] = [
+    { label: t("name"), cell: ({ name }) => name },
+    region,
+    { label: t("state"), cell: ({ connected }) => <Badge tone={connected ? "good" : "bad"}>{t(connected ? "edge-connected" : "no-answer")}</Badge> },
+  ];
+  return (
+    <>
+      <Card title={t("shards")}><Table caption={t("shards")} columns={shardColumns} rows={shards} /></Card>
+      {edges.length > 0 && <Card title={t("edges")}><Table caption={t("edges")} columns={edgeColumns} rows={edges} /></Card>}
+    </>
+  );
+}
+
 export function Status(): VNode {
   const { data, error } = useLoad(() => ok(staff.GET("/v1/status")), [], REFRESH_MS);
   if (!data) return <Pending title={t("tab-status")} error={error} />;
   const minutes = Math.floor(data.uptime_s / 60);
-  const whole = data as unknown as CellStatus & { cells?: CellStatus[] };
+  const whole = data as unknown as CellStatus & ShardsStatus & { cells?: CellStatus[] };
   return (
     <Page title={t("tab-status")}>
       <Problem error={error} />
@@ -69,10 +113,12 @@ export function Status(): VNode {
         <dl class="system-facts">
           <Fact label={t("name")}>{data.node}</Fact>
           <Fact label={t("state")} id="node-state">{data.draining ? <Badge tone="warn">{t("draining")}</Badge> : readiness(data.ready)}</Fact>
+          {whole.shard && <Fact label={t("shard")}>{whole.shard}</Fact>}
           <Fact label={t("version")}>{data.version}</Fact>
           <Fact label={t("uptime")}>{t("hours-minutes", { hours: Math.floor(minutes / 60), minutes: minutes % 60 })}</Fact>
         </dl>
       </Card>
+      <Shards status={whole} />
       {(whole.cells ?? [whole]).map((status, at) => <Cell status={status} title={whole.cells ? t("cell", { number: at + 1 }) : t("cluster")} />)}
     </Page>
   );

@@ -77,6 +77,9 @@ function stateOf({ state, suspended_since_ms: since }: Tenant): VNode {
   return <><Badge tone={state === "active" ? "good" : "warn"}>{t(`tenant-state-${state}`)}</Badge>{since && <div class="hint">{t("since", { time: dateTime(since) })}</div>}</>;
 }
 
+/** Empty unless the cluster has shards. */
+const shardOf = ({ shard, region }: Tenant & { shard?: number | null; region?: string | null }): string => [shard, region].filter(Boolean).join(" · ");
+
 function AllTenants({ parts }: PageProps): VNode {
   const { data, error, reload } = useLoad(readTenants, []);
   const [doomed, setDoomed] = useState<Tenant>();
@@ -97,7 +100,7 @@ function AllTenants({ parts }: PageProps): VNode {
     const suspend = (): Promise<void> => ok(staff.POST("/v1/tenants/{tenant}/suspend", request)).then(reload);
     const resume = (): Promise<void> => ok(staff.POST("/v1/tenants/{tenant}/resume", request)).then(reload);
     const ask = (): void => actions.ask({ title: named("suspend").label, text: t("suspend-text"), action: t("suspend"), act: suspend });
-    return state !== "deleting" && (
+    return ["active", "suspended"].includes(state) && (
       <>
         <EditButton id={String(tenant)} name={tenantName(entry)} open={() => place.edit(String(tenant))} />
         <IconButton {...named("export")} icon={Download} data-export={tenant} disabled={actions.busy} onClick={() => actions.run(() => exportTenant(tenant))} />
@@ -111,6 +114,7 @@ function AllTenants({ parts }: PageProps): VNode {
   const columns: Column<Tenant>[] = [
     { label: t("name"), cell: (one) => <Named name={tenantName(one)} badges={one.tenant === onScreen.value && <Badge tone="accent">{t("current")}</Badge>} /> },
     { label: t("tenant-id"), cell: ({ tenant }) => tenant },
+    ...(data.some(shardOf) ? [{ label: t("shard"), cell: shardOf }] : []),
     { label: t("status"), cell: stateOf },
     actionColumn(buttons),
   ];
