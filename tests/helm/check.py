@@ -36,9 +36,9 @@ OPTIONS = (
 Manifests = dict[tuple[str, str], Any]
 
 
-def render(values: str) -> Manifests:
-    subprocess.run([HELM, "lint", "--strict", CHART, "--set", values], check=True)
-    manifests = list(yaml.safe_load_all(subprocess.check_output([HELM, "template", "tidegate", CHART, "--set", values])))
+def render(values: str, *more: str) -> Manifests:
+    subprocess.run([HELM, "lint", "--strict", CHART, *more, "--set", values], check=True)
+    manifests = list(yaml.safe_load_all(subprocess.check_output([HELM, "template", "tidegate", CHART, *more, "--set", values])))
     for manifest in manifests:
         kubernetes_validate.validate(manifest, "1.35", strict=True)
     return {(manifest["kind"], manifest["metadata"]["name"]): manifest for manifest in manifests}
@@ -60,12 +60,13 @@ ADDRESSES = leased_addresses()
 
 
 class Pod:
-    """One pod of the StatefulSet, in a directory of its name."""
+    """One pod of a StatefulSet, in a directory of its name."""
 
-    def __init__(self, name: str, spec: dict[str, Any]) -> None:
+    def __init__(self, name: str, template: dict[str, Any]) -> None:
         self.name = name
-        self.volumes = spec["volumes"]
-        [self.container] = spec["containers"]
+        self.labels = template["metadata"]["labels"]
+        self.volumes = template["spec"]["volumes"]
+        [self.container] = template["spec"]["containers"]
         self.process: subprocess.Popen[bytes] | None = None
         self.addresses: dict[str, str] = {}
         self.replacements: dict[str, str] = {}
@@ -132,9 +133,11 @@ class Pod:
 
 
 def create_pods(manifests: Manifests) -> list[Pod]:
-    spec = manifests["StatefulSet", "tidegate"]["spec"]
-    assert spec["podManagementPolicy"] == "Parallel", "the first pod would wait for the others for ever"
-    pods = {f"tidegate-{n}": Pod(f"tidegate-{n}", spec["template"]["spec"]) for n in range(spec["replicas"])}
+    manifests["Secret", "tidegate"] = {"data": {file.name: file.read_text() for file in Path("secrets").iterdir()}}
+    pods = {}
+    for name, spec in ((name, manifest["spec"]) for (kind, name), manifest in manifests.items() if kind == "StatefulSet"):
+        assert spec["podManagementPolicy"] == "Parallel", "the first pod would wait for the others for ever"
+        pods |= {f"{name}-{n}": Pod(f"{name}-{n}", spec["template"]) for n in range(spec["replicas"])}
     for (kind, name), service in manifests.items():
         if kind == "Service" and (target := service["spec"]["selector"].get("statefulset.kubernetes.io/pod-name")):
             [port] = service["spec"]["ports"]
@@ -164,6 +167,37 @@ def check_cluster(pods: list[Pod], manifests: Manifests) -> None:
     assert first.eventually(lambda: first.request(agent))["name"] == "Lin"
 
 
+def check_shards(pods: list[Pod], manifests: Manifests) -> None:
+    def selected(selector: dict[str, str]) -> list[str]:
+        return [pod.name for pod in pods if selector.items() <= pod.labels.items()]
+
+    for (kind, name), manifest in manifests.items():
+        if kind in ("StatefulSet", "PodDisruptionBudget"):
+            own = [pod.name for pod in pods if pod.name.rpartition("-")[0] == name]
+            assert selected(manifest["spec"]["selector"]["matchLabels"]) == own, f"{kind} {name}"
+    assert selected(manifests["Service", "tidegate"]["spec"]["selector"]) == ["tidegate-edge-0"]
+    assert "volumeClaimTemplates" not in manifests["StatefulSet", "tidegate-edge"]["spec"]
+    for pod in pods:
+        pod.start(manifests)
+    for pod in pods:
+        pod.wait_for_probes()
+    edge = pods[-1]
+    edge.eventually(lambda: edge.request("/v1/tenants/2", {"size": "small", "shard": 2}))
+    assert edge.eventually(lambda: edge.request("/v1/tenants/2"))["shard"] == 2
+
+
+def run(check: Callable[[list[Pod], Manifests], None], manifests: Manifests) -> None:
+    pods = create_pods(manifests)
+    version = subprocess.check_output([TIDEGATE, "--version"], text=True).split()[1]
+    assert pods[0].container["image"].endswith(f":{version}"), "update appVersion in Chart.yaml"
+    try:
+        check(pods, manifests)
+    finally:
+        for process in filter(None, (pod.process for pod in pods)):
+            process.kill()
+            process.wait()
+
+
 def main() -> None:
     guide = (ROOT / "docs/operating/kubernetes.md").read_text()
     [script] = [block for block in re.findall(r"```sh\n(.*?)```", guide, re.DOTALL) if "cluster keys" in block]
@@ -172,23 +206,23 @@ def main() -> None:
     values = f"image.repository=registry.example/tidegate,nodeKeys={{{','.join(keys)}}}"
 
     subprocess.run([HELM, "lint", CHART], check=True)
-    for mistake in ("image.repository=", f"nodeKeys={{{keys[0]}}}", "nodeKeys={a,b,c}", "replicas=4"):
+    for mistake in ("image.repository=", f"nodeKeys={{{keys[0]}}}", "nodeKeys={a,b,c}", "replicas=4", "edges.exclusive=true"):
         ran = subprocess.run([HELM, "template", CHART, "--set", values, "--set", mistake], capture_output=True, check=False)
         assert ran.returncode != 0 and mistake.split("=")[0] in ran.stderr.decode(), mistake
     assert ("Ingress", "tidegate") in render(f"{values},{OPTIONS}")
 
-    manifests = render(values)
-    version = subprocess.check_output([TIDEGATE, "--version"], text=True).split()[1]
-    manifests["Secret", "tidegate"] = {"data": {file.name: file.read_text() for file in Path("secrets").iterdir()}}
-    pods = create_pods(manifests)
-    assert pods[0].container["image"].endswith(f":{version}"), "update appVersion in Chart.yaml"
-    try:
-        check_cluster(pods, manifests)
-    finally:
-        for process in filter(None, (pod.process for pod in pods)):
-            process.kill()
-            process.wait()
+    run(check_cluster, render(values))
     print("the chart's three nodes formed a cluster, served without one, and kept their data through a restart")
+
+    subprocess.run([TIDEGATE, "cluster", "init", "sharded", "--helm", "--shards", "2", "--edges", "1"], check=True)
+    os.chdir("sharded")
+    image = "image.repository=registry.example/tidegate"
+    regions = "region=cn,publicUrl=https://cn.example,shards[0].region=eu,shards[0].publicUrl=https://eu.example,edges.region=eu"
+    config = render(f"{image},{regions}", "-f", "values.yaml")["ConfigMap", "tidegate"]["data"]["tidegate.toml"]
+    assert re.findall(r'region = "(\w+)"', config) == ["cn", "eu", "eu"] and config.count("public_url") == 2
+    # Seven nodes would each fill segments of the default size with zeroes.
+    run(check_shards, render(f"{image},env[0].name=TIDEGATE__SEGMENT_MIB", "-f", "values.yaml", "--set-string", "env[0].value=1"))
+    print("two shards and an edge formed a cluster, and the edge passed requests to the second shard")
 
 
 if __name__ == "__main__":

@@ -10,7 +10,22 @@ imagePullSecrets: []
 
 # Required: the key fingerprints of node-0, node-1 and node-2. There is one pod for each; list 3, 5 or 7.
 nodeKeys: []
-# A Secret with node-N.crt, node-N.key, cluster.secret and admin.token. All its files appear beside the configuration.
+# The region of those nodes, which are shard 1, and the address at which its customers reach it.
+region: ""
+publicUrl: ""
+# Further shards. Each needs `id` and `nodeKeys`, the fingerprints of shard-ID-0, shard-ID-1 and so on. It may have its own `cells`,
+# `region`, `publicUrl`, `nodeSelector` and `resources`.
+shards: []
+edges:
+  # The fingerprints of edge-0, edge-1 and so on. There is one pod for each, without a volume.
+  keys: []
+  # Whether the Service sends clients to the edges only. In a running cluster, set it once they are ready.
+  exclusive: false
+  region: ""
+  # Those of the data nodes by default.
+  nodeSelector: {}
+  resources: {}
+# A Secret with each pod's .crt and .key, cluster.secret and admin.token. All its files appear beside the configuration.
 existingSecret: tidegate
 
 # tidegate.toml, without listen, data_dir and [cluster]. The chart adds those, and an [[admin]] named "kubernetes".
@@ -62,7 +77,7 @@ resources:
     cpu: "1"
     memory: 1Gi
 terminationGracePeriodSeconds: 360
-# "required" puts each pod on its own machine. "preferred" also runs on a one-machine trial cluster.
+# "required" puts each pod of a shard on its own machine. "preferred" also runs on a one-machine trial cluster.
 antiAffinity: required
 nodeSelector: {}
 tolerations: []

@@ -15,6 +15,7 @@ use std::io::Write;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
+use tidegate_model::NodeId;
 use tidegate_server::config::{self, Environment};
 use toml_edit::{Array, ArrayOfTables, DocumentMut, Item, Table, value};
 
@@ -26,59 +27,80 @@ const AGAIN: Duration = Duration::from_millis(HEARD_MS + 100);
 pub fn join(
     name: &str,
     (address, key): (&str, &str),
-    is_gateway: bool,
+    (role, shard): (Option<&str>, Option<u32>),
     files: &Listed,
     environment: &Environment,
     lang: Lang,
 ) -> Result<(), Failure> {
+    let shard = shard.filter(|shard| *shard > 1).map(i64::from);
     let add = |nodes: &mut ArrayOfTables| {
         if let Some(known) = nodes.iter().find(|node| is_named(node, name)) {
             let has_key =
                 known.get("keys").and_then(Item::as_array).is_some_and(|keys| keys.iter().any(|k| k.as_str() == Some(key)));
             if has_key && known.get("address").and_then(Item::as_str) == Some(address) {
-                let was_gateway = known.get("role").and_then(Item::as_str) == Some("gateway");
-                ensure!(was_gateway == is_gateway, "\"{name}\" is already listed with another role; remove it first");
+                let old_role = known.get("role").and_then(Item::as_str).filter(|role| *role != "voter");
+                ensure!(old_role == role, "\"{name}\" is already listed with another role; remove it first");
+                let old_shard = known.get("shard").and_then(Item::as_integer).filter(|shard| *shard > 1);
+                ensure!(old_shard == shard, "\"{name}\" is already listed in another shard; remove it first");
                 return Ok(());
             }
             bail!("\"{name}\" is already listed with another address or key; a node with a new key needs a new name");
         }
         let fields = [("name", value(name)), ("address", value(address)), ("keys", value(Array::from_iter([key])))];
-        nodes.push(Table::from_iter(fields.into_iter().chain(is_gateway.then(|| ("role", value("gateway"))))));
+        let place = role.map(|role| ("role", value(role))).into_iter().chain(shard.map(|shard| ("shard", value(shard))));
+        nodes.push(Table::from_iter(fields.into_iter().chain(place)));
         Ok(())
     };
-    let drafts = drafts(files, environment, add)?;
+    let drafts = drafts(files, environment, |text| with_shard(changed(text, add)?, shard))?;
     write(&drafts, files.json, lang)?;
     if files.json {
         return Ok(());
     }
-    if is_gateway {
-        return say(
+    say(match (role, shard) {
+        (Some("edge"), _) => lang.say("then start the edge: it serves at once", "然后启动边缘节点：它会立即开始服务"),
+        (Some(_), _) => {
             lang.say("then start the gateway: it copies all data and then serves", "然后启动网关：它会获得全部数据，随后开始服务")
-        );
+        }
+        (None, Some(_)) => lang.say(
+            "then start the new node; for a new shard, list all its nodes first and start them together",
+            "然后启动新节点；如果是新分片，请先列出它的全部节点，再一起启动",
+        ),
+        (None, None) => lang.say(
+            "then start the new node: it copies all data and then becomes a voter",
+            "然后启动新节点：它会获得全部数据，随后获得投票权",
+        ),
+    })
+}
+
+/// The configuration with a `[[cluster.shard]]` for `shard`, unless it has one.
+fn with_shard(text: String, shard: Option<i64>) -> anyhow::Result<String> {
+    let Some(id) = shard else { return Ok(text) };
+    let mut document: DocumentMut = text.parse()?;
+    let shards = document["cluster"]["shard"].or_insert(Item::ArrayOfTables(ArrayOfTables::new())).as_array_of_tables_mut();
+    let shards = shards.context("its shards are not [[cluster.shard]] tables; edit a list in any other form yourself")?;
+    if shards.iter().all(|known| known.get("id").and_then(Item::as_integer) != Some(id)) {
+        shards.push(Table::from_iter([("id", value(id))]));
     }
-    say(lang.say(
-        "then start the new node: it copies all data and then becomes a voter",
-        "然后启动新节点：它会获得全部数据，随后获得投票权",
-    ))
+    Ok(document.to_string())
 }
 
 pub fn remove(name: &str, files: &Listed, others: &Waits, environment: &Environment, lang: Lang) -> Result<(), Failure> {
-    let mut ids = Vec::new();
-    let mut names = Vec::new();
+    let hex = |id: NodeId| format!("{:016x}", id.0);
+    let (mut ids, mut names, mut strangers, mut is_edge) = (Vec::new(), Vec::new(), Vec::new(), false);
     for file in &files.config {
-        let cluster = config::read_with(file, environment).map_err(Failure::Input)?.cluster;
-        for (member, me) in cluster.iter().flat_map(|cluster| cluster.nodes.iter().map(|member| (member, cluster.me))) {
-            if member.name != name {
-                names.push(member.name.clone());
-            } else if member.id == me {
-                return Err(Failure::Input(anyhow!(
-                    "{} is the configuration of {name}; give those of the remaining nodes",
-                    file.display()
-                )));
-            } else {
-                ids.push(format!("{:016x}", member.id.0));
-            }
+        let Some(cluster) = config::read_with(file, environment).map_err(Failure::Input)?.cluster else { continue };
+        let listed = tidegate_server::internal::listed_nodes(&cluster);
+        names.extend(listed.iter().map(|(known, ..)| known.clone()));
+        let Some(&(_, id, shard)) = listed.iter().find(|(known, ..)| known == name) else { continue };
+        if id == cluster.me {
+            return Err(Failure::Input(anyhow!(
+                "{} is the configuration of {name}; give those of the remaining nodes",
+                file.display()
+            )));
         }
+        ids.push(hex(id));
+        strangers.extend(listed.iter().filter(|(_, _, other)| *other != shard).map(|(_, id, _)| hex(*id)));
+        is_edge = shard.is_none();
     }
     if ids.is_empty() {
         names.sort();
@@ -89,9 +111,16 @@ pub fn remove(name: &str, files: &Listed, others: &Waits, environment: &Environm
         nodes.retain(|node| !is_named(node, name));
         Ok(())
     };
-    let drafts = drafts(files, environment, take_out)?;
-    // Whoever reads the new list stops listening to it at once, while its vote still counts.
-    until_spared(others, |_| ids.clone())?;
+    let drafts = drafts(files, environment, |text| changed(text, take_out))?;
+    if !is_edge {
+        if !strangers.is_empty()
+            && status_of(&others.at)?["cluster"]["node"].as_str().is_some_and(|id| strangers.iter().any(|one| one == id))
+        {
+            return Err(Failure::Input(anyhow!("--at must name a node of the same shard as {name}")));
+        }
+        // Whoever reads the new list stops listening to it at once, while its vote still counts.
+        until_spared(others, |_| ids.clone())?;
+    }
     write(&drafts, files.json, lang)
 }
 
@@ -175,11 +204,11 @@ struct Draft {
 fn drafts(
     files: &Listed,
     environment: &Environment,
-    change: impl Fn(&mut ArrayOfTables) -> anyhow::Result<()>,
+    change: impl Fn(&str) -> anyhow::Result<String>,
 ) -> Result<Vec<Draft>, Failure> {
     let draft = |file: &PathBuf| {
         let before = std::fs::read_to_string(file).context("it cannot be read")?;
-        let text = changed(&before, &change)?;
+        let text = change(&before)?;
         config::read_text(file, &text, environment, &Default::default()).context("the result would be invalid")?;
         anyhow::Ok(Draft { file: file.clone(), text: (text != before).then_some(text) })
     };

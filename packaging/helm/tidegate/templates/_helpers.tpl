@@ -15,3 +15,48 @@ labels:
   app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
   app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
+
+{{/* The label that the pods of all shards and edges have in common. */}}
+{{- define "tidegate.everyPod" -}}
+app.kubernetes.io/part-of: tidegate
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/*
+The StatefulSets as a JSON list: shard 1, the further shards, then the edges. `files` begins the names of their key files.
+A selector cannot change, so shard 1 keeps the chart's own name and the others have theirs.
+*/}}
+{{- define "tidegate.sets" -}}
+{{- $name := include "tidegate.name" . }}
+{{- $first := dict "id" 1 "nodeKeys" .Values.nodeKeys "region" .Values.region "publicUrl" .Values.publicUrl }}
+{{- $sets := list }}
+{{- $ids := list }}
+{{- range prepend .Values.shards $first }}
+{{- $id := int .id }}
+{{- if has $id $ids }}
+{{- fail (printf "shards has the id %d twice" $id) }}
+{{- end }}
+{{- $ids = append $ids $id }}
+{{- if not (has (len .nodeKeys) (list 3 5 7)) }}
+{{- fail (printf "nodeKeys of shard %d must list 3, 5 or 7 fingerprints; create them with `tidegate cluster keys`" $id) }}
+{{- end }}
+{{- $own := dict "suffix" (printf "-shard-%d" $id) "files" (printf "shard-%d" $id) "keys" .nodeKeys }}
+{{- if eq $id 1 }}
+{{- $own = dict "suffix" "" "files" "node" "keys" .nodeKeys }}
+{{- end }}
+{{- $sets = append $sets (merge $own .) }}
+{{- end }}
+{{- if .Values.edges.keys }}
+{{- $sets = append $sets (merge (dict "suffix" "-edge" "files" "edge") .Values.edges) }}
+{{- else if .Values.edges.exclusive }}
+{{- fail "edges.exclusive needs edges.keys" }}
+{{- end }}
+{{- range $sets }}
+{{- $_ := set . "name" (print $name .suffix) }}
+{{- $_ = set . "selector" (dict "app.kubernetes.io/name" (print "tidegate" .suffix) "app.kubernetes.io/instance" $.Release.Name) }}
+{{- if gt (len .name) 52 }}
+{{- fail (printf "the name %s is too long for a StatefulSet; choose a shorter release name" .name) }}
+{{- end }}
+{{- end }}
+{{- toJson $sets }}
+{{- end }}

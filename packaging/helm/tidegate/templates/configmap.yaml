@@ -20,11 +20,35 @@ data:
     # Each pod replaces these two through its environment.
     certificate = "node-0.crt"
     private_key = "node-0.key"
-    {{- range $index, $key := .Values.nodeKeys }}
+    {{- range $set := include "tidegate.sets" . | fromJsonArray }}
+    {{- if and .id (or .suffix .region .publicUrl) }}
+
+    [[cluster.shard]]
+    id = {{ int .id }}
+    {{- with .cells }}
+    cells = {{ int . }}
+    {{- end }}
+    {{- with .region }}
+    region = {{ quote . }}
+    {{- end }}
+    {{- with .publicUrl }}
+    public_url = {{ quote . }}
+    {{- end }}
+    {{- end }}
+    {{- range $index, $key := .keys }}
 
     [[cluster.node]]
-    name = "{{ $name }}-{{ $index }}"
-    address = "{{ $name }}-peer-{{ $index }}:7400"
+    name = "{{ $set.name }}-{{ $index }}"
+    address = "{{ $set.name }}-peer-{{ $index }}:7400"
     keys = [{{ quote $key }}]
+    {{- if not $set.id }}
+    role = "edge"
+    {{- with $set.region }}
+    region = {{ quote . }}
+    {{- end }}
+    {{- else if $set.suffix }}
+    shard = {{ int $set.id }}
+    {{- end }}
+    {{- end }}
     {{- end }}
   {{- merge (dict "policy.toml" .Values.policy) .Values.files | toYaml | nindent 2 }}

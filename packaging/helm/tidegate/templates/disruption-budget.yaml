@@ -1,9 +1,12 @@
+{{- range include "tidegate.sets" . | fromJsonArray }}
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "tidegate.name" . }}
-  {{- include "tidegate.metadata" . | nindent 2 }}
+  name: {{ .name }}
+  {{- include "tidegate.metadata" $ | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {{- include "tidegate.selector" . | nindent 6 }}
+    matchLabels: {{ toJson .selector }}
+{{- end }}
