@@ -3,7 +3,7 @@
 //! Everything between nodes is encrypted, and both sides are proven by their keys. What is said over the transport is the router's
 //! matter.
 
-use crate::config::Membership;
+use crate::config::{Membership, Node};
 use anyhow::{Context, anyhow, ensure};
 use parking_lot::RwLock;
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,6 +31,39 @@ pub struct Carrier {
     names: RwLock<BTreeMap<NodeId, String>>,
     /// The other nodes' addresses, as they are listed.
     addresses: RwLock<BTreeMap<NodeId, String>>,
+    outsiders: Arc<RwLock<BTreeMap<NodeId, Outsider>>>,
+    /// For requests of this node to itself. The transport owns the services.
+    services: RwLock<BTreeMap<u8, Weak<dyn Service>>>,
+}
+
+/// A listed node that is not of this node's shard.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Outsider {
+    OtherShard,
+    Edge,
+}
+
+impl Outsider {
+    /// A shard's log, keys and files are for its own nodes alone.
+    fn may_ask(self, service: ServiceId) -> bool {
+        match service {
+            ServiceId::Shards | ServiceId::Sockets => true,
+            ServiceId::Moves | ServiceId::Administration => self == Self::OtherShard,
+            _ => false,
+        }
+    }
+}
+
+/// A service that refuses the nodes which may not ask it.
+struct Guarded(Arc<RwLock<BTreeMap<NodeId, Outsider>>>, Arc<dyn Service>);
+
+impl Service for Guarded {
+    fn serve(&self, from: NodeId, request: Request) -> BoxFuture<Result<Vec<u8>, Refused>> {
+        if self.0.read().get(&from).is_some_and(|outsider| !outsider.may_ask(request.service)) {
+            return Box::pin(std::future::ready(Err(Refused::Unknown)));
+        }
+        self.1.serve(from, request)
+    }
 }
 
 /// The pause between two look-ups of a node that is not connected.
@@ -66,8 +99,10 @@ impl Wire for Carrier {
 
 impl Transport for Carrier {
     fn serve(&self, id: ServiceId, service: Arc<dyn Service>) {
-        let is_brief = matches!(id, ServiceId::Raft | ServiceId::Control | ServiceId::Cell | ServiceId::Blob);
-        self.wire.serve(id, if is_brief { service } else { Arc::new(OnRuntime(self.clients.clone(), service)) });
+        let is_brief = matches!(id, ServiceId::Raft | ServiceId::Control | ServiceId::Cell | ServiceId::Blob | ServiceId::Shards);
+        let service: Arc<dyn Service> = if is_brief { service } else { Arc::new(OnRuntime(self.clients.clone(), service)) };
+        self.services.write().insert(id as u8, Arc::downgrade(&service));
+        self.wire.serve(id, Arc::new(Guarded(Arc::clone(&self.outsiders), service)));
     }
 
     fn consensus_runtime(&self) -> Option<Handle> {
@@ -123,34 +158,58 @@ pub fn log_directory(dir: &Path, is_member: bool) -> anyhow::Result<PathBuf> {
 }
 
 fn allowed(membership: &Membership) -> AllowList {
-    let keys = membership.nodes.iter().flat_map(|member| member.keys.iter().map(|key| (*key, member.id)));
+    let keys = membership.layout.nodes.iter().flat_map(|member| member.keys.iter().map(|key| (*key, member.id)));
     keys.fold(AllowList::new(), |allow, (key, node)| allow.allow(key, node))
 }
 
-/// Has a running node know another list: whom it trusts and calls, and who is to vote.
-pub async fn list(membership: &Membership, link: &Link, cells: &Cells) -> anyhow::Result<()> {
-    link.carrier.meet(membership);
+/// Tells a running node's cells who is to vote. The transport must have met the nodes.
+pub(crate) fn list(membership: &Membership, cells: &Cells) {
     for cluster in cells.all().iter().filter_map(NodeHandle::cluster) {
         cluster.list(membership.nodes.iter().map(|member| member.id).collect());
     }
-    Ok(())
 }
 
 impl Carrier {
-    /// Trusts and calls the listed nodes, and no others.
-    fn meet(self: &Arc<Self>, membership: &Membership) {
-        let (wire, mut addresses) = (&self.wire, self.addresses.write());
-        let is_listed = |node: &NodeId| membership.nodes.iter().any(|member| member.id == *node);
+    pub(crate) fn wire(&self) -> &NodeWire {
+        &self.wire
+    }
+
+    /// Runs a task on the consensus runtime, until the node's [`Link`] is dropped.
+    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        self.consensus.spawn(task);
+    }
+
+    /// A request to any node, this one included.
+    pub(crate) async fn ask(&self, node: NodeId, request: Request, deadline: Millis) -> Result<Vec<u8>, WireError> {
+        if node != self.wire.node() {
+            return self.wire.request(node, request, deadline).await;
+        }
+        let service = self.services.read().get(&(request.service as u8)).and_then(Weak::upgrade);
+        let answer = service.ok_or(WireError::Refused(Refused::Unknown))?.serve(node, request);
+        let answer = tokio::time::timeout(Duration::from_millis(deadline.0), answer).await;
+        answer.map_err(|_| WireError::TimedOut)?.map_err(WireError::Refused)
+    }
+
+    /// Trusts and calls the listed nodes, and no others. Edges do not call each other.
+    pub(crate) fn meet(self: &Arc<Self>, membership: &Membership) {
+        let (wire, mut addresses, all) = (&self.wire, self.addresses.write(), &membership.layout.nodes);
+        let is_listed = |node: &NodeId| all.iter().any(|member| member.id == *node);
         let _entered = self.consensus.enter();
+        // Before a new node is trusted. One that has gone stays, in case a request of its is still on the way.
+        let mut outsiders = self.outsiders.write();
+        outsiders.retain(|node, _| !is_listed(node));
+        let outsider = |node: &Node| (node.id, if node.shard.is_some() { Outsider::OtherShard } else { Outsider::Edge });
+        outsiders.extend(all.iter().filter(|node| node.shard.is_none() || node.shard != membership.shard).map(outsider));
+        drop(outsiders);
         wire.allow(allowed(membership));
         wire.peers().into_iter().map(|peer| peer.node).filter(|node| !is_listed(node)).for_each(|node| wire.forget(node));
         addresses.retain(|node, _| is_listed(node));
-        for member in membership.nodes.iter().filter(|member| member.id != membership.me) {
+        for member in all.iter().filter(|member| member.id != membership.me && member.shard.or(membership.shard).is_some()) {
             if addresses.insert(member.id, member.address.clone()).as_ref() != Some(&member.address) {
                 self.consensus.spawn(find(Arc::downgrade(self), member.id, member.address.clone()));
             }
         }
-        self.names.write().extend(membership.nodes.iter().map(|member| (member.id, member.name.clone())));
+        self.names.write().extend(all.iter().map(|member| (member.id, member.name.clone())));
         // A removed gateway stays in the set: until the cells have the new list, it would pass for a voter.
         let mut gateways = self.gateways.write();
         gateways.retain(|node| !is_listed(node));
@@ -181,7 +240,8 @@ async fn find(carrier: Weak<Carrier>, node: NodeId, address: String) {
     }
 }
 
-async fn connect(membership: &Membership) -> anyhow::Result<Link> {
+/// Starts the node's transport.
+pub(crate) async fn connect(membership: &Membership) -> anyhow::Result<Link> {
     let identity = Identity::read(&membership.key_files.0, &membership.key_files.1).context("this node's key")?;
     let now = SystemTime::now().duration_since(UNIX_EPOCH).context("the system clock is set before 1970")?;
     let incarnation = u64::try_from(now.as_millis())?;
@@ -199,6 +259,8 @@ async fn connect(membership: &Membership) -> anyhow::Result<Link> {
         gateways: RwLock::default(),
         names: RwLock::default(),
         addresses: RwLock::default(),
+        outsiders: Arc::default(),
+        services: RwLock::default(),
     });
     carrier.meet(membership);
     Ok(Link { carrier, _runtime: runtime })
@@ -215,4 +277,33 @@ async fn resolve(address: &str) -> anyhow::Result<SocketAddr> {
 pub fn entropy() -> anyhow::Result<u64> {
     let bytes = crate::system::random()?;
     Ok(u64::from_le_bytes(bytes[..8].try_into()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use futures_util::FutureExt;
+    use tidegate_model::CellId;
+
+    struct Open;
+
+    impl Service for Open {
+        fn serve(&self, _: NodeId, _: Request) -> BoxFuture<Result<Vec<u8>, Refused>> {
+            Box::pin(std::future::ready(Ok(Vec::new())))
+        }
+    }
+
+    #[test]
+    fn only_a_shards_own_nodes_reach_its_log_and_its_stores() {
+        let outsiders = BTreeMap::from([(NodeId(2), Outsider::OtherShard), (NodeId(3), Outsider::Edge)]);
+        let guarded = Guarded(Arc::new(RwLock::new(outsiders)), Arc::new(Open));
+        let all: Vec<ServiceId> = (0..=u8::MAX).filter_map(ServiceId::from_number).collect();
+        let answered = |node| -> Vec<ServiceId> {
+            let ask = |service| guarded.serve(NodeId(node), Request { service, cell: CellId(1), body: Vec::new() });
+            all.iter().copied().filter(|service| matches!(ask(*service).now_or_never(), Some(Ok(_)))).collect()
+        };
+        assert_eq!(answered(1), all);
+        assert_eq!(answered(2), [ServiceId::Shards, ServiceId::Moves, ServiceId::Sockets, ServiceId::Administration]);
+        assert_eq!(answered(3), [ServiceId::Shards, ServiceId::Sockets]);
+    }
 }

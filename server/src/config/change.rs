@@ -1,11 +1,12 @@
 //! What a reload would do: the difference of two checked configurations, or why it needs a restart.
 //!
 //! Tenants, with all that belongs to them, are `crate::server`'s to compare and apply. Of the node's own settings it can take a new
-//! log level, other administration tokens, the rules and roles of sign-in, desks' origins and the list of nodes. Any other is named
-//! and refuses the reload as a whole, so that nobody believes half of a file.
+//! log level, other administration tokens, the rules and roles of sign-in, desks' origins and the lists of nodes and shards. Any other
+//! is named and refuses the reload as a whole, so that nobody believes half of a file.
 
 use super::file::DeskSettings;
-use super::{Checked, Membership, SingleSignOn};
+use super::{Checked, Layout, Membership, SingleSignOn};
+use tidegate_model::TenantId;
 use tidegate_router::admission::AdmissionConfig;
 
 /// What a reload does.
@@ -21,8 +22,10 @@ pub struct Change {
     pub sign_in: bool,
     /// Whether other pages may open desks.
     pub desk_origins: bool,
-    /// The cluster, when its list of nodes changed.
+    /// The cluster, when its nodes, its shards or the file's tenants and their names changed.
     pub nodes: Option<Membership>,
+    /// Whether its nodes or shards are among that.
+    pub has_other_nodes: bool,
 }
 
 /// The difference from `old` to `new`.
@@ -52,8 +55,9 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
     differs("[webhooks]", old.webhooks != new.webhooks);
     differs("log.format", old.log.1 != new.log.1);
     differs("[traces], or the headers that it names,", old.traces != new.traces);
-    let fixed_part =
-        |cluster: &Option<Membership>| cluster.clone().map(|membership| Membership { nodes: Vec::new(), ..membership });
+    let fixed_part = |cluster: &Option<Membership>| {
+        cluster.clone().map(|membership| Membership { nodes: Vec::new(), layout: Layout::default(), ..membership })
+    };
     differs(
         "[cluster] (other than its list of nodes), or a file that it names,",
         fixed_part(&old.cluster) != fixed_part(&new.cluster),
@@ -69,9 +73,13 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
     differs("[web]", old.web != new.web);
     let limits = |desk: &DeskSettings| DeskSettings { origins: Vec::new(), ..*desk };
     differs("[desk] (other than its origins)", limits(&old.desk) != limits(&new.desk));
-    differs("a tenant's cell", old.homes.iter().any(|(tenant, cell)| new.homes.get(tenant).is_some_and(|now| now != cell)));
+    let shard = |checked: &Checked, tenant: &TenantId| Some(checked.cluster.as_ref()?.layout.tenants.get(tenant)?.shard);
+    let mut in_same_shard = old.homes.iter().filter(|(tenant, _)| shard(old, tenant) == shard(new, tenant));
+    differs("a tenant's cell", in_same_shard.any(|(tenant, cell)| new.homes.get(tenant).is_some_and(|now| now != cell)));
     let map = |checked: &Checked| checked.oidc.as_ref().map(|oidc| oidc.config.map.clone());
+    let lists = |checked: &Checked| checked.cluster.as_ref().map(|own| (own.layout.nodes.clone(), own.layout.shards.clone()));
     let found = Change {
+        has_other_nodes: lists(old) != lists(new),
         sign_in: old.sign_in != new.sign_in || map(old) != map(new),
         desk_origins: old.desk.origins != new.desk.origins,
         egress: old.bounds.egress != new.bounds.egress,

@@ -6,7 +6,7 @@
 
 use super::cluster::Membership;
 use super::file::{
-    Admin, Agent, DeskSettings, EventSettings, File, Files, LogFormat, OnConflict, Role, Size, Tenant, WebSettings, WebhookSettings,
+    Admin, Agent, DeskSettings, EventSettings, File, Files, LogFormat, OnConflict, Role, Tenant, WebSettings, WebhookSettings,
 };
 use super::layers::{Environment, Path as Field, Places, layers};
 use crate::ai::AiConfig;
@@ -19,7 +19,8 @@ use std::path::{Path, PathBuf};
 use tidegate_answers::review::Reviewer;
 use tidegate_channels::channel::Check;
 use tidegate_core::policy;
-use tidegate_model::limits::{Limits, NAME_BYTES_MAX};
+use tidegate_model::internal::ShardId;
+use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::policy::{AgentProfile, Policy, Requirement};
 use tidegate_model::{CellId, Level, Millis, SeatId, TenantId};
 use tidegate_router::auth::{self, AdminGrant, Admins};
@@ -45,6 +46,8 @@ pub struct Checked {
     pub prefault_bytes: u64,
     /// The longest downtime that the wall clock is believed about.
     pub max_downtime: Millis,
+    /// API tokens of each tenant, and node-wide ones.
+    pub(crate) api_tokens_max: u64,
     /// TLS, trusted proxies, connection limits and timeouts.
     pub http: super::HttpSettings,
     /// Admission control.
@@ -158,6 +161,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
     }
     let ranges = [
         (Field::key("max_downtime_days"), file.max_downtime_days, 1, 36_500, "days"),
+        (Field::key("api_tokens_max"), file.api_tokens_max, 1, 65_536, "tokens"),
         (Field::key("prefault_mib"), file.prefault_mib, 0, 1 << 20, "MiB"),
         (Field::key("events").then("retain_mib"), file.events.retain_mib, 64, 1 << 20, "MiB"),
         (Field::key("events").then("retain_days"), file.events.retain_days, 1, 3_650, "days"),
@@ -199,9 +203,10 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
     }
     let oidc = super::people::read_oidc(base, &file, faults);
     let traces = super::traces::read_traces(base, file.traces.as_ref(), faults);
-    let cluster = super::cluster::read_cluster(base, file.cluster.as_ref(), faults);
+    let cluster = super::cluster::read_cluster(base, &file, &accounts, faults);
     let homes = super::cluster::read_homes(&file, faults);
-    if file.tenant.is_empty() {
+    let may_have_none = cluster.as_ref().is_some_and(|cluster| cluster.shard != Some(ShardId::FIRST));
+    if file.tenant.is_empty() && !may_have_none {
         let problem = "at least one [[tenant]] is needed; see `tidegate config example`";
         faults.add(&Field::key("tenant"), "tenant", problem);
     }
@@ -217,6 +222,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         segment_bytes: file.segment_mib.saturating_mul(1 << 20),
         retain: if file.retain_gib == 0 { Retain::All } else { Retain::Bytes(file.retain_gib.saturating_mul(1 << 30)) },
         max_downtime: Millis(file.max_downtime_days.saturating_mul(86_400_000)),
+        api_tokens_max: file.api_tokens_max,
         prefault_bytes: file.prefault_mib.saturating_mul(1 << 20),
         http: super::http::read_http(base, file.http, faults),
         events: file.events,
@@ -421,13 +427,10 @@ fn read_tenant(
     let machines = super::ai::read_ai(base, tenant, tenant_at, &policy, faults);
     let config = TenantConfig {
         id,
-        limits: match tenant.size {
-            Size::Small => Limits::SMALL,
-            Size::Large => Limits::LARGE,
-        },
+        limits: tenant.size.unwrap_or_default().limits(),
         accounts: profiles,
         policy: Some(text),
-        agents: tenant.agent.iter().map(profile).chain(machines.iter().map(AiConfig::profile)).collect(),
+        agents: tenant.agent.iter().map(profile).chain(machines.iter().flat_map(AiConfig::profiles)).collect(),
     };
     ai.extend(machines);
     Some(config)

@@ -7,19 +7,18 @@
 use super::check::Faults;
 use super::file::{Cluster, File, NodeRole};
 use super::layers::Path as Field;
+use super::shards::{self, Layout, Node};
+use crate::channels::Accounts;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tidegate_core::SEM_VERSION;
+use tidegate_model::internal::ShardId;
 use tidegate_model::{CellId, NodeId, TenantId};
 use tidegate_router::cluster::CELLS_MAX;
 use tidegate_wire::{Identity, KeyId};
 
-/// Voters of a cluster at most.
-const NODES_MAX: usize = 7;
-/// Gateways at most: the leader sends the whole log to each.
-const GATEWAYS_MAX: usize = 24;
 /// The largest `batch_ms`. An input at a follower can wait three times as long, and admission control acts at 100 ms.
 const BATCH_MS_MAX: u64 = 20;
 /// The shortest secret.
@@ -36,16 +35,31 @@ pub struct Membership {
     pub listen: String,
     /// Certificate and private key.
     pub key_files: (PathBuf, PathBuf),
-    /// Every node, this one included.
+    /// The nodes of its shard, this one included; none on an edge.
     pub nodes: Vec<Member>,
     /// Behind the tokens of customers and agents, on every node.
     pub secret: Vec<u8>,
     /// The newest version of the deciding code that it decides by.
     pub decides: u32,
-    /// So many cells.
+    /// The number of its shard's cells; 0 on an edge.
     pub cells: u32,
     /// The time between two batches of a busy log.
     pub(crate) batch_spacing: Duration,
+    /// Its shard; none on an edge.
+    pub(crate) shard: Option<ShardId>,
+    /// All shards and nodes.
+    pub(crate) layout: Layout,
+}
+
+impl Membership {
+    pub(crate) fn is_edge(&self) -> bool {
+        self.shard.is_none()
+    }
+
+    /// This node's name.
+    pub(crate) fn name(&self) -> &str {
+        self.layout.node(self.me).map_or("", |node| &node.name)
+    }
 }
 
 /// A node of a cluster.
@@ -66,12 +80,12 @@ pub struct Member {
 /// The cell of each tenant.
 pub(super) fn read_homes(file: &File, faults: &mut Faults<'_>) -> BTreeMap<TenantId, CellId> {
     for (index, tenant) in file.tenant.iter().enumerate() {
-        let problem = match &file.cluster {
+        let problem = match file.cluster.as_ref().map(|cluster| shards::cells_for(cluster, tenant)) {
             None if tenant.cell != 1 => {
                 "a standalone node has one cell; more cells need [cluster], which may list a single node".to_owned()
             }
-            Some(Cluster { cells, .. }) if !(1..=(*cells).max(1)).contains(&tenant.cell) => {
-                format!("must be 1 to {cells}, found {}; `cells` in [cluster] sets the number of cells", tenant.cell)
+            Some((cells, table)) if !(1..=cells.max(1)).contains(&tenant.cell) => {
+                format!("must be 1 to {cells}, found {}; `cells` in {table} sets the number of cells", tenant.cell)
             }
             _ => continue,
         };
@@ -81,8 +95,11 @@ pub(super) fn read_homes(file: &File, faults: &mut Faults<'_>) -> BTreeMap<Tenan
 }
 
 /// The cluster as the node needs it.
-pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut Faults<'_>) -> Option<Membership> {
-    let cluster = cluster?;
+pub(super) fn read_cluster(base: &Path, file: &File, accounts: &Accounts, faults: &mut Faults<'_>) -> Option<Membership> {
+    let Some(cluster) = &file.cluster else {
+        shards::refuse_on_standalone(&file.tenant, faults);
+        return None;
+    };
     let at = Field::key("cluster");
     let mut nodes = Vec::new();
     let (mut ids, mut names, mut addresses) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
@@ -103,8 +120,9 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
                 if !ids.insert(id) {
                     faults.add(&at.then("keys"), "cluster.node.keys", "another node has the same first key");
                 }
-                let is_gateway = node.role == NodeRole::Gateway;
-                nodes.push(Member { name: node.name.clone(), id, address: node.address.clone(), keys, is_gateway });
+                let (name, address, region) = (node.name.clone(), node.address.clone(), node.region.clone());
+                let (shard, is_gateway) = (shards::shard_of_node(node), node.role == NodeRole::Gateway);
+                nodes.push(Node { id, name, address, keys, shard, region, is_gateway });
             }
             Ok(_) => faults.add(
                 &at.then("keys"),
@@ -114,17 +132,7 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
             Err(error) => faults.add(&at.then("keys"), "cluster.node.keys", error),
         }
     }
-    let gateways = cluster.node.iter().filter(|node| node.role == NodeRole::Gateway).count();
-    if gateways > GATEWAYS_MAX {
-        faults.add(&at.then("node"), "cluster.node", format!("expected at most {GATEWAYS_MAX} gateways, found {gateways}"));
-    }
-    if !(1..=NODES_MAX).contains(&(cluster.node.len() - gateways)) {
-        faults.add(
-            &at.then("node"),
-            "cluster.node",
-            format!("expected 1 to {NODES_MAX} nodes that vote; three nodes survive the loss of one"),
-        );
-    }
+    let layout = shards::read_layout(cluster, nodes, &file.tenant, accounts, faults);
     if !(1..=CELLS_MAX).contains(&cluster.cells) {
         faults.add(&at.then("cells"), "cluster.cells", format!("must be 1 to {CELLS_MAX}, found {}", cluster.cells));
     }
@@ -148,7 +156,7 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
     };
     let secret = secret(base, cluster, &at, faults);
     let own = own?;
-    let Some(me) = nodes.iter().find(|node| node.keys.contains(&own)) else {
+    let Some(me) = layout.nodes.iter().find(|node| node.keys.contains(&own)) else {
         faults.add(&at.then("certificate"), "cluster.certificate", format!("its key {own} is not listed in any [[cluster.node]]"));
         return None;
     };
@@ -166,8 +174,11 @@ pub(super) fn read_cluster(base: &Path, cluster: Option<&Cluster>, faults: &mut 
     }
     let digest: [u8; 32] = Sha256::digest(cluster.name.as_bytes()).into();
     let id = u64::from_le_bytes(digest[..8].try_into().ok()?);
-    let (cells, batch_spacing) = (cluster.cells, Duration::from_millis(cluster.batch_ms));
-    Some(Membership { cluster: id, me: me.id, listen, key_files, nodes, secret: secret?, decides, cells, batch_spacing })
+    let (me, shard, batch_spacing) = (me.id, me.shard, Duration::from_millis(cluster.batch_ms));
+    let cells = shard.and_then(|shard| layout.shard(shard)).map_or(0, |shard| shard.cells);
+    let member = |Node { id, name, address, keys, is_gateway, .. }| Member { name, id, address, keys, is_gateway };
+    let nodes = layout.nodes.iter().filter(|node| shard.is_some() && node.shard == shard).cloned().map(member).collect();
+    Some(Membership { cluster: id, me, listen, key_files, nodes, secret: secret?, decides, cells, batch_spacing, shard, layout })
 }
 
 fn secret(base: &Path, cluster: &Cluster, at: &Field, faults: &mut Faults<'_>) -> Option<Vec<u8>> {

@@ -25,7 +25,7 @@ pub struct File {
     /// Address to listen on, as HOST:PORT; port 0 picks a free port.
     #[serde(default = "listen")]
     pub listen: String,
-    /// The node's data directory; relative to this file.
+    /// The node's data directory; relative to this file. An edge does not use it.
     pub data_dir: PathBuf,
     /// Size of each log segment, in MiB: 1 to 1024.
     #[serde(default = "segment_mib")]
@@ -44,6 +44,10 @@ pub struct File {
     #[serde(default = "max_downtime_days")]
     #[schemars(range(min = 1, max = 36500))]
     pub max_downtime_days: u64,
+    /// API tokens that each tenant may have, and node-wide ones: 1 to 65536. Sessions do not count. Changes apply on reload.
+    #[serde(default = "api_tokens_max")]
+    #[schemars(range(min = 1, max = 65536))]
+    pub(crate) api_tokens_max: u64,
     /// TLS, trusted proxies, connection limits and timeouts.
     #[serde(default)]
     pub http: super::HttpSettings,
@@ -128,6 +132,10 @@ const fn admission_weight() -> u32 {
     1
 }
 
+const fn api_tokens_max() -> u64 {
+    tidegate_router::auth::TOKENS_MAX as u64
+}
+
 const fn max_downtime_days() -> u64 {
     90
 }
@@ -166,9 +174,28 @@ pub struct Cluster {
     #[serde(default = "batch_ms")]
     #[schemars(range(min = 0, max = 20))]
     pub(crate) batch_ms: u64,
+    /// Groups of nodes that each hold some of the tenants. Shard 1 exists without a table.
+    #[serde(default)]
+    pub(crate) shard: Vec<ClusterShard>,
     /// Every node, this one included.
     #[serde(default)]
     pub node: Vec<ClusterNode>,
+}
+
+/// A shard: 1 to 7 voters, and any gateways, that hold the same tenants.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ClusterShard {
+    /// Its number: 1 to 64.
+    #[schemars(range(min = 1, max = 64))]
+    pub(crate) id: u32,
+    /// Its number of cells: 1 to 64. The default is `cells` of `[cluster]`.
+    #[schemars(range(min = 1, max = 64))]
+    pub(crate) cells: Option<u32>,
+    /// The region that its nodes are in, such as `eu`: lower-case letters, digits and -.
+    pub(crate) region: Option<String>,
+    /// Where clients reach it, as `https://HOST[:PORT][/PATH]`. Nodes of other regions send its tenants' clients there.
+    pub(crate) public_url: Option<String>,
 }
 
 /// A node of a cluster.
@@ -182,21 +209,27 @@ pub struct ClusterNode {
     /// Key fingerprints, as printed by `tidegate cluster keys`. The first is the node's permanent identity. To replace a key, first
     /// add the new one on every node.
     pub keys: Vec<String>,
-    /// Whether it votes.
+    /// Whether it votes, and whether it holds data.
     #[serde(default)]
-    pub role: NodeRole,
+    pub(crate) role: NodeRole,
+    /// The shard that it belongs to; 1 by default. An edge belongs to none.
+    #[schemars(range(min = 1, max = 64))]
+    pub(crate) shard: Option<u32>,
+    /// The region of an edge. Other nodes are in their shard's.
+    pub(crate) region: Option<String>,
 }
 
 /// What a node does in its cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
-pub enum NodeRole {
+pub(crate) enum NodeRole {
     /// Serves clients, counts towards the majority and may lead.
     #[default]
     Voter,
     /// Serves clients and follows the log. No commit waits for it, and it never leads.
     Gateway,
+    /// Holds clients' connections for all shards, and no data.
+    Edge,
 }
 
 /// The journal of platform events.
@@ -419,10 +452,18 @@ pub struct Tenant {
     /// Its name, which the console and the API show.
     #[serde(default)]
     pub(crate) name: Option<String>,
-    /// How much it has room for. This counts only when the tenant is created.
+    /// How much it has room for. The default is `large`. A smaller tenant grows to this size at start or reload; none shrinks.
     #[serde(default)]
-    pub(crate) size: Size,
-    /// The cell that the tenant is in: 1 to `cells` of `[cluster]`. Change it with `tidegate cluster move`.
+    pub(crate) size: Option<Size>,
+    /// The shard that the tenant is created in. The default is the first of its region, or else 1. Change it with
+    /// `tidegate cluster move`.
+    #[serde(default)]
+    #[schemars(range(min = 1, max = 64))]
+    pub(crate) shard: Option<u32>,
+    /// The region that its content stays in. It cannot be changed once it is set.
+    #[serde(default)]
+    pub(crate) region: Option<String>,
+    /// The cell that the tenant is in: 1 to `cells` of its shard. Change it with `tidegate cluster move`.
     #[serde(default = "one_cell")]
     #[schemars(range(min = 1, max = 64))]
     pub cell: u32,

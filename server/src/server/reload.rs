@@ -6,6 +6,7 @@
 
 use super::Server;
 use super::apply::{Applied, FromFile};
+use super::provision::local_ai;
 use crate::channels::Registry;
 use crate::config::{self, Change, Checked, Environment};
 use crate::resources::Declared;
@@ -14,7 +15,6 @@ use futures_util::future::BoxFuture;
 use std::path::PathBuf;
 use tidegate_router::audit::Actor;
 use tidegate_router::auth::Role;
-use tidegate_router::internal::create_tenant_in;
 use tidegate_router::internal::declared::replace_sign_in;
 
 /// Why a reload did not go through.
@@ -93,10 +93,14 @@ impl Reloader {
         if !conflicts.is_empty() {
             return Err(ReloadError::Refused(anyhow!(conflicts.join("\n"))));
         }
+        if let Some((shards, cluster)) = server.shards.as_ref().zip(next.cluster.as_ref()) {
+            shards.check_reload(&cluster.layout).map_err(ReloadError::Refused)?;
+        }
         let mut others = server.admission.reload(&next.http).await.map_err(ReloadError::Refused)?;
         self.apply(&change, &next, server).await.map_err(ReloadError::Halfway)?;
-        let created = create_tenants(&next, server).await.map_err(ReloadError::Halfway)?;
-        crate::ai::hand_over_removed(&server.cells, &self.current.ai, &next.ai).await;
+        let created = server.provisioner.declare(&next).await.map_err(ReloadError::Halfway)?;
+        let ai = local_ai(self.current.ai.clone(), server.shards.as_deref().map(|shards| &**shards));
+        crate::ai::hand_over_removed(&server.cells, &ai, &next.ai).await;
         let mut applied = server.apply(FromFile::of(&next)).await;
         let (resources, failures) = server.resources.declare(Declared::of(&next)).await;
         server.closer.follow(&next.tenants).await;
@@ -132,21 +136,14 @@ impl Reloader {
         if let Some((level, set)) = change.level.as_ref().zip(self.set_log_level.as_ref()) {
             set(level);
         }
-        if let Some((membership, wire)) = change.nodes.as_ref().zip(server.wire.as_ref()) {
-            crate::cluster::list(membership, wire, &server.cells).await?;
+        if let Some((membership, shards)) = change.nodes.as_ref().zip(server.shards.as_ref()) {
+            shards.list_again(membership);
+            if change.has_other_nodes {
+                crate::cluster::list(membership, &server.cells);
+            }
         }
         Ok(())
     }
-}
-
-/// Creates the file's tenants that the node lacks, and counts them.
-async fn create_tenants(next: &Checked, server: &Server) -> anyhow::Result<usize> {
-    let (cells, mut created) = (&server.cells, 0);
-    for tenant in next.tenants.iter().filter(|tenant| !cells.of(tenant.id).has_tenant(tenant.id) && !cells.is_deleted(tenant.id)) {
-        let is_new = create_tenant_in(cells, next.homes[&tenant.id], tenant.clone()).await;
-        created += usize::from(is_new.with_context(|| format!("tenant {} was not created; reload again", tenant.id.0))?);
-    }
-    Ok(created)
 }
 
 fn said(others: Vec<String>, change: &Change, applied: &Applied) -> String {
@@ -155,7 +152,7 @@ fn said(others: Vec<String>, change: &Change, applied: &Applied) -> String {
         change.tokens.then(|| "administration tokens".to_owned()),
         change.sign_in.then(|| "sign-in".to_owned()),
         change.desk_origins.then(|| "the origins of desks".to_owned()),
-        change.nodes.as_ref().map(|cluster| format!("the list of {} nodes", cluster.nodes.len())),
+        change.nodes.as_ref().filter(|_| change.has_other_nodes).map(|all| format!("the list of {} nodes", all.layout.nodes.len())),
         change.level.as_ref().map(|level| format!("log level {level:?}")),
     ];
     let done = applied.changes().into_iter().chain(parts.into_iter().flatten()).chain(others).collect::<Vec<_>>().join(", ");

@@ -3,6 +3,7 @@
 //! Whoever changed one tells the others before he answers; who was away learns it when shelves are compared. How rows are joined is the
 //! table's matter (`tidegate_store::auth`).
 
+use super::documents::Written;
 use super::{Asked, COMPARE_FIRST, Kind};
 use crate::Cluster;
 use futures_util::StreamExt;
@@ -107,6 +108,6 @@ impl Cluster {
         let Some((shelf, name)) = self.inner.depot.tokens.get().cloned().zip(token_name(id)) else { return false };
         let read = tokio::task::spawn_blocking(move || shelf.read(&[name])).await;
         let Ok(objects) = read else { return false };
-        self.ask_all(Asked::Tell(objects), true).await.is_some()
+        self.tell_all(Asked::Tell(objects.clone()), Written::Tokens(objects)).await
     }
 }
