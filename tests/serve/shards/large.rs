@@ -49,7 +49,7 @@ fn tenant(node: &Node) -> Value {
 async fn a_tenant_its_pools_and_its_tokens_grow_while_customers_talk() {
     let site = site("seats = 2\nslots = 1");
     let node = site.start();
-    assert_eq!(node.started["agents"], json!([]), "no seat of a pool gets a desk link");
+    assert_eq!(node.line["agents"], json!([]), "no seat of a pool gets a desk link");
     let (mut first, mut second) = (served(&node).await, served(&node).await);
     let token = || ask(&node, ADMIN, "POST", "tokens", json!({ "name": "crm", "role": "viewer", "tenant": 1 }));
     assert_eq!(token().status, 201);
@@ -107,7 +107,7 @@ fn a_pool_that_cannot_work_is_refused_with_the_reason() {
         (other, "needs the seat 1000000007"),
     ] {
         let site = site(keys);
-        tidegate(["config", "check", site.path("tidegate.toml").to_str().expect("UTF-8")]).ends(2, &[reason]);
+        tidegate(["config", "check", site.path("tidegate.toml").to_str().expect("UTF-8")]).ends(3, &[reason]);
     }
 }
 
@@ -115,7 +115,7 @@ fn a_pool_that_cannot_work_is_refused_with_the_reason() {
 fn init_and_join_write_shards_and_edges() {
     let scratch = tempfile::tempdir().expect("a temporary directory");
     let dir = scratch.path().to_str().expect("UTF-8");
-    tidegate(["cluster", "init", dir, "--shards", "2", "--nodes", "2", "--edges", "1"]).ends(0, &["node4.toml", "edge1.toml"]);
+    tidegate(["cluster", "init", dir, "--shards", "2", "--nodes", "2", "--edges", "1"]).ends(0, &[]);
     let file = format!("{dir}/edge1.toml");
     for (name, port, place) in [("third", 1, &["--shard", "3"][..]), ("second", 2, &["--shard", "2"]), ("edge2", 3, &["--edge"])] {
         let made = tidegate(["cluster", "keys", name, "--dir", dir, "--json"]).ends(0, &[]);

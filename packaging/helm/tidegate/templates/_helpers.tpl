@@ -25,13 +25,14 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{/*
 The StatefulSets as a JSON list: shard 1, the further shards, then the edges. `files` begins the names of their key files.
 A selector cannot change, so shard 1 keeps the chart's own name and the others have theirs.
+`--reuse-values` leaves out the defaults of values that an older chart lacked.
 */}}
 {{- define "tidegate.sets" -}}
 {{- $name := include "tidegate.name" . }}
 {{- $first := dict "id" 1 "nodeKeys" .Values.nodeKeys "region" .Values.region "publicUrl" .Values.publicUrl }}
 {{- $sets := list }}
 {{- $ids := list }}
-{{- range prepend .Values.shards $first }}
+{{- range prepend (.Values.shards | default list) $first }}
 {{- $id := int .id }}
 {{- if has $id $ids }}
 {{- fail (printf "shards has the id %d twice" $id) }}
@@ -46,9 +47,9 @@ A selector cannot change, so shard 1 keeps the chart's own name and the others h
 {{- end }}
 {{- $sets = append $sets (merge $own .) }}
 {{- end }}
-{{- if .Values.edges.keys }}
+{{- if (.Values.edges).keys }}
 {{- $sets = append $sets (merge (dict "suffix" "-edge" "files" "edge") .Values.edges) }}
-{{- else if .Values.edges.exclusive }}
+{{- else if (.Values.edges).exclusive }}
 {{- fail "edges.exclusive needs edges.keys" }}
 {{- end }}
 {{- range $sets }}

@@ -10,7 +10,7 @@ spec:
   type: {{ .Values.service.type }}
   # The console pages through the audit log, which each node keeps for itself.
   sessionAffinity: ClientIP
-  {{- if or (eq (len $sets) 1) .Values.edges.exclusive }}
+  {{- if or (eq (len $sets) 1) (.Values.edges).exclusive }}
   selector: {{ toJson (last $sets).selector }}
   {{- else }}
   selector: {{- include "tidegate.everyPod" . | nindent 4 }}
