@@ -143,10 +143,9 @@ mod nightly {
     async fn resident_kib(count: usize) -> u64 {
         let site = site(&format!("seats = {count}"));
         let node = site.start();
-        let ready = || {
-            get(&node, ADMIN, "~/seats")["seats"].as_array().map(|all| all.iter().filter(|one| one["presence"] == "ready").count())
-        };
-        until("every seat", || ready().filter(|ready| *ready == count));
+        let none_is = |presence| get(&node, ADMIN, &format!("~/seats?presence={presence}&max=1"))["seats"] == json!([]);
+        until("every seat to be ready", || ["signed_out", "paused"].into_iter().all(none_is).then_some(()));
+        assert_eq!(get(&node, ADMIN, "~/seats")["of"], count);
         is_answered(&mut served(&node).await).await;
         let status = std::fs::read_to_string(format!("/proc/{}/status", node.pid())).expect("a process");
         let field = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.split_whitespace().next());
