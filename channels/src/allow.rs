@@ -8,8 +8,8 @@ use tidegate_model::name::symbol;
 /// The names that a visitor may use. The default allows none.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Names {
-    any: bool,
-    symbols: BTreeSet<u64>,
+    pub(crate) any: bool,
+    pub(crate) symbols: BTreeSet<u64>,
 }
 
 impl Names {

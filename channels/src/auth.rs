@@ -239,7 +239,8 @@ pub fn system_clock() -> Clock {
 pub struct TokenAuthority {
     keys: KeyRing,
     clock: Clock,
-    epoch: Arc<dyn Fn() -> u64 + Send + Sync>,
+    /// The epoch of a tenant's desk tokens; none where only another node can judge it.
+    epoch: Arc<dyn Fn(TenantId) -> Option<u64> + Send + Sync>,
 }
 
 impl fmt::Debug for TokenAuthority {
@@ -251,17 +252,21 @@ impl fmt::Debug for TokenAuthority {
 impl TokenAuthority {
     /// An authority over a ring.
     pub fn new(keys: KeyRing, clock: Clock) -> Self {
-        Self { keys, clock, epoch: Arc::new(|| 0) }
+        Self { keys, clock, epoch: Arc::new(|_| Some(0)) }
     }
 
     /// Desk tokens hold only for as long as `epoch` gives the number that it gave when they were issued.
     #[must_use]
     pub fn with_epoch(self, epoch: Arc<dyn Fn() -> u64 + Send + Sync>) -> Self {
+        self.with_tenant_epochs(Arc::new(move |_| Some(epoch())))
+    }
+
+    pub(crate) fn with_tenant_epochs(self, epoch: Arc<dyn Fn(TenantId) -> Option<u64> + Send + Sync>) -> Self {
         Self { epoch, ..self }
     }
 
-    fn desk_header(&self) -> Header {
-        let (mut header, epoch) = (Header::new(Algorithm::HS256), (self.epoch)());
+    fn desk_header(&self, tenant: TenantId) -> Header {
+        let (mut header, epoch) = (Header::new(Algorithm::HS256), (self.epoch)(tenant).unwrap_or(0));
         if epoch != 0 {
             header.extras.insert(EPOCH, epoch);
         }
@@ -326,7 +331,7 @@ impl Authenticator for TokenAuthority {
         let claims: DeskClaims = self.keys.check(token, DESK)?;
         self.in_time(claims.exp)?;
         let epoch = jsonwebtoken::decode_header(token).ok().and_then(|header| header.extras.get::<u64>(EPOCH).ok()?);
-        if epoch.unwrap_or(0) != (self.epoch)() {
+        if (self.epoch)(TenantId(claims.tenant)).is_some_and(|current| current != epoch.unwrap_or(0)) {
             return Err(AuthError::Expired);
         }
         let seat = SeatId(u64::try_from(hex(&claims.seat, 16)?).map_err(|_| AuthError::Malformed)?);
@@ -351,11 +356,11 @@ impl DeskTokens for TokenAuthority {
     }
 
     fn desk_token_of(&self, grant: &AgentGrant, generation: u32, life_s: u64) -> Result<String, AuthError> {
-        self.keys.sign_with(self.desk_header(), &self.desk_claims(grant, generation, life_s))
+        self.keys.sign_with(self.desk_header(grant.tenant), &self.desk_claims(grant, generation, life_s))
     }
 
     fn desk_session(&self, grant: &AgentGrant, generation: u32, life_s: u64, renewable_s: u64) -> Result<String, AuthError> {
-        let mut header = self.desk_header();
+        let mut header = self.desk_header(grant.tenant);
         header.extras.insert(RENEWABLE_UNTIL, (self.clock)().saturating_add(renewable_s));
         self.keys.sign_with(header, &self.desk_claims(grant, generation, life_s))
     }

@@ -5,22 +5,46 @@
 //! an unknown symbol is shown as `#` and sixteen hexadecimal digits. It also knows which seats are AI agents', because whoever reads their words
 //! is told so. Lookups are for display only; no decision reads them.
 
-use dashmap::{DashMap, DashSet};
+use dashmap::DashMap;
 use parking_lot::Mutex;
-use std::collections::{BTreeMap, HashMap};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tidegate_model::name::symbol;
 use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::{ReasonName, SeatId, TenantId, Timestamp};
+use tokio::sync::Notify;
 
 /// Names that the table holds at most, beside those that it was made with.
 pub const NAMES_MAX: usize = 4_096;
 
-#[derive(Debug)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Timeline {
     is_ai_now: bool,
     changes: Vec<Timestamp>,
+}
+
+/// A tenant's AI agents.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct AiSeats {
+    now: BTreeSet<SeatId>,
+    /// Sorted by seat.
+    timelines: Vec<(SeatId, Timeline)>,
+}
+
+/// What a table knows of one tenant, for the table of a node outside that tenant's shard.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct TenantNames {
+    declared: Vec<String>,
+    ai: AiSeats,
+}
+
+/// Who says what a table holds of a tenant. While the tenant moves, both do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Origin {
+    ThisNode,
+    Copy,
 }
 
 #[derive(Debug)]
@@ -42,13 +66,17 @@ pub struct NameTable {
     configured: HashMap<u64, Arc<str>>,
     /// Each text, and how many tenants declare it.
     declared: DashMap<u64, (Arc<str>, usize)>,
-    by_tenant: DashMap<TenantId, Vec<u64>>,
+    by_tenant: DashMap<(TenantId, Origin), Vec<u64>>,
     learned: DashMap<u64, Learned>,
     uses: AtomicU64,
-    ai: DashSet<(TenantId, SeatId)>,
-    timelines: DashMap<TenantId, Box<[(SeatId, Timeline)]>>,
+    ai: DashMap<TenantId, AiSeats>,
+    /// Of other shards' tenants. It goes before `ai`, which this node empties when a tenant leaves.
+    copied_ai: DashMap<TenantId, AiSeats>,
     /// Only of tenants whose host reports every change to their agents.
     agents: DashMap<TenantId, AgentNames>,
+    /// The tenants of this node that changed since [`Self::changed_tenants`] last resolved.
+    changed: Mutex<BTreeSet<TenantId>>,
+    has_changed: Notify,
 }
 
 impl NameTable {
@@ -77,10 +105,15 @@ impl NameTable {
 
     /// Keeps these names for as long as the tenant declares them. Those that it declared before become learned ones.
     pub(crate) fn declare(&self, tenant: TenantId, names: &[String]) {
+        self.declare_from((tenant, Origin::ThisNode), names);
+        self.note_change(tenant);
+    }
+
+    fn declare_from(&self, source: (TenantId, Origin), names: &[String]) {
         for name in names {
             self.declared.entry(symbol(name)).or_insert_with(|| (Arc::from(name.as_str()), 0)).1 += 1;
         }
-        let before = self.by_tenant.insert(tenant, names.iter().map(|name| symbol(name)).collect());
+        let before = self.by_tenant.insert(source, names.iter().map(|name| symbol(name)).collect());
         for old in before.into_iter().flatten() {
             let unused = self.declared.remove_if_mut(&old, |_, (_, tenants)| {
                 *tenants -= 1;
@@ -128,25 +161,58 @@ impl NameTable {
 
     /// A seat is an AI agent's.
     pub fn mark_ai(&self, tenant: TenantId, seat: SeatId) {
-        self.ai.insert((tenant, seat));
+        if self.ai.entry(tenant).or_default().now.insert(seat) {
+            self.note_change(tenant);
+        }
     }
 
     pub(crate) fn unmark_ai(&self, tenant: TenantId, seat: SeatId) {
-        self.ai.remove(&(tenant, seat));
+        if self.ai.get_mut(&tenant).is_some_and(|mut seats| seats.now.remove(&seat)) {
+            self.note_change(tenant);
+        }
+    }
+
+    fn ai_seats<T>(&self, tenant: TenantId, read: impl FnOnce(&AiSeats) -> T) -> Option<T> {
+        self.copied_ai.get(&tenant).or_else(|| self.ai.get(&tenant)).map(|seats| read(&seats))
     }
 
     /// Whether a seat is an AI agent's.
     pub fn is_ai(&self, tenant: TenantId, seat: SeatId) -> bool {
-        self.ai.contains(&(tenant, seat))
+        self.ai_seats(tenant, |seats| seats.now.contains(&seat)).unwrap_or(false)
     }
 
     pub(crate) fn set_ai_timelines(&self, tenant: TenantId, seats: AiTimelines) {
-        if seats.is_empty() {
-            self.timelines.remove(&tenant);
-        } else {
-            let seats = seats.into_iter().map(|(seat, (is_ai_now, changes))| (seat, Timeline { is_ai_now, changes }));
-            self.timelines.insert(tenant, seats.collect());
+        let seats = seats.into_iter().map(|(seat, (is_ai_now, changes))| (seat, Timeline { is_ai_now, changes }));
+        self.ai.entry(tenant).or_default().timelines = seats.collect();
+        self.note_change(tenant);
+    }
+
+    fn note_change(&self, tenant: TenantId) {
+        self.changed.lock().insert(tenant);
+        self.has_changed.notify_one();
+    }
+
+    /// Waits for changes to this node's own tenants. For one caller.
+    pub(crate) async fn changed_tenants(&self) -> BTreeSet<TenantId> {
+        self.has_changed.notified().await;
+        std::mem::take(&mut *self.changed.lock())
+    }
+
+    /// What this node itself has said of a tenant.
+    pub(crate) fn export(&self, tenant: TenantId) -> TenantNames {
+        let symbols = self.by_tenant.get(&(tenant, Origin::ThisNode)).map(|symbols| symbols.value().clone()).unwrap_or_default();
+        let declared = symbols.iter().filter_map(|symbol| Some(self.declared.get(symbol)?.0.to_string())).collect();
+        TenantNames { declared, ai: self.ai.get(&tenant).map(|seats| seats.value().clone()).unwrap_or_default() }
+    }
+
+    /// Takes what a tenant's shard has exported, or with none forgets it.
+    pub(crate) fn import(&self, tenant: TenantId, names: Option<&TenantNames>) {
+        self.declare_from((tenant, Origin::Copy), names.map(|names| names.declared.as_slice()).unwrap_or_default());
+        match names {
+            Some(names) => drop(self.copied_ai.insert(tenant, names.ai.clone())),
+            None => drop(self.copied_ai.remove(&tenant)),
         }
+        self.agents.insert(tenant, AgentNames::default());
     }
 
     /// Take it before asking the router: an answer that a change overtakes is then stored where nobody looks.
@@ -156,16 +222,17 @@ impl NameTable {
 
     pub(crate) fn reset_agent_names(&self, tenant: TenantId) {
         self.agents.insert(tenant, AgentNames::default());
+        self.note_change(tenant);
     }
 
     /// Whether an AI agent had the seat when it wrote an item of this time.
     pub(crate) fn was_ai(&self, tenant: TenantId, seat: SeatId, at: Timestamp) -> bool {
-        let known = self.timelines.get(&tenant).and_then(|seats| {
-            let (_, timeline) = &seats[seats.binary_search_by_key(&seat, |(seat, _)| *seat).ok()?];
+        let known = self.ai_seats(tenant, |AiSeats { timelines, .. }| {
+            let (_, timeline) = &timelines[timelines.binary_search_by_key(&seat, |(seat, _)| *seat).ok()?];
             let later = timeline.changes.iter().filter(|change| **change >= at).count();
             Some(timeline.is_ai_now != (later % 2 == 1))
         });
-        known.unwrap_or_else(|| self.is_ai(tenant, seat))
+        known.flatten().unwrap_or_else(|| self.is_ai(tenant, seat))
     }
 
     /// How many names it holds.
@@ -207,6 +274,26 @@ mod tests {
         assert!(knows("shared") && knows("own"));
         flood();
         assert!(knows("shared") && !knows("own"));
+    }
+
+    #[test]
+    fn a_copy_outlasts_what_the_node_forgets_of_a_tenant_that_left() {
+        let (table, tenant, seat) = (NameTable::default(), TenantId(1), SeatId(9));
+        table.declare(tenant, &["sales".into()]);
+        table.mark_ai(tenant, seat);
+        table.set_ai_timelines(tenant, BTreeMap::from([(seat, (true, vec![Timestamp(50)]))]));
+        table.import(tenant, Some(&table.export(tenant)));
+        table.declare(tenant, &[]);
+        table.unmark_ai(tenant, seat);
+        table.set_ai_timelines(tenant, BTreeMap::new());
+        (0..2 * NAMES_MAX).for_each(|i| table.learn(&format!("n{i}")));
+        assert_eq!(table.text(symbol("sales")).as_deref(), Some("sales"));
+        assert!(
+            table.is_ai(tenant, seat) && table.was_ai(tenant, seat, Timestamp(60)) && !table.was_ai(tenant, seat, Timestamp(40))
+        );
+        assert_eq!(table.export(tenant), TenantNames::default(), "a copy is not passed on");
+        table.import(tenant, None);
+        assert!(!table.is_ai(tenant, seat));
     }
 
     #[test]

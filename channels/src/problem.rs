@@ -11,6 +11,9 @@ use tidegate_model::output::Refusal;
 use tidegate_model::port::{AuthError, BlobError, PortError};
 use tidegate_model::problem as table;
 
+/// A released [`Problem`] has no room for this one's further members, so its `field` carries them as JSON.
+const WRONG_REGION: &str = "wrong-region";
+
 /// A problem.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Problem {
@@ -32,7 +35,11 @@ impl From<&Problem> for tidegate_http::Problem {
     fn from(problem: &Problem) -> Self {
         let Problem { slug, title, status, detail, field, retry_after } = problem.clone();
         let status = status.try_into().unwrap_or(axum::http::StatusCode::INTERNAL_SERVER_ERROR);
-        Self { slug, status, title, detail, field: field.map(Into::into), retry_after, more: serde_json::Map::new() }
+        let (field, more) = match field {
+            Some(members) if slug == WRONG_REGION => (None, serde_json::from_str(&members).unwrap_or_default()),
+            field => (field.map(Into::into), serde_json::Map::new()),
+        };
+        Self { slug, status, title, detail, field, retry_after, more }
     }
 }
 
@@ -50,9 +57,10 @@ impl Serialize for Problem {
 }
 
 impl Problem {
-    fn from_details(problem: tidegate_http::Problem) -> Self {
-        let tidegate_http::Problem { slug, status, title, detail, field, retry_after, more: _ } = problem;
-        Self { slug, title, status: status.as_u16(), detail, field: field.map(Into::into), retry_after }
+    pub(crate) fn from_details(problem: tidegate_http::Problem) -> Self {
+        let tidegate_http::Problem { slug, status, title, detail, field, retry_after, more } = problem;
+        let field = if slug == WRONG_REGION { serde_json::to_string(&more).ok() } else { field.map(Into::into) };
+        Self { slug, title, status: status.as_u16(), detail, field, retry_after }
     }
 
     /// A problem of the table, without field. A slug without a row (a test looks for them) is a fault of ours: 500.

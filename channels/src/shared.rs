@@ -4,6 +4,7 @@
 
 mod admitted;
 pub(crate) mod inboxes;
+pub(crate) mod placement;
 
 use crate::bucket::Bucket;
 use crate::config::{Config, ConfigError, WebLimits, origin_allowed};
@@ -15,8 +16,9 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header, request};
 use dashmap::DashMap;
 use inboxes::{Inboxes, LiveInbox};
 use parking_lot::RwLock;
-use std::sync::Arc;
+use placement::Placement;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tidegate_model::port::{AgentGrant, AuthError, Authenticator, CustomerGrant, Ingress, PortError, SeatPort};
 use tidegate_model::{ConversationId, Millis, TenantId, Timestamp};
@@ -36,6 +38,8 @@ pub struct Shared {
     /// A customer's posts and file transfers count against one rate.
     pub(crate) rates: Rates,
     pub(crate) admitted: Admitted,
+    /// Only in a cluster.
+    pub(crate) placement: OnceLock<Arc<dyn Placement>>,
     started: Instant,
 }
 
@@ -105,6 +109,7 @@ impl Shared {
             inboxes: Arc::new(Inboxes::take_from(&mut config)),
             desk_origins: RwLock::new(std::mem::take(&mut config.desk_origins)),
             admitted: Admitted::default(),
+            placement: OnceLock::new(),
             started: Instant::now(),
             config,
         }))
@@ -113,6 +118,16 @@ impl Shared {
     /// The inboxes that are served.
     pub fn inboxes(&self) -> Arc<Inboxes> {
         Arc::clone(&self.inboxes)
+    }
+
+    /// Lets this node serve the tenants of other shards. Only the first call counts.
+    pub fn place_with(&self, placement: Arc<dyn Placement>) {
+        self.placement.get_or_init(|| placement);
+    }
+
+    /// Refuses a tenant that this node may not serve, or not yet.
+    pub(crate) fn check_placement(&self, tenant: TenantId) -> Result<(), Problem> {
+        self.placement.get().map_or(Ok(()), |placement| placement.check(tenant).map_err(Problem::from_details))
     }
 
     /// Lets the pages of the inboxes' origins call the routes of customers.
@@ -203,6 +218,7 @@ impl Shared {
 
     /// The inbox of a grant if it exists and takes this origin, and whether the customer may write to it.
     pub(crate) fn check_grant(&self, grant: &CustomerGrant, origin: Option<&str>) -> Result<(Arc<LiveInbox>, bool), Problem> {
+        self.check_placement(grant.tenant)?;
         self.ingress.check_active(grant.tenant).map_err(|error| Problem::port(&error))?;
         let live = self.inbox_of(grant)?;
         self.check_origin(&live.inbox.origins, origin)?;
@@ -222,6 +238,18 @@ impl Shared {
     /// Checks an agent's token, and that the agent was not disabled or removed since; with the token's generation.
     pub(crate) async fn admit_agent(&self, token: &str) -> Result<(AgentGrant, Option<u32>), Problem> {
         let (grant, generation) = self.auth.agent_with_generation(token).map_err(|error| self.bad_token(error))?;
+        let mut placed = self.check_placement(grant.tenant);
+        // A node that has just started, or has just learned of a shard, hears from it within moments.
+        for _ in 0..40 {
+            if !placed.as_ref().is_err_and(|problem| problem.retry_after.is_some()) {
+                break;
+            }
+            tokio::time::sleep(Duration::from_millis(50)).await;
+            placed = self.check_placement(grant.tenant);
+            // The shard's epoch may only now be known.
+            self.auth.agent(token).map_err(|error| self.bad_token(error))?;
+        }
+        placed?;
         self.check_generation(&grant, generation).await?;
         Ok((grant, generation))
     }

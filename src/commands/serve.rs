@@ -21,6 +21,7 @@ use tidegate_router::auth::Role;
 use tidegate_router::http::{Rate, RateLimits};
 use tidegate_server::channels::web::Web;
 use tidegate_server::config::{self, Checked, Environment};
+use tidegate_server::internal::Edge;
 use tidegate_server::system::random_token;
 use tidegate_server::{Account, ReloadError, Server, backup};
 use tokio::signal::unix::{SignalKind, signal};
@@ -56,6 +57,12 @@ pub fn run(args: &Serve, environment: Environment, lang: Lang) -> Result<(), Fai
              [[tenant.wechat]]";
         return Err(Failure::Input(anyhow!(problem)));
     }
+    if let Some(path) = args.config.as_ref().filter(|_| Edge::is_configured(&checked)) {
+        if args.smtp.is_some() || args.sip.is_some() {
+            return Err(Failure::Input(anyhow!("an edge has no SMTP or SIP listener; leave out --smtp and --sip")));
+        }
+        return Ok(runtime()?.block_on(serve_edge(args, checked, path, environment, lang))?);
+    }
     let platform = args.wechat_sim.then(Platform::start).transpose()?;
     platform.iter().try_for_each(|platform| platform.add_account(&mut checked))?;
     let dir = match (&args.dir, &args.config) {
@@ -90,9 +97,9 @@ async fn serve(
     lang: Lang,
 ) -> anyhow::Result<()> {
     let logs = Logs::start(&checked.log.0, checked.log.1);
-    let machines: Vec<_> = checked.ai.iter().map(|ai| (ai.tenant, ai.seat)).collect();
+    let machines = checked.ai.len();
     let seats = checked.tenants.iter().flat_map(|t| t.agents.iter().map(|(seat, p)| (t.id, *seat, p.name.clone())));
-    let seats: Vec<_> = seats.filter(|(tenant, seat, _)| !machines.contains(&(*tenant, *seat))).collect();
+    let seats: Vec<_> = seats.filter(|(tenant, seat, _)| checked.people.contains_key(&(*tenant, *seat))).collect();
     let first_tenant = checked.tenants.first().map(|tenant| tenant.id);
     let mut inboxes: Vec<String> = checked.accounts.of::<Web>().into_iter().map(|(account, _)| account.name).collect();
     let tenants = checked.tenants.iter().map(|t| t.id).collect();
@@ -137,7 +144,7 @@ async fn serve(
     if args.json {
         let line = json!({
             "address": base, "data_dir": dir.path(), "recovered": recovered(&server),
-            "admin_token": drawn, "inboxes": inboxes, "agents": agents, "ai": machines.len(), "wechat_phone": phone,
+            "admin_token": drawn, "inboxes": inboxes, "agents": agents, "ai": machines, "wechat_phone": phone,
             "smtp": smtp, "smtp_sink": sink, "sip": server.listener("sip"), "sips": server.listener("sips"),
             "first_admin_link": first_admin,
         });
@@ -189,6 +196,39 @@ async fn serve(
     Ok(())
 }
 
+/// An edge has no data directory, draws no token and prints no agent's link.
+async fn serve_edge(args: &Serve, checked: Checked, path: &Path, environment: Environment, lang: Lang) -> anyhow::Result<()> {
+    let logs = Logs::start(&checked.log.0, checked.log.1);
+    let mut terminate = signal(SignalKind::terminate()).context("signals")?;
+    let mut hang_up = signal(SignalKind::hangup()).context("signals")?;
+    let mut edge = Edge::start(checked, path.to_owned(), environment, args.listen.clone()).await?;
+    let base = edge.base();
+    if args.json {
+        println!("{}", json!({ "address": base, "role": "edge" }));
+    } else {
+        println!("{} {base}", lang.say("serving as an edge on", "边缘节点服务地址"));
+    }
+    supervise::ready(&base);
+    let _watchdog = supervise::watchdog_of_runtime();
+    loop {
+        tokio::select! {
+            result = tokio::signal::ctrl_c() => break result.context("signals")?,
+            _ = terminate.recv() => break,
+            () = edge.drain_requested() => break,
+            _ = hang_up.recv() => {
+                supervise::reloading();
+                report_reload(edge.reload(|level| logs.set(level)).await, lang);
+                supervise::ready(&base);
+            }
+        }
+    }
+    supervise::stopping();
+    eprintln!("{}", lang.say("draining", "正在下线"));
+    edge.drain().await?;
+    eprintln!("{}", lang.say("stopped; nothing acknowledged was lost", "已停止；已确认的内容均未丢失"));
+    Ok(())
+}
+
 /// A reload; whatever it says, the node goes on.
 async fn reload(is_configured: bool, server: &Server, lang: Lang) {
     if !is_configured {
@@ -196,7 +236,12 @@ async fn reload(is_configured: bool, server: &Server, lang: Lang) {
         return;
     }
     supervise::reloading();
-    match server.reload().await {
+    report_reload(server.reload().await, lang);
+    supervise::ready(&server.base());
+}
+
+fn report_reload(result: Result<String, ReloadError>, lang: Lang) {
+    match result {
         Ok(done) => eprintln!("{} {done}", lang.say("reloaded:", "已重载：")),
         Err(error) => {
             let said = match error {
@@ -206,7 +251,6 @@ async fn reload(is_configured: bool, server: &Server, lang: Lang) {
             eprintln!("{said}\n{}", l10n::errors(&error.to_string(), lang));
         }
     }
-    supervise::ready(&server.base());
 }
 
 /// Entries that the start found, of all cells.

@@ -23,6 +23,8 @@ pub struct LiveInbox {
     pub(crate) brand: Brand,
     /// Stays true when the identity keys are removed: a conversation that somebody signed in to is still theirs.
     pub(crate) has_sign_in: bool,
+    /// Whether a line of another shard offers click-to-call here. This node's own lines are asked directly.
+    pub(crate) offers_calls: bool,
     is_replaced: watch::Sender<bool>,
 }
 
@@ -37,6 +39,7 @@ impl LiveInbox {
             mails_replies,
             brand: Brand::default(),
             has_sign_in,
+            offers_calls: false,
             is_replaced: watch::Sender::new(false),
         }
     }
@@ -164,7 +167,8 @@ impl Inboxes {
         self.0.read().by_name.get(name).cloned()
     }
 
-    pub(crate) fn of(&self, tenant: TenantId, account: AccountId) -> Option<Arc<LiveInbox>> {
+    /// The inbox of an account.
+    pub fn of(&self, tenant: TenantId, account: AccountId) -> Option<Arc<LiveInbox>> {
         self.0.read().tenants.get(&tenant)?.inbox(account).cloned()
     }
 

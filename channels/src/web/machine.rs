@@ -327,6 +327,10 @@ impl Machine {
                     self.phase = Phase::Resuming { admission, after };
                 }
             }
+            Err(problem) if problem.retry_after.is_some() => {
+                self.refuse(None, &problem);
+                self.close(close::TRY_LATER, "try again later");
+            }
             Err(problem) => self.on_denied(&problem),
         }
     }

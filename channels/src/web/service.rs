@@ -165,7 +165,8 @@ impl WebService {
             opens_at: closure.and_then(|closure| closure.opens_at).map(|at| at.0),
             takes_messages: closure.map(|closure| closure.takes_messages),
             staffed: if hours.is_some() { self.is_staffed(grant, queue).await } else { None },
-            call: self.call_offers.get().is_some_and(|offers| offers.read().as_ref().is_some_and(|offers| offers(grant))),
+            call: self.shared.inboxes.of(grant.tenant, grant.account).is_some_and(|live| live.offers_calls)
+                || self.call_offers.get().is_some_and(|offers| offers.read().as_ref().is_some_and(|offers| offers(grant))),
         };
         let opens_in = closure.and_then(|closure| Some(Millis(closure.opens_at?.0.saturating_sub(closure.at.0) + HOURS_FOR.0)));
         Found::Availability { availability, opens_in }

@@ -56,8 +56,12 @@ pub(super) async fn open(
     if called.as_ref().is_some_and(|called| called.chars().any(char::is_control)) {
         return Err(Problem::field("name", "name must have no control characters"));
     }
+    if let Some(placement) = shared.placement.get().filter(|_| shared.inboxes.account(&name).is_none()) {
+        placement.wait_for_inbox(&name).await.map_err(Problem::from_details)?;
+    }
     let live = find_inbox(shared, &name, origin)?;
     let inbox = &live.inbox;
+    shared.check_placement(inbox.tenant)?;
     if from_visitor.as_deref().is_some_and(|visitor| identity.is_none() || anonymous(Some(visitor)).is_err()) {
         return Err(Problem::field("from_visitor", "from_visitor must be the visitor of an earlier session, sent with identity"));
     }

@@ -3,13 +3,15 @@
 use super::web::{Web, WebInbox};
 use super::{Accounts, Configured};
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, OnceLock};
-use tidegate_channels::channel::{Channel, Host};
+use tidegate_channels::channel::{Channel, Running};
 use tidegate_channels::config::ConfigError;
-use tidegate_channels::internal::{self, DeskService, FileService, Inboxes, Shared, WebService};
+use tidegate_channels::internal::{self, DeskService, FileService, InboxCopy, Inboxes, Placement, Shared, WebService};
 use tidegate_channels::provider::Account;
-use tidegate_channels::{Config, Handle, NameTable};
+use tidegate_channels::{Config, Handle, NameTable, TokenAuthority};
+use tidegate_model::port::{Ingress, SeatPort};
 use tidegate_model::{AccountId, TenantId};
 
 /// Their shared state, and the service of each once it has started.
@@ -31,21 +33,33 @@ struct InboxFollower {
 #[derive(Default, PartialEq)]
 struct Served {
     inboxes: Vec<(Account, WebInbox)>,
+    /// In their place, for another shard's tenant.
+    copies: Vec<InboxCopy>,
     others: BTreeMap<AccountId, String>,
 }
+
+/// The same as it travels to the nodes outside the tenant's shard.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct AccountsCopy {
+    pub(crate) inboxes: Vec<InboxCopy>,
+    pub(crate) others: Vec<(AccountId, String)>,
+}
+
+/// The ports by which customers and desks reach their tenants.
+pub(crate) type SocketPorts = (Arc<dyn Ingress>, Arc<dyn SeatPort>);
 
 impl Sockets {
     /// `adjust` sets the node's limits, and what desks need from the rest of the server.
     pub(crate) fn new(
         accounts: &Accounts,
-        host: &Host,
+        (ingress, seats): SocketPorts,
+        authority: Arc<TokenAuthority>,
         names: Arc<NameTable>,
         adjust: impl FnOnce(&mut Config),
     ) -> Result<Arc<Self>, ConfigError> {
-        let mut config = Config::new(Vec::new(), host.authority.clone(), names);
-        config.blobs = host.ports.blobs.clone();
+        let mut config = Config::new(Vec::new(), authority.clone(), names);
         adjust(&mut config);
-        let shared = Shared::new(config, host.ports.ingress.clone(), host.seats.clone(), host.authority.clone())?;
+        let shared = Shared::new(config, ingress, seats, authority)?;
         let follower = InboxFollower { inboxes: shared.inboxes(), served: Mutex::default() };
         let mut tenants = BTreeMap::<TenantId, Accounts>::new();
         for one in &accounts.0 {
@@ -64,6 +78,36 @@ impl Sockets {
         self.follower.serve(tenant, accounts);
     }
 
+    /// The same for a tenant of another shard.
+    pub(crate) fn serve_copy(&self, tenant: TenantId, copy: &AccountsCopy) {
+        let (copies, others) = (copy.inboxes.clone(), copy.others.iter().cloned().collect());
+        self.follower.set(tenant, Served { inboxes: Vec::new(), copies, others });
+    }
+
+    /// A copy of the accounts that [`Self::serve`] was just given.
+    pub(crate) fn copy(&self, tenant: TenantId, accounts: &Accounts) -> AccountsCopy {
+        let lines = accounts.0.iter().filter(|one| one.section == tidegate_voice::Voice::SECTION);
+        let callers: Vec<_> = lines.filter_map(|line| line.settings["click_to_call"].as_array()).flatten().collect();
+        let copy = |(account, inbox): (Account, WebInbox)| {
+            let keys = inbox.identity_keys.iter().map(|(id, secret)| (id.clone(), secret.expose().to_owned())).collect();
+            let offers_calls = callers.iter().any(|name| [Some("*"), Some(account.name.as_str())].contains(&name.as_str()));
+            self.follower.inboxes.of(tenant, account.account).map(|live| InboxCopy::new(&live, keys, offers_calls))
+        };
+        AccountsCopy { inboxes: accounts.of::<Web>().into_iter().filter_map(copy).collect(), others: others(accounts).collect() }
+    }
+
+    pub(crate) fn place_with(&self, placement: Arc<dyn Placement>) {
+        self.shared.place_with(placement);
+    }
+
+    /// For an edge, which runs no other channel: starts the three, and returns the routes of web chat and desks.
+    pub(crate) fn start_alone(&self) -> (axum::Router, Handle) {
+        let web = self.web.get_or_init(|| WebService::new(self.shared.clone()));
+        let desk = self.desk.get_or_init(|| DeskService::new(self.shared.clone()));
+        let files = self.files.get_or_init(|| FileService::new(self.shared.clone()));
+        (web.routes().merge(desk.routes()), internal::handle(self.shared.clone(), web.clone(), desk.clone(), files.clone()))
+    }
+
     /// None until all three have started.
     pub(crate) fn handle(&self) -> Option<Handle> {
         Some(internal::handle(self.shared.clone(), self.web.get()?.clone(), self.desk.get()?.clone(), self.files.get()?.clone()))
@@ -72,14 +116,23 @@ impl Sockets {
 
 impl InboxFollower {
     fn serve(&self, tenant: TenantId, accounts: &Accounts) {
-        let others = accounts.0.iter().filter(|one| one.section != Web::SECTION);
-        let others = others.map(|Configured { account, .. }| (account.account, account.name.clone())).collect();
-        let (now, mut served) = (Served { inboxes: accounts.of::<Web>(), others }, self.served.lock());
+        self.set(tenant, Served { inboxes: accounts.of::<Web>(), copies: Vec::new(), others: others(accounts).collect() });
+    }
+
+    fn set(&self, tenant: TenantId, now: Served) {
+        let mut served = self.served.lock();
         if served.remove(&tenant).unwrap_or_default() != now {
-            self.inboxes.set(tenant, now.inboxes.iter().map(|(account, inbox)| inbox.live(account)).collect(), now.others.clone());
+            let own = now.inboxes.iter().map(|(account, inbox)| inbox.live(account));
+            self.inboxes.set(tenant, own.chain(now.copies.iter().map(|copy| copy.live(tenant))).collect(), now.others.clone());
         }
-        if !accounts.0.is_empty() {
+        if now != Served::default() {
             served.insert(tenant, now);
         }
     }
+}
+
+/// The names of the accounts that are not inboxes.
+fn others(accounts: &Accounts) -> impl Iterator<Item = (AccountId, String)> {
+    let others = accounts.0.iter().filter(|one| one.section != Web::SECTION);
+    others.map(|Configured { account, .. }| (account.account, account.name.clone()))
 }

@@ -37,7 +37,7 @@ pub struct WebInbox {
     pub face: Face,
     verified_only: bool,
     /// Secrets by key id.
-    identity_keys: Vec<(String, tidegate_channels::provider::Secret)>,
+    pub(super) identity_keys: Vec<(String, tidegate_channels::provider::Secret)>,
     pub(super) media_types: Option<Vec<MediaType>>,
     pub(super) email: Option<InboxEmail>,
     pub(super) brand: Brand,
