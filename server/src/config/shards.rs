@@ -238,19 +238,19 @@ fn check_nodes(cluster: &Cluster, shards: &[Shard], faults: &mut Faults<'_>) {
         }
     }
     let count = |shard, role| cluster.node.iter().filter(|node| shard_of_node(node) == shard && node.role == role).count();
-    let mut fault = |problem: String| faults.add(&list, "cluster.node", problem);
     for shard in shards {
-        let within = if shards.len() > 1 { format!(" in shard {}", shard.id) } else { String::new() };
+        let field = if shards.len() > 1 { format!("cluster.node with shard = {}", shard.id) } else { "cluster.node".to_owned() };
+        let mut fault = |problem: String| faults.add(&list, &field, problem);
         let gateways = count(Some(shard.id), NodeRole::Gateway);
         if gateways > GATEWAYS_MAX {
-            fault(format!("expected at most {GATEWAYS_MAX} gateways{within}, found {gateways}"));
+            fault(format!("expected at most {GATEWAYS_MAX} gateways, found {gateways}"));
         }
         if !(1..=VOTERS_MAX).contains(&count(Some(shard.id), NodeRole::Voter)) {
-            fault(format!("expected 1 to {VOTERS_MAX} nodes that vote{within}; three nodes survive the loss of one"));
+            fault(format!("expected 1 to {VOTERS_MAX} nodes that vote; three nodes survive the loss of one"));
         }
     }
     let edges = count(None, NodeRole::Edge);
     if edges > EDGES_MAX {
-        fault(format!("expected at most {EDGES_MAX} edges, found {edges}"));
+        faults.add(&list, "cluster.node", format!("expected at most {EDGES_MAX} edges, found {edges}"));
     }
 }

@@ -29,7 +29,7 @@ fn a_faulty_list_of_shards_is_refused_with_its_remedy() {
     for (from, to, fault) in [
         ("id = 2\nregion", "id = 1\nregion", "cluster.shard.id: must be 1 to 64 and unique"),
         ("']\nshard = 2", "']\nshard = 3", "cluster.node.shard: shard 3 is not listed"),
-        ("']\nshard = 2", "']\nshard = 1", "expected 1 to 7 nodes that vote in shard 2"),
+        ("']\nshard = 2", "']\nshard = 1", "with shard = 2: expected 1 to 7 nodes that vote"),
         ("role = 'edge'", "role = 'edge'\nshard = 2", "an edge serves all shards"),
         ("public_url", "#", "needs a public_url"),
         ("shard = 2\nregion = 'eu'", "shard = 1\nregion = 'eu'", "shard 1 is not in the region \"eu\""),
@@ -103,7 +103,9 @@ fn a_restored_first_shard_learns_the_directory_from_the_others() {
     tidegate([OsStr::new("restore"), backup.as_ref(), data.as_ref()]).ends(0, &[]);
     stand.restart("s1a");
     stand.get("s1a", "/v1/tenants/6/policy/versions");
-    // It can change a row that it did not write.
-    stand.ok("s1a", "PUT", "/v1/tenants/6/inboxes/later", &json!({ "origins": ["*"] }));
-    assert_eq!(stand.ask("s1a", "PUT", "/v1/tenants/1/inboxes/later", &json!({ "origins": ["*"] })).status / 100, 4);
+    // It can change a row that its backup lacked.
+    let inbox = json!({ "settings": { "origins": ["*"] } });
+    stand.ok("s1a", "PUT", "/v1/tenants/6/resources/inbox/later", &inbox);
+    let taken = stand.ask("s1a", "PUT", "/v1/tenants/1/resources/inbox/later", &inbox);
+    assert!(taken.status / 100 == 4 && taken.text.contains("another tenant"), "{} {}", taken.status, taken.text);
 }
