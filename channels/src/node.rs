@@ -1,5 +1,6 @@
 //! The [`Node`] that holds calls, as the voice channel sees it.
 
+use std::sync::Arc;
 use tidegate_model::call::CallView;
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::{AccountId, ClaimId, ConversationId, NodeId, QueueName, SeatId, TenantId};
@@ -35,7 +36,7 @@ pub trait Node: Send + Sync + 'static {
     fn calls(&self, tenant: TenantId) -> BoxFuture<Result<Vec<CallView>, PortError>>;
 
     /// Has `engaged` told the conversation of every offer and assignment; once. It must not block.
-    fn on_engaged(&self, engaged: std::sync::Arc<dyn Fn(TenantId, ConversationId) + Send + Sync>);
+    fn on_engaged(&self, engaged: Arc<dyn Fn(TenantId, ConversationId) + Send + Sync>);
 
     /// Has `sent` told the claim and the number of every message that an agent sends through this node; once. The agent is answered
     /// when it resolves.
@@ -57,4 +58,30 @@ pub trait Node: Send + Sync + 'static {
 
     /// Sets who answers those requests here.
     fn answer_with(&self, answer: Box<dyn Fn(Vec<u8>) -> BoxFuture<Vec<u8>> + Send + Sync>);
+
+    /// None outside a cluster.
+    fn other_shards(&self) -> Option<Arc<dyn OtherShards>> {
+        None
+    }
+}
+
+/// Answers a channel's request from another shard; with nothing if it cannot now.
+pub type ShardAnswer = Arc<dyn Fn(Vec<u8>) -> BoxFuture<Option<Vec<u8>>> + Send + Sync>;
+
+/// The way to the other shards, for mail and calls that arrive at this one.
+pub trait OtherShards: Send + Sync {
+    /// The tenant of another shard that has this mail address, given without a `+detail`.
+    fn owner_of_address(&self, address: &str) -> Option<TenantId>;
+
+    /// The tenant of another shard that has this telephone number.
+    fn owner_of_number(&self, number: &str) -> Option<TenantId>;
+
+    /// Whether this node must not carry the tenant's content.
+    fn is_in_other_region(&self, tenant: TenantId) -> bool;
+
+    /// Sends a request to a node of the tenant's shard, perhaps more than once; nothing if none answers.
+    fn ask(self: Arc<Self>, tenant: TenantId, topic: &'static str, request: Vec<u8>) -> BoxFuture<Option<Vec<u8>>>;
+
+    /// Sets who answers the requests on a topic here.
+    fn answer_with(&self, topic: &'static str, answer: ShardAnswer);
 }

@@ -5,7 +5,7 @@
 use crate::mailbox::{Mailbox, Mailboxes, replace};
 use crate::settings::{Listener, Settings};
 use crate::smtp::{self, Endpoint};
-use crate::{desk, post};
+use crate::{desk, post, relay};
 use parking_lot::{Mutex, RwLock};
 use std::any::Any;
 use std::net::SocketAddr;
@@ -43,6 +43,12 @@ impl Listening {
             }
         }
         bound.into_iter().for_each(|(socket, endpoint)| listening.serve(socket, endpoint));
+        let sockets = Arc::downgrade(&listening.sockets);
+        relay::answer_with(&listening.host, Arc::downgrade(&listening.mailboxes), move || {
+            let sockets = sockets.upgrade()?;
+            let endpoints = sockets.lock().iter().map(|socket| Arc::clone(&socket.endpoint)).collect();
+            Some(endpoints)
+        });
         Ok(listening)
     }
 

@@ -1,19 +1,20 @@
-//! The SMTP and LMTP listener. It takes mail for its own mailboxes only, and says 250 when the message is durable.
+//! The SMTP and LMTP listener. It takes mail for the cluster's own mailboxes only, and says 250 when the message is durable.
 
 use crate::intake::{Envelope, Incoming};
 use crate::mailbox::Mailbox;
+use crate::relay::{self, Remote};
 use crate::server::{Stream, listener_tls};
 use crate::settings::Listener;
 use crate::verify::Client;
 use parking_lot::RwLock;
 use smtp_proto::Request;
 use smtp_proto::request::receiver::{DataReceiver, DummyDataReceiver};
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_model::ConversationId;
+use tidegate_model::{AccountId, ConversationId, TenantId};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -31,6 +32,10 @@ const ERRORS_MAX: u32 = 20;
 const COMMAND_WITHIN: Duration = Duration::from_secs(120);
 const DATA_WITHIN: Duration = Duration::from_secs(600);
 const TOO_LARGE: &str = "552 5.3.4 The message is larger than the limit";
+pub(crate) const OVERLOADED: &str = "451 4.3.2 The server is overloaded; try again later";
+pub(crate) const NO_MAILBOX: &str = "550 5.1.1 No such mailbox here, and this server does not relay";
+pub(crate) const NOT_STORED: &str = "451 4.3.0 Not stored; try again later";
+const ACCEPTED: &str = "250 2.1.5 OK";
 
 /// Bytes of messages that all listeners and uploads of the process hold at once.
 pub static BUFFERS: Semaphore = Semaphore::const_new(256 << 20);
@@ -46,6 +51,25 @@ impl Endpoint {
     pub fn is_at(&self, wanted: &Listener) -> bool {
         let own = self.settings.read();
         *own == *wanted || (own.listen == wanted.listen && wanted.listen.port() != 0)
+    }
+
+    pub(crate) fn mailbox_of(&self, address: &str) -> Option<Arc<Mailbox>> {
+        self.mailboxes.read().iter().find(|mailbox| mailbox.settings.owns(address)).cloned()
+    }
+
+    /// Stores a message, or counts the reply that has refused it. Gives the reply.
+    pub(crate) async fn store(&self, mailbox: &Arc<Mailbox>, incoming: &Result<Incoming, String>, envelope: &Envelope) -> String {
+        // A mailbox may have been removed since its RCPT. The sender is refused when it tries again.
+        let is_there = self.mailboxes.read().iter().any(|own| own.account == mailbox.account);
+        let reply = match incoming {
+            Ok(incoming) if is_there && mailbox.store(incoming, envelope).await.is_ok() => "250 2.0.0 Stored",
+            Ok(_) => NOT_STORED,
+            Err(reply) => {
+                mailbox.count_inbound(if reply.starts_with('5') { "refused" } else { "deferred" });
+                reply
+            }
+        };
+        reply.to_owned()
     }
 
     /// Tells the operator. A tenant's mailbox is not told, because the cause names the node's files.
@@ -87,6 +111,28 @@ pub async fn serve(socket: TcpListener, endpoint: Arc<Endpoint>) {
     }
 }
 
+/// Where a recipient's mail goes.
+enum Destination {
+    Here(Arc<Mailbox>),
+    OtherShard(Remote),
+}
+
+impl Destination {
+    fn key(&self) -> (TenantId, AccountId) {
+        match self {
+            Self::Here(mailbox) => (mailbox.account.tenant, mailbox.account.account),
+            Self::OtherShard(remote) => remote.key(),
+        }
+    }
+
+    fn bytes_max(&self) -> usize {
+        match self {
+            Self::Here(mailbox) => mailbox.bytes_max(),
+            Self::OtherShard(remote) => remote.bytes_max(),
+        }
+    }
+}
+
 struct Session {
     stream: BufReader<Box<dyn Stream>>,
     endpoint: Arc<Endpoint>,
@@ -97,7 +143,7 @@ struct Session {
     is_encrypted: bool,
     sender: Option<String>,
     /// Each with its mailbox as it was then.
-    recipients: Vec<(Arc<Mailbox>, String)>,
+    recipients: Vec<(Destination, String)>,
 }
 
 impl Session {
@@ -111,10 +157,6 @@ impl Session {
         named.unwrap_or_else(|| {
             self.endpoint.mailboxes.read().first().map_or("localhost", |first| first.settings.domain()).to_owned()
         })
-    }
-
-    fn mailbox_of(&self, address: &str) -> Option<Arc<Mailbox>> {
-        self.endpoint.mailboxes.read().iter().find(|mailbox| mailbox.settings.owns(address)).cloned()
     }
 
     /// Whether mailboxes may have been created while this node was down, which it does not know yet.
@@ -138,14 +180,24 @@ impl Session {
         !self.is_encrypted && self.endpoint.settings.read().certificate_file.is_some()
     }
 
-    /// Asks admission control. The thread is not known before the message is read, so a reply is deferred like a first message.
-    fn admits(&self, mailbox: &Mailbox) -> bool {
-        let is_admitted = self.recipients.iter().any(|(own, _)| own.account == mailbox.account)
-            || mailbox.host.ports.ingress.admit(mailbox.account.tenant, mailbox.account.account, ConversationId::NONE).is_ok();
-        if !is_admitted {
-            mailbox.count_inbound("deferred");
-        }
-        is_admitted
+    /// Adds a recipient, and gives the reply.
+    async fn add_recipient(&mut self, address: String) -> String {
+        let destination = if let Some(mailbox) = self.endpoint.mailbox_of(&address) {
+            let key = (mailbox.account.tenant, mailbox.account.account);
+            if !self.recipients.iter().any(|(own, _)| own.key() == key) && !admit(&mailbox) {
+                return OVERLOADED.to_owned();
+            }
+            Destination::Here(mailbox)
+        } else {
+            match relay::find(&self.endpoint, &address).await {
+                Some(Ok(remote)) => Destination::OtherShard(remote),
+                Some(Err(reply)) => return reply,
+                None if self.is_starting() => return "451 4.3.2 The server is starting; try again later".to_owned(),
+                None => return NO_MAILBOX.to_owned(),
+            }
+        };
+        self.recipients.push((destination, address));
+        ACCEPTED.to_owned()
     }
 
     async fn reply(&mut self, text: &str) -> io::Result<()> {
@@ -190,6 +242,9 @@ impl Session {
                     commands = 0;
                     self.deliver(data).await
                 }
+                Ok(Request::Rcpt { to }) if self.sender.is_some() && self.recipients.len() < RECIPIENTS_MAX => {
+                    self.add_recipient(to.address.to_string()).await
+                }
                 Ok(request) => self.command(request),
                 Err(smtp_proto::Error::UnknownCommand) => "500 5.5.1 Unknown command".to_owned(),
                 Err(_) => "501 5.5.4 Invalid address or parameter".to_owned(),
@@ -231,16 +286,7 @@ impl Session {
                 "250 2.1.0 OK"
             }
             Request::Rcpt { .. } if self.sender.is_none() => "503 5.5.1 Send MAIL first",
-            Request::Rcpt { .. } if self.recipients.len() >= RECIPIENTS_MAX => "452 4.5.3 Too many recipients",
-            Request::Rcpt { to } => match self.mailbox_of(&to.address) {
-                Some(mailbox) if !self.admits(&mailbox) => "451 4.3.2 The server is overloaded; try again later",
-                Some(mailbox) => {
-                    self.recipients.push((mailbox, to.address.to_string()));
-                    "250 2.1.5 OK"
-                }
-                None if self.is_starting() => "451 4.3.2 The server is starting; try again later",
-                None => "550 5.1.1 No such mailbox here, and this server does not relay",
-            },
+            Request::Rcpt { .. } => "452 4.5.3 Too many recipients",
             Request::Data => "503 5.5.1 No valid recipient",
             Request::Rset => {
                 (self.sender, self.recipients) = (None, Vec::new());
@@ -292,40 +338,60 @@ impl Session {
     /// Stores the message in each mailbox. SMTP has one reply, LMTP one for each recipient.
     async fn deliver<Held>(&mut self, data: Result<(Vec<u8>, Held), &'static str>) -> String {
         let (sender, recipients) = (self.sender.take().unwrap_or_default(), std::mem::take(&mut self.recipients));
-        let incoming = match data {
-            Ok((mut raw, held)) => {
-                if !raw.ends_with(b"\r\n") {
-                    raw.extend(b"\r\n");
-                }
-                let incoming = Incoming::read(raw, None).await;
-                incoming.unreadable.map_or(Ok((incoming, held)), |why| Err(format!("554 5.6.0 Refused: {why}")))
-            }
-            Err(reply) => Err(reply.to_owned()),
+        let (mut raw, _held) = match data {
+            Ok((raw, held)) => (Ok(raw), Some(held)),
+            Err(reply) => (Err(reply), None),
         };
+        if let Some(raw) = raw.as_mut().ok().filter(|raw| !raw.ends_with(b"\r\n")) {
+            raw.extend(b"\r\n");
+        }
         let client = self.public.map(|ip| Client { ip, helo: self.helo.clone().unwrap_or_default(), sender: sender.clone() });
-        let key = |mailbox: &Mailbox| (mailbox.account.tenant, mailbox.account.account);
-        let mut replies = HashMap::new();
-        for (mailbox, _) in &recipients {
-            if replies.contains_key(&key(mailbox)) {
+        let envelope = |key| {
+            let own = recipients.iter().filter(|(own, _)| own.key() == key).map(|(_, address)| address.clone()).collect();
+            Envelope { recipients: own, has_null_sender: sender.is_empty(), client: client.clone(), is_old: false }
+        };
+        let (mut replies, mut mailboxes, mut seen) = (HashMap::new(), Vec::new(), HashSet::new());
+        for (destination, _) in &recipients {
+            let key = destination.key();
+            if !seen.insert(key) {
                 continue;
             }
-            let own = recipients.iter().filter(|(own, _)| key(own) == key(mailbox)).map(|(_, address)| address.clone()).collect();
-            // A mailbox may have been removed since its RCPT. The sender is refused when it tries again.
-            let is_there = self.endpoint.mailboxes.read().iter().any(|own| own.account == mailbox.account);
-            let envelope = Envelope { recipients: own, has_null_sender: sender.is_empty(), client: client.clone(), is_old: false };
-            let reply = match &incoming {
-                Ok((incoming, _)) if is_there && mailbox.store(incoming, &envelope).await.is_ok() => "250 2.0.0 Stored",
-                Ok(_) => "451 4.3.0 Not stored; try again later",
-                Err(reply) => {
-                    mailbox.count_inbound(if reply.starts_with('5') { "refused" } else { "deferred" });
-                    reply
+            match (destination, &raw) {
+                (Destination::Here(mailbox), _) => mailboxes.push((key, mailbox)),
+                (Destination::OtherShard(remote), Ok(raw)) => {
+                    replies.insert(key, relay::deliver(&self.endpoint, remote, envelope(key), raw).await);
                 }
-            };
-            replies.insert(key(mailbox), reply);
+                (Destination::OtherShard(_), Err(reply)) => drop(replies.insert(key, (*reply).to_owned())),
+            }
         }
-        let each = recipients.iter().map(|(mailbox, _)| replies[&key(mailbox)]);
+        if !mailboxes.is_empty() {
+            let incoming = match raw {
+                Ok(raw) => read(raw).await,
+                Err(reply) => Err(reply.to_owned()),
+            };
+            for (key, mailbox) in mailboxes {
+                replies.insert(key, self.endpoint.store(mailbox, &incoming, &envelope(key)).await);
+            }
+        }
+        let each = recipients.iter().map(|(own, _)| replies[&own.key()].as_str());
         if self.is_lmtp { each.collect::<Vec<_>>().join("\r\n") } else { each.max().unwrap_or_default().to_owned() }
     }
+}
+
+/// Asks admission control. The thread is not known before the message is read, so a reply is deferred like a first message.
+pub(crate) fn admit(mailbox: &Mailbox) -> bool {
+    let is_admitted =
+        mailbox.host.ports.ingress.admit(mailbox.account.tenant, mailbox.account.account, ConversationId::NONE).is_ok();
+    if !is_admitted {
+        mailbox.count_inbound("deferred");
+    }
+    is_admitted
+}
+
+/// The message, or the reply that refuses it.
+pub(crate) async fn read(raw: Vec<u8>) -> Result<Incoming, String> {
+    let incoming = Incoming::read(raw, None).await;
+    incoming.unreadable.map_or(Ok(incoming), |why| Err(format!("554 5.6.0 Refused: {why}")))
 }
 
 /// Servers disagree on what a lone CR or LF means, and a second message can be smuggled through that gap.

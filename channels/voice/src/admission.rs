@@ -4,6 +4,7 @@ use crate::call::{self, Opening, Origin};
 use crate::config::{self, Trunk};
 use crate::exchange::Exchange;
 use crate::line::{Line, TENANT_PARAMETER};
+use crate::redirect;
 use crate::sip::{Invite, Message, Owner, message};
 use std::cmp::Reverse;
 use std::net::{IpAddr, SocketAddr};
@@ -84,14 +85,18 @@ impl Owner for Admission {
     fn invited(self: Arc<Self>, invite: Invite) {
         let Some(exchange) = self.exchange.upgrade() else { return };
         let (host, now_s) = (invite.flow.host(), (exchange.host.ports.clock)());
-        // A carrier at which we are registered sends to our contact, and names the number in To.
-        let to = invite.message.address("To").map_or("", |to| to.uri);
-        let dialled = [invite.message.uri(), to].map(|uri| config::without_separators(&message::user(uri)));
+        let dialled = dialled(&invite.message);
         let proof = |trunk: &Trunk| match &trunk.login {
             Some(login) if trunk.challenge => exchange.challenger.proves(&invite, login, now_s),
             _ => Some(true),
         };
         let (candidates, is_named) = self.candidates(&exchange, &invite, &dialled);
+        // A line that takes any number must not take another shard's.
+        if let Some(owner) = redirect::owner(&exchange, &dialled[..if is_named { 1 } else { 2 }])
+            && !is_for_registered_contact(&invite.message, &candidates)
+        {
+            return redirect::redirect(&exchange, invite, owner);
+        }
         let lines: Vec<_> = candidates.iter().map(|line| (line, line.trunks(host).map(proof).collect::<Vec<_>>())).collect();
         let allowed = || lines.iter().filter(|(_, proofs)| proofs.contains(&Some(true))).map(|(line, _)| *line);
         let takes = |number: &str| {
@@ -140,6 +145,28 @@ impl Owner for Admission {
             None => line.count("refused_offer"),
         }
     }
+
+    fn invited_by_stranger(&self, invite: Invite) {
+        let Some(exchange) = self.exchange.upgrade() else { return invite.refuse(403, "") };
+        // The host may be a trunk of the other shard's line.
+        match redirect::owner(&exchange, &dialled(&invite.message)) {
+            Some(owner) => redirect::redirect(&exchange, invite, owner),
+            None => invite.refuse(403, ""),
+        }
+    }
+}
+
+/// The numbers in the request URI and in To. A carrier at which we are registered sends to our contact, and names the number in To.
+fn dialled(invite: &Message) -> [String; 2] {
+    let to = invite.address("To").map_or("", |to| to.uri);
+    [invite.uri(), to].map(|uri| config::without_separators(&message::user(uri)))
+}
+
+/// Whether the request URI is a contact that one of these lines has registered. Its username may be another line's number.
+fn is_for_registered_contact(invite: &Message, lines: &[Arc<Line>]) -> bool {
+    let user = message::user(invite.uri());
+    let has_user = |line: &Line, at: usize| line.config.trunks[at].login.as_ref().is_some_and(|login| login.username == user);
+    lines.iter().any(|line| line.registrations.keys().any(|at| has_user(line, *at)))
 }
 
 /// What carriers write in place of a number that is withheld or unknown.

@@ -2,6 +2,7 @@
 
 import createClient, { type Client } from "openapi-fetch";
 import { freshId } from "../lib/text";
+import { pageIn, regionOf } from "./region";
 import type { components, paths } from "./schema";
 
 export type Schemas = components["schemas"];
@@ -34,8 +35,18 @@ export const base = new URL(document.getElementById("page")?.dataset.page === "s
 /** Where the links in e-mails lead unless the node knows its own address. The node accepts only plain ones. */
 export const linkBase = /^https?:[\w.~:/[\]-]{3,200}$/.test(base) ? base : undefined;
 
-/** A client that sends the current `token`, and tells `refused` which token the node no longer accepts. */
-export function client(token: () => string | null | undefined, refused?: (token: string) => void): Api {
+/** Opens this page in the region that a problem names, and says whether it does. */
+export function followRegion(problem?: Problem, tenant?: number | null): boolean {
+  const region = regionOf(problem, base);
+  if (region) location.replace(pageIn(region, base, location.href, tenant));
+  return !!region;
+}
+
+/**
+ * A client that sends the current `token`, and tells `refused` which token the node no longer accepts. `misdirected` hears of a
+ * request whose tenant is in another region.
+ */
+export function client(token: () => string | null | undefined, refused?: (token: string) => void, misdirected?: (problem: Problem, url: string) => void): Api {
   async function send(request: Request): Promise<Response> {
     const bearer = token();
     if (bearer) request.headers.set("Authorization", `Bearer ${bearer}`);
@@ -44,6 +55,7 @@ export function client(token: () => string | null | undefined, refused?: (token:
       throw new ApiError({ type: "unreachable" });
     });
     if (response.status === 401 && bearer) refused?.(bearer);
+    if (response.status === 421) misdirected?.(await response.clone().json().catch(() => ({})), request.url);
     return response;
   }
   return createClient<paths>({ baseUrl: base, cache: "no-store", fetch: send });

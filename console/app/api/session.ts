@@ -2,7 +2,7 @@
 
 import { signal } from "@preact/signals";
 import { browserStore } from "../lib/storage";
-import { client, type Schemas } from "./client";
+import { client, followRegion, type Problem, type Schemas } from "./client";
 
 export interface Grant {
   token: string;
@@ -22,8 +22,21 @@ export const beforeSignOut = new Set<() => Promise<unknown>>();
 /** Tell this when the node refuses a token. */
 export const refusedToken = signal<string | null>(null);
 
-export const staff = client(() => staffGrant.peek()?.token, (token) => (refusedToken.value = token));
-export const desk = client(() => deskGrant.peek()?.token, (token) => (refusedToken.value = token));
+/** Only the tenant on screen decides the region. Somebody with tenants in two regions would otherwise be sent back and forth. */
+export function followTenant(problem: Problem | undefined, id: number | null | undefined): boolean {
+  return id === tenant.peek() && followRegion(problem, id);
+}
+
+export const staff = client(
+  () => staffGrant.peek()?.token,
+  (token) => (refusedToken.value = token),
+  (problem, url) => followTenant(problem, Number(/\/v1\/tenants\/(\d+)\//.exec(url)?.[1])),
+);
+export const desk = client(
+  () => deskGrant.peek()?.token,
+  (token) => (refusedToken.value = token),
+  (problem) => followTenant(problem, deskGrant.peek()?.me.tenant),
+);
 
 export const may = (permission: string): boolean => staffGrant.value?.me.permissions.includes(permission) ?? false;
 

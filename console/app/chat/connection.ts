@@ -10,7 +10,7 @@ import { isReply, lastOf, stageOf } from "./contact";
 import { type Frame, listen, post } from "./fallback";
 import type { Body, CommandType } from "./outbox";
 import { credentials, failureOf, forgetToken, hasFreshToken, openSession, session, socketQuery, takeSession, web } from "./session";
-import { site, tellSite } from "./site";
+import { moveToRegion, site, tellSite } from "./site";
 import { face, isPutOff, items, nameAgent, newest, outbox, position, stage, typist } from "./state";
 
 /** Of so many attempts in a row, one does without a WebSocket. */
@@ -138,6 +138,7 @@ function take(frame: Frame): void {
       if (frame.client_msg_id && frame.retry_after_ms >= PUT_OFF_FROM_MS) isPutOff.value = ["none", "ended"].includes(stageOf(items.peek()));
       break;
     case "error":
+      if (moveToRegion(frame.problem)) return link.stop();
       if (getsUpdates && !isLive.peek() && endAttempt(frame.problem)) return;
       if (frame.client_msg_id) isPutOff.value = false;
       refused(frame.client_msg_id, frame.problem);

@@ -2,7 +2,7 @@
 
 import "../ui/tokens.css";
 import { options, render } from "preact";
-import { anonymous, ok } from "../api/client";
+import { anonymous, type ApiError, ok } from "../api/client";
 import { firstLanguage, language } from "../lib/language";
 import { browserStore } from "../lib/storage";
 import { isComposing } from "../lib/text";
@@ -10,7 +10,7 @@ import { learnAgentNames } from "./agents";
 import { watchOtherChats } from "./availability";
 import { applyBrand } from "./brand";
 import { Page } from "./page";
-import { inbox, joinSite, site, tellSite } from "./site";
+import { inbox, joinSite, moveToRegion, site, tellSite } from "./site";
 import { face, isElder, outbox } from "./state";
 import { startSync } from "./sync";
 
@@ -19,9 +19,12 @@ options.debounceRendering = (draw) => void setTimeout(draw);
 
 async function start(root: HTMLElement): Promise<void> {
   // Without the inbox's own words, the page has its standard ones.
-  const asked = ok(anonymous.GET("/v1/web/inbox", { params: { query: { inbox } }, cache: "default" })).catch(() => ({}));
+  const asked = ok(anonymous.GET("/v1/web/inbox", { params: { query: { inbox } }, cache: "default" }))
+    .catch((error: ApiError) => (moveToRegion(error.problem) ? null : {}));
   await joinSite();
-  face.value = await asked;
+  const found = await asked;
+  if (!found) return;
+  face.value = found;
   language.value = firstLanguage(face.value.languages);
   isElder.value = face.value.elder_mode !== false && (new URLSearchParams(location.search).get("elder") ?? browserStore.get("elder")) === "1";
   outbox.recall();

@@ -1,6 +1,8 @@
 // What the site around the chat says of the visitor: by messages from the widget's loader, or in the address of the plain page.
 
 import { signal } from "@preact/signals";
+import { base, followRegion, type Problem } from "../api/client";
+import { regionOf } from "../api/region";
 import type { FrameMessage, Settings, SiteMessage, SiteState } from "../widget/protocol";
 
 const query = new URLSearchParams(location.search);
@@ -33,6 +35,14 @@ export const ownPrefix = (): string => prefixOf(site.peek().visitor.identity);
 
 export function tellSite(message: FrameMessage): void {
   if (isEmbedded) parent.postMessage(message, siteOrigin);
+}
+
+/** Has the chat load again in the inbox's region, if the problem names one. The loader must do that for a frame, to know its origin. */
+export function moveToRegion(problem?: Problem): boolean {
+  if (!isEmbedded) return followRegion(problem);
+  const address = regionOf(problem, base);
+  if (address) tellSite({ type: "region", address });
+  return !!address;
 }
 
 /** A frame's own storage may be blocked, so this copy of what the site stores for the chat takes its place. */

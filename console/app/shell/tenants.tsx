@@ -12,6 +12,13 @@ import { inboxElsewhere, me } from "./access";
 import { t } from "./messages";
 
 const CHOSEN = "console.tenant";
+// A page that comes from another region names the tenant that was on screen there.
+const arrived = new URL(location.href);
+if (arrived.searchParams.has("tenant") && !arrived.pathname.endsWith("/wall/")) {
+  tabStore.set(CHOSEN, arrived.searchParams.get("tenant"));
+  arrived.searchParams.delete("tenant");
+  history.replaceState(history.state, "", arrived);
+}
 const names = signal(new Map<number, string | null | undefined>());
 const reached = computed(() => me.value?.tenants.join() ?? "");
 

@@ -25,7 +25,7 @@ function add<Tag extends keyof HTMLElementTagNameMap>(tag: Tag, parent: Node, cs
 
 function create({ src, dataset }: HTMLScriptElement, ready: (api: Api) => void): void {
   const { inbox = "shop", lang = "", color, theme, position, preChat, sound } = dataset;
-  const url = new URL("chat/", src);
+  let url = new URL("chat/", src);
   const prefix = `tidegate:${url}:${inbox}:`;
   url.search = `${new URLSearchParams({ inbox, embed: location.origin, ...(lang && { lang }) })}`;
   const lookKey = `look${[lang, color, theme, position]}`;
@@ -151,6 +151,11 @@ function create({ src, dataset }: HTMLScriptElement, ready: (api: Api) => void):
       if (dataset.preview !== "off") preview = data.preview;
       count(data.unread, data.status);
       update();
+    } else if (data.type === "region") {
+      // The inbox is served in another region. What is stored keeps its prefix.
+      url = new URL(`chat/${url.search}`, data.address);
+      isLoaded = false;
+      frame.src = url.href;
     } else if (data.type === "store") store(data.key, data.value);
     else if (data.type === "error") emit(data.type, data.detail);
     else if (data.type === "close") show(false);

@@ -51,5 +51,6 @@ export type SiteMessage =
 export type FrameMessage =
   | { type: "hello" | "ready" | "close" }
   | { type: "view"; label: string; look: Look; unread: number; status: string; preview?: Preview }
+  | { type: "region"; address: string }
   | { type: "error"; detail: "session" | "profile" | "queue" }
   | Store;

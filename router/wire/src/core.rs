@@ -8,6 +8,7 @@ use crate::links::LinkHost;
 use crate::node::Listener;
 use crate::parting::{Cause, Fault, Faults, Parting};
 use crate::peer::Peer;
+use crate::streams::Stream;
 use crate::trust::Trust;
 use crate::view::Tally;
 use std::collections::BTreeMap;
@@ -16,6 +17,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use tidegate_model::wire::{Service, ServiceId};
 use tidegate_model::{CellId, NodeId, Term, Timestamp};
+use tokio::sync::mpsc;
 use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
@@ -31,6 +33,7 @@ pub(crate) struct Core {
     services: RwLock<BTreeMap<ServiceId, Arc<dyn Service>>>,
     listener: RwLock<Option<Arc<dyn Listener>>>,
     link_host: RwLock<Option<Arc<dyn LinkHost>>>,
+    stream_host: RwLock<Option<mpsc::Sender<Stream>>>,
     floors: Mutex<BTreeMap<CellId, Term>>,
     faults: Mutex<Faults>,
     leaving: AtomicBool,
@@ -58,6 +61,7 @@ impl Core {
             services: RwLock::default(),
             listener: RwLock::default(),
             link_host: RwLock::default(),
+            stream_host: RwLock::default(),
             floors: Mutex::default(),
             faults: Mutex::default(),
             leaving: AtomicBool::new(false),
@@ -126,6 +130,14 @@ impl Core {
 
     pub fn link_host(&self) -> Option<Arc<dyn LinkHost>> {
         read(&self.link_host)
+    }
+
+    pub fn set_stream_host(&self, host: mpsc::Sender<Stream>) {
+        *self.stream_host.write().unwrap_or_else(PoisonError::into_inner) = Some(host);
+    }
+
+    pub fn stream_host(&self) -> Option<mpsc::Sender<Stream>> {
+        read(&self.stream_host)
     }
 
     /// The lowest term in which links of a cell are good.

@@ -137,6 +137,7 @@ fn run(core: &Arc<Core>, conn: &Arc<Conn>, control: SendStream, stream: RecvStre
         });
     }
     tokio::spawn(accept(core.clone(), conn.clone()));
+    tokio::spawn(crate::streams::accept(core.clone(), conn.clone()));
     let (core, conn) = (core.clone(), conn.clone());
     tokio::spawn(async move {
         let why = conn.parted().await;

@@ -27,6 +27,7 @@ pub mod parting;
 mod peer;
 #[cfg(any(test, feature = "rig"))]
 pub mod rig;
+mod streams;
 #[cfg(test)]
 mod tests;
 pub mod trust;
@@ -38,3 +39,9 @@ pub use links::{LinkHandle, LinkHost};
 pub use node::{Farewell, Listener, NodeWire, StartError, When};
 pub use trust::AllowList;
 pub use view::{PeerView, Standing};
+
+/// Shared with Tidegate's other crates, and not part of the interface.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::streams::{ConnectionId, Stream, connection_to, host_streams, open_stream};
+}

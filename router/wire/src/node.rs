@@ -13,6 +13,7 @@ use crate::keys::Identity;
 use crate::link::Dropped;
 use crate::links::{LinkHandle, LinkHost};
 use crate::parting::{Cause, Fault, Parting};
+use crate::streams::STREAMS_MAX;
 use crate::trust::{AllowList, Trust};
 use crate::view::{Counts, PeerView, Reading};
 use bytes::Bytes;
@@ -290,8 +291,6 @@ impl NodeWire {
         let _ = timeout(Duration::from_millis(100), core.endpoint.wait_idle()).await;
     }
 
-    /// What the rig looks into.
-    #[cfg(test)]
     pub(crate) fn core(&self) -> &Arc<Core> {
         &self.core
     }
@@ -366,7 +365,7 @@ fn transport(config: &Config) -> TransportConfig {
     acks.ack_eliciting_threshold(VarInt::from_u32(3)).reordering_threshold(VarInt::from_u32(1));
     transport
         .ack_frequency_config(Some(acks))
-        .max_concurrent_bidi_streams(VarInt::from_u32(0))
+        .max_concurrent_bidi_streams(VarInt::from_u32(STREAMS_MAX))
         .max_concurrent_uni_streams(VarInt::from_u32(65))
         .datagram_receive_buffer_size(None)
         .max_idle_timeout(silence.try_into().ok())

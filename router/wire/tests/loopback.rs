@@ -9,10 +9,12 @@ use std::time::Duration;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
 use tidegate_model::{CellId, Millis, NodeId, Term, Timestamp};
+use tidegate_wire::internal::{connection_to, host_streams, open_stream};
 use tidegate_wire::keys::KeyError;
 use tidegate_wire::link::LinkId;
 use tidegate_wire::parting::Cause;
 use tidegate_wire::{AllowList, Config, Identity, KeyFiles, KeyId, LinkHandle, LinkHost, NodeWire, Standing};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 const CELL: CellId = CellId(2);
 
@@ -100,6 +102,31 @@ async fn nodes_meet_ask_and_part() {
     failing.join().expect("it returns");
     let request = Request { service: ServiceId::Blob, cell: CELL, body: Vec::new() };
     assert!(matches!(two.request(one.node(), request, Millis(100)).await, Err(WireError::Unreachable | WireError::Refused(_))));
+}
+
+#[tokio::test]
+async fn a_stream_is_taken_only_while_it_has_a_host_and_ends_with_its_connection() {
+    let [one, two] = pair();
+    assert_eq!(open_stream(&one, two.node()).await.err(), Some(WireError::Unreachable));
+    one.meet(two.node(), two.address());
+    until("a connection", || is_up(&one) && is_up(&two)).await;
+    let refused = Some(WireError::Refused(Refused::Unknown));
+    // More than may be open at once: a refused stream must give its place back.
+    for _ in 0..40 {
+        assert_eq!(open_stream(&one, two.node()).await.err(), refused);
+    }
+    let mut streams = host_streams(&two);
+    let (mut near, connection) = open_stream(&one, two.node()).await.expect("a stream");
+    assert_eq!(connection_to(&one, two.node()), Ok(connection));
+    let mut far = streams.recv().await.expect("its other end");
+    near.write_u64(7).await.expect("it is sent");
+    assert_eq!(far.read_u64().await.ok(), Some(7));
+    far.write_u64(8).await.expect("it is sent");
+    assert_eq!(near.read_u64().await.ok(), Some(8));
+    drop(streams);
+    assert_eq!(open_stream(&one, two.node()).await.err(), refused);
+    drop(two);
+    assert!(near.read_u8().await.is_err());
 }
 
 #[tokio::test]

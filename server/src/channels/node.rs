@@ -1,7 +1,8 @@
 //! The node as channels that hold calls see it.
 
+use crate::forwarding::Forwarder;
 use std::sync::Arc;
-use tidegate_channels::internal::Node;
+use tidegate_channels::internal::{Node, OtherShards};
 use tidegate_core::Tenant;
 use tidegate_model::call::CallView;
 use tidegate_model::policy::{AI_SKILL, Queue};
@@ -20,6 +21,7 @@ pub struct ThisNode {
     pub transport: Option<Arc<dyn Transport>>,
     /// See [`Node::caught_up`].
     pub caught_up: watch::Receiver<bool>,
+    pub forwarder: Option<Arc<Forwarder>>,
 }
 
 /// Where the account's usual queue asks an AI agent first: a queue without one that the agent serves, best one with the same steps.
@@ -121,5 +123,9 @@ impl Node for ThisNode {
         if let Some(transport) = &self.transport {
             transport.serve(ServiceId::Channel, Arc::new(Answers(answer)));
         }
+    }
+
+    fn other_shards(&self) -> Option<Arc<dyn OtherShards>> {
+        self.forwarder.clone().map(|forwarder| forwarder as _)
     }
 }

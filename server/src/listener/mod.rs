@@ -16,6 +16,7 @@ pub use acceptor::bind;
 pub use screen::Screen;
 
 use crate::config::HttpSettings;
+use crate::forwarding::Forwarder;
 use acceptor::Acceptor;
 use anyhow::ensure;
 use axum::serve::{IncomingStream, Listener};
@@ -37,6 +38,7 @@ use stream::Stream;
 use tidegate_journal::RealDisk;
 use tidegate_router::gauge::Gauges;
 use tokio::net::TcpListener;
+use tokio::task::JoinSet;
 use tower::Service;
 
 /// Descriptors that only the log, the snapshots and the keys can use.
@@ -193,11 +195,33 @@ pub async fn serve(
     routes: axum::Router,
     shutdown: impl Future<Output = ()> + Send + 'static,
 ) -> io::Result<()> {
+    serve_with(listener, admission, screen, routes, None, shutdown).await
+}
+
+/// As [`serve`]. The forwarder passes other shards' requests on, and answers with `routes` those that other nodes pass here.
+pub(crate) async fn serve_with(
+    listener: TcpListener,
+    admission: Arc<Admission>,
+    screen: Option<Screen>,
+    routes: axum::Router,
+    forwarder: Option<Arc<Forwarder>>,
+    shutdown: impl Future<Output = ()> + Send + 'static,
+) -> io::Result<()> {
     // The acceptor cannot read an encrypted request.
     let acceptor = Acceptor::new(listener, screen.clone().filter(|_| !admission.is_tls()))?;
     // `with_state` turns the handlers into services now, and not for each request.
-    let routes = Arc::new(Routes { admission: Arc::clone(&admission), screen, router: routes.with_state(()) });
-    axum::serve(Limited { acceptor, admission, warned: None }, Connect(routes)).with_graceful_shutdown(shutdown).await
+    let router: axum::Router = routes.with_state(());
+    let mut hosting = JoinSet::new();
+    if let Some(forwarder) = &forwarder {
+        hosting.spawn(Arc::clone(forwarder).host(router.clone()));
+    }
+    let routes = Arc::new(Routes { admission: Arc::clone(&admission), screen, router, forwarder: forwarder.clone() });
+    let served = axum::serve(Limited { acceptor, admission, warned: None }, Connect(routes)).with_graceful_shutdown(shutdown).await;
+    // Other nodes' requests are still being answered.
+    if let Some(forwarder) = forwarder {
+        forwarder.drain().await;
+    }
+    served
 }
 
 /// Makes the service of each connection.

@@ -1,9 +1,11 @@
 //! What happens to each request before the router: its client is found, its connection is timed, and the [`Screen`] sees it.
+//! Where there are shards or edges, the [`Forwarder`] then decides which node answers it.
 //!
 //! This is one service and not a stack of layers, because axum clones and boxes every layer for every request.
 
 use super::connection::Client;
 use super::{Admission, BUSY, PROBLEM_JSON, Screen};
+use crate::forwarding::Forwarder;
 use axum::Router;
 use axum::extract::{ConnectInfo, Request};
 use axum::http::{HeaderValue, StatusCode, header};
@@ -24,6 +26,7 @@ pub(super) struct Routes {
     pub admission: Arc<Admission>,
     pub screen: Option<Screen>,
     pub router: Router,
+    pub forwarder: Option<Arc<Forwarder>>,
 }
 
 /// The service of one connection.
@@ -58,7 +61,11 @@ impl Requests {
         };
         match screened {
             Break(refusal) => refusal,
-            Continue(request) => self.routes.router.clone().call(request).await.into_response(),
+            Continue(request) => match self.routes.forwarder.as_ref().filter(|forwarder| forwarder.is_needed()) {
+                // Boxed, so that other requests do not carry the room for its state.
+                Some(forwarder) => Box::pin(forwarder.handle(&self.routes.router, request)).await,
+                None => self.routes.router.clone().call(request).await.into_response(),
+            },
         }
     }
 }

@@ -135,6 +135,10 @@ impl MailSignIn for MailSignIns {
         Ok(MailAuthorization::new(url, begun.redirect, LIFE_S))
     }
 
+    fn tenant_of(&self, state: &str) -> Option<TenantId> {
+        self.keys.open(state, wall_ms() / 1_000).map(|(begun, _)| TenantId(begun.tenant))
+    }
+
     fn finish(self: Arc<Self>, state: String, answer: Result<String, String>, from: String) -> BoxFuture<Result<String, Problem>> {
         Box::pin(async move { self.end(&state, answer, from).await })
     }

@@ -59,6 +59,11 @@ pub trait Owner: Send + Sync {
 
     /// A valid INVITE from a host that it knows. It must not block.
     fn invited(self: Arc<Self>, invite: Invite);
+
+    /// A valid INVITE from any other host. It must not block.
+    fn invited_by_stranger(&self, invite: Invite) {
+        invite.refuse(403, "");
+    }
 }
 
 /// One listener.
@@ -171,6 +176,12 @@ impl Stack {
         format!("Contact: <sip:{user}@{}{named}{parameters}>\r\n", self.local(transport))
     }
 
+    /// The Contact header that sends a call here over the named transport, if this listener has it.
+    pub(crate) fn contact_over(&self, user: &str, transport: &str) -> Option<String> {
+        let offered = [Transport::Udp, Transport::Tcp].into_iter().chain(self.bound_tls.map(|_| Transport::Tls));
+        offered.into_iter().find(|own| own.name() == transport).map(|transport| self.contact(user, transport, ""))
+    }
+
     fn refuse(&self, request: &Message, flow: &Flow, status: u16, extra: &str) {
         // A carrier takes these as final. While the node starts or stops, it must try another.
         let is_premature = matches!(status, 403 | 404 | 603) && self.owner().is_none_or(|owner| owner.is_starting());
@@ -234,6 +245,13 @@ impl Stack {
             return;
         }
         match (is_known(), message.method()) {
+            (None, "INVITE") if message.tag("To").is_none() => {
+                let invite = Invite { message, flow: flow.clone(), stack: Arc::clone(self), request: (key, request) };
+                match self.owner() {
+                    Some(owner) => owner.invited_by_stranger(invite),
+                    None => invite.refuse(403, ""),
+                }
+            }
             (None, _) if message.tag("To").is_none() => self.refuse(&message, flow, 403, ""),
             (Some(owner), "OPTIONS") if message.tag("To").is_none() => {
                 let status = if owner.is_available() { 200 } else { 503 };

@@ -2,7 +2,7 @@
 
 import { batch, effect, signal, untracked } from "@preact/signals";
 import type { Problem } from "../../api/client";
-import { beforeSignOut, deskGrant, deskStatus, refusedToken } from "../../api/session";
+import { beforeSignOut, deskGrant, deskStatus, followTenant, refusedToken } from "../../api/session";
 import { Link } from "../../lib/link";
 import { startAddress } from "./address";
 import { command, loadOutbox, resend, resetOutbox, transmitWith } from "./outbox";
@@ -38,6 +38,7 @@ function hello(): object | null {
 }
 
 function onFrame(frame: Frame): void {
+  if (frame.type === "error" && followTenant(frame.problem, deskGrant.peek()?.me.tenant)) return link.stop();
   if (frame.type === "welcome") {
     [resume, presented] = [frame.resume, null];
     seat.value = frame.seat;
@@ -52,7 +53,8 @@ function onClosed(code?: number): void {
   // A desk that was never let in: the token is wrong or has ended, unless it was renewed meanwhile.
   if (code !== 1008 || isLeaving || !presented || presented !== deskGrant.peek()?.token) return;
   link.finish("refused");
-  refusedToken.value = presented;
+  // The token is good, in the tenant's own region.
+  if (refusal.peek()?.status !== 421) refusedToken.value = presented;
 }
 
 const link = new Link<Frame>("../v1/desk/ws", { hello, frame: onFrame, closed: onClosed });

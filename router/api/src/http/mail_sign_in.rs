@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use tidegate_http::Problem;
+use tidegate_http::internal::Elsewhere;
 use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
 use tidegate_store::audit::Actor;
@@ -31,6 +32,9 @@ pub trait MailSignIn: Send + Sync {
     /// # Errors
     /// The mailbox does not exist, or cannot sign in.
     fn begin(&self, tenant: TenantId, name: &str, by: Actor) -> Result<MailAuthorization, Problem>;
+
+    /// The tenant whose mailbox a valid state is for.
+    fn tenant_of(&self, state: &str) -> Option<TenantId>;
 
     /// Ends one with the provider's code or its error, and gives the mailbox's address. `from` is the browser's address.
     fn finish(self: Arc<Self>, state: String, answer: Result<String, String>, from: String) -> BoxFuture<Result<String, Problem>>;
@@ -108,23 +112,31 @@ async fn authorize(Path((tenant, name)): Path<(String, String)>, sent: Sent) -> 
 async fn callback(State(api): State<Api>, request: Request) -> Response {
     let (parts, _) = request.into_parts();
     let from = parts.extensions.get::<ConnectInfo<SocketAddr>>().map(|from| from.0.ip().to_string()).unwrap_or_default();
+    let mut tenant = None;
     let finished = async {
         let is_short = parts.uri.query().is_some_and(|query| query.len() <= QUERY_BYTES_MAX);
         let returned = is_short.then(|| Query::<Returned>::try_from_uri(&parts.uri).ok()).flatten();
         let Query(Returned { state, code, error, error_description }) =
             returned.ok_or_else(|| Problem::parameter("state", "expected the provider's answer to a mailbox's sign-in"))?;
         let answer = code.ok_or_else(|| [error, error_description].into_iter().flatten().collect::<Vec<_>>().join(": "));
+        tenant = attached(&api)?.tenant_of(&state);
         // A task of its own: the code works once, so a browser that hangs up must not lose the token.
         let finished = tokio::spawn(attached(&api)?.finish(state, answer, from)).await;
         finished.unwrap_or_else(|_| Err(Problem::internal("the sign-in panicked; see the node's log")))
     };
     let is_browser =
         parts.headers.get(header::ACCEPT).and_then(|kinds| kinds.to_str().ok()).is_some_and(|all| all.contains("text/html"));
-    match finished.await {
+    let mut response = match finished.await {
         Ok(address) => page(StatusCode::OK, &address),
         Err(problem) if is_browser => page(problem.status, problem.body()["detail"].as_str().unwrap_or_default()),
         Err(problem) => problem.into_response(),
+    };
+    // The mailbox is not in force here, so the code is unused.
+    let is_unknown = |tenant: &TenantId| response.status() == StatusCode::NOT_FOUND && !api.node(*tenant).has_tenant(*tenant);
+    if let Some(tenant) = tenant.filter(is_unknown) {
+        response.extensions_mut().insert(Elsewhere(tenant));
     }
+    response
 }
 
 fn page(status: StatusCode, detail: &str) -> Response {

@@ -1,0 +1,114 @@
+//! The sending end of the HTTP/2 connection to one node, over one stream of the transport.
+//!
+//! HTTP/2 gives each request a small window of its own. A client that reads slowly therefore holds up neither other requests nor
+//! the transport, whose window all its streams share.
+
+use super::body::{Content, Held, relay, relay_response};
+use super::tunnel;
+use axum::body::Body;
+use axum::extract::Request;
+use axum::http::request::Parts;
+use axum::response::Response;
+use hyper::client::conn::http2::{Builder, SendRequest};
+use hyper_util::rt::{TokioExecutor, TokioIo};
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_model::NodeId;
+use tidegate_wire::NodeWire;
+use tidegate_wire::internal::{ConnectionId, connection_to, open_stream};
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::sync::{Mutex, Semaphore, watch};
+
+/// Requests to one node at once, event streams included.
+pub(super) const REQUESTS_MAX: u32 = 32_000;
+/// What a node holds of one body that its reader has not taken.
+pub(super) const WINDOW_BYTES: u32 = 64 << 10;
+/// Room for the windows of all requests.
+pub(super) const ALL_WINDOWS_BYTES: u32 = REQUESTS_MAX * WINDOW_BYTES;
+/// The largest head that is passed on, counted as HTTP/2 does. A much larger one would end the connection.
+pub(super) const HEAD_BYTES_MAX: u32 = 64 << 10;
+const CONNECT_WITHIN: Duration = Duration::from_secs(2);
+
+/// Why a node gave no response.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Failure {
+    /// It did not get the request.
+    Unsent,
+    /// It may have carried it out.
+    Lost,
+}
+
+/// The way to one node.
+pub(super) struct Peer {
+    node: NodeId,
+    connection: Mutex<Option<(SendRequest<Body>, ConnectionId)>>,
+    places: Arc<Semaphore>,
+}
+
+impl Peer {
+    pub(super) fn new(node: NodeId) -> Self {
+        Self { node, connection: Mutex::default(), places: Arc::new(Semaphore::new(REQUESTS_MAX as usize)) }
+    }
+
+    /// Those whose responses have not ended.
+    pub(super) fn requests(&self) -> u64 {
+        u64::from(REQUESTS_MAX) - self.places.available_permits() as u64
+    }
+
+    pub(super) async fn send(
+        &self,
+        wire: &NodeWire,
+        head: Parts,
+        content: &mut Content,
+        draining: watch::Receiver<bool>,
+    ) -> Result<Response, Failure> {
+        let place = Arc::clone(&self.places).try_acquire_owned().map_err(|_| Failure::Unsent)?;
+        let sender = tokio::time::timeout(CONNECT_WITHIN, self.sender(wire)).await.ok().flatten().ok_or(Failure::Unsent)?;
+        let request = Request::from_parts(head, content.take().ok_or(Failure::Unsent)?);
+        exchange(sender, request, Held { draining, _place: Some(place) }).await
+    }
+
+    /// Connects if there is no connection, or if the transport is about to replace it.
+    async fn sender(&self, wire: &NodeWire) -> Option<SendRequest<Body>> {
+        let mut kept = self.connection.lock().await;
+        let current = connection_to(wire, self.node).ok()?;
+        if let Some((sender, _)) = kept.as_ref().filter(|(sender, on)| *on == current && !sender.is_closed()) {
+            return Some(sender.clone());
+        }
+        *kept = None;
+        let (stream, on) = open_stream(wire, self.node).await.ok()?;
+        let sender = connect(stream).await.ok()?;
+        *kept = Some((sender.clone(), on));
+        Some(sender)
+    }
+}
+
+/// The connection lasts until its senders are dropped and its responses have ended.
+pub(super) async fn connect(stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static) -> hyper::Result<SendRequest<Body>> {
+    let mut builder = Builder::new(TokioExecutor::new());
+    builder
+        .initial_stream_window_size(WINDOW_BYTES)
+        .initial_connection_window_size(ALL_WINDOWS_BYTES)
+        .initial_max_send_streams(REQUESTS_MAX as usize)
+        .max_header_list_size(2 * HEAD_BYTES_MAX)
+        .max_send_buf_size(WINDOW_BYTES as usize)
+        // Clients that hang up cause resets, and must not end the connection for the others.
+        .max_local_error_reset_streams(None);
+    let (sender, connection) = builder.handshake(TokioIo::new(stream)).await?;
+    tokio::spawn(connection);
+    Ok(sender)
+}
+
+/// Sends one request. The response's body streams.
+pub(super) async fn exchange(mut sender: SendRequest<Body>, request: Request, held: Held) -> Result<Response, Failure> {
+    let mut response = if tunnel::is_wanted(&request) {
+        tunnel::upgrade(sender, request, held).await?
+    } else {
+        match sender.try_send_request(request.map(relay)).await {
+            Ok(response) => relay_response(response.map(Body::new), held),
+            Err(mut error) => return Err(if error.take_message().is_some() { Failure::Unsent } else { Failure::Lost }),
+        }
+    };
+    *response.version_mut() = axum::http::Version::default();
+    Ok(response)
+}
