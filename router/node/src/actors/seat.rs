@@ -11,7 +11,6 @@
 
 use super::cell_port::Back;
 use super::delivery::{Due, Queued};
-use super::desk_state::Told;
 use super::supervisor::{Family, NurseryRef, Spawned, spawn_half};
 use super::wake::{Bell, Knock, on_drop};
 use super::{Counters, LiveConfig, RESTED};
@@ -26,6 +25,7 @@ use std::sync::{Arc, Weak};
 use std::time::SystemTime;
 use tidegate_cell::gauge::Gauges;
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
+use tidegate_model::internal::Told;
 use tidegate_model::output::{Presence, SeatNotice};
 use tidegate_model::port::{Replies, SeatSink, Watch};
 
@@ -48,8 +48,7 @@ pub struct SeatKey {
 }
 
 /// What a desk was told; it goes with the desk when its tenant moves.
-#[derive(Clone, Default)]
-pub(crate) struct DeskMemory(Arc<Mutex<Told>>);
+pub(crate) type DeskMemory = Arc<Mutex<Told>>;
 
 /// All seats with a desk on this node.
 pub(crate) struct Seats {
@@ -87,7 +86,7 @@ struct Desk {
     id: u64,
     opened: SystemTime,
     sink: Arc<dyn SeatSink>,
-    told: Arc<Mutex<Told>>,
+    told: DeskMemory,
     strikes: AtomicU64,
     /// Set while the sink runs: still set when the next half starts, the sink took its predecessor down.
     busy: AtomicBool,
@@ -239,7 +238,7 @@ impl Seats {
     pub(crate) fn watch(&self, key: SeatKey, sink: Arc<dyn SeatSink>, memory: DeskMemory) -> Box<dyn Watch> {
         let id = self.next_desk.fetch_add(1, Ordering::Relaxed);
         let (strikes, busy) = Default::default();
-        let desk = Arc::new(Desk { id, opened: SystemTime::now(), sink, told: memory.0, strikes, busy });
+        let desk = Arc::new(Desk { id, opened: SystemTime::now(), sink, told: memory, strikes, busy });
         // Counted before the entry is held: counting locks every shard, the entry's own included.
         let full = self.slots.len() >= self.config.seats_max;
         let (slot, replaced) = match self.slots.entry(key) {
