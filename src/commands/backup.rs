@@ -12,6 +12,7 @@ use serde_json::json;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use tidegate_server::backup::{Holds, Manifest, Part, Place, check_keys, check_replaceable, copy, free, is_empty, needed, restore};
+use tidegate_server::internal::BackupBucket;
 use tidegate_server::system::wall_ms;
 use tidegate_sim::calibrate::DayNumber;
 
@@ -23,7 +24,7 @@ const NICE: i32 = 19;
 pub struct Backup {
     /// Data directory of a running or stopped node. The backup includes everything acknowledged before it starts.
     pub data_dir: PathBuf,
-    /// Destination: a new or empty directory.
+    /// Destination: a new or empty directory, or s3://BUCKET/PREFIX.
     #[arg(required_unless_present = "keys")]
     pub to: Option<PathBuf>,
     /// Store the message encryption keys separately in this directory, replacing the previous copy, so that an erasure applies to
@@ -38,7 +39,7 @@ pub struct Backup {
 /// `tidegate restore`.
 #[derive(Debug, Args)]
 pub struct Restore {
-    /// Backup directory.
+    /// Backup directory, or s3://BUCKET/PREFIX.
     pub backup: PathBuf,
     /// Data directory to restore into; it must be new or empty.
     pub data_dir: PathBuf,
@@ -59,21 +60,29 @@ pub fn back_up(args: &Backup, lang: Lang) -> Result<(), Failure> {
     let data = data_directory(&args.data_dir)?;
     let holds = if args.keys.is_some() { Holds::AllButKeys } else { Holds::Everything };
     let whole = args.to.as_deref().map(|to| (to, holds, false));
+    refuse_keys_in_bucket(args.keys.as_deref(), lang)?;
+    let bucket = args.to.as_deref().map(open_bucket).transpose()?.flatten();
+    if bucket.as_ref().map(BackupBucket::exists).transpose()? == Some(true) {
+        let problem = lang.say("that prefix already holds a backup: choose a new one", "该前缀下已有备份：请换一个前缀");
+        return Err(Failure::Input(anyhow!(problem)));
+    }
     let mut made = Vec::new();
     // The keys last: they must open what the log holds.
     for (to, holds, may_hold) in whole.into_iter().chain(args.keys.as_deref().map(|to| (to, Holds::Keys, true))) {
-        let place = Place::new(to, data, may_hold).map_err(Failure::Input)?;
+        let bucket = bucket.as_ref().filter(|_| holds != Holds::Keys);
+        let local = bucket.map_or_else(|| to.to_owned(), BackupBucket::directory);
+        let place = Place::new(&local, data, may_hold).map_err(Failure::Input)?;
         let former = place.replaced().map_err(Failure::Input)?;
         former.as_deref().map(check_replaceable).transpose().map_err(Failure::Input)?;
         let bytes = needed(data, holds)?;
         let room = place.room(bytes, data)?;
-        room.check(to).map_err(Failure::Input)?;
+        room.check(&local).map_err(Failure::Input)?;
         let (takes, free) = (bytes.div_ceil(1 << 20), mib(room.free));
         match lang {
             Lang::En => eprintln!("{}: about {takes} MiB needed, {free} MiB available", to.display()),
             Lang::Zh => eprintln!("{}：约需 {takes} MiB，可用 {free} MiB", to.display()),
         }
-        let bar = bar(bytes, lang.say("copying", "复制"));
+        let (bar, uploading) = (bar(bytes, lang.say("copying", "复制")), || bar(0, lang.say("uploading", "上传")));
         let copied = place.fill(|unfinished| {
             let manifest = copy(data, unfinished, holds, wall_ms(), &bar)?;
             if holds != Holds::AllButKeys {
@@ -82,7 +91,14 @@ pub fn back_up(args: &Backup, lang: Lang) -> Result<(), Failure> {
             Ok(manifest)
         });
         bar.finish_and_clear();
-        made.push((to, copied?));
+        let manifest = copied?;
+        if let Some(bucket) = bucket {
+            let bar = uploading();
+            let uploaded = bucket.upload(&manifest, &bar);
+            bar.finish_and_clear();
+            uploaded?;
+        }
+        made.push((to, manifest));
     }
     if args.json {
         let told = made.iter().map(|(to, manifest)| told(to, manifest)).collect::<Vec<_>>();
@@ -95,7 +111,19 @@ pub fn back_up(args: &Backup, lang: Lang) -> Result<(), Failure> {
 
 pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
     let (backup, dir) = (&args.backup, &args.data_dir);
-    let mut whole = Part::open(backup).map_err(Failure::Input)?;
+    if !is_empty(dir).map_err(Failure::Input)? {
+        return Err(Failure::Input(anyhow!("{} is not empty: move its contents away, or choose another directory", dir.display())));
+    }
+    refuse_keys_in_bucket(args.keys.as_deref(), lang)?;
+    let bucket = open_bucket(backup)?;
+    if let Some(bucket) = &bucket {
+        let bar = bar(0, lang.say("downloading", "下载"));
+        let downloaded = bucket.download(&bar);
+        bar.finish_and_clear();
+        downloaded?;
+    }
+    let local = bucket.as_ref().map_or_else(|| backup.clone(), BackupBucket::directory);
+    let mut whole = Part::open(&local).map_err(Failure::Input)?;
     whole.with_keys = args.keys.is_none() && !args.without_keys;
     let problem = match whole.manifest.holds {
         Holds::Keys => Some("holds only keys: pass it with --keys, together with a backup of the node"),
@@ -107,9 +135,6 @@ pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
     };
     if let Some(problem) = problem {
         return Err(Failure::Input(anyhow!("{} {problem}", backup.display())));
-    }
-    if !is_empty(dir).map_err(Failure::Input)? {
-        return Err(Failure::Input(anyhow!("{} is not empty: move its contents away, or choose another directory", dir.display())));
     }
     let mut parts = vec![whole];
     if let Some(keys) = &args.keys {
@@ -147,6 +172,16 @@ pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
         })?;
     }
     Ok(())
+}
+
+fn open_bucket(place: &Path) -> Result<Option<BackupBucket>, Failure> {
+    BackupBucket::open(place, &|name| std::env::var(name).ok()).map_err(Failure::Input)
+}
+
+/// An erasure relies on the old copy of the keys being overwritten, which a bucket does not promise.
+fn refuse_keys_in_bucket(keys: Option<&Path>, lang: Lang) -> Result<(), Failure> {
+    let problem = lang.say("--keys takes a directory, not a bucket", "--keys 只能是目录，不能是存储桶");
+    if keys.is_some_and(BackupBucket::is_meant) { Err(Failure::Input(anyhow!(problem))) } else { Ok(()) }
 }
 
 /// A directory in which a node has worked.

@@ -1,4 +1,4 @@
-//! The independent implementations from PyPI and npm that tests compare with.
+//! The independent implementations from PyPI, npm and conda-forge that tests compare with.
 //!
 //! `.config/nextest.toml` says which tests need which peer. Nextest asks for a peer only when it is about to run such a test.
 
@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 
-use crate::process::{Run, command, is_set};
+use crate::process::{Run, command, is_set, on_path};
 use crate::system::{self, Missing};
 use crate::tools::{self, constrained_venv, npm, venv};
 
@@ -31,6 +31,11 @@ const PEERS: &[(&str, Install)] = &[
         npm("ts-generator", "openapi-typescript@7.13.0 openapi-fetch@0.17.0 typescript@5.9.3 @types/node@20.19.43")
     }),
 ];
+
+/// Only the long tier needs it, so it is installed when a test asks for it. Without micromamba, that test skips.
+fn seaweedfs() -> Result<Option<PathBuf>> {
+    on_path("micromamba").then(|| Ok(tools::conda("seaweedfs", "seaweedfs=4.18")?.join("weed"))).transpose()
+}
 
 fn services() -> Result<PathBuf> {
     venv("services", "oidc-provider-mock==0.3.4 rotel==0.0.1a15")
@@ -60,8 +65,9 @@ fn install(install: Install) -> Result<Option<PathBuf>> {
 pub fn provide(variables: &[&str]) -> Result<()> {
     let mut lines = String::new();
     for variable in variables.iter().filter(|variable| !is_set(variable)) {
-        let (_, peer) = PEERS.iter().find(|(name, _)| name == variable).with_context(|| format!("no peer {variable}"))?;
-        lines.extend(install(*peer)?.map(|path| format!("{variable}={}\n", path.display())));
+        let peer = || PEERS.iter().find(|(name, _)| name == variable).with_context(|| format!("no peer {variable}"));
+        let path = if *variable == "TIDEGATE_SEAWEEDFS" { seaweedfs()? } else { install(peer()?.1)? };
+        lines.extend(path.map(|path| format!("{variable}={}\n", path.display())));
     }
     Ok(fs::write(std::env::var_os("NEXTEST_ENV").context("only nextest runs this task")?, lines)?)
 }

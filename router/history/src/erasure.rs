@@ -128,7 +128,10 @@ impl History {
             };
             let named: Vec<_> = text.lines().filter_map(parse).collect();
             for some in named.chunk_by(|a, b| a.0 == b.0).flat_map(|same| same.chunks(BATCH)) {
-                self.shared.write(|db| {
+                if !self.shared.holds(some[0].0)? {
+                    continue;
+                }
+                self.shared.write(some[0].0, |db| {
                     let mut contacts: Vec<_> = some.iter().map(|(_, conversation)| (ContactId::NONE, *conversation)).collect();
                     let sets: Vec<_> = some.iter().map(|(tenant, id)| params![tenant.0, conversation_text(*id)]).collect();
                     db.each(&under_key(), &sets, &mut |_, row| {
@@ -155,21 +158,24 @@ impl History {
         Ok(())
     }
 
+    /// Checks every contact of this shard's tenants.
     fn purge_all(&self) -> Result<(), Error> {
-        let sql =
-            format!("SELECT tenant, id, conversation FROM contact WHERE (tenant, id) > (?1, ?2) ORDER BY tenant, id LIMIT {BATCH}");
-        let mut after = Some((TenantId(0), ContactId(0)));
-        while let Some((tenant, contact)) = after {
-            after = self.shared.write(|db| {
-                let read = |row: &dyn crate::sql::Row| {
-                    (TenantId(row.int(0) as u32), (ContactId(row.int(1)), conversation_of(row.text(2))))
-                };
-                let found = db.all(&sql, params![tenant.0, contact.0], read)?;
-                for same in found.chunk_by(|a, b| a.0 == b.0) {
-                    self.shared.purge(db, same[0].0, &same.iter().map(|(_, place)| *place).collect::<Vec<_>>())?;
-                }
-                Ok(found.last().map(|(tenant, (contact, _))| (*tenant, *contact)))
-            })?;
+        let next = "SELECT tenant FROM contact WHERE tenant > ?1 ORDER BY tenant LIMIT 1";
+        let sql = format!("SELECT id, conversation FROM contact WHERE tenant = ?1 AND id > ?2 ORDER BY id LIMIT {BATCH}");
+        let mut tenant = TenantId(0);
+        while let Some(found) = self.shared.write(tenant, |db| db.int(next, params![tenant.0]))? {
+            tenant = TenantId(found as u32);
+            let mut after = Some(ContactId(0));
+            while let Some(contact) = after
+                && self.shared.holds(tenant)?
+            {
+                after = self.shared.write(tenant, |db| {
+                    let read = |row: &dyn crate::sql::Row| (ContactId(row.int(0)), conversation_of(row.text(1)));
+                    let found = db.all(&sql, params![tenant.0, contact.0], read)?;
+                    self.shared.purge(db, tenant, &found)?;
+                    Ok(found.last().map(|(contact, _)| *contact))
+                })?;
+            }
         }
         Ok(())
     }

@@ -46,7 +46,7 @@ impl Script {
     fn store(&mut self, at: u64, all: Vec<What>) -> &mut Self {
         let at = Timestamp(at);
         let changes: Vec<_> = all.into_iter().map(|what| Change { tenant: TENANT, seq: Seq(1), logged_at: at, at, what }).collect();
-        let written = self.history.shared.write(|db| {
+        let written = self.history.shared.write(TENANT, |db| {
             let (mut open, mut changed) = (store::load(db, TENANT, CellId(1))?, Changed::default());
             changes.iter().for_each(|change| open.apply(change, &mut changed));
             store::write(&self.history.shared, db, TENANT, &open, &changed)

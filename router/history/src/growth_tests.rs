@@ -82,7 +82,7 @@ fn changes(number: u64) -> impl Iterator<Item = Change> {
 
 pub(crate) fn project(history: &History, numbers: Range<u64>, defers_indexing: bool) {
     let changes: Vec<_> = numbers.clone().flat_map(changes).collect();
-    let written = history.shared.write(|db| {
+    let written = history.shared.write(TENANT, |db| {
         let (mut open, mut changed) = (store::load(db, TENANT, CellId(1))?, Changed { defers_indexing, ..Changed::default() });
         changes.iter().for_each(|change| open.apply(change, &mut changed));
         store::write(&history.shared, db, TENANT, &open, &changed)?;

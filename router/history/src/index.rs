@@ -7,10 +7,11 @@
 //!
 //! [`History::index_due`] works the queue off in the background, and [`History::index_all`] before a search.
 
+use crate::read::encrypted_items;
 use crate::rows::{conversation_of, upsert};
 use crate::sql::{Db, Dialect, params};
 use crate::words::{Hashes, Term, Text, hashes_text};
-use crate::{Error, History, Shared};
+use crate::{Error, History, Shared, workers};
 use serde_json::Value as Json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -43,6 +44,16 @@ const ENQUEUE: &str = "INSERT INTO progress VALUES (?1, ?2, ?3, ?4) ON CONFLICT 
 type Place = (ContactId, ConversationId);
 /// The hashes of the e-mails that have been read: of each one's text, and of its senders.
 type Mails = BTreeMap<FileHash, (Hashes, Hashes)>;
+
+/// What indexing has found of one contact.
+struct Indexed {
+    /// All of its bodies are erased or have expired.
+    is_erased: bool,
+    /// Whether all of its e-mails were read.
+    is_complete: bool,
+    /// Its hashes as the database takes them, if they have changed.
+    entry: Option<String>,
+}
 
 /// What working off the queue does while the node is under pressure.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -137,7 +148,7 @@ pub(crate) fn reference_of(item: &TranscriptItem) -> Option<String> {
 }
 
 fn enqueue(db: &mut Db, tenant: TenantId, contacts: impl Iterator<Item = u64>, due: Timestamp) -> Result<(), Error> {
-    db.run_all(ENQUEUE, &contacts.map(|contact| params![tenant.0, task(contact), due, contact]).collect::<Vec<_>>())
+    db.run_bulk(ENQUEUE, &contacts.map(|contact| params![tenant.0, task(contact), due, contact]).collect::<Vec<_>>())
 }
 
 /// Queues the open contacts that have a body from before `before`, so that its hashes leave the index.
@@ -153,14 +164,14 @@ fn stored_hashes(db: &mut Db, tenant: TenantId, contacts: &[Place]) -> Result<Ve
     let tokens = if db.dialect() == Dialect::Sqlite { "tokens" } else { "array_to_string(tokens, ' ')" };
     let sets: Vec<_> = contacts.iter().map(|(contact, _)| params![row_id(tenant, contact.0)]).collect();
     let mut stored = vec![Hashes::new(); contacts.len()];
-    db.each(&format!("SELECT {tokens} FROM search WHERE rowid = ?1"), &sets, &mut |place, row| {
+    db.bulk(&format!("SELECT {tokens} FROM search WHERE rowid = ?1"), &sets, &mut |place, row| {
         stored[place] = row.text(0).split(' ').filter_map(|hash| hash.parse().ok()).collect();
     })?;
     Ok(stored)
 }
 
 /// Writes the entries with these row ids. `replaces` says that some of them exist.
-fn write_entries(db: &mut Db, entries: &[(u64, Hashes)], replaces: bool) -> Result<(), Error> {
+fn write_entries(db: &mut Db, entries: &[(u64, String)], replaces: bool) -> Result<(), Error> {
     // FTS5 would keep a replaced entry, behind a mark, until it next merges. A later erasure could not reach it there.
     let is_marked = replaces && db.dialect() == Dialect::Sqlite;
     let secure =
@@ -178,7 +189,7 @@ fn write_entries(db: &mut Db, entries: &[(u64, Hashes)], replaces: bool) -> Resu
             "INSERT INTO search VALUES (?1, string_to_array(?2, ' ')::integer[]) ON CONFLICT (rowid) DO UPDATE SET tokens = excluded.tokens"
         }
     };
-    db.run_all(sql, &full.iter().map(|(id, hashes)| params![*id, hashes_text(hashes)]).collect::<Vec<_>>())?;
+    db.run_bulk(sql, &full.iter().map(|(id, hashes)| params![*id, hashes.as_str()]).collect::<Vec<_>>())?;
     if is_marked { secure(db, 0) } else { Ok(()) }
 }
 
@@ -217,54 +228,76 @@ impl Shared {
         queued: &BTreeMap<ContactId, Millis>,
         mails: Option<&Mails>,
     ) -> Result<Vec<ContactId>, Error> {
-        let (now, key, mut rows) = (self.host.now(tenant), self.search_key(tenant), queued.clone());
+        let (now, mut rows) = (self.host.now(tenant), queued.clone());
+        // The shard that has the tenant's keys finds these contacts in the queue.
+        let has_keys = self.holds(tenant) == Ok(true);
         // The rows in the queue are also locks: nodes that share a database take turns on a contact, and lock in one order.
         for (contact, _) in contacts {
             if db.dialect() == Dialect::Sqlite {
                 rows.remove(contact);
             } else {
-                rows.insert(*contact, OPEN_DELAY);
+                rows.insert(*contact, if has_keys { OPEN_DELAY } else { Millis(0) });
             }
         }
         let rows = rows.into_iter().map(|(contact, delay)| params![tenant.0, task(contact.0), now + delay, contact.0]);
-        db.run_all(ENQUEUE, &rows.collect::<Vec<_>>())?;
-        let (items, stored) = (self.items_of(db, tenant, contacts, true)?, stored_hashes(db, tenant, contacts)?);
-        let (mut erased, mut done, mut later, mut entries, mut replaces) = (Vec::new(), Vec::new(), Vec::new(), Vec::new(), false);
+        db.run_bulk(ENQUEUE, &rows.collect::<Vec<_>>())?;
+        if !has_keys {
+            return Ok(Vec::new());
+        }
+        let (items, stored) = (encrypted_items(db, tenant, contacts, "AND content <> ''")?, stored_hashes(db, tenant, contacts)?);
         let profiles = self.earlier_profiles(db, tenant, contacts)?;
-        for ((((contact, _), items), stored), profile) in contacts.iter().zip(items).zip(stored).zip(profiles) {
-            erased.extend((!items.is_empty() && items.iter().all(TranscriptItem::is_erased)).then_some(*contact));
-            let read: Vec<_> = self.mails_of(tenant, &items).iter().map(|(_, hash)| mails?.get(hash)).collect();
-            if read.iter().all(Option::is_some) {
+        let found = workers::map(&Vec::from_iter(0..contacts.len()), |&place| {
+            let open = |item: &TranscriptItem| self.open(tenant, contacts[place].1, item.clone());
+            let items: Vec<_> = items[place].iter().map(open).collect();
+            self.index_one(tenant, &items, profiles[place].as_ref().map(open), &stored[place], mails)
+        });
+        let (mut erased, mut done, mut later, mut entries, mut replaces) = (Vec::new(), Vec::new(), Vec::new(), Vec::new(), false);
+        for (((contact, _), found), stored) in contacts.iter().zip(found).zip(&stored) {
+            erased.extend(found.is_erased.then_some(*contact));
+            if found.is_complete {
                 done.push(params![tenant.0, task(contact.0)]);
-            } else if mails.is_some() {
-                later.push(params![tenant.0, task(contact.0), now + OPEN_DELAY, contact.0]);
             } else {
-                later.push(params![tenant.0, task(contact.0), now, contact.0]);
-                continue;
+                later.push(params![tenant.0, task(contact.0), if mails.is_some() { now + OPEN_DELAY } else { now }, contact.0]);
             }
-            // Only erasure and expiry take hashes away, and not a key or a file that is out of reach for a moment.
-            let starts_anew = items.is_empty() || items.iter().any(TranscriptItem::is_erased);
-            let mut hashes = if starts_anew { Hashes::new() } else { stored.clone() };
-            // A follow-up is found by the name and address that the visitor gave earlier.
-            let profile = profile.filter(|_| !items.iter().all(TranscriptItem::is_erased));
-            items.iter().chain(&profile).filter_map(text_of).for_each(|text| Text::new(&text).hash(&key, &mut hashes));
-            items.iter().filter_map(reference_of).for_each(|reference| Term::reference(&reference).hash(&key, true, &mut hashes));
-            let notes = items.iter().filter(|item| is_mail_note(item)).filter_map(|note| self.mail_text(tenant, note));
-            notes.flat_map(|(_, named)| named).for_each(|who| Term::sender(who).hash(&key, true, &mut hashes));
-            for (text, senders) in read.into_iter().flatten() {
-                hashes.extend(senders);
-                if hashes.len() < HASHES_MAX {
-                    hashes.extend(text);
-                }
-            }
-            if hashes != stored {
-                replaces |= !stored.is_empty();
-                entries.push((row_id(tenant, contact.0), hashes));
-            }
+            replaces |= found.entry.is_some() && !stored.is_empty();
+            entries.extend(found.entry.map(|entry| (row_id(tenant, contact.0), entry)));
         }
         write_entries(db, &entries, replaces)?;
-        db.run_all(&upsert("progress", "task", "task, at_ms, id"), &later)?;
-        db.run_all("DELETE FROM progress WHERE tenant = ?1 AND task = ?2", &done).map(|()| erased)
+        db.run_bulk(&upsert("progress", "task", "task, at_ms, id"), &later)?;
+        db.run_bulk("DELETE FROM progress WHERE tenant = ?1 AND task = ?2", &done).map(|()| erased)
+    }
+
+    /// Hashes one contact's decrypted items. It does not touch the database, so it runs on any thread.
+    fn index_one(
+        &self,
+        tenant: TenantId,
+        items: &[TranscriptItem],
+        profile: Option<TranscriptItem>,
+        stored: &Hashes,
+        mails: Option<&Mails>,
+    ) -> Indexed {
+        let read: Vec<_> = self.mails_of(tenant, items).iter().map(|(_, hash)| mails?.get(hash)).collect();
+        let is_erased = !items.is_empty() && items.iter().all(TranscriptItem::is_erased);
+        let is_complete = read.iter().all(Option::is_some);
+        if !is_complete && mails.is_none() {
+            return Indexed { is_erased, is_complete, entry: None };
+        }
+        // Only erasure and expiry take hashes away, and not a key or a file that is out of reach for a moment.
+        let starts_anew = items.is_empty() || items.iter().any(TranscriptItem::is_erased);
+        let (key, mut hashes) = (self.search_key(tenant), if starts_anew { Hashes::new() } else { stored.clone() });
+        // A follow-up is found by the name and address that the visitor gave earlier.
+        let profile = profile.filter(|_| !items.iter().all(TranscriptItem::is_erased));
+        items.iter().chain(&profile).filter_map(text_of).for_each(|text| Text::new(&text).hash(&key, &mut hashes));
+        items.iter().filter_map(reference_of).for_each(|reference| Term::reference(&reference).hash(&key, true, &mut hashes));
+        let notes = items.iter().filter(|item| is_mail_note(item)).filter_map(|note| self.mail_text(tenant, note));
+        notes.flat_map(|(_, named)| named).for_each(|who| Term::sender(who).hash(&key, true, &mut hashes));
+        for (text, senders) in read.into_iter().flatten() {
+            hashes.extend(senders);
+            if hashes.len() < HASHES_MAX {
+                hashes.extend(text);
+            }
+        }
+        Indexed { is_erased, is_complete, entry: (hashes != *stored).then(|| hashes_text(&hashes)) }
     }
 }
 
@@ -301,7 +334,7 @@ impl History {
         if below == Some(0) {
             return Ok(false);
         }
-        self.shared.write(|db| {
+        self.shared.write(tenant, |db| {
             let sql = "SELECT id FROM contact WHERE tenant = ?1 AND id < ?2 ORDER BY id DESC LIMIT ?3";
             let contacts = db.all(sql, params![tenant.0, below.unwrap_or(CONTACTS_MAX), BATCH], |row| row.int(0))?;
             enqueue(db, tenant, contacts.iter().rev().copied(), Timestamp(0))?;
@@ -314,7 +347,7 @@ impl History {
         let sql = "SELECT p.id, c.conversation FROM progress p LEFT JOIN contact c ON c.tenant = ?1 AND c.id = p.id
                    WHERE p.tenant = ?1 AND p.task > 'index' AND p.task < ?2 AND p.at_ms <= ?3 ORDER BY p.task DESC LIMIT ?4";
         let (shared, key, mut below) = (&*self.shared, self.shared.search_key(tenant), CONTACTS_MAX);
-        while Instant::now() < until && shared.host.has_keys() {
+        while Instant::now() < until && shared.host.has_keys() && shared.holds(tenant)? {
             let (contacts, items) = self.read(|db| {
                 let place = |row: &dyn crate::sql::Row| (ContactId(row.int(0)), conversation_of(row.text(1)));
                 let contacts = db.all(sql, params![tenant.0, task(below), due, BATCH], place)?;
@@ -334,7 +367,7 @@ impl History {
                 }
                 taken += 1;
             }
-            shared.write(|db| shared.index_with(db, tenant, &contacts[..taken], &BTreeMap::new(), Some(&mails)))?;
+            shared.write(tenant, |db| shared.index_with(db, tenant, &contacts[..taken], &BTreeMap::new(), Some(&mails)))?;
             below = contacts[taken - 1].0.0;
             if pace == Pace::Yielding && taken as u64 == BATCH && shared.is_under_pressure() {
                 break;

@@ -10,6 +10,7 @@ pub use crate::retention::{set_retention, take_retention_changes};
 pub use crate::rows::ALL_OUTCOMES;
 pub use crate::search::{Counted, narrow_search};
 pub use crate::senders::{chat_sender, conversations_with_mail_from};
+pub use crate::shards::{HoldsTenant, database_id, has_stored, join_shard, others_whole_since};
 pub use crate::stays::{Levels, StayMetrics, levels_at, stay_report};
 pub use crate::tenant::{conversations_after, remove_tenants};
 pub use crate::timeline::Timeline;

@@ -35,6 +35,7 @@ mod rows;
 mod schema;
 mod search;
 mod senders;
+mod shards;
 mod sql;
 mod stays;
 mod store;
@@ -43,6 +44,7 @@ mod timeline;
 mod traffic;
 mod trial;
 mod words;
+mod workers;
 
 pub use erasure::{note_erasure, note_unknown_erasures};
 pub use fold::STATES;
@@ -59,8 +61,8 @@ use parking_lot::Mutex;
 use sql::{Db, Pool};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 use tidegate_cell::cell::{CellHandle, Follower};
@@ -237,6 +239,10 @@ struct Shared {
     retention_changes: Mutex<Vec<TenantId>>,
     /// Cell 1 first.
     inboxes: Vec<Arc<Inbox>>,
+    /// The cell that has last written each tenant's rows on this node.
+    writing_cells: Mutex<BTreeMap<TenantId, CellId>>,
+    shard: OnceLock<(tidegate_model::internal::ShardId, shards::HoldsTenant)>,
+    others_since_ms: AtomicU64,
     threads: Mutex<Vec<JoinHandle<()>>>,
     errors: AtomicU64,
     overload: pressure::Overload,
@@ -273,6 +279,9 @@ impl History {
             retention: settings.retention.into(),
             retention_changes: Mutex::default(),
             inboxes: (0..cells).map(|_| Arc::default()).collect(),
+            writing_cells: Mutex::default(),
+            shard: OnceLock::new(),
+            others_since_ms: AtomicU64::new(0),
             threads: Mutex::default(),
             errors: AtomicU64::new(0),
             overload: pressure::Overload::default(),
@@ -350,6 +359,10 @@ impl History {
 }
 
 impl Shared {
+    fn is_server(&self) -> bool {
+        matches!(self.pool.database(), Database::Postgres { .. })
+    }
+
     fn check(&self) -> Result<(), Error> {
         if self.is_foreign.load(Ordering::Acquire) {
             return Err(Error::Foreign);
@@ -357,10 +370,11 @@ impl Shared {
         if self.inboxes.iter().any(|inbox| inbox.is_closed()) { Err(Error::stopping()) } else { Ok(()) }
     }
 
-    /// A transaction of anything but a projector.
-    fn write<T>(&self, work: impl FnOnce(&mut Db) -> Result<T, Error>) -> Result<T, Error> {
+    /// A transaction of anything but a projector. It takes turns with the tenant's projector, so the two cannot deadlock.
+    fn write<T>(&self, tenant: TenantId, work: impl FnOnce(&mut Db) -> Result<T, Error>) -> Result<T, Error> {
         self.check()?;
-        self.pool.write(work)
+        let cell = self.writing_cells.lock().get(&tenant).copied();
+        self.pool.write(cell.unwrap_or(CellId(1)), work)
     }
 
     /// Replaces the database by another node's that reaches `seq`, unless it was replaced more than `copies` times by now.

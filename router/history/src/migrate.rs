@@ -1,4 +1,4 @@
-//! Copies a SQLite history into an empty PostgreSQL database.
+//! Copies a SQLite history into a PostgreSQL database that is empty, or holds only other shards.
 //!
 //! The target is written in one transaction, so an interrupted run leaves nothing behind. The cursors are copied with the rows, so
 //! a node goes on from the same entry. The source is not changed.
@@ -6,7 +6,8 @@
 use crate::sql::{Access, Db, Pool, Row, Value, params};
 use crate::{Database, Error, Settings, schema, store};
 use std::path::Path;
-use tidegate_model::{TenantId, Timestamp};
+use tidegate_model::internal::ShardId;
+use tidegate_model::{CellId, TenantId, Timestamp};
 
 /// The task in `progress` whose id identifies the source, so that a repeated run recognises its own work.
 const MIGRATED: &str = "migrated";
@@ -57,6 +58,9 @@ struct Table {
     name: &'static str,
     columns: Vec<(String, Type)>,
     rows: u64,
+    /// Conditions for the rows that are copied, and for the target's rows that must equal them.
+    copied: &'static str,
+    compared: String,
 }
 
 /// The number of some rows, and a hash of them that does not depend on their order.
@@ -76,22 +80,36 @@ pub fn migrate(from: &Path, to: &Settings, progress: &dyn Fn(u64, u64)) -> Resul
     let Some(database @ Database::Postgres { .. }) = to.database.clone() else {
         return Err(Error::Misconfigured("set history.url".into()).into());
     };
-    let (mut source, tables, identity) = open_source(from).map_err(MigrationError::Source)?;
+    let (mut source, mut tables, identity) = open_source(from).map_err(MigrationError::Source)?;
     to.try_database()?;
     let mut target = Pool::new(database, to.schema.clone()).connect()?;
     target.begin(Access::Write)?;
     // Its lock keeps out other runs, and nodes that start, until the commit.
     schema::upgrade(&mut *target, to.schema.as_deref())?;
-    if store::progress(&mut *target, TenantId(0), MIGRATED)?.1 == identity {
+    let shard = shards_of(&mut *source).map_err(MigrationError::Source)?.pop().unwrap_or_default();
+    let migrated = crate::shards::task_of(shard, MIGRATED);
+    if store::progress(&mut *target, TenantId(0), &migrated)?.1 == identity {
         return Ok(Migration::DoneBefore);
     }
+    let others = shards_of(&mut *target)?;
+    let is_shared = !others.is_empty() && !others.contains(&shard);
+    if is_shared {
+        limit_to_own_rows(&mut *source, &mut tables).map_err(MigrationError::Source)?;
+    }
     // The schema itself puts rows into `progress`. A node that has used the database has left a cursor.
-    for table in tables.iter().filter(|table| table.name != "progress") {
-        if target.int(&format!("SELECT 1::bigint FROM {} LIMIT 1", table.name), params![])?.is_some() {
+    for table in tables.iter().filter(|table| is_shared || table.name != "progress") {
+        if target.int(&format!("SELECT 1::bigint FROM {} WHERE {} LIMIT 1", table.name, table.compared), params![])?.is_some() {
             return Err(MigrationError::NotEmpty(table.name));
         }
     }
-    target.script("DELETE FROM progress; SET LOCAL statement_timeout = 0; SET LOCAL enable_seqscan = on")?;
+    if is_shared {
+        let source_mark = store::progress(&mut *source, TenantId(0), "former_agent").map_err(MigrationError::Source)?;
+        let mark = source_mark.max(store::progress(&mut *target, TenantId(0), "former_agent")?);
+        store::set_progress(&mut *target, TenantId(0), "former_agent", mark)?;
+    } else {
+        target.script("DELETE FROM progress")?;
+    }
+    target.script("SET LOCAL statement_timeout = 0; SET LOCAL enable_seqscan = on")?;
     let (mut done, total) = (0, tables.iter().map(|table| table.rows).sum());
     for table in &tables {
         let sent = table.copy(&mut *source, &mut *target, &|rows| progress(done + rows, total))?;
@@ -100,9 +118,34 @@ pub fn migrate(from: &Path, to: &Settings, progress: &dyn Fn(u64, u64)) -> Resul
         }
         done += table.rows;
     }
-    store::set_progress(&mut *target, TenantId(0), MIGRATED, (Timestamp(0), identity))?;
+    store::set_progress(&mut *target, TenantId(0), &migrated, (Timestamp(0), identity))?;
     target.commit()?;
     Ok(Migration::Copied(tables.iter().map(|table| (table.name, table.rows)).collect()))
+}
+
+/// The shard of each cursor.
+fn shards_of(db: &mut Db) -> Result<Vec<ShardId>, Error> {
+    db.all("SELECT cell FROM log_cursor", params![], |row| ShardId::of_cell(CellId(row.int(0) as u32)).0)
+}
+
+/// Leaves the target's other cells and tenants out of every comparison, and its rows of no tenant as they are.
+fn limit_to_own_rows(source: &mut Db, tables: &mut [Table]) -> Result<(), Error> {
+    // SQL has no empty list.
+    let mut list = |sql| source.all(sql, params![], |row| format!(", {}", row.int(0))).map(|all| format!("(-1{})", all.concat()));
+    let tenants = list("SELECT tenant FROM progress WHERE tenant > 0 UNION SELECT tenant FROM label")?;
+    let cells = list("SELECT cell FROM log_cursor")?;
+    for table in tables {
+        table.compared = match table.name {
+            "log_cursor" => format!("cell IN {cells}"),
+            "search" => format!("rowid >> 32 IN {tenants}"),
+            _ => format!("tenant IN {tenants}"),
+        };
+        if table.name == "progress" {
+            table.copied = "tenant > 0";
+            table.rows = source.int("SELECT count(*) FROM progress WHERE tenant > 0", params![])?.unwrap_or(0);
+        }
+    }
+    Ok(())
 }
 
 /// The source at the newest schema, in a transaction that is never committed; its tables; and a number that identifies its state.
@@ -134,7 +177,8 @@ impl Table {
             "search" => vec![("rowid".into(), Type::Int), ("tokens".into(), Type::Hashes)],
             _ => source.all("SELECT name, type FROM pragma_table_info(?1) ORDER BY cid", params![name], column)?,
         };
-        Ok(Self { name, columns, rows: source.int(&format!("SELECT count(*) FROM {name}"), params![])?.unwrap_or(0) })
+        let rows = source.int(&format!("SELECT count(*) FROM {name}"), params![])?.unwrap_or(0);
+        Ok(Self { name, columns, rows, copied: "true", compared: "true".into() })
     }
 
     /// An expression for each column, given its index, name and type.
@@ -157,7 +201,7 @@ impl Table {
 
     fn copy(&self, source: &mut Db, target: &mut Db, progress: &dyn Fn(u64)) -> Result<Checksum, MigrationError> {
         let (mut sent, mut batch, mut bytes, mut written) = (Checksum::default(), Vec::new(), 0, Ok(()));
-        let read = source.scan(&format!("SELECT {} FROM {}", self.names(), self.name), params![], |row| {
+        let read = source.scan(&format!("SELECT {} FROM {} WHERE {}", self.names(), self.name, self.copied), params![], |row| {
             if written.is_err() {
                 return;
             }
@@ -200,7 +244,9 @@ impl Table {
         let columns =
             self.list(|_, name, kind| if kind == Type::Hashes { format!("array_to_string({name}, ' ')") } else { name.to_owned() });
         let mut found = Checksum::default();
-        target.scan(&format!("SELECT {columns} FROM {}", self.name), params![], |row| _ = found.add(&self.values(row)))?;
+        target.scan(&format!("SELECT {columns} FROM {} WHERE {}", self.name, self.compared), params![], |row| {
+            _ = found.add(&self.values(row))
+        })?;
         Ok(found)
     }
 }

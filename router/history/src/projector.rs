@@ -55,6 +55,8 @@ impl Cursor {
 pub(crate) struct Projector {
     pub shared: Arc<Shared>,
     pub cell: CellId,
+    /// The same cell, numbered over all shards as in the database.
+    number: CellId,
     pub handle: CellHandle,
     pub inbox: Arc<Inbox>,
     backlog: Queue,
@@ -71,6 +73,7 @@ pub(crate) struct Projector {
 impl Projector {
     pub fn new(shared: Arc<Shared>, cell: CellId, handle: CellHandle, inbox: Arc<Inbox>) -> Self {
         Self {
+            number: shared.shard().global_cell(cell),
             shared,
             cell,
             handle,
@@ -155,14 +158,16 @@ impl Projector {
     fn load(&mut self) -> Result<Cursor, Error> {
         self.tenants.clear();
         self.copies = self.shared.copies.load(Ordering::Acquire);
-        let cursor = self.shared.pool.write(|db| {
-            db.run("INSERT INTO log_cursor VALUES (?1, 0, 0, 0) ON CONFLICT DO NOTHING", params![self.cell.0])?;
+        // Followers do this in every round, and need no connection for each cell.
+        let cursor = self.shared.pool.write(CellId(1), |db| {
+            self.shared.note_other_shards(db)?;
+            db.run("INSERT INTO log_cursor VALUES (?1, 0, 0, 0) ON CONFLICT DO NOTHING", params![self.number.0])?;
             let read = |row: &dyn crate::sql::Row| Cursor {
                 seq: Seq(row.int(0)),
                 at: Timestamp(row.int(1)),
                 since: Timestamp(row.int(2)),
             };
-            db.all("SELECT seq, at_ms, since_ms FROM log_cursor WHERE cell = ?1", params![self.cell.0], read)
+            db.all("SELECT seq, at_ms, since_ms FROM log_cursor WHERE cell = ?1", params![self.number.0], read)
         })?;
         Ok(*self.cursor.insert(cursor.first().copied().unwrap_or_default()))
     }
@@ -188,7 +193,7 @@ impl Projector {
             let (seq, at) = cut.unwrap_or((queue.last, queue.last_at));
             let changes = &changes[..changes.partition_point(|change| change.seq <= seq)];
             if let Some(came) = changes.iter().find(|change| matches!(change.what, What::Came)) {
-                let (tenant, cell) = (came.tenant, self.cell);
+                let (tenant, cell) = (came.tenant, self.number);
                 self.patiently(|this| Ok(!this.shared.pool.read(|db| store::is_written_elsewhere(db, tenant, cell))?))?;
                 self.tenants.remove(&tenant);
             }
@@ -210,9 +215,9 @@ impl Projector {
     /// Runs `write` in a transaction that moves the cursor to `to`.
     pub fn commit(&mut self, to: Cursor, write: impl FnOnce(&mut Self, &mut Db) -> Result<(), Error>) -> Result<(), Error> {
         let (shared, from) = (Arc::clone(&self.shared), self.cursor());
-        shared.pool.write(|db| {
+        shared.pool.write(self.cell, |db| {
             let sql = "UPDATE log_cursor SET seq = ?3, at_ms = ?4, since_ms = ?5 WHERE cell = ?1 AND seq = ?2 RETURNING seq";
-            match db.int(sql, params![self.cell.0, from.seq.0, to.seq.0, to.at, to.since])? {
+            match db.int(sql, params![self.number.0, from.seq.0, to.seq.0, to.at, to.since])? {
                 Some(_) => write(self, db),
                 None => Err(Error::Overtaken),
             }
@@ -227,7 +232,10 @@ impl Projector {
         for change in changes {
             let open = match self.tenants.entry(change.tenant) {
                 Entry::Occupied(open) => open.into_mut(),
-                Entry::Vacant(place) => place.insert(store::load(db, change.tenant, self.cell)?),
+                Entry::Vacant(place) => {
+                    self.shared.writing_cells.lock().insert(change.tenant, self.cell);
+                    place.insert(store::load(db, change.tenant, self.number)?)
+                }
             };
             open.apply(change, by_tenant.entry(change.tenant).or_default());
             if let What::Progress(id, _) = change.what {

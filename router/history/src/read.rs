@@ -3,7 +3,7 @@
 use crate::people::FormerAgents;
 use crate::rows::{CONTACT, Contact, Content, HOUR_MS, conversation_of, conversation_text, exit_of};
 use crate::sql::{Db, Row, params};
-use crate::{Error, History, Shared};
+use crate::{Error, History, Shared, workers};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use tidegate_model::annotation::Annotation;
@@ -90,7 +90,7 @@ impl Shared {
         Ok(found.into_iter().zip(contacts).map(|(item, (_, conversation))| Some(self.open(tenant, *conversation, item?))).collect())
     }
 
-    /// The newest profile that each contact's conversation had before it, decrypted. At most 32 contacts are looked back.
+    /// The newest profile that each contact's conversation had before it, as it is stored. At most 32 contacts are looked back.
     pub(crate) fn earlier_profiles(
         &self,
         db: &mut Db,
@@ -108,8 +108,7 @@ impl Shared {
             .map(|(contact, conversation)| params![tenant.0, conversation_text(*conversation), contact.0, &*profile])
             .collect();
         let mut found = vec![None; contacts.len()];
-        db.each(sql, &sets, &mut |place, row| found[place] = item_of(row))?;
-        Ok(found.into_iter().zip(contacts).map(|(item, (_, conversation))| Some(self.open(tenant, *conversation, item?))).collect())
+        db.bulk(sql, &sets, &mut |place, row| found[place] = item_of(row)).map(|()| found)
     }
 
     /// The decrypted items of each contact.
@@ -134,9 +133,11 @@ impl Shared {
                    ORDER BY conversation DESC, at_ms DESC, n DESC LIMIT 1";
         let sets: Vec<_> = contacts.iter().map(|(contact, _)| params![tenant.0, contact.0]).collect();
         let mut found = Vec::new();
-        db.each(sql, &sets, &mut |place, row| found.extend(item_of(row).map(|item| (contacts[place], item))))?;
-        let erased = |((contact, conversation), item)| self.open(tenant, conversation, item).is_erased().then_some(contact);
-        Ok(found.into_iter().filter_map(erased).collect())
+        db.bulk(sql, &sets, &mut |place, row| found.extend(item_of(row).map(|item| (contacts[place], item))))?;
+        let erased = workers::map(&found, |((contact, conversation), item)| {
+            self.open(tenant, *conversation, item.clone()).is_erased().then_some(*contact)
+        });
+        Ok(erased.into_iter().flatten().collect())
     }
 
     /// The decrypted items of each contact that meet the conditions in `only`.
@@ -147,17 +148,26 @@ impl Shared {
         contacts: &[(ContactId, ConversationId)],
         only: &str,
     ) -> Result<Vec<Vec<TranscriptItem>>, Error> {
-        let sql = format!(
-            "SELECT n, at_ms, item, body FROM item WHERE tenant = ?1 AND contact = ?2 {only} ORDER BY conversation, at_ms, n"
-        );
-        let mut found = vec![Vec::new(); contacts.len()];
-        let sets: Vec<_> = contacts.iter().map(|(contact, _)| params![tenant.0, contact.0]).collect();
-        db.each(&sql, &sets, &mut |place, row| found[place].extend(item_of(row)))?;
+        let found = encrypted_items(db, tenant, contacts, only)?;
         let open = |(items, (_, conversation)): (Vec<_>, &(_, _))| {
             items.into_iter().map(|item| self.open(tenant, *conversation, item)).collect()
         };
         Ok(found.into_iter().zip(contacts).map(open).collect())
     }
+}
+
+/// The items of each contact that meet the conditions in `only`, as they are stored.
+pub(crate) fn encrypted_items(
+    db: &mut Db,
+    tenant: TenantId,
+    contacts: &[(ContactId, ConversationId)],
+    only: &str,
+) -> Result<Vec<Vec<TranscriptItem>>, Error> {
+    let sql =
+        format!("SELECT n, at_ms, item, body FROM item WHERE tenant = ?1 AND contact = ?2 {only} ORDER BY conversation, at_ms, n");
+    let mut found = vec![Vec::new(); contacts.len()];
+    let sets: Vec<_> = contacts.iter().map(|(contact, _)| params![tenant.0, contact.0]).collect();
+    db.bulk(&sql, &sets, &mut |place, row| found[place].extend(item_of(row))).map(|()| found)
 }
 
 /// A conversation's items that meet a condition, as they are stored, oldest first.
@@ -270,7 +280,7 @@ impl History {
         }
         // In one order on every node, so that two transactions cannot wait for each other.
         all.sort_unstable();
-        self.shared.write(|db| crate::store::write_labels(db, tenant, all.into_iter()))
+        self.shared.write(tenant, |db| crate::store::write_labels(db, tenant, all.into_iter()))
     }
 
     /// What had been counted by `until`. Blocking.

@@ -95,13 +95,16 @@ impl History {
     /// # Errors
     /// The database cannot be written.
     pub fn expire(&self, tenant: TenantId) -> Result<bool, Error> {
+        if !self.shared.holds(tenant)? {
+            return Ok(false);
+        }
         let mut has_more = false;
         for content in [Content::Text, Content::File, Content::Recording] {
             let before = self.cutoff(tenant, |retention| retention.of(content));
-            has_more |= before.0 > 0 && self.shared.write(|db| self.expire_bodies(db, tenant, content, before))?;
+            has_more |= before.0 > 0 && self.shared.write(tenant, |db| self.expire_bodies(db, tenant, content, before))?;
         }
         let before = self.cutoff(tenant, |retention| retention.records);
-        Ok(has_more | (before.0 > 0 && self.shared.write(|db| expire_records(db, tenant, before))?))
+        Ok(has_more | (before.0 > 0 && self.shared.write(tenant, |db| expire_records(db, tenant, before))?))
     }
 
     fn expire_bodies(&self, db: &mut Db, tenant: TenantId, content: Content, before: Timestamp) -> Result<bool, Error> {

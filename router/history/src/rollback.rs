@@ -1,19 +1,21 @@
 //! Notices that a database server has lost what it had stored, as after a restore or a failover.
 //!
 //! Lost entries show in the cursors. An erasure moves no cursor, so erasures are counted, in the database and in a file of each node.
+//! Each shard has its own count, because only its keys can tell what to erase again.
 
 use crate::sql::{Db, params};
-use crate::{Database, Error, Shared, note_unknown_erasures, store};
+use crate::{Error, Shared, note_unknown_erasures, store};
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
-use tidegate_model::{Seq, TenantId, Timestamp};
+use tidegate_model::internal::ShardId;
+use tidegate_model::{CellId, Seq, TenantId, Timestamp};
 
 /// The name of the count in `progress`, and of its file.
 const ERASURES: &str = "erasures";
 
 impl Shared {
-    fn is_server(&self) -> bool {
-        matches!(self.pool.database(), Database::Postgres { .. })
+    fn erasures_task(&self) -> String {
+        crate::shards::task_of(self.shard(), ERASURES)
     }
 
     /// Has the projectors start again whose cursors have gone back, and has lost erasures applied again.
@@ -23,23 +25,26 @@ impl Shared {
         }
         let (believed, erasures): (Vec<_>, _) = (self.inboxes.iter().map(|inbox| inbox.cursor()).collect(), self.own_erasures());
         let read = |db: &mut Db| {
+            self.note_other_shards(db)?;
             let cursors = db.all("SELECT cell, seq FROM log_cursor", params![], |row| (row.int(0), Seq(row.int(1))))?;
-            Ok((cursors.into_iter().collect::<BTreeMap<_, _>>(), store::progress(db, TenantId(0), ERASURES)?.1))
+            Ok((cursors.into_iter().collect::<BTreeMap<_, _>>(), store::progress(db, TenantId(0), &self.erasures_task())?.1))
         };
         // The tables themselves may be gone.
         let (cursors, found) = self.pool.read(read).ok().unzip();
+        let mut has_lost_erasures = found.is_some_and(|found| found < erasures);
         for ((cell, inbox), believed) in (1..).zip(&self.inboxes).zip(believed) {
-            let seq = cursors.as_ref().and_then(|cursors| cursors.get(&cell));
+            let seq = cursors.as_ref().and_then(|cursors| cursors.get(&u64::from(self.shard().global_cell(CellId(cell)).0)));
             if believed.is_some_and(|believed| seq.is_none_or(|seq| *seq < believed.seq)) {
                 inbox.forget_stored();
                 if seq.is_some() {
                     tracing::warn!("the history database has been rolled back, and is being filled again from the log");
+                    // Another shard has counted the erasures of a tenant that came from there.
+                    let is_other = |cell: &u64| ShardId::of_cell(CellId(*cell as u32)).0 != self.shard();
+                    has_lost_erasures |= cursors.iter().flat_map(BTreeMap::keys).any(is_other);
                 }
             }
         }
-        if found.is_some_and(|found| found < erasures)
-            && let Err(error) = self.repeat_erasures()
-        {
+        if has_lost_erasures && let Err(error) = self.repeat_erasures() {
             tracing::error!(%error, "erasures that the history database has lost could not be noted; check the disk");
         }
     }
@@ -63,15 +68,15 @@ impl Shared {
             return Ok(());
         }
         let own = self.own_erasures();
-        let count = self.write(|db| {
-            let found = store::progress(db, TenantId(0), ERASURES)?.1;
+        let count = self.write(TenantId(0), |db| {
+            let found = store::progress(db, TenantId(0), &self.erasures_task())?.1;
             if found < own && !is_complete {
                 return Ok(None);
             }
             // Other nodes count too, so it must only rise.
             let sql = "INSERT INTO progress VALUES (0, ?1, ?2, ?3)
                        ON CONFLICT (tenant, task) DO UPDATE SET id = greatest(progress.id + 1, excluded.id) RETURNING id";
-            db.int(sql, params![ERASURES, Timestamp(0), own + 1])
+            db.int(sql, params![self.erasures_task(), Timestamp(0), own + 1])
         })?;
         let Some(count) = count else { return Ok(self.repeat_erasures()?) };
         let new = self.dir.join("erasures.new");

@@ -360,7 +360,8 @@ impl History {
                         break;
                     }
                     (ids.end, checked) = (contact.id.0, checked + 1);
-                    let (items, profile) = (items.next().unwrap_or_default(), profiles.next().flatten());
+                    let items = items.next().unwrap_or_default();
+                    let profile = profiles.next().flatten().map(|item| self.shared.open(tenant, contact.conversation, item));
                     let snippet =
                         query.as_ref().and_then(|query| self.shared.snippet(tenant, query, &items, profile.as_ref(), &mut checked));
                     let has_reference = search.reference.is_none() || search.reference == data.as_ref().and_then(reference_of);

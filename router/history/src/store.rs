@@ -6,7 +6,7 @@ use crate::rows::{
     CONTACT, Contact, Content, REWRITE_CONTACT, SEGMENT, Segment, Stay, WRITE_CONTACT, WRITE_SEGMENT, conversation_text,
     customer_text, sender_of, upsert,
 };
-use crate::sql::{Db, Value, params};
+use crate::sql::{Db, Dialect, Value, params};
 use crate::{Error, Shared};
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_model::output::Item;
@@ -40,7 +40,7 @@ pub(crate) fn load(db: &mut Db, tenant: TenantId, cell: CellId) -> Result<Open, 
     let mut contacts = db.all(&sql, params![tenant.0], Contact::read)?;
     let sql = format!("SELECT {} FROM contact WHERE tenant = ?1 AND id = ?2 AND ended_ms IS NOT NULL", *CONTACT);
     let in_wrap_up: Vec<_> = segments.iter().map(|segment| params![tenant.0, segment.contact.0]).collect();
-    db.each(&sql, &in_wrap_up, &mut |_, row| contacts.push(Contact::read(row)))?;
+    db.bulk(&sql, &in_wrap_up, &mut |_, row| contacts.push(Contact::read(row)))?;
     let agents = db.all("SELECT id, name, is_ai, presence, since_ms FROM agent WHERE tenant = ?1", params![tenant.0], |row| {
         let presence = serde_json::from_str(row.text(3)).unwrap_or_default();
         (SeatId(row.int(0)), Agent::new(row.text(1).to_owned(), row.int(2) > 0, presence, Timestamp(row.int(4))))
@@ -81,25 +81,29 @@ pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open,
     let contact = |id| open.contacts.get(id).map(|(contact, _)| &**contact);
     let began = changed.items.iter().filter_map(|new| new.contact.filter(|_| matches!(new.item, Item::Began { .. })));
     let began: BTreeSet<ContactId> = began.collect();
+    // Only SQLite gains by leaving unchanged columns out.
+    let is_server = db.dialect() == Dialect::Postgres;
     let (new, stored): (Vec<&Contact>, Vec<_>) =
-        changed.contacts.iter().filter_map(contact).partition(|row| began.contains(&row.id));
+        changed.contacts.iter().filter_map(contact).partition(|row| is_server || began.contains(&row.id));
     db.run_all(
         "UPDATE contact SET customer = ?3 WHERE tenant = ?1 AND id = ?2 AND ended_ms + 0 IS NULL AND customer <> ?3",
         &stored.iter().map(|row| params![tenant.0, row.id.0, customer_text(row.customer)]).collect::<Vec<_>>(),
     )?;
     for (sql, rows) in [(&*REWRITE_CONTACT, stored), (&*WRITE_CONTACT, new)] {
-        db.run_all(sql, &rows.iter().map(|row| row.values(tenant)).collect::<Vec<_>>())?;
+        db.run_bulk(sql, &rows.iter().map(|row| row.values(tenant)).collect::<Vec<_>>())?;
     }
     let segments = changed.segments.iter().filter_map(|id| open.segments.get(id));
-    db.run_all(&WRITE_SEGMENT, &segments.map(|row| row.values(tenant)).collect::<Vec<_>>())?;
+    db.run_bulk(&WRITE_SEGMENT, &segments.map(|row| row.values(tenant)).collect::<Vec<_>>())?;
     let stays = changed.stays.iter().chain(changed.contacts.iter().filter_map(|id| open.stays.get(id)));
-    db.run_all(&upsert("stay", "contact, n", Stay::COLUMNS), &stays.map(|row| row.values(tenant)).collect::<Vec<_>>())?;
+    // In the order of their keys, and each once.
+    let stays: BTreeMap<_, _> = stays.map(|stay| ((stay.contact, stay.n), stay)).collect();
+    db.run_bulk(&upsert("stay", "contact, n", Stay::COLUMNS), &stays.values().map(|row| row.values(tenant)).collect::<Vec<_>>())?;
     let agents = changed.agents.iter().filter_map(|seat| {
         let agent = open.agents.get(seat)?;
         let (state, reason) = agent.state();
         Some(params![tenant.0, seat.0, storable(&agent.name), agent.is_ai, json(&agent.presence), state, reason.0, agent.since])
     });
-    db.run_all(&upsert("agent", "id", "id, name, is_ai, presence, state, reason, since_ms"), &agents.collect::<Vec<_>>())?;
+    db.run_bulk(&upsert("agent", "id", "id, name, is_ai, presence, state, reason, since_ms"), &agents.collect::<Vec<_>>())?;
     let removed = changed
         .removed
         .iter()
@@ -121,7 +125,7 @@ pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open,
     searchable.extend(ended.iter().map(|contact| (contact.id, contact.conversation)));
     let written = changed.items.iter().filter(|new| new.item.has_body()).filter_map(|new| new.contact);
     let mut queued: BTreeMap<ContactId, Millis> = written.map(|id| (id, OPEN_DELAY)).collect();
-    if changed.defers_indexing {
+    if changed.defers_indexing && shared.holds(tenant) == Ok(true) {
         // An erased customer's id must not wait, and indexing is what finds such a contact.
         let named = ended.iter().filter(|contact| !contact.customer.is_none()).map(|contact| (contact.id, contact.conversation));
         let urgent = shared.with_last_body_erased(db, tenant, &named.collect::<Vec<_>>())?;
@@ -150,7 +154,7 @@ fn write_items(db: &mut Db, tenant: TenantId, changed: &Changed<'_>) -> Result<B
     let loose: Vec<usize> = (0..contacts.len()).filter(|place| contacts[*place].is_none()).collect();
     let ask = |place: &usize| params![tenant.0, conversation_text(changed.items[*place].conversation), changed.items[*place].at];
     let mut gained = BTreeMap::new();
-    db.each(
+    db.bulk(
         "SELECT id, ended_ms FROM contact WHERE tenant = ?1 AND conversation = ?2 AND began_ms + 0 <= ?3 ORDER BY id DESC LIMIT 1",
         &loose.iter().map(ask).collect::<Vec<_>>(),
         &mut |place, row| {
@@ -182,7 +186,7 @@ fn write_items(db: &mut Db, tenant: TenantId, changed: &Changed<'_>) -> Result<B
         params![tenant.0, contact.0, conversation, new.at, new.n, json(&new.item), content, sender_of(&new.item), new.body]
     });
     db.insert_new("item", rows)?;
-    db.run_all("INSERT INTO finding VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO NOTHING", &findings)?;
+    db.run_bulk("INSERT INTO finding VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO NOTHING", &findings)?;
     for (question, answers) in Question::ALL.into_iter().zip(answers) {
         db.run_all(&format!("UPDATE contact SET {} = ?3 WHERE tenant = ?1 AND id = ?2", question.slug()), &answers)?;
     }
@@ -191,20 +195,25 @@ fn write_items(db: &mut Db, tenant: TenantId, changed: &Changed<'_>) -> Result<B
 
 /// Notes on the contact before each of these, in the same conversation and of the same customer, that its customer came again.
 fn mark_returns(db: &mut Db, tenant: TenantId, contacts: Vec<&Contact>) -> Result<(), Error> {
-    let conversations = contacts.iter().map(|contact| (conversation_text(contact.conversation), *contact)).collect();
+    let conversations: Vec<_> = contacts.iter().map(|contact| (conversation_text(contact.conversation), *contact)).collect();
     let customers =
         contacts.iter().filter(|contact| !contact.customer.is_none()).map(|contact| (customer_text(contact.customer), *contact));
-    for (same, keys) in [("conversation = ?2", conversations), ("customer = ?2 AND customer <> ''", customers.collect::<Vec<_>>())]
-    {
+    // Most customers are new, so looking first leaves few rows to update.
+    let mut returns = Vec::new();
+    for (same, keys) in [("conversation = ?2", conversations), ("customer = ?2 AND customer <> ''", customers.collect())] {
         let sql = format!(
-            "UPDATE contact SET returned_ms = ?4
-             WHERE tenant = ?1 AND (returned_ms IS NULL OR returned_ms > ?4) AND ended_ms + {} >= ?4 AND id =
-               (SELECT id FROM contact WHERE tenant = ?1 AND {same} AND id < ?3 AND ended_ms + 0 <= ?4 AND ticket_due_ms IS NULL
-                AND direction = 'inbound' ORDER BY id DESC LIMIT 1)",
-            WEEK.0
+            "SELECT id, ended_ms FROM contact WHERE tenant = ?1 AND {same} AND id < ?3 AND ended_ms + 0 <= ?4 AND ticket_due_ms IS NULL
+             AND direction = 'inbound' ORDER BY id DESC LIMIT 1"
         );
-        let sets = keys.into_iter().map(|(key, contact)| params![tenant.0, key, contact.id.0, contact.began_at]);
-        db.run_all(&sql, &sets.collect::<Vec<_>>())?;
+        let sets: Vec<_> =
+            keys.iter().map(|(key, contact)| params![tenant.0, key.as_str(), contact.id.0, contact.began_at]).collect();
+        db.bulk(&sql, &sets, &mut |place, row| {
+            let at = keys[place].1.began_at;
+            returns.extend((Timestamp(row.int(1)) + WEEK >= at).then_some((row.int(0), at)));
+        })?;
     }
-    Ok(())
+    returns.sort_unstable();
+    returns.dedup_by_key(|(earlier, _)| *earlier);
+    let sql = "UPDATE contact SET returned_ms = ?3 WHERE tenant = ?1 AND id = ?2 AND (returned_ms IS NULL OR returned_ms > ?3)";
+    db.run_all(sql, &returns.into_iter().map(|(earlier, at)| params![tenant.0, earlier, at]).collect::<Vec<_>>())
 }

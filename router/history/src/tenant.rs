@@ -61,7 +61,7 @@ pub fn remove_tenants(history: &History, tenants: impl Iterator<Item = TenantId>
         return Err(Error::Unavailable("the history is behind the log".into()));
     }
     for tenant in tenants {
-        while history.shared.write(|db| remove_some(db, tenant))? {}
+        while history.shared.write(tenant, |db| remove_some(db, tenant))? {}
     }
     // The write-ahead log still has the old pages.
     history

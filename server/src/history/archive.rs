@@ -57,6 +57,7 @@ impl Archive for NodeArchive {
 
     fn unknown_uploads(&self, tenant: TenantId) -> Range<u64> {
         let since = self.history.cursors().into_iter().map(|cursor| cursor.map_or(u64::MAX, |cursor| cursor.since.0)).max();
+        let since = since.map(|since| since.max(tidegate_history::internal::others_whole_since(&self.history).0));
         let longest =
             |kept: &tidegate_history::Retention| kept.files.zip(kept.recordings).map(|(files, recordings)| files.max(recordings));
         self.history.cutoff(tenant, longest).0..since.unwrap_or(u64::MAX)

@@ -10,6 +10,7 @@ mod upkeep;
 
 use crate::channels::Accounts;
 use crate::resources::Follower;
+use crate::shards::Directory;
 use anyhow::Context;
 use host::{Joined, NodeHost};
 use std::path::{Path, PathBuf};
@@ -23,6 +24,13 @@ use tidegate_router::cluster::Transport;
 use tidegate_router::keys::DestroyHook;
 use tidegate_router::node::{Archive, Cells};
 use tokio::task::JoinHandle;
+
+/// Whether a tenant is in this node's shard, by the shard's own logs; none while the node is catching up.
+pub(crate) fn holds(cells: &Cells, tenant: TenantId) -> Option<bool> {
+    let is_ready = cells.is_ready();
+    let is_here = cells.all().iter().any(|node| node.has_tenant(tenant));
+    (is_here || is_ready).then_some(is_here)
+}
 
 /// A node's history. Dropping it stops it in the background.
 pub struct Running {
@@ -39,6 +47,14 @@ impl Running {
         let (host, dir) = (Arc::new(NodeHost::new()), data_dir.join(DIRECTORY));
         let history = History::new(settings, dir.clone(), cells, secret, host.clone());
         Self { history, host, dir, account_names: Arc::default(), upkeep: None }
+    }
+
+    /// Lets other shards use the same database. Call it before [`Self::start`].
+    pub(crate) fn join_shard(&self, directory: Option<Arc<Directory>>) {
+        let Some((shard, directory)) = directory.and_then(|directory| Some((directory.own()?, directory))) else { return };
+        let host = Arc::clone(&self.host);
+        let holds = move |tenant| if directory.is_sharded() { holds(&host.joined()?.cells, tenant) } else { Some(true) };
+        tidegate_history::internal::join_shard(&self.history, shard, Box::new(holds));
     }
 
     /// What gives reports the names of accounts.

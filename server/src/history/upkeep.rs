@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tidegate_history::{Database, Error, History, Labels};
+use tidegate_model::internal::ShardId;
 use tidegate_model::name::symbol;
 use tidegate_model::{ConversationId, Millis, TenantId, Timestamp};
 use tidegate_router::audit::Audit;
@@ -77,6 +78,12 @@ pub(super) fn trust_clock(host: Arc<NodeHost>, cells: Cells, dir: &Path) -> impl
             advance = again;
         }
     }
+}
+
+/// Whether a tenant has arrived in this cell since the node started, from a cell of another shard.
+fn has_come_from_another_shard(tenant: TenantId, node: &NodeHandle) -> bool {
+    let last = node.cell().stays().into_iter().find(|(of, _)| *of == tenant).and_then(|(_, stay)| stay.moves.last().copied());
+    last.is_some_and(|last| ShardId::of_cell(last.from).0 != ShardId::of_cell(last.to).0 && last.came > Some(node.recovery().last))
 }
 
 struct Upkeep {
@@ -177,7 +184,11 @@ impl Upkeep {
         // A node that was given its state by another has seen nothing before the first contact that it counted.
         let first = || tallies.read(tenant, |tally| tally.since()).flatten().map(|first| first.before(Millis(1)));
         let is_given = started.last.0 == 0 && node.cell().status().snapshot.0 > 0;
-        let until = if is_given { first().unwrap_or_else(|| node.cell().log_time()) } else { started.last_at };
+        let until = if is_given || has_come_from_another_shard(tenant, node) {
+            first().unwrap_or_else(|| node.cell().log_time())
+        } else {
+            started.last_at
+        };
         let totals = self.blocking(move |history| history.catch_up().then(|| history.totals(tenant, until)).transpose()).await?;
         let Some(totals) = totals else { return Ok(false) };
         let mut earlier = Earlier { last_hour: totals.recent, ..Earlier::default() };

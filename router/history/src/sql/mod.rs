@@ -1,5 +1,6 @@
 //! The little that SQLite and PostgreSQL must have in common: statements with `?1` parameters, rows, and a pool of connections.
 
+mod bulk;
 mod postgres;
 mod sqlite;
 
@@ -8,17 +9,19 @@ use parking_lot::{Condvar, Mutex, RwLock};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
-use tidegate_model::Timestamp;
+use tidegate_model::{CellId, Timestamp};
 
 pub(crate) use postgres::{parse_url, quoted};
 pub(crate) use sqlite::copy;
 
+/// Connections that write to PostgreSQL at once. SQLite has one.
+const WRITERS_MAX: usize = 8;
 /// Connections that read at once.
 const READERS_MAX: usize = 8;
 /// How long a read waits for one of them.
 const READER_WAIT: Duration = Duration::from_secs(5);
 
-/// Rows in one statement of a bulk insert, and such statements that are prepared in memory at once.
+/// Rows in one statement of a bulk insert into SQLite, and such statements that are prepared in memory at once.
 const BULK_ROWS: usize = 32;
 const BULK_STATEMENTS: usize = 32;
 
@@ -101,6 +104,12 @@ pub(crate) trait Connection: Send {
 
     /// Runs one statement for each set of parameters, in order. `row` gets each row with the place of its set.
     fn each(&mut self, sql: &str, sets: &[Vec<Value>], row: &mut dyn FnMut(usize, &dyn Row)) -> Result<(), Error>;
+
+    /// As [`Self::each`], but a server gets many sets in one statement. So no two sets may write the same row, and a `DELETE` must
+    /// hold its rows' locks. See [`bulk`] for the forms of `sql`.
+    fn bulk(&mut self, sql: &str, sets: &[Vec<Value>], row: &mut dyn FnMut(usize, &dyn Row)) -> Result<(), Error> {
+        self.each(sql, sets, row)
+    }
 }
 
 /// An open connection.
@@ -115,6 +124,10 @@ impl Db {
         self.each(sql, sets, &mut |_, _| ())
     }
 
+    pub fn run_bulk(&mut self, sql: &str, sets: &[Vec<Value>]) -> Result<(), Error> {
+        self.bulk(sql, sets, &mut |_, _| ())
+    }
+
     /// Inserts whole rows, many with each statement. A row whose key is taken is left out.
     pub fn insert_new(&mut self, table: &str, rows: impl Iterator<Item = Vec<Value>>) -> Result<(), Error> {
         let mut rows = rows.peekable();
@@ -125,6 +138,9 @@ impl Db {
             let row = |row: usize| (1..=width).map(|column| format!("?{}", row * width + column)).collect::<Vec<_>>().join(", ");
             format!("INSERT{or} INTO {table} VALUES ({}){end}", (0..count).map(row).collect::<Vec<_>>().join("), ("))
         };
+        if self.dialect() == Dialect::Postgres {
+            return self.run_bulk(&sql(1), &rows.collect::<Vec<_>>());
+        }
         let mut bulk = None;
         while rows.peek().is_some() {
             let (mut sets, mut rest) = (Vec::new(), Vec::with_capacity(BULK_ROWS));
@@ -159,11 +175,12 @@ impl Db {
     }
 }
 
-/// One connection that writes, and some that read. One that fails is dropped, and the next use connects again.
+/// Connections that write, and some that read. One that fails is dropped, and the next use connects again.
 pub(crate) struct Pool {
     database: Database,
     schema: Option<String>,
-    writer: Mutex<Option<Box<Db>>>,
+    /// Never empty. Cells take turns on them.
+    writers: Vec<Mutex<Option<Box<Db>>>>,
     /// Idle readers, and how many are in use.
     readers: Mutex<(Vec<Box<Db>>, usize)>,
     returned: Condvar,
@@ -174,8 +191,10 @@ pub(crate) struct Pool {
 
 impl Pool {
     pub fn new(database: Database, schema: Option<String>) -> Self {
-        let (writer, readers, returned, file, is_migrated) = Default::default();
-        Self { database, schema, writer, readers, returned, file, is_migrated }
+        let count = if matches!(database, Database::Sqlite(_)) { 1 } else { WRITERS_MAX };
+        let (writers, (readers, returned, file, is_migrated)) =
+            ((0..count).map(|_| Mutex::default()).collect(), Default::default());
+        Self { database, schema, writers, readers, returned, file, is_migrated }
     }
 
     pub fn database(&self) -> &Database {
@@ -191,18 +210,22 @@ impl Pool {
         })
     }
 
-    /// Runs `work` in a transaction. Writers of this process take turns.
-    pub fn write<T>(&self, work: impl FnOnce(&mut Db) -> Result<T, Error>) -> Result<T, Error> {
-        self.with_writer(|db| {
+    /// Runs `work` in a transaction, on the connection of one of this node's cells.
+    pub fn write<T>(&self, cell: CellId, work: impl FnOnce(&mut Db) -> Result<T, Error>) -> Result<T, Error> {
+        self.with_writer_of(cell, |db| {
             db.begin(Access::Write)?;
             let done = work(db)?;
             db.commit().map(|()| done)
         })
     }
 
-    /// Runs `work` on the writing connection, outside any transaction. With PostgreSQL it must begin one itself.
+    /// Runs `work` on the first cell's connection, outside any transaction. With PostgreSQL it must begin one itself.
     pub fn with_writer<T>(&self, work: impl FnOnce(&mut Db) -> Result<T, Error>) -> Result<T, Error> {
-        let mut writer = self.writer.lock();
+        self.with_writer_of(CellId(1), work)
+    }
+
+    fn with_writer_of<T>(&self, cell: CellId, work: impl FnOnce(&mut Db) -> Result<T, Error>) -> Result<T, Error> {
+        let mut writer = self.writers[cell.0.saturating_sub(1) as usize % self.writers.len()].lock();
         let mut db = match writer.take() {
             Some(db) => db,
             None => {
@@ -248,9 +271,9 @@ impl Pool {
 
     /// Closes every connection, and then puts the file `with` in the place of the SQLite database.
     pub fn close(&self, with: Option<&Path>) -> std::io::Result<()> {
-        let (mut writer, _file) = (self.writer.lock(), self.file.write());
+        let (mut writers, _file) = (self.writers.iter().map(Mutex::lock).collect::<Vec<_>>(), self.file.write());
         self.readers.lock().0.clear();
-        *writer = None;
+        writers.iter_mut().for_each(|writer| **writer = None);
         let (Database::Sqlite(path), Some(with)) = (&self.database, with) else { return Ok(()) };
         self.is_migrated.store(false, Ordering::Release);
         sqlite::replace(path, with)

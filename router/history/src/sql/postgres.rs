@@ -21,6 +21,8 @@ const CONNECT_TIME_MAX: Duration = Duration::from_secs(5);
 const SILENCE_MAX: Duration = Duration::from_secs(30);
 /// Executions that are on their way at once.
 const PIPELINE: usize = 256;
+/// Sets of parameters in one bulk statement.
+const BULK_SETS: usize = 2_048;
 /// Every statement here has an index, but the statistics of a young table would have it scanned.
 /// The time limits free the locks of a node that has vanished.
 const SETTINGS: &str = "SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL synchronous_commit = on;
@@ -134,6 +136,25 @@ fn typed(value: &Value) -> (Type, &(dyn ToSql + Sync)) {
     }
 }
 
+/// One parameter of all these sets. The first set says its type.
+fn array(sets: &[Vec<Value>], parameter: usize) -> (Type, Box<dyn ToSql + Sync + '_>) {
+    let values = sets.iter().map(|set| &set[parameter]);
+    match sets[0][parameter] {
+        Value::Int(_) => {
+            let numbers = values.map(|value| if let Value::Int(number) = value { *number } else { None });
+            (Type::INT8_ARRAY, Box::new(numbers.collect::<Vec<_>>()))
+        }
+        Value::Text(_) => {
+            let texts = values.map(|value| if let Value::Text(text) = value { Some(text.as_str()) } else { None });
+            (Type::TEXT_ARRAY, Box::new(texts.collect::<Vec<_>>()))
+        }
+        Value::Blob(_) => {
+            let blobs = values.map(|value| if let Value::Blob(bytes) = value { Some(bytes.as_slice()) } else { None });
+            (Type::BYTEA_ARRAY, Box::new(blobs.collect::<Vec<_>>()))
+        }
+    }
+}
+
 impl Connection for Postgres {
     fn dialect(&self) -> Dialect {
         Dialect::Postgres
@@ -170,6 +191,24 @@ impl Connection for Postgres {
                     row(place, &found);
                 }
                 place += 1;
+            }
+            Ok(())
+        })
+    }
+
+    fn bulk(&mut self, sql: &str, sets: &[Vec<Value>], row: &mut dyn FnMut(usize, &dyn Row)) -> Result<(), Error> {
+        let width = sets.first().map_or(0, Vec::len);
+        let Some(sql) = (sets.len() > 1).then(|| super::bulk::for_arrays(sql, width)).flatten() else {
+            return self.each(sql, sets, row);
+        };
+        self.runtime.run(async {
+            for (before, sets) in (0..).step_by(BULK_SETS).zip(sets.chunks(BULK_SETS)) {
+                let arrays: Vec<_> = (0..width).map(|parameter| array(sets, parameter)).collect();
+                let typed = arrays.iter().map(|(kind, values)| (&**values, kind.clone()));
+                let mut rows = std::pin::pin!(within(SILENCE_MAX, self.client.query_typed_raw(&sql, typed)).await?);
+                while let Some(found) = within(SILENCE_MAX, rows.try_next()).await? {
+                    row(before + found.try_get::<_, i64>(found.len() - 1)? as usize - 1, &found);
+                }
             }
             Ok(())
         })

@@ -7,11 +7,14 @@
 //! <64 hex>.<tenant>.<conversation>.<seat or 0>   a record: this owner brought that blob, as what, named how, when
 //! ```
 //!
+//! A sealed blob may move to object storage, and then leaves a stub under its name (`bucket`).
+//!
 //! An upload is written to a temporary, hashed on the way, synced, renamed to its address; then its record is written, synced
 //! and renamed, and the directory synced. Only then is the uploader answered. The same bytes again replace the blob by an equal
 //! one, which also mends a damaged one. A store with keys seals what comes in, names included, and still reads what came before. After a sync that failed nothing is taken until the next start. Everything here blocks;
 //! it runs on any [`Disk`], so that tests cut its power at every step. It refuses to know tokio and transcripts.
 
+pub(crate) mod bucket;
 mod copies;
 
 #[doc(hidden)]
@@ -53,6 +56,7 @@ pub struct Store<D: Disk> {
     keys: Option<Keys>,
     /// Sealed blobs that are here.
     copies: Mutex<BTreeSet<(FileHash, TenantId, ConversationId)>>,
+    offloading: bucket::Offloading,
     failed: AtomicBool,
     next: AtomicU64,
 }
@@ -149,7 +153,8 @@ impl<D: Disk> Store<D> {
         }
         let (book, copies) = (Mutex::new(book), Mutex::new(copies));
         let (failed, next) = (AtomicBool::new(false), AtomicU64::new(0));
-        Ok((Arc::new(Self { disk, limits, clock, book, keys, copies, failed, next }), opened))
+        let offloading = bucket::Offloading::new(&names, now);
+        Ok((Arc::new(Self { disk, limits, clock, book, keys, copies, offloading, failed, next }), opened))
     }
 
     pub(crate) fn set_quota(&self, tenant: TenantId, bytes: Option<u64>) {
@@ -294,6 +299,8 @@ impl<D: Disk> Store<D> {
             match self.checked(&name, hash) {
                 Ok(reading) => return Ok(reading),
                 Err(BlobError::Unknown) => {}
+                // The object storage does not answer, and a popular file has many copies there.
+                Err(busy @ BlobError::Busy { .. }) => return Err(busy),
                 Err(error) => {
                     if matches!(error, BlobError::Damaged) {
                         tracing::error!(file = name, "an attachment is damaged; restore it from a backup");
@@ -312,6 +319,10 @@ impl<D: Disk> Store<D> {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Err(BlobError::Unknown),
             Err(error) => return Err(self.fault("opening a blob", &error)),
         };
+        self.verified(self.download_if_stub(name, file)?, name, hash)
+    }
+
+    fn verified(&self, file: D::File, name: &str, hash: FileHash) -> Result<Reading<D>, BlobError> {
         let mut bytes = file.len().map_err(|error| self.fault("measuring a blob", &error))?;
         let mut key = None;
         if copy_of(name).is_some() {
@@ -430,6 +441,7 @@ impl<D: Disk> Store<D> {
     }
 
     fn gone(&self, name: &str) -> io::Result<()> {
+        self.mark_for_deletion(name)?;
         match self.disk.remove(name) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => Ok(()),
@@ -520,7 +532,7 @@ impl<D: Disk> Upload<D> {
             let mut book = store.book.lock();
             if let Some(temporary) = &self.temporary {
                 store.disk.rename(temporary, &blob).map_err(|error| store.fault("renaming a blob", &error))?;
-                store.copies.lock().extend(copy_of(&blob));
+                store.note_blob(&blob);
             }
             self.temporary = None;
             book.pend(key, facts.bytes);

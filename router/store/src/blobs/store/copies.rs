@@ -3,7 +3,7 @@
 //! What is sealed travels sealed. Whoever lends a file reads all of it first, and gives none that is damaged or that nobody can open any
 //! more; whoever takes it writes it down as an upload is written: bytes, then record, each durable before the next.
 
-use super::{Disk, DiskFile, FILE_HEAD, Key, Keys, PART, Store, copy_name, copy_of, decode_record, key_of, name_of};
+use super::{Disk, DiskFile, FILE_HEAD, Key, Keys, PART, Store, copy_name, decode_record, key_of, name_of};
 use crate::replicated::bucket_of;
 use serde::{Deserialize, Serialize};
 use std::io;
@@ -74,7 +74,7 @@ impl<D: Disk> Store<D> {
         let key = key_of(record).filter(|key| self.book.lock().holds(key))?;
         let is_sealed = self.copies.lock().contains(&key.copy());
         let name = if is_sealed { copy_name(key.copy()) } else { key.hash.to_string() };
-        if at == 0 {
+        if at == 0 && !self.is_usable_stub(&name) {
             self.checked(&name, key.hash).ok()?;
         }
         let record = self.disk.open(record).and_then(|file| {
@@ -141,7 +141,7 @@ impl<D: Disk> Store<D> {
         {
             let mut book = self.book.lock();
             self.disk.rename(&temporary.name, &blob).map_err(|error| self.fault("renaming a blob", &error))?;
-            self.copies.lock().extend(copy_of(&blob));
+            self.note_blob(&blob);
             book.pend(key, facts.bytes);
         }
         let done = self.write_record(key, &first.record);

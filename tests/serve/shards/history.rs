@@ -1,0 +1,88 @@
+//! Shards that share one PostgreSQL database.
+
+use super::stand::{Plan, Stand};
+use crate::support::postgres::Postgres;
+use serde_json::{Value, json};
+
+/// Enough for several threads to share their words.
+const CONTACTS: u64 = 70;
+
+fn section(server: &Postgres) -> String {
+    format!("[history]\nurl = '{}'\n", server.url())
+}
+
+/// Contacts that end at once, of the customers `c1`, `c2` and so on. Tenant N is in shard N.
+fn add_contacts(stand: &Stand, tenant: u32, count: u64) {
+    let (node, path) = (format!("s{tenant}a"), format!("/v1/tenants/{tenant}/contacts"));
+    for id in 1..=count {
+        stand.ok(&node, "POST", &path, &json!({ "account": 1, "customer": format!("c{id}"), "reference": format!("order{id}") }));
+        stand.ok(&node, "POST", &format!("{path}/{id}/cancel"), &json!({ "reason": "x" }));
+    }
+}
+
+/// The contacts that a search finds, once the history is current.
+fn found(stand: &Stand, tenant: u32, query: &str) -> Vec<Value> {
+    let mut page = Value::Null;
+    stand.until("the history to be current", || {
+        let answer = stand.ask(&format!("s{tenant}a"), "GET", &format!("/v1/tenants/{tenant}/history?{query}"), &Value::Null);
+        page = answer.json();
+        answer.status == 200 && page["current"] != false && page["indexing"] != true
+    });
+    page["contacts"].as_array().expect("contacts").iter().map(|row| row["contact"].clone()).collect()
+}
+
+#[test]
+fn each_shard_writes_its_own_cells_and_repeats_its_own_erasures() {
+    let server = Postgres::new();
+    let stand = Stand::start(Plan { cells: 2, more: section(&server), ..Plan::of(&[1, 1], 0) });
+    // After the outage, the contacts are written in one batch.
+    server.stop();
+    add_contacts(&stand, 1, 3);
+    add_contacts(&stand, 2, CONTACTS);
+    server.start("");
+    assert_eq!([found(&stand, 1, "reference=order2"), found(&stand, 2, "reference=order69")], [[json!("2")], [json!("69")]]);
+    let cells = "SELECT string_agg(cell::text, ' ' ORDER BY cell) FROM log_cursor";
+    stand.until("every cell to have a cursor", || server.query(cells) == "1 2 65 66");
+    let indexed = || server.query("SELECT rowid >> 32, count(*) FROM search GROUP BY 1 ORDER BY 1");
+    assert_eq!(indexed(), format!("1|3\n2|{CONTACTS}"));
+
+    let run = |program: &str, arguments: [&str; 2]| {
+        assert!(server.program(program).args(arguments).arg(server.url()).output().expect("it runs").status.success());
+    };
+    run("pg_dump", ["--clean", "--file=backup.sql"]);
+    stand.ok("s2a", "POST", "/v1/tenants/2/customers/c1/erase", &json!({}));
+    stand.until("the erasure to be counted", || stand.path("s2a/history/erasures").exists());
+    run("psql", ["-qX1", "--file=backup.sql"]);
+    // The other shard's erasure must not pass for the lost one.
+    stand.ok("s1a", "POST", "/v1/tenants/1/customers/c3/erase", &json!({}));
+    assert_eq!([found(&stand, 2, "customer=c1"), found(&stand, 1, "customer=c1")], [vec![], vec![json!("1")]]);
+    stand.until("both erasures to be applied", || indexed() == format!("1|2\n2|{}", CONTACTS - 1));
+}
+
+mod nightly {
+    use super::*;
+    use crate::support::run::tidegate;
+
+    #[test]
+    fn the_sqlite_histories_of_two_shards_migrate_into_one_database() {
+        let (mut stand, server) = (Stand::start(Plan::of(&[1, 1], 0)), Postgres::new());
+        for tenant in [1, 2] {
+            add_contacts(&stand, tenant, 3);
+            assert_eq!(found(&stand, tenant, "reference=order2"), [json!("2")]);
+        }
+        stand.names().iter().for_each(|name| stand.kill(name));
+        stand.plan.more = section(&server);
+        stand.write();
+        for (name, is_repeated) in [("s2a", false), ("s1a", false), ("s2a", true)] {
+            let file = stand.path(&format!("{name}.toml"));
+            let ran = tidegate(["history", "migrate", "-c", file.to_str().expect("UTF-8")]).ends(0, &[]);
+            assert_eq!(ran.out.contains("already migrated"), is_repeated, "{name}: {}", ran.out);
+        }
+        assert_eq!(server.query("SELECT tenant, count(*) FROM contact GROUP BY 1 ORDER BY 1"), "1|3\n2|3");
+        stand.start_missing();
+        for tenant in [1, 2] {
+            assert_eq!(found(&stand, tenant, "reference=order2"), [json!("2")]);
+        }
+        assert_eq!(server.query("SELECT sum(total) FROM hourly WHERE kind = 'cancelled'"), "6", "nothing is written twice");
+    }
+}
