@@ -9,8 +9,7 @@ mod nightly {
     use std::sync::Arc;
     use std::sync::atomic::{AtomicU64, Ordering};
     use std::time::{Duration, Instant};
-    use tidegate_channels::client::auto::{AutoAnswer, Handling, serve};
-    use tidegate_channels::client::{Begin, NewVisitor, OfferSeen, WebClient};
+    use tidegate_channels::client::{AutoAnswer, Begin, Handling, NewVisitor, OfferSeen, WebClient, serve};
     use tokio::task::JoinSet;
 
     /// A fifth of a core. With a longer period, throttling would look like a stall to the node's health check.

@@ -6,7 +6,7 @@ use crate::serve::talk::soon;
 use crate::support::node::{Answer, PATIENCE};
 use crate::voice::phone::Phone;
 use serde_json::{Value, json};
-use std::io::BufRead;
+use std::io::{BufRead, ErrorKind};
 use tidegate_harness::http::Request;
 
 const POST_TOKEN: &str = "a-token-for-the-inbound-parse-service";
@@ -62,13 +62,13 @@ async fn any_node_takes_another_shards_requests_mail_and_calls() {
 
     // An event stream stays open, and the owner audits the true client.
     let events = Request::unchunked("/v1/tenants/2/events?types=contact.began").bearer(ADMIN).timeout(PATIENCE);
-    let mut events = events.open(&edge).expect("sent").lines().map_while(Result::ok);
-    assert!(events.next().is_some_and(|status| status.contains(" 200 ")));
+    let mut events = events.open(&edge).expect("sent").lines();
+    assert!(events.next().is_some_and(|status| status.expect("a status").contains(" 200 ")));
     let begin = request("POST", "/v1/tenants/2/conversations").bearer(ADMIN).header("idempotency-key", "first");
     let begin = begin.body(r#"{"account":1,"customer":"wei"}"#);
     let (first, again) = (begin.send(&other).expect("an answer"), begin.send(&edge).expect("an answer"));
     assert_eq!((first.status, again.header("idempotent-replay"), &again.body), (201, Some("true"), &first.body));
-    assert!(events.any(|line| line.contains("contact.began")));
+    assert!(events.any(|line| line.expect("a line").contains("contact.began")));
     let token = request("POST", "/v1/tenants/2/seats/1/token").bearer(ADMIN).header("x-forwarded-for", "192.0.2.7");
     let token =
         token.header("tidegate-client", "192.0.2.66:1").header("tidegate-topic", "smtp").body("{}").send(&edge).expect("an answer");
@@ -113,7 +113,8 @@ async fn any_node_takes_another_shards_requests_mail_and_calls() {
 
     // Without its shard, everything fails in a way that the sender retries, and the other tenant is served.
     stand.kill("s2a");
-    assert!(events.all(|line| !line.contains("HTTP/1")), "the stream ends");
+    let error = events.find_map(Result::err).map(|error| error.kind());
+    assert!(matches!(error, None | Some(ErrorKind::ConnectionReset)), "the event stream must end: {error:?}");
     let refused = stand.ask("e1", "GET", "/v1/tenants/2/queues", &Value::Null);
     assert!(refused.status == 503 && refused.headers.contains("retry-after"), "{}", refused.text);
     assert!(smtp(&stand, "s1a").say("RCPT TO:<help@shop2.example>\r\n").starts_with("451"));
@@ -139,7 +140,7 @@ fn another_region_names_the_right_address_and_carries_no_content() {
         assert_eq!((&problem["region"], &problem["location"]), (&json!("eu"), &json!(eu)), "{path}");
     }
     assert!(smtp(&stand, "s1a").say("RCPT TO:<help@shop2.example>\r\n").starts_with("451 4.4.4"));
-    assert_eq!(call(&stand, "127.0.0.1", "s1a").0, 302);
+    stand.until("a call to be redirected", || call(&stand, "127.0.0.1", "s1a").0 == 302);
     assert_eq!(conversations(&stand, "e1", 2), 0);
     stand.ask("e1", "GET", "/v1/tenants/1/conversations", &Value::Null).problem(421, "wrong-region");
     // Managing a tenant moves no content.
