@@ -44,6 +44,7 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
     differs("segment_mib", old.segment_bytes != new.segment_bytes);
     differs("retain_gib", old.retain != new.retain);
     differs("[files]", old.files != new.files);
+    differs("[storage], or the key that it names,", old.storage != new.storage);
     differs("prefault_mib", old.prefault_bytes != new.prefault_bytes);
     differs("max_downtime_days", old.max_downtime != new.max_downtime);
     differs("[http]", old.http.fixed() != new.http.fixed());

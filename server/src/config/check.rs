@@ -82,6 +82,8 @@ pub struct Checked {
     pub on_conflict: OnConflict,
     /// Limits of attachments.
     pub files: BlobLimits,
+    /// The bucket that they move to.
+    pub(crate) storage: Option<super::Storage>,
     /// Administration tokens with whose they are and what they permit.
     pub tokens: Vec<(String, auth::Role, String)>,
     /// Sign-in of people.
@@ -213,6 +215,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
     Checked {
         sign_in: super::sign_in::read_sign_in(file.sign_in, faults),
         history: super::history::read_history(base, &file, faults),
+        storage: super::storage::read_storage(base, file.storage.as_ref(), faults),
         admission: super::admission::read_admission(&file, &accounts, faults),
         bounds: super::resources::read_bounds(base, &file.resources, faults),
         tables: file.tenant.clone(),

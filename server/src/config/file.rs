@@ -81,6 +81,9 @@ pub struct File {
     /// Files that customers and agents send.
     #[serde(default)]
     pub files: Files,
+    /// A bucket that files and recordings move to; by default they stay in the data directory.
+    #[serde(default)]
+    pub(crate) storage: Option<super::storage::StorageSettings>,
     /// Administration tokens.
     #[serde(default)]
     pub admin: Vec<Admin>,

@@ -23,6 +23,7 @@ mod people;
 mod resources;
 mod shards;
 mod sign_in;
+mod storage;
 mod tenant_limits;
 mod tenant_parts;
 mod traces;
@@ -41,8 +42,9 @@ pub(crate) use http::sub_path;
 pub use layers::{ENVIRONMENT, Environment};
 pub use people::SingleSignOn;
 pub(crate) use resources::{Bounds, ResourceSettings};
-pub(crate) use shards::{Layout, Node, PublicName, Shard};
+pub(crate) use shards::{Layout, Node, Placed, PublicName, Shard};
 pub use sign_in::SignInSettings;
+pub(crate) use storage::Storage;
 pub use tenant_limits::RetentionSettings;
 pub(crate) use tenant_limits::{Quotas, ReviewSettings, check_quotas, check_retention, check_review};
 

@@ -1,6 +1,6 @@
 //! A tenant's [`Row`] in the directory, and the rules by which a [`Change`] may alter it. There is no I/O here.
 
-use crate::config::{Layout, PublicName};
+use crate::config::{Layout, Placed, PublicName};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_model::internal::ShardId;
@@ -147,6 +147,8 @@ impl Change {
         };
         let Some(Row { mut entry, mut names, .. }) = before else {
             let Self::Create { shard, region } = self else { return Err(ChangeError::UnknownTenant) };
+            // A request over the API must not place a configured tenant elsewhere because it came first.
+            let Placed { shard, region } = layout.tenants.get(&tenant).cloned().unwrap_or(Placed { shard, region });
             check_place(shard, &region)?;
             return Ok(Row::new(tenant, Entry { shard, region, ..Entry::default() }));
         };

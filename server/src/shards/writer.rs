@@ -4,7 +4,7 @@
 use super::Shards;
 use super::directory::row_name;
 use super::messages::{Answer, Question};
-use super::rows::{Change, ChangeError, Entry, Row};
+use super::rows::{Change, ChangeError, Entry, Row, State};
 use super::sets::Set;
 use futures_util::future::join_all;
 use std::time::Duration;
@@ -59,20 +59,22 @@ impl Shards {
             None => {
                 cluster.catch_up_all().await.map_err(|_| Unavailable)?;
                 // A tenant from before there were shards.
-                let is_here = cells.of(tenant).has_tenant(tenant) || cells.is_deleted(tenant);
-                is_here.then(|| Row::new(tenant, Entry::default()))
+                let state = if cells.is_deleted(tenant) { State::Deleted } else { State::Active };
+                let is_here = state == State::Deleted || cells.of(tenant).has_tenant(tenant);
+                is_here.then(|| Row::new(tenant, Entry { state, ..Entry::default() }))
             }
         };
-        let row = change.apply(tenant, before, &self.layout(), |name| self.rival(tenant, name))?;
-        let body = serde_json::to_vec(&row).ok().filter(|body| body.len() <= BODY_BYTES_MAX).ok_or(ChangeError::TooManyNames)?;
-        // Also when nothing has changed: what was read may be on a minority only.
+        let changed = change.apply(tenant, before.clone(), &self.layout(), |name| self.rival(tenant, name));
+        // Also when nothing changes: the answer rests on a row that may be on a minority only, or on no node yet.
+        let Some(row) = changed.as_ref().ok().or(before.as_ref()) else { return changed.map(|row| row.entry) };
+        let body = serde_json::to_vec(row).ok().filter(|body| body.len() <= BODY_BYTES_MAX).ok_or(ChangeError::TooManyNames)?;
         let object = Object { name, owner: 0, version: next(stored.map(|stored| stored.version), term), body };
         if !write_document_as_leader(cluster, term, object.clone()).await {
             return Err(Unavailable);
         }
         drop(turn);
         self.push(Set::Directory, vec![object]).await;
-        Ok(row.entry)
+        changed.map(|row| row.entry)
     }
 }
 

@@ -5,6 +5,8 @@ mod capacity;
 mod directory;
 mod edge;
 mod forward;
+mod history;
 mod large;
+mod remote;
 pub mod stand;
 mod upgrade;
