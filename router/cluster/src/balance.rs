@@ -124,14 +124,15 @@ impl Cluster {
         // One that is being repaired is sent its snapshot.
         let Some(cell) = self.inner.cell.get().filter(|_| self.is_ready()) else { return };
         // Two snapshots stand at two entries: where nothing happens, one that changes nothing.
-        if let Some(tenant) = cell.known_tenants().first().filter(|_| self.leads()) {
+        let gone = || cell.stays().first().map(|(tenant, _)| *tenant);
+        if let Some(tenant) = cell.known_tenants().first().copied().or_else(gone).filter(|_| self.leads()) {
             // No move has this number; and whoever is not here has moved, so all nodes can read it.
-            let nothing = match cell.query(*tenant, |machine| (machine.abode(), machine.version())).await {
+            let nothing = match cell.query(tenant, |machine| (machine.abode(), machine.version())).await {
                 Ok((Abode::Here, version)) => Input::Admin(Admin::Version(version)),
                 Ok(_) | Err(PortError::AskAgain { .. }) => Input::Move(MoveAct::Release { number: 0 }),
                 Err(_) => return,
             };
-            let _next_round = cell.submit(*tenant, &nothing).await;
+            let _next_round = cell.submit(tenant, &nothing).await;
         }
         let status = cell.status();
         if status.applied > status.snapshot {

@@ -78,6 +78,9 @@ impl Cluster {
                 if self.place(tenant).inner.cell.get().is_some_and(|cell| cell.is_deleted(tenant)) {
                     return Err(PortError::Deleted);
                 }
+                if self.atlas().has_left(tenant) {
+                    return Err(PortError::AskAgain { leader: None });
+                }
                 if Instant::now() + pause > until {
                     return Err(BUSY);
                 }

@@ -1,5 +1,10 @@
 //! Shared with other Tidegate crates only; not covered by the compatibility promise.
 
+pub use crate::stores::documents::{Relay, Written, read_document_as_leader, relay_writes, write_document_as_leader};
+pub use crate::stores::transfer::{Differing, Feed, Listing, Transfer};
+pub use crate::stores::webhooks::hooks_of;
+pub use crate::transfer::{Export, Residence, arrivals, follow_directory};
+
 use crate::ClusterConfig;
 use tidegate_cell::cell::{ENTRY_BYTES_MAX, Retain};
 use tidegate_cell::internal::CellBuilder;

@@ -27,6 +27,12 @@ impl Keyring {
         // A tenant that no configuration names was created in cell 1.
         self.all.get(self.atlas.home(tenant).and_then(place_of).unwrap_or(0)).unwrap_or(&self.own)
     }
+
+    /// The keys that must learn of a tenant's claim. While its home is not known yet, that is all of them.
+    fn learners(&self, tenant: TenantId, has_just_come: bool) -> &[Keys] {
+        let is_unsure = (has_just_come || !self.atlas.is_drawn()) && self.atlas.home(tenant).is_none();
+        if is_unsure { &self.all[..] } else { std::slice::from_ref(self.of(tenant)) }
+    }
 }
 
 #[deny(clippy::missing_trait_methods)]
@@ -50,13 +56,13 @@ impl Sealer for Keyring {
 
     fn hear(&self, tenant: TenantId, output: &Output) {
         if matches!(output, Output::Seat { .. } | Output::Moved(_)) {
-            self.of(tenant).hear(tenant, output);
+            self.learners(tenant, matches!(output, Output::Moved(_))).iter().for_each(|keys| keys.hear(tenant, output));
         }
     }
 
     fn begin(&self, claims: &[(TenantId, ClaimId, ConversationId)], is_known: &dyn Fn(TenantId, ConversationId) -> bool) {
         for claims in claims.chunk_by(|one, next| one.0 == next.0) {
-            self.of(claims[0].0).begin(claims, is_known);
+            self.learners(claims[0].0, true).iter().for_each(|keys| keys.begin(claims, is_known));
         }
     }
 }

@@ -40,6 +40,7 @@ mod routing_table;
 mod site;
 mod snapshots;
 mod stores;
+mod transfer;
 mod versions;
 
 pub use leader_term::{Passed, Reign};

@@ -8,9 +8,10 @@
 //! ```
 //!
 //! Each looks at what is and does what is missing, so a move is finished by whoever leads after any death. Only the machine's state is
-//! copied: texts stay in the log that took them, keys and files at the tenant's home. It refuses to know who is connected.
+//! copied: texts stay in the log that took them, keys and files at the tenant's home. A move to another shard has the same
+//! entries, but the server drives it and copies more (`transfer`).
 
-use super::routing_table::{self, Atlas};
+use super::routing_table::{self, Atlas, changes_shard};
 use super::{Cluster, place_of};
 use futures_util::future::{join_all, select_all};
 use futures_util::{StreamExt, stream};
@@ -21,6 +22,7 @@ use tidegate_cell::cell::{CellHandle, Stay};
 use tidegate_core::tenant::{MOVES_MAX, MOVES_SINCE};
 use tidegate_core::{Abode, Tenant};
 use tidegate_model::input::{Input, MoveAct};
+use tidegate_model::internal::ShardId;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
 use tidegate_model::{CellId, TenantId};
@@ -93,6 +95,7 @@ pub async fn look_after_moves(all: Vec<Cluster>) {
     let Some(first) = all.first().cloned() else { return };
     let mut next = next_move(&all);
     redraw(&all, first.atlas()).await;
+    first.atlas().set_drawn();
     first.inner.runtime.spawn(keep_moving(all.clone()));
     first.inner.runtime.clone().spawn(async move {
         while next.await {
@@ -111,19 +114,28 @@ async fn redraw(all: &[Cluster], atlas: &Atlas) {
         left_out.for_each(|tenant| atlas.set_home(tenant, cell));
     }
     for (tenant, stays) in moved {
+        let Some(shard) = routing_table::shard_of(&stays) else { continue };
+        atlas.set_shard(shard);
         let route = routing_table::route(&stays);
         // A replica that is given another one's state goes back for a while, and the atlas does not.
         if route.len() <= atlas.place(tenant).map_or(0, |(_, moves)| moves) {
             continue;
         }
-        let legs = routing_table::legs(&route);
+        let legs = atlas.legs_of(&route);
+        if legs.iter().all(|leg| leg.cell.is_none()) {
+            continue;
+        }
         for (cell, leg) in legs.iter().filter_map(|leg| Some((cell_of(all, leg.cell)?, leg))) {
             cell.told_up_to(leg.until.unwrap_or(leg.after)).await;
         }
-        let visited: BTreeSet<CellId> = legs.iter().map(|leg| leg.cell).collect();
-        let indices: Vec<_> = visited.into_iter().filter_map(|cell| cell_of(all, cell)).map(CellHandle::transcripts).collect();
-        for index in &indices {
-            index.share_with(tenant, indices.iter().filter(|other| !Arc::ptr_eq(index, other)).map(Arc::downgrade).collect());
+        // What was said before the tenant last came from another shard is read from the history.
+        let visited: BTreeSet<CellId> = legs.iter().rev().map(|leg| leg.cell).take_while(|cell| !cell.is_none()).collect();
+        for cell in legs.iter().map(|leg| leg.cell).collect::<BTreeSet<_>>() {
+            let others = visited.iter().filter(|other| visited.contains(&cell) && **other != cell);
+            let others = others.filter_map(|other| Some(Arc::downgrade(&cell_of(all, *other)?.transcripts()))).collect();
+            if let Some(cell) = cell_of(all, cell) {
+                cell.transcripts().share_with(tenant, others);
+            }
         }
         tracing::info!(%tenant, cell = route.last().map(|last| last.to.0), moves = route.len(), "a tenant has moved to another cell");
         atlas.draw(tenant, route);
@@ -135,7 +147,8 @@ async fn keep_moving(all: Vec<Cluster>) {
         let (next, known) = (next_move(&all), survey(&all));
         let mut open = Vec::new();
         for (tenant, stays) in &known {
-            let exported = stays.values().filter(|stay| stay.abode == Abode::Exported);
+            let exported =
+                stays.values().filter(|stay| stay.abode == Abode::Exported && !stay.moves.last().is_some_and(changes_shard));
             open.extend(exported.map(|stay| carry_on(&all, *tenant, stay, stays)));
         }
         let is_over = open.is_empty();
@@ -151,17 +164,24 @@ async fn keep_moving(all: Vec<Cluster>) {
 /// The next step of a tenant that stands exported, if it is this node's. One that fails is found missing at the next look.
 async fn carry_on(all: &[Cluster], tenant: TenantId, exported: &Stay, stays: &BTreeMap<CellId, Stay>) -> Option<()> {
     let (made, number) = (exported.moves.last()?, exported.moves.len());
-    let (from, to) = (cell_of(all, made.from)?, cell_of(all, made.to)?);
-    let has_come = stays.get(&made.to).is_some_and(|there| there.moves.len() >= number);
-    let number = u32::try_from(number).ok()?;
+    let [from, to] = [made.from, made.to].map(|cell| ShardId::of_cell(cell).1);
+    let has_come = stays.get(&to).is_some_and(|there| there.moves.len() >= number);
+    let (from, to, number) = (cell_of(all, from)?, cell_of(all, to)?, u32::try_from(number).ok()?);
     if has_come {
         return from.submit(tenant, &Input::Move(MoveAct::Release { number })).await.ok().map(drop);
     }
-    // A state that is not the others' would become everybody's.
-    if !super::peers::leads(to) || from.odd_one_out().is_some() || from.why_void().is_some() {
+    if !super::peers::leads(to) {
         return None;
     }
-    let began = Instant::now();
+    import(to, tenant, number, &exported_state(from, tenant, number).await?).await
+}
+
+/// The snapshot of a tenant that stands exported by this move.
+pub(super) async fn exported_state(from: &CellHandle, tenant: TenantId, number: u32) -> Option<Vec<u8>> {
+    // A state that is not the others' would become everybody's.
+    if from.odd_one_out().is_some() || from.why_void().is_some() {
+        return None;
+    }
     let export = move |machine: &Tenant| {
         (machine.abode() == Abode::Exported && machine.moves().len() == number as usize).then(|| {
             let mut bytes = Vec::new();
@@ -169,21 +189,25 @@ async fn carry_on(all: &[Cluster], tenant: TenantId, exported: &Stay, stays: &BT
             bytes
         })
     };
-    let bytes = from.query(tenant, export).await.ok()??;
+    from.query(tenant, export).await.ok()?
+}
+
+/// Logs a tenant's snapshot and its arrival, in a cell that this node leads. Nothing if the lead changes meanwhile.
+pub(super) async fn import(to: &CellHandle, tenant: TenantId, number: u32, bytes: &[u8]) -> Option<()> {
+    let (began, term) = (Instant::now(), to.term());
     let submit = |act| to.submit(tenant, &Input::Move(act));
     let part = |offset: usize| {
         submit(MoveAct::Import { number, offset: offset as u64, part: &bytes[offset..bytes.len().min(offset + PART_BYTES)] })
     };
     let mut parts = stream::iter((0..bytes.len()).step_by(PART_BYTES)).map(part).buffered(PARTS_AT_ONCE);
     while let Some(taken) = parts.next().await {
-        taken.ok().filter(|outcome| matches!(outcome, Outcome::Done { .. }))?;
+        taken.ok().filter(|outcome| matches!(outcome, Outcome::Done { .. }) && to.term() == term)?;
     }
-    match submit(MoveAct::Arrive { number }).await.ok()? {
-        Outcome::Refused(why) => {
-            tracing::error!(%tenant, cell = made.to.0, ?why, "a tenant's state could not be imported; will retry")
-        }
-        _ => tracing::info!(%tenant, cell = made.to.0, bytes = bytes.len(), took = ?began.elapsed(), "a tenant was imported"),
+    if let Outcome::Refused(why) = submit(MoveAct::Arrive { number }).await.ok()? {
+        tracing::error!(%tenant, ?why, "a tenant's state could not be imported; will retry");
+        return None;
     }
+    tracing::info!(%tenant, bytes = bytes.len(), took = ?began.elapsed(), "a tenant was imported");
     Some(())
 }
 
@@ -215,6 +239,18 @@ impl Cluster {
         self.inner.cell.get().is_none_or(|cell| cell.has_after(tenant, moves))
     }
 
+    /// Whether a tenant was exported to another shard, as far as this node has applied. Whatever is written for it then is not copied.
+    pub(super) fn is_exported(&self, tenant: TenantId) -> bool {
+        let place = self.place(tenant);
+        !place.has(tenant) && place.export_of(tenant).is_some()
+    }
+
+    /// What this cell knows of a tenant that it has exported to another shard.
+    pub(super) fn export_of(&self, tenant: TenantId) -> Option<Stay> {
+        let (_, stay) = self.inner.cell.get()?.stays().into_iter().find(|(of, _)| *of == tenant)?;
+        (stay.abode != Abode::Here && stay.moves.last().is_some_and(changes_shard)).then_some(stay)
+    }
+
     /// Has another cell decide for a tenant, with all that is open; returns once this node sends its inputs there, with how often it has
     /// moved. They wait meanwhile, as for an election, for as long as its state takes through the log. Nothing is done when it is there already.
     ///
@@ -235,13 +271,21 @@ impl Cluster {
         // A tenant that no configuration names was created in cell 1.
         let created = || self.inner.site.cell(CellId(1))?.inner.cell.get()?.knows(tenant).then_some((CellId(1), 0));
         let (from, before) = self.atlas().place(tenant).or_else(created).ok_or(MoveError::NoTenant)?;
+        if self.atlas().has_left(tenant) {
+            return Err(MoveError::NoTenant);
+        }
+        if self.atlas().is_moving(tenant) {
+            return Err(MoveError::Crossed);
+        }
         if from == to {
             return Ok(before);
         }
         if before >= MOVES_MAX {
             return Err(MoveError::TooOften);
         }
-        let (left, export) = (self.beside(Some(from)), Input::Move(MoveAct::Export { number: before as u32 + 1, from, to }));
+        let left = self.beside(Some(from));
+        let [from, to] = [from, to].map(|cell| self.atlas().shard().global_cell(cell));
+        let export = Input::Move(MoveAct::Export { number: before as u32 + 1, from, to });
         let cell = left.inner.cell.get().ok_or(MoveError::NotOver)?;
         match cell.query(tenant, Tenant::version).await {
             Ok(version) if version < MOVES_SINCE => return Err(MoveError::Held { version }),

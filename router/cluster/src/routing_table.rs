@@ -4,12 +4,17 @@
 //! of which this node has told both ends. So whoever follows the atlas finds all that the tenant said before, in this node's own cells. The
 //! logs are the truth and the atlas follows them: one that is behind sends an input to a cell that refuses it, never to one that decides it a
 //! second time. It refuses to know how a tenant gets from one cell to another (`moves`).
+//!
+//! A route numbers cells over all shards. Everything that the atlas answers has this shard's own numbers, and each shard has its own home for
+//! a tenant.
 
 use arc_swap::ArcSwap;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use tidegate_cell::cell::Stay;
-use tidegate_core::Move;
+use tidegate_core::{Abode, Move};
+use tidegate_model::internal::ShardId;
 use tidegate_model::{CellId, Seq, TenantId};
 use tokio::sync::watch;
 
@@ -22,6 +27,11 @@ pub struct Atlas {
     homes: ArcSwap<HashMap<TenantId, CellId>>,
     /// Of those that have moved; never an empty one.
     routes: ArcSwap<HashMap<TenantId, Route>>,
+    shard: AtomicU32,
+    /// Tenants that the directory shows between two shards.
+    moving: ArcSwap<BTreeSet<TenantId>>,
+    /// Whether the logs have been read for homes and routes since the start.
+    is_drawn: AtomicBool,
     redrawn: watch::Sender<()>,
 }
 
@@ -29,6 +39,7 @@ pub struct Atlas {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[doc(hidden)]
 pub struct Leg {
+    /// None for a cell of another shard.
     pub cell: CellId,
     /// Its entries are behind this one,
     pub after: Seq,
@@ -39,23 +50,35 @@ pub struct Leg {
 #[doc(hidden)]
 impl Atlas {
     pub fn new(homes: impl Iterator<Item = (TenantId, CellId)>) -> Self {
-        Self { homes: ArcSwap::from_pointee(homes.collect()), routes: ArcSwap::default(), redrawn: watch::Sender::default() }
+        let (routes, moving, is_drawn, redrawn) = Default::default();
+        Self {
+            homes: ArcSwap::from_pointee(homes.collect()),
+            routes,
+            shard: AtomicU32::new(ShardId::FIRST.0),
+            moving,
+            is_drawn,
+            redrawn,
+        }
     }
 
     /// None for a tenant of cell 1 that is not configured and has never moved. O(1).
     pub fn home(&self, tenant: TenantId) -> Option<CellId> {
-        self.homes.load().get(&tenant).copied().or_else(|| Some(self.routes.load().get(&tenant)?.first()?.from))
+        self.homes.load().get(&tenant).copied().or_else(|| {
+            let routes = self.routes.load();
+            routes.get(&tenant)?.iter().find_map(|made| self.local(made.from).or(self.local(made.to)))
+        })
     }
 
-    /// The cell that decides for it, and behind how many moves; none as [`Self::home`]. O(1).
+    /// The cell that decides for it, or did last in this shard, and behind how many moves; none as [`Self::home`]. O(1).
     pub fn place(&self, tenant: TenantId) -> Option<(CellId, usize)> {
-        let moved = self.routes.load().get(&tenant).and_then(|route| Some((route.last()?.to, route.len())));
+        let last = |route: &Route| route.iter().rev().find_map(|made| self.local(made.to).or(self.local(made.from)));
+        let moved = self.routes.load().get(&tenant).and_then(|route| Some((last(route)?, route.len())));
         moved.or_else(|| Some((*self.homes.load().get(&tenant)?, 0)))
     }
 
     /// Where it has been, and last where it is; empty when it has never moved.
     pub fn legs(&self, tenant: TenantId) -> Vec<Leg> {
-        self.routes.load().get(&tenant).map(|route| legs(route)).unwrap_or_default()
+        self.routes.load().get(&tenant).map(|route| self.legs_of(route)).unwrap_or_default()
     }
 
     /// Tenants that have moved.
@@ -68,12 +91,70 @@ impl Atlas {
         self.redrawn.subscribe()
     }
 
-    /// Records the home of a tenant that the configuration has left out. By one task.
+    /// Records the home of a tenant that the configuration has left out.
     pub(super) fn set_home(&self, tenant: TenantId, cell: CellId) {
-        let mut homes = HashMap::clone(&self.homes.load());
-        homes.insert(tenant, cell);
-        self.homes.store(Arc::new(homes));
+        self.homes.rcu(|homes| {
+            let mut homes = HashMap::clone(homes);
+            homes.insert(tenant, cell);
+            homes
+        });
         self.redrawn.send_replace(());
+    }
+
+    pub(super) fn shard(&self) -> ShardId {
+        ShardId(self.shard.load(Ordering::Acquire))
+    }
+
+    pub(super) fn set_shard(&self, shard: ShardId) {
+        self.shard.store(shard.0, Ordering::Release);
+    }
+
+    /// This shard's number for a cell of a route, if it is this shard's.
+    pub(super) fn local(&self, cell: CellId) -> Option<CellId> {
+        let (shard, local) = ShardId::of_cell(cell);
+        (shard == self.shard()).then_some(local)
+    }
+
+    pub(super) fn route(&self, tenant: TenantId) -> Option<Route> {
+        self.routes.load().get(&tenant).cloned()
+    }
+
+    /// Whether a tenant has gone to another shard.
+    pub(super) fn has_left(&self, tenant: TenantId) -> bool {
+        self.routes.load().get(&tenant).and_then(|route| route.last()).is_some_and(|last| self.local(last.to).is_none())
+    }
+
+    /// The number of the move that last brought a tenant from another shard; 0 if none did.
+    pub(super) fn arrived_by(&self, tenant: TenantId) -> u32 {
+        let arrives = |made: &Move| changes_shard(made) && self.local(made.to).is_some();
+        self.route(tenant).and_then(|route| route.iter().rposition(arrives)).map_or(0, |before| before as u32 + 1)
+    }
+
+    pub(super) fn is_moving(&self, tenant: TenantId) -> bool {
+        self.moving.load().contains(&tenant)
+    }
+
+    pub(super) fn set_moving(&self, tenants: BTreeSet<TenantId>) {
+        self.moving.store(Arc::new(tenants));
+    }
+
+    pub(super) fn is_drawn(&self) -> bool {
+        self.is_drawn.load(Ordering::Acquire)
+    }
+
+    pub(super) fn set_drawn(&self) {
+        self.is_drawn.store(true, Ordering::Release);
+    }
+
+    pub(super) fn legs_of(&self, route: &[Move]) -> Vec<Leg> {
+        let begins = route.first().map(|first| (first.from, Seq(0))).into_iter();
+        let begins = begins.chain(route.iter().map(|made| (made.to, made.came.unwrap_or_default())));
+        let leg = |(leg, (cell, after)): (usize, (CellId, Seq))| Leg {
+            cell: self.local(cell).unwrap_or(CellId::NONE),
+            after,
+            until: route.get(leg).map(|next| next.left),
+        };
+        begins.enumerate().map(leg).collect()
     }
 
     /// By one task.
@@ -85,26 +166,41 @@ impl Atlas {
     }
 }
 
-pub(super) fn legs(route: &[Move]) -> Vec<Leg> {
-    let begins = route.first().map(|first| (first.from, Seq(0))).into_iter();
-    let begins = begins.chain(route.iter().map(|made| (made.to, made.came.unwrap_or_default())));
-    begins.enumerate().map(|(leg, (cell, after))| Leg { cell, after, until: route.get(leg).map(|next| next.left) }).collect()
+pub(super) fn changes_shard(made: &Move) -> bool {
+    ShardId::of_cell(made.from).0 != ShardId::of_cell(made.to).0
 }
 
-/// The moves of which both ends stand in what a node's replicas know of one tenant, up to the first of which one is missing.
+/// The shard of the cells that know these moves.
+pub(super) fn shard_of(stays: &BTreeMap<CellId, Stay>) -> Option<ShardId> {
+    let stay = stays.values().next()?;
+    let last = stay.moves.last()?;
+    Some(ShardId::of_cell(if stay.abode == Abode::Here { last.to } else { last.from }).0)
+}
+
+/// The moves of which every end in this shard stands in what a node's replicas know of one tenant, up to the first of which one is missing.
+/// A move to another shard is over once it is released.
 pub(super) fn route(stays: &BTreeMap<CellId, Stay>) -> Route {
-    let known = |cell: CellId, number: usize| stays.get(&cell)?.moves.get(number).copied();
-    let both_ends = |number: usize| {
-        let made = stays.keys().find_map(|cell| known(*cell, number))?;
-        known(made.from, number).and(known(made.to, number).filter(|made| made.came.is_some()))
+    let local =
+        |cell: CellId| Some(ShardId::of_cell(cell)).filter(|(shard, _)| Some(*shard) == shard_of(stays)).map(|(_, cell)| cell);
+    let is_over = |number: usize| {
+        let made = stays.values().filter_map(|stay| stay.moves.get(number)).max_by_key(|made| made.came.is_some())?;
+        if let Some(from) = local(made.from) {
+            let left = stays.get(&from).filter(|stay| stay.moves.len() > number)?;
+            if changes_shard(made) && left.abode == Abode::Exported && left.moves.len() == number + 1 {
+                return None;
+            }
+        }
+        match local(made.to) {
+            Some(to) => stays.get(&to)?.moves.get(number).copied().filter(|made| made.came.is_some()),
+            None => Some(*made),
+        }
     };
-    (0..).map_while(both_ends).collect()
+    (0..).map_while(is_over).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tidegate_core::Abode;
 
     /// There and back again: 1, 2, 1, 3.
     const WAY: [(u32, u32); 3] = [(1, 2), (2, 1), (1, 3)];
@@ -141,5 +237,28 @@ mod tests {
         assert_eq!((atlas.home(tenant), atlas.place(tenant)), (Some(CellId(1)), Some((CellId(3), 3))));
         let legs: Vec<_> = atlas.legs(tenant).iter().map(|leg| (leg.cell.0, leg.after.0, leg.until.map(|seq| seq.0))).collect();
         assert_eq!(legs, [(1, 0, Some(10)), (2, 20, Some(11)), (1, 21, Some(12)), (3, 22, None)]);
+    }
+
+    #[test]
+    fn a_tenant_comes_from_another_shard_leaves_once_it_is_released_and_returns() {
+        let (tenant, atlas) = (TenantId(7), Atlas::new(std::iter::empty()));
+        let way = [1, 66, 65, 129, 66].map(CellId);
+        let stay = |abode: Abode, moves: usize| {
+            let came = |number: usize| (abode == Abode::Here || number + 1 < moves).then_some(Seq(20));
+            let made = |number: usize| Move { from: way[number], to: way[number + 1], left: Seq(10), came: came(number) };
+            Stay { abode, moves: (0..moves).map(made).collect() }
+        };
+        let see = |stays: &[(u32, Stay)]| {
+            let stays = stays.iter().map(|(cell, stay)| (CellId(*cell), stay.clone())).collect();
+            atlas.set_shard(shard_of(&stays).expect("it has moved"));
+            atlas.draw(tenant, route(&stays));
+            assert_eq!(atlas.home(tenant), Some(CellId(2)));
+            (atlas.place(tenant).map(|(cell, moves)| (cell.0, moves)), atlas.has_left(tenant), atlas.arrived_by(tenant))
+        };
+        assert_eq!(see(&[(2, stay(Abode::Here, 1))]), (Some((2, 1)), false, 1));
+        assert_eq!(see(&[(1, stay(Abode::Exported, 3)), (2, stay(Abode::Away, 2))]), (Some((1, 2)), false, 1));
+        assert_eq!(see(&[(1, stay(Abode::Away, 3)), (2, stay(Abode::Away, 2))]), (Some((1, 3)), true, 1));
+        assert_eq!(see(&[(1, stay(Abode::Away, 3)), (2, stay(Abode::Here, 4))]), (Some((2, 4)), false, 4));
+        assert_eq!(atlas.legs(tenant).iter().map(|leg| leg.cell.0).collect::<Vec<_>>(), [0, 2, 1, 0, 2]);
     }
 }

@@ -50,7 +50,23 @@ pub struct Documents {
 }
 
 fn name<D: Document>(tenant: TenantId, hash: u128) -> Name {
-    Name { tenant, of: u128::from(D::KIND) << KEY_BITS | hash & KEY_MASK }
+    document_name(tenant, D::KIND, hash)
+}
+
+/// The name of a document's object.
+pub(crate) fn document_name(tenant: TenantId, kind: u8, key: u128) -> Name {
+    Name { tenant, of: u128::from(kind) << KEY_BITS | key & KEY_MASK }
+}
+
+/// The objects of all documents of some kinds, the removed ones too.
+pub(crate) fn of_kinds(documents: &Documents, kinds: &[u8]) -> Vec<Object> {
+    let range = |kind: &u8| u128::from(*kind) << KEY_BITS..=u128::from(*kind) << KEY_BITS | KEY_MASK;
+    documents.objects.of_all_tenants(&kinds.iter().map(range).collect::<Vec<_>>())
+}
+
+/// The [`Document::KIND`] of a document's object.
+pub(crate) fn kind_of(name: &Name) -> u8 {
+    (name.of >> KEY_BITS) as u8
 }
 
 fn hash(key: &str) -> u128 {
@@ -72,7 +88,7 @@ impl Documents {
     /// Calls `changed` with the tenant and [`Document::KIND`] of each document that is written or removed, here or on another node.
     /// It must not block or write.
     pub fn watch(&self, changed: impl Fn(TenantId, u8) + Send + Sync + 'static) {
-        self.objects.watch(move |name| changed(name.tenant, (name.of >> KEY_BITS) as u8));
+        self.objects.watch(move |name| changed(name.tenant, kind_of(&name)));
     }
 
     /// The wall clock, in milliseconds since the Unix epoch.

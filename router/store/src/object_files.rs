@@ -73,6 +73,19 @@ impl ObjectFiles {
         self.inner.read().held.keys().filter(|name| matches(name)).map(|name| name.tenant).collect()
     }
 
+    /// Every tenant's objects in some ranges of names. O(tenants × ranges + objects found).
+    pub(crate) fn of_all_tenants(&self, ranges: &[RangeInclusive<u128>]) -> Vec<Object> {
+        let (inner, mut found) = (self.inner.read(), Vec::new());
+        let first_from = |id: u32| inner.held.range(Name { tenant: TenantId(id), of: 0 }..).next().map(|(name, _)| name.tenant);
+        for tenant in std::iter::successors(first_from(0), |tenant| first_from(tenant.0.checked_add(1)?)) {
+            for range in ranges {
+                let names = Name { tenant, of: *range.start() }..=Name { tenant, of: *range.end() };
+                found.extend(inner.held.range(names).map(|(_, object)| object.clone()));
+            }
+        }
+        found
+    }
+
     /// Whether a range of names has any object.
     pub(crate) fn has_any(&self, names: RangeInclusive<Name>) -> bool {
         self.inner.read().held.range(names).next().is_some()
@@ -85,8 +98,9 @@ impl Shelf for ObjectFiles {
         names.iter().filter_map(|name| inner.held.get(name).cloned()).collect()
     }
 
-    fn owned(&self, _: TenantId, _: u64) -> Vec<Object> {
-        Vec::new()
+    fn owned(&self, tenant: TenantId, owner: u64) -> Vec<Object> {
+        let (inner, names) = (self.inner.read(), Name { tenant, of: 0 }..=Name { tenant, of: u128::MAX });
+        inner.held.range(names).map(|(_, object)| object).filter(|object| object.owner == owner).cloned().collect()
     }
 
     fn keep(&self, objects: &[Object]) -> io::Result<()> {

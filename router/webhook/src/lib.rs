@@ -29,5 +29,5 @@ pub use run::Signal;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::run::EventSource;
+    pub use crate::run::{EventSource, replace_tenant, save_tenant};
 }

@@ -69,7 +69,8 @@ struct Inner {
     store: Arc<dyn Store>,
     sender: Sender,
     node: Box<dyn EventSource>,
-    hooks: Mutex<BTreeMap<u32, Arc<Hook>>>,
+    /// A tenant from another shard keeps its numbers, so two tenants may have the same one.
+    hooks: Mutex<BTreeMap<(u32, TenantId), Arc<Hook>>>,
     /// One change of the list at a time.
     list: tokio::sync::Mutex<u32>,
     loops: Mutex<JoinSet<()>>,
@@ -109,9 +110,7 @@ impl Inner {
     }
 
     fn find(&self, tenant: TenantId, id: u32) -> Result<Arc<Hook>, HookError> {
-        let hook = self.hooks.lock().get(&id).cloned().ok_or(HookError::Unknown)?;
-        let own = hook.state.lock().subscription.tenant == tenant;
-        if own { Ok(hook) } else { Err(HookError::Unknown) }
+        self.hooks.lock().get(&(id, tenant)).cloned().ok_or(HookError::Unknown)
     }
 
     /// Writes what has moved: letters before the cursor that no longer holds them.
@@ -166,7 +165,9 @@ impl Webhooks {
         let (kept, last) = store.load().await?;
         let mut hooks = BTreeMap::new();
         for kept in kept {
-            hooks.insert(kept.id, Arc::new(load(kept, &config)?));
+            let hook = load(kept, &config)?;
+            let key = (hook.id, hook.state.lock().subscription.tenant);
+            hooks.insert(key, Arc::new(hook));
         }
         let inner = Arc::new(Inner {
             sender: Sender::new(config.allow_inside, config.attempt),
@@ -243,7 +244,7 @@ impl Webhooks {
         let hook = Arc::new(hook_of(subscription.clone(), filter, &inner.config, from));
         inner.save_settings(&hook, &subscription).await?;
         *last = id;
-        inner.hooks.lock().insert(id, Arc::clone(&hook));
+        inner.hooks.lock().insert((id, tenant), Arc::clone(&hook));
         self.spawn(Arc::clone(&hook));
         Ok((self.view_of(&hook), secret))
     }
@@ -326,7 +327,7 @@ impl Webhooks {
             }
             removed?;
         }
-        self.inner.hooks.lock().remove(&id);
+        self.inner.hooks.lock().remove(&(id, tenant));
         hook.bell.notify_one();
         Ok(())
     }
@@ -445,6 +446,41 @@ impl Webhooks {
     }
 }
 
+/// Saves how far a tenant's subscriptions have come.
+///
+/// # Errors
+/// The store's.
+pub async fn save_tenant(webhooks: &Webhooks, tenant: TenantId) -> Result<(), HookError> {
+    let inner = &webhooks.inner;
+    let own: Vec<_> = inner.hooks.lock().iter().filter(|(key, _)| key.1 == tenant).map(|(_, hook)| Arc::clone(hook)).collect();
+    for hook in &own {
+        inner.save(hook).await?;
+    }
+    Ok(())
+}
+
+/// Runs these in place of a tenant's subscriptions, when it has come from another shard or gone to one. `last` is its highest number.
+///
+/// # Errors
+/// One of them cannot be read; nothing has changed then.
+pub async fn replace_tenant(webhooks: &Webhooks, tenant: TenantId, (kept, last): (Vec<Kept>, u32)) -> Result<(), HookError> {
+    let inner = &webhooks.inner;
+    let new = kept.into_iter().map(|kept| load(kept, &inner.config).map(Arc::new)).collect::<Result<Vec<_>, _>>()?;
+    let mut highest = inner.list.lock().await;
+    *highest = last.max(*highest);
+    let old: Vec<_> = inner.hooks.lock().keys().filter(|key| key.1 == tenant).copied().collect();
+    for key in old {
+        let Some(hook) = inner.hooks.lock().remove(&key) else { continue };
+        hook.state.lock().removed = true;
+        hook.bell.notify_one();
+    }
+    for hook in new {
+        inner.hooks.lock().insert((hook.id, tenant), Arc::clone(&hook));
+        webhooks.spawn(hook);
+    }
+    Ok(())
+}
+
 impl std::fmt::Debug for Webhooks {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Webhooks").field("subscriptions", &self.inner.hooks.lock().len()).finish_non_exhaustive()
@@ -538,6 +574,9 @@ async fn run(inner: Arc<Inner>, hook: Arc<Hook>) {
     let mut read_at = Instant::now();
     // Names first: what a stop left pending is sent as it was before.
     while reading.learn_names(&inner, tenant).await == Some(false) && !inner.stopping.load(Ordering::Acquire) {
+        if hook.state.lock().removed {
+            return;
+        }
         tokio::time::sleep(AGAIN).await;
     }
     loop {

@@ -12,6 +12,8 @@
 
 use super::{Asked as DepotAsked, Kind, Told as DepotTold};
 use crate::Cluster;
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::sync::Arc;
@@ -19,6 +21,7 @@ use std::time::Duration;
 use tidegate_model::file::{BlobError, FileFacts, FileHash};
 use tidegate_model::{ConversationId, Millis, NodeId, TenantId};
 use tidegate_store::blobs::{Lent, Listed};
+use tidegate_store::internal::is_blank_key;
 use tidegate_store::replicated::{BUCKETS, Object, Shelf};
 use tokio::time::{Instant, sleep};
 
@@ -275,6 +278,18 @@ impl Cluster {
         }
     }
 
+    /// Fetches the files that a majority has and this node lacks; nothing without a majority.
+    pub(super) async fn catch_up_on_files(&self) -> Option<()> {
+        let (voters, majority) = self.voters();
+        let others = voters.iter().copied().filter(|node| *node != self.inner.me);
+        let mut compared: FuturesUnordered<_> = others.map(|peer| self.compare_files(peer)).collect();
+        let mut count = usize::from(voters.contains(&self.inner.me));
+        while count < majority {
+            count += usize::from(compared.next().await?.is_some());
+        }
+        Some(())
+    }
+
     async fn compare_files(&self, peer: NodeId) -> Option<()> {
         let Told::Digests(theirs) = self.ask_for_file(peer, Asked::Digests).await? else { return None };
         let rack = Arc::clone(self.inner.depot.files.get()?);
@@ -309,7 +324,9 @@ impl Cluster {
                 let old = held.get(&new.name).map(|old| old.version).unwrap_or_default();
                 // A later generation begins behind a grave that this node has not seen.
                 let is_buried = new.version.is_grave || old.generation > 0 && new.version.generation > old.generation;
-                if is_buried && !old.is_grave && new.version > old {
+                // A tenant that comes from another shard brings all its graves, and has no files under them.
+                let is_imported = self.atlas().is_moving(new.name.tenant) && held.get(&new.name).is_none_or(is_blank_key);
+                if is_buried && !old.is_grave && new.version > old && !is_imported {
                     rack.forget(new.name.tenant, ConversationId(new.name.of))?;
                 }
             }

@@ -48,7 +48,7 @@ pub(crate) struct Settling {
     waiting: Mutex<Vec<(Need, oneshot::Sender<Answer>)>>,
     rung: Notify,
     /// Whoever changes keys, one after the other.
-    turn: tokio::sync::Mutex<()>,
+    pub(super) turn: tokio::sync::Mutex<()>,
 }
 
 impl Settling {
@@ -169,7 +169,8 @@ impl Cluster {
     async fn settle_all(&self, keys: &Keys, needs: impl Iterator<Item = Need>, refused: &mut BTreeMap<Name, PortError>) -> Answer {
         let _turn = self.inner.depot.settling.turn.lock().await;
         let term = self.reign().ok_or(NOT_NOW)?.0;
-        let needs: Vec<Need> = needs.collect();
+        let (gone, needs): (Vec<Need>, Vec<Need>) = needs.partition(|need| self.is_exported(need.name.tenant));
+        refused.extend(gone.iter().map(|need| (need.name, NOT_NOW)));
         let names = needs.iter().map(|need| need.name).collect();
         let newest = self.gather(Kind::Keys, term, names).await.ok_or(NOT_NOW)?;
         let mut objects = Vec::with_capacity(needs.len());
@@ -202,6 +203,9 @@ impl Cluster {
         let until = Instant::now() + ERASE_PATIENCE;
         let mut again = false;
         loop {
+            if self.has_copied_keys(tenant) {
+                return Err(EraseError::NoMajority);
+            }
             let leader = self.inner.group.status().leader;
             let told = match leader {
                 Some(leader) if leader != self.inner.me => {
@@ -241,6 +245,9 @@ impl Cluster {
     pub async fn expire(&self, tenant: TenantId, conversations: &[ConversationId]) -> Result<u64, EraseError> {
         let until = Instant::now() + ERASE_PATIENCE;
         loop {
+            if self.has_copied_keys(tenant) {
+                return Err(EraseError::NoMajority);
+            }
             let told = match self.inner.group.status().leader.filter(|leader| *leader != self.inner.me) {
                 Some(leader) => self.ask_depot(leader, &Asked::Expire(tenant, conversations.to_vec()), ERASE_ANSWER).await,
                 None => self.expire_as_leader(tenant, conversations).await.map(Told::Erased),
@@ -258,7 +265,7 @@ impl Cluster {
     pub(crate) async fn expire_as_leader(&self, tenant: TenantId, conversations: &[ConversationId]) -> Option<Vec<ConversationId>> {
         // A customer who returns from here on waits for this turn, and then gets a new key.
         let _turn = self.inner.depot.settling.turn.lock().await;
-        let term = self.reign()?.0;
+        let term = self.reign().filter(|_| !self.has_copied_keys(tenant))?.0;
         let names: Vec<_> = conversations.iter().map(|conversation| Name { tenant, of: conversation.0 }).collect();
         let mut found = self.gather(Kind::Keys, term, names.clone()).await?;
         // Every node is asked: uploads, and the inputs of a tenant that has moved, are sealed on other nodes.
@@ -272,10 +279,15 @@ impl Cluster {
         Some(expired)
     }
 
+    /// Whether another shard may have a tenant's keys too. An erasure could not reach those.
+    fn has_copied_keys(&self, tenant: TenantId) -> bool {
+        self.atlas().is_moving(tenant) || self.is_exported(tenant)
+    }
+
     async fn bury(&self, tenant: TenantId, customer: CustomerId, conversation: ConversationId, again: bool) -> Option<Told> {
         self.inner.depot.keys()?;
         let _turn = self.inner.depot.settling.turn.lock().await;
-        let term = self.reign()?.0;
+        let term = self.reign().filter(|_| !self.has_copied_keys(tenant))?.0;
         let (named, nobody) = (Name { tenant, of: conversation.0 }, Name { tenant, of: 0 });
         let mut names = vec![nobody];
         let mut owner = customer.0;

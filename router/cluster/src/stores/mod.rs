@@ -5,12 +5,13 @@
 //! log's terms as ballots). Whoever missed something compares digests with the others, every two seconds and at his start, and takes over
 //! what is newer: keys he lacks, graves of those he has. Keys and notes go this way alike; what an object holds is its shelf's matter.
 
-mod documents;
+pub(crate) mod documents;
 pub(crate) mod files;
 mod key_sync;
 mod keys;
 pub(crate) mod notes;
 mod tokens;
+pub(crate) mod transfer;
 pub(crate) mod webhooks;
 
 use crate::Cluster;
@@ -27,7 +28,8 @@ use std::time::Duration;
 use tidegate_cell::gauge::Gauges;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
-use tidegate_model::{ConversationId, CustomerId, Millis, NodeId, TenantId};
+use tidegate_model::{CellId, ConversationId, CustomerId, Millis, NodeId, TenantId};
+use tidegate_store::internal::keys_after;
 use tidegate_store::keys::{KeyRange, Keys, RangeSummary};
 use tidegate_store::replicated::{AT_ONCE, BODY_BYTES_MAX, BUCKETS, Name, Object, Shelf, newest};
 use tokio::sync::Semaphore;
@@ -102,6 +104,10 @@ pub(crate) enum Asked {
     KeyRanges(Vec<KeyRange>),
     /// Keep this document, if it is newer.
     Share(Object),
+    /// The objects of a tenant whose names follow this one.
+    List(Kind, TenantId, Option<u128>),
+    /// The leader of a cell, which need not be this one, writes in a term for a tenant that changes shard.
+    Put(Kind, CellId, u64, Vec<Object>),
 }
 
 /// What it is answered.
@@ -121,6 +127,8 @@ pub(crate) enum Told {
     InUse(Vec<Name>),
     /// One summary for each range that was asked for.
     KeyRanges(Vec<RangeSummary>),
+    /// Objects in the order of their names, and whether they are the last.
+    Listed(Vec<Object>, bool),
 }
 
 /// A node's part of it.
@@ -130,6 +138,7 @@ pub(crate) struct Depot {
     hooks: OnceLock<Arc<dyn Shelf>>,
     pub(crate) tokens: OnceLock<Arc<dyn Shelf>>,
     documents: OnceLock<Arc<dyn Shelf>>,
+    relay: OnceLock<documents::Relay>,
     pub(crate) files: OnceLock<Arc<dyn files::Rack>>,
     pub(crate) fetching: Semaphore,
     /// Whether its shelves were compared with a majority's, and how often with all.
@@ -146,6 +155,7 @@ pub(crate) struct Depot {
     /// Counts notes and parts of webhooks, so that the last one stays.
     pub(crate) noted: AtomicU32,
     pub(crate) settling: Settling,
+    changed_keys: transfer::ChangedKeys,
 }
 
 impl Default for Depot {
@@ -156,6 +166,7 @@ impl Default for Depot {
             hooks: OnceLock::new(),
             tokens: OnceLock::new(),
             documents: OnceLock::new(),
+            relay: OnceLock::new(),
             files: OnceLock::new(),
             fetching: Semaphore::new(files::FETCHING_MAX),
             current: AtomicBool::new(false),
@@ -166,6 +177,7 @@ impl Default for Depot {
             gate: Mutex::default(),
             noted: AtomicU32::new(0),
             settling: Settling::default(),
+            changed_keys: transfer::ChangedKeys::default(),
         }
     }
 }
@@ -202,6 +214,10 @@ impl Cluster {
         let cluster = Arc::downgrade(&self.inner);
         let waiting = cluster.clone();
         gauges.register("keys_settling", SETTLING_MAX as u64, move || Some(waiting.upgrade()?.depot.settling.length()));
+        let moving = cluster.clone();
+        gauges.register("keys_changed_during_move", transfer::CHANGED_MAX as u64, move || {
+            Some(moving.upgrade()?.depot.changed_keys.length())
+        });
         keys.follow_term(move || {
             let cell = cluster.upgrade().and_then(|inner| inner.cell.get().map(|cell| cell.term().0));
             cell.unwrap_or_else(|| group.status().term.0)
@@ -255,7 +271,7 @@ impl Cluster {
         let (voters, majority) = self.voters();
         // This node's own answer is needed, but is no part of a majority unless it votes.
         let needed = majority + usize::from(!voters.contains(&self.inner.me));
-        let is_read = matches!(asked, Asked::Newest(..) | Asked::Owned(..) | Asked::Look(..));
+        let is_read = matches!(asked, Asked::Newest(..) | Asked::Owned(..) | Asked::Look(..) | Asked::List(..));
         let patience = if let Asked::File(asked) = &asked { self.patience_with(asked) } else { PATIENCE };
         let ask = |peer| {
             let (cluster, asked, counts) = (self.clone(), asked.clone(), voters.contains(&peer));
@@ -292,6 +308,9 @@ impl Cluster {
 
     /// Writes objects on a majority, and on every node that answers when `on_all` is wanted; the others get them in a moment.
     pub(crate) async fn write_all(&self, kind: Kind, term: u64, objects: Vec<Object>, on_all: bool) -> Option<()> {
+        if kind == Kind::Keys {
+            self.inner.depot.changed_keys.note(&objects, self.atlas());
+        }
         for part in objects.chunks(AT_ONCE) {
             self.ask_all(Asked::Keep(kind, term, part.to_vec()), on_all).await?;
         }
@@ -423,6 +442,19 @@ impl Cluster {
                     .map_or(Told::No, |()| Told::Kept)
             }
             Asked::Look(kind, names) => shelf(kind)?.try_read(&names).map_or(Told::No, Told::Objects),
+            Asked::List(Kind::Keys, tenant, after) => {
+                let listed = keys_after(depot.keys().ok_or(Refused::Busy)?, tenant, after);
+                listed.map_or(Told::No, |(objects, is_last)| Told::Listed(objects, is_last))
+            }
+            Asked::List(kind, tenant, after) => transfer::page(shelf(kind)?.owned(tenant, 0), after),
+            Asked::Put(kind, cell, term, objects) => {
+                if self.inner.site.cell(cell).is_none_or(|cell| cell.inner.group.status().term.0 != term) {
+                    return Ok(Told::No);
+                }
+                let kept = shelf(kind)?.keep(&objects);
+                kept.inspect_err(|error| tracing::error!(?kind, %error, "a moving tenant's data cannot be stored on this node"))
+                    .map_or(Told::No, |()| Told::Kept)
+            }
             Asked::Digests(kind) => Told::Digests(shelf(kind)?.digests()),
             Asked::KeyRanges(ranges) => depot.keys().ok_or(Refused::Busy)?.summarize(&ranges).map_or(Told::No, Told::KeyRanges),
             Asked::Buckets(Kind::Keys, mut wanted) => {
@@ -453,7 +485,9 @@ fn check(asked: &Asked) -> Result<(), Refused> {
             [("names", names.len(), AT_ONCE), ("", 0, 0)]
         }
         Asked::Expire(_, conversations) => [("conversations", conversations.len(), AT_ONCE), ("", 0, 0)],
-        Asked::Keep(kind, _, objects) => [("objects", objects.len(), AT_ONCE), ("body", longest(objects), kind.body_bytes_max())],
+        Asked::Keep(kind, _, objects) | Asked::Put(kind, _, _, objects) => {
+            [("objects", objects.len(), AT_ONCE), ("body", longest(objects), kind.body_bytes_max())]
+        }
         Asked::Tell(objects) => [("objects", objects.len(), AT_ONCE), ("body", longest(objects), Kind::Tokens.body_bytes_max())],
         Asked::Share(object) => [("body", object.body.len(), BODY_BYTES_MAX), ("", 0, 0)],
         Asked::KeyRanges(ranges) => [("ranges", ranges.len(), key_sync::RANGES_MAX), ("", 0, 0)],

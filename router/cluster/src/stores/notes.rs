@@ -77,7 +77,7 @@ impl Cluster {
         let mut newest = self.gather(Kind::Notes, reign.0, vec![name]).await?.remove(&name);
         if newest.as_ref().map(|note| note.version.generation) != self.generation(name.tenant) {
             let visited: BTreeSet<_> = self.atlas().legs(name.tenant).iter().map(|leg| leg.cell).collect();
-            for cell in visited.into_iter().filter(|cell| *cell != self.cell()) {
+            for cell in visited.into_iter().filter(|cell| *cell != self.cell() && !cell.is_none()) {
                 let there = self.beside(Some(cell)).look_up(Kind::Notes, name).await?;
                 newest = newest.into_iter().chain(there).max_by_key(|note| note.version);
             }
@@ -104,7 +104,7 @@ impl Notes for Shared {
             // To begin without a cursor that is there would cost days of pages: it waits for a majority instead.
             while cluster.reign() == Some(reign) {
                 if let Some(found) = cluster.newest_note(name, reign).await {
-                    return Ok(found.map(|object| object.body));
+                    return Ok(found.filter(|object| !object.version.is_grave).map(|object| object.body));
                 }
                 sleep(PAUSE).await;
             }
@@ -124,7 +124,10 @@ impl Notes for Shared {
         let version = Version { generation, is_grave: false, term: reign.0, revision };
         let object = Object { name: self.name(tenant, account), owner: 0, version, body: note };
         let cluster = self.cluster.clone();
-        Box::pin(async move { cluster.write_all(Kind::Notes, reign.0, vec![object], false).await.ok_or_else(over) })
+        Box::pin(async move {
+            let written = cluster.write_all(Kind::Notes, reign.0, vec![object], false).await;
+            written.filter(|()| !cluster.is_exported(tenant)).ok_or_else(over)
+        })
     }
 }
 

@@ -54,7 +54,9 @@ fn read(body: &[u8]) -> Option<(u32, &[u8])> {
 impl Common {
     fn object(&self, name: Name, body: Vec<u8>) -> Object {
         let revision = self.cluster.inner.depot.noted.fetch_add(1, Ordering::Relaxed);
-        Object { name, owner: 0, version: Version { generation: 1, is_grave: false, term: self.reign.0, revision }, body }
+        // Each stay in this shard has a generation of its own, which ends in graves.
+        let generation = self.cluster.atlas().arrived_by(name.tenant) + 1;
+        Object { name, owner: 0, version: Version { generation, is_grave: false, term: self.reign.0, revision }, body }
     }
 
     async fn keep(&self, objects: Vec<Object>) -> Result<(), HookError> {
@@ -71,9 +73,15 @@ impl Common {
 
     async fn everything(&self) -> Result<(Vec<Kept>, u32), HookError> {
         // Subscriptions stay at a tenant's home.
-        let tenants = self.cluster.inner.cell.get().map(CellHandle::known_tenants).unwrap_or_default();
+        self.of(self.cluster.inner.cell.get().map(CellHandle::known_tenants).unwrap_or_default()).await
+    }
+
+    async fn of(&self, tenants: Vec<TenantId>) -> Result<(Vec<Kept>, u32), HookError> {
         let (mut all, mut last) = (Vec::new(), 0);
         for tenant in tenants {
+            if self.cluster.atlas().has_left(tenant) {
+                continue;
+            }
             let places = (0..HOOKS_PER_TENANT_MAX as u32).map(|place| name(tenant, place, Part::Subscription));
             for settings in self.settled(places.collect()).await?.into_values() {
                 let Some((id, subscription)) = read(&settings) else { continue };
@@ -95,6 +103,14 @@ impl Common {
     }
 }
 
+/// The subscriptions of one tenant that has come from another shard, and its highest number; none of one that has left.
+///
+/// # Errors
+/// There is no majority.
+pub async fn hooks_of(cluster: &Cluster, reign: Reign, tenant: TenantId) -> Result<(Vec<Kept>, u32), HookError> {
+    Common { cluster: cluster.clone(), reign }.of(vec![tenant]).await
+}
+
 impl Store for Common {
     fn load(&self) -> BoxFuture<Result<(Vec<Kept>, u32), HookError>> {
         let common = self.clone();
@@ -104,13 +120,15 @@ impl Store for Common {
     fn write(&self, tenant: TenantId, id: u32, parts: Vec<(Part, Vec<u8>)>) -> BoxFuture<Result<(), HookError>> {
         let common = self.clone();
         let object = |(part, bytes): (Part, Vec<u8>)| common.object(name(tenant, place_of(id), part), body(id, &bytes));
+        let has_settings = parts.iter().any(|(part, _)| matches!(part, Part::Subscription));
         let objects: Vec<Object> = parts.into_iter().map(object).collect();
         Box::pin(async move {
             // A majority has each before anybody has the next: no node can hand on a cursor whose dead letters are nowhere.
             for object in objects {
                 common.keep(vec![object]).await?;
             }
-            Ok(())
+            // The other shard may have copied them already.
+            if has_settings && common.cluster.is_exported(tenant) { Err(HookError::NoMajority) } else { Ok(()) }
         })
     }
 

@@ -19,9 +19,17 @@ use tidegate_model::time::Timestamp;
 /// Whether nothing may be sent out for a tenant now. It must not wait for a disk.
 pub(crate) type Withhold = Arc<dyn Fn(TenantId) -> bool + Send + Sync>;
 
+/// Reads the item after a number from the history. It blocks.
+pub(crate) type ReadArchive = Arc<dyn Fn(TenantId, ConversationId, u32) -> Option<Vec<TranscriptItem>> + Send + Sync>;
+
 /// The way back to the cell; empty until the cell stands, and again when its node has gone.
 #[derive(Clone, Default)]
-pub(crate) struct Back(Arc<ArcSwapOption<CellHandle>>, Arc<ArcSwapOption<Cluster>>, Arc<OnceLock<Withhold>>);
+pub(crate) struct Back(
+    Arc<ArcSwapOption<CellHandle>>,
+    Arc<ArcSwapOption<Cluster>>,
+    Arc<OnceLock<Withhold>>,
+    Arc<OnceLock<ReadArchive>>,
+);
 
 impl Back {
     /// Attaches the cell.
@@ -42,6 +50,11 @@ impl Back {
     /// Names who decides [`Self::is_withheld`]; once.
     pub(crate) fn withhold_with(&self, withhold: Withhold) {
         let _already = self.2.set(withhold);
+    }
+
+    /// Names who reads the history; once.
+    pub(crate) fn read_archive_with(&self, read: ReadArchive) {
+        let _already = self.3.set(read);
     }
 
     /// Whether a tenant is deleted, or may be, so that nothing is sent out for it.
@@ -75,8 +88,14 @@ impl Back {
         let cell = self.0.load_full()?;
         let after = n.checked_sub(1)?;
         // A body may have to come from the disk.
-        let read = tokio::task::spawn_blocking(move || cell.transcript(tenant, conversation, after, 1)).await;
-        read.ok()?.ok()?.into_iter().find(|item| item.n == n)
+        let archive = self.3.get().cloned();
+        let wanted = move |items: Vec<TranscriptItem>| items.into_iter().find(|item| item.n == n);
+        let read = move || {
+            let logged = cell.transcript(tenant, conversation, after, 1).ok().and_then(wanted);
+            // A reply that was written in another shard is only in the history.
+            logged.or_else(|| archive?(tenant, conversation, after).and_then(wanted).filter(|item| !item.body.is_empty()))
+        };
+        tokio::task::spawn_blocking(read).await.ok()?
     }
 
     /// Brings results into the log; false when they were not taken.

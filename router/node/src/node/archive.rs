@@ -43,7 +43,13 @@ impl Cells {
     /// Gives all cells their history. The first one given stays.
     #[doc(hidden)]
     pub fn archive_in(&self, archive: &Arc<dyn Archive>) {
-        self.all().iter().for_each(|part| drop(part.inner.archive.set(Arc::clone(archive))));
+        for part in self.all() {
+            let _first = part.inner.archive.set(Arc::clone(archive));
+            let archive = Arc::downgrade(archive);
+            part.live().read_archive_with(Arc::new(move |tenant, conversation, after| {
+                archive.upgrade()?.items(tenant, conversation, after, 1).ok()
+            }));
+        }
     }
 }
 
@@ -85,6 +91,16 @@ impl NodeHandle {
 
     /// What the log gave, with what it lacks taken from the history.
     pub(super) async fn completed(
+        &self,
+        page: Page,
+        logged: Result<Vec<TranscriptItem>, PortError>,
+    ) -> Result<Vec<TranscriptItem>, PortError> {
+        let items = self.with_archived(page, logged).await;
+        // Its keys may be gone, and it may have newer items.
+        if self.has_left(page.tenant) { Err(PortError::AskAgain { leader: None }) } else { items }
+    }
+
+    async fn with_archived(
         &self,
         page: Page,
         logged: Result<Vec<TranscriptItem>, PortError>,

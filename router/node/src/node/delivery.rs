@@ -5,12 +5,14 @@
 //! numbers. It refuses to know what a subscription is.
 
 use super::{News, NodeHandle, WeakNode};
-use crate::webhook::internal::EventSource;
+use crate::webhook::internal::{EventSource, replace_tenant};
 use crate::webhook::{Files, HookError, Signal, Webhooks, WebhooksConfig};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_cell::cell::chain;
 use tidegate_cluster::Reign;
+use tidegate_cluster::internal::{arrivals, hooks_of};
 use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
 use tidegate_store::events::{Body, Cursor, Event, EventNo, Names, Page, ReadEventsError, cloud_event};
@@ -50,6 +52,21 @@ impl NodeHandle {
         let webhooks = Webhooks::start(config.clone(), cluster.hooks(reign), self.downgrade(), runtime).await?;
         self.inner.webhooks.store(Some(Arc::new(webhooks)));
         Ok(())
+    }
+
+    /// Starts the subscriptions of tenants that have come from another shard since `loaded`, and ends those of tenants that have left.
+    async fn follow_arrivals(&self, reign: Reign, loaded: &mut BTreeMap<TenantId, Option<u32>>) {
+        let Some((cluster, webhooks)) = self.cluster().zip(self.webhooks()) else { return };
+        for (tenant, arrival) in arrivals(cluster) {
+            if loaded.get(&tenant) == Some(&arrival) {
+                continue;
+            }
+            let Ok(kept) = hooks_of(cluster, reign, tenant).await else { continue };
+            if let Err(error) = replace_tenant(&webhooks, tenant, kept).await {
+                tracing::error!(%tenant, error = chain(&error), "the webhooks of a tenant from another shard cannot be started");
+            }
+            loaded.insert(tenant, arrival);
+        }
     }
 
     /// Ends every attempt, and saves how far they have come.
@@ -97,7 +114,7 @@ impl EventSource for WeakNode {
     }
 
     fn is_withheld(&self, tenant: TenantId) -> bool {
-        self.upgrade().is_none_or(|node| node.live().is_withheld(tenant))
+        self.upgrade().is_none_or(|node| node.live().is_withheld(tenant) || node.is_exported(tenant))
     }
 }
 
@@ -114,12 +131,21 @@ impl Signal for News {
 /// Delivers whenever this node leads, until it ends.
 pub(super) async fn follow(node: WeakNode, config: WebhooksConfig) {
     let (mut reign, mut delivers, mut told): (Option<Reign>, Option<Reign>, Option<Instant>) = (None, None, None);
+    let mut loaded = BTreeMap::new();
     loop {
         let Some(cluster) = node.upgrade().and_then(|node| node.cluster().cloned()) else { return };
-        let _either = timeout(if reign == delivers { LOOK } else { AGAIN }, cluster.reign_after(reign)).await;
+        let mut redrawn = cluster.atlas().watch();
+        let is_done = reign == delivers && (reign.is_none() || loaded == arrivals(&cluster));
+        tokio::select! {
+            _either = timeout(if is_done { LOOK } else { AGAIN }, cluster.reign_after(reign)) => {}
+            Ok(()) = redrawn.changed() => {}
+        }
         let Some(node) = node.upgrade().filter(|node| !cluster.has_ended() && !node.is_draining()) else { return };
         reign = cluster.reign();
         if reign == delivers {
+            if let Some(reign) = reign {
+                node.follow_arrivals(reign, &mut loaded).await;
+            }
             continue;
         }
         if delivers.take().is_some() {
@@ -127,6 +153,7 @@ pub(super) async fn follow(node: WeakNode, config: WebhooksConfig) {
             node.inner.webhooks.store(None);
         }
         let Some(reign) = reign else { continue };
+        loaded = arrivals(&cluster);
         match node.deliver_in(reign, &config).await {
             Ok(()) => delivers = Some(reign),
             // The lead may have gone, or a majority: both are looked for again.

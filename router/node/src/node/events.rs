@@ -53,6 +53,10 @@ impl News {
 
     /// Resolves with the next: false when there will be none.
     pub async fn changed(&mut self) -> bool {
+        // Its readers go on in the other shard.
+        if self.node.upgrade().is_some_and(|node| node.has_left(self.tenant)) {
+            return false;
+        }
         let Some(redrawn) = &mut self.redrawn else { return self.written.changed().await.is_ok() };
         tokio::select! {
             changed = self.written.changed() => changed.is_ok(),
@@ -89,6 +93,18 @@ impl NodeHandle {
             cursor = Cursor::after(whole);
         }
         Ok((cursor, page))
+    }
+
+    /// The same of a tenant that left this cell at `until`.
+    pub(super) async fn former_page(
+        &self,
+        cursor: Cursor,
+        tenant: TenantId,
+        until: EventNo,
+    ) -> Result<(Cursor, Page), ReadEventsError> {
+        // No news of this cell wakes the reader any more.
+        self.has_written(until).await;
+        self.own_page(cursor, tenant).await
     }
 
     /// Waits for a moment until this cell's events are durable so far.
@@ -155,13 +171,14 @@ impl NodeHandle {
             return if moves == 0 { self.own_page(cursor, tenant).await } else { Ok((cursor, Page::default())) };
         };
         let (node, until) = (self.beside(Some(cell)), until.map(EventNo::after_entry));
-        if let Some(until) = until {
-            // No news of that cell wakes this reader any more.
-            node.has_written(until).await;
-        }
         let is_before = own.seq < after;
         let own = if is_before { Cursor::after(EventNo::after_entry(after)) } else { cursor.numbered(own) };
-        let (own, mut page) = node.own_page(own, tenant).await?;
+        let (own, mut page) = match until {
+            None if cell.is_none() => return Ok((cursor, Page::default())),
+            None => node.own_page(own, tenant).await?,
+            Some(until) if cell.is_none() => self.page_of_other_shard(tenant, moves, own, until).await,
+            Some(until) => node.former_page(own, tenant, until).await?,
+        };
         let mut cursor = own.numbered(own.position().behind_moves(moves));
         if let Some(until) = until.filter(|until| own.position() >= *until) {
             // What follows there is of a later stay.
@@ -177,14 +194,14 @@ impl NodeHandle {
     /// Behind a tenant's newest event, if the node keeps any.
     pub fn newest_event(&self, tenant: TenantId) -> Option<EventNo> {
         let legs = self.legs(tenant);
-        let newest = self.beside(legs.last().map(|leg| leg.cell)).events()?.newest();
+        let newest = self.beside(legs.last().map(|leg| leg.cell)).events().filter(|_| !self.has_left(tenant))?.newest();
         Some(newest.behind_moves(legs.len().saturating_sub(1)))
     }
 
     /// The oldest number that a reader of a tenant may go on from, if the node keeps events.
     pub fn oldest_event(&self, tenant: TenantId) -> Option<EventNo> {
         let kept = |(moves, leg): (usize, Leg)| {
-            let floor = self.beside(Some(leg.cell)).events()?.floor();
+            let floor = self.beside(Some(Some(leg.cell).filter(|cell| !cell.is_none())?)).events()?.floor();
             let floor = if floor.seq <= leg.after { EventNo::START } else { floor };
             leg.until.is_none_or(|until| floor.seq < until).then(|| floor.behind_moves(moves))
         };

@@ -70,8 +70,8 @@ impl NodeBuilder {
             join_all(all.iter().map(Cluster::leave)).await;
         }
         let cells = Cells::new(started.into_iter().collect::<Result<_, _>>()?);
+        tidegate_cluster::look_after_moves(all.clone()).await;
         if all.len() > 1 {
-            tidegate_cluster::look_after_moves(all.clone()).await;
             runtime.spawn(tidegate_cluster::spread(all.clone()));
             if let Some(round) = round {
                 runtime.spawn(tidegate_cluster::keep_snapshots_young(all, round));

@@ -6,6 +6,7 @@ use super::NodeHandle;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tidegate_cell::cell::{Ask, ExplainError, Explained};
+use tidegate_cluster::internal::Residence;
 use tidegate_cluster::{Atlas, Cluster, Leg, place_of};
 use tidegate_core::explain::LOOKS_MAX;
 use tidegate_model::{CellId, TenantId};
@@ -29,6 +30,16 @@ impl NodeHandle {
     /// Where a tenant has been, and last where it is; empty when it has never moved.
     pub(super) fn legs(&self, tenant: TenantId) -> Vec<Leg> {
         self.atlas().map(|atlas| atlas.legs(tenant)).unwrap_or_default()
+    }
+
+    /// Whether a tenant has gone to another shard.
+    pub(super) fn has_left(&self, tenant: TenantId) -> bool {
+        self.cluster().is_some_and(|cluster| Residence::new(cluster, tenant).has_left())
+    }
+
+    /// Whether it has, or is paused on its way there.
+    pub(super) fn is_exported(&self, tenant: TenantId) -> bool {
+        self.cluster().is_some_and(|cluster| Residence::new(cluster, tenant).is_exported())
     }
 
     /// The tenants whose inputs this node gives to this cell, in order. One that is on its way counts where it comes from.
@@ -64,7 +75,7 @@ impl NodeHandle {
     /// As [`CellHandle::explain`](tidegate_cell::cell::CellHandle::explain), from the logs of all cells that had the contact.
     #[doc(hidden)]
     pub async fn explain(&self, ask: Ask) -> Result<Explained, ExplainError> {
-        let visited: BTreeSet<CellId> = self.legs(ask.tenant).iter().map(|leg| leg.cell).collect();
+        let visited: BTreeSet<CellId> = self.legs(ask.tenant).iter().map(|leg| leg.cell).filter(|cell| !cell.is_none()).collect();
         let here = self.at(ask.tenant);
         let mut told = here.cell().explain(ask).await;
         if !matches!(told, Ok(_) | Err(ExplainError::Forgotten { .. })) {

@@ -18,6 +18,17 @@ pub type DestroyHook = Arc<dyn Fn(TenantId, &[ConversationId]) + Send + Sync>;
 
 pub(crate) type IsDeleted = Box<dyn Fn(TenantId) -> bool + Send + Sync>;
 
+/// The next keys and graves of a tenant on a cluster node, by name, and whether they are the last. Blocking.
+///
+/// # Errors
+/// Of the disk.
+pub fn keys_after(keys: &Keys, tenant: TenantId, after: Option<u128>) -> io::Result<(Vec<Object>, bool)> {
+    let found = keys.try_made_before(tenant, (u64::MAX, true), ConversationId(after.unwrap_or(0)), AT_ONCE)?;
+    // The first is the key that belongs to no conversation.
+    let names = after.is_none().then_some(0).into_iter().chain(found.iter().map(|conversation| conversation.0));
+    Ok((keys.try_read(&names.map(|of| Name { tenant, of }).collect::<Vec<_>>())?, found.len() < AT_ONCE))
+}
+
 impl Keys {
     pub(crate) fn know_deleted(&self, is_deleted: IsDeleted) {
         let _already = self.inner.is_deleted.set(is_deleted);
@@ -44,21 +55,23 @@ impl Keys {
     /// Up to `max` conversations greater than `after`, in ascending order, whose live key was created before a wall-clock time. Blocking.
     #[must_use]
     pub fn made_before(&self, tenant: TenantId, before_ms: u64, after: ConversationId, max: usize) -> Vec<ConversationId> {
-        self.try_made_before(tenant, before_ms, after, max).unwrap_or_default()
+        self.try_made_before(tenant, (before_ms, false), after, max).unwrap_or_default()
     }
 
     fn try_made_before(
         &self,
         tenant: TenantId,
-        before_ms: u64,
+        (before_ms, with_graves): (u64, bool),
         after: ConversationId,
         max: usize,
     ) -> io::Result<Vec<ConversationId>> {
         let list = || {
             let (changed, _) = self.table.cache.read().changed_rows();
             let outdated: HashSet<u32> = changed.iter().map(|row| row.slot).collect();
-            let mut found = self.table.index.made_before((tenant, after), before_ms, max, |slot| !outdated.contains(&slot))?;
-            let old = changed.iter().filter(|row| row.kind == Kind::Key && row.tenant == tenant && row.made_ms < before_ms);
+            let mut found =
+                self.table.index.made_before((tenant, after), (before_ms, with_graves), max, |slot| !outdated.contains(&slot))?;
+            let is_listed = |kind| kind == Kind::Key || with_graves && kind == Kind::Grave;
+            let old = changed.iter().filter(|row| is_listed(row.kind) && row.tenant == tenant && row.made_ms < before_ms);
             found.extend(old.map(|row| row.conversation).filter(|conversation| *conversation > after));
             found.sort_unstable();
             found.dedup();
@@ -80,7 +93,7 @@ impl Keys {
             } else {
                 self.destroy(tenant, &batch, false)?;
             }
-            batch = self.try_made_before(tenant, u64::MAX, last, AT_ONCE)?;
+            batch = self.try_made_before(tenant, (u64::MAX, false), last, AT_ONCE)?;
         }
         Ok(())
     }

@@ -277,15 +277,15 @@ impl Index {
     pub fn made_before(
         &self,
         (tenant, after): (TenantId, ConversationId),
-        before_ms: u64,
+        (before_ms, with_graves): (u64, bool),
         max: usize,
         is_current: impl Fn(u32) -> bool,
     ) -> io::Result<Vec<ConversationId>> {
         let sql = "SELECT slot, conversation FROM slots INDEXED BY by_conversation
-            WHERE kind >= 2 AND kind != 3 AND tenant = ? AND conversation > ? AND made_ms < ? ORDER BY conversation";
+            WHERE kind >= 2 AND (kind != 3 OR ?) AND tenant = ? AND conversation > ? AND made_ms < ? ORDER BY conversation";
         self.scan(|connection| {
             let mut statement = connection.prepare_cached(sql)?;
-            let mut rows = statement.query(params![tenant.0, after.0.to_be_bytes(), clamped(before_ms)])?;
+            let mut rows = statement.query(params![with_graves, tenant.0, after.0.to_be_bytes(), clamped(before_ms)])?;
             let mut found = Vec::new();
             while found.len() < max
                 && let Some(row) = rows.next()?

@@ -83,6 +83,19 @@ fn by_name(name: &Name) -> By {
     By::Conversation(name.tenant, ConversationId(name.of))
 }
 
+/// What a shard keeps of a key whose tenant has left: no secret and no customer. Unlike a grave it erases nothing, and the key can
+/// replace it when the tenant returns. None if there is nothing to remove.
+pub fn blank_key(key: &Object, term: u64) -> Option<Object> {
+    let mut blank = Object { owner: 0, ..Keys::grave(key, term) };
+    blank.version.is_grave = key.version.is_grave;
+    (key.owner != 0 || key.body != blank.body).then_some(blank)
+}
+
+/// Whether [`blank_key`] made this of a live key.
+pub fn is_blank_key(key: &Object) -> bool {
+    !key.version.is_grave && key.body.iter().skip(16).all(|byte| *byte == 0)
+}
+
 impl Held {
     pub(super) fn name(&self) -> Name {
         name(self.tenant, self.conversation)
@@ -90,6 +103,11 @@ impl Held {
 
     pub(super) fn is_grave(&self) -> bool {
         self.shared.is_some_and(|mark| mark.version.is_grave)
+    }
+
+    /// See [`blank_key`].
+    fn is_blank(&self) -> bool {
+        !self.is_grave() && self.secret.0 == [0; 32]
     }
 
     pub(super) fn object(&self) -> Option<Object> {
@@ -145,8 +163,8 @@ impl Keys {
     fn live_key(&self, by: By, settled_in: Option<u64>, hold_ms: u64) -> Result<(KeyId, Secret), PortError> {
         let until_ms = (self.inner.clock)().saturating_add(hold_ms);
         let cache = self.table.find(by).map_err(|_| UNREADABLE)?;
-        let live =
-            cache.held(by).filter(|(slot, held)| !held.is_grave() && settled_in.is_none_or(|term| cache.is_settled(*slot, term)));
+        let live = cache.held(by).filter(|(_, held)| !held.is_grave() && !held.is_blank());
+        let live = live.filter(|(slot, _)| settled_in.is_none_or(|term| cache.is_settled(*slot, term)));
         let Some((slot, Held { shared: Some(mark), secret, .. })) = live else { return Err(PortError::AskAgain { leader: None }) };
         cache.use_until(slot, until_ms);
         Ok((mark.key(), *secret))
@@ -159,6 +177,7 @@ impl Keys {
             return Err(Unsealed::Elsewhere);
         };
         match generation.cmp(&mark.version.generation) {
+            std::cmp::Ordering::Equal if held.is_blank() => Err(Unsealed::Elsewhere),
             std::cmp::Ordering::Equal if !held.is_grave() => Ok(held.secret),
             // Sealed under a key that was drawn behind the one that is here.
             std::cmp::Ordering::Greater => Err(Unsealed::Elsewhere),
@@ -245,7 +264,7 @@ impl Keys {
     /// # Errors
     /// `Busy` without room for one more, `Closed` when the system gives no random bytes.
     pub fn wanted(&self, need: &Need, newest: Option<&Object>, term: u64) -> Result<Object, PortError> {
-        if let Some(there) = newest.filter(|object| !object.version.is_grave) {
+        if let Some(there) = newest.filter(|object| !object.version.is_grave && !is_blank_key(object)) {
             let owner = if need.customer.is_none() { there.owner } else { need.customer.0 };
             return Ok(Object { owner, version: there.version.next(term), ..there.clone() });
         }
@@ -356,10 +375,10 @@ impl Shelf for Keys {
                     break;
                 }
             };
-            let slot = match cache.held(by).and_then(|(slot, held)| Some((slot, held.shared?.version))) {
-                Some((_, old)) if old >= object.version => continue,
-                Some((slot, old)) => {
-                    if !old.is_grave && (object.version.is_grave || old.generation < object.version.generation) {
+            let slot = match cache.held(by).and_then(|(slot, held)| Some((slot, held.shared?.version, held.is_blank()))) {
+                Some((_, old, _)) if old >= object.version => continue,
+                Some((slot, old, is_blank)) => {
+                    if !old.is_grave && !is_blank && (object.version.is_grave || old.generation < object.version.generation) {
                         destroyed.push((new.tenant, new.conversation));
                     }
                     Some(slot)

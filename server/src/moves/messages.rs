@@ -1,0 +1,127 @@
+//! What data nodes ask each other about moves. A node that cannot answer now refuses, and is asked again.
+
+use super::{Moves, source::Profile};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use std::sync::{Arc, Weak};
+use tidegate_model::internal::ShardId;
+use tidegate_model::port::BoxFuture;
+use tidegate_model::wire::{Refused, Request, Service, ServiceId};
+use tidegate_model::{CellId, Millis, NodeId, TenantId};
+use tidegate_router::events::{Event, EventNo, Gap, Page};
+use tidegate_router::internal::moves::{Export, Feed, Listing, ReadOtherShard, former_events};
+
+/// How long an answer may take. The source reads a whole file before it lends any of it.
+const PATIENCE: Millis = Millis(10_000);
+const FILE_PATIENCE: Millis = Millis(300_000);
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) enum Question {
+    /// What a shard needs to take this tenant.
+    Profile(TenantId),
+    /// Make room for a tenant, in this cell or the one with the least load.
+    Reserve(TenantId, Option<CellId>, Profile),
+    /// Which node leads the tenant's home?
+    Leader(TenantId),
+    /// To that node, in the move that has this number in the directory.
+    Read(TenantId, u32, Read),
+    /// Answer once you have applied the tenant's export.
+    AwaitExport(TenantId),
+    /// Answer once you serve the tenant.
+    AwaitArrival(TenantId),
+    /// How many moves has the tenant finished, by your replicas?
+    Moves(TenantId),
+    /// The tenant's events in a cell that it has left, between two numbers.
+    Events(CellId, TenantId, EventNo, EventNo),
+    /// The recent load of your shard's tenants.
+    Loads,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) enum Read {
+    FollowKeys,
+    ChangedKeys(Feed),
+    List(Listing, Option<u128>),
+    /// With the digests of what the reader has.
+    Documents(Vec<u64>),
+    Files(Vec<u64>),
+    /// A file's record, and how many bytes the reader has.
+    File(String, u64),
+    Policies,
+    Policy([u8; 32]),
+    /// Whether the pause would be short and cut no call.
+    IsReady,
+    Export,
+    /// The exported state after so many bytes.
+    State(Export, usize),
+}
+
+/// The number that a page of events reaches, its events, and the gap after them.
+type EventPage = (EventNo, Vec<Event>, Option<(EventNo, EventNo)>);
+
+pub(super) fn encode(message: &impl Serialize) -> Option<Vec<u8>> {
+    postcard::to_allocvec(message).ok()
+}
+
+impl Moves {
+    /// Asks any node of a shard.
+    pub(super) async fn ask<T: DeserializeOwned>(&self, shard: ShardId, question: &Question) -> Option<T> {
+        postcard::from_bytes(&self.shards.ask(shard, ServiceId::Moves, encode(question)?, PATIENCE).await.ok()?).ok()
+    }
+
+    pub(super) async fn ask_node<T: DeserializeOwned>(&self, node: NodeId, question: &Question) -> Option<T> {
+        let patience = if matches!(question, Question::Read(_, _, Read::File(_, 0))) { FILE_PATIENCE } else { PATIENCE };
+        postcard::from_bytes(&self.shards.ask_node(node, ServiceId::Moves, encode(question)?, patience).await.ok()?).ok()
+    }
+
+    /// Asks all connected nodes of this shard. One that does not answer soon is too far behind to count as ready.
+    pub(super) async fn tell_all(&self, question: &Question) {
+        let (nodes, body) = (self.shards.nodes_for(self.own, TenantId(0), 0), encode(question).unwrap_or_default());
+        let ask = |node| self.shards.ask_node(node, ServiceId::Moves, body.clone(), Millis(1_000));
+        futures_util::future::join_all(nodes.into_iter().map(ask)).await;
+    }
+
+    async fn answer(&self, question: Question) -> Option<Vec<u8>> {
+        match question {
+            Question::Profile(tenant) => encode(&self.profile(tenant).await?),
+            Question::Reserve(tenant, cell, profile) => encode(&self.reserve(tenant, cell, profile).await?),
+            Question::Leader(tenant) => encode(&self.home(tenant).cluster()?.status().leader?),
+            Question::Read(tenant, number, read) => self.read(tenant, number, read).await,
+            Question::AwaitExport(tenant) => encode(&self.await_export(tenant).await?),
+            Question::AwaitArrival(tenant) => {
+                encode(&super::source::until(|| self.residence(tenant).is_served().then_some(())).await?)
+            }
+            Question::Moves(tenant) => encode(&self.residence(tenant).moves()),
+            Question::Events(cell, tenant, after, until) => {
+                let (reached, page) = former_events(self.cells.get(cell)?, tenant, after, until).await?;
+                let page: EventPage = (reached, page.events, page.gap.map(|gap| (gap.from, gap.oldest)));
+                encode(&page)
+            }
+            Question::Loads => encode(&self.recent_loads().await?),
+        }
+    }
+}
+
+pub(super) struct Answers(pub(super) Weak<Moves>);
+
+impl Service for Answers {
+    fn serve(&self, _: NodeId, request: Request) -> BoxFuture<Result<Vec<u8>, Refused>> {
+        let moves = self.0.upgrade();
+        Box::pin(async move {
+            let question = postcard::from_bytes(&request.body).map_err(|error| Refused::Invalid(error.to_string()))?;
+            moves.ok_or(Refused::Closing)?.answer(question).await.ok_or(Refused::Busy)
+        })
+    }
+}
+
+/// Lets streams and webhooks read on through the events that a tenant had in another shard.
+pub(super) fn event_reader(moves: Weak<Moves>) -> ReadOtherShard {
+    Arc::new(move |cell: CellId, tenant: TenantId, after: EventNo, until: EventNo| -> BoxFuture<Option<(EventNo, Page)>> {
+        let (moves, (shard, cell)) = (moves.upgrade(), ShardId::of_cell(cell));
+        Box::pin(async move {
+            let question = Question::Events(cell, tenant, after, until);
+            let (reached, events, gap): EventPage = moves?.ask(shard, &question).await?;
+            Some((reached, Page { events, gap: gap.map(|(from, oldest)| Gap { from, oldest }), more: true }))
+        })
+    })
+}

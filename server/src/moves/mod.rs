@@ -1,0 +1,168 @@
+//! Moves tenants between shards that share a PostgreSQL history.
+//!
+//! An operator's request only marks the tenant in the directory (`requests`). The leader of its next cell then pulls it (`driver`, `copy`)
+//! from the leader of its home (`source`), and the shard that it left removes its copies. `steps` decides what is next from the directory
+//! and the logs alone, so a new leader finishes what the last one began.
+
+mod copy;
+mod driver;
+mod messages;
+mod rebalance;
+mod requests;
+mod source;
+mod steps;
+
+use crate::shards::{Entry, Shards, State};
+use parking_lot::Mutex;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_history::History;
+use tidegate_model::internal::ShardId;
+use tidegate_model::wire::ServiceId;
+use tidegate_model::{CellId, TenantId};
+use tidegate_router::cluster::Cluster;
+use tidegate_router::http::Api;
+use tidegate_router::internal::moves::{Residence, attach, follow_directory, read_other_shards_with, remove_departed};
+use tidegate_router::node::Cells;
+use tokio::task::JoinSet;
+use tokio::time::sleep;
+
+/// How soon a node looks again at files that it could not remove yet.
+const SWEEP_AGAIN: Duration = Duration::from_secs(1);
+
+/// A data node's part in moves.
+struct Moves {
+    shards: Arc<Shards>,
+    own: ShardId,
+    cells: Cells,
+    /// The node's part in its first cell.
+    cluster: Cluster,
+    history: History,
+    api: Api,
+    /// The address of the bucket that has this shard's files.
+    bucket: Option<String>,
+    /// Exported states that another shard is reading, each with the number of its export.
+    states: Mutex<BTreeMap<TenantId, source::Snapshot>>,
+    loads: rebalance::Loads,
+}
+
+/// Answers other nodes and the API for as long as the result lives, and does this node's part of every move while it is polled.
+pub(crate) fn start(
+    shards: &Arc<Shards>,
+    cells: &Cells,
+    (history, bucket): (&History, Option<String>),
+    api: &Api,
+) -> Option<impl Future<Output = ()> + Send + use<>> {
+    let moves = Arc::new(Moves {
+        shards: Arc::clone(shards),
+        own: shards.own()?,
+        cells: cells.clone(),
+        cluster: cells.first().cluster()?.clone(),
+        history: history.clone(),
+        api: api.clone(),
+        bucket,
+        states: Mutex::default(),
+        loads: rebalance::Loads::default(),
+    });
+    moves.publish();
+    shards.serve(ServiceId::Moves, Arc::new(messages::Answers(Arc::downgrade(&moves))));
+    attach(api, Arc::new(requests::Requests(Arc::downgrade(&moves))));
+    read_other_shards_with(cells, &messages::event_reader(Arc::downgrade(&moves)));
+    Some(async move {
+        let mut changes = moves.shards.changes();
+        while !moves.shards.is_sharded() && changes.changed().await.is_ok() {}
+        let publish = async {
+            moves.publish();
+            while changes.changed().await.is_ok() {
+                moves.publish();
+            }
+        };
+        tokio::join!(publish, Arc::clone(&moves).supervise(), moves.keep_sampling());
+    })
+}
+
+/// The cell of a shard to which a tenant is on its way.
+fn coming_to(shard: ShardId, entry: &Entry) -> Option<CellId> {
+    match entry.state {
+        State::Moving { to, cell } if to == shard => Some(cell),
+        _ => None,
+    }
+}
+
+fn is_under_way(entry: &Entry) -> bool {
+    matches!(entry.state, State::Moving { .. }) || entry.leftover.is_some()
+}
+
+impl Moves {
+    fn residence(&self, tenant: TenantId) -> Residence<'_> {
+        Residence::new(&self.cluster, tenant)
+    }
+
+    fn has_tenant(&self, tenant: TenantId) -> bool {
+        self.cells.of(tenant).has_tenant(tenant)
+    }
+
+    /// Tells the cells what the directory says of moves.
+    fn publish(&self) {
+        let mut rows = self.shards.tenants();
+        rows.retain(|(_, entry)| is_under_way(entry));
+        let moving: BTreeSet<_> = rows.iter().map(|(tenant, _)| *tenant).collect();
+        let coming: Vec<_> = rows.iter().filter_map(|(tenant, entry)| Some((*tenant, coming_to(self.own, entry)?))).collect();
+        self.states.lock().retain(|tenant, _| moving.contains(tenant));
+        follow_directory(&self.cluster, self.own, moving, &coming);
+    }
+
+    /// Runs a driver for each tenant that this shard must receive or clean up after.
+    async fn supervise(self: Arc<Self>) {
+        let (mut changes, mut drivers, mut driven) = (self.shards.changes(), JoinSet::new(), BTreeMap::new());
+        let mut swept = BTreeMap::new();
+        loop {
+            let rows = self.shards.tenants();
+            // Before the drivers, which may bring one of those tenants back.
+            let is_swept = self.sweep(&rows, &mut swept).await;
+            for (tenant, entry) in rows {
+                if steps::home(self.own, &entry).is_some() && !driven.values().any(|other| *other == tenant) {
+                    driven.insert(drivers.spawn(driver::run(Arc::clone(&self), tenant)).id(), tenant);
+                }
+            }
+            tokio::select! {
+                changed = changes.changed() => {
+                    if changed.is_err() {
+                        return;
+                    }
+                }
+                Some(ended) = drivers.join_next_with_id() => {
+                    let id = ended.map_or_else(|error| error.id(), |(id, ())| id);
+                    driven.remove(&id);
+                }
+                () = sleep(SWEEP_AGAIN), if !is_swept => {}
+            }
+        }
+    }
+
+    /// Removes this node's files of tenants that are in other shards, once after each of their moves. False if some remain.
+    async fn sweep(&self, rows: &[(TenantId, Entry)], swept: &mut BTreeMap<TenantId, u32>) -> bool {
+        // Only once their keys are gone, or the files would come back from the other nodes.
+        let is_due = |(tenant, entry): &&(TenantId, Entry)| {
+            entry.shard != self.own && !is_under_way(entry) && swept.get(tenant).copied().unwrap_or(0) != entry.move_number
+        };
+        let mut due: BTreeMap<_, _> = rows.iter().filter(is_due).map(|(tenant, entry)| (*tenant, entry.move_number)).collect();
+        let count = due.len();
+        due.retain(|tenant, _| self.cells.is_ready() && self.shards.is_loaded() && !self.has_tenant(*tenant));
+        if due.is_empty() {
+            return count == 0;
+        }
+        let (cells, tenants): (_, BTreeSet<_>) = (self.cells.clone(), due.keys().copied().collect());
+        match tokio::task::spawn_blocking(move || remove_departed(&cells, &tenants)).await {
+            Ok(Ok(())) => {}
+            Ok(Err(error)) => {
+                tracing::error!(%error, "the files of a tenant that has left cannot be removed; they remain unreadable")
+            }
+            Err(_) => return false,
+        }
+        let is_all = due.len() == count;
+        swept.extend(due);
+        is_all
+    }
+}

@@ -1,0 +1,191 @@
+//! An operator's requests: checks that a move can succeed, and marks it in the directory.
+
+use super::messages::Question;
+use super::source::Profile;
+use super::{Moves, coming_to, is_under_way};
+use crate::shards::{Change, ChangeError, Entry, State};
+use std::sync::{Arc, Weak};
+use tidegate_core::tenant::MOVES_MAX;
+use tidegate_http::Problem;
+use tidegate_model::internal::{ShardId, since};
+use tidegate_model::port::BoxFuture;
+use tidegate_model::{CellId, Millis, TenantId};
+use tidegate_router::internal::moves::{MovePhase, RebalancePlan, TenantMove, TenantMoves, reserve_home};
+use tidegate_router::node::CreateTenantError;
+
+const UNDER_WAY: &str = "an earlier move of the tenant has not ended; wait for it";
+
+pub(super) struct Requests(pub(super) Weak<Moves>);
+
+impl Requests {
+    fn with<T, F>(&self, act: impl FnOnce(Arc<Moves>) -> F + Send + 'static) -> BoxFuture<Result<T, Problem>>
+    where
+        F: Future<Output = Result<T, Problem>> + Send + 'static,
+        T: Send + 'static,
+    {
+        let moves = self.0.upgrade();
+        Box::pin(async move {
+            let moves = moves.ok_or_else(|| Problem::of("closed", "the node is draining"))?;
+            if !moves.shards.layout().has_several_shards() {
+                return Err(not_movable("the cluster has only one shard; add one with [[cluster.shard]]"));
+            }
+            moves.shards.refresh().await;
+            act(moves).await
+        })
+    }
+}
+
+impl TenantMoves for Requests {
+    fn begin(&self, tenant: TenantId, to: ShardId, cell: Option<CellId>) -> BoxFuture<Result<TenantMove, Problem>> {
+        self.with(move |moves| async move { moves.begin(tenant, to, cell).await.map(|entry| shown(tenant, &entry)) })
+    }
+
+    fn status(&self, tenant: TenantId) -> BoxFuture<Result<TenantMove, Problem>> {
+        self.with(move |moves| async move { moves.entry(tenant).map(|entry| shown(tenant, &entry)) })
+    }
+
+    fn cancel(&self, tenant: TenantId) -> BoxFuture<Result<TenantMove, Problem>> {
+        self.with(move |moves| async move { moves.cancel(tenant).await.map(|entry| shown(tenant, &entry)) })
+    }
+
+    fn plan(&self) -> BoxFuture<Result<RebalancePlan, Problem>> {
+        self.with(|moves| async move { moves.plan().await })
+    }
+}
+
+fn shown(tenant: TenantId, entry: &Entry) -> TenantMove {
+    let (phase, to) = match entry.state {
+        State::Moving { to, .. } => (if entry.is_committed { MovePhase::Switching } else { MovePhase::Copying }, Some(to.0)),
+        _ => (if entry.leftover.is_some() { MovePhase::Cleaning } else { MovePhase::Settled }, None),
+    };
+    TenantMove { tenant: tenant.0, shard: entry.shard.0, to, phase }
+}
+
+fn not_movable(why: impl Into<String>) -> Problem {
+    Problem::of("not-movable", why.into())
+}
+
+fn unknown_tenant() -> Problem {
+    Problem::not_found("unknown-tenant", "no shard has this tenant").at("tenant")
+}
+
+pub(super) fn silent(shard: ShardId) -> Problem {
+    Problem::of("busy", format!("shard {shard} does not answer, or cannot reach its database")).after(Millis(1_000))
+}
+
+fn of_change(error: ChangeError) -> Problem {
+    match error {
+        ChangeError::Unavailable => Problem::of("busy", error.to_string()).after(Millis(1_000)),
+        ChangeError::UnknownTenant => unknown_tenant(),
+        error => not_movable(error.to_string()),
+    }
+}
+
+impl Moves {
+    fn entry(&self, tenant: TenantId) -> Result<Entry, Problem> {
+        // A tenant of shard 1 gets its row a moment after a second shard is added.
+        let entry = self.shards.find(tenant).or_else(|| self.has_tenant(tenant).then(|| self.shards.locate(tenant)));
+        entry.filter(|entry| entry.state != State::Deleted).ok_or_else(unknown_tenant)
+    }
+
+    async fn begin(&self, tenant: TenantId, to: ShardId, cell: Option<CellId>) -> Result<Entry, Problem> {
+        let entry = self.entry(tenant)?;
+        let unknown = |field, detail: String| Problem::not_found("unknown", detail).at(field);
+        let target = self.shards.shard(to).ok_or_else(|| unknown("shard", format!("the cluster has no shard {to}")))?;
+        if cell.is_some_and(|cell| cell.0 > target.cells) {
+            return Err(unknown("cell", format!("shard {to} has cells 1 to {}", target.cells)));
+        }
+        if coming_to(to, &entry).is_some() || entry.shard == to && entry.state == State::Active {
+            return Ok(entry);
+        }
+        if is_under_way(&entry) {
+            return Err(not_movable(UNDER_WAY));
+        }
+        if entry.region.is_some() && entry.region != target.region {
+            return Err(of_change(ChangeError::WrongRegion));
+        }
+        let profile: Option<Profile> =
+            self.ask(entry.shard, &Question::Profile(tenant)).await.ok_or_else(|| silent(entry.shard))?;
+        let question = Question::Reserve(tenant, cell, profile.ok_or_else(unknown_tenant)?);
+        let reserved: Result<CellId, String> = self.ask(to, &question).await.ok_or_else(|| silent(to))?;
+        let change = Change::BeginMove { move_number: entry.move_number, to, cell: reserved.map_err(not_movable)? };
+        self.shards.change(tenant, change).await.map_err(of_change)
+    }
+
+    async fn cancel(&self, tenant: TenantId) -> Result<Entry, Problem> {
+        let entry = self.entry(tenant)?;
+        if entry.state == State::Active {
+            return Ok(entry);
+        }
+        self.shards.change(tenant, Change::AbortMove { move_number: entry.move_number }).await.map_err(|error| match error {
+            ChangeError::Conflict(_) => not_movable("the move can no longer be cancelled; move the tenant back once it has ended"),
+            error => of_change(error),
+        })
+    }
+
+    /// In the target: the tenant's cell, or why it cannot come.
+    pub(super) async fn reserve(&self, tenant: TenantId, cell: Option<CellId>, profile: Profile) -> Option<Result<CellId, String>> {
+        let standings = self.cluster.standings();
+        let decides = standings.iter().filter(|node| node.silent.is_some()).map(|node| node.decides).min()?;
+        if let Some(why) = obstacle(&profile, (self.database().await?, self.bucket.as_deref()), decides) {
+            return Some(Err(why));
+        }
+        let cell = cell.unwrap_or_else(|| self.least_loaded_cell());
+        match reserve_home(&self.cells, tenant, cell, &profile.limits).await {
+            Err(CreateTenantError::Port(_)) => None,
+            reserved => Some(reserved.map_err(|error| error.to_string())),
+        }
+    }
+
+    fn least_loaded_cell(&self) -> CellId {
+        let rates = self.shards.report(self.shards.me()).map(|(report, _)| report.load).unwrap_or_default();
+        let load = |at: &usize| (rates.get(*at).map_or(0, |rate| rate / 100), self.cells.all()[*at].cell().known_tenants().len());
+        CellId((0..self.cells.all().len()).min_by_key(load).unwrap_or(0) as u32 + 1)
+    }
+}
+
+/// Why a shard with this database and bucket, whose nodes all know this version, cannot take a tenant.
+fn obstacle(tenant: &Profile, (database, bucket): (Option<String>, Option<&str>), decides: u32) -> Option<String> {
+    let why = if tenant.database.is_none() || database.is_none() {
+        "a shard keeps its history in SQLite, where the other cannot read the tenant's messages; give both the same PostgreSQL \
+         database in [history]"
+    } else if tenant.database != database {
+        "the shards use different PostgreSQL databases, and the history does not move; give both the same one in [history]"
+    } else if tenant.bucket.is_some() && tenant.bucket.as_deref() != bucket {
+        "the tenant's files are in a bucket that the target shard does not use; give both shards the same [storage]"
+    } else if tenant.version < since::DELETION || tenant.version > decides {
+        "a node runs an older release; upgrade every node of both shards and remove any `decide_by` setting"
+    } else if tenant.moves >= MOVES_MAX {
+        return Some(format!("the tenant has reached the limit of {MOVES_MAX} moves; move other tenants instead"));
+    } else if tenant.has_calls {
+        "the tenant has a telephone call in progress, which a move would cut; try again when it has none"
+    } else {
+        return None;
+    };
+    Some(why.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tidegate_model::limits::Limits;
+
+    #[test]
+    fn a_move_that_could_not_finish_is_refused_with_its_reason() {
+        let why = |change: fn(&mut Profile), database: Option<&str>| {
+            let (version, database_id) = (since::DELETION, Some("one".to_owned()));
+            let mut tenant =
+                Profile { limits: Limits::SMALL, version, moves: 0, has_calls: false, database: database_id, bucket: None };
+            change(&mut tenant);
+            obstacle(&tenant, (database.map(str::to_owned), None), version).unwrap_or_default()
+        };
+        assert_eq!(why(|_| {}, Some("one")), "");
+        assert!(why(|tenant| tenant.database = None, None).contains("SQLite"));
+        assert!(why(|_| {}, Some("two")).contains("different PostgreSQL"));
+        assert!(why(|tenant| tenant.bucket = Some("s3://files".into()), Some("one")).contains("[storage]"));
+        assert!(why(|tenant| tenant.version += 1, Some("one")).contains("older release"));
+        assert!(why(|tenant| tenant.version -= 1, Some("one")).contains("older release"));
+        assert!(why(|tenant| tenant.moves = MOVES_MAX, Some("one")).contains("limit"));
+        assert!(why(|tenant| tenant.has_calls = true, Some("one")).contains("call"));
+    }
+}
