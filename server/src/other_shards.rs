@@ -142,7 +142,9 @@ impl port::Shards for OtherShards {
 
     fn place(&self, tenant: TenantId, shard: ShardId, region: Option<String>) -> BoxFuture<'_, Result<Placement, DirectoryError>> {
         Box::pin(async move {
+            let is_in_file = self.shards.layout().tenants.contains_key(&tenant);
             match self.shards.change(tenant, Change::Create { shard, region }).await {
+                Ok(entry) if is_in_file && entry.shard == self.own => Err(DirectoryError::Configured),
                 Ok(entry) | Err(ChangeError::Exists(entry) | ChangeError::Conflict(entry)) => Ok(placement(entry)),
                 Err(error) => Err(refusal(tenant, &error)),
             }

@@ -46,6 +46,13 @@ impl Administration {
         self.configured_logins.store(Arc::new(keyed.collect()));
     }
 
+    /// The login that the configuration gives a seat, and the count of removals that it was written for.
+    pub(crate) fn configured_agent(&self, tenant: TenantId, seat: SeatId) -> Option<(String, u32)> {
+        let logins = self.configured_logins.load();
+        let (agent, login) = logins.iter().find(|(agent, _)| (agent.tenant, agent.seat) == (tenant, seat))?;
+        Some((login.clone(), agent.removals))
+    }
+
     /// Every agent's logins, a configured one first. O(users).
     pub fn logins(&self) -> HashMap<AgentKey, Vec<String>> {
         let users = self.stored_users(None).into_iter().filter_map(|user| Some((agent_of(&user)?, user.login)));

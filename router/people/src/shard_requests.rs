@@ -45,6 +45,7 @@ enum Request {
 enum TenantRequest {
     Policy,
     Seats(Vec<u64>),
+    ConfiguredAgent(u64),
     RevokeSeat { seat: u64, removals: u32 },
     ReplaceUser { login: String, before: Option<Box<User>>, after: Option<Box<User>> },
     EndSessions(Box<User>),
@@ -65,7 +66,7 @@ impl Administration {
     }
 
     async fn ask_about<T: DeserializeOwned>(&self, shard: ShardId, tenant: TenantId, request: TenantRequest) -> Result<T, Error> {
-        let is_read = matches!(request, TenantRequest::Policy | TenantRequest::Seats(_));
+        let is_read = matches!(request, TenantRequest::Policy | TenantRequest::Seats(_) | TenantRequest::ConfiguredAgent(_));
         self.ask_shard(shard, json!(Request::Tenant(tenant.0, request)), if is_read { READ_WITHIN } else { WRITE_WITHIN }).await
     }
 
@@ -92,6 +93,15 @@ impl Administration {
         seats: &[SeatId],
     ) -> Result<Vec<(SeatAccess, bool)>, Error> {
         self.ask_about(shard, tenant, TenantRequest::Seats(seats.iter().map(|seat| seat.0).collect())).await
+    }
+
+    pub(crate) async fn configured_agent_at(
+        &self,
+        shard: ShardId,
+        tenant: TenantId,
+        seat: SeatId,
+    ) -> Result<Option<(String, u32)>, Error> {
+        self.ask_about(shard, tenant, TenantRequest::ConfiguredAgent(seat.0)).await
     }
 
     pub(crate) async fn revoke_seat_at(&self, shard: ShardId, agent: AgentKey) -> Result<(), Error> {
@@ -169,6 +179,7 @@ impl Administration {
         Ok(match request {
             TenantRequest::Policy => json!(self.active_policy(tenant).await?),
             TenantRequest::Seats(seats) => json!(self.seats_access(tenant, seats.into_iter().map(SeatId).collect()).await?),
+            TenantRequest::ConfiguredAgent(seat) => json!(self.configured_agent(tenant, SeatId(seat))),
             TenantRequest::RevokeSeat { seat, removals } => {
                 self.revoke_seat(AgentKey { tenant, seat: SeatId(seat), removals }).await.map(|()| Value::Null)?
             }

@@ -6,10 +6,10 @@ use std::time::Duration;
 use tidegate_model::internal::ShardId;
 use tidegate_model::{NodeId, TenantId};
 
-/// Whether every shard has a copy of this kind of document. These are users (1, 50), spent codes for a first administrator (51), and
-/// tenants' names (6), suspensions (45) and deletions (46, 47).
+/// Whether every shard has a copy of this kind of document. These are users (1, 50), spent codes for a first administrator (51), the
+/// epoch of desk tokens (7), and tenants' names (6), suspensions (45) and deletions (46, 47).
 pub const fn is_shared_between_shards(kind: u8) -> bool {
-    matches!(kind, 1 | 6 | 45..=47 | 50 | 51)
+    matches!(kind, 1 | 6 | 7 | 45..=47 | 50 | 51)
 }
 
 /// A shard as the configuration lists it.
@@ -52,6 +52,9 @@ pub enum DirectoryError {
     /// Nothing else may change meanwhile.
     #[error("the tenant is moving to another shard; try again")]
     Moving,
+    /// It must not get another policy first.
+    #[error("the configuration file declares this tenant, and it has not been created yet; try again")]
+    Configured,
 }
 
 /// The shards of a cluster, seen from a data node.

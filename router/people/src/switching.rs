@@ -154,9 +154,18 @@ impl Administration {
             return Err(Error::SilentShard(shard));
         }
         let Some((tenant, seat)) = tenant.zip(seat) else { return Ok(0) };
+        const NO_AGENT: Error = Error::SignInRefused("this agent is disabled or not on the roster");
+        let mut removals = access.removals;
+        if let Some(shard) = self.other_home(tenant).filter(|_| access.user.is_none())
+            && let Some((login, _)) = self.configured_agent(tenant, seat)
+        {
+            // Only the tenant's shard knows which of the seat's agents the configuration means.
+            let theirs = self.configured_agent_at(shard, tenant, seat).await?.filter(|(theirs, _)| *theirs == login);
+            removals = Some(theirs.ok_or(NO_AGENT)?.1);
+        }
         let (now, exists) = self.seat_access(tenant, seat).await?;
-        if !exists || now.disabled || access.removals.is_some_and(|then| then != now.removals) {
-            return Err(Error::SignInRefused("this agent is disabled or not on the roster"));
+        if !exists || now.disabled || removals.is_some_and(|then| then != now.removals) {
+            return Err(NO_AGENT);
         }
         Ok(now.generation)
     }

@@ -1,8 +1,8 @@
 //! Resources in a cluster with shards or edges: a node has only its own shard's in force, and their names are in the directory.
 //!
 //! A name enters the directory before its resource is stored, so two shards cannot give it to two tenants. It leaves after the
-//! resource has. The leader compares both now and then, which finishes what a crash broke off. The names of the configuration
-//! file need no entry, because every node reads them there.
+//! resource has. The leader compares both now and then, which finishes what a crash broke off. That also enters the
+//! names of the configuration file, for nodes whose own file leaves this shard's tenants out.
 
 use super::kinds::Config;
 use super::write::pointer;
@@ -76,11 +76,10 @@ impl Resources {
             return None;
         }
         let (entries, held) = (self.catalogue.entries(tenant), shards.names_of(tenant));
-        let stored = || entries.iter().filter(|entry| entry.stored.is_some());
         let wanted: BTreeSet<_> =
-            stored().flat_map(|entry| &entry.config).flat_map(|config| names_of(config).into_keys()).collect();
+            entries.iter().flat_map(|entry| &entry.config).flat_map(|config| names_of(config).into_keys()).collect();
         // The names of a resource that this node cannot read are not known.
-        let knows_all = stored().all(|entry| entry.config.is_some());
+        let knows_all = entries.iter().all(|entry| entry.config.is_some());
         let add: Vec<_> = wanted.difference(&held).cloned().collect();
         let remove: Vec<_> = held.difference(&wanted).filter(|_| knows_all).cloned().collect();
         (!add.is_empty() || !remove.is_empty()).then_some((add, remove))

@@ -4,8 +4,11 @@
 //! token; any node of the cluster can answer. A cluster that cannot serve is a failed check (exit code 1), so that a script can
 //! wait for one that can.
 
+mod init;
 mod members;
 mod shards;
+
+pub(crate) use init::begin;
 
 use super::{heard, print_json, runtime};
 use crate::cli::{Asked, Cluster};
@@ -13,27 +16,23 @@ use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use serde_json::{Value, json};
-use std::fmt::Write as _;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 use tidegate_channels::client::http::send;
 use tidegate_model::Timestamp;
-use tidegate_server::config::{EXAMPLE, EXAMPLE_POLICY, Environment};
-use tidegate_server::system::random_token;
+use tidegate_server::config::Environment;
 use tidegate_wire::KeyFiles;
-
-/// Days for which the certificates of `init` are good.
-const DAYS: u32 = 3_650;
 
 pub fn run(command: &Cluster, environment: &Environment, lang: Lang) -> Result<(), Failure> {
     match command {
-        Cluster::Init { dir, nodes, cells, port, json } => init(dir, (*nodes, *cells), *port, *json, lang),
+        Cluster::Init(args) => init::run(args, lang),
         Cluster::Keys { dir, name, days, json } => keys(dir, name, *days, *json, lang),
         Cluster::Status { at, json } => status(at, *json, lang),
-        Cluster::Join { name, address, key, gateway, files } => {
-            members::join(name, (address, key), *gateway, files, environment, lang)
+        Cluster::Join { name, address, key, gateway, edge, shard, files } => {
+            let role = gateway.then_some("gateway").or(edge.then_some("edge"));
+            members::join(name, (address, key), (role, *shard), files, environment, lang)
         }
         Cluster::Remove { name, files, others } => members::remove(name, files, others, environment, lang),
         Cluster::Upgrade { others, json } => members::upgrade(others, *json, lang),
@@ -70,52 +69,6 @@ pub fn run(command: &Cluster, environment: &Environment, lang: Lang) -> Result<(
             }
         }
     }
-}
-
-fn init(dir: &Path, (nodes, cells): (u16, u32), port: u16, as_json: bool, lang: Lang) -> Result<(), Failure> {
-    let files = begin(dir, nodes, cells, port)?;
-    if as_json {
-        return print_json(&json!({ "configurations": files, "admin_token_file": dir.join("admin.token") }));
-    }
-    say(lang.say("start each node in its own terminal:", "分别在各自的终端中启动："))?;
-    for file in &files {
-        say(&format!("  tidegate serve -c {}", file.display()))?;
-    }
-    say(lang.say("then check the cluster's status on any of them:", "向任一节点查询状态："))?;
-    let token = dir.join("admin.token");
-    say(&format!("  tidegate cluster status --at http://127.0.0.1:{port} --token-file {}", token.display()))
-}
-
-/// Writes a cluster of nodes on this machine into a directory, at ports from `port` on: their configurations.
-pub fn begin(dir: &Path, nodes: u16, cells: u32, port: u16) -> Result<Vec<PathBuf>, Failure> {
-    std::fs::create_dir_all(dir).with_context(|| format!("{} cannot be created", dir.display()))?;
-    write_new(dir, "cluster.secret", &format!("{}\n", random_token()?), 0o600)?;
-    write_new(dir, "admin.token", &format!("{}\n", random_token()?), 0o600)?;
-    write_new(dir, "policy.toml", EXAMPLE_POLICY, 0o644)?;
-    let names: Vec<String> = (1..=nodes).map(|number| format!("node{number}")).collect();
-    let mut list = if cells > 1 { format!("cells = {cells}\n") } else { String::new() };
-    for (name, port) in names.iter().zip(port..) {
-        let key = draw(dir, name, DAYS)?.0;
-        // A text of this program's own making: names and addresses need no escapes.
-        let _written =
-            write!(list, "\n[[cluster.node]]\nname = \"{name}\"\naddress = \"127.0.0.1:{port}\"\nkeys = [\"{}\"]\n", key.id);
-    }
-    let mut files = Vec::new();
-    for (name, port) in names.iter().zip(port..) {
-        let node = EXAMPLE
-            .replace("127.0.0.1:8080", &format!("127.0.0.1:{port}"))
-            .replace("data_dir = \"data\"", &format!("data_dir = \"{name}\""))
-            .replace("https://shop.example", "*");
-        let text = format!(
-            "{node}\n[[admin]]\nname = \"operations\"\nscope = \"admin\"\ntoken_file = \"admin.token\"\n\n# The same on every node but for \
-             certificate and private_key.\n[cluster]\nname = \"tidegate\"\ncertificate = \"{name}.crt\"\nprivate_key = \"{name}.key\"\n\
-             secret_file = \"cluster.secret\"\n{list}"
-        );
-        let file = format!("{name}.toml");
-        write_new(dir, &file, &text, 0o644)?;
-        files.push(dir.join(file));
-    }
-    Ok(files)
 }
 
 /// Writes a file that must not be there.
