@@ -256,7 +256,7 @@ impl Ingress for RoutedPorts {
     }
 
     fn watch(&self, tenant: TenantId, conversation: ConversationId, egress: Arc<dyn Egress>) -> Box<dyn Watch> {
-        self.0.client.watchers.watch(&self.0.client, tenant, Socket::Customer(conversation, egress))
+        self.0.client.watchers.watch(&self.0.client, tenant, Socket::customer(conversation, egress))
     }
 
     fn standing(&self, tenant: TenantId, conversation: ConversationId) -> Option<Standing> {

@@ -6,30 +6,32 @@ use crate::backend::{DeskMemory, encode};
 use crate::client::{Client, Target};
 use crate::peer::Peer;
 use crate::pins::{Key, Pins};
-use crate::protocol::{Call, Event, Up};
+use crate::protocol::{Answer, Call, Event, Up};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 use tidegate_model::input::{Input, SeatAct, SeatInput};
 use tidegate_model::internal::ShardId;
 use tidegate_model::port::{Egress, PortError, SeatSink, Watch};
 use tidegate_model::{CommandId, ConversationId, SeatId, TenantId};
 
-/// The pause before a desk's connection is reported again.
-const REPORT_AGAIN: Duration = Duration::from_millis(250);
+/// The pause after `Busy`.
+const ASK_AGAIN: Duration = Duration::from_millis(250);
 
 #[derive(Default)]
 pub(crate) struct Watchers(Mutex<HashMap<TenantId, Group>>);
 
 /// One tenant's watchers.
-#[derive(Default)]
 struct Group {
-    /// The tenant's shard when they were last settled; none before that.
-    shard: Option<ShardId>,
+    /// The tenant's shard when they were last settled.
+    shard: ShardId,
     /// Some may be nowhere, or on a node that is not ready.
     is_unsettled: bool,
+    /// They have yet to follow the tenant to its shard.
+    has_moved: bool,
     /// In the order in which they came, so that the later of a seat's two desks stays.
     watchers: BTreeMap<u64, Arc<Watcher>>,
 }
@@ -41,8 +43,14 @@ pub(crate) struct Watcher {
 }
 
 pub(crate) enum Socket {
-    Customer(ConversationId, Arc<dyn Egress>),
+    Customer(ConversationId, Arc<Customer>),
     Desk(SeatId, Arc<dyn SeatSink>, DeskMemory),
+}
+
+/// A customer's socket, with the highest number that it was woken for.
+pub(crate) struct Customer {
+    egress: Arc<dyn Egress>,
+    newest: AtomicU32,
 }
 
 enum Place {
@@ -84,7 +92,13 @@ impl Watchers {
         let mut place = watcher.place.lock();
         let number = {
             let mut groups = self.0.lock();
-            let watchers = &mut groups.entry(tenant).or_default().watchers;
+            let new = || Group {
+                shard: client.directory.shard_of(tenant),
+                is_unsettled: false,
+                has_moved: false,
+                watchers: BTreeMap::new(),
+            };
+            let watchers = &mut groups.entry(tenant).or_insert_with(new).watchers;
             let number = watchers.last_key_value().map_or(0, |(last, _)| last + 1);
             watchers.insert(number, Arc::clone(&watcher));
             number
@@ -102,17 +116,17 @@ impl Watchers {
     }
 
     pub(crate) fn unsettle_shard(&self, shard: ShardId) {
-        self.0.lock().values_mut().filter(|group| group.shard == Some(shard)).for_each(|group| group.is_unsettled = true);
+        self.0.lock().values_mut().filter(|group| group.shard == shard).for_each(|group| group.is_unsettled = true);
     }
 
     /// Moves the watchers that are in the wrong place. O(tenants with a socket here), and O(sockets) of those that have any such.
     pub(crate) async fn settle(&self, client: &Arc<Client>) {
         let tenants: Vec<_> = self.0.lock().keys().copied().collect();
         for tenant in tenants {
-            let shard = Some(client.directory.shard_of(tenant));
+            let shard = client.directory.shard_of(tenant);
             let is_due = self.0.lock().get_mut(&tenant).is_some_and(|group| {
-                let has_moved = std::mem::replace(&mut group.shard, shard) != shard;
-                std::mem::take(&mut group.is_unsettled) || has_moved
+                group.has_moved |= std::mem::replace(&mut group.shard, shard) != shard;
+                std::mem::take(&mut group.is_unsettled) || group.has_moved
             });
             if !is_due {
                 continue;
@@ -124,6 +138,9 @@ impl Watchers {
             for watcher in self.of(tenant) {
                 watcher.settle(client);
                 tokio::task::coop::consume_budget().await;
+            }
+            if self.0.lock().get_mut(&tenant).is_some_and(|group| std::mem::take(&mut group.has_moved)) {
+                client.runtime.spawn(wake_after_move(Arc::clone(client), self.of(tenant)));
             }
         }
     }
@@ -140,6 +157,42 @@ impl Watchers {
 
     fn of(&self, tenant: TenantId) -> Vec<Arc<Watcher>> {
         self.0.lock().get(&tenant).map(|group| group.watchers.values().cloned().collect()).unwrap_or_default()
+    }
+}
+
+/// A shard wakes nobody for items from before the tenant came, so a wake-up that the old shard did not deliver would be lost.
+/// These reads go to the history, so they are made one at a time.
+async fn wake_after_move(client: Arc<Client>, watchers: Vec<Arc<Watcher>>) {
+    for watcher in watchers {
+        let Socket::Customer(conversation, customer) = &watcher.socket else { continue };
+        while !watcher.has_ended() {
+            match client.call(watcher.key, Call::Transcript(*conversation, customer.newest.load(Ordering::Acquire), 1)).await {
+                Ok(Answer::Items(items)) => items.iter().for_each(|item| customer.wake(*conversation, item.n)),
+                Err(PortError::Busy { .. }) => {
+                    tokio::time::sleep(ASK_AGAIN).await;
+                    continue;
+                }
+                _ => {}
+            }
+            break;
+        }
+    }
+}
+
+impl Socket {
+    pub(crate) fn customer(conversation: ConversationId, egress: Arc<dyn Egress>) -> Self {
+        Self::Customer(conversation, Arc::new(Customer { egress, newest: AtomicU32::new(0) }))
+    }
+}
+
+impl Egress for Customer {
+    fn wake(&self, conversation: ConversationId, n: u32) {
+        self.newest.fetch_max(n, Ordering::AcqRel);
+        self.egress.wake(conversation, n);
+    }
+
+    fn typing(&self, conversation: ConversationId, seat: SeatId) {
+        self.egress.typing(conversation, seat);
     }
 }
 
@@ -166,7 +219,7 @@ impl Watcher {
         *place = match (self.target(client), &self.socket) {
             (None, _) => Place::Nowhere,
             (Some(Target::Local(backend)), Socket::Customer(conversation, egress)) => {
-                Place::Local { _watch: backend.ingress().watch(tenant, *conversation, Arc::clone(egress)) }
+                Place::Local { _watch: backend.ingress().watch(tenant, *conversation, egress.clone()) }
             }
             (Some(Target::Local(backend)), Socket::Desk(seat, sink, memory)) => {
                 Place::Local { _watch: backend.watch_desk(tenant, *seat, Arc::clone(sink), Arc::clone(memory)) }
@@ -202,9 +255,9 @@ impl Watcher {
     /// `LinkUp` makes the next node catch up, so that it knows all that the desk was told. It also tells the shard's other nodes
     /// where the desk is, and undoes a `LinkDown` of the node that lost it.
     async fn resume(self: Arc<Self>, client: Arc<Client>, seat: SeatId) {
-        let (link_up, has_ended) = (self.report(seat, SeatAct::LinkUp), || matches!(*self.place.lock(), Place::Ended));
-        while matches!(client.call(self.key, link_up.clone()).await, Err(PortError::Busy { .. })) && !has_ended() {
-            tokio::time::sleep(REPORT_AGAIN).await;
+        let link_up = self.report(seat, SeatAct::LinkUp);
+        while matches!(client.call(self.key, link_up.clone()).await, Err(PortError::Busy { .. })) && !self.has_ended() {
+            tokio::time::sleep(ASK_AGAIN).await;
         }
         if self.finish_resuming(&client) {
             // The policy may have changed in between.
@@ -213,6 +266,10 @@ impl Watcher {
             // The socket has closed meanwhile, and its `LinkDown` may have come first.
             let _leader_checks_later = client.call(self.key, self.report(seat, SeatAct::LinkDown)).await;
         }
+    }
+
+    fn has_ended(&self) -> bool {
+        matches!(*self.place.lock(), Place::Ended)
     }
 
     fn finish_resuming(self: &Arc<Self>, client: &Arc<Client>) -> bool {

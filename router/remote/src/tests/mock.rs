@@ -38,6 +38,8 @@ pub(super) struct State {
     pub(super) is_overloaded: bool,
     /// Inputs are logged and never answered.
     pub(super) is_stuck: bool,
+    /// As after a move: a new watch is not woken for earlier items.
+    pub(super) has_no_index: bool,
     pub(super) position: Option<u32>,
     pub(super) admitted: u32,
     pub(super) catch_ups: u32,
@@ -122,7 +124,7 @@ impl Ingress for Node {
 
     fn watch(&self, _: TenantId, conversation: ConversationId, egress: Arc<dyn Egress>) -> Box<dyn Watch> {
         let n = self.log.lock().items.len() as u32;
-        if n > 0 {
+        if n > 0 && !self.state.lock().has_no_index {
             egress.wake(conversation, n);
         }
         let held = Arc::new(Held(egress));

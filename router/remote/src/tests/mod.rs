@@ -215,6 +215,7 @@ async fn sockets_follow_a_tenant_away_from_their_node_and_back() {
     let [home, other] = cluster([1, 2]).await;
     home.set_claims(&[4]);
     let ((customer, _customer), (desk, _desk)) = (home.customer(), home.desk().await);
+    other.node.state.lock().has_no_index = true;
     home.node.state.lock().is_stuck = true;
     let sent = home.send(1);
     home.set_claims(&[]);
