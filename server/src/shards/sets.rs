@@ -7,12 +7,9 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use tidegate_router::documents::Documents;
-use tidegate_router::internal::{document_kind, documents_of_kinds};
+use tidegate_router::internal::{document_kind, documents_of_kinds, is_shared_between_shards};
 use tidegate_router::replicated::{Digests, Object, Shelf, bucket_of};
 
-/// The kinds of document that all shards have: users (1), their further memberships (50) and spent codes (51), the epoch of desk
-/// tokens (7), and tenants' names (6), suspensions (45) and deletions (46, 47).
-const SHARED: [u8; 8] = [1, 6, 7, 45, 46, 47, 50, 51];
 /// Bytes of objects in one answer, about.
 const ANSWER_BYTES: usize = 2 << 20;
 
@@ -21,7 +18,7 @@ pub(super) enum Set {
     /// The only one that edges have.
     Directory,
     Tokens,
-    /// Those of the kinds in [`SHARED`].
+    /// Users, and what else [`is_shared_between_shards`] lists.
     Documents,
 }
 
@@ -53,7 +50,7 @@ pub(super) fn summary(digests: &[u64]) -> u64 {
 }
 
 pub(super) fn is_shared(document: &Object) -> bool {
-    SHARED.contains(&document_kind(&document.name))
+    is_shared_between_shards(document_kind(&document.name))
 }
 
 impl Grants {
@@ -61,7 +58,7 @@ impl Grants {
         let is_stale = Arc::new(AtomicBool::new(true));
         let mark = Arc::clone(&is_stale);
         documents.watch(move |_, kind| {
-            if SHARED.contains(&kind) {
+            if is_shared_between_shards(kind) {
                 mark.store(true, Ordering::Release);
             }
         });
@@ -69,7 +66,8 @@ impl Grants {
     }
 
     fn shared(&self) -> Vec<Object> {
-        documents_of_kinds(&self.documents, &SHARED)
+        let kinds: Vec<u8> = (0..=u8::MAX).filter(|kind| is_shared_between_shards(*kind)).collect();
+        documents_of_kinds(&self.documents, &kinds)
     }
 }
 
