@@ -49,6 +49,9 @@ pub trait Placement: Send + Sync + 'static {
     fn wait_for_inbox(&self, name: &str) -> BoxFuture<Result<(), Problem>>;
 }
 
+/// Whether any name is allowed, and the symbols of those that are listed.
+type Allowed = (bool, BTreeSet<u64>);
+
 /// An inbox as it travels between nodes. The welcome screen, the logo and the rules for uploads stay behind, with their routes.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -61,7 +64,7 @@ pub struct InboxCopy {
     identity_keys: Vec<(String, String)>,
     has_sign_in: bool,
     /// Queues, classes and skills, and whether a visitor may name an agent.
-    allow: Option<([(bool, BTreeSet<u64>); 3], bool)>,
+    allow: Option<([Allowed; 3], bool)>,
     mails_replies: bool,
     hides_agents: bool,
     offers_calls: bool,

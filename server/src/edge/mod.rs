@@ -94,9 +94,9 @@ impl Edge {
         listening.export(&gauges);
         let forwarder = Forwarder::new(Arc::clone(&shards), &gauges);
         let (screen, inboxes) = (Screen::new(Arc::clone(&admission), sockets.inboxes()), sockets.inboxes());
-        let (is_draining, was_ready, drain_wanted) = Default::default();
+        let (checks, is_draining, was_ready, drain_wanted) = Default::default();
         let admins = RwLock::new(admins_table(&checked.tokens)?);
-        let own = Arc::new(Own { shards, copies, mirror, admission, gauges, admins, is_draining, was_ready, drain_wanted });
+        let own = Arc::new(Own { shards, copies, mirror, admission, gauges, admins, checks, is_draining, was_ready, drain_wanted });
         let pages = tidegate_console::internal::routes_framed_by(move |inbox| inboxes.origins(inbox));
         let routes = forwarder.or_any_shard(routes.merge(pages).merge(routes::router(&own)));
         let listen = listen.unwrap_or_else(|| checked.listen.clone());
@@ -169,7 +169,6 @@ impl Edge {
             self.sockets.drain(MOVE_AFTER).await;
             let _ = self.stop.send(());
             let served = self.server.await;
-            self.forwarder.drain().await;
             self.tasks.shutdown().await;
             self.link.leave().await;
             Ok(served.context("the server panicked")?.context("the listener failed")?)

@@ -4,19 +4,22 @@
 
 use crate::mirror::{Copies, Mirror};
 use crate::shards::{Shard, Shards};
-use axum::extract::{ConnectInfo, Request, State};
+use axum::extract::{ConnectInfo, State};
+use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use serde_json::{Value, json};
-use std::net::SocketAddr;
+use std::collections::HashMap;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 use tidegate_http::Problem;
-use tidegate_model::{Millis, NodeId};
+use tidegate_model::bucket::Bucket;
+use tidegate_model::{Millis, NodeId, Timestamp};
 use tidegate_router::admission::Admission;
 use tidegate_router::audit::Actor;
 use tidegate_router::auth::{ADMIN_TOKEN_BYTES_MAX, AdminGrant, Admins, Permission};
@@ -26,6 +29,11 @@ use tokio::sync::Notify;
 /// An older report of a data node does not count for readiness.
 const REPORT_LASTS: Duration = Duration::from_secs(5);
 
+/// How often one address may have a data node check a token, and how many addresses are remembered.
+const CHECKS_PER_SECOND: u32 = 5;
+const CHECKS_BURST: u32 = 20;
+const ADDRESSES_MAX: usize = 4_096;
+
 /// What the routes read.
 pub(super) struct Own {
     pub(super) shards: Arc<Shards>,
@@ -34,6 +42,7 @@ pub(super) struct Own {
     pub(super) admission: Arc<Admission>,
     pub(super) gauges: Gauges,
     pub(super) admins: RwLock<Admins>,
+    pub(super) checks: Mutex<HashMap<Option<IpAddr>, Bucket>>,
     pub(super) is_draining: AtomicBool,
     pub(super) was_ready: AtomicBool,
     pub(super) drain_wanted: Notify,
@@ -74,13 +83,23 @@ impl Own {
         is_ready
     }
 
+    fn count_check(&self, address: Option<IpAddr>) -> Result<(), Problem> {
+        let (mut checks, now) = (self.checks.lock(), Timestamp(crate::system::wall_ms()));
+        if checks.len() >= ADDRESSES_MAX {
+            checks.clear();
+        }
+        let taken = checks.entry(address).or_insert_with(|| Bucket::new(CHECKS_PER_SECOND, CHECKS_BURST, now)).take(now);
+        taken.map_err(|wait| Problem::of("rate-limited", "too many requests from this address; slow down").after(wait))
+    }
+
     /// The grant of a request's token, if it is node-wide and permits `need`.
-    async fn allow(&self, headers: &HeaderMap, need: Permission) -> Result<AdminGrant, Problem> {
+    async fn allow(&self, head: &Parts, need: Permission) -> Result<AdminGrant, Problem> {
         let refused = |slug, detail: &str| Problem::of(slug, detail.to_owned()).at("Authorization");
-        let token =
-            bearer(headers).ok_or_else(|| refused("unauthorised", "send exactly one header Authorization: Bearer <token>"))?;
+        let token = bearer(&head.headers)
+            .ok_or_else(|| refused("unauthorised", "send exactly one header Authorization: Bearer <token>"))?;
         let mut grant = self.admins.read().check(token).cloned();
         if grant.is_none() && token.len() <= ADMIN_TOKEN_BYTES_MAX {
+            self.count_check(client(head))?;
             let busy = || Problem::of("busy", "no data node can check this token now; try again").after(Millis(1_000));
             grant = self.mirror.holder(token).await.ok_or_else(busy)?;
         }
@@ -93,6 +112,10 @@ impl Own {
         }
         Ok(grant)
     }
+}
+
+fn client(head: &Parts) -> Option<IpAddr> {
+    head.extensions.get::<ConnectInfo<SocketAddr>>().map(|client| client.0.ip())
 }
 
 fn bearer(headers: &HeaderMap) -> Option<&str> {
@@ -111,10 +134,9 @@ async fn readyz(State(own): Edge) -> Result<Json<Value>, Problem> {
     }
 }
 
-async fn drain(State(own): Edge, request: Request) -> Result<Response, Problem> {
-    let (parts, _) = request.into_parts();
-    let AdminGrant { name, role, token, .. } = own.allow(&parts.headers, Permission::Drain).await?;
-    let from = parts.extensions.get::<ConnectInfo<SocketAddr>>().map(|client| client.0.ip().to_string()).unwrap_or_default();
+async fn drain(State(own): Edge, head: Parts) -> Result<Response, Problem> {
+    let AdminGrant { name, role, token, .. } = own.allow(&head, Permission::Drain).await?;
+    let from = client(&head).map(|address| address.to_string()).unwrap_or_default();
     if !own.mirror.record_drain(Actor { name: name.clone(), role: role.word().to_owned(), token, from }).await {
         return Err(Problem::of("audit-failed", "no data node could record the drain; stop this edge with SIGTERM"));
     }
@@ -124,8 +146,8 @@ async fn drain(State(own): Edge, request: Request) -> Result<Response, Problem> 
     Ok((StatusCode::ACCEPTED, Json(json!({ "draining": true, "first": is_first }))).into_response())
 }
 
-async fn metrics(State(own): Edge, headers: HeaderMap) -> Result<Response, Problem> {
-    own.allow(&headers, Permission::ReadFigures).await?;
+async fn metrics(State(own): Edge, head: Parts) -> Result<Response, Problem> {
+    own.allow(&head, Permission::ReadFigures).await?;
     let (queues, tenants, shards) = (own.gauges.read(), own.admission.counts(), own.shards.list());
     let mut text = String::new();
     let mut add = |name: &str, help: &str, samples: Vec<(String, u64)>| {

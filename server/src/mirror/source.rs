@@ -75,8 +75,13 @@ impl Source {
                 written.1.notify_one();
             }
         });
-        let mut changed = self.outdated(None);
+        let (mut changed, mut epoch) = (self.outdated(None), (self.node.epoch)());
         loop {
+            let now = (self.node.epoch)();
+            if std::mem::replace(&mut epoch, now) != now {
+                let _tenants = self.tenants.lock();
+                self.version.send_modify(|version| *version += 1);
+            }
             for tenant in changed {
                 self.mirror.settle(tenant);
                 self.publish(tenant, None);
