@@ -157,8 +157,6 @@ fn obstacle(tenant: &Profile, (database, bucket): (Option<String>, Option<&str>)
         "a node runs an older release; upgrade every node of both shards and remove any `decide_by` setting"
     } else if tenant.moves >= MOVES_MAX {
         return Some(format!("the tenant has reached the limit of {MOVES_MAX} moves; move other tenants instead"));
-    } else if tenant.has_calls {
-        "the tenant has a telephone call in progress, which a move would cut; try again when it has none"
     } else {
         return None;
     };
@@ -174,8 +172,7 @@ mod tests {
     fn a_move_that_could_not_finish_is_refused_with_its_reason() {
         let why = |change: fn(&mut Profile), database: Option<&str>| {
             let (version, database_id) = (since::DELETION, Some("one".to_owned()));
-            let mut tenant =
-                Profile { limits: Limits::SMALL, version, moves: 0, has_calls: false, database: database_id, bucket: None };
+            let mut tenant = Profile { limits: Limits::SMALL, version, moves: 0, database: database_id, bucket: None };
             change(&mut tenant);
             obstacle(&tenant, (database.map(str::to_owned), None), version).unwrap_or_default()
         };
@@ -186,6 +183,5 @@ mod tests {
         assert!(why(|tenant| tenant.version += 1, Some("one")).contains("older release"));
         assert!(why(|tenant| tenant.version -= 1, Some("one")).contains("older release"));
         assert!(why(|tenant| tenant.moves = MOVES_MAX, Some("one")).contains("limit"));
-        assert!(why(|tenant| tenant.has_calls = true, Some("one")).contains("call"));
     }
 }

@@ -32,7 +32,6 @@ pub(super) struct Profile {
     pub(super) limits: Limits,
     pub(super) version: u32,
     pub(super) moves: usize,
-    pub(super) has_calls: bool,
     /// None for SQLite.
     pub(super) database: Option<String>,
     pub(super) bucket: Option<String>,
@@ -80,7 +79,6 @@ impl Moves {
             limits: tidegate_core::internal::limits(machine),
             version: machine.version(),
             moves: machine.moves().len(),
-            has_calls: has_calls(machine),
             database,
             bucket,
         };
@@ -152,11 +150,12 @@ impl Moves {
     async fn export(&self, tenant: TenantId, before: u32, to: CellId) -> Option<Export> {
         let residence = self.residence(tenant);
         if residence.export().is_none() {
-            (!self.cells.of(tenant).query(tenant, has_calls).await.ok()?).then_some(())?;
             // Refused while inputs wait inside the machine. After a lost answer, the log tells sooner than a repetition would.
             let attempts = async {
                 loop {
-                    residence.try_export(before, to).await;
+                    if self.cells.of(tenant).query(tenant, has_calls).await == Ok(false) {
+                        residence.try_export(before, to).await;
+                    }
                     sleep(LOOK * 5).await;
                 }
             };

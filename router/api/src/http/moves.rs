@@ -52,7 +52,7 @@ pub struct TenantMove {
 pub enum MovePhase {
     /// No move is under way.
     Settled,
-    /// The old shard serves the tenant. The move can be cancelled.
+    /// The old shard serves the tenant, until its data is copied and it has no call in progress. The move can be cancelled.
     Copying,
     /// The tenant's inputs wait.
     Switching,

@@ -112,7 +112,11 @@ impl NodeHandle {
             Ok(items) => items,
             Err(PortError::Unknown) if !is_known() => return logged,
             Err(PortError::Unknown | PortError::AskAgain { .. }) => {
-                return self.known(page).await.ok().flatten().map_or(logged, Ok);
+                return match self.known(page).await {
+                    // All that an open chat said in another shard is in the history.
+                    Err(busy) if self.legs(page.tenant).iter().any(|leg| leg.cell.is_none()) => Err(busy),
+                    known => known.ok().flatten().map_or(logged, Ok),
+                };
             }
             Err(_) => return logged,
         };

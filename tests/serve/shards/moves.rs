@@ -1,0 +1,222 @@
+//! A tenant moves between shards that share one PostgreSQL database.
+
+use super::stand::{Plan, Stand};
+use crate::serve::cluster::webhooks::Receiver;
+use crate::serve::files::picture;
+use crate::serve::talk::{desk_items, meet, page_items, soon, told};
+use crate::support::postgres::Postgres;
+use crate::support::run::{Ran, tidegate};
+use serde_json::{Value, json};
+use tidegate_channels::client::{Begin, WebClient};
+use tokio::task::block_in_place;
+
+const MOVE: &str = "/v1/tenants/1/move";
+
+fn plan(server: &Postgres, shards: &[usize], edges: usize) -> Plan {
+    Plan { more: format!("[history]\nurl = '{}'\n[webhooks]\nallow_inside = true\n", server.url()), ..Plan::of(shards, edges) }
+}
+
+/// `tidegate cluster …`, asking a node.
+fn cluster(stand: &Stand, at: &str, words: &str) -> Ran {
+    let (base, token) = (stand.node(at).base(), stand.path("admin.token"));
+    let asked = ["--at", &base, "--token-file", token.to_str().expect("UTF-8")];
+    block_in_place(|| tidegate(["cluster"].into_iter().chain(words.split(' ')).chain(asked)))
+}
+
+fn ok(stand: &Stand, at: &str, method: &str, path: &str, body: &Value) -> Value {
+    block_in_place(|| stand.ok(at, method, &format!("/v1/tenants/{path}"), body))
+}
+
+/// Returns once tenant 1 is in a shard, and no other has copies.
+fn until_settled(stand: &Stand, at: &str, shard: u32) {
+    let settled = json!({ "tenant": 1, "shard": shard, "to": null, "phase": "settled" });
+    block_in_place(|| stand.until("the move to end", || stand.ask(at, "GET", MOVE, &Value::Null).json() == settled));
+}
+
+/// The texts of a conversation, as a new page at this node gets them.
+async fn texts(stand: &Stand, at: &str, page: &WebClient, last: u32) -> Vec<String> {
+    let mut again = soon("a page", WebClient::connect(&stand.node(at).base(), page.token(), 0)).await;
+    let items = page_items(&mut again, last).await;
+    assert_eq!(items.iter().map(|item| item.n).collect::<Vec<_>>(), Vec::from_iter(1..=last), "{:?}", told(&items));
+    let said = told(&items).into_iter().filter(|(_, kind, text)| matches!(*kind, "customer" | "agent") && !text.is_empty());
+    said.map(|(_, _, text)| text.to_owned()).collect()
+}
+
+async fn erased_customer(stand: &Stand, at: &str) -> WebClient {
+    let mut page = stand.customer(at, 1).await;
+    soon("begin", page.begin(&Begin::default())).await;
+    soon("a message", page.send_text("a secret")).await;
+    soon("leave", page.leave()).await;
+    ok(stand, at, "POST", &format!("1/conversations/{}/erase", page.conversation()), &json!({}));
+    page
+}
+
+fn assert_erased(stand: &Stand, at: &str, page: &WebClient) {
+    let left = ok(stand, at, "GET", &format!("1/conversations/{}/messages", page.conversation()), &Value::Null).to_string();
+    assert!(!left.contains("a secret") && left.contains("erased"), "{left}");
+}
+
+/// The files that a node has in the directory of one cell.
+fn files_in(stand: &Stand, cell: &str) -> usize {
+    std::fs::read_dir(stand.path(cell).join("blobs")).expect("a directory").flatten().map(|entry| count(&entry.path())).sum()
+}
+
+fn count(path: &std::path::Path) -> usize {
+    let is_blob = || usize::from(path.file_name().is_some_and(|name| name.len() >= 64));
+    std::fs::read_dir(path).map_or_else(|_| is_blob(), |entries| entries.flatten().map(|entry| count(&entry.path())).sum())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_tenant_goes_to_another_shard_and_back_with_its_chats_files_webhooks_and_erasures() {
+    let server = block_in_place(Postgres::new);
+    let mut stand = block_in_place(|| Stand::start(Plan { cells: 2, ..plan(&server, &[1, 1], 0) }));
+    let (receiver, url) = Receiver::open().await;
+    // It is paused, so the new shard must read the old one's events.
+    let hook = json!({ "url": url, "types": ["message.from_customer"], "include_bodies": true, "paused": true });
+    let id = ok(&stand, "s1a", "POST", "1/webhooks", &hook)["id"].clone();
+    assert_eq!(ok(&stand, "s2a", "POST", "2/webhooks", &hook)["id"], id, "another tenant has that number in the target");
+    ok(&stand, "s1a", "PUT", "1/replies/hello", &json!({ "title": "Hello", "text": "How can I help?" }));
+    let erased_before = erased_customer(&stand, "s1a").await;
+    let (mut page, mut desk) = (stand.customer("s1a", 1).await, stand.desk("s2a", 1, 1).await);
+    let claim = meet(&mut page, &mut desk).await;
+    let frame = json!({ "type": "message", "text": "in 1" });
+    let first = soon("a message", page.submit(frame.clone(), "first")).await;
+    let file = soon("an upload", page.upload("a.png", "image/png", picture(70_000))).await;
+    soon("the file", page.send_file(&file)).await;
+    assert!(files_in(&stand, "s1a") > 0);
+
+    // While the history is behind, a move does not pause the tenant, and can be cancelled.
+    server.query("ALTER TABLE log_cursor ADD CONSTRAINT held CHECK (cell > 64) NOT VALID");
+    soon("an answer", desk.send_text(&claim.claim, "not stored")).await;
+    assert_eq!(ok(&stand, "s2a", "POST", "1/move", &json!({ "shard": 2, "cell": 1 }))["phase"], "copying");
+    block_in_place(|| stand.until("the file to be copied", || files_in(&stand, "s2a") > 0));
+    let erase = format!("/v1/tenants/1/conversations/{}/erase", page.conversation());
+    block_in_place(|| stand.ask("s1a", "POST", &erase, &json!({}))).problem(503, "busy");
+    cluster(&stand, "s1a", "move --tenant 1 --cancel").ends(0, &[]);
+    until_settled(&stand, "s2a", 1);
+    block_in_place(|| stand.until("the copies to be removed", || files_in(&stand, "s2a") == 0));
+    server.query("ALTER TABLE log_cursor DROP CONSTRAINT held");
+
+    // From another cell than its home.
+    cluster(&stand, "s1a", "move 2 --tenant 1").ends(0, &[]);
+    assert!(cluster(&stand, "s1a", "move --tenant 1 --shard 2").ends(0, &[]).out.contains("tenant 1 is in shard 2"));
+    assert_eq!(soon("a repetition", page.submit(frame, "first")).await.n, first.n);
+    // Both are told without asking, on the sockets that they had.
+    desk_items(&mut desk, soon("a question", page.send_text("in 2?")).await.n).await;
+    let last = soon("an answer", desk.send_text(&claim.claim, "in 2")).await.n;
+    page_items(&mut page, last).await;
+    assert_eq!(texts(&stand, "s2a", &page, last).await, ["in 1", "not stored", "in 2?", "in 2"]);
+    assert_eq!(soon("a download", page.download(&file.file)).await, picture(70_000));
+    block_in_place(|| stand.until("the old shard to remove the file", || files_in(&stand, "s1a") == 0));
+    assert_erased(&stand, "s2a", &erased_before);
+    assert!(ok(&stand, "s1a", "GET", "1/replies", &Value::Null).to_string().contains("How can I help?"));
+    ok(&stand, "s1a", "GET", "1/policy/versions", &Value::Null);
+    let id = id.as_str().map_or_else(|| id.to_string(), str::to_owned);
+    block_in_place(|| {
+        let (path, resume) = (format!("/v1/tenants/1/webhooks/{id}"), json!({ "paused": false }));
+        stand.until("the webhook to be resumed", || stand.ask("s2a", "PATCH", &path, &resume).status == 200);
+    });
+    let delivered = json!(receiver.until(4).await).to_string();
+    assert!(delivered.contains("\"in 1\"") && delivered.contains("\"in 2?\"") && !delivered.contains("a secret"), "{delivered}");
+    assert_eq!(ok(&stand, "s2a", "GET", &format!("2/webhooks/{id}"), &Value::Null)["url"], hook["url"]);
+    let erased_abroad = erased_customer(&stand, "s2a").await;
+
+    cluster(&stand, "s2a", "move --tenant 1 --shard 1").ends(0, &[]);
+    let last = soon("an answer", desk.send_text(&claim.claim, "back")).await.n;
+    page_items(&mut page, last).await;
+    assert_eq!(cluster(&stand, "s2a", "rebalance").ends(0, &[]).out.matches(" -> ").count(), 2, "two shards, and no move");
+    block_in_place(|| {
+        stand.ask("s1a", "POST", MOVE, &json!({ "shard": 3 })).problem(404, "unknown");
+        stand.ask("s1a", "POST", "/v1/tenants/9/move", &json!({ "shard": 2 })).problem(404, "unknown-tenant");
+        ["s1a", "s2a"].into_iter().for_each(|name| stand.kill(name));
+        stand.restart("s1a");
+    });
+    assert_eq!(texts(&stand, "s1a", &page, last).await, ["in 1", "not stored", "in 2?", "in 2", "back"]);
+    assert_eq!(soon("a download", page.download(&file.file)).await, picture(70_000));
+    [erased_before, erased_abroad].iter().for_each(|page| assert_erased(&stand, "s1a", page));
+}
+
+mod nightly {
+    use super::*;
+    use std::time::Instant;
+
+    #[test]
+    fn shards_with_sqlite_refuse_a_move_and_say_why() {
+        let stand = Stand::start(Plan::of(&[1, 1], 0));
+        let refused = stand.ask("s1a", "POST", MOVE, &json!({ "shard": 2 })).problem(409, "not-movable");
+        assert!(refused["detail"].as_str().is_some_and(|why| why.contains("SQLite")), "{refused}");
+        assert_eq!(stand.get("s2a", MOVE)["phase"], "settled");
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_move_ends_whole_whichever_leader_is_killed_after_whichever_step() {
+        let server = block_in_place(Postgres::new);
+        let mut stand = block_in_place(|| Stand::written(plan(&server, &[3, 3], 1)));
+        let serve = |stand: &Stand, name: &str| {
+            (name.to_owned(), stand.serve(name).env("TIDEGATE_LOG", "warn,openraft=error,tidegate_server::moves=info"))
+        };
+        block_in_place(|| {
+            stand.launch(stand.names().iter().map(|name| serve(&stand, name)).collect());
+            stand.start_missing();
+        });
+        let erased = erased_customer(&stand, "e1").await;
+        let (mut page, mut desk) = (stand.customer("e1", 1).await, stand.desk("e1", 1, 1).await);
+        let (claim, mut expected) = (meet(&mut page, &mut desk).await, Vec::new());
+        let steps = ["Copy", "Commit", "Export", "CopyRest", "Import", "Finish", "Release", "Remove"];
+        for (number, (step, kills_target)) in (1..).zip(steps.into_iter().flat_map(|step| [(step, true), (step, false)])) {
+            let to = number % 2 + 1;
+            let (source, target) = block_in_place(|| (stand.leader(3 - to), stand.leader(to)));
+            let (driver, victim) = (
+                if matches!(step, "Release" | "Remove") { &source } else { &target },
+                if kills_target { &target } else { &source },
+            );
+            block_in_place(|| {
+                stand.until("the move to begin", || stand.ask("e1", "POST", MOVE, &json!({ "shard": to })).status == 202);
+                stand.node(driver).says(&format!("number={number} step={step}"));
+                stand.kill(victim);
+            });
+            until_settled(&stand, "e1", to);
+            let (question, answer) = (format!("{number}?"), format!("{number}"));
+            desk_items(&mut desk, soon("a question", page.send_text(&question)).await.n).await;
+            let last = soon("an answer", desk.send_text(&claim.claim, &answer)).await.n;
+            expected.extend([question, answer]);
+            block_in_place(|| {
+                stand.launch(vec![serve(&stand, victim)]);
+                stand.start_missing();
+            });
+            for name in stand.nodes_of(to) {
+                assert_eq!(texts(&stand, &name, &page, last).await, expected, "{name}, after {step}");
+                assert_erased(&stand, &name, &erased);
+            }
+            let status = block_in_place(|| stand.get(&source, "/v1/status"));
+            assert!(status["tenants"].as_array().expect("tenants").iter().all(|one| one["id"] != 1), "{}", status["tenants"]);
+        }
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_thousand_open_chats_move_while_one_of_them_writes() {
+        let server = block_in_place(Postgres::new);
+        let stand = block_in_place(|| Stand::start(plan(&server, &[3, 3], 1)));
+        let mut pages = Vec::new();
+        for _ in 0..1_000 {
+            let mut page = stand.customer("e1", 1).await;
+            soon("begin", page.begin(&Begin::default())).await;
+            soon("a message", page.send_text("before")).await;
+            pages.push(page);
+        }
+        ok(&stand, "e1", "POST", "1/move", &json!({ "shard": 2 }));
+        let (mut longest, mut sent) = (std::time::Duration::ZERO, 0);
+        while sent % 10 != 0 || ok(&stand, "s2a", "GET", "1/move", &Value::Null)["phase"] != "settled" {
+            let began = Instant::now();
+            soon("a message", pages[sent % 1_000].send_text("during")).await;
+            (longest, sent) = (longest.max(began.elapsed()), sent + 1);
+        }
+        println!("the slowest of {sent} messages took {longest:?}");
+        for (at, page) in pages.iter_mut().enumerate() {
+            let last = soon("a message", page.send_text("after")).await.n;
+            let during = std::iter::repeat_n("during", (sent + 999 - at) / 1_000);
+            let expected: Vec<_> = ["before"].into_iter().chain(during).chain(["after"]).collect();
+            assert_eq!(texts(&stand, "e1", page, last).await, expected, "chat {at}");
+        }
+    }
+}
