@@ -182,6 +182,8 @@ fn write_entries(db: &mut Db, entries: &[(u64, String)], replaces: bool) -> Resu
     let (empty, mut full): (Vec<_>, Vec<_>) = entries.iter().partition(|(_, hashes)| hashes.is_empty());
     // FTS5 writes out what it has gathered whenever a row id is lower than the one before.
     full.sort_unstable_by_key(|(id, _)| *id);
+    // Contacts beyond `CONTACTS_MAX` share a row id, and a bulk statement cannot write a row twice.
+    full.dedup_by_key(|(id, _)| *id);
     db.run_all("DELETE FROM search WHERE rowid = ?1", &empty.iter().map(|(id, _)| params![*id]).collect::<Vec<_>>())?;
     let sql = match db.dialect() {
         Dialect::Sqlite => "INSERT OR REPLACE INTO search (rowid, tokens) VALUES (?1, ?2)",
