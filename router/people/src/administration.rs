@@ -156,7 +156,9 @@ impl Administration {
     ) -> Result<(), Error> {
         self.check_keeps_documents_of(tenant)?;
         let key = key.to_owned();
-        self.write_with(Box::new(move |documents| documents.update(tenant, &key, change))).await
+        self.write_with(Box::new(move |documents| documents.update(tenant, &key, change))).await?;
+        // A slow write may have missed the last copy of a move.
+        self.check_keeps_documents_of(tenant)
     }
 
     /// The part of [`Self::write_document`] that is compiled once for all changes.

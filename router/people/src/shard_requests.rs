@@ -177,7 +177,7 @@ impl Administration {
             return Err(Error::TenantElsewhere);
         }
         Ok(match request {
-            TenantRequest::Policy => json!(self.active_policy(tenant).await?),
+            TenantRequest::Policy => json!(self.policy_to_copy(tenant).await?),
             TenantRequest::Seats(seats) => json!(self.seats_access(tenant, seats.into_iter().map(SeatId).collect()).await?),
             TenantRequest::ConfiguredAgent(seat) => json!(self.configured_agent(tenant, SeatId(seat))),
             TenantRequest::RevokeSeat { seat, removals } => {

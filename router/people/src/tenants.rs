@@ -131,7 +131,7 @@ impl Administration {
         }
         let policy = match policy {
             FirstPolicy::Template(template) => template.policy.to_owned(),
-            FirstPolicy::CopyOf(other) => self.active_policy(other).await?,
+            FirstPolicy::CopyOf(other) => self.policy_to_copy(other).await?,
         };
         let new = NewTenant { tenant: id.0, name, limits, policy, cell: place.cell };
         match self.shard_for(id, place).await? {
@@ -141,7 +141,7 @@ impl Administration {
     }
 
     /// The text of a tenant's policy. The tenant may be in any shard.
-    pub(crate) async fn active_policy(&self, tenant: TenantId) -> Result<String, Error> {
+    pub(crate) async fn policy_to_copy(&self, tenant: TenantId) -> Result<String, Error> {
         if let Some(shard) = self.other_home(tenant) {
             return self.policy_at(shard, tenant).await;
         }

@@ -6,6 +6,7 @@
 
 mod init;
 mod members;
+mod moves;
 mod shards;
 
 pub(crate) use init::begin;
@@ -36,7 +37,15 @@ pub fn run(command: &Cluster, environment: &Environment, lang: Lang) -> Result<(
         }
         Cluster::Remove { name, files, others } => members::remove(name, files, others, environment, lang),
         Cluster::Upgrade { others, json } => members::upgrade(others, *json, lang),
-        Cluster::Move { cell, tenant: Some(tenant), at, json } => {
+        Cluster::Rebalance { apply, at, json } => moves::rebalance(at, *apply, *json, lang),
+        Cluster::Move { cell, shard: Some(shard), tenant: Some(tenant), at, json, .. } => {
+            moves::to_shard(at, *tenant, (*shard, *cell), *json, lang)
+        }
+        Cluster::Move { cancel: true, tenant: Some(tenant), at, json, .. } => moves::cancel(at, *tenant, *json, lang),
+        Cluster::Move { cell: None, .. } => {
+            Err(Failure::Input(anyhow!(lang.say("name a cell or a shard", "请指定单元或分片").to_owned())))
+        }
+        Cluster::Move { cell: Some(cell), tenant: Some(tenant), at, json, .. } => {
             let answer = ask(at, "PUT", &format!("/v1/cells/{cell}/tenants/{tenant}"), Vec::new(), 200)?;
             if *json {
                 print_json(&answer)
@@ -45,7 +54,7 @@ pub fn run(command: &Cluster, environment: &Environment, lang: Lang) -> Result<(
                 say(&format!("{whose} {tenant} {is_in} {cell} ({} ms)", answer["took_ms"]))
             }
         }
-        Cluster::Move { cell, tenant: None, at, json } => {
+        Cluster::Move { cell: Some(cell), tenant: None, at, json, .. } => {
             let answer = ask(at, "POST", &format!("/v1/cells/{cell}/lead"), Vec::new(), 200)?;
             if *json {
                 print_json(&answer)
