@@ -127,6 +127,9 @@ impl Resources {
         export.add(&policy_path, policy.as_bytes());
         let (cell, size) = (self.cells.place_of(tenant) + 1, Some(roster.size).filter(|size| *size != "large"));
         let mut table = json!({ "id": tenant.0, "cell": cell, "size": size, "policy": policy_path });
+        if let Some(place) = self.shards.as_ref().filter(|shards| shards.is_sharded()).map(|shards| shards.locate(tenant)) {
+            (table["shard"], table["region"]) = (json!(place.shard), json!(place.region));
+        }
         let entries = self.catalogue.entries(tenant);
         for entry in entries.iter() {
             let mut settings = self.with_paths(tenant, entry, &mut export)?;
