@@ -21,15 +21,16 @@ use axum::Router;
 use axum::extract::Request;
 use axum::http::HeaderName;
 use client::{Peer, REQUESTS_MAX};
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 use tidegate_channels::internal::ShardAnswer;
-use tidegate_model::NodeId;
+use tidegate_model::{NodeId, TenantId};
 use tidegate_router::gauge::Gauges;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 /// The client's address. Like the next two, it is read only from another node, which removes it from a client's request.
 const CLIENT: HeaderName = HeaderName::from_static("tidegate-client");
@@ -47,6 +48,8 @@ pub(crate) struct Forwarder {
     shards: Arc<Shards>,
     peers: RwLock<HashMap<NodeId, Arc<Peer>>>,
     topics: RwLock<HashMap<&'static str, ShardAnswer>>,
+    /// The last move of tenants that have moved, and when a request first failed after it.
+    arrivals: Mutex<HashMap<TenantId, (u32, Instant)>>,
     /// True once the node drains. Every request and connection that the drain waits for holds a receiver.
     draining: watch::Sender<bool>,
     counts: Arc<Counts>,
@@ -61,8 +64,8 @@ struct Counts {
 
 impl Forwarder {
     pub(crate) fn new(shards: Arc<Shards>, gauges: &Gauges) -> Arc<Self> {
-        let (peers, topics, counts) = Default::default();
-        let forwarder = Arc::new(Self { shards, peers, topics, draining: watch::Sender::new(false), counts });
+        let (peers, topics, arrivals, counts) = Default::default();
+        let forwarder = Arc::new(Self { shards, peers, topics, arrivals, draining: watch::Sender::new(false), counts });
         let export = |name, help, field: fn(&Counts) -> &AtomicU64| {
             let counts = Arc::clone(&forwarder.counts);
             gauges.export(name, help, move || field(&counts).load(Relaxed));

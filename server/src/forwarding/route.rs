@@ -22,13 +22,15 @@ use tidegate_http::Problem;
 use tidegate_http::internal::Elsewhere;
 use tidegate_model::internal::ShardId;
 use tidegate_model::{Millis, NodeId, TenantId};
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep, timeout};
 use tower::Service;
 
 /// How often a request follows its tenant, or waits for it.
 const ROUNDS_MAX: usize = 12;
 /// The longest wait of one round for a moving tenant.
 const MOVE_PAUSE: Duration = Duration::from_millis(250);
+/// How long a shard may need to start the accounts of a tenant that has arrived.
+const SETTLING: Duration = Duration::from_secs(3);
 const RETRY_AFTER: Millis = Millis(1_000);
 
 /// A request that can be sent more than once.
@@ -84,7 +86,9 @@ impl Forwarder {
     /// Answers a client's request, with `routes` or at another shard.
     pub(crate) async fn handle(&self, routes: &Router, request: Request) -> Response {
         let (head, body) = request.into_parts();
-        let (mut tenant, mut shard) = match target::of(&head) {
+        let target = target::of(&head);
+        let is_named = matches!(target, Target::Named(_));
+        let (mut tenant, mut shard) = match target {
             Target::ThisNode => return routes.clone().call(Request::from_parts(head, body)).await.into_response(),
             Target::Tenant(tenant) => (Some(tenant), None),
             // Shard 1 may have names from before there was a directory.
@@ -103,7 +107,7 @@ impl Forwarder {
             Err(problem) => return readable(problem),
         };
         let mut changes = self.shards.changes();
-        for _ in 0..ROUNDS_MAX {
+        for round in 1..=ROUNDS_MAX {
             shard = tenant.map(|tenant| self.shards.locate(tenant).shard).or(shard);
             let (asked, response) = match shard {
                 Some(shard) if Some(shard) == self.shards.own() => {
@@ -115,7 +119,16 @@ impl Forwarder {
                 }
                 None => self.at_nearest_shard(&mut passed).await,
             };
-            let Some(&Elsewhere(found)) = response.extensions().get::<Elsewhere>() else { return response };
+            let Some(&Elsewhere(found)) = response.extensions().get::<Elsewhere>() else {
+                let may_repeat = is_named && round < ROUNDS_MAX && !passed.content.is_spent();
+                if may_repeat
+                    && let Some(tenant) = tenant
+                    && self.has_met_move(tenant, asked, response.status()).await
+                {
+                    continue;
+                }
+                return response;
+            };
             if self.shards.locate(found).shard == asked {
                 self.shards.refresh().await;
             }
@@ -137,6 +150,33 @@ impl Forwarder {
             tenant = Some(found);
         }
         readable(moving())
+    }
+
+    /// Whether a move may have caused this status, so that the request should be repeated. An account stops at one shard a moment
+    /// before it starts at the other, and a provider would take a 404 or a 401 as final.
+    async fn has_met_move(&self, tenant: TenantId, asked: ShardId, status: StatusCode) -> bool {
+        if !matches!(status, StatusCode::UNAUTHORIZED | StatusCode::NOT_FOUND | StatusCode::SERVICE_UNAVAILABLE) {
+            return false;
+        }
+        let entry = self.shards.locate(tenant);
+        if entry.shard != asked || entry.move_number == 0 {
+            return entry.shard != asked;
+        }
+        let (is_moving, now) = (matches!(entry.state, State::Moving { .. }), Instant::now());
+        let is_settling = if is_moving {
+            entry.is_committed
+        } else {
+            let mut arrivals = self.arrivals.lock();
+            let arrival = arrivals.entry(tenant).or_insert((entry.move_number, now));
+            if arrival.0 != entry.move_number {
+                *arrival = (entry.move_number, now);
+            }
+            now < arrival.1 + SETTLING
+        };
+        if is_settling {
+            sleep(MOVE_PAUSE).await;
+        }
+        is_settling
     }
 
     /// Answers what an edge has no route for.
