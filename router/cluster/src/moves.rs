@@ -248,7 +248,7 @@ impl Cluster {
     /// What this cell knows of a tenant that it has exported to another shard.
     pub(super) fn export_of(&self, tenant: TenantId) -> Option<Stay> {
         let (_, stay) = self.inner.cell.get()?.stays().into_iter().find(|(of, _)| *of == tenant)?;
-        (stay.abode != Abode::Here && stay.moves.last().is_some_and(changes_shard)).then_some(stay)
+        stay.moves.last().is_some_and(|last| last.came.is_none() && changes_shard(last)).then_some(stay)
     }
 
     /// Has another cell decide for a tenant, with all that is open; returns once this node sends its inputs there, with how often it has

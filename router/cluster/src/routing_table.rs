@@ -172,9 +172,9 @@ pub(super) fn changes_shard(made: &Move) -> bool {
 
 /// The shard of the cells that know these moves.
 pub(super) fn shard_of(stays: &BTreeMap<CellId, Stay>) -> Option<ShardId> {
-    let stay = stays.values().next()?;
-    let last = stay.moves.last()?;
-    Some(ShardId::of_cell(if stay.abode == Abode::Here { last.to } else { last.from }).0)
+    let last = stays.values().next()?.moves.last()?;
+    // Only the cell in which a move ends knows of the arrival.
+    Some(ShardId::of_cell(if last.came.is_some() { last.to } else { last.from }).0)
 }
 
 /// The moves of which every end in this shard stands in what a node's replicas know of one tenant, up to the first of which one is missing.
@@ -259,6 +259,11 @@ mod tests {
         assert_eq!(see(&[(1, stay(Abode::Exported, 3)), (2, stay(Abode::Away, 2))]), (Some((1, 2)), false, 1));
         assert_eq!(see(&[(1, stay(Abode::Away, 3)), (2, stay(Abode::Away, 2))]), (Some((1, 3)), true, 1));
         assert_eq!(see(&[(1, stay(Abode::Away, 3)), (2, stay(Abode::Here, 4))]), (Some((2, 4)), false, 4));
+        assert_eq!(
+            shard_of(&[(CellId(2), Stay { abode: Abode::Away, ..stay(Abode::Here, 1) })].into()),
+            Some(ShardId(2)),
+            "deleted"
+        );
         assert_eq!(atlas.legs(tenant).iter().map(|leg| leg.cell.0).collect::<Vec<_>>(), [0, 2, 1, 0, 2]);
     }
 }

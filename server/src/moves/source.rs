@@ -161,7 +161,9 @@ impl Moves {
             };
             tokio::select! {
                 () = attempts => {}
-                export = until(|| residence.export()) => _ = export?,
+                export = until(|| residence.export()) => {
+                    export?;
+                }
             }
         }
         let export = residence.export()?;
