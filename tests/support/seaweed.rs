@@ -6,20 +6,20 @@ use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
 use tidegate_harness::{lease_ports, skip};
 
-pub const ACCESS_KEY_ID: &str = "the-tests-key";
-pub const SECRET_KEY: &str = "the-tests-secret";
+pub(crate) const ACCESS_KEY_ID: &str = "the-tests-key";
+pub(crate) const SECRET_KEY: &str = "the-tests-secret";
 /// Each has a port for HTTP and one for gRPC, in this order.
 const SERVICES: [&str; 4] = ["s3", "filer", "master", "volume"];
 
 /// Stopped when dropped.
-pub struct Seaweed {
+pub(crate) struct Seaweed {
     child: Child,
     port: u16,
     dir: tempfile::TempDir,
 }
 
 impl Seaweed {
-    pub fn start() -> Self {
+    pub(crate) fn start() -> Self {
         let program = std::env::var_os("TIDEGATE_SEAWEEDFS").unwrap_or_else(|| skip("TIDEGATE_SEAWEEDFS is not set"));
         let (dir, port) = (tempfile::tempdir().expect("a temporary directory"), lease_ports(8));
         // Anybody may list, so that the test need not sign.
@@ -43,12 +43,12 @@ impl Seaweed {
         server
     }
 
-    pub fn endpoint(&self) -> String {
+    pub(crate) fn endpoint(&self) -> String {
         format!("http://127.0.0.1:{}", self.port)
     }
 
     /// The names of the objects below a prefix.
-    pub fn objects(&self, prefix: &str) -> Vec<String> {
+    pub(crate) fn objects(&self, prefix: &str) -> Vec<String> {
         let listed =
             Answer::of(&format!("127.0.0.1:{}", self.port), "GET", &format!("/shop?list-type=2&prefix={prefix}"), "", "", "");
         assert_eq!(listed.status, 200, "{}", listed.text);
@@ -56,7 +56,7 @@ impl Seaweed {
     }
 
     /// While it is paused, it takes connections and answers nothing.
-    pub fn pause(&self, is_paused: bool) {
+    pub(crate) fn pause(&self, is_paused: bool) {
         signal(if is_paused { "STOP" } else { "CONT" }, &self.child.id().to_string());
     }
 }
