@@ -13,6 +13,7 @@ mod tune;
 pub mod values;
 
 pub use calibrate::Calibrate;
+pub(crate) use cluster::ClusterInit;
 pub use cluster::{Asked, Cluster, Listed, Waits};
 pub use history::{DateOrTime, RunningNode};
 pub use intervals::{Convert, Intervals};

@@ -7,6 +7,7 @@
 use sd_notify::NotifyState;
 use std::time::Duration;
 use tidegate_model::TenantId;
+use tidegate_model::port::PortError;
 use tidegate_router::node::Cells;
 use tokio::task::JoinHandle;
 
@@ -46,6 +47,17 @@ pub fn watchdog(cells: Cells, tenants: Vec<TenantId>) -> Option<JoinHandle<()>> 
     Some(tokio::spawn(feed(cells, tenants, within)))
 }
 
+/// The same for an edge, which decides nothing: its runtime must run.
+pub fn watchdog_of_runtime() -> Option<JoinHandle<()>> {
+    let mut turns = tokio::time::interval(sd_notify::watchdog_enabled()? / 2);
+    Some(tokio::spawn(async move {
+        loop {
+            turns.tick().await;
+            tell(&[NotifyState::Watchdog]);
+        }
+    }))
+}
+
 async fn feed(cells: Cells, tenants: Vec<TenantId>, within: Duration) {
     // Twice within the manager's span, as sd_watchdog_enabled(3) advises.
     let mut turns = tokio::time::interval(within / 2);
@@ -54,7 +66,8 @@ async fn feed(cells: Cells, tenants: Vec<TenantId>, within: Duration) {
         let mut decides = true;
         for tenant in &tenants {
             let answer = tokio::time::timeout(within / 4, cells.of(*tenant).query(*tenant, |machine| machine.version())).await;
-            decides &= matches!(answer, Ok(Ok(_)));
+            // The thread has answered also for a tenant that is on another shard, or deleted.
+            decides &= matches!(answer, Ok(Ok(_) | Err(PortError::Unknown | PortError::AskAgain { .. })));
         }
         if decides {
             tell(&[NotifyState::Watchdog]);

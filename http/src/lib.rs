@@ -22,4 +22,9 @@ pub use problem::Problem;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::egress::connect;
+
+    /// An extension of a response: this node does not have the tenant and has changed nothing, so the request may be repeated at
+    /// the tenant's shard.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub struct Elsewhere(pub tidegate_model::TenantId);
 }

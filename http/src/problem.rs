@@ -185,7 +185,9 @@ impl serde::Serialize for Problem {
         ];
         let own: Vec<_> = members.into_iter().filter(|(_, value)| !value.is_null()).collect();
         let more = self.more.iter().filter(|(name, _)| !own.iter().any(|(taken, _)| taken == name));
-        let more: Vec<_> = more.map(|(name, value)| (name.as_str(), masked(value))).collect();
+        // A region's address comes from the configuration, and may look like a phone number.
+        let shown = |value: &Value| if self.slug == "wrong-region" { value.clone() } else { masked(value) };
+        let more: Vec<_> = more.map(|(name, value)| (name.as_str(), shown(value))).collect();
         serializer.collect_map(own.into_iter().chain(more))
     }
 }

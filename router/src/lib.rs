@@ -79,6 +79,16 @@ pub mod auth {
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    /// Moves between shards.
+    pub mod moves {
+        pub use tidegate_api::internal::moves::*;
+        pub use tidegate_cluster::internal::{Differing, Export, Feed, Listing, Residence, Transfer, follow_directory};
+        pub use tidegate_node::internal::{ReadOtherShard, former_events, keep_policy_text, read_other_shards_with};
+        pub use tidegate_node::internal::{remove_departed, reserve_home, save_webhooks};
+    }
+
+    pub use tidegate_api::internal::is_shared_between_shards;
+    pub use tidegate_api::internal::shards;
     pub use tidegate_api::internal::{Lifecycle, carry_out_deletions, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_api::internal::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
     pub use tidegate_api::internal::{Mail, Mailbox, Mailer, attach_mailer};
@@ -86,8 +96,12 @@ pub mod internal {
     pub use tidegate_api::internal::{enforce_blocks, first_administrator_code, has_record};
     pub use tidegate_cell::internal::{CellBuilder, policy_hashes};
     pub use tidegate_cluster::internal::config_for_cell;
-    pub use tidegate_node::internal::NodeBuilder;
+    pub use tidegate_cluster::internal::{Written, read_document_as_leader, relay_writes, write_document_as_leader};
+    pub use tidegate_node::internal::{NodeBuilder, grow_tenant, watch_desk};
     pub use tidegate_node::internal::{create_tenant_in, has_contact, recall_statistics, report_sent_to, set_admission_share};
-    pub use tidegate_store::internal::set_file_quota;
+    pub use tidegate_store::internal::{Bucket, Tenancy, attach_bucket, blobs_to_offload, bucket_backlog};
+    pub use tidegate_store::internal::{delete_object, objects_to_delete, offload_blob};
+    pub use tidegate_store::internal::{document_kind, document_name, documents_of_kinds};
     pub use tidegate_store::internal::{is_record_key, know_deleted_tenants};
+    pub use tidegate_store::internal::{set_file_quota, set_tokens_max};
 }

@@ -46,6 +46,7 @@
 pub mod ai;
 #[doc(hidden)]
 pub mod backup;
+mod bucket;
 #[doc(hidden)]
 pub mod channels;
 #[doc(hidden)]
@@ -55,16 +56,23 @@ pub mod config;
 #[doc(hidden)]
 pub mod data_dir;
 mod deletion;
+mod edge;
+mod forwarding;
 mod history;
 mod limits;
 #[doc(hidden)]
 pub mod listener;
 mod live_review;
 mod look_ahead;
+mod mirror;
+mod moves;
 mod names;
+mod other_shards;
+mod remote_ports;
 mod resources;
 #[doc(hidden)]
 pub mod server;
+mod shards;
 #[doc(hidden)]
 pub mod suggest;
 #[doc(hidden)]
@@ -77,9 +85,18 @@ pub use tidegate_channels::provider::Account;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::bucket::BackupBucket;
+
+    pub use crate::edge::Edge;
+
     /// Has the first start on a data directory create a web inbox.
     pub fn request_first_inbox(dir: &std::path::Path, name: &str) -> std::io::Result<()> {
         crate::resources::request_first_inbox(dir, name)
+    }
+
+    /// Every listed node with its name and its shard, which an edge lacks.
+    pub fn listed_nodes(cluster: &crate::config::Membership) -> Vec<(String, tidegate_model::NodeId, Option<u32>)> {
+        cluster.layout.nodes.iter().map(|node| (node.name.clone(), node.id, node.shard.map(|shard| shard.0))).collect()
     }
 
     /// The names of a tenant's web inboxes, from the file and from the API.

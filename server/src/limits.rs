@@ -6,7 +6,7 @@ use crate::resources::{Follower, InForce};
 use futures_util::future::BoxFuture;
 use std::sync::{Arc, Weak};
 use tidegate_history::History;
-use tidegate_model::TenantId;
+use tidegate_model::{AccountId, TenantId};
 use tidegate_router::admission::Admission;
 use tidegate_router::blobs::Files;
 use tidegate_router::http::Api;
@@ -25,15 +25,19 @@ pub(crate) struct Limits {
     pub(crate) reviews: watch::Sender<Reviews>,
 }
 
+/// A tenant's weight in admission control, and the accounts whose customers go first.
+pub(crate) fn admission_share(now: &InForce) -> (Option<u32>, Vec<AccountId>) {
+    let (quotas, accounts) = (now.quotas.clone().unwrap_or_default(), now.accounts.0.iter().map(|one| &one.account));
+    let priority = accounts.filter(|one| quotas.priority_accounts.contains(&one.name)).map(|one| one.account).collect();
+    // Only an account brings customers.
+    (quotas.admission_weight.or((!now.accounts.0.is_empty()).then_some(1)), priority)
+}
+
 impl Limits {
     fn set_quotas(&self, tenant: TenantId, now: &InForce) {
         let quotas = now.quotas.clone().unwrap_or_default();
         if let Some(admission) = &self.admission {
-            let accounts = now.accounts.0.iter().map(|one| &one.account);
-            let priority: Vec<_> =
-                accounts.filter(|one| quotas.priority_accounts.contains(&one.name)).map(|one| one.account).collect();
-            // Only an account brings customers.
-            let weight = quotas.admission_weight.or((!now.accounts.0.is_empty()).then_some(1));
+            let (weight, priority) = admission_share(now);
             set_admission_share(admission, tenant, weight, &priority);
         }
         for files in &self.files {

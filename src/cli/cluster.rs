@@ -7,23 +7,8 @@ use tidegate_router::cluster::CELLS_MAX;
 /// `tidegate cluster`.
 #[derive(Debug, Subcommand)]
 pub enum Cluster {
-    /// Create the keys, secrets and configurations for a cluster on this machine.
-    Init {
-        /// Output directory; it must not already contain a cluster.
-        dir: PathBuf,
-        /// Number of nodes. Three survive the loss of one; five survive the loss of two.
-        #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=7))]
-        nodes: u16,
-        /// Number of cells. Each cell routes the tenants whose `cell` setting names it.
-        #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=i64::from(CELLS_MAX)))]
-        cells: u32,
-        /// First port. Nodes serve clients on consecutive TCP ports and talk to each other on the same UDP ports.
-        #[arg(long, default_value_t = 8_081, value_parser = clap::value_parser!(u16).range(1..=65_500))]
-        port: u16,
-        /// Print the result as JSON.
-        #[arg(long)]
-        json: bool,
-    },
+    /// Create the keys, secrets and configurations for a cluster on this machine, or for the Helm chart.
+    Init(ClusterInit),
     /// Generate a node's NAME.crt and NAME.key, and print the lines to add to every configuration.
     Keys {
         /// The node's name.
@@ -59,6 +44,12 @@ pub enum Cluster {
         /// List it as a gateway, which serves clients but does not vote.
         #[arg(long)]
         gateway: bool,
+        /// List it as an edge, which holds clients' connections and no data.
+        #[arg(long, conflicts_with_all = ["gateway", "shard"])]
+        edge: bool,
+        /// Its shard, which is added if it is new. The default is shard 1.
+        #[arg(long, value_parser = clap::value_parser!(u32).range(1..=64))]
+        shard: Option<u32>,
         #[command(flatten)]
         files: Listed,
     },
@@ -79,14 +70,31 @@ pub enum Cluster {
         #[arg(long)]
         json: bool,
     },
-    /// Make the node at --at a cell's leader, or move a tenant to a cell. No data or connections are lost.
+    /// Make the node at --at a cell's leader, or move a tenant to a cell or a shard. No data or connections are lost.
     Move {
-        /// The cell's number.
-        #[arg(value_parser = clap::value_parser!(u32).range(1..=i64::from(CELLS_MAX)))]
-        cell: u32,
+        /// The cell's number. With --shard, the default is the cell with the least load.
+        #[arg(required_unless_present_any = ["shard", "cancel"], value_parser = clap::value_parser!(u32).range(1..=i64::from(CELLS_MAX)))]
+        cell: Option<u32>,
+        /// Move the tenant to this shard, and wait until the move has ended. Both shards need the same PostgreSQL database.
+        #[arg(long, value_name = "ID", requires = "tenant", value_parser = clap::value_parser!(u32).range(1..))]
+        shard: Option<u32>,
+        /// Cancel the tenant's move to another shard while its data is still being copied.
+        #[arg(long, requires = "tenant", conflicts_with_all = ["cell", "shard"])]
+        cancel: bool,
         /// Move this tenant and its open contacts to the cell, without changing the leader.
         #[arg(long, value_name = "ID", value_parser = clap::value_parser!(u32).range(1..))]
         tenant: Option<u32>,
+        #[command(flatten)]
+        at: Asked,
+        /// Print the result as JSON.
+        #[arg(long)]
+        json: bool,
+    },
+    /// Propose moves that even out the shards' load, from the tenants' contacts in the last ten minutes.
+    Rebalance {
+        /// Make the moves, one after the other.
+        #[arg(long)]
+        apply: bool,
         #[command(flatten)]
         at: Asked,
         /// Print the result as JSON.
@@ -138,4 +146,31 @@ pub struct Asked {
     /// A file whose first line is an administration token.
     #[arg(long, value_name = "FILE", default_value = "admin.token")]
     pub token_file: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ClusterInit {
+    /// Output directory; it must not already contain a cluster.
+    pub(crate) dir: PathBuf,
+    /// Number of nodes in each shard. Three survive the loss of one; five survive the loss of two.
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=7))]
+    pub(crate) nodes: u16,
+    /// Number of cells in each shard. Each cell routes the tenants whose `cell` setting names it.
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=i64::from(CELLS_MAX)))]
+    pub(crate) cells: u32,
+    /// Number of shards. Each holds some of the tenants.
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=64))]
+    pub(crate) shards: u16,
+    /// Number of edges, which hold clients' connections and no data.
+    #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u16).range(0..=256))]
+    pub(crate) edges: u16,
+    /// Write the Helm chart's values and the files of its Secret, instead of configurations.
+    #[arg(long, conflicts_with = "port")]
+    pub(crate) helm: bool,
+    /// First port. Nodes serve clients on consecutive TCP ports and talk to each other on the same UDP ports.
+    #[arg(long, default_value_t = 8_081, value_parser = clap::value_parser!(u16).range(1..=65_500))]
+    pub(crate) port: u16,
+    /// Print the result as JSON.
+    #[arg(long)]
+    pub(crate) json: bool,
 }

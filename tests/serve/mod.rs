@@ -5,6 +5,7 @@
 //! | `life.rs` | a contact from the first word to the wrap-up; a drain; what is told at the start |
 //! | `kill.rs` | `kill -9` in the middle of a conversation loses, repeats and reorders nothing |
 //! | `cluster/` | three nodes: a killed leader is replaced within moments, and nothing acknowledged is lost or changed |
+//! | `shards/` | several shards and edges: any node serves any tenant, and one shard's failure is not another's |
 //! | `files.rs` | a file up, sent, read by both sides, over a `kill -9` at each step |
 //! | `erased.rs` | no file holds what was said; who is erased cannot be read by anybody, and everybody else can |
 //! | `backup.rs` | a node goes on from a backup that was made while it served; damage and small disks are refused |
@@ -70,6 +71,7 @@ mod look_ahead;
 pub mod mail;
 mod models;
 mod monitoring;
+mod object_storage;
 mod outcomes;
 mod overload;
 mod peak_plans;
@@ -77,6 +79,7 @@ mod providers;
 mod proxy;
 mod reload;
 mod resources;
+mod shards;
 pub mod talk;
 mod tasks;
 pub(crate) mod tenancy;

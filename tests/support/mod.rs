@@ -6,4 +6,5 @@ pub mod nginx;
 pub mod node;
 pub mod postgres;
 pub mod run;
+pub mod seaweed;
 pub mod sip;

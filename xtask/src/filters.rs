@@ -18,7 +18,7 @@ pub const BALANCED: &str = "(package(tidegate-browser) | package(tidegate) & tes
     - test(/::survival::|over_http_alone|counted_once|stops_nobody_else|people_sign_in|when_the_token_expires|while_nothing_is_decided/) \
     - test(/^journey::|^settings::(people_and_answers|every_tab)|^console::a_supervisor_steps_into|a_task_starts_at_its_time/)";
 pub const FUZZ: &str = "package(tidegate-fuzz)";
-pub const UPGRADE: &str = "package(tidegate) & test(/^serve::cluster::rolling::nightly::/)";
+pub const UPGRADE: &str = "package(tidegate) & test(/^serve::(cluster::rolling|shards::upgrade)::nightly::/)";
 pub const STALE_LEADER: &str = "package(tidegate) & test(/^serve::cluster::stale::/)";
 pub const PRODUCT: &str = "package(tidegate) & test(/^product::nightly::/)";
 pub const SPEECH: &str = "package(tidegate) & test(/^voice::speech::nightly::/)";

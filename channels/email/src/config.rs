@@ -247,7 +247,7 @@ impl Settings {
 }
 
 /// An address in lower case, without its `+detail`.
-fn bare(address: &str) -> String {
+pub(crate) fn bare(address: &str) -> String {
     let bare = address.rsplit_once('@').map(|(user, domain)| format!("{}@{domain}", user.split('+').next().unwrap_or(user)));
     bare.unwrap_or_default().to_lowercase()
 }

@@ -45,6 +45,7 @@ mod openapi;
 mod overview;
 mod post;
 mod quotes;
+mod relay;
 mod report;
 mod route;
 mod sanitise;

@@ -241,6 +241,7 @@ impl Exchange {
     /// The node outlives the exchange, so it holds it weakly.
     fn open(self: &Arc<Self>) {
         prompts::Prompts::prepare();
+        crate::redirect::answer_other_shards(self);
         let (engaging, asked) = (Arc::downgrade(self), Arc::downgrade(self));
         self.node.on_engaged(Arc::new(move |tenant, conversation| {
             let Some(exchange) = engaging.upgrade() else { return };

@@ -28,6 +28,7 @@ pub mod phone;
 mod probe;
 mod prompts;
 mod recording;
+mod redirect;
 mod registration;
 mod routes;
 pub mod settings;

@@ -603,6 +603,7 @@ key-route = Routing rule
 key-safe_only = Accept only safe mode
 key-scope = Scopes
 key-seat = Agent
+key-seats = Seats in the pool
 key-second = Fallback model
 key-second-model = Model
 key-selector = Selector

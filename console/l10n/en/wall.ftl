@@ -21,6 +21,7 @@ last-minutes = Waiting, last { $minutes ->
 link-signed-out = Enter a viewer token, or sign in.
 link-connecting = Connecting…
 link-live = Live
+silent-shards = Figures are incomplete. Shards that do not answer: { $shards }
 link-lost = No update for { $seconds } s
 link-refused = Access denied. Enter a valid viewer token, or sign in.
 sign-in = Sign in

@@ -600,6 +600,7 @@ key-route = 分配规则
 key-safe_only = 仅接受安全模式
 key-scope = 权限范围
 key-seat = 坐席
+key-seats = 坐席池的席位数
 key-second = 备用模型
 key-second-model = 模型名称
 key-selector = 选择器

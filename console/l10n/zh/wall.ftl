@@ -18,6 +18,7 @@ last-minutes = 排队人数，最近 { $minutes } 分钟
 link-signed-out = 请输入查看令牌，或者登录。
 link-connecting = 正在连接…
 link-live = 实时
+silent-shards = 数据不完整。无响应的分片：{ $shards }
 link-lost = 已 { $seconds } 秒未更新
 link-refused = 无权查看。请输入有效的查看令牌，或者登录。
 sign-in = 登录

@@ -27,6 +27,21 @@ pub mod internal {
         pub use crate::http::declared::{Item, left_out, read_all, replace_sign_in};
     }
 
+    /// What the server implements and calls in a cluster with shards.
+    pub mod shards {
+        pub use crate::http::shards::{attach, resume_deletion};
+        pub use tidegate_people::internal::{DirectoryError, ListedShard, Placement, Shards};
+    }
+
+    pub use tidegate_people::internal::is_shared_between_shards;
+
+    /// What the server implements and calls for moves between shards.
+    pub mod moves {
+        pub use crate::http::moves::{
+            MovePhase, PlannedMove, RebalancePlan, ShardLoad, TenantMove, TenantMoves, attach, policy_versions,
+        };
+    }
+
     /// What the server implements for the routes of resources.
     pub mod resources {
         pub use crate::http::resources::{

@@ -40,6 +40,8 @@ pub enum ServiceId {
     Moves = 10,
     /// What a node needs to hold the sockets of another shard's tenant.
     Sockets = 11,
+    /// What the API asks about the users and tenants of another shard.
+    Administration = 12,
 }
 
 impl ServiceId {
@@ -57,6 +59,7 @@ impl ServiceId {
             9 => Self::Shards,
             10 => Self::Moves,
             11 => Self::Sockets,
+            12 => Self::Administration,
             _ => return None,
         })
     }

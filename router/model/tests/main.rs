@@ -1,4 +1,5 @@
 //! Integration tests of `tidegate-model`, built as one binary.
 
 mod codec;
+mod desk_state;
 mod hours;

@@ -29,6 +29,8 @@ pub mod internal {
     pub use crate::node::removal::{delete_state, remove_stored};
     pub use crate::node::seat_views::watch_with_lists;
     pub use crate::node::sent::report_sent_to;
+    pub use crate::node::transfer::{ReadOtherShard, former_events, keep_policy_text, read_other_shards_with};
+    pub use crate::node::transfer::{remove_departed, reserve_home, save_webhooks};
     use std::collections::BTreeMap;
     use tidegate_core::Ledger;
     use tidegate_core::tenant::QueueView;
@@ -41,6 +43,16 @@ pub mod internal {
         outputs: &[(tidegate_model::time::Timestamp, tidegate_model::output::Output)],
     ) {
         tallies.recall(tenant, outputs);
+    }
+
+    /// As `SeatPort::watch`, for a desk that has been told `memory`: it is told only what differs.
+    pub fn watch_desk(
+        cells: &crate::node::Cells,
+        key: crate::actors::SeatKey,
+        sink: std::sync::Arc<dyn tidegate_model::port::SeatSink>,
+        memory: std::sync::Arc<parking_lot::Mutex<tidegate_model::internal::Told>>,
+    ) -> Box<dyn tidegate_model::port::Watch> {
+        cells.watch_desk(key, sink, memory)
     }
 
     /// Whether a conversation has an open contact, so that admission control lets its customer pass.
@@ -97,6 +109,8 @@ pub mod internal {
     ) -> crate::node::TaskData {
         node.task_data_from(tenant, conversation, contact, n).await
     }
+
+    pub use crate::node::growth::grow_tenant;
 
     /// Creates a tenant in the cell that a configuration names.
     pub async fn create_tenant_in(

@@ -22,8 +22,27 @@ pub mod webhook;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::audit::tenant::audit_of_tenant;
+    pub use crate::blobs::store::bucket::{BlobObject, Bucket, Tenancy, attach_bucket, blobs_to_offload, bucket_backlog};
+    pub use crate::blobs::store::bucket::{delete_object, objects_to_delete, offload_blob};
     pub use crate::events::store::remove_events;
+    pub use crate::keys::expiry::keys_after;
     pub use crate::keys::records::{Opened, customer_of, is_record_key, open_record, record_key, seal_record};
+    pub use crate::keys::shared::{blank_key, is_blank_key};
+
+    /// The kind of a document's object.
+    pub fn document_kind(name: &crate::replicated::Name) -> u8 {
+        crate::documents::kind_of(name)
+    }
+
+    /// The name of a document's object; `key` has at most 120 bits.
+    pub fn document_name(tenant: tidegate_model::TenantId, kind: u8, key: u128) -> crate::replicated::Name {
+        crate::documents::document_name(tenant, kind, key)
+    }
+
+    /// The objects of all tenants' documents of some kinds, the removed ones too.
+    pub fn documents_of_kinds(documents: &crate::documents::Documents, kinds: &[u8]) -> Vec<crate::replicated::Object> {
+        crate::documents::of_kinds(documents, kinds)
+    }
 
     /// Tells the keys which tenants are deleted: their texts count as erased if a key is missing, not as damaged. Once.
     pub fn know_deleted_tenants(
@@ -40,6 +59,11 @@ pub mod internal {
         input: &tidegate_model::input::Input<'_>,
     ) -> bool {
         keys.may_need_key(tenant, input)
+    }
+
+    /// Sets how many API tokens each tenant may have, and how many may be node-wide. Existing ones stay. Returns the limit before.
+    pub fn set_tokens_max(tokens: &crate::auth::Tokens, limit: usize) -> usize {
+        tokens.limit.swap(limit, std::sync::atomic::Ordering::Relaxed)
     }
 
     /// Gives a tenant another file quota than the store's own. Files that it has already stay.

@@ -491,7 +491,8 @@ async fn callback(
         if let Some(answer) = all[cells.place_of(key.tenant)].answered(&passed, until).await {
             return answer;
         }
-        if Instant::now() + PAUSE >= until {
+        // The account has gone if its tenant has moved to another shard, where the callback is then repeated.
+        if Instant::now() + PAUSE >= until || all[0].shared.known(&name).is_none() {
             let again = [(header::RETRY_AFTER, HeaderValue::from_static("1"))];
             return (StatusCode::SERVICE_UNAVAILABLE, again).into_response();
         }

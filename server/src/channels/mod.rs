@@ -15,7 +15,7 @@ mod sockets;
 pub mod web;
 
 pub(crate) use leader::{COMMIT, Channels, Senders, open_notes};
-pub(crate) use sockets::Sockets;
+pub(crate) use sockets::{AccountsCopy, SocketPorts, Sockets};
 
 use crate::suggest::unknown;
 use futures_util::future::BoxFuture;

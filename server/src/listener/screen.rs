@@ -125,7 +125,7 @@ impl Screen {
     fn refuse(&self, visitor: &Visitor<'_>) -> Option<Millis> {
         let (tenant, account) = self.inboxes.account(&visitor.inbox)?;
         if let Some(conversation) = visitor.conversation.or_else(|| visitor.id.map(|id| ids::conversation(account, id, false)))
-            && has_contact(self.cells.as_ref()?, tenant, conversation)
+            && has_contact(self.cells.as_ref().filter(|cells| cells.of(tenant).has_tenant(tenant))?, tenant, conversation)
         {
             return None;
         }

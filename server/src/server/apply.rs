@@ -7,6 +7,7 @@ use super::Server;
 use super::record::{self, AgentRecord, Record, TenantRecord, Verdict, compare};
 use crate::config::Checked;
 use crate::config::file::OnConflict;
+use crate::shards::Directory;
 use anyhow::Context;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,14 +17,16 @@ use std::time::Duration;
 use tidegate_core::tenant::{AccessChange, SeatAccess};
 use tidegate_core::{AgentView, Tenant};
 use tidegate_model::input::{Admin, Input};
+use tidegate_model::limits::Limits;
 use tidegate_model::policy::AgentProfile;
 use tidegate_model::port::{AgentGrant, DeskTokens, Ingress as _, PortError};
 use tidegate_model::{SeatId, TenantId};
 use tidegate_router::audit::Actor;
 use tidegate_router::http::{AccessError, Api};
 use tidegate_router::internal::declared::{self, Item};
+use tidegate_router::internal::{grow_tenant, set_tokens_max};
 use tidegate_router::node::{Cells, IfActive, NodeHandle, PolicyText, TenantConfig};
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, watch};
 use tokio::time::{sleep, timeout};
 
 /// How long a cluster node whose file changed delays its start, so that the links it prints are for the new roster.
@@ -37,6 +40,9 @@ const LINK_LIFE_S: u64 = 86_400;
 pub struct FromFile {
     tenants: BTreeMap<TenantId, (TenantConfig, TenantRecord)>,
     items: BTreeMap<TenantId, BTreeMap<Item, Value>>,
+    /// Of the tenants whose size the file names.
+    sizes: BTreeMap<TenantId, Limits>,
+    api_tokens_max: usize,
     overwrite: bool,
 }
 
@@ -66,6 +72,8 @@ impl FromFile {
         Self {
             tenants: checked.tenants.iter().map(|tenant| (tenant.id, (tenant.clone(), written(tenant)))).collect(),
             items: checked.items.clone(),
+            sizes: checked.tables.iter().filter_map(|table| Some((TenantId(table.id), table.size?.limits()))).collect(),
+            api_tokens_max: checked.api_tokens_max as usize,
             overwrite: checked.on_conflict == OnConflict::File,
         }
     }
@@ -79,6 +87,7 @@ pub struct Applied {
     agents: usize,
     removed: usize,
     items: usize,
+    limits: usize,
     /// What was left alone because the API changed it too, each with its remedy.
     pub conflicts: Vec<String>,
     /// What the node could not take.
@@ -94,6 +103,7 @@ impl Applied {
             (self.agents, "agents"),
             (self.removed, "agents removed"),
             (self.items, "names, attributes and texts"),
+            (self.limits, "limits"),
         ];
         counts.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}")).collect()
     }
@@ -103,19 +113,27 @@ impl Applied {
 pub(super) struct Applier {
     cells: Cells,
     api: Api,
+    directory: Option<Arc<Directory>>,
     path: PathBuf,
     state: Mutex<(FromFile, Record)>,
 }
 
 impl Applier {
     /// Applies what changed while the node was stopped. A cluster node does so in the background, once it has a leader.
-    pub(super) async fn start(file: FromFile, cells: &Cells, api: &Api, dir: &Path) -> Arc<Self> {
+    pub(super) async fn start(
+        file: FromFile,
+        cells: &Cells,
+        api: &Api,
+        directory: Option<Arc<Directory>>,
+        dir: &Path,
+    ) -> Arc<Self> {
         let path = dir.join(record::FILE);
         let record = record::read(&path);
         let has_changed =
             file.tenants.iter().any(|(id, (_, written))| record.get(&id.0).is_some_and(|known| !known.covers(written)));
         replace_logins(api, &file, &record);
-        let applier = Arc::new(Self { cells: cells.clone(), api: api.clone(), path, state: Mutex::new((file, record)) });
+        replace_tokens_max(api, &file);
+        let applier = Arc::new(Self { cells: cells.clone(), api: api.clone(), directory, path, state: Mutex::new((file, record)) });
         let (tried, first_try) = tokio::sync::oneshot::channel();
         tokio::spawn(Arc::clone(&applier).apply_until_done(tried));
         if cells.first().cluster().is_none() {
@@ -124,6 +142,13 @@ impl Applier {
             let _in_time = timeout(WAIT_FOR_CLUSTER, first_try).await;
         }
         applier
+    }
+
+    /// Applies the file again whenever this shard has gained or lost one of its tenants.
+    pub(super) async fn follow(self: Arc<Self>, mut present: watch::Receiver<BTreeSet<TenantId>>) {
+        while present.changed().await.is_ok() {
+            Arc::clone(&self).apply_until_done(tokio::sync::oneshot::channel().0).await;
+        }
     }
 
     async fn apply_until_done(self: Arc<Self>, tried: tokio::sync::oneshot::Sender<()>) {
@@ -168,15 +193,32 @@ impl Applier {
             *file = next;
         }
         let (before, mut applied) = (record.clone(), Applied::default());
+        applied.limits += usize::from(replace_tokens_max(&self.api, file));
         let ids: BTreeSet<TenantId> = file.tenants.keys().copied().chain(before.keys().copied().map(TenantId)).collect();
         for tenant in ids {
             let (node, known, written) = (self.cells.of(tenant), before.get(&tenant.0), file.tenants.get(&tenant));
+            if self.directory.as_ref().is_some_and(|directory| !directory.is_local(tenant)) {
+                record.remove(&tenant.0);
+                continue;
+            }
             if self.cells.is_deleted(tenant) || self.cells.check_active(tenant) == Err(PortError::Deleted) {
                 let warning =
                     || format!("tenant {} was deleted and is not created again: remove it from the configuration", tenant.0);
                 applied.conflicts.extend(written.map(|_| warning()));
                 record.remove(&tenant.0);
                 continue;
+            }
+            // Among several shards it is created later, and `follow` returns to it.
+            if !node.has_tenant(tenant) && self.directory.as_ref().is_some_and(|directory| directory.layout().has_several_shards())
+            {
+                continue;
+            }
+            // First, because new agents may need the room.
+            if let Some(size) = file.sizes.get(&tenant).filter(|_| node.has_tenant(tenant)) {
+                match grow_tenant(node, tenant, *size).await {
+                    Ok(order) => applied.limits += usize::from(order.is_lt()),
+                    Err(error) => applied.failures.push(format!("tenant {}: its size: {error}", tenant.0)),
+                }
             }
             // A reload for another reason, such as the list of nodes, must not need a majority.
             if node.cluster().is_some() && known.zip(written).is_some_and(|(known, (_, written))| known.covers(written)) {
@@ -210,6 +252,11 @@ impl Applier {
         }
         applied
     }
+}
+
+/// Returns whether the limit has changed.
+fn replace_tokens_max(api: &Api, file: &FromFile) -> bool {
+    api.security().is_some_and(|security| set_tokens_max(&security.tokens, file.api_tokens_max) != file.api_tokens_max)
 }
 
 /// A login opens its seat only while the agent that it was written for has it.
@@ -508,6 +555,9 @@ impl Server {
     /// A desk token for a configured agent, good for a day; none if the agent is disabled or removed.
     #[doc(hidden)]
     pub async fn configured_agent_token(&self, tenant: TenantId, seat: SeatId) -> anyhow::Result<Option<String>> {
+        if self.shards.as_ref().is_some_and(|shards| !shards.is_local(tenant)) {
+            return Ok(None);
+        }
         // A cluster node that has just started may know less than its record does.
         let running = self.cells.of(tenant).query(tenant, move |machine| machine.seat_access(seat)).await.unwrap_or_default();
         let (mut is_disabled, mut known) = (false, None);

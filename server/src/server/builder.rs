@@ -118,6 +118,9 @@ impl Builder {
             Some(checked) => checked,
             None => config::read_for(file.as_deref().context("no configuration file was given")?, &environment, &registry)?,
         };
+        if checked.cluster.as_ref().is_some_and(config::Membership::is_edge) {
+            return Err(anyhow::anyhow!("this node is an edge, which holds no data: start it with `tidegate serve`").into());
+        }
         let dir = &self.data_dir.unwrap_or_else(|| checked.data_dir.clone());
         std::fs::create_dir_all(dir).with_context(|| format!("{} cannot be created", dir.display()))?;
         backup::refuse_unfinished(dir)?;
@@ -156,7 +159,9 @@ impl Builder {
             history: checked.history.clone(),
             file: file.is_some().then(|| FromFile::of(&checked)),
         };
-        let mut server = Server::assemble_boxed(parts, dir, (checked.tables.clone(), checked.bounds.clone())).await?;
+        let mut server =
+            Server::assemble_boxed(parts, dir, (checked.tables.clone(), checked.bounds.clone(), checked.storage.clone())).await?;
+        server.provisioner.follow(&checked);
         super::clock::warn_if_behind(&server.cells);
         server.resources.create_first_inbox(dir).await?;
         server.tracker = Some(inventory::Tracker::start(dir, token_key)?);
@@ -176,7 +181,7 @@ impl Server {
 /// What one cell is started with.
 fn cell_of(checked: &Checked, dir: &Path, cell: CellId, clock: Option<&Arc<dyn ClockSource>>) -> NodeBuilder {
     let dir = data_dir::of(dir, cell);
-    let tenants: Vec<_> = checked.tenants.iter().filter(|tenant| checked.homes.get(&tenant.id) == Some(&cell)).cloned().collect();
+    let (tenants, prefault_bytes) = (super::provision::seeds(checked, cell), super::provision::prefault_bytes(checked, cell));
     let events = EventsConfig {
         retain_bytes: checked.events.retain_mib << 20,
         retain_for: Millis(checked.events.retain_days * 86_400_000),
@@ -187,7 +192,7 @@ fn cell_of(checked: &Checked, dir: &Path, cell: CellId, clock: Option<&Arc<dyn C
     let cell = CellBuilder::default()
         .with_segment_bytes(checked.segment_bytes)
         .with_retain(checked.retain)
-        .with_prefault_bytes(checked.prefault_bytes * tenants.len() as u64 / checked.tenants.len().max(1) as u64)
+        .with_prefault_bytes(prefault_bytes)
         .with_company(BATCH_SPACING)
         .with_replicated_spacing(checked.cluster.as_ref().map(|cluster| cluster.batch_spacing));
     let source = super::clock::Believed(clock.unwrap_or(cell.source()).clone(), checked.max_downtime);
@@ -200,6 +205,5 @@ fn cell_of(checked: &Checked, dir: &Path, cell: CellId, clock: Option<&Arc<dyn C
 
 /// The node's name in status and metrics.
 fn name_of(checked: &Checked) -> String {
-    let own = checked.cluster.as_ref().and_then(|cluster| cluster.nodes.iter().find(|node| node.id == cluster.me));
-    own.map_or_else(|| "tidegate".to_owned(), |node| node.name.clone())
+    checked.cluster.as_ref().map_or("tidegate", config::Membership::name).to_owned()
 }

@@ -10,6 +10,7 @@ mod apply;
 mod builder;
 mod catch_up;
 mod clock;
+mod provision;
 mod record;
 mod reload;
 
@@ -23,12 +24,15 @@ use crate::cluster;
 use crate::config::file::{DeskSettings, WebSettings};
 use crate::config::{HttpSettings, Membership};
 use crate::data_dir::{self, inventory::Tracker, keys};
+use crate::forwarding::Forwarder;
 use crate::history;
 use crate::limits::Limits;
 use crate::listener::{self, Admission, Screen};
 use crate::live_review::LiveReview;
+use crate::mirror::{DataNode, Local, Mirror, Routed, Source};
 use crate::names::Names;
 use crate::resources::{Catalogue, Closer, Declared, Follower, MailSignIns, Resources, Surrounding};
+use crate::shards::{Directory, Shards};
 use crate::system::{random, wall_ms};
 use anyhow::Context;
 use apply::FromFile;
@@ -108,8 +112,8 @@ pub struct Parts {
     pub file: Option<FromFile>,
 }
 
-/// The tenants as a configuration has them, and what resources from the API may reach and share.
-type FileTables = (Vec<crate::config::file::Tenant>, crate::config::Bounds);
+/// The tenants as a configuration has them, what resources from the API may reach and share, and the bucket for files.
+type FileTables = (Vec<crate::config::file::Tenant>, crate::config::Bounds, Option<crate::config::Storage>);
 
 /// A running server.
 pub struct Server {
@@ -134,6 +138,10 @@ pub struct Server {
     reviews: Vec<LiveReview>,
     history: history::Running,
     clocks: JoinSet<()>,
+    provisioner: Arc<provision::Provisioner>,
+    /// None on a standalone node.
+    shards: Option<Arc<Shards>>,
+    forwarder: Option<Arc<Forwarder>>,
     /// The way to the other nodes; the last to go.
     wire: Option<cluster::Link>,
     stop: oneshot::Sender<()>,
@@ -157,7 +165,7 @@ impl Server {
         Box::pin(Self::assemble_inner(parts, dir, tables))
     }
 
-    async fn assemble_inner(parts: Parts, dir: &Path, (tables, bounds): FileTables) -> anyhow::Result<Self> {
+    async fn assemble_inner(parts: Parts, dir: &Path, (tables, bounds, storage): FileTables) -> anyhow::Result<Self> {
         let Parts { listen, cells, cluster, ai, reviews, secret, file, .. } = parts;
         let mut followers: Vec<Arc<dyn Follower>> = Vec::new();
         let configured: Vec<TenantConfig> = cells.iter().flat_map(|cell| cell.tenants().to_vec()).collect();
@@ -167,21 +175,26 @@ impl Server {
         let ai_names = Arc::clone(&names);
         let path = dir.join(documents::DIRECTORY);
         let documents = Arc::new(Documents::open(&path, wall_ms).with_context(|| format!("{} cannot be read", path.display()))?);
+        let directory = cluster.as_ref().map(|membership| Directory::open(membership, &documents, dir)).transpose()?;
         let epoch = crate::backup::token_epoch(dir, &documents)?;
         let declared = Declared::new(&parts.accounts, &ai, &reviews, &tables, bounds);
         // Before any listener opens: a mail server or a carrier that is refused does not try again.
-        let catalogue = Catalogue::open(&parts.registry, Arc::clone(&documents), &secret, declared);
+        let catalogue = Catalogue::open(&parts.registry, Arc::clone(&documents), &secret, declared, directory.clone());
         let (accounts, machines) = (catalogue.accounts(), catalogue.ai_seats());
+        let ai = provision::local_ai(ai, directory.as_deref());
         let ai = Agents::new(&ai, &accounts, &documents, &names, dir, cells.iter().all(NodeBuilder::has_events)).await;
         let guard = security(dir, &secret)?;
         let key = Key::new("k1", secret.clone());
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
         let mut history = history::Running::new(parts.history, dir, &secret, cells.len());
+        history.join_shard(directory.clone());
         let naming = Names::new(Arc::clone(&names));
         let (catching_up, caught_up) = tokio::sync::watch::channel(cluster.is_none());
         let cells =
             cells.into_iter().map(|cell| cell.with_withholding(crate::deletion::may_be_deleted(&documents, &caught_up))).collect();
         let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history, &naming, &documents).await?;
+        let shards = directory.clone().zip(wire.as_ref()).map(|(directory, link)| Shards::new(directory, &link.carrier));
+        let forwarder = shards.clone().map(|shards| Forwarder::new(shards, cells.first().gauges()));
         let mut clocks = clock::follow_corrections(&cells).await;
         let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
         history.start(&cells, transport.clone(), &accounts, guard.1.clone(), caught_up.clone())?;
@@ -192,8 +205,9 @@ impl Server {
             .context("admission control did not start")?;
         cells.admit_with(&control);
         let controlled = is_controlled.then(|| Arc::clone(&control));
-        let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, system_clock()).with_epoch(epoch));
+        let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, system_clock()).with_epoch(Arc::clone(&epoch)));
         let (files, notes) = (start_files(&cells, parts.files, dir).await?, channels::open_notes(&cells, dir)?);
+        crate::bucket::start(storage.as_ref(), &cells, &files, &documents, &mut clocks).await?;
         let blobs: Arc<dyn Blobs> = Arc::new(FilesByCell::new(cells.clone(), files.clone()));
         history.read_mail_from(&blobs);
         let workplace = http::Workplace {
@@ -206,23 +220,38 @@ impl Server {
         };
         tidegate_router::internal::enforce_lifecycle(&cells, Arc::clone(&workplace.documents));
         tidegate_router::internal::enforce_blocks(&cells, Arc::clone(&workplace.documents), workplace.totp_key);
-        let ports = Ports { ingress: Arc::new(cells.clone()), blobs: Some(blobs), notes, clock: system_clock() };
+        let ports = Ports { ingress: Arc::new(cells.clone()), blobs: Some(blobs.clone()), notes, clock: system_clock() };
         let signing_key = blake3::derive_key("tidegate channel signatures 1", &secret);
         let mut host = Host::new(ports, Arc::new(cells.clone()), authority.clone(), signing_key);
         tidegate_channels::internal::set_names(&mut host, Arc::clone(&names));
         history.erase_in(&host);
         host.ai_seats.clone_from(&machines);
         host.inboxes = accounts.of::<Web>().into_iter().map(|(inbox, _)| ((inbox.tenant, inbox.account), inbox.name)).collect();
-        host.node = Some(Arc::new(channels::node::ThisNode { cells: cells.clone(), transport, caught_up: caught_up.clone() }));
-        let (assistant, (web, desk)) = (Some(ai.assistant()), parts.sockets);
-        let sockets = channels::Sockets::new(&accounts, &host, names, |config| {
-            config.assistant = assistant;
+        let node = channels::node::ThisNode {
+            cells: cells.clone(),
+            transport,
+            caught_up: caught_up.clone(),
+            forwarder: forwarder.clone(),
+        };
+        host.node = Some(Arc::new(node));
+        let (local, (web, desk)) = (Local { cells: cells.clone(), assistant: ai.assistant(), blobs }, parts.sockets);
+        let routed = shards
+            .as_ref()
+            .map(|shards| Routed::start(shards, Some(local.clone()), &control, local.blobs.largest(), cells.first().gauges()));
+        let ports = routed.as_ref().map_or_else(|| (host.ports.ingress.clone(), host.seats.clone()), |routed| routed.ports());
+        let sockets = channels::Sockets::new(&accounts, ports, authority.clone(), Arc::clone(&names), |config| {
+            (config.assistant, config.blobs) = (Some(local.assistant), Some(local.blobs));
+            routed.iter().for_each(|routed| routed.attach(config));
             web.apply(config);
             desk.apply(config);
         });
         let sockets = sockets.context("[[tenant.inbox]] did not start")?;
         let (screen, inboxes) = (Screen::new(control, sockets.inboxes()).with_cells(cells.clone()), sockets.inboxes());
-        followers.push(sockets.clone());
+        let mirror = routed.map(|routed| Mirror::new(routed, &sockets, names));
+        // In a cluster the mirror's source passes the inboxes on.
+        if mirror.is_none() {
+            followers.push(sockets.clone());
+        }
         let (registry, chat_mail) = channels::chat_mail::connect(parts.registry, &accounts, &cells);
         followers.push(Arc::new(chat_mail));
         let catalogue = catalogue.running(&registry);
@@ -258,6 +287,9 @@ impl Server {
         let drain_wanted = Arc::new(Notify::new());
         let (tokens, audit) = guard;
         let mut guard = Security::new(tokens, audit.clone(), authority.clone());
+        if let Some(shards) = &shards {
+            shards.attach(&cells, guard.tokens.clone(), Arc::clone(&workplace.documents));
+        }
         if let Some(oidc) = parts.oidc {
             let is_https = oidc.config.redirect.starts_with("https:");
             let callback = crate::config::sub_path(&oidc.config.redirect).unwrap_or_default();
@@ -270,9 +302,18 @@ impl Server {
         let api = http::Api::beside(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others).guarded(guard);
         let api = api.forecasting(crate::look_ahead::forecaster(history.history.clone()));
         api.attach_history(history.history.clone());
+        let documents = Arc::clone(&workplace.documents);
         api.attach_workplace(workplace);
-        let resources =
-            Resources::new(catalogue, Surrounding { cells: cells.clone(), api: api.clone(), host, channels: channels.clone() });
+        if let Some(shards) = &shards {
+            crate::other_shards::attach(&api, shards, cells.first().gauges());
+            let stores = (&history.history, storage.as_ref().map(crate::bucket::Settings::address));
+            if let Some(moves) = crate::moves::start(shards, &cells, stores, &api) {
+                clocks.spawn(moves);
+            }
+        }
+        let around =
+            Surrounding { cells: cells.clone(), api: api.clone(), host, channels: channels.clone(), shards: shards.clone() };
+        let resources = Resources::new(catalogue, around);
         clocks.spawn(crate::deletion::run(api.clone(), history.history.clone(), dir));
         followers.push(Arc::new(Limits {
             ai: Arc::downgrade(&ai),
@@ -283,18 +324,35 @@ impl Server {
             history: history.history.clone(),
             reviews: rules,
         }));
+        if let Some(mirror) = mirror {
+            let (security, caught_up) = (api.security().cloned(), caught_up.clone());
+            let source = Source::start(&mirror, DataNode { cells: cells.clone(), documents, security, epoch, caught_up })?;
+            // After the limits, which it sets again for a tenant that has left.
+            followers.push(source.clone());
+            clocks.spawn(source.run());
+            clocks.spawn(mirror.run());
+        }
         let applier = match file {
-            Some(file) => Some(apply::Applier::start(file, &cells, &api, dir).await),
+            Some(file) => Some(apply::Applier::start(file, &cells, &api, directory.clone(), dir).await),
             None => None,
         };
+        let provisioner = provision::Provisioner::new(&cells, shards.clone());
+        clocks.spawn(Arc::clone(&provisioner).run());
+        if let Some(applier) = &applier {
+            clocks.spawn(Arc::clone(applier).follow(provisioner.present()));
+        }
         ai.start(&cells, log_dir, &caught_up);
         resources.start(followers).await;
+        clocks.spawn(Arc::clone(&resources).follow_directory());
         let closer = Closer::open(&resources, wire.as_ref().map(|link| link.carrier.clone() as _), dir);
         if applier.is_some() {
             closer.follow(&configured).await;
             clocks.spawn(Arc::clone(&closer).run());
         }
         clocks.spawn(Arc::clone(&resources).catch_up_after_start(catching_up));
+        if let Some(shards) = &shards {
+            shards.catch_up().await;
+        }
         let listener = listener::bind(&listen).await.with_context(|| format!("cannot listen on {listen}; is it in use?"))?;
         let address = listener.local_addr().context("the listener has no address")?;
         let (stop, stopped) = oneshot::channel();
@@ -326,7 +384,8 @@ impl Server {
         let shutdown = async {
             let _ = stopped.await;
         };
-        let server = tokio::spawn(listener::serve(listener, Arc::clone(&admission), Some(screen), routes, shutdown));
+        let server =
+            tokio::spawn(listener::serve_with(listener, Arc::clone(&admission), Some(screen), routes, forwarder.clone(), shutdown));
         Ok(Self {
             cells,
             authority,
@@ -346,6 +405,9 @@ impl Server {
             reviews,
             history,
             clocks,
+            provisioner,
+            shards,
+            forwarder,
             wire,
             stop,
             server,
@@ -409,11 +471,15 @@ impl Server {
         for review in self.reviews {
             review.stop().await;
         }
+        self.forwarder.iter().for_each(|forwarder| forwarder.begin_drain());
         self.cells.begin_drain();
         self.channels.drain().await;
         let _ = self.stop.send(());
         let drained = self.cells.drain().await;
         self.history.stop().await;
+        if let Some(forwarder) = &self.forwarder {
+            forwarder.drain().await;
+        }
         if let Some(wire) = self.wire {
             wire.leave().await;
         }
@@ -479,7 +545,7 @@ fn security(dir: &Path, secret: &[u8]) -> anyhow::Result<(Tokens, Audit)> {
 }
 
 /// The table of administrators' tokens, under a key of its own.
-fn table(admins: &[(String, Role, String)]) -> anyhow::Result<Admins> {
+pub(crate) fn table(admins: &[(String, Role, String)]) -> anyhow::Result<Admins> {
     let mut table = Admins::new(random()?);
     for (name, role, token) in admins {
         table.add(token, AdminGrant::of_node(name.clone(), *role))?;

@@ -5,7 +5,7 @@
 
 use super::stand::Stand;
 use crate::serve::talk::{page_items, soon, told};
-use crate::support::node::PATIENCE;
+use crate::support::node::{Node, PATIENCE};
 use serde_json::json;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -57,11 +57,16 @@ type Customer = (WebClient, Vec<(u32, String)>, usize);
 impl Crowd {
     /// As many at each node.
     pub async fn begin(stand: &Stand) -> Self {
-        let bases = Arc::new([0, 1, 2].map(|at| stand.node(at).base()));
+        Self::at([0, 1, 2].map(|at| stand.node(at)), "shop").await
+    }
+
+    /// The same at any three nodes, for any inbox.
+    pub async fn at(nodes: [&Node; 3], inbox: &str) -> Self {
+        let bases = Arc::new(nodes.map(Node::base));
         let (over, said) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
         let mut customers = Vec::new();
         for who in 0..CUSTOMERS {
-            let mut page = stand.node(who % 3).customer().await;
+            let mut page = nodes[who % 3].customer_of(inbox).await;
             soon("begin", page.begin(&Begin::default())).await;
             let (bases, over, said) = (Arc::clone(&bases), Arc::clone(&over), Arc::clone(&said));
             customers.push(tokio::spawn(async move {
@@ -92,13 +97,18 @@ impl Crowd {
 
     /// Ends it: every message that was acknowledged is there once and in order. How many there are, and how often customers moved.
     pub async fn ends(self, stand: &Stand) -> (usize, usize) {
+        self.ends_at([0, 1, 2].map(|at| stand.node(at))).await
+    }
+
+    /// The same, reading at any three nodes.
+    pub async fn ends_at(self, nodes: [&Node; 3]) -> (usize, usize) {
         self.over.store(true, Ordering::Release);
         let (mut messages, mut moved) = (0, 0);
         for one in self.customers {
             let (page, acknowledged, moves) = one.await.expect("it ends");
             (messages, moved) = (messages + acknowledged.len(), moved + moves);
             let last = acknowledged.last().expect("it spoke").0;
-            let mut again = WebClient::connect(&stand.node(messages % 3).base(), page.token(), 0).await.expect("a page");
+            let mut again = WebClient::connect(&nodes[messages % 3].base(), page.token(), 0).await.expect("a page");
             let items = page_items(&mut again, last).await;
             let said: Vec<_> =
                 told(&items).into_iter().filter(|(_, kind, _)| *kind == "customer").map(|(n, _, text)| (n, text)).collect();

@@ -52,7 +52,7 @@ fn a_new_tenant_works_at_once_and_survives_a_reload_and_a_crash() {
     assert_eq!(column(&get(&node, &own, "tenants")["tenants"], "tenant"), json!([7]));
     ask(&node, &own, "PUT", "tenants/8", json!({})).problem(403, "forbidden");
     ask(&node, ADMIN, "PUT", "tenants/0", json!({})).problem(400, "bad-parameter");
-    ask(&node, ADMIN, "PUT", "tenants/8", json!({ "size": "huge" })).problem(422, "bad-field");
+    ask(&node, ADMIN, "PUT", "tenants/8", json!({ "size": "vast" })).problem(422, "bad-field");
     ask(&node, ADMIN, "PUT", "tenants/7", json!({ "size": "small" })).problem(422, "bad-field");
     assert_eq!(ask(&node, ADMIN, "PUT", "tenants/7", json!({})).status, 200);
 

@@ -19,6 +19,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("tidegate-replica", &["tidegate-journal", "tidegate-model"]),
     ("tidegate-rig", &["tidegate-journal", "tidegate-model", "tidegate-replica"]),
     ("tidegate-wire", &["tidegate-model"]),
+    ("tidegate-remote", &["tidegate-model", "tidegate-wire"]),
     ("tidegate-cipher", &[]),
     ("tidegate-http", &["tidegate-model"]),
     ("tidegate-cell", &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model"]),

@@ -4,10 +4,12 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { ApiError, ok, type Schemas } from "../../api/client";
 import { staff } from "../../api/session";
+import { useLoad } from "../../lib/hooks";
 import { visibleName } from "../../lib/text";
 import { Advanced, binder, Editor, NumberField, type Option, Refusal, SelectField, TextField } from "../form";
 import { FormPage, type Place } from "../team/list";
 import { t } from "./messages";
+import type { ShardsStatus } from "./status";
 
 export type Tenant = Schemas["TenantRow"];
 type Body = Schemas["PutTenant"];
@@ -21,6 +23,11 @@ export const tenantName = ({ name, tenant }: Tenant): string => (name ? visibleN
 export const tenantPath = (tenant: number) => ({ params: { path: { tenant: String(tenant) } } });
 export const readTenants = async (): Promise<Tenant[]> => (await ok(staff.GET("/v1/tenants"))).tenants;
 const write = (tenant: number, body: Body): Promise<Tenant> => ok(staff.PUT("/v1/tenants/{tenant}", { ...tenantPath(tenant), body }));
+
+async function readRegions(): Promise<string[]> {
+  const { shards = [] } = (await ok(staff.GET("/v1/status"))) as unknown as ShardsStatus;
+  return [...new Set(shards.flatMap(({ region }) => region ?? []))];
+}
 
 /** `begun` keeps the number of a creation that failed half-way, which is finished by repeating it. */
 async function create(body: Body, wanted: number | undefined, begun: { tenant?: number }): Promise<void> {
@@ -40,15 +47,16 @@ async function create(body: Body, wanted: number | undefined, begun: { tenant?: 
 }
 
 export function TenantForm({ entry, all, place, saved }: { entry?: Tenant; all: Tenant[]; place: Place; saved(): Promise<void> }): VNode {
-  const [draft, setDraft] = useState<{ name?: string; source: string; number?: number; size: string }>({ name: entry?.name ?? undefined, source: "default", size: "large" });
+  const [draft, setDraft] = useState<{ name?: string; source: string; number?: number; size: string; region?: string }>({ name: entry?.name ?? undefined, source: "default", size: "large" });
   const [begun] = useState({});
+  const regions = useLoad(readRegions, []).data ?? [];
   const bind = binder(draft, setDraft, "", "");
   const template = TEMPLATES.find((one) => one === draft.source);
   const title = entry ? tenantName(entry) : t("add-tenant");
   async function save(): Promise<void> {
     const name = draft.name?.trim();
     if (entry) await write(entry.tenant, { name });
-    else await create({ name, size: draft.size as Body["size"], ...(template ? { template } : { copy_policy_from: Number(draft.source) }) }, draft.number, begun);
+    else await create({ name, size: draft.size as Body["size"], ...(draft.region ? { region: draft.region } : {}), ...(template ? { template } : { copy_policy_from: Number(draft.source) }) }, draft.number, begun);
     await saved();
   }
   const sources: Option[] = [
@@ -61,12 +69,13 @@ export function TenantForm({ entry, all, place, saved }: { entry?: Tenant; all: 
         <section class="card fields">
           <TextField label={t("name")} required pattern=".*\S.*" bytes={64} {...bind("name")} />
           {!entry && <SelectField label={t("start-from")} hint={t(template ? `template-${template}-hint` : "copy-hint")} options={sources} {...bind("source")} />}
+          {!entry && regions.length > 0 && <SelectField label={t("region")} hint={t("region-hint")} options={[["", t("region-any")], ...regions.map((one): Option => [one, one])]} {...bind("region")} />}
         </section>
         {!entry && (
           <Advanced>
             <div class="fields">
               <NumberField label={t("tenant-id")} hint={t("tenant-id-hint")} min={1} max={ID_MAX} {...bind("number")} />
-              <SelectField label={t("size")} hint={t("size-hint")} options={["small", "large"].map((one) => [one, t(`size-${one}`)])} {...bind("size")} />
+              <SelectField label={t("size")} hint={t("size-hint")} options={["small", "large", "huge"].map((one) => [one, t(`size-${one}`)])} {...bind("size")} />
             </div>
           </Advanced>
         )}

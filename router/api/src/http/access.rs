@@ -107,7 +107,12 @@ impl Api {
         let is_ai = self.node(tenant).query(tenant, move |machine| machine.is_ai(seat)).await;
         let (Ok(true), Ok(resources)) = (is_ai, self.resources()) else { return Ok(()) };
         let mut all = resources.list(tenant).await.into_iter();
-        let Some(owner) = all.find(|one| one.source == "api" && one.settings.get("seat").is_some_and(|own| *own == seat.0)) else {
+        let Some(owner) = all.find(|one| {
+            let number = |key: &str| one.settings.get(key).and_then(Value::as_u64);
+            let count = number("seats").and_then(|count| count.try_into().ok()).unwrap_or(1);
+            one.source == "api"
+                && number("seat").is_some_and(|first| tidegate_model::internal::pool::has(SeatId(first), count, seat))
+        }) else {
             return Ok(());
         };
         let detail = format!("the seat belongs to the resource {}/{}; change or delete that instead", owner.kind, owner.name);

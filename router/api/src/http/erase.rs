@@ -190,6 +190,7 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
             "this node stores messages unencrypted; they are deleted only when old log segments expire",
         ));
     }
+    super::moves::check_not_moving(&ready.api, id)?;
     let mut named = Vec::new();
     let act = async {
         let senders = sender_ids(&ready.api, id, (target, form), with_linked).await;

@@ -29,6 +29,7 @@ mod history;
 mod idempotency;
 mod identities;
 pub(crate) mod mail_sign_in;
+pub(crate) mod moves;
 mod names;
 mod op;
 mod operations;
@@ -39,6 +40,7 @@ mod request;
 mod roster;
 mod seats;
 mod shape;
+pub(crate) mod shards;
 mod signin;
 mod status;
 mod stream;
@@ -118,6 +120,7 @@ struct Inner {
     security: OnceLock<Arc<audit::Security>>,
     look_ahead: OnceLock<what_if::LookAhead>,
     mail_sign_in: OnceLock<Arc<dyn mail_sign_in::MailSignIn>>,
+    moves: OnceLock<Arc<dyn moves::TenantMoves>>,
     drills: OnceLock<Vec<TenantId>>,
     /// Those whose quotas allow drills now.
     drills_allowed: Mutex<std::collections::BTreeSet<TenantId>>,
@@ -155,6 +158,7 @@ impl Api {
             security: OnceLock::new(),
             look_ahead: OnceLock::new(),
             mail_sign_in: OnceLock::new(),
+            moves: OnceLock::new(),
             drills: OnceLock::new(),
             drills_allowed: Mutex::default(),
             history: OnceLock::new(),

@@ -10,7 +10,7 @@
 //! know who may read a transcript: that is the ports' matter.
 
 mod eviction;
-mod former;
+pub(crate) mod former;
 pub(crate) mod tail;
 pub(crate) mod thread;
 

@@ -1,8 +1,12 @@
 //! Items that Tidegate's crates share only with each other.
 
+mod desk_state;
+pub mod pool;
 mod shard;
 pub mod since;
+pub mod size;
 
+pub use desk_state::Told;
 pub use shard::ShardId;
 
 /// Why a contact is cancelled when its channel account is closed.

@@ -15,7 +15,6 @@
 mod cell_port;
 mod conversation;
 mod delivery;
-mod desk_state;
 mod dispatch;
 mod outbox;
 mod root;
@@ -284,6 +283,11 @@ impl Live {
     /// Has `withhold` say for which tenants nothing may be sent out; once.
     pub(crate) fn withhold_with(&self, withhold: Withhold) {
         self.inner.back.withhold_with(withhold);
+    }
+
+    /// Has `read` find the replies that the log does not have; once.
+    pub(crate) fn read_archive_with(&self, read: cell_port::ReadArchive) {
+        self.inner.back.read_archive_with(read);
     }
 
     /// Whether nothing may be sent out for a tenant now.

@@ -21,6 +21,7 @@ use std::time::Duration;
 use store::{Reading, Upload};
 use tidegate_cell::cell::LogError;
 use tidegate_cell::transcript::Transcripts;
+use tidegate_cluster::internal::Residence;
 use tidegate_cluster::{Cluster, Rack};
 use tidegate_journal::Disk;
 use tidegate_model::file::{BlobError, BlobPart, BlobReader, BlobWriter, Blobs, FileFacts, FileHash, FileOwner};
@@ -443,7 +444,8 @@ impl<D: Disk> BlobWriter for Writer<D> {
             let owner = upload.owner();
             let facts = files.blocking(move |inner| note(inner, upload.finish(media_type, name))).await?;
             if let Some(cluster) = files.cluster()
-                && !cluster.spread_file(store::record_name(facts.hash, owner), facts.bytes).await
+                && (!cluster.spread_file(store::record_name(facts.hash, owner), facts.bytes).await
+                    || Residence::new(cluster, owner.tenant).is_exported())
             {
                 // It stays here and is swept, unless it is brought again.
                 return Err(AGAIN);

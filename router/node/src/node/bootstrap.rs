@@ -94,6 +94,11 @@ pub(super) async fn bootstrap(node: &NodeHandle, config: TenantConfig) -> Result
         }
     }
     let mut agents = config.agents;
+    // A configuration that raises the size may also list more agents than the old size holds.
+    let seats = node.query(tenant, |machine| tidegate_core::internal::limits(machine).seats).await;
+    if seats.is_ok_and(|seats| agents.len() > seats as usize) {
+        let _or_refused_below = super::growth::grow_tenant(node, tenant, config.limits).await;
+    }
     let missing = node.query(tenant, move |machine| {
         agents.retain(|(seat, _)| machine.agent_name(*seat).is_none() && machine.seat_access(*seat).removals == 0);
         agents

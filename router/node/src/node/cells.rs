@@ -92,6 +92,12 @@ impl Cells {
         &self.parts[self.place_of(tenant)]
     }
 
+    /// Registers a desk that may have been told something by another node.
+    pub(crate) fn watch_desk(&self, key: SeatKey, sink: Arc<dyn SeatSink>, memory: DeskMemory) -> Box<dyn Watch> {
+        self.of(key.tenant).announce_desk(key.tenant, key.seat);
+        self.watchers.watch(self.first(), key.tenant, move |live| live.watch_seat_on(key, Arc::clone(&sink), Arc::clone(&memory)))
+    }
+
     /// Has `admission` decide about new customers in all cells. The first one given stays.
     pub fn admit_with(&self, admission: &Arc<Admission>) {
         self.parts.iter().for_each(|part| drop(part.inner.admission.set(Arc::clone(admission))));
@@ -171,8 +177,6 @@ by_tenant!(SeatPort {
     typing(seat: SeatId, conversation: ConversationId);
 }
     fn watch(&self, tenant: TenantId, seat: SeatId, sink: Arc<dyn SeatSink>) -> Box<dyn Watch> {
-        self.of(tenant).announce_desk(tenant, seat);
-        let (key, memory) = (SeatKey { tenant, seat }, DeskMemory::default());
-        self.watchers.watch(self.first(), tenant, move |live| live.watch_seat_on(key, Arc::clone(&sink), memory.clone()))
+        self.watch_desk(SeatKey { tenant, seat }, sink, DeskMemory::default())
     }
 );

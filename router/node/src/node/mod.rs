@@ -19,6 +19,7 @@ mod cells;
 mod delivery;
 mod erase;
 mod events;
+pub(crate) mod growth;
 pub(crate) mod lifecycle;
 mod members;
 mod places;
@@ -30,6 +31,7 @@ pub(crate) mod seat_views;
 pub(crate) mod sent;
 mod tasks;
 mod tenants;
+pub(crate) mod transfer;
 mod watchers;
 
 pub use crate::compat::{Node, NodeConfig};
@@ -169,6 +171,7 @@ struct Inner {
     blocklist: OnceLock<blocking::Blocklist>,
     beside_lists: OnceLock<seat_views::SeatVersion>,
     returning: returning::Returning,
+    other_shards: OnceLock<transfer::ReadOtherShard>,
     draining: AtomicBool,
     started: Instant,
     recovery: RecoveryReport,
@@ -291,6 +294,7 @@ fn start_with(
             blocklist: OnceLock::new(),
             beside_lists: OnceLock::new(),
             returning: returning::Returning::default(),
+            other_shards: OnceLock::new(),
             draining: AtomicBool::new(false),
             started: Instant::now(),
             recovery,
@@ -384,9 +388,9 @@ impl NodeHandle {
         self.inner.started.elapsed()
     }
 
-    /// Whether a tenant lives here, or has moved away from here.
+    /// Whether a tenant lives here, or has moved from here to another cell of this shard.
     pub fn has_tenant(&self, tenant: TenantId) -> bool {
-        self.inner.cell.knows(tenant)
+        self.inner.cell.knows(tenant) && !self.has_left(tenant)
     }
 
     /// Whether the node takes inputs from everybody: not draining, log writable.

@@ -104,15 +104,21 @@ pub(crate) fn opened_length(sealed: u64) -> Option<u64> {
     (parts > 0 && (short == 0 || short > TAG as u64)).then(|| parts - tags * TAG as u64)
 }
 
+/// A file's head that names the key with this number, and has no salt.
+pub(crate) fn head_naming(key: u64) -> [u8; FILE_HEAD] {
+    let mut head = [0; FILE_HEAD];
+    head[..8].copy_from_slice(FILE_MARK);
+    head[8..16].copy_from_slice(&KeyId::of(key).bytes());
+    head
+}
+
 /// The key of one file.
 pub(crate) struct FileKey(Secret);
 
 impl FileKey {
     /// A new file's, with the bytes that go before its parts.
     pub fn new(secret: &Secret, key: KeyId, salt: [u8; 16]) -> (Self, [u8; FILE_HEAD]) {
-        let mut head = [0; FILE_HEAD];
-        head[..8].copy_from_slice(FILE_MARK);
-        head[8..16].copy_from_slice(&key.bytes());
+        let mut head = head_naming(key.number());
         head[16..].copy_from_slice(&salt);
         (Self::derived(secret, &salt), head)
     }

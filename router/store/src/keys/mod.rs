@@ -17,14 +17,14 @@
 //! Drive it: [`Keys::open`], [`Keys::erase`]. It refuses to know the log, tokens and who may erase whom.
 
 mod cache;
-mod expiry;
+pub(crate) mod expiry;
 mod files;
 mod form;
 mod index;
 mod listing;
 mod ranges;
 pub(crate) mod records;
-mod shared;
+pub(crate) mod shared;
 mod slots;
 mod table;
 #[cfg(test)]
@@ -36,7 +36,7 @@ pub use form::{MARK, OVERHEAD};
 pub use listing::Listing;
 pub use slots::{FILE_SLOTS, KeysError, SLOT_BYTES};
 
-pub(crate) use form::{FILE_HEAD, FileKey, PART, SEALED_PART, opened_length};
+pub(crate) use form::{FILE_HEAD, FileKey, PART, SEALED_PART, head_naming, opened_length};
 #[doc(hidden)]
 pub use {
     ranges::{KeyRange, RangeSummary},

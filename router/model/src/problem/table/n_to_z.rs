@@ -309,7 +309,10 @@ pub(super) const ROWS: &[ProblemType] = &[
         "too-many-tokens",
         507,
         ["Too many tokens", "令牌过多"],
-        ["A node holds at most 1,024 valid API tokens.", "本节点最多保留 1,024 个有效 API 令牌。"],
+        [
+            "A tenant has at most `api_tokens_max` valid API tokens, 1,024 by default.",
+            "每个租户最多保留 `api_tokens_max` 个有效 API 令牌，默认 1,024 个。",
+        ],
         ["Revoke unused tokens.", "请撤销不再使用的令牌。"],
     ),
     row(
@@ -509,5 +512,12 @@ pub(super) const ROWS: &[ProblemType] = &[
         ["The password is too easy to guess", "密码过于简单"],
         ["It is a common password, a simple pattern or close to the login.", "该密码很常见、规律简单，或与登录名相近。"],
         ["Choose another, such as three unrelated words.", "请换一个，例如三个互不相关的词。"],
+    ),
+    row(
+        "wrong-region",
+        421,
+        ["This service is at another address", "该服务位于另一个地址"],
+        ["The tenant's data stays in another region. Nothing was done.", "该租户的数据只保存在另一个区域。请求未被执行。"],
+        ["Send the request to the address in `location`.", "请将请求发往 `location` 给出的地址。"],
     ),
 ];
