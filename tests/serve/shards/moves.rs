@@ -148,6 +148,38 @@ mod nightly {
         assert_eq!(stand.get("s2a", MOVE)["phase"], "settled");
     }
 
+    #[test]
+    fn rebalancing_moves_one_of_two_busy_tenants_which_can_then_be_deleted() {
+        let server = Postgres::new();
+        let mut plan = super::plan(&server, &[1, 1], 0);
+        plan.more.push_str("[[tenant]]\nid = 3\npolicy = 'policy.toml'\n[[tenant.inbox]]\nname = 'shop3'\naccount = 1\n");
+        let stand = Stand::start(plan);
+        stand.until("tenant 3", || stand.ask("s1a", "GET", "/v1/tenants/3/policy", &Value::Null).status == 200);
+        assert!(cluster(&stand, "s2a", "rebalance").ends(0, &[]).out.contains("no move"));
+        for (tenant, customer) in [1, 3].into_iter().flat_map(|tenant| (0..10).map(move |customer| (tenant, customer))) {
+            ok(&stand, "s1a", "POST", &format!("{tenant}/contacts"), &json!({ "account": 1, "customer": format!("c{customer}") }));
+        }
+        let shards = || [1, 3].map(|tenant| ok(&stand, "s1a", "GET", &format!("{tenant}/move"), &Value::Null)["shard"].clone());
+        assert!(cluster(&stand, "s2a", "rebalance").ends(0, &[]).out.contains("add --apply"));
+        assert_eq!(shards(), [1, 1]);
+        cluster(&stand, "s2a", "rebalance --apply").ends(0, &[]);
+        let moved = if shards() == [2, 1] { 1 } else { 3 };
+        assert_eq!(shards().iter().filter(|shard| **shard == 2).count(), 1);
+
+        ok(
+            &stand,
+            "s1a",
+            "POST",
+            &format!("{moved}/webhooks"),
+            &json!({ "url": format!("http://{}/", tidegate_harness::lease_address()), "paused": true }),
+        );
+        ok(&stand, "s1a", "DELETE", &moved.to_string(), &json!({}));
+        let rows = format!("SELECT count(*) FROM contact WHERE tenant = {moved}");
+        let path = format!("/v1/tenants/{moved}/deletion");
+        stand.until("the deletion to end", || stand.ask("s1a", "GET", &path, &Value::Null).text.contains("\"deleted\""));
+        assert_eq!(server.query(&rows), "0");
+    }
+
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_move_ends_whole_whichever_leader_is_killed_after_whichever_step() {
         let server = block_in_place(Postgres::new);
