@@ -67,7 +67,9 @@ fn placement(entry: Entry) -> Placement {
 
 impl OtherShards {
     fn is_reachable(&self, shard: &Shard) -> bool {
-        shard.id == self.own || shard.nodes.iter().any(|node| self.shards.is_connected(*node))
+        // A connection outlives its node for a while.
+        let is_heard = |node: NodeId| self.shards.report(node).is_none_or(|(_, age)| age < SILENCE);
+        shard.id == self.own || shard.nodes.iter().any(|node| self.shards.is_connected(*node) && is_heard(*node))
     }
 
     fn node_status(&self, node: &Node) -> Value {

@@ -141,3 +141,39 @@ fn deletes_a_tenant_everywhere(stand: &Stand) {
     }
     stand.ok("s2a", "PUT", "/v1/tenants/8/resources/inbox/wanted", &json!({ "settings": {} }));
 }
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    fn a_shard_that_was_down_learns_of_deletions_and_revocations_and_a_tenant_keeps_its_region() {
+        let mut stand = Stand::start(Plan { regions: vec!["us", "eu"], edge_regions: vec!["us"], ..Plan::of(&[3, 1], 1) });
+        let created = stand.ok("e1", "PUT", "/v1/tenants/7", &json!({ "size": "small", "region": "eu", "template": "help-desk" }));
+        assert_eq!(json!([created["shard"], created["region"]]), json!([2, "eu"]));
+        stand.ask("e1", "PUT", "/v1/tenants/7", &json!({ "region": "us" })).problem(422, "bad-field");
+        stand.ok("e1", "PUT", "/v1/tenants/8", &json!({ "size": "small", "region": "us" }));
+        stand.ok("e1", "PUT", "/v1/tenants/8/users/ada", &json!({ "role": "admin" }));
+        let users = |stand: &Stand| columns(&stand.get("s2a", "/v1/users")["users"], &["login"]);
+        assert_eq!(users(&stand), json!([["ada"]]));
+        let viewer = stand.ok("e1", "POST", "/v1/tokens", &json!({ "name": "viewer", "role": "viewer" }));
+        let (token, revoke) = (text(&viewer["token"]), format!("/v1/tokens/{}", text(&viewer["id"])));
+        ok_as(&stand, ("s2a", token), "GET", "/v1/tenants", &Value::Null);
+
+        stand.kill("s2a");
+        stand.until("shard 2 to be missed", || stand.get("e1", "/v1/status")["shards"][1]["state"] == "silent");
+        stand.ask("e1", "PUT", "/v1/tenants/9", &json!({ "size": "small", "region": "eu" })).problem(503, "busy");
+        assert_eq!(stand.ok("e1", "PUT", "/v1/tenants/9", &json!({ "size": "small" }))["shard"], 1);
+        stand.ask("e1", "DELETE", &revoke, &Value::Null).problem(503, "busy");
+        ask_as(&stand, ("s1a", token), "GET", "/v1/tenants", &Value::Null).problem(401, "unauthorised");
+        stand.ok("e1", "DELETE", "/v1/tenants/8", &Value::Null);
+        let progress = |stand: &Stand| stand.get("e1", "/v1/tenants/8/deletion");
+        stand.until("shard 1 to remove the tenant", || progress(&stand)["waiting_for"] == json!(["s2a"]));
+        assert_eq!(progress(&stand)["state"], "deleting");
+
+        stand.restart("s2a");
+        ask_as(&stand, ("s2a", token), "GET", "/v1/tenants", &Value::Null).problem(401, "unauthorised");
+        stand.until("the deletion", || progress(&stand)["state"] == "deleted");
+        assert_eq!(users(&stand), json!([]));
+        stand.until("the revocation to be confirmed", || stand.ask("e1", "DELETE", &revoke, &Value::Null).status == 200);
+    }
+}
