@@ -10,5 +10,5 @@ mod isolation;
 mod large;
 mod moves;
 mod remote;
-mod stand;
+pub(crate) mod stand;
 mod upgrade;

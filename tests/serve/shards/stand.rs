@@ -14,55 +14,55 @@ use tidegate_channels::client::{DeskClient, WebClient};
 use tidegate_harness::lease_ports;
 
 /// The token of an administrator of all tenants.
-pub(super) const ADMIN: &str = "the-administrators-token-of-the-test-stand";
+pub(crate) const ADMIN: &str = "the-administrators-token-of-the-test-stand";
 
 /// What a stand is made of. The texts are TOML, and the same on every node.
 #[derive(Clone, Default)]
-pub(super) struct Plan {
+pub(crate) struct Plan {
     /// The number of nodes of each shard.
-    pub(super) shards: Vec<usize>,
-    pub(super) edges: usize,
+    pub(crate) shards: Vec<usize>,
+    pub(crate) edges: usize,
     /// Cells of each shard; 0 means one.
-    pub(super) cells: u32,
+    pub(crate) cells: u32,
     /// The region of each shard and its tenant. A shard with one has its first node's address as `public_url`.
-    pub(super) regions: Vec<&'static str>,
+    pub(crate) regions: Vec<&'static str>,
     /// The region of each edge.
-    pub(super) edge_regions: Vec<&'static str>,
+    pub(crate) edge_regions: Vec<&'static str>,
     /// Goes after a tenant's own tables, as `[[tenant.wechat]]` does.
-    pub(super) tenants: BTreeMap<u32, String>,
+    pub(crate) tenants: BTreeMap<u32, String>,
     /// Goes at the end, as `[history]` or a further `[[tenant]]` does.
-    pub(super) more: String,
+    pub(crate) more: String,
     /// Files beside the configurations, by name.
-    pub(super) beside: Vec<(String, String)>,
+    pub(crate) beside: Vec<(String, String)>,
 }
 
 impl Plan {
     /// Shards with so many nodes each, and so many edges.
-    pub(super) fn of(shards: &[usize], edges: usize) -> Self {
+    pub(crate) fn of(shards: &[usize], edges: usize) -> Self {
         Self { shards: shards.to_vec(), edges, ..Self::default() }
     }
 }
 
 /// The nodes and their directory.
-pub(super) struct Stand {
+pub(crate) struct Stand {
     running: BTreeMap<String, Node>,
     /// The port and key of every node that was ever listed.
     known: BTreeMap<String, (u16, String)>,
     /// Change it and call [`Self::write`] for another configuration.
-    pub(super) plan: Plan,
+    pub(crate) plan: Plan,
     dir: tempfile::TempDir,
 }
 
 impl Stand {
     /// Starts all nodes, and returns once each is ready and every shard has its tenant.
-    pub(super) fn start(plan: Plan) -> Self {
+    pub(crate) fn start(plan: Plan) -> Self {
         let mut stand = Self::written(plan);
         stand.start_missing();
         stand
     }
 
     /// Writes the files and starts nothing.
-    pub(super) fn written(plan: Plan) -> Self {
+    pub(crate) fn written(plan: Plan) -> Self {
         let dir = tempfile::tempdir().expect("a temporary directory");
         let mut stand = Self { running: BTreeMap::new(), known: BTreeMap::new(), plan, dir };
         let policy = tidegate_server::config::EXAMPLE_POLICY;
@@ -74,12 +74,12 @@ impl Stand {
     }
 
     /// The names of a shard's nodes.
-    pub(super) fn nodes_of(&self, shard: u32) -> Vec<String> {
+    pub(crate) fn nodes_of(&self, shard: u32) -> Vec<String> {
         ('a'..='z').take(self.plan.shards[shard as usize - 1]).map(|letter| format!("s{shard}{letter}")).collect()
     }
 
     /// The names of all listed nodes, the edges last.
-    pub(super) fn names(&self) -> Vec<String> {
+    pub(crate) fn names(&self) -> Vec<String> {
         let edges = (1..=self.plan.edges).map(|edge| format!("e{edge}"));
         self.shards().flat_map(|shard| self.nodes_of(shard)).chain(edges).collect()
     }
@@ -89,17 +89,17 @@ impl Stand {
     }
 
     /// A file beside the configurations: `NAME.toml` is a node's own, and `NAME` its data directory.
-    pub(super) fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.dir.path().join(name)
     }
 
     /// `127.0.0.1:PORT` of a node, for HTTP and for the other nodes. It is known before the node starts.
-    pub(super) fn address(&self, name: &str) -> String {
+    pub(crate) fn address(&self, name: &str) -> String {
         format!("127.0.0.1:{}", self.known[name].0)
     }
 
     /// Writes every node's configuration from the plan.
-    pub(super) fn write(&mut self) {
+    pub(crate) fn write(&mut self) {
         let dir = self.dir.path().to_str().expect("UTF-8").to_owned();
         for name in self.names() {
             self.known.entry(name).or_insert_with_key(|name| {
@@ -159,12 +159,12 @@ impl Stand {
     }
 
     /// How a node is started.
-    pub(super) fn serve(&self, name: &str) -> Serve {
+    pub(crate) fn serve(&self, name: &str) -> Serve {
         Serve::at(&self.path(name), &self.address(name)).arg("-c").arg(self.path(&format!("{name}.toml")))
     }
 
     /// Starts nodes at once, each by its own command, and does not wait until they are ready.
-    pub(super) fn launch(&mut self, nodes: Vec<(String, Serve)>) {
+    pub(crate) fn launch(&mut self, nodes: Vec<(String, Serve)>) {
         let starting: Vec<_> = nodes.into_iter().map(|(name, serve)| (name, std::thread::spawn(move || serve.start()))).collect();
         for (name, node) in starting {
             self.running.insert(name, node.join().expect("it starts"));
@@ -172,7 +172,7 @@ impl Stand {
     }
 
     /// Starts every listed node that does not run, and waits until all serve.
-    pub(super) fn start_missing(&mut self) {
+    pub(crate) fn start_missing(&mut self) {
         let missing = self.names().into_iter().filter(|name| !self.running.contains_key(name));
         self.launch(missing.map(|name| (name.clone(), self.serve(&name))).collect());
         self.running.keys().for_each(|name| self.until_ready(name));
@@ -185,13 +185,13 @@ impl Stand {
     }
 
     /// Starts one node again, and waits until it is ready.
-    pub(super) fn restart(&mut self, name: &str) {
+    pub(crate) fn restart(&mut self, name: &str) {
         self.launch(vec![(name.to_owned(), self.serve(name))]);
         self.until_ready(name);
     }
 
     /// Writes the plan, has the running nodes read it, and starts the new ones.
-    pub(super) fn grow(&mut self, change: impl FnOnce(&mut Plan)) {
+    pub(crate) fn grow(&mut self, change: impl FnOnce(&mut Plan)) {
         change(&mut self.plan);
         self.write();
         self.running.values().for_each(|node| signal("HUP", &node.pid()));
@@ -200,31 +200,31 @@ impl Stand {
 
     /// A running node.
     #[track_caller]
-    pub(super) fn node(&self, name: &str) -> &Node {
+    pub(crate) fn node(&self, name: &str) -> &Node {
         self.running.get(name).unwrap_or_else(|| panic!("{name} does not run"))
     }
 
     /// Takes a running node out of the stand, to end it in some way.
     #[track_caller]
-    pub(super) fn take(&mut self, name: &str) -> Node {
+    pub(crate) fn take(&mut self, name: &str) -> Node {
         self.running.remove(name).unwrap_or_else(|| panic!("{name} does not run"))
     }
 
     /// `kill -9`.
     #[track_caller]
-    pub(super) fn kill(&mut self, name: &str) {
+    pub(crate) fn kill(&mut self, name: &str) {
         self.take(name).kill();
     }
 
     /// An administrator's request to a node; a null body is none.
-    pub(super) fn ask(&self, name: &str, method: &str, path: &str, body: &Value) -> Answer {
+    pub(crate) fn ask(&self, name: &str, method: &str, path: &str, body: &Value) -> Answer {
         let (kind, body) = if body.is_null() { ("", String::new()) } else { ("application/json", body.to_string()) };
         self.node(name).admin_request(method, path, ADMIN, kind, &body)
     }
 
     /// The same, which must succeed.
     #[track_caller]
-    pub(super) fn ok(&self, name: &str, method: &str, path: &str, body: &Value) -> Value {
+    pub(crate) fn ok(&self, name: &str, method: &str, path: &str, body: &Value) -> Value {
         let answer = self.ask(name, method, path, body);
         assert!((200..300).contains(&answer.status), "{method} {path} at {name}: {} {}", answer.status, answer.text);
         if answer.text.is_empty() { Value::Null } else { answer.json() }
@@ -232,13 +232,13 @@ impl Stand {
 
     /// A GET that must succeed.
     #[track_caller]
-    pub(super) fn get(&self, name: &str, path: &str) -> Value {
+    pub(crate) fn get(&self, name: &str, path: &str) -> Value {
         self.ok(name, "GET", path, &Value::Null)
     }
 
     /// Waits until something holds.
     #[track_caller]
-    pub(super) fn until(&self, what: &str, mut holds: impl FnMut() -> bool) {
+    pub(crate) fn until(&self, what: &str, mut holds: impl FnMut() -> bool) {
         let began = Instant::now();
         while !holds() {
             assert!(began.elapsed() < PATIENCE, "waited in vain for {what}; running: {:?}", self.running.keys());
@@ -253,7 +253,7 @@ impl Stand {
 
     /// The node that leads a shard's first cell, once one does.
     #[track_caller]
-    pub(super) fn leader(&self, shard: u32) -> String {
+    pub(crate) fn leader(&self, shard: u32) -> String {
         let leads = |name: &String| {
             let status = self.get(name, "/v1/status");
             status["ready"] == true && status["cluster"]["node"] == status["cluster"]["leader"]
@@ -267,12 +267,12 @@ impl Stand {
     }
 
     /// A new customer of a tenant's inbox, connected to a node.
-    pub(super) async fn customer(&self, name: &str, tenant: u32) -> WebClient {
+    pub(crate) async fn customer(&self, name: &str, tenant: u32) -> WebClient {
         self.node(name).customer_of(&format!("shop{tenant}")).await
     }
 
     /// An agent's desk, connected to a node, signed in and ready.
-    pub(super) async fn desk(&self, name: &str, tenant: u32, seat: u64) -> DeskClient {
+    pub(crate) async fn desk(&self, name: &str, tenant: u32, seat: u64) -> DeskClient {
         let made = self.ok(name, "POST", &format!("/v1/tenants/{tenant}/seats/{seat}/token"), &json!({}));
         let token = made["token"].as_str().expect("a token");
         let mut desk = DeskClient::sign_in(&self.node(name).base(), token).await.expect("signed in");
