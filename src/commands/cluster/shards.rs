@@ -39,7 +39,7 @@ pub(super) fn lines(status: &Value, lang: Lang) -> Vec<String> {
 fn node_line(node: &Value, lang: Lang) -> String {
     let state = match node["silent_ms"].as_u64() {
         None => lang.say("never seen", "从未联系上").to_owned(),
-        Some(ms) if ms > 2_000 => format!("{} {} s", lang.say("silent for", "失联"), ms / 1_000),
+        Some(ms) if ms >= 3_000 => format!("{} {} s", lang.say("silent for", "失联"), ms / 1_000),
         Some(_) if node["ready"] == true => lang.say("ready", "就绪").to_owned(),
         Some(_) => lang.say("not ready", "未就绪").to_owned(),
     };
