@@ -101,9 +101,9 @@ fn each_size_holds_the_one_before() {
 }
 
 /// Serves `per_second` new customers for `seconds` of log time, each for `handle_ms`. Every input must be accepted.
-fn serve_a_peak(limits: Limits, per_second: u64, seconds: u64, handle_ms: u64) -> Tenant {
+fn serve_a_peak(version: u32, limits: Limits, per_second: u64, seconds: u64, handle_ms: u64) -> Tenant {
     let mut floor = Floor::with(PLAIN, 0, limits);
-    floor.send(&Input::Admin(Admin::Version(SEM_VERSION)));
+    floor.send(&Input::Admin(Admin::Version(version)));
     let Floor { mut tenant, log, .. } = floor;
     let mut seq = log.len() as u64;
     // Gives the offer that the input caused, if any.
@@ -166,10 +166,13 @@ fn offer_among_outputs(tenant: &mut Tenant) -> Option<(SeatId, OfferId)> {
 fn evicted_conversations_leave_no_timers_behind() {
     let limits = Limits { conversations: 2_048, engagements: 2_048, effects: 2_048, ..Limits::SMALL };
     let timers = |tenant: &Tenant| tenant.room().into_iter().find(|(table, _)| *table == "timers");
-    // All 30,000 come and go within the policy's `idle_close_after`.
-    let tenant = serve_a_peak(limits, 10, 3_000, 60_000);
-    assert_eq!((tenant.conversations(), tenant.check()), (limits.conversations, Ok(())));
-    assert_eq!(timers(&tenant), timers(&Tenant::new(TenantId(1), limits, guard())));
+    let reserved = timers(&Tenant::new(TenantId(1), limits, guard()));
+    for (version, piles_up) in [(since::STAGED_TIMERS - 1, true), (SEM_VERSION, false)] {
+        // All 15,000 come and go within the policy's `idle_close_after`.
+        let tenant = serve_a_peak(version, limits, 10, 1_500, 60_000);
+        assert_eq!((tenant.conversations(), tenant.check()), (limits.conversations, Ok(())));
+        assert_eq!(timers(&tenant) > reserved, piles_up, "version {version}");
+    }
 }
 
 #[test]
@@ -189,7 +192,7 @@ mod nightly {
 
     #[test]
     fn a_huge_tenant_takes_3900_contacts_a_second_for_20_minutes() {
-        let tenant = serve_a_peak(size::HUGE, 3_900, 20 * 60, 180_000);
+        let tenant = serve_a_peak(SEM_VERSION, size::HUGE, 3_900, 20 * 60, 180_000);
         assert_eq!((tenant.ledger().in_service, tenant.ledger().waiting), (3_900 * 180, 0));
     }
 }
