@@ -176,7 +176,7 @@ mod nightly {
         ok(&stand, "s1a", "DELETE", &moved.to_string(), &json!({}));
         let rows = format!("SELECT count(*) FROM contact WHERE tenant = {moved}");
         let path = format!("/v1/tenants/{moved}/deletion");
-        stand.until("the deletion to end", || stand.ask("s1a", "GET", &path, &Value::Null).text.contains("\"deleted\""));
+        stand.until("the deletion to end", || stand.ask("s1a", "GET", &path, &Value::Null).json()["state"] == "deleted");
         assert_eq!(server.query(&rows), "0");
     }
 
