@@ -89,8 +89,8 @@ mod nightly {
         }
     }
 
-    /// Contacts a second that so many shards of one node serve, each addressed directly.
-    async fn capacity(quotas: &[Quota]) -> f64 {
+    /// Contacts a second that so many shards of one node serve. Customers connect to their own shard, or evenly to all.
+    async fn capacity(quotas: &[Quota], is_direct: bool) -> f64 {
         let agent =
             |seat| format!("[[tenant.agent]]\nseat = {seat}\nname = 'A{seat}'\nskills = {{ sales = 8, support = 8 }}\nunits = 3\n");
         let tenants = (1..).zip(quotas).map(|(tenant, _)| (tenant, (3..=AGENTS).map(agent).collect())).collect();
@@ -107,8 +107,9 @@ mod nightly {
                 });
             }
             fs::write(quota.0.join("cgroup.procs"), stand.node(&name).pid()).expect("the node joins its cgroup");
-            for _ in 0..CUSTOMERS {
-                clients.spawn(customer(stand.node(&name).base(), format!("shop{shard}"), Arc::clone(&served)));
+            for at in 0..CUSTOMERS {
+                let entry = if is_direct { name.clone() } else { format!("s{}a", at % quotas.len() + 1) };
+                clients.spawn(customer(stand.node(&entry).base(), format!("shop{shard}"), Arc::clone(&served)));
             }
         }
         run(&mut clients, WARM_UP).await;
@@ -140,8 +141,11 @@ mod nightly {
         let quotas: io::Result<Vec<_>> = (1..=4).map(Quota::new).collect();
         let quotas =
             quotas.unwrap_or_else(|error| tidegate_harness::skip(&format!("no cgroup with a CPU quota can be made: {error}")));
-        let (one, four) = (capacity(&quotas[..1]).await, capacity(&quotas).await);
+        let (one, four) = (capacity(&quotas[..1], true).await, capacity(&quotas, true).await);
+        let spread = capacity(&quotas, false).await;
         println!("contacts a second at a fifth of a core for each shard: one {one:.1}, four {four:.1}, {:.2} times", four / one);
+        println!("four, with customers at any node: {spread:.1}, {:.2} times", spread / one);
+        assert!(spread > one, "one shard served {one:.1} contacts a second, and four through any node {spread:.1}");
         assert!(one > 0.0 && four >= 3.0 * one, "one shard served {one:.1} contacts a second, and four {four:.1}");
     }
 }

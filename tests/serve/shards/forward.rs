@@ -87,7 +87,7 @@ async fn any_node_takes_another_shards_requests_mail_and_calls() {
     }
     let huge = request("GET", "/v1/tenants/2/queues").bearer(ADMIN).header("x-filler", &"x".repeat(100_000));
     assert_eq!(huge.send(&edge).expect("an answer").status, 431);
-    stand.ask("e1", "POST", "/v1/cells/1/lead", &json!({})).problem(404, "no-such-route");
+    stand.ask("e1", "POST", "/v1/cells/1/lead", &json!({})).problem(404, "unknown");
 
     // Larger than what is kept for a retry, and than a stream's window.
     let mut page = stand.customer("e1", 2).await;
