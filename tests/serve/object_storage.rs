@@ -13,7 +13,7 @@ fn section(endpoint: &str) -> String {
 
 fn add_storage(site: &Site, endpoint: &str) {
     std::fs::write(site.path("s3.secret"), SECRET_KEY).expect("written");
-    site.edit("tidegate.toml", "[[admin]]", &format!("{}[[admin]]", section(endpoint)));
+    site.edit("tidegate.toml", "\n[[admin]]", &format!("\n{}[[admin]]", section(endpoint)));
 }
 
 fn path(site: &Site, name: &str) -> String {

@@ -1,6 +1,7 @@
 //! Shards that share one PostgreSQL database.
 
-use super::stand::{Plan, Stand};
+use super::stand::{ADMIN, Plan, Stand};
+use crate::serve::resources::post;
 use crate::support::postgres::Postgres;
 use serde_json::{Value, json};
 
@@ -13,10 +14,13 @@ fn section(server: &Postgres) -> String {
 
 /// Contacts that end at once, of the customers `c1`, `c2` and so on. Tenant N is in shard N.
 fn add_contacts(stand: &Stand, tenant: u32, count: u64) {
-    let (node, path) = (format!("s{tenant}a"), format!("/v1/tenants/{tenant}/contacts"));
+    let (node, contacts) = (stand.node(&format!("s{tenant}a")), format!("tenants/{tenant}/contacts"));
     for id in 1..=count {
-        stand.ok(&node, "POST", &path, &json!({ "account": 1, "customer": format!("c{id}"), "reference": format!("order{id}") }));
-        stand.ok(&node, "POST", &format!("{path}/{id}/cancel"), &json!({ "reason": "x" }));
+        let new = json!({ "account": 1, "customer": format!("c{id}"), "reference": format!("order{id}") });
+        for (path, body) in [(contacts.clone(), new), (format!("{contacts}/{id}/cancel"), json!({ "reason": "x" }))] {
+            let answer = post(node, ADMIN, &path, body);
+            assert!(answer.status < 300, "{path}: {}", answer.text);
+        }
     }
 }
 
