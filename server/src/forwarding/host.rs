@@ -36,6 +36,7 @@ impl Forwarder {
         }
         let (mut streams, mut draining, mut connections) =
             (host_streams(self.shards.wire()), self.draining.subscribe(), JoinSet::new());
+        let _hosting = self.hosting.subscribe();
         let handler: Handler = Arc::new(move |request| Box::pin(Arc::clone(&self).answer(routes.clone(), request)));
         loop {
             tokio::select! {

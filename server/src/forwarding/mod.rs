@@ -52,6 +52,8 @@ pub(crate) struct Forwarder {
     arrivals: Mutex<HashMap<TenantId, (u32, Instant)>>,
     /// True once the node drains. Every request and connection that the drain waits for holds a receiver.
     draining: watch::Sender<bool>,
+    /// Has a receiver while other nodes' requests are answered here.
+    hosting: watch::Sender<()>,
     counts: Arc<Counts>,
 }
 
@@ -65,7 +67,15 @@ struct Counts {
 impl Forwarder {
     pub(crate) fn new(shards: Arc<Shards>, gauges: &Gauges) -> Arc<Self> {
         let (peers, topics, arrivals, counts) = Default::default();
-        let forwarder = Arc::new(Self { shards, peers, topics, arrivals, draining: watch::Sender::new(false), counts });
+        let forwarder = Arc::new(Self {
+            shards,
+            peers,
+            topics,
+            arrivals,
+            draining: watch::Sender::new(false),
+            hosting: watch::Sender::new(()),
+            counts,
+        });
         let export = |name, help, field: fn(&Counts) -> &AtomicU64| {
             let counts = Arc::clone(&forwarder.counts);
             gauges.export(name, help, move || field(&counts).load(Relaxed));
@@ -98,6 +108,13 @@ impl Forwarder {
     /// Takes no new request from other nodes, and ends the event streams between nodes. Their clients connect again.
     pub(crate) fn begin_drain(&self) {
         self.draining.send_replace(true);
+    }
+
+    /// Begins the drain, and waits until the requests from other nodes are answered. Their clients do not know that this node
+    /// stops, so call it while the cells still take inputs.
+    pub(crate) async fn finish_hosting(&self) {
+        self.begin_drain();
+        let _or_cut_later = tokio::time::timeout(DRAIN_WITHIN, self.hosting.closed()).await;
     }
 
     /// Waits for the requests between this node and others. The transport must still run.
