@@ -70,7 +70,8 @@ async fn a_cluster_gains_a_shard_and_each_outlives_the_other() {
     let token = text(&made["token"]);
     assert_eq!(shown(&stand, "s1a", &token), 200);
     stand.take("s2a").terminate();
-    stand.ok("s1a", "DELETE", &format!("/v1/tokens/{}", text(&made["id"])), &Value::Null);
+    let revoked = stand.ask("s1a", "DELETE", &format!("/v1/tokens/{}", text(&made["id"])), &Value::Null);
+    assert_eq!((revoked.status, shown(&stand, "s1a", &token)), (503, 401), "in force here, and not confirmed: {}", revoked.text);
     stand.ok("s1a", "DELETE", "/v1/users/sam", &Value::Null);
     soon("a message without shard 2", page.send_text("and here")).await;
     stand.restart("s2a");
