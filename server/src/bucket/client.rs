@@ -95,7 +95,11 @@ impl Client {
     fn wait<T>(&self, limit: Duration, request: impl Future<Output = object_store::Result<T>>) -> io::Result<T> {
         let runtime = self.runtime.as_ref().ok_or(io::ErrorKind::NotConnected)?;
         match runtime.block_on(async { tokio::time::timeout(limit, request).await }) {
-            Ok(answer) => Ok(answer?),
+            Ok(answer) => answer.map_err(|error| {
+                // Its text includes its causes, and the server's answer.
+                let text = error.to_string().replace(['\r', '\n'], " ");
+                io::Error::new(io::Error::from(error).kind(), text)
+            }),
             Err(_) => Err(io::Error::new(io::ErrorKind::TimedOut, format!("no answer within {} s", limit.as_secs()))),
         }
     }

@@ -100,8 +100,9 @@ pub(super) fn read_storage(base: &Path, settings: Option<&StorageSettings>, faul
     let text = std::fs::read_to_string(&path).map_err(|error| error.to_string());
     let secret_key = text.as_deref().unwrap_or("").trim_start_matches('\u{feff}').lines().next().unwrap_or("").trim().to_owned();
     if secret_key.is_empty() {
-        let why = text.err().unwrap_or_else(|| "it is empty".to_owned());
-        fault("secret_key_file", &format!("{}: {why}; write the secret access key on its first line", path.display()));
+        let why = text.err().map(|error| format!("{error}; ")).unwrap_or_default();
+        let remedy = "write the secret access key on its first line";
+        fault("secret_key_file", &format!("{}: {why}{remedy}", path.display()));
     }
     if !(1..=LOCAL_SECONDS_MAX).contains(&settings.local_seconds) {
         fault("local_seconds", &format!("must be 1 to {LOCAL_SECONDS_MAX} (seconds), found {}", settings.local_seconds));
