@@ -36,9 +36,9 @@ export const base = new URL(document.getElementById("page")?.dataset.page === "s
 export const linkBase = /^https?:[\w.~:/[\]-]{3,200}$/.test(base) ? base : undefined;
 
 /** Opens this page in the region that a problem names, and says whether it does. */
-export function followRegion(problem?: Problem, tenant?: number | null): boolean {
+export function followRegion(problem?: Problem, tenant?: number | null, token?: string): boolean {
   const region = regionOf(problem, base);
-  if (region) location.replace(pageIn(region, base, location.href, tenant));
+  if (region) location.replace(pageIn(region, base, location.href, tenant, token));
   return !!region;
 }
 

@@ -14,4 +14,5 @@ test("the page keeps its place, and takes the tenant on screen along", () => {
   const region = "https://eu.example.com/support/";
   expect(pageIn(region, OWN, `${OWN}chat/?inbox=shop#identity=a.b.c`)).toBe(`${region}chat/?inbox=shop#identity=a.b.c`);
   expect(pageIn(region, OWN, `${OWN}console/?tenant=1&lang=zh#/reports`, 7)).toBe(`${region}console/?tenant=7&lang=zh#/reports`);
+  expect(pageIn(region, OWN, `${OWN}desk/`, 7, "a.b.c")).toBe(`${region}desk/?tenant=7#token=a.b.c`);
 });

@@ -9,9 +9,10 @@ export function regionOf(problem: Record<string, unknown> | undefined, own: stri
   return other === own ? undefined : other;
 }
 
-/** The page at `href`, which is below `own`, in the other region. The tenant on screen goes with it, since storage does not. */
-export function pageIn(region: string, own: string, href: string, tenant?: number | null): string {
+/** The page at `href`, which is below `own`, in the other region. Storage stays behind, so the tenant and a link's token go in the address. */
+export function pageIn(region: string, own: string, href: string, tenant?: number | null, token?: string): string {
   const page = new URL(region + href.slice(own.length));
   if (tenant) page.searchParams.set("tenant", String(tenant));
+  if (token) page.hash = `token=${encodeURIComponent(token)}`;
   return page.href;
 }

@@ -3,6 +3,7 @@
 import { signal } from "@preact/signals";
 import { browserStore } from "../lib/storage";
 import { client, followRegion, type Problem, type Schemas } from "./client";
+import { savedSignIn } from "./saved";
 
 export interface Grant {
   token: string;
@@ -24,7 +25,10 @@ export const refusedToken = signal<string | null>(null);
 
 /** Only the tenant on screen decides the region. Somebody with tenants in two regions would otherwise be sent back and forth. */
 export function followTenant(problem: Problem | undefined, id: number | null | undefined): boolean {
-  return id === tenant.peek() && followRegion(problem, id);
+  if (id !== tenant.peek() || problem?.status !== 421) return false;
+  // Whoever came by a link has no password to sign in with again.
+  const saved = savedSignIn();
+  return followRegion(problem, id, saved?.isLink ? (saved.staff ?? saved.desk) : undefined);
 }
 
 export const staff = client(
