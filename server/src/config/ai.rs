@@ -65,7 +65,11 @@ pub(crate) fn check(ai: &Ai, check: &mut Check<'_>) -> Option<AiConfig> {
         check.error("name", format!("must be 1 to {NAME_BYTES_MAX} bytes"));
     }
     if !(1..=SLOTS_MAX).contains(&ai.slots) {
-        check.error("slots", format!("must be 1 to {SLOTS_MAX}, found {}; raise `seats` for more", ai.slots));
+        let another = if check.is_confined() { "AI agent" } else { "[[tenant.ai]]" };
+        check.error(
+            "slots",
+            format!("must be 1 to {SLOTS_MAX}, found {}; raise `seats` for more, or add another {another}", ai.slots),
+        );
     }
     let seats = ai.seats.unwrap_or(1);
     if !(1..=SEATS_MAX).contains(&seats) {
