@@ -47,6 +47,15 @@ mod nightly {
         field.and_then(|kib| kib.parse().ok()).expect("its resident memory")
     }
 
+    /// The CPU time of the history's writing thread, without the threads that hash words for it.
+    fn writer_time() -> Duration {
+        let threads = fs::read_dir("/proc/self/task").expect("threads").flatten().map(|thread| thread.path());
+        let writers =
+            threads.filter(|thread| fs::read_to_string(thread.join("comm")).is_ok_and(|name| name.trim_end() == "history"));
+        let time_ns = |thread: &Path| fs::read_to_string(thread.join("schedstat")).ok()?.split(' ').next()?.parse::<u64>().ok();
+        Duration::from_nanos(writers.filter_map(|thread| time_ns(&thread)).sum())
+    }
+
     /// Ids are hashes, as those of the channels are.
     fn ids(customer: u64) -> (ConversationId, CustomerId) {
         let hash = *blake3::hash(&customer.to_le_bytes()).as_bytes();
@@ -109,7 +118,8 @@ mod nightly {
             runtime.block_on(wave.for_each_concurrent(AT_ONCE, |number| visit(node, number)));
             wait_for_history(4 * WAVE);
             if (first + WAVE).is_multiple_of(total / 10) {
-                println!("{} customers: {} KiB after {:?}", first + WAVE, resident_kib("self"), began.elapsed());
+                let (kib, took, writer) = (resident_kib("self"), began.elapsed(), writer_time());
+                println!("{} customers: {kib} KiB after {took:?}; the history's writer has run for {writer:?}", first + WAVE);
             }
         }
         let open = || runtime.block_on(node.query(TENANT, |machine| machine.conversations())).expect("an answer");

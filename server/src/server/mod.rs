@@ -471,7 +471,9 @@ impl Server {
         for review in self.reviews {
             review.stop().await;
         }
-        self.forwarder.iter().for_each(|forwarder| forwarder.begin_drain());
+        if let Some(forwarder) = &self.forwarder {
+            forwarder.finish_hosting().await;
+        }
         self.cells.begin_drain();
         self.channels.drain().await;
         let _ = self.stop.send(());
