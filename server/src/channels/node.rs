@@ -1,6 +1,5 @@
 //! The node as channels that hold calls see it.
 
-use crate::forwarding::Forwarder;
 use std::sync::Arc;
 use tidegate_channels::internal::{Node, OtherShards};
 use tidegate_core::Tenant;
@@ -21,7 +20,7 @@ pub struct ThisNode {
     pub transport: Option<Arc<dyn Transport>>,
     /// See [`Node::caught_up`].
     pub caught_up: watch::Receiver<bool>,
-    pub forwarder: Option<Arc<Forwarder>>,
+    pub other_shards: Option<Arc<dyn OtherShards>>,
 }
 
 /// Where the account's usual queue asks an AI agent first: a queue without one that the agent serves, best one with the same steps.
@@ -126,6 +125,6 @@ impl Node for ThisNode {
     }
 
     fn other_shards(&self) -> Option<Arc<dyn OtherShards>> {
-        self.forwarder.clone().map(|forwarder| forwarder as _)
+        self.other_shards.clone()
     }
 }

@@ -147,3 +147,79 @@ fn another_region_names_the_right_address_and_carries_no_content() {
     stand.ok("s1a", "POST", "/v1/tenants/2/suspend", &json!({}));
     stand.node("e1").admin_request("GET", "/v1/desk/conversations", &desk, "", "").problem(403, "tenant-suspended");
 }
+
+mod nightly {
+    use super::{POST_TOKEN, letter, plan};
+    use crate::serve::shards::stand::{ADMIN, Plan, Stand};
+    use crate::serve::talk::{meet, soon};
+    use std::net::{SocketAddr, UdpSocket};
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicU64, Ordering};
+    use std::time::{Duration, Instant};
+
+    const MEASURED: Duration = Duration::from_secs(10);
+
+    /// Puts a relay between the only two nodes, and gives its count of bytes. The relay ends with that count.
+    fn count_bytes(stand: &Stand) -> Arc<AtomicU64> {
+        let relay = UdpSocket::bind("127.0.0.1:0").expect("a port");
+        relay.set_read_timeout(Some(Duration::from_millis(100))).expect("a limit");
+        for (own, other) in [("s1a", "s2a"), ("s2a", "s1a")] {
+            let (file, listed) = (stand.path(&format!("{own}.toml")), format!("address = '{}'", stand.address(other)));
+            let text = std::fs::read_to_string(&file).expect("read");
+            assert!(text.contains(&listed), "{text}");
+            let text = text.replace(&listed, &format!("address = '{}'", relay.local_addr().expect("bound")));
+            std::fs::write(file, text).expect("written");
+        }
+        let [one, two]: [SocketAddr; 2] = ["s1a", "s2a"].map(|name| stand.address(name).parse().expect("an address"));
+        let bytes = Arc::new(AtomicU64::new(0));
+        let counted = Arc::downgrade(&bytes);
+        std::thread::spawn(move || {
+            let mut datagram = vec![0; 65_536];
+            while let Some(counted) = counted.upgrade() {
+                if let Ok((length, from)) = relay.recv_from(&mut datagram) {
+                    counted.fetch_add(length as u64, Ordering::Relaxed);
+                    drop(relay.send_to(&datagram[..length], if from == one { two } else { one }));
+                }
+            }
+        });
+        bytes
+    }
+
+    #[tokio::test]
+    async fn bytes_between_regions_do_not_grow_with_load() {
+        let mut stand = Stand::written(Plan { regions: vec!["cn", "eu"], ..plan(0) });
+        let bytes = count_bytes(&stand);
+        stand.start_missing();
+        let mut desk = stand.desk("s2a", 2, 1).await;
+        // Paces: the start's exchanges end, and then the idle rate is measured.
+        tokio::time::sleep(MEASURED / 2).await;
+        bytes.store(0, Ordering::Relaxed);
+        // Paces: as above.
+        tokio::time::sleep(MEASURED).await;
+        let idle = bytes.swap(0, Ordering::Relaxed) as f64 / MEASURED.as_secs_f64();
+
+        let (began, text, mut contacts) = (Instant::now(), "Where is my parcel? ".repeat(150), 0_u32);
+        while began.elapsed() < MEASURED {
+            let mut page = stand.customer("s2a", 2).await;
+            let claim = meet(&mut page, &mut desk).await;
+            soon("a message", page.send_text(&text)).await;
+            soon("the end", desk.end(&claim.claim)).await;
+            // The example policy may have no wrap-up for this queue.
+            drop(desk.wrap_up(&claim.claim, "done").await);
+            let mail = letter(&contacts.to_string()) + &text;
+            for (method, path, token, body) in
+                [("POST", "/v1/mail/mail2", POST_TOKEN, mail.as_str()), ("GET", "/v1/tenants/2/conversations", ADMIN, "")]
+            {
+                stand.node("s1a").admin_request(method, path, token, "", body).problem(421, "wrong-region");
+            }
+            contacts += 1;
+            // Paces: the contacts, to stay within a desk's rate.
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+        let seconds = began.elapsed().as_secs_f64();
+        let (loaded, content) = (bytes.load(Ordering::Relaxed) as f64 / seconds, f64::from(contacts) * text.len() as f64 / seconds);
+        println!("bytes a second between the regions: {idle:.0} when idle, {loaded:.0} with {content:.0} of messages in one");
+        assert!(idle > 0.0 && content > idle / 2.0, "too little load to tell: {content:.0} bytes a second, {idle:.0} when idle");
+        assert!(loaded <= idle * 1.2, "{loaded:.0} bytes a second under load, {idle:.0} when idle");
+    }
+}
