@@ -290,3 +290,14 @@ impl Table {
         self.rows.get(&tenant).is_some_and(|row| row.entry.state == State::Deleted)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rows_and_the_shards_mark_keep_their_stored_form() {
+        assert_eq!(row_name(TenantId(7)), Name { tenant: TenantId(0), of: 70 << 120 | 7 });
+        assert_eq!((OwnShard::KIND, serde_json::to_string(&OwnShard(ShardId(2))).expect("JSON").as_str()), (71, "2"));
+    }
+}

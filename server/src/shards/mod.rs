@@ -5,6 +5,8 @@
 
 mod directory;
 mod exchange;
+#[cfg(test)]
+mod golden_tests;
 mod messages;
 mod rows;
 mod sets;
