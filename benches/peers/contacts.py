@@ -17,9 +17,10 @@ import socket
 import subprocess
 import tempfile
 import time
+import urllib.error
 import urllib.request
 from collections import defaultdict
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from statistics import median
 from typing import Any
@@ -65,6 +66,8 @@ class Run(ExitStack):
         self.dir = Path(self.enter_context(tempfile.TemporaryDirectory()))
         self.pids: list[int] = []
         self.addresses: list[str] = []
+        # The addresses of the edges, whose processes follow the data nodes' in `pids`.
+        self.edges: list[str] = []
         self.agents = ["floor"] * AGENTS["shop"]
         self.token = ""
 
@@ -87,9 +90,10 @@ class Run(ExitStack):
         floor = self.spawn(SERVER_CORE, TARGET / "release/floor", self.dir / "floor.log")
         self.pids, self.addresses = [floor.pid], [self.line(floor)]
 
-    def start_nodes(self, binary: str, count: int, settings: str = "") -> None:
+    def start_nodes(self, binary: str, count: int, settings: str = "", edges: int = 0, cores: str = SERVER_CORE) -> None:
         site, nodes = self.dir / "site", []
-        subprocess.run([binary, "cluster", "init", site, "--port", str(free_ports(3))], check=True, capture_output=True)
+        layout = ["--port", str(free_ports(3 + edges)), *(["--edges", str(edges)] if edges else [])]
+        subprocess.run([binary, "cluster", "init", site, *layout], check=True, capture_output=True)
         (site / "peak.toml").write_text(POLICY)
         self.token = (site / "admin.token").read_text().strip()
         tenants = ""
@@ -97,18 +101,28 @@ class Run(ExitStack):
             tenants += f"[[tenant]]\nid = {number}\npolicy = 'peak.toml'\n"
             tenants += f"[[tenant.inbox]]\nname = '{inbox}'\naccount = {number}\norigins = ['https://shop.example']\n"
             tenants += "".join(f"[[tenant.agent]]\nseat = {seat}\nname = 'Agent'\nunits = 8\n" for seat in range(1, agents + 1))
-        for file in sorted(site.glob("node?.toml"))[:count]:
+        for file in sorted(site.glob("node?.toml"))[:count] + sorted(site.glob("edge?.toml")):
             text = file.read_text()
             head, tail = text[: text.index("\n[[tenant]]")], text[text.index("\n[[admin]]") :]
             tail = tail if count > 1 else tail[: tail.index("\n[cluster]")]
             file.write_text(f"{head}\n{settings}\n{tail}\n[http]\ntrusted_proxies = ['127.0.0.1']\n{RATES}{tenants}")
-            nodes.append(self.spawn(SERVER_CORE, binary, "serve", "--json", "-c", file))
+            nodes.append(self.spawn(cores, binary, "serve", "--json", "-c", file))
         lines = [json.loads(self.line(node)) for node in nodes]
-        self.pids, self.addresses = [node.pid for node in nodes], [line["address"].removeprefix("http://") for line in lines]
+        self.pids, addresses = [node.pid for node in nodes], [line["address"].removeprefix("http://") for line in lines]
+        self.addresses, self.edges = addresses[:count], addresses[count:]
         self.agents = [agent["token"] for agent in lines[0]["agents"]]
         for address in self.addresses:
             while not ((status := json.loads(self.get(address, "/v1/status")))["ready"] and status["tenants"][-1]["policy"]):
                 time.sleep(0.05)
+        for address in self.edges:
+            while not self.is_ready(address):
+                time.sleep(0.05)
+
+    def is_ready(self, address: str) -> bool:
+        with suppress(urllib.error.HTTPError):
+            self.get(address, "/readyz")
+            return True
+        return False
 
     def start_nginx(self) -> str:
         """The shipped configuration without TLS, whose handshakes would use up the load's core and never reach a node."""
@@ -129,7 +143,7 @@ class Run(ExitStack):
         return f"127.0.0.1:{port}"
 
     def start_load(self, nginx: bool = False, agents: bool = True) -> None:
-        self.load = self.spawn(LOAD_CORE, TARGET / "release/load", *([self.start_nginx()] if nginx else self.addresses))
+        self.load = self.spawn(LOAD_CORE, TARGET / "release/load", *([self.start_nginx()] if nginx else self.edges or self.addresses))
         if agents:
             self.do("agents", tokens=self.agents)
 
@@ -144,10 +158,13 @@ class Run(ExitStack):
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
             return str(response.read().decode())
 
-    def cpu_seconds(self) -> float:
+    def cpu_seconds_of_each(self) -> list[float]:
         """Includes threads that have ended."""
         fields = (Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split() for pid in self.pids)
-        return sum(int(stat[11]) + int(stat[12]) for stat in fields) / os.sysconf("SC_CLK_TCK")
+        return [(int(stat[11]) + int(stat[12])) / os.sysconf("SC_CLK_TCK") for stat in fields]
+
+    def cpu_seconds(self) -> float:
+        return sum(self.cpu_seconds_of_each())
 
     def resident_bytes(self) -> int:
         return max(int(Path(f"/proc/{pid}/statm").read_text().split()[1]) for pid in self.pids) * resource.getpagesize()
@@ -268,6 +285,12 @@ def waiting(options: argparse.Namespace) -> None:
     table([f"{customers:,} waiting customers", "Memory of each", "Cores"], rows)
 
 
+def build_programs() -> None:
+    manifest = Path(__file__).with_name("contacts") / "Cargo.toml"
+    build = ["cargo", "build", "--quiet", "--locked", "--release", f"--manifest-path={manifest}", f"--target-dir={TARGET}"]
+    subprocess.run(build, check=True)
+
+
 def allow_open_files() -> None:
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
@@ -285,9 +308,7 @@ def main() -> None:
     options = parser.parse_args()
     if unknown := set(options.parts.split(",")) - set(parts):
         parser.error(f"unknown parts: {', '.join(unknown)}")
-    manifest = Path(__file__).with_name("contacts") / "Cargo.toml"
-    build = ["cargo", "build", "--quiet", "--locked", "--release", f"--manifest-path={manifest}", f"--target-dir={TARGET}"]
-    subprocess.run(build, check=True)
+    build_programs()
     allow_open_files()
     for part in options.parts.split(","):
         parts[part](options)

@@ -91,7 +91,11 @@ mod nightly {
             // A move needs a moment without calls, which the peak does not have.
             wait_until(Duration::from_secs(10));
             let (path, to) = (format!("{TENANT}/move"), json!({ "shard": 2 }));
-            stand.until("a moment without calls", || stand.ask("e2", "POST", &path, &to).status < 300);
+            stand.until("the move to be accepted", || {
+                let answer = stand.ask("e2", "POST", &path, &to);
+                assert!([202, 503].contains(&answer.status), "{} {}", answer.status, answer.text);
+                answer.status == 202
+            });
             stand.until("the move", || stand.ask("s2a", "GET", &path, &Value::Null).json()["shard"] == 2);
             assert!(began.elapsed() < peak, "the tenant must have moved before the peak");
             wait_until(peak - Duration::from_secs(10));
