@@ -143,7 +143,8 @@ class Run(ExitStack):
         return f"127.0.0.1:{port}"
 
     def start_load(self, nginx: bool = False, agents: bool = True) -> None:
-        self.load = self.spawn(LOAD_CORE, TARGET / "release/load", *([self.start_nginx()] if nginx else self.edges or self.addresses))
+        addresses = [self.start_nginx()] if nginx else self.edges or self.addresses
+        self.load = self.spawn(LOAD_CORE, TARGET / "release/load", *addresses)
         if agents:
             self.do("agents", tokens=self.agents)
 
