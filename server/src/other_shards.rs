@@ -54,12 +54,12 @@ impl<F: Fn(Vec<u8>) -> BoxFuture<'static, Option<Vec<u8>>> + Send + Sync + 'stat
 }
 
 fn placement(entry: Entry) -> Placement {
-    let is_moving = matches!(entry.state, State::Moving { .. });
+    let moving_to = if let State::Moving { to, .. } = entry.state { Some(to) } else { None };
     Placement {
         shard: entry.shard,
         has_moved: entry.move_number > 0,
-        is_moving,
-        is_paused: is_moving && entry.is_committed,
+        moving_to,
+        is_paused: moving_to.is_some() && entry.is_committed,
         is_deleted: entry.state == State::Deleted,
         region: entry.region,
     }
@@ -168,8 +168,13 @@ impl port::Shards for OtherShards {
             let id = format!("{:016x}", node.id.0);
             json!({ "node": id, "name": node.name, "region": node.region, "connected": self.shards.is_connected(node.id) })
         };
+        let moving = |(tenant, entry): (TenantId, Entry)| {
+            let row = placement(entry);
+            row.moving_to.map(|to| json!({ "tenant": tenant.0, "from": row.shard, "to": to }))
+        };
         json!({
             "shard": self.own,
+            "moves": self.shards.tenants().into_iter().filter_map(moving).collect::<Vec<_>>(),
             "shards": self.shards.list().iter().map(|shard| self.shard_status(shard, &nodes, &tenants)).collect::<Vec<_>>(),
             "edges": nodes.iter().filter(|node| node.shard.is_none()).map(edge).collect::<Vec<_>>(),
         })

@@ -70,7 +70,7 @@ impl Administration {
         let shards = self.sharded()?;
         let row = shards.placement(tenant).filter(|row| row.shard != shards.own() && !row.is_deleted)?;
         // It arrives before the directory says so.
-        (!(row.is_moving && self.has_tenant(tenant))).then_some(row.shard)
+        (!(row.moving_to.is_some() && self.has_tenant(tenant))).then_some(row.shard)
     }
 
     /// The same for the tenant of a user or a token, together with that tenant.
@@ -81,7 +81,8 @@ impl Administration {
 
     /// Whether a tenant exists, but this node cannot answer for it: it is in another shard, or on its way there.
     pub fn is_elsewhere(&self, tenant: TenantId) -> bool {
-        self.other_home(tenant).is_some() || !self.has_tenant(tenant) && self.placement(tenant).is_some_and(|row| row.is_moving)
+        self.other_home(tenant).is_some()
+            || !self.has_tenant(tenant) && self.placement(tenant).is_some_and(|row| row.moving_to.is_some())
     }
 
     /// Fails if a change of the tenant's documents would stay behind in this shard.
@@ -151,12 +152,15 @@ impl Administration {
             };
             match shards.place(tenant, shard, region).await? {
                 row if row.is_deleted => return Err(PortError::Deleted.into()),
-                row if row.is_moving => return Err(Error::TenantElsewhere),
+                row if row.moving_to.is_some() => return Err(Error::TenantElsewhere),
                 row => (row.shard, row.region),
             }
         };
         if wanted.region.is_some() && wanted.region != region {
             return Err(Error::BadPlace("/region", "the tenant exists, and its region cannot change"));
+        }
+        if wanted.shard.is_some_and(|wanted| wanted != shard) {
+            return Err(Error::BadPlace("/shard", "the tenant is in another shard; move it with POST /v1/tenants/{tenant}/move"));
         }
         Ok(shard)
     }

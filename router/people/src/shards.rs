@@ -35,8 +35,8 @@ pub struct Placement {
     pub region: Option<String>,
     /// Whether a move has ever begun.
     pub has_moved: bool,
-    /// Whether one is under way.
-    pub is_moving: bool,
+    /// The target of the one that is under way.
+    pub moving_to: Option<ShardId>,
     /// Whether the move has come so far that the target would miss a change.
     pub is_paused: bool,
     /// Whether its deletion was asked for.
@@ -86,6 +86,6 @@ pub trait Shards: Send + Sync {
     /// Has a node of `shard` answer a request. Without an answer, it may or may not have acted.
     fn ask(&self, shard: ShardId, request: Vec<u8>, within: Duration) -> BoxFuture<'_, Option<Vec<u8>>>;
 
-    /// The members `shard`, `shards` and `edges` of the status document.
+    /// The members `shard`, `shards`, `edges` and `moves` of the status document.
     fn status(&self) -> Value;
 }

@@ -35,6 +35,8 @@ pub struct TenantSummary {
     pub name: Option<String>,
     /// None unless the cluster has shards or edges.
     pub shard: Option<ShardId>,
+    /// The shard that it is moving to.
+    pub moving_to: Option<ShardId>,
     /// The region that it stays in.
     pub region: Option<String>,
     /// Its cell within the shard; none if the shard did not answer.
@@ -82,7 +84,7 @@ impl Administration {
         }
         let listed = self.sharded().filter(|_| only.is_none()).map(|shards| shards.tenants()).unwrap_or_default();
         for (tenant, shard) in listed {
-            if silent.contains(&shard) || self.placement(tenant).is_some_and(|row| row.is_moving) {
+            if silent.contains(&shard) || self.placement(tenant).is_some_and(|row| row.moving_to.is_some()) {
                 all.entry(tenant.0).or_insert_with(|| TenantSummary { shard: Some(shard), cell: None, ..self.summary(tenant) });
             }
         }
@@ -97,11 +99,13 @@ impl Administration {
 
     /// Of a tenant of this shard.
     pub fn summary(&self, tenant: TenantId) -> TenantSummary {
+        let row = self.placement(tenant);
         TenantSummary {
             tenant: tenant.0,
             name: self.tenant_name(tenant),
             shard: self.sharded().map(|shards| shards.own()),
-            region: self.placement(tenant).and_then(|row| row.region),
+            moving_to: row.as_ref().and_then(|row| row.moving_to),
+            region: row.and_then(|row| row.region),
             cell: Some(self.cells.place_of(tenant) + 1),
             state: self.lifecycle(tenant),
             suspended_since_ms: self.suspended_since_ms(tenant),
@@ -154,6 +158,12 @@ impl Administration {
         // It would begin anew beside its state, which another shard has.
         if self.is_elsewhere(id) || !self.has_tenant(id) && self.placement(id).is_some_and(|row| row.has_moved) {
             return Err(Error::TenantElsewhere);
+        }
+        if self.has_tenant(id) && cell.is_some_and(|cell| cell as usize != self.cells.place_of(id) + 1) {
+            return Err(Error::BadPlace(
+                "/cell",
+                "the tenant is in another cell; move it with PUT /v1/cells/{cell}/tenants/{tenant}",
+            ));
         }
         let config = TenantConfig {
             id,

@@ -143,7 +143,7 @@ fn status(at: &Asked, as_json: bool, lang: Lang) -> Result<(), Failure> {
                 .map(|cell| json!({ "id": cell["id"], "tenants": cell["tenants"], "cluster": cell["cluster"] }))
                 .collect();
         }
-        for member in ["shard", "shards", "edges"].into_iter().filter(|member| !answer[*member].is_null()) {
+        for member in ["shard", "shards", "edges", "moves"].into_iter().filter(|member| !answer[*member].is_null()) {
             shown[member] = answer[member].clone();
         }
         print_json(&shown)?;
@@ -191,6 +191,15 @@ fn line(node: &Value, lang: Lang) -> String {
     let skew = node["skew_ms"].as_i64().filter(|skew| skew.unsigned_abs() > 250);
     let skew = skew.map_or(String::new(), |ms| format!(", {} {ms} ms", lang.say("its clock is off by", "时钟偏差")));
     let (id, role) = (node["node"].as_str().unwrap_or(""), node["role"].as_str().unwrap_or(""));
+    let role = match role {
+        "leader" => lang.say("leader", "主节点"),
+        "follower" => lang.say("follower", "从节点"),
+        "gateway" => lang.say("gateway", "网关"),
+        "learner" => lang.say("learner", "学习节点"),
+        "waiting" => lang.say("waiting", "等待加入"),
+        "failed" => lang.say("failed", "故障"),
+        other => other,
+    };
     format!("{id}  {role:<9} {ready}, {} {}{silent}{skew}", lang.say("entry", "条目"), node["applied"])
 }
 

@@ -33,6 +33,11 @@ pub(super) fn lines(status: &Value, lang: Lang) -> Vec<String> {
         let name = edge["name"].as_str().unwrap_or("-");
         lines.push(format!("{gap}{} {name}{}: {state}", lang.say("edge", "边缘节点"), region(edge, lang)));
     }
+    for one in list(&status["moves"]) {
+        let (tenant, from, to) =
+            (lang.say("tenant", "租户"), lang.say("is moving from shard", "正从分片"), lang.say("to shard", "迁移到分片"));
+        lines.push(format!("{tenant} {} {from} {} {to} {}", one["tenant"], one["from"], one["to"]));
+    }
     lines
 }
 

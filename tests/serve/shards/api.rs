@@ -79,7 +79,9 @@ fn creates_tenants_in_any_shard(stand: &Stand) {
     assert_eq!((seven.status, &seven.json()["shard"]), (201, &json!(2)), "{}", seven.text);
     let eight = stand.ok("s2a", "PUT", "/v1/tenants/8", &json!({ "size": "small", "copy_policy_from": 7 }));
     assert_eq!(eight["shard"], 1, "it has fewer tenants");
-    let again = stand.ask("s2a", "PUT", "/v1/tenants/8", &json!({ "shard": 2 }));
+    let moved = stand.ask("s2a", "PUT", "/v1/tenants/8", &json!({ "name": "Eight", "shard": 2 })).problem(422, "bad-field");
+    assert!(text(&moved["detail"]).contains("/move"), "{moved}");
+    let again = stand.ask("s2a", "PUT", "/v1/tenants/8", &json!({ "shard": 1 }));
     assert_eq!((again.status, &again.json()["shard"]), (200, &json!(1)), "{}", again.text);
     for (field, value) in [("shard", json!(3)), ("region", json!("eu")), ("cell", json!(2))] {
         let refused = stand.ask("s2a", "PUT", "/v1/tenants/9", &json!({ field: value })).problem(422, "bad-field");

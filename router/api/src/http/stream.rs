@@ -123,7 +123,12 @@ impl Stream {
         loop {
             if let (false, Err(problem)) = (self.is_over, self.grant.check()) {
                 self.ready.clear();
-                self.end("error", problem.body());
+                if problem.slug == "busy" {
+                    // The tenant has moved to another shard, where the stream goes on.
+                    self.end("close", json!({ "retry_after_ms": RETRY.0 }));
+                } else {
+                    self.end("error", problem.body());
+                }
             }
             if let Some(event) = self.ready.pop_front() {
                 self.beat = Instant::now() + HEARTBEAT;

@@ -22,6 +22,9 @@ use tidegate_people::internal::{FirstPolicy, TEMPLATES, TenantSummary, WantedPla
 use tidegate_store::auth::{AdminGrant, Permission};
 use utoipa::ToSchema;
 
+/// The highest id that a configuration may give a shard.
+const SHARDS_MAX: u32 = 64;
+
 /// A tenant. Its metrics have its counts and limits.
 #[derive(Serialize, ToSchema)]
 struct TenantRow {
@@ -31,6 +34,9 @@ struct TenantRow {
     /// Its shard. Only in a cluster with shards or edges.
     #[serde(skip_serializing_if = "Option::is_none")]
     shard: Option<u32>,
+    /// The shard that it is moving to, while it does.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    moving_to: Option<u32>,
     /// The region that its content stays in, if it has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     region: Option<String>,
@@ -85,7 +91,7 @@ pub(super) fn operations() -> Vec<Op> {
         ("size", false, shape::words(&SIZES.map(|(word, _)| word))),
         ("template", false, shape::words(&TEMPLATES.map(|template| template.name))),
         ("copy_policy_from", false, shape::integer(1, u32::MAX.into())),
-        ("shard", false, shape::integer(1, u32::MAX.into())),
+        ("shard", false, shape::integer(1, SHARDS_MAX.into())),
         ("cell", false, shape::integer(1, CELLS_MAX.into())),
         ("region", false, shape::line(1, NAME_BYTES_MAX)),
     ];
@@ -149,9 +155,18 @@ pub(super) fn operations() -> Vec<Op> {
 }
 
 impl From<TenantSummary> for TenantRow {
-    fn from(TenantSummary { tenant, name, shard, region, cell, state, suspended_since_ms }: TenantSummary) -> Self {
+    fn from(TenantSummary { tenant, name, shard, moving_to, region, cell, state, suspended_since_ms }: TenantSummary) -> Self {
         let (shard, state) = (shard.map(|shard| shard.0), cell.map_or("unavailable", |_| state.word()));
-        Self { tenant, name, shard, region, cell: cell.unwrap_or(0), state, suspended_since_ms }
+        Self {
+            tenant,
+            name,
+            shard,
+            moving_to: moving_to.map(|shard| shard.0),
+            region,
+            cell: cell.unwrap_or(0),
+            state,
+            suspended_since_ms,
+        }
     }
 }
 
@@ -185,7 +200,7 @@ fn read_body(body: &[u8]) -> Result<(Option<String>, Option<Limits>, FirstPolicy
         (template, None) => FirstPolicy::Template(template.unwrap_or(TEMPLATES[0])),
     };
     let number = |key, most: u32| fields.integer(key, 1..=most.into(), Some(0)).map(|n| u32::try_from(n).ok().filter(|n| *n > 0));
-    let (shard, cell) = (number("shard", u32::MAX)?.map(ShardId), number("cell", CELLS_MAX)?);
+    let (shard, cell) = (number("shard", SHARDS_MAX)?.map(ShardId), number("cell", CELLS_MAX)?);
     let place = WantedPlace { shard, cell, region: fields.optional_text("region", 1..=NAME_BYTES_MAX)? };
     fields.end().map(|()| (name, limits, policy, place))
 }
