@@ -170,7 +170,7 @@ pub(super) fn read_layout(
             (Some(shard), Some(region)) if shard.region != tenant.region => {
                 let problem = match tenant.shard {
                     Some(_) => format!("shard {id} is not in the region \"{region}\""),
-                    None => format!("no [[cluster.shard]] has the region \"{region}\""),
+                    None => unknown_region(region),
                 };
                 faults.add(&at.then("region"), "tenant.region", problem);
             }
@@ -186,6 +186,10 @@ pub(super) fn read_layout(
 
 fn unlisted(shard: ShardId) -> String {
     format!("shard {shard} is not listed; add a [[cluster.shard]] with id = {shard}")
+}
+
+fn unknown_region(region: &str) -> String {
+    format!("no [[cluster.shard]] has the region \"{region}\"")
 }
 
 fn region_problem(region: Option<&str>) -> Option<String> {
@@ -231,7 +235,11 @@ fn check_nodes(cluster: &Cluster, shards: &[Shard], faults: &mut Faults<'_>) {
         let mut fault = |key, problem: String| faults.add(&list.at(index).then(key), &format!("cluster.node.{key}"), problem);
         match shard_of_node(node) {
             None if node.shard.is_some() => fault("shard", "an edge serves all shards and belongs to none".to_owned()),
-            None => region_problem(node.region.as_deref()).into_iter().for_each(|problem| fault("region", problem)),
+            None => {
+                if let Some(region) = node.region.as_ref().filter(|_| shards.iter().all(|shard| shard.region != node.region)) {
+                    fault("region", unknown_region(region));
+                }
+            }
             Some(id) if shards.iter().all(|shard| shard.id != id) => fault("shard", unlisted(id)),
             Some(_) if node.region.is_some() => fault("region", "only an edge has its own; set it in [[cluster.shard]]".to_owned()),
             Some(_) => {}

@@ -31,6 +31,7 @@ fn a_faulty_list_of_shards_is_refused_with_its_remedy() {
         ("']\nshard = 2", "']\nshard = 3", "cluster.node.shard: shard 3 is not listed"),
         ("']\nshard = 2", "']\nshard = 1", "with shard = 2: expected 1 to 7 nodes that vote"),
         ("role = 'edge'", "role = 'edge'\nshard = 2", "an edge serves all shards"),
+        ("role = 'edge'", "role = 'edge'\nregion = 'us'", "cluster.node.region: no [[cluster.shard]] has the region"),
         ("public_url", "#", "needs a public_url"),
         ("shard = 2\nregion = 'eu'", "shard = 1\nregion = 'eu'", "shard 1 is not in the region \"eu\""),
         ("shard = 2\nregion = 'eu'", "region = 'us'", "no [[cluster.shard]] has the region \"us\""),
