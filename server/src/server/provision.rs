@@ -8,7 +8,7 @@ use crate::config::Checked;
 use crate::shards::{Change, ChangeError, Directory, Shards, State};
 use anyhow::Context;
 use parking_lot::Mutex;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::internal::ShardId;
@@ -87,7 +87,9 @@ impl Provisioner {
         let Some(shards) = &self.shards else { return };
         let (mut changes, mut failing_since, mut reported) = (shards.changes(), None, BTreeSet::new());
         while !shards.is_sharded() && changes.changed().await.is_ok() {}
+        let mut missing = BTreeMap::new();
         loop {
+            self.warn_of_missing(shards, &mut missing);
             let failures = if self.cells.is_ready() { Some(self.pass(shards).await) } else { None };
             if failures.as_ref().is_some_and(Vec::is_empty) {
                 (failing_since, reported) = (None, BTreeSet::new());
@@ -99,6 +101,28 @@ impl Provisioner {
                 tracing::warn!("{failure}; will retry");
             }
             sleep(if is_lasting { PAUSE.1 } else { PAUSE.0 }).await;
+        }
+    }
+
+    /// Names the tenants that the directory gives to this shard and that it has lacked for a while, each once. `since` has none for
+    /// one that was named.
+    fn warn_of_missing(&self, shards: &Shards, since: &mut BTreeMap<TenantId, Option<Instant>>) {
+        if !self.cells.is_ready() {
+            return;
+        }
+        let lacks = |tenant: TenantId| !self.cells.of(tenant).has_tenant(tenant) && !self.cells.is_deleted(tenant);
+        let own =
+            shards.tenants().into_iter().filter(|(_, entry)| Some(entry.shard) == shards.own() && entry.state == State::Active);
+        let missing = own.map(|(tenant, _)| tenant).filter(|tenant| lacks(*tenant));
+        *since = missing.map(|tenant| (tenant, since.get(&tenant).copied().unwrap_or(Some(Instant::now())))).collect();
+        for (tenant, since) in since {
+            if since.take_if(|since| since.elapsed() > WARN_AFTER).is_some() {
+                tracing::warn!(
+                    "tenant {} belongs to this shard, which has no data of it: the data is lost or older than the tenant, or its \
+                     creation was interrupted. Restore a newer backup, create the tenant again, or delete it",
+                    tenant.0
+                );
+            }
         }
     }
 

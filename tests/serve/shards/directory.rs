@@ -100,6 +100,7 @@ fn a_restored_first_shard_learns_the_directory_from_the_others() {
     let (data, backup) = (stand.path("s1a"), stand.path("backup"));
     tidegate([OsStr::new("backup"), data.as_ref(), backup.as_ref()]).ends(0, &[]);
     stand.ok("s1a", "PUT", "/v1/tenants/6", &json!({ "size": "small", "shard": 2 }));
+    stand.ok("s1a", "PUT", "/v1/tenants/7", &json!({ "size": "small", "shard": 1 }));
     stand.kill("s1a");
     std::fs::remove_dir_all(&data).expect("removed");
     tidegate([OsStr::new("restore"), backup.as_ref(), data.as_ref()]).ends(0, &[]);
@@ -110,4 +111,9 @@ fn a_restored_first_shard_learns_the_directory_from_the_others() {
     stand.ok("s1a", "PUT", "/v1/tenants/6/resources/inbox/later", &inbox);
     let taken = stand.ask("s1a", "PUT", "/v1/tenants/1/resources/inbox/later", &inbox);
     assert!(taken.status / 100 == 4 && taken.text.contains("another tenant"), "{} {}", taken.status, taken.text);
+
+    // A tenant that is newer than the backup is named, and can be created again.
+    stand.node("s1a").says("tenant 7 belongs to this shard, which has no data of it");
+    stand.ok("s2a", "PUT", "/v1/tenants/7", &json!({ "size": "small" }));
+    stand.get("s2a", "/v1/tenants/7/policy/versions");
 }
