@@ -47,11 +47,11 @@ export function Headlines({ view }: { view: WallView }): VNode {
   );
 }
 
-function QueueLine({ queue, isToday }: { queue: QueueRow; isToday: boolean }): VNode {
+function QueueLine({ queue, isToday, showsTenant }: { queue: QueueRow & { tenant_name?: string }; isToday: boolean; showsTenant: boolean }): VNode {
   const level = queue.service_level;
   return (
     <tr data-queue={queue.name}>
-      <td class="ellipsis"><bdi>{labelOf(queue, queue.name)}</bdi></td>
+      <td class="ellipsis"><bdi>{labelOf(queue, queue.name)}</bdi>{showsTenant && <small class="wall-soft"> · <bdi>{queue.tenant_name ? visibleName(queue.tenant_name) : `#${queue.tenant}`}</bdi></small>}</td>
       <td>{queue.waiting}</td>
       <td data-grade={isLate(queue) ? "warn" : undefined}>{duration(queue.longest_wait_ms)}</td>
       <td data-grade={gradeOf(level)}>
@@ -72,13 +72,14 @@ export function Queues({ view }: { view: WallView }): VNode {
   const rest = longest.slice(QUEUES_SHOWN);
   const refused = Object.entries(view.refused ?? {}).filter(([, times]) => times > 0);
   const isToday = showsToday(view);
+  const showsTenant = new Set(view.queues.map(({ tenant }) => tenant)).size > 1;
   const counts = isToday ? ["answered-today", "abandoned-today"] : ["completed", "metric-abandoned"];
   const headings = ["queue", "waiting", "longest-wait", hasAi(view) ? "metric-human_service_level" : "metric-service_level", "target", ...counts];
   return (
     <section class="wall-card wall-queues" tabindex={0} aria-label={t("queues")}>
       <table>
         <thead><tr>{headings.map((id) => <th scope="col">{t(id)}</th>)}</tr></thead>
-        <tbody>{view.queues.filter((queue) => !rest.includes(queue)).map((queue) => <QueueLine key={`${queue.tenant} ${queue.name}`} queue={queue} isToday={isToday} />)}</tbody>
+        <tbody>{view.queues.filter((queue) => !rest.includes(queue)).map((queue) => <QueueLine key={`${queue.tenant} ${queue.name}`} queue={queue} isToday={isToday} showsTenant={showsTenant} />)}</tbody>
       </table>
       {rest.length > 0 && <p class="wall-soft" id="more">{t("more-queues", { count: rest.length, waiting: totalWaiting(rest) })}</p>}
       {refused.length > 0 && (

@@ -145,7 +145,9 @@ impl Administration {
         let new = match self.deletion(tenant) {
             Some(known) => known,
             None => {
-                let policies = self.policy_versions(tenant).await?.into_iter().map(|version| version.hash).collect();
+                // Its shard may have lost it.
+                let versions = if self.has_tenant(tenant) { self.policy_versions(tenant).await? } else { Vec::new() };
+                let policies = versions.into_iter().map(|version| version.hash).collect();
                 Deletion { tenant: tenant.0, requested_ms: self.documents()?.now_ms(), finished_ms: None, policies }
             }
         };

@@ -93,6 +93,12 @@ impl Administration {
         if !row.is_deleted && (row.is_paused || row.shard != own) { Err(Error::TenantElsewhere) } else { Ok(()) }
     }
 
+    /// Whether the directory gives a tenant to this shard, which lacks it.
+    pub fn is_missing(&self, tenant: TenantId) -> bool {
+        let is_due = |row: Placement| row.shard == self.own_shard() && row.moving_to.is_none() && !row.is_deleted;
+        !self.has_tenant(tenant) && self.placement(tenant).is_some_and(is_due) && self.deletion(tenant).is_none()
+    }
+
     /// Whether any shard has the tenant, as far as this node knows.
     pub(crate) fn knows_tenant(&self, tenant: TenantId) -> bool {
         self.has_tenant(tenant) || self.is_elsewhere(tenant)

@@ -22,6 +22,8 @@ use tidegate_store::audit::Actor;
 /// How long another shard may take to read, and to write or send mail. Both are less than a request may take.
 const READ_WITHIN: Duration = Duration::from_secs(3);
 const WRITE_WITHIN: Duration = Duration::from_secs(18);
+/// The status must not wait for a shard that has just gone down.
+const STATUS_WITHIN: Duration = Duration::from_millis(500);
 /// After this, as during an election, a shard lists its tenants from what it has.
 const CATCH_UP_WITHIN: Duration = Duration::from_secs(1);
 
@@ -33,6 +35,7 @@ pub struct ShardRequest(Request);
 #[serde(rename_all = "snake_case")]
 enum Request {
     Tenants,
+    MissingTenants,
     Load,
     PutTenant(Box<NewTenant>),
     Mail { user: Box<User>, invitation: Option<String>, language: Language },
@@ -72,6 +75,10 @@ impl Administration {
 
     pub(crate) async fn tenants_at<T: DeserializeOwned>(&self, shard: ShardId) -> Result<Vec<T>, Error> {
         self.ask_shard(shard, json!(Request::Tenants), READ_WITHIN).await
+    }
+
+    pub(crate) async fn missing_tenants_at(&self, shard: ShardId) -> Result<Vec<TenantId>, Error> {
+        self.ask_shard(shard, json!(Request::MissingTenants), STATUS_WITHIN).await
     }
 
     pub(crate) async fn load_at(&self, shard: ShardId) -> Result<u64, Error> {
@@ -162,6 +169,7 @@ impl Administration {
                 let _or_from_what_it_has = tokio::time::timeout(CATCH_UP_WITHIN, self.catch_up_on_logs()).await;
                 json!(self.own_tenants(None))
             }
+            Request::MissingTenants => json!(self.own_missing_tenants()),
             Request::Load => json!(self.load().await?),
             Request::PutTenant(new) => json!(self.put_own_tenant(*new).await?),
             Request::Mail { user, invitation, language } => {

@@ -8,13 +8,14 @@ use crate::templates::Template;
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use tidegate_model::internal::ShardId;
+use tidegate_core::Tenant;
+use tidegate_model::internal::{ShardId, size};
 use tidegate_model::limits::Limits;
 use tidegate_model::policy::{AccountProfile, Delivery};
 use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, CellId, TenantId};
 use tidegate_node::internal::create_tenant_in;
-use tidegate_node::node::{NodeHandle, PolicyText, TenantConfig};
+use tidegate_node::node::{GLANCE, NodeHandle, PolicyText, TenantConfig};
 use tidegate_store::documents::Document;
 
 /// Where a new tenant's policy comes from.
@@ -41,6 +42,8 @@ pub struct TenantSummary {
     pub region: Option<String>,
     /// Its cell within the shard; none if the shard did not answer.
     pub cell: Option<usize>,
+    /// The name of its size. Lists leave it out.
+    pub size: Option<String>,
     /// Its state.
     pub state: Lifecycle,
     /// Since when it is suspended, in milliseconds since the Unix epoch.
@@ -83,10 +86,9 @@ impl Administration {
             }
         }
         let listed = self.sharded().filter(|_| only.is_none()).map(|shards| shards.tenants()).unwrap_or_default();
-        for (tenant, shard) in listed {
-            if silent.contains(&shard) || self.placement(tenant).is_some_and(|row| row.moving_to.is_some()) {
-                all.entry(tenant.0).or_insert_with(|| TenantSummary { shard: Some(shard), cell: None, ..self.summary(tenant) });
-            }
+        // What no shard has answered for is silent, moving or missing.
+        for (tenant, shard) in listed.into_iter().filter(|(tenant, _)| self.deletion(*tenant).is_none()) {
+            all.entry(tenant.0).or_insert_with(|| TenantSummary { shard: Some(shard), cell: None, ..self.summary(tenant) });
         }
         (all.into_values().collect(), silent)
     }
@@ -97,8 +99,27 @@ impl Administration {
         all.into_iter().filter(is_listed).map(|id| self.summary(id)).collect()
     }
 
-    /// Of a tenant of this shard.
-    pub fn summary(&self, tenant: TenantId) -> TenantSummary {
+    /// The tenants that the directory gives to this shard and that it lacks: their creation is unfinished, or their data is lost.
+    pub(crate) fn own_missing_tenants(&self) -> Vec<TenantId> {
+        let listed = self.sharded().filter(|_| self.cells.is_ready()).map(|shards| shards.tenants()).unwrap_or_default();
+        listed.into_iter().map(|(tenant, _)| tenant).filter(|tenant| self.is_missing(*tenant)).collect()
+    }
+
+    /// The same of every shard that answers at once.
+    pub async fn missing_tenants(&self) -> BTreeMap<ShardId, Vec<TenantId>> {
+        let ask = |shard: ShardId| async move { Some((shard, self.missing_tenants_at(shard).await.ok()?)) };
+        let asked: Vec<_> = self.other_shards().into_iter().filter(|shard| shard.is_reachable).map(|shard| ask(shard.id)).collect();
+        join_all(asked).await.into_iter().flatten().chain([(self.own_shard(), self.own_missing_tenants())]).collect()
+    }
+
+    /// A tenant of this shard, with its size.
+    pub async fn describe_tenant(&self, tenant: TenantId) -> TenantSummary {
+        let name = |machine: &Tenant| size::name(&tidegate_core::internal::limits(machine));
+        let size = self.node(tenant).glance(tenant, tokio::time::Instant::now() + GLANCE, name).await;
+        TenantSummary { size: size.map(str::to_owned), ..self.summary(tenant) }
+    }
+
+    fn summary(&self, tenant: TenantId) -> TenantSummary {
         let row = self.placement(tenant);
         TenantSummary {
             tenant: tenant.0,
@@ -107,6 +128,7 @@ impl Administration {
             moving_to: row.as_ref().and_then(|row| row.moving_to),
             region: row.and_then(|row| row.region),
             cell: Some(self.cells.place_of(tenant) + 1),
+            size: None,
             state: self.lifecycle(tenant),
             suspended_since_ms: self.suspended_since_ms(tenant),
         }
@@ -155,9 +177,14 @@ impl Administration {
 
     pub(crate) async fn put_own_tenant(&self, new: NewTenant) -> Result<(TenantSummary, bool), Error> {
         let (id, NewTenant { name, limits, policy: text, cell, .. }) = (TenantId(new.tenant), new);
-        // It would begin anew beside its state, which another shard has.
-        if self.is_elsewhere(id) || !self.has_tenant(id) && self.placement(id).is_some_and(|row| row.has_moved) {
+        if self.is_elsewhere(id) {
             return Err(Error::TenantElsewhere);
+        }
+        // It could begin anew beside its state, if another shard has that by now.
+        if !self.has_tenant(id) && self.placement(id).is_some_and(|row| row.has_moved) {
+            return Err(Error::NotReplicated(
+                "this shard lacks a tenant that has moved before; restore the shard, or delete the tenant",
+            ));
         }
         if self.has_tenant(id) && cell.is_some_and(|cell| cell as usize != self.cells.place_of(id) + 1) {
             return Err(Error::BadPlace(
@@ -186,6 +213,6 @@ impl Administration {
         if name.is_some() {
             self.name_tenant(id, name).await?;
         }
-        Ok((self.summary(id), is_new))
+        Ok((self.describe_tenant(id).await, is_new))
     }
 }

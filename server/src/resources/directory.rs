@@ -131,7 +131,7 @@ impl Resources {
     /// `warned` has the tenants whose trouble is in the log already.
     async fn compare_with_directory(&self, shards: &Shards, warned: &mut BTreeSet<TenantId>) {
         for (tenant, entry) in shards.tenants() {
-            if entry.state == State::Deleted && self.cells.of(tenant).has_tenant(tenant) {
+            if entry.state == State::Deleted && shards.is_local(tenant) {
                 resume_deletion(&self.api, tenant).await;
             }
             if self.unpublished(shards, tenant).is_none() {

@@ -25,6 +25,13 @@ pub(super) fn lines(status: &Value, lang: Lang) -> Vec<String> {
         let (title, tenants) = (lang.say("shard", "分片"), lang.say("tenants", "租户数"));
         lines.push(format!("\n{title} {}{}: {state}, {tenants} {}{own}", shard["id"], region(shard, lang), shard["tenants"]));
         lines.extend(list(&shard["nodes"]).iter().map(|node| node_line(node, lang)));
+        if !list(&shard["missing_tenants"]).is_empty() {
+            lines.push(format!(
+                "  {} {}",
+                lang.say("it lacks the data of these tenants:", "缺少以下租户的数据："),
+                shard["missing_tenants"]
+            ));
+        }
     }
     for edge in list(&status["edges"]) {
         let state =
@@ -57,8 +64,14 @@ fn node_line(node: &Value, lang: Lang) -> String {
     format!("  {}: {state}{leads}", node["name"].as_str().unwrap_or("-"))
 }
 
-/// Fails if another shard cannot serve its tenants.
+/// Fails if another shard cannot serve its tenants, or any shard lacks some.
 pub(super) fn check(status: &Value) -> Result<(), Failure> {
+    if let Some(shard) = list(&status["shards"]).iter().find(|shard| !list(&shard["missing_tenants"]).is_empty()) {
+        return Err(Failure::check(format!(
+            "shard {} lacks the tenants {}, which the directory lists there: repeat a creation that failed, or restore the shard",
+            shard["id"], shard["missing_tenants"]
+        )));
+    }
     let is_down = |shard: &&Value| shard["state"] != "ready" && shard["id"] != status["shard"];
     let down: Vec<_> = list(&status["shards"]).iter().filter(is_down).map(|shard| format!("shard {}", shard["id"])).collect();
     if down.is_empty() {

@@ -50,7 +50,7 @@ async fn a_tenant_created_at_a_follower_is_edited_everywhere_moves_and_restarts(
     stand.leader();
     until("its cell", || (stand.get(away, "/v1/tenants")["tenants"][1]["cell"] == 1).then_some(()));
     let again = stand.ask(away, "PUT", "/v1/tenants/7", &json!({}));
-    let row = json!({ "tenant": 7, "name": "Acme", "cell": 1, "state": "active", "suspended_since_ms": null });
+    let row = json!({ "tenant": 7, "name": "Acme", "cell": 1, "size": "large", "state": "active", "suspended_since_ms": null });
     assert_eq!((again.status, again.json()), (200, row));
     ok(stand.node(away), &admin, "DELETE", "tenants/7/queues/q11", Value::Null);
     let messages = stand.get(away, &format!("/v1/tenants/7/conversations/{conversation}/messages"));

@@ -60,8 +60,11 @@ fn tenants_names_and_people_are_the_same_at_every_node_and_one_shard_does_withou
     let view = wallboard(&stand, "s2a");
     assert_eq!(json!([view["agents"]["signed_out"], view["silent_shards"]]), json!([2, [1]]), "{view}");
     stand.until("the status to name shard 1", || stand.get("s2a", "/v1/status")["shards"][0]["state"] == "silent");
-    let (at, token) = (stand.node("s2a").base(), stand.path("admin.token"));
-    tidegate(["cluster", "status", "--at", &at, "--token-file", token.to_str().expect("UTF-8")]).ends(1, &["shard 1 cannot serve"]);
+    let status = |stand: &Stand| {
+        let (at, token) = (stand.node("s2a").base(), stand.path("admin.token"));
+        tidegate(["cluster", "status", "--at", &at, "--token-file", token.to_str().expect("UTF-8")])
+    };
+    status(&stand).ends(1, &["shard 1 cannot serve"]);
 
     let at = ("s2a", text(&owner["token"]));
     let agent = ok_as(&stand, ("s2a", ""), "POST", "/v1/auth/password", &json!({ "login": "lin", "password": PASSWORD }));
@@ -70,6 +73,20 @@ fn tenants_names_and_people_are_the_same_at_every_node_and_one_shard_does_withou
     ask_as(&stand, ("s2a", text(&agent["token"])), "GET", "/v1/auth/me", &Value::Null).problem(401, "unauthorised");
     ok_as(&stand, at, "DELETE", &format!("/v1/tokens/{}", text(&owner["id"])), &Value::Null);
     ask_as(&stand, at, "GET", "/v1/users", &Value::Null).problem(401, "unauthorised");
+
+    // Shard 1 comes back without its data, and its file brings back only tenant 1.
+    std::fs::remove_dir_all(stand.path("s1a")).expect("removed");
+    stand.start_missing();
+    for node in ["s1a", "s2a"] {
+        stand.until("the loss to show", || stand.get(node, "/v1/status")["shards"][0]["missing_tenants"] == json!([8]));
+        let listed = columns(&stand.get(node, "/v1/tenants")["tenants"], &["tenant", "state"]);
+        assert_eq!(listed, json!([[1, "active"], [2, "active"], [8, "unavailable"]]));
+        assert!(text(&stand.ask(node, "GET", "/v1/tenants/8", &Value::Null).problem(503, "busy")["detail"]).contains("restored"));
+    }
+    status(&stand).ends(1, &["shard 1 lacks the tenants [8]"]);
+    stand.ok("s2a", "DELETE", "/v1/tenants/8", &Value::Null);
+    stand.until("its deletion", || stand.get("s2a", "/v1/tenants/8/deletion")["state"] == "deleted");
+    assert_eq!(stand.get("s2a", "/v1/status")["shards"][0]["missing_tenants"], json!([]));
 }
 
 /// Leaves tenant 7 in shard 2, and tenant 8 in shard 1.
@@ -78,7 +95,7 @@ fn creates_tenants_in_any_shard(stand: &Stand) {
         stand.ask("s1a", "PUT", "/v1/tenants/7", &json!({ "name": "Seven", "size": "small", "shard": 2, "copy_policy_from": 1 }));
     assert_eq!((seven.status, &seven.json()["shard"]), (201, &json!(2)), "{}", seven.text);
     let eight = stand.ok("s2a", "PUT", "/v1/tenants/8", &json!({ "size": "small", "copy_policy_from": 7 }));
-    assert_eq!(eight["shard"], 1, "it has fewer tenants");
+    assert_eq!(json!([eight["shard"], eight["size"]]), json!([1, "small"]), "shard 1 has fewer tenants");
     let moved = stand.ask("s2a", "PUT", "/v1/tenants/8", &json!({ "name": "Eight", "shard": 2 })).problem(422, "bad-field");
     assert!(text(&moved["detail"]).contains("/move"), "{moved}");
     let again = stand.ask("s2a", "PUT", "/v1/tenants/8", &json!({ "shard": 1 }));

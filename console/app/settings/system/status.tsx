@@ -15,6 +15,7 @@ import "./system.css";
 // The API document leaves these parts of the status untyped.
 interface Member {
   node: string;
+  name?: string | null;
   role: string;
   ready: boolean;
   applied?: number;
@@ -32,6 +33,7 @@ interface ShardStatus {
   region: string | null;
   state: "ready" | "not_ready" | "silent";
   tenants: number;
+  missing_tenants?: number[] | null;
   nodes: { name: string; ready: boolean }[];
 }
 
@@ -56,7 +58,7 @@ const readiness = (ready: boolean): VNode => <Badge tone={ready ? "good" : "bad"
 function Cell({ status: { cell, cluster }, title }: { status: CellStatus; title: string }): VNode {
   const faults = [cell.broken, cell.log_failure, cluster?.failure, cluster?.unfit, ...(cell.scrubbed?.damaged ?? [])].filter(Boolean);
   const columns: Column<Member>[] = [
-    { label: t("node"), cell: ({ node }) => <code>{node}</code> },
+    { label: t("node"), cell: ({ node, name }) => <code>{name ?? node}</code> },
     { label: t("role"), cell: ({ role }) => (t.has(`member-${role}`) ? t(`member-${role}`) : role) },
     { label: t("state"), cell: ({ ready }) => readiness(ready) },
     { label: t("applied"), cell: ({ applied }) => applied },
@@ -95,6 +97,7 @@ function Shards({ status: { shards, edges = [] } }: { status: ShardsStatus }): V
   ];
   return (
     <>
+      {shards.map(({ id, missing_tenants: ids }) => !!ids?.length && <Notice key={id} tone="bad">{t("missing-tenants", { shard: id, tenants: ids.join(t("comma")) })}</Notice>)}
       <Card title={t("shards")}><Table caption={t("shards")} columns={shardColumns} rows={shards} /></Card>
       {edges.length > 0 && <Card title={t("edges")}><Table caption={t("edges")} columns={edgeColumns} rows={edges} /></Card>}
     </>

@@ -43,6 +43,7 @@ impl Api {
         match id.filter(|id| self.node(*id).has_tenant(*id)) {
             Some(id) => self.node(id).check_past_start(id).map(|()| (grant, id)).map_err(|_| catching_up()),
             None => {
+                id.map_or(Ok(()), |id| self.check_not_missing(id))?;
                 Err(Problem::not_found("unknown-tenant", "the tenant does not exist on this node, or this token cannot access it")
                     .at("tenant"))
             }

@@ -11,8 +11,8 @@ use serde_json::Value;
 use std::sync::Arc;
 use tidegate_http::Problem;
 use tidegate_http::internal::Elsewhere;
-use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
+use tidegate_model::{Millis, TenantId};
 use tidegate_people::internal::{Error, ShardRequest, Shards};
 
 /// What this crate asks another shard itself.
@@ -63,6 +63,12 @@ impl Api {
     /// Refuses a tenant that exists, but not in this shard, so that nobody takes it for an unknown one.
     pub(super) fn check_not_elsewhere(&self, tenant: TenantId) -> Result<(), Problem> {
         if self.people().is_elsewhere(tenant) { Err(to_problem(Error::TenantElsewhere)) } else { Ok(()) }
+    }
+
+    /// The same for one that this shard should have, and lacks.
+    pub(super) fn check_not_missing(&self, tenant: TenantId) -> Result<(), Problem> {
+        let detail = "the tenant's shard lacks its data: its creation is not finished, or the shard must be restored from a backup";
+        if self.people().is_missing(tenant) { Err(Problem::of("busy", detail).after(Millis(1_000))) } else { Ok(()) }
     }
 
     fn tenant_of_desk_token(&self, token: &str) -> Option<TenantId> {

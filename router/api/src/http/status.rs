@@ -121,6 +121,11 @@ pub(super) async fn status(asked: Asked) -> Result<Json<Value>, Problem> {
     shown["audit"] = json!(asked.api.security().map(|security| security.audit.head().to_string()));
     if let (Some(all), Some(Value::Object(more))) = (shown.as_object_mut(), asked.api.people().sharded().map(|it| it.status())) {
         all.extend(more);
+        let missing = asked.api.people().missing_tenants().await;
+        for shard in all.get_mut("shards").and_then(Value::as_array_mut).into_iter().flatten() {
+            let own = missing.iter().find(|(id, _)| shard["id"] == id.0).map(|(_, tenants)| tenants);
+            shard["missing_tenants"] = json!(own);
+        }
     }
     Ok(Json(shown))
 }

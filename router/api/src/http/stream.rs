@@ -170,8 +170,13 @@ impl Stream {
     async fn wait(&mut self) {
         while self.grant.check().is_ok() {
             tokio::select! {
-                // The sender lives as long as the node's handle, which we hold.
-                _changed = self.news.changed() => return,
+                has_more = self.news.changed() => {
+                    if !has_more {
+                        // The tenant has left this shard.
+                        self.end("close", json!({ "retry_after_ms": RETRY.0 }));
+                    }
+                    return;
+                }
                 () = tokio::time::sleep_until(self.beat) => {
                     return self.ready.push_back(sse::Event::default().id(self.cursor.position().to_string()).comment("here"));
                 }

@@ -190,6 +190,9 @@ pub(super) async fn look(api: &Api, only: Option<TenantId>) -> Value {
         let (oldest, entered) = (node.live().oldest(*tenant), earliest_entries(node.live(), *tenant));
         let name = |view: &QueueView| names.get(&view.queue).map_or("", String::as_str);
         let mut rows: Vec<Value> = views.iter().map(|view| row(*tenant, name(view), view, [&oldest, &entered], now)).collect();
+        if let Some(name) = only.is_none().then(|| api.people().tenant_name(*tenant)).flatten() {
+            rows.iter_mut().for_each(|row| row["tenant_name"] = json!(name));
+        }
         let counted = node.live().tallies().read(*tenant, |tally| {
             rows.iter_mut().for_each(|row| count(row, tally, now));
             codes.extend(coded(*tenant, tally));

@@ -134,6 +134,7 @@ impl Api {
         self.check_active(grant.tenant)?;
         self.check_not_elsewhere(grant.tenant)?;
         if !self.node(grant.tenant).has_tenant(grant.tenant) {
+            self.check_not_missing(grant.tenant)?;
             return Err(refused());
         }
         self.node(grant.tenant).check_past_start(grant.tenant).map_err(|_| checks::catching_up())?;

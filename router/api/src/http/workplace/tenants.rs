@@ -42,8 +42,11 @@ struct TenantRow {
     region: Option<String>,
     /// The cell that routes for it, counted within its shard; 0 while it is `unavailable`.
     cell: usize,
+    /// `small`, `large` or `huge`. Lists leave it out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    size: Option<String>,
     /// `active`, `suspended`, or `deleting` for a moment after a deletion was asked for. In a list, `unavailable` if its shard
-    /// did not answer for it.
+    /// did not answer for it, or lacks it.
     state: &'static str,
     /// Null unless it is suspended.
     suspended_since_ms: Option<u64>,
@@ -155,7 +158,9 @@ pub(super) fn operations() -> Vec<Op> {
 }
 
 impl From<TenantSummary> for TenantRow {
-    fn from(TenantSummary { tenant, name, shard, moving_to, region, cell, state, suspended_since_ms }: TenantSummary) -> Self {
+    fn from(
+        TenantSummary { tenant, name, shard, moving_to, region, cell, size, state, suspended_since_ms }: TenantSummary,
+    ) -> Self {
         let (shard, state) = (shard.map(|shard| shard.0), cell.map_or("unavailable", |_| state.word()));
         Self {
             tenant,
@@ -164,14 +169,15 @@ impl From<TenantSummary> for TenantRow {
             moving_to: moving_to.map(|shard| shard.0),
             region,
             cell: cell.unwrap_or(0),
+            size,
             state,
             suspended_since_ms,
         }
     }
 }
 
-fn row(api: &Api, tenant: TenantId) -> TenantRow {
-    api.people().summary(tenant).into()
+async fn row(api: &Api, tenant: TenantId) -> TenantRow {
+    api.people().describe_tenant(tenant).await.into()
 }
 
 async fn list(asked: Asked) -> Result<Json<TenantList>, Problem> {
@@ -183,7 +189,8 @@ async fn list(asked: Asked) -> Result<Json<TenantList>, Problem> {
 }
 
 async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Json<TenantRow>, Problem> {
-    Ok(Json(row(&asked.api, asked.read_at(&tenant, &[])?.0)))
+    let (tenant, _) = asked.read_at(&tenant, &[])?;
+    Ok(Json(row(&asked.api, tenant).await))
 }
 
 fn read_body(body: &[u8]) -> Result<(Option<String>, Option<Limits>, FirstPolicy, WantedPlace), Problem> {
@@ -255,7 +262,7 @@ async fn set_suspended(tenant: &str, sent: Sent, is_suspended: bool) -> Result<R
         Fields::read(&ready.body)?.end()?;
         check_every_node_is_upgraded(&ready.api, id).await?;
         ready.api.people().set_suspended(id, is_suspended).await.map_err(to_problem)?;
-        Ok(Answer::of(StatusCode::OK, &row(&ready.api, id)))
+        Ok(Answer::of(StatusCode::OK, &row(&ready.api, id).await))
     };
     ready.once(&format!("{tenant}/{}", if is_suspended { "suspend" } else { "resume" }), change).await
 }
@@ -271,7 +278,7 @@ fn progress(api: &Api, tenant: TenantId) -> Result<Json<TenantDeletion>, Problem
     Ok(Json(TenantDeletion { tenant: tenant.0, state, requested_ms, finished_ms, waiting_for }))
 }
 
-/// Admits a node-wide token at a tenant that exists or was deleted.
+/// Admits a node-wide token at a tenant that exists, was deleted, or is missing from its shard.
 fn admit_even_if_deleted(
     api: &Api,
     headers: &HeaderMap,
@@ -279,7 +286,11 @@ fn admit_even_if_deleted(
     tenant: &str,
 ) -> Result<(AdminGrant, TenantId), Problem> {
     let grant = api.allow(headers, need)?;
-    match checks::id("tenant", tenant).ok().map(TenantId).filter(|id| api.people().deletion(*id).is_some()) {
+    match checks::id("tenant", tenant)
+        .ok()
+        .map(TenantId)
+        .filter(|id| api.people().deletion(*id).is_some() || api.people().is_missing(*id))
+    {
         Some(id) => Ok((grant, id)),
         None => api.allow_at(headers, need, tenant),
     }
@@ -292,7 +303,7 @@ async fn remove(Path(tenant): Path<String>, sent: Sent) -> Result<(StatusCode, J
     if !ready.body.is_empty() {
         Fields::read(&ready.body)?.end()?;
     }
-    if ready.api.people().deletion(id).is_none() {
+    if ready.api.people().deletion(id).is_none() && !ready.api.people().is_missing(id) {
         check_every_node_is_upgraded(&ready.api, id).await?;
     }
     ready.api.people().request_deletion(id).await.map_err(to_problem)?;
