@@ -1,4 +1,5 @@
-//! `tidegate history migrate`: moves a stopped node's SQLite history to the PostgreSQL database that its configuration names.
+//! `tidegate history`, on a stopped node: `migrate` moves its SQLite history to the PostgreSQL database that its configuration names,
+//! and `rewind` fits that database to a restored shard.
 
 use super::{heard, print_json};
 use crate::failure::Failure;
@@ -9,7 +10,7 @@ use indicatif::ProgressBar;
 use serde_json::{Map, Value, json};
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
-use tidegate_history::internal::{Migration, MigrationError, migrate};
+use tidegate_history::internal::{Migration, MigrationError, migrate, rewind};
 use tidegate_history::{DIRECTORY, Database, Error, FILE};
 use tidegate_journal::RealDisk;
 use tidegate_server::config::{self, Environment};
@@ -17,11 +18,13 @@ use tidegate_server::config::{self, Environment};
 #[derive(Debug, Subcommand)]
 pub(crate) enum History {
     /// Copy a stopped node's SQLite history to the empty PostgreSQL database in history.url, and verify it.
-    Migrate(Migrate),
+    Migrate(Arguments),
+    /// After restoring one shard, delete what its tenants have in PostgreSQL from after the backup. Other shards' rows stay.
+    Rewind(Arguments),
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Migrate {
+pub(crate) struct Arguments {
     /// Configuration file, with history.url already set.
     #[arg(short, long)]
     config: PathBuf,
@@ -33,7 +36,39 @@ pub(crate) struct Migrate {
     json: bool,
 }
 
-pub(super) fn run(History::Migrate(args): &History, environment: &Environment, lang: Lang) -> Result<(), Failure> {
+pub(super) fn run(command: &History, environment: &Environment, lang: Lang) -> Result<(), Failure> {
+    match command {
+        History::Migrate(args) => run_migrate(args, environment, lang),
+        History::Rewind(args) => run_rewind(args, environment, lang),
+    }
+}
+
+fn run_rewind(args: &Arguments, environment: &Environment, lang: Lang) -> Result<(), Failure> {
+    let checked = config::read_with(&args.config, environment).map_err(Failure::Input)?;
+    let dir = args.dir.as_ref().unwrap_or(&checked.data_dir);
+    let not_restored = || {
+        let problem = lang.say("this directory was not restored from a cluster node's backup", "该目录不是从集群节点的备份恢复的");
+        Failure::Input(anyhow!("{}: {problem}", dir.display()))
+    };
+    let shard = tidegate_server::internal::shard_of(&checked).filter(|_| dir.is_dir()).ok_or_else(not_restored)?;
+    let _stopped = lock(dir)?;
+    let rewound = rewind(&dir.join(DIRECTORY), &checked.history, shard).map_err(|error| match error {
+        Error::Misconfigured(_) => Failure::Input(anyhow!("{error}")),
+        _ => Failure::check(error),
+    })?;
+    let tenants: Vec<u32> = rewound.ok_or_else(not_restored)?.into_iter().map(|tenant| tenant.0).collect();
+    if args.json {
+        return print_json(&json!({ "shard": shard.0, "tenants": tenants }));
+    }
+    let line = match (tenants.len(), lang) {
+        (0, _) => lang.say("nothing to rewind; start the node", "无需回退，请启动节点").to_owned(),
+        (count, Lang::En) => format!("the history of {count} tenant(s) of shard {shard} now ends with the backup; start the node"),
+        (count, Lang::Zh) => format!("分片 {shard} 的 {count} 个租户的历史数据已回退到备份时刻，请启动节点"),
+    };
+    heard(writeln!(std::io::stdout(), "{line}"))
+}
+
+fn run_migrate(args: &Arguments, environment: &Environment, lang: Lang) -> Result<(), Failure> {
     let checked = config::read_with(&args.config, environment).map_err(Failure::Input)?;
     if !matches!(checked.history.database, Some(Database::Postgres { .. })) {
         return Err(Failure::Input(anyhow!("{}: set history.url to the PostgreSQL database to migrate to", args.config.display())));

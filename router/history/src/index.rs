@@ -147,7 +147,7 @@ pub(crate) fn reference_of(item: &TranscriptItem) -> Option<String> {
     serde_json::from_slice::<Json>(&item.body).ok()?["reference"].as_str().map(str::to_owned)
 }
 
-fn enqueue(db: &mut Db, tenant: TenantId, contacts: impl Iterator<Item = u64>, due: Timestamp) -> Result<(), Error> {
+pub(crate) fn enqueue(db: &mut Db, tenant: TenantId, contacts: impl Iterator<Item = u64>, due: Timestamp) -> Result<(), Error> {
     db.run_bulk(ENQUEUE, &contacts.map(|contact| params![tenant.0, task(contact), due, contact]).collect::<Vec<_>>())
 }
 

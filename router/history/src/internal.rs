@@ -7,10 +7,11 @@ pub use crate::responses::{
     Durations, Grouping, OpeningHours, Resolution, ResponseMetrics, Story, Tags, contact_stories, open_stories, response_report,
 };
 pub use crate::retention::{set_retention, take_retention_changes};
+pub use crate::rewind::{note_restore, rewind};
 pub use crate::rows::ALL_OUTCOMES;
 pub use crate::search::{Counted, narrow_search};
 pub use crate::senders::{chat_sender, conversations_with_mail_from};
-pub use crate::shards::{HoldsTenant, database_id, has_stored, join_shard, others_whole_since};
+pub use crate::shards::{HoldsTenant, contacts_begun_since, database_id, has_stored, join_shard, others_whole_since};
 pub use crate::stays::{Levels, StayMetrics, levels_at, stay_report};
 pub use crate::tenant::{conversations_after, remove_tenants};
 pub use crate::timeline::Timeline;

@@ -30,6 +30,7 @@ mod read;
 mod report;
 mod responses;
 mod retention;
+mod rewind;
 mod rollback;
 mod rows;
 mod schema;
@@ -89,7 +90,7 @@ pub enum Error {
     /// The database holds entries that this log does not.
     #[error(
         "it belongs to another log, or is newer than this node's restored one; stop the node, and restore the database from a backup \
-         taken just before the node's, or give the node an empty one"
+         taken just before the node's, or give the node an empty one; if other shards use it, run `tidegate history rewind` instead"
     )]
     Foreign,
     /// The cursor is not where a writer left it.

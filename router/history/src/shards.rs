@@ -45,6 +45,15 @@ pub fn has_stored(history: &History, cell: CellId, seq: Seq) -> bool {
     is_stored()
 }
 
+/// How many contacts of a tenant began after a time, in whichever shard. Blocking.
+///
+/// # Errors
+/// The database cannot be read.
+pub fn contacts_begun_since(history: &History, tenant: TenantId, since: Timestamp) -> Result<u64, Error> {
+    let sql = "SELECT count(*) FROM contact WHERE tenant = ?1 AND began_ms > ?2";
+    history.read(|db| Ok(db.int(sql, params![tenant.0, since])?.unwrap_or(0)))
+}
+
 /// The name in `progress` of something that each shard has once.
 pub(crate) fn task_of(shard: ShardId, task: &str) -> String {
     if shard == ShardId::FIRST { task.to_owned() } else { format!("{task} {shard}") }

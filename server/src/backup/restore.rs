@@ -13,6 +13,7 @@ use std::io::{self, Read};
 use std::os::unix::fs::symlink;
 use std::path::Path;
 use tidegate_journal::RealDisk;
+use tidegate_model::Timestamp;
 use tidegate_replica::refound;
 
 /// Stands in a data directory for as long as a restore has not ended.
@@ -96,9 +97,11 @@ impl<'a> Part<'a> {
 /// becomes that of a group which has this node alone; `entropy` tells it from the former one.
 pub fn restore(parts: &[Part<'_>], dir: &Path, entropy: u64, bar: &ProgressBar) -> anyhow::Result<()> {
     parts.iter().try_for_each(|part| part.check(bar))?;
+    let mut ends = None;
     if let Some(node) = parts.first() {
         let checked = check(&node.backup.join(DATA)).with_context(|| format!("{} cannot be restored", node.backup.display()))?;
         ensure!(checked.goes_on, "{}: the log starts after the newest snapshot", node.backup.display());
+        ends = checked.node.map(|_| (checked.ends, Timestamp(node.manifest.began_ms)));
     }
     directory(dir)?;
     let mark = dir.join(UNFINISHED);
@@ -109,7 +112,12 @@ pub fn restore(parts: &[Part<'_>], dir: &Path, entropy: u64, bar: &ProgressBar) 
     }
     create(&dir.join(super::epoch::RESTORED))?;
     // The keys may be newer than the history.
-    tidegate_history::note_unknown_erasures(&dir.join(tidegate_history::DIRECTORY)).context("the history's directory")?;
+    let history = dir.join(tidegate_history::DIRECTORY);
+    tidegate_history::note_unknown_erasures(&history).context("the history's directory")?;
+    if let Some((ends, began_at)) = ends {
+        let now = Timestamp(crate::system::wall_ms());
+        tidegate_history::internal::note_restore(&history, &ends, began_at, now).context("the history's directory")?;
+    }
     let (log, path) = log_of(dir);
     if !log.is_empty() {
         let disk = RealDisk::open(&path).with_context(|| format!("{} cannot be used", path.display()))?;

@@ -98,7 +98,8 @@ impl Client {
             Ok(answer) => answer.map_err(|error| {
                 // Its text includes its causes, and the server's answer.
                 let text = error.to_string().replace(['\r', '\n'], " ");
-                io::Error::new(io::Error::from(error).kind(), text)
+                let kind = if text.contains("NoSuchBucket") { io::ErrorKind::Other } else { io::Error::from(error).kind() };
+                io::Error::new(kind, text)
             }),
             Err(_) => Err(io::Error::new(io::ErrorKind::TimedOut, format!("no answer within {} s", limit.as_secs()))),
         }

@@ -126,6 +126,10 @@ impl Upkeep {
             let now: Vec<_> = self.cells.all().iter().map(|node| (node.is_ready(), node.cell().applied())).collect();
             quiet_rounds = if now == applied && pending.0.lock().is_empty() { (quiet_rounds + 1).min(2) } else { 0 };
             applied = now;
+            // A tenant that returns from another shard has been counted there meanwhile.
+            if quiet_rounds < 2 {
+                restored.retain(|tenant| super::holds(&self.cells, *tenant) != Some(false));
+            }
             // One query for each cell. With one for each tenant, a single busy tenant would make all idle ones cost CPU.
             let mut policies = BTreeMap::new();
             for node in self.cells.all().iter().filter(|node| quiet_rounds < 2 && node.is_ready()).collect::<Vec<_>>() {

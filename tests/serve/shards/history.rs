@@ -65,7 +65,53 @@ fn each_shard_writes_its_own_cells_and_repeats_its_own_erasures() {
 
 mod nightly {
     use super::*;
+    use crate::serve::talk::{meet, soon};
     use crate::support::run::tidegate;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_restored_shard_is_rewound_and_the_other_keeps_its_rows() {
+        let server = Postgres::new();
+        let mut stand = Stand::start(Plan { cells: 2, more: section(&server), ..Plan::of(&[1, 1], 0) });
+        let [dir, backup, file] = ["s2a", "backup", "s2a.toml"].map(|name| stand.path(name).to_str().expect("UTF-8").to_owned());
+        add_contacts(&stand, 2, 2);
+        let (mut page, mut desk) = (stand.customer("s2a", 2).await, stand.desk("s2a", 2, 1).await);
+        let claim = meet(&mut page, &mut desk).await;
+        soon("a message", page.send_text("before")).await;
+        assert_eq!(found(&stand, 2, "q=before"), [json!("3")]);
+        let rows = || {
+            let tables = ["contact", "item", "segment", "stay", "hourly", "agent", "agent_state"];
+            let of = |table| {
+                // Of a contact, these are known only at its end.
+                let row = "to_jsonb(t) - '{class, offered_ms, offers, segments}'::text[]";
+                server.query(&format!("SELECT {row} FROM {table} t WHERE tenant = 2 ORDER BY 1"))
+            };
+            tables.map(of)
+        };
+        let at_the_backup = rows();
+        tidegate(["backup", &dir, &backup]).ends(0, &[]);
+
+        soon("a message", page.send_text("afterwards")).await;
+        soon("the end", desk.end(&claim.claim)).await;
+        soon("the wrap-up", desk.wrap_up(&claim.claim, "sold")).await;
+        meet(&mut stand.customer("s2a", 2).await, &mut desk).await;
+        add_contacts(&stand, 1, 3);
+        assert_eq!([found(&stand, 2, "q=afterwards"), found(&stand, 1, "reference=order3")], [[json!("3")], [json!("3")]]);
+        let rewind = || tidegate(["history", "rewind", "-c", &file]);
+        rewind().ends(3, &["stop it first"]);
+        stand.kill("s2a");
+        rewind().ends(3, &["was not restored"]);
+        std::fs::remove_dir_all(&dir).expect("removed");
+        tidegate(["restore", &backup, &dir]).ends(0, &[]);
+        assert!(rewind().ends(0, &[]).out.contains("1 tenant(s) of shard 2"));
+        assert_eq!(rows(), at_the_backup);
+        assert!(rewind().ends(0, &[]).out.contains("nothing to rewind"));
+
+        stand.restart("s2a");
+        let new = json!({ "account": 1, "customer": "new", "reference": "again" });
+        assert_eq!(post(stand.node("s2a"), ADMIN, "tenants/2/contacts", new).status, 201);
+        assert_eq!([found(&stand, 2, "reference=again"), found(&stand, 2, "q=before")], [[json!("4")], [json!("3")]]);
+        assert_eq!([found(&stand, 2, "q=afterwards").len(), found(&stand, 1, "max=10").len()], [0, 3]);
+    }
 
     #[test]
     fn the_sqlite_histories_of_two_shards_migrate_into_one_database() {
