@@ -17,6 +17,7 @@ use tokio::sync::watch;
 
 /// How long a session waits for an inbox that the directory lists and that has not arrived.
 const INBOX_WAIT: Duration = Duration::from_secs(2);
+const RETRY_AFTER: Millis = Millis(1_000);
 
 /// It holds nothing of the node but the directory, so anything may keep it.
 pub(crate) struct Copies {
@@ -26,6 +27,8 @@ pub(crate) struct Copies {
     pub(super) heard: RwLock<BTreeSet<ShardId>>,
     /// The settings in force, and who sent them.
     pub(super) tenants: RwLock<HashMap<TenantId, (ShardId, Arc<Settings>)>>,
+    /// Tenants that their shard has sent before and now lacks, as after a restore from an older backup.
+    pub(super) lost: RwLock<BTreeSet<TenantId>>,
     /// Ticks when more has come into force.
     pub(super) applied: watch::Sender<()>,
 }
@@ -38,8 +41,8 @@ pub(super) struct Placed {
 
 impl Copies {
     pub(super) fn new(directory: Arc<Directory>) -> Arc<Self> {
-        let (epochs, heard, tenants) = Default::default();
-        Arc::new(Self { directory, epochs, heard, tenants, applied: watch::Sender::new(()) })
+        let (epochs, heard, tenants, lost) = Default::default();
+        Arc::new(Self { directory, epochs, heard, tenants, lost, applied: watch::Sender::new(()) })
     }
 
     /// For an edge, which stores no epoch: has an authority judge each desk token by the one that its tenant's shard has sent.
@@ -68,9 +71,15 @@ impl Copies {
             return Err(Problem::of_port(&PortError::Deleted));
         }
         wrong_region(&self.directory, tenant).map_or(Ok(()), Err)?;
+        let from = self.get(tenant).map(|(from, _)| from).filter(|_| !self.lost.read().contains(&tenant));
         // A shard's epoch is known before any of its tenants is in force.
-        let is_known = self.has_heard(entry.shard) || self.get(tenant).is_some_and(|(from, _)| from == entry.shard);
-        if is_known { Ok(()) } else { Err(not_heard()) }
+        if from != Some(entry.shard) && !self.has_heard(entry.shard) {
+            return Err(not_heard());
+        }
+        if from.is_none() && self.directory.find(tenant).is_some() {
+            return Err(Problem::of("busy", "this service is not available now; try again later").after(RETRY_AFTER));
+        }
+        Ok(())
     }
 }
 
@@ -98,5 +107,5 @@ impl Placement for Placed {
 }
 
 fn not_heard() -> Problem {
-    Problem::of_port(&PortError::Busy { retry_after: Millis(1_000) })
+    Problem::of_port(&PortError::Busy { retry_after: RETRY_AFTER })
 }

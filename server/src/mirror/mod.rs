@@ -19,7 +19,7 @@ use copies::Placed;
 use messages::{Changes, Holder, Position, Request, Settings, rank};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::NameTable;
@@ -85,12 +85,24 @@ impl Mirror {
     /// Stays with one node for as long as it answers, because another one sends everything again.
     async fn follow(self: Arc<Self>, shard: ShardId) {
         let (mut position, mut last) = (Position::default(), None::<NodeId>);
+        // What another process has yet to send again.
+        let mut missing = BTreeSet::new();
         let hash = crate::cluster::entropy().unwrap_or_default();
         loop {
             let body = serde_json::to_vec(&Request::Changes(position)).unwrap_or_default();
             for node in last.take().into_iter().chain(self.shards.nodes_for(shard, TenantId::NONE, hash)) {
                 let answer = self.shards.ask_node(node, ServiceId::Sockets, body.clone(), POLL_WITHIN).await;
                 if let Some(changes) = answer.ok().and_then(|answer| serde_json::from_slice::<Changes>(&answer).ok()) {
+                    if changes.position.process != position.process {
+                        let copies = self.copies.tenants.read();
+                        missing = copies.iter().filter(|(_, (from, _))| *from == shard).map(|(tenant, _)| *tenant).collect();
+                    }
+                    for (tenant, _) in &changes.tenants {
+                        missing.remove(tenant);
+                    }
+                    if changes.is_complete {
+                        self.note_lost(shard, std::mem::take(&mut missing));
+                    }
                     (position, last) = (changes.position, Some(node));
                     self.apply(shard, changes);
                     break;
@@ -100,6 +112,13 @@ impl Mirror {
                 tokio::time::sleep(RETRY).await;
             }
         }
+    }
+
+    /// New customers and desks are refused. Open sockets stay, because the tenant may only be on its way to another shard.
+    fn note_lost(&self, shard: ShardId, mut tenants: BTreeSet<TenantId>) {
+        let _changing = self.changing.lock();
+        tenants.retain(|tenant| self.copies.get(*tenant).is_some_and(|(from, _)| from == shard));
+        self.copies.lost.write().extend(tenants);
     }
 
     fn apply(&self, shard: ShardId, changes: Changes) {
@@ -112,6 +131,7 @@ impl Mirror {
             if !is_outranked && !self.is_deleted(tenant) {
                 let settings = Arc::new(settings);
                 self.copies.tenants.write().insert(tenant, (shard, Arc::clone(&settings)));
+                self.copies.lost.write().remove(&tenant);
                 NamesCopy::set(&self.names, tenant, Some(&settings.names));
                 self.set_limits(tenant, &settings);
                 self.routed.ports.set_lifecycle(tenant, settings.lifecycle.check());
@@ -150,6 +170,7 @@ impl Mirror {
     fn forget_copy(&self, tenant: TenantId) {
         let forgotten = self.copies.tenants.write().remove(&tenant);
         if forgotten.is_some() {
+            self.copies.lost.write().remove(&tenant);
             NamesCopy::set(&self.names, tenant, None);
             self.routed.ports.set_lifecycle(tenant, if self.is_deleted(tenant) { Err(PortError::Deleted) } else { Ok(()) });
         }

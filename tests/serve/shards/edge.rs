@@ -139,3 +139,28 @@ async fn a_socket_in_another_region_is_told_where_to_go() {
     let desk = DeskClient::sign_in(&node.base(), made["token"].as_str().expect("a token")).await;
     assert_eq!(desk.expect_err("abroad").slug(), "wrong-region");
 }
+
+mod nightly {
+    use super::*;
+    use std::process::Command;
+
+    #[test]
+    fn an_edge_opens_no_session_for_a_tenant_that_its_shard_has_lost() {
+        let mut stand = Stand::start(Plan::of(&[1, 1], 1));
+        let (data, older) = (stand.path("s2a"), stand.path("older"));
+        assert!(stand.take("s2a").terminate().0.success());
+        assert!(Command::new("cp").arg("-a").args([&data, &older]).status().expect("cp runs").success());
+        stand.restart("s2a");
+        let session = |stand: &Stand, inbox: &str| stand.ask("e1", "POST", "/v1/web/sessions", &json!({ "inbox": inbox })).status;
+        stand.ok("s2a", "PUT", "/v1/tenants/7", &json!({ "name": "Late", "shard": 2 }));
+        stand.ok("s2a", "PUT", "/v1/tenants/7/resources/inbox/late", &json!({ "settings": {} }));
+        stand.until("a session of the new tenant", || session(&stand, "late") == 201);
+
+        stand.kill("s2a");
+        std::fs::remove_dir_all(&data).expect("removed");
+        std::fs::rename(&older, &data).expect("put back");
+        stand.restart("s2a");
+        stand.until("the edge to refuse the lost tenant", || session(&stand, "late") == 503);
+        assert_eq!(session(&stand, "shop2"), 201);
+    }
+}
