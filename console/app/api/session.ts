@@ -23,9 +23,24 @@ export const beforeSignOut = new Set<() => Promise<unknown>>();
 /** Tell this when the node refuses a token. */
 export const refusedToken = signal<string | null>(null);
 
-/** Only the tenant on screen decides the region. Somebody with tenants in two regions would otherwise be sent back and forth. */
-export function followTenant(problem: Problem | undefined, id: number | null | undefined): boolean {
+/** The tenant that the person has chosen since this page loaded. */
+export const pickedTenant = signal<number | null>(null);
+/** Tenants that were refused because they are in another region. */
+export const tenantsAbroad = signal<number[]>([]);
+/** The key of `tabStore` that says that the page was sent here from another region. */
+export const FROM_ABROAD = "from-abroad";
+
+/**
+ * Goes to the region of the tenant on screen, if the person has just chosen it or has no tenant here. A tenant that was only
+ * remembered gives way to another, so that this address stays usable while that region is down.
+ */
+export function followTenant(problem: Problem | undefined, id: number | null = null): boolean {
   if (id !== tenant.peek() || problem?.status !== 421) return false;
+  const isHere = (other: number): boolean => other !== id && !tenantsAbroad.peek().includes(other);
+  if (id !== null && id !== pickedTenant.peek() && staffGrant.peek()?.me.tenants.some(isHere)) {
+    tenantsAbroad.value = [...tenantsAbroad.peek(), id];
+    return false;
+  }
   // Whoever came by a link has no password to sign in with again.
   const saved = savedSignIn();
   return followRegion(problem, id, saved?.isLink ? (saved.staff ?? saved.desk) : undefined);

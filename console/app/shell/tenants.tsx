@@ -4,7 +4,7 @@ import { computed, effect, signal } from "@preact/signals";
 import { ChevronsUpDown } from "lucide-preact";
 import type { VNode } from "preact";
 import { base, ok } from "../api/client";
-import { may, staff, tenant } from "../api/session";
+import { FROM_ABROAD, may, pickedTenant, staff, tenant, tenantsAbroad } from "../api/session";
 import { hrefOf, navigate, route } from "../lib/route";
 import { tabStore } from "../lib/storage";
 import { visibleName } from "../lib/text";
@@ -16,6 +16,7 @@ const CHOSEN = "console.tenant";
 const arrived = new URL(location.href);
 if (arrived.searchParams.has("tenant") && !arrived.pathname.endsWith("/wall/")) {
   tabStore.set(CHOSEN, arrived.searchParams.get("tenant"));
+  tabStore.set(FROM_ABROAD, "1");
   arrived.searchParams.delete("tenant");
   history.replaceState(history.state, "", arrived);
 }
@@ -30,6 +31,7 @@ export const tenantLabel = computed(() => ((me.value?.tenants.length ?? 0) > 1 ?
 
 export function showTenant(id: number): void {
   tabStore.set(CHOSEN, String(id));
+  pickedTenant.value = id;
   tenant.value = id;
 }
 
@@ -38,7 +40,9 @@ export function followTenants(): void {
   effect(() => {
     const holder = me.value;
     if (!holder) return;
-    tenant.value = holder.tenants.find((id) => String(id) === tabStore.get(CHOSEN)) ?? holder.tenant ?? holder.tenants[0] ?? null;
+    tabStore.set(FROM_ABROAD, null);
+    const here = holder.tenants.filter((id) => !tenantsAbroad.value.includes(id));
+    tenant.value = here.find((id) => String(id) === tabStore.get(CHOSEN)) ?? holder.tenant ?? here[0] ?? null;
   });
   // Opening one of the inbox's conversations, as by accepting an offer, returns to its tenant.
   route.subscribe(({ section, parts }) => {

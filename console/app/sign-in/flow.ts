@@ -4,8 +4,9 @@ import { signal } from "@preact/signals";
 import { anonymous, ApiError, base, client, linkBase, ok, type Problem, type Schemas } from "../api/client";
 import { endSession, holderOf, isRefusal } from "../api/renewal";
 import { announceSignOut, asked, forgetSignIn, rememberAsked, type SavedSignIn, savedSignIn, saveSignIn } from "../api/saved";
+import { FROM_ABROAD } from "../api/session";
 import { language } from "../lib/language";
-import { hasStorage } from "../lib/storage";
+import { hasStorage, tabStore } from "../lib/storage";
 import { freshId } from "../lib/text";
 import { check, type Choice, choicesOf, destination, explain, type Failure, loginIn, type Mode, type Values } from "./rules";
 
@@ -56,6 +57,7 @@ export function readAddress(): void {
   const place: Place = (!location.hash && history.state) || { mode: given.has("change") ? "change" : "password" };
   go(place.mode === "choose" ? { mode: "password" } : place);
   if (given.has("ended")) fail({ id: "error-ended" });
+  else if (tabStore.get(FROM_ABROAD)) fail({ id: "error-other-region" });
   if (token) returnFromProvider(token, given.get("switch_token"));
   else if (given.has("switch") || place.mode === "choose") chooseAgain(savedSignIn(), given.has("switch") || place.isSwitching);
 }

@@ -39,6 +39,7 @@ error-short = The new password is too short. Use at least 10 characters.
 error-long = The new password is too long. The limit is 128 bytes.
 error-differs = The two new passwords differ.
 error-ended = You were signed out: your session has ended, your password was changed, or an administrator has disabled your account.
+error-other-region = This team is served in another region. Sign in again here to continue.
 error-refused = The login or the password is wrong.
 error-forbidden = This account has no access. Ask an administrator.
 error-invitation = This link has expired or was already used. Ask an administrator for a new one.

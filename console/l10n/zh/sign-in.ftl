@@ -39,6 +39,7 @@ error-short = 新密码太短，请至少使用 10 个字符。
 error-long = 新密码太长，不能超过 128 字节。
 error-differs = 两次输入的新密码不一致。
 error-ended = 您已退出登录：登录已失效、密码已更改，或管理员已停用您的账号。
+error-other-region = 该团队位于另一个区域，请在此重新登录。
 error-refused = 登录名或密码错误。
 error-forbidden = 此账号无权访问，请联系管理员。
 error-invitation = 此链接已过期或已被使用，请向管理员索取新链接。
