@@ -33,6 +33,8 @@ pub(super) enum Question {
     Moves(TenantId),
     /// The tenant's events in a cell that it has left, between two numbers.
     Events(CellId, TenantId, EventNo, EventNo),
+    /// What keeps the tenant from being paused now?
+    Delay(TenantId),
     /// The recent load of your shard's tenants.
     Loads,
 }
@@ -97,6 +99,7 @@ impl Moves {
                 let page: EventPage = (reached, page.events, page.gap.map(|gap| (gap.from, gap.oldest)));
                 encode(&page)
             }
+            Question::Delay(tenant) => encode(&self.delay(tenant).await?),
             Question::Loads => encode(&self.recent_loads().await?),
         }
     }

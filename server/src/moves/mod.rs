@@ -12,7 +12,7 @@ mod requests;
 mod source;
 mod steps;
 
-use crate::shards::{Entry, Shards, State};
+use crate::shards::{Change, Entry, Shards, State};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -28,7 +28,7 @@ use tidegate_router::node::Cells;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-/// How soon a node looks again at files that it could not remove yet.
+/// How soon a node looks again at what it could not clean up yet.
 const SWEEP_AGAIN: Duration = Duration::from_secs(1);
 
 /// A data node's part in moves.
@@ -44,7 +44,6 @@ struct Moves {
     bucket: Option<String>,
     /// Exported states that another shard is reading, each with the number of its export.
     states: Mutex<BTreeMap<TenantId, source::Snapshot>>,
-    loads: rebalance::Loads,
 }
 
 /// Answers other nodes and the API for as long as the result lives, and does this node's part of every move while it is polled.
@@ -63,7 +62,6 @@ pub(crate) fn start(
         api: api.clone(),
         bucket,
         states: Mutex::default(),
-        loads: rebalance::Loads::default(),
     });
     moves.publish();
     shards.serve(ServiceId::Moves, Arc::new(messages::Answers(Arc::downgrade(&moves))));
@@ -78,7 +76,7 @@ pub(crate) fn start(
                 moves.publish();
             }
         };
-        tokio::join!(publish, Arc::clone(&moves).supervise(), moves.keep_sampling());
+        tokio::join!(publish, Arc::clone(&moves).supervise());
     })
 }
 
@@ -121,6 +119,7 @@ impl Moves {
             let rows = self.shards.tenants();
             // Before the drivers, which may bring one of those tenants back.
             let is_swept = self.sweep(&rows, &mut swept).await;
+            let is_ended = self.end_orphans(&rows).await;
             for (tenant, entry) in rows {
                 if steps::home(self.own, &entry).is_some() && !driven.values().any(|other| *other == tenant) {
                     driven.insert(drivers.spawn(driver::run(Arc::clone(&self), tenant)).id(), tenant);
@@ -136,9 +135,21 @@ impl Moves {
                     let id = ended.map_or_else(|error| error.id(), |(id, ())| id);
                     driven.remove(&id);
                 }
-                () = sleep(SWEEP_AGAIN), if !is_swept => {}
+                () = sleep(SWEEP_AGAIN), if !(is_swept && is_ended) => {}
             }
         }
+    }
+
+    /// Ends the moves whose leftovers are in a shard that is no longer listed, and so can never be removed. False while there are any.
+    async fn end_orphans(&self, rows: &[(TenantId, Entry)]) -> bool {
+        let is_orphan = |entry: &Entry| entry.leftover.is_some_and(|(other, _)| self.shards.shard(other).is_none());
+        let orphans: Vec<_> = rows.iter().filter(|(_, entry)| entry.shard == self.own && is_orphan(entry)).collect();
+        if self.cluster.leads() {
+            for (tenant, entry) in &orphans {
+                let _or_at_the_next_look = self.shards.change(*tenant, Change::EndMove { move_number: entry.move_number }).await;
+            }
+        }
+        orphans.is_empty()
     }
 
     /// Removes this node's files of tenants that are in other shards, once after each of their moves. False if some remain.

@@ -4,30 +4,17 @@ use super::messages::Question;
 use super::requests::silent;
 use super::{Moves, is_under_way};
 use futures_util::future::join_all;
-use parking_lot::Mutex;
-use std::collections::{BTreeMap, VecDeque};
-use std::time::Duration;
+use tidegate_history::internal::contacts_begun_since;
 use tidegate_http::Problem;
-use tidegate_model::TenantId;
 use tidegate_model::internal::ShardId;
+use tidegate_model::{TenantId, Timestamp};
 use tidegate_router::internal::moves::{PlannedMove, RebalancePlan, ShardLoad};
-use tidegate_router::node::NodeHandle;
-use tokio::time::{Instant, sleep};
 
-/// Load is averaged over so many samples, so far apart.
-const SAMPLES: usize = 10;
-const SAMPLE_EVERY: Duration = Duration::from_secs(60);
-/// The shortest time over which it is measured.
-const WINDOW_MIN: Duration = Duration::from_secs(1);
+/// The time over which load is measured.
+const WINDOW_MS: u64 = 600_000;
 const PLANNED_MAX: usize = 64;
 /// A shard gives a tenant away only to one that has less than this share of its load.
 const EVEN_PERCENT: u64 = 80;
-
-/// When a tenant had begun how many contacts.
-type Sample = (Instant, u64);
-
-#[derive(Default)]
-pub(super) struct Loads(Mutex<BTreeMap<TenantId, VecDeque<Sample>>>);
 
 /// A shard with its region, and each tenant's contacts an hour.
 struct Carried {
@@ -37,50 +24,23 @@ struct Carried {
 }
 
 impl Moves {
-    async fn sample(&self) -> Option<BTreeMap<TenantId, Sample>> {
-        // Catching up is no load.
-        self.cells.is_ready().then_some(())?;
-        let residents: Vec<TenantId> = self.cells.all().iter().flat_map(NodeHandle::residents).collect();
-        let mut samples = BTreeMap::new();
-        for tenant in residents {
-            let offered = self.cells.of(tenant).query(tenant, |machine| machine.ledger().offered).await;
-            samples.insert(tenant, (Instant::now(), offered.ok()?));
-        }
-        Some(samples)
-    }
-
-    fn record(&self, samples: &BTreeMap<TenantId, Sample>) {
-        let mut loads = self.loads.0.lock();
-        loads.retain(|tenant, _| samples.contains_key(tenant));
-        for (tenant, sample) in samples {
-            let known = loads.entry(*tenant).or_default();
-            if known.back().is_none_or(|(at, _)| sample.0 - *at >= SAMPLE_EVERY) {
-                known.push_back(*sample);
-                known.drain(..known.len().saturating_sub(SAMPLES));
-            }
-        }
-    }
-
-    pub(super) async fn keep_sampling(&self) {
-        loop {
-            let samples = self.sample().await;
-            samples.iter().for_each(|samples| self.record(samples));
-            sleep(if samples.is_some() { SAMPLE_EVERY } else { WINDOW_MIN }).await;
-        }
-    }
-
-    /// Contacts an hour of this shard's tenants.
+    /// Contacts an hour of this shard's tenants. They are counted in the history, which a move or a restart does not interrupt.
     pub(super) async fn recent_loads(&self) -> Option<Vec<(TenantId, u64)>> {
-        let first = self.sample().await?;
-        self.record(&first);
-        sleep(WINDOW_MIN).await;
-        let now = self.sample().await?;
-        let loads = self.loads.0.lock();
-        let rate = |(tenant, (at, offered)): (TenantId, Sample)| {
-            let (since, before) = *loads.get(&tenant)?.front()?;
-            Some((tenant, offered.saturating_sub(before) * 3_600_000 / (at - since).max(WINDOW_MIN).as_millis() as u64))
+        self.cells.is_ready().then_some(())?;
+        let mut windows = Vec::new();
+        for node in self.cells.all() {
+            let since = Timestamp(node.cell().real_time().0.saturating_sub(WINDOW_MS));
+            windows.extend(node.residents().into_iter().map(|tenant| (tenant, since)));
+        }
+        let (history, now) = (self.history.clone(), self.cells.first().cell().log_time());
+        let count = move || -> Option<Vec<(TenantId, u64)>> {
+            // An overloaded shard is a little behind. Far behind, it would pass for a quiet one.
+            (history.catch_up() || history.lag(now).1.0 < WINDOW_MS / 10).then_some(())?;
+            let load =
+                |(tenant, since)| Some((tenant, contacts_begun_since(&history, tenant, since).ok()? * (3_600_000 / WINDOW_MS)));
+            windows.into_iter().map(load).collect()
         };
-        Some(now.into_iter().filter_map(rate).collect())
+        tokio::task::spawn_blocking(count).await.ok()?
     }
 
     pub(super) async fn plan(&self) -> Result<RebalancePlan, Problem> {

@@ -10,7 +10,7 @@ use tidegate_http::Problem;
 use tidegate_model::internal::{ShardId, since};
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{CellId, Millis, TenantId};
-use tidegate_router::internal::moves::{MovePhase, RebalancePlan, TenantMove, TenantMoves, reserve_home};
+use tidegate_router::internal::moves::{MoveDelay, MovePhase, RebalancePlan, TenantMove, TenantMoves, reserve_home};
 use tidegate_router::node::CreateTenantError;
 
 const UNDER_WAY: &str = "an earlier move of the tenant has not ended; wait for it";
@@ -41,7 +41,7 @@ impl TenantMoves for Requests {
     }
 
     fn status(&self, tenant: TenantId) -> BoxFuture<Result<TenantMove, Problem>> {
-        self.with(move |moves| async move { moves.entry(tenant).map(|entry| shown(tenant, &entry)) })
+        self.with(move |moves| async move { moves.status(tenant).await })
     }
 
     fn cancel(&self, tenant: TenantId) -> BoxFuture<Result<TenantMove, Problem>> {
@@ -58,7 +58,7 @@ fn shown(tenant: TenantId, entry: &Entry) -> TenantMove {
         State::Moving { to, .. } => (if entry.is_committed { MovePhase::Switching } else { MovePhase::Copying }, Some(to.0)),
         _ => (if entry.leftover.is_some() { MovePhase::Cleaning } else { MovePhase::Settled }, None),
     };
-    TenantMove { tenant: tenant.0, shard: entry.shard.0, to, phase }
+    TenantMove { tenant: tenant.0, shard: entry.shard.0, to, phase, waits_for: None }
 }
 
 fn not_movable(why: impl Into<String>) -> Problem {
@@ -70,7 +70,7 @@ fn unknown_tenant() -> Problem {
 }
 
 pub(super) fn silent(shard: ShardId) -> Problem {
-    Problem::of("busy", format!("shard {shard} does not answer, or cannot reach its database")).after(Millis(1_000))
+    Problem::of("busy", format!("shard {shard} does not answer, or its history is unavailable or far behind")).after(Millis(1_000))
 }
 
 fn of_change(error: ChangeError) -> Problem {
@@ -86,6 +86,23 @@ impl Moves {
         // A tenant of shard 1 gets its row a moment after a second shard is added.
         let entry = self.shards.find(tenant).or_else(|| self.has_tenant(tenant).then(|| self.shards.locate(tenant)));
         entry.filter(|entry| entry.state != State::Deleted).ok_or_else(unknown_tenant)
+    }
+
+    async fn status(&self, tenant: TenantId) -> Result<TenantMove, Problem> {
+        let entry = self.entry(tenant)?;
+        let (other, is_moving) = match entry.state {
+            State::Moving { to, cell } => (Some((to, cell)), true),
+            _ => (entry.leftover, false),
+        };
+        let lacks_leader = |(shard, cell)| self.shards.leader_of(shard, cell).is_none();
+        let waits_for = if other.is_some_and(|other| lacks_leader(other) || lacks_leader((ShardId::FIRST, CellId(1)))) {
+            Some(MoveDelay::Shard)
+        } else if is_moving {
+            self.ask(entry.shard, &Question::Delay(tenant)).await.unwrap_or(Some(MoveDelay::Shard))
+        } else {
+            None
+        };
+        Ok(TenantMove { waits_for, ..shown(tenant, &entry) })
     }
 
     async fn begin(&self, tenant: TenantId, to: ShardId, cell: Option<CellId>) -> Result<Entry, Problem> {

@@ -12,7 +12,7 @@ use tidegate_model::internal::ShardId;
 use tidegate_model::limits::Limits;
 use tidegate_model::{CellId, Seq, TenantId};
 use tidegate_router::internal::is_shared_between_shards;
-use tidegate_router::internal::moves::{Export, Transfer, policy_versions, save_webhooks};
+use tidegate_router::internal::moves::{Export, MoveDelay, Transfer, policy_versions, save_webhooks};
 use tidegate_router::node::NodeHandle;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
@@ -115,7 +115,7 @@ impl Moves {
             Read::File(record, at) => encode(&transfer.lend(record, at).await),
             Read::Policies => encode(&policy_versions(&self.api, tenant).await?),
             Read::Policy(hash) => encode(&self.cells.of(tenant).policy_text(hash).await.as_deref()),
-            Read::IsReady => encode(&self.is_ready(tenant).await?),
+            Read::IsReady => encode(&self.delay(tenant).await?.is_none()),
             Read::Export => {
                 let State::Moving { to, cell } = entry.state else { return None };
                 encode(&self.export(tenant, before, to.global_cell(cell)).await?)
@@ -128,10 +128,16 @@ impl Moves {
         }
     }
 
-    async fn is_ready(&self, tenant: TenantId) -> Option<bool> {
+    /// Why the tenant should not be paused now, if there is a reason.
+    pub(super) async fn delay(&self, tenant: TenantId) -> Option<Option<MoveDelay>> {
         let node = self.cells.of(tenant);
-        let is_stored = self.await_history(node.cluster()?.cell(), node.cell().applied()).await;
-        Some(is_stored && !node.query(tenant, has_calls).await.ok()?)
+        if self.residence(tenant).is_exported() {
+            return Some(None);
+        }
+        if node.query(tenant, has_calls).await.ok()? {
+            return Some(Some(MoveDelay::Calls));
+        }
+        Some((!self.await_history(node.cluster()?.cell(), node.cell().applied()).await).then_some(MoveDelay::History))
     }
 
     async fn await_history(&self, cell: CellId, seq: Seq) -> bool {

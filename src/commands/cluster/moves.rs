@@ -24,7 +24,7 @@ fn carry_out(at: &Asked, tenant: u64, body: &Value, is_quiet: bool, lang: Lang) 
         if state["phase"] == "settled" && state["shard"] != body["shard"] {
             return Err(Failure::check(lang.say("the move was cancelled", "迁移已取消")));
         }
-        if !is_quiet && state["phase"] != shown {
+        if !is_quiet && state != shown {
             let phase = match state["phase"].as_str() {
                 Some("copying") => lang.say("is being copied to shard", "正在复制到分片"),
                 Some("switching") => lang.say("is switching to shard", "正在切换到分片"),
@@ -32,12 +32,18 @@ fn carry_out(at: &Asked, tenant: u64, body: &Value, is_quiet: bool, lang: Lang) 
                 _ => lang.say("is in shard", "现位于分片"),
             };
             let shard = if state["to"].is_null() { &state["shard"] } else { &state["to"] };
-            say(&format!("{} {tenant} {phase} {shard}", lang.say("tenant", "租户")))?;
+            let delay = match state["waits_for"].as_str() {
+                Some("calls") => lang.say("; waiting for its calls to end", "；正在等待通话结束"),
+                Some("history") => lang.say("; waiting for the history to catch up", "；正在等待历史会话写入追平"),
+                Some(_) => lang.say("; waiting for a shard that has no leader", "；正在等待没有主节点的分片"),
+                None => "",
+            };
+            say(&format!("{} {tenant} {phase} {shard}{delay}", lang.say("tenant", "租户")))?;
         }
         if state["phase"] == "settled" {
             return Ok(state);
         }
-        shown = state["phase"].clone();
+        shown = state.clone();
         std::thread::park_timeout(LOOK);
         match ask(at, "GET", &path(tenant), Vec::new(), 200) {
             Ok(now) => (state, heard) = (now, Instant::now()),

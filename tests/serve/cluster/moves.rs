@@ -242,6 +242,8 @@ async fn accounts_and_ai_agents_follow_their_tenant_and_pull_on_where_they_were(
     settled(&stand);
     let mut desk = stand.node(leaders[0]).desk("Agent2").await;
     introduced(&platform, stand.node(leaders[0])).await;
+    let terms = || stand.status(0)["cells"].as_array().expect("cells").iter().map(|cell| cell["cluster"]["term"].clone()).collect();
+    let before: Vec<Value> = terms();
     for (who, cell) in [("wang", 3), ("li", 1), ("zhao", 2)] {
         let is_there = || stand.get(0, "/v1/tenants/2/seats")["seats"][1]["presence"] == "ready";
         block_in_place(|| stand.until(0, "the AI agent", |_| is_there()));
@@ -260,7 +262,9 @@ async fn accounts_and_ai_agents_follow_their_tenant_and_pull_on_where_they_were(
         platform.shows(who, "here I am").await;
         assert_eq!(platform.phone(who).await.iter().filter(|line| line.contains("choose \"Track\"")).count(), 1);
     }
-    assert_eq!(stand.get(0, "/v1/tenants/2/metrics")["ledger"]["duplicates"], 0, "no page was pulled a second time");
+    // A leader that a stalled machine deposes may have logged a page and not its cursor. A move repeats nothing.
+    let duplicates = stand.get(0, "/v1/tenants/2/metrics")["ledger"]["duplicates"].clone();
+    assert!(duplicates == 0 || terms() != before, "{duplicates} inputs were pulled a second time, without an election");
 }
 
 #[test]

@@ -90,8 +90,11 @@ async fn a_tenant_goes_to_another_shard_and_back_with_its_chats_files_webhooks_a
     soon("an answer", desk.send_text(&claim.claim, "not stored")).await;
     assert_eq!(ok(&stand, "s2a", "POST", "1/move", &json!({ "shard": 2, "cell": 1 }))["phase"], "copying");
     block_in_place(|| stand.until("the file to be copied", || files_in(&stand, "s2a") > 0));
+    assert_eq!(ok(&stand, "s2a", "GET", "1/move", &Value::Null)["waits_for"], "history");
     let erase = format!("/v1/tenants/1/conversations/{}/erase", page.conversation());
     block_in_place(|| stand.ask("s1a", "POST", &erase, &json!({}))).problem(503, "busy");
+    let refused = block_in_place(|| stand.ask("s1a", "DELETE", "/v1/tenants/1/customers/c1", &Value::Null)).problem(503, "busy");
+    assert!(refused["detail"].as_str().is_some_and(|why| why.contains("is moving")), "{refused}");
     cluster(&stand, "s1a", "move --tenant 1 --cancel").ends(0, &[]);
     until_settled(&stand, "s2a", 1);
     block_in_place(|| stand.until("the copies to be removed", || files_in(&stand, "s2a") == 0));
@@ -124,7 +127,9 @@ async fn a_tenant_goes_to_another_shard_and_back_with_its_chats_files_webhooks_a
     cluster(&stand, "s2a", "move --tenant 1 --shard 1").ends(0, &[]);
     let last = soon("an answer", desk.send_text(&claim.claim, "back")).await.n;
     page_items(&mut page, last).await;
-    assert_eq!(cluster(&stand, "s2a", "rebalance").ends(0, &[]).out.matches(" -> ").count(), 2, "two shards, and no move");
+    // Its three contacts of the last ten minutes count, wherever they began.
+    let plan = cluster(&stand, "s2a", "rebalance").ends(0, &[]).out;
+    assert!(plan.contains("shard 1: 18 -> 18 ") && plan.contains("shard 2: 0 -> 0 ") && plan.contains("no move"), "{plan}");
     block_in_place(|| {
         stand.ask("s1a", "POST", MOVE, &json!({ "shard": 3 })).problem(404, "unknown");
         stand.ask("s1a", "POST", "/v1/tenants/9/move", &json!({ "shard": 2 })).problem(404, "unknown-tenant");
@@ -145,6 +150,7 @@ mod nightly {
         let stand = Stand::start(Plan::of(&[1, 1], 0));
         let refused = stand.ask("s1a", "POST", MOVE, &json!({ "shard": 2 })).problem(409, "not-movable");
         assert!(refused["detail"].as_str().is_some_and(|why| why.contains("SQLite")), "{refused}");
+        cluster(&stand, "s1a", "move --tenant 1 --shard 2 --lang zh").ends(1, &["该租户当前无法迁移", "同一个 PostgreSQL 数据库"]);
         assert_eq!(stand.get("s2a", MOVE)["phase"], "settled");
     }
 
@@ -165,6 +171,8 @@ mod nightly {
         cluster(&stand, "s2a", "rebalance --apply").ends(0, &[]);
         let moved = if shards() == [2, 1] { 1 } else { 3 };
         assert_eq!(shards().iter().filter(|shard| **shard == 2).count(), 1);
+        let plan = cluster(&stand, "s2a", "rebalance").ends(0, &[]).out;
+        assert!(plan.matches(": 60 -> 60 ").count() == 2 && plan.contains("no move"), "{plan}");
 
         ok(
             &stand,

@@ -7,7 +7,7 @@ use super::{Api, checks, shape};
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use tidegate_cluster::internal::Residence;
 use tidegate_http::Problem;
@@ -44,6 +44,22 @@ pub struct TenantMove {
     pub to: Option<u32>,
     /// How far the move has come.
     pub phase: MovePhase,
+    /// What holds the move up, if anything does. Only `GET` says so.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub waits_for: Option<MoveDelay>,
+}
+
+/// What holds a move up.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum MoveDelay {
+    /// The tenant has a telephone call in progress, which the move would cut.
+    Calls,
+    /// The history is behind.
+    History,
+    /// One of the two shards, or shard 1, has no leader that answers.
+    Shard,
 }
 
 /// The phase of a move between shards.
@@ -69,7 +85,7 @@ pub struct RebalancePlan {
     pub moves: Vec<PlannedMove>,
 }
 
-/// A shard's load over the last ten minutes, or since its node started.
+/// A shard's load over the last ten minutes.
 #[derive(Serialize, ToSchema)]
 pub struct ShardLoad {
     /// The shard.

@@ -72,9 +72,12 @@ impl Cluster {
         (cell == self.cell()).then_some(moves as u32 + 1)
     }
 
-    /// The newest note of all cells in which its tenant has been; nothing without a majority.
-    async fn newest_note(&self, name: Name, reign: Reign) -> Option<Option<Object>> {
-        let mut newest = self.gather(Kind::Notes, reign.0, vec![name]).await?.remove(&name);
+    /// The newest note of all cells in which its tenant has been, read in a term or in none; nothing without a majority.
+    async fn newest_note(&self, name: Name, reign: Option<Reign>) -> Option<Option<Vec<u8>>> {
+        let mut newest = match reign {
+            Some(reign) => self.gather(Kind::Notes, reign.0, vec![name]).await?.remove(&name),
+            None => self.look_up(Kind::Notes, name).await?,
+        };
         if newest.as_ref().map(|note| note.version.generation) != self.generation(name.tenant) {
             let visited: BTreeSet<_> = self.atlas().legs(name.tenant).iter().map(|leg| leg.cell).collect();
             for cell in visited.into_iter().filter(|cell| *cell != self.cell() && !cell.is_none()) {
@@ -82,7 +85,7 @@ impl Cluster {
                 newest = newest.into_iter().chain(there).max_by_key(|note| note.version);
             }
         }
-        Some(newest)
+        Some(newest.filter(|note| !note.version.is_grave).map(|note| note.body))
     }
 }
 
@@ -103,12 +106,13 @@ impl Notes for Shared {
         Box::pin(async move {
             // To begin without a cursor that is there would cost days of pages: it waits for a majority instead.
             while cluster.reign() == Some(reign) {
-                if let Some(found) = cluster.newest_note(name, reign).await {
-                    return Ok(found.filter(|object| !object.version.is_grave).map(|object| object.body));
+                if let Some(found) = cluster.newest_note(name, Some(reign)).await {
+                    return Ok(found);
                 }
                 sleep(PAUSE).await;
             }
-            Err(over())
+            // The account runs for a moment longer, and after an error it would fetch all that its provider still has.
+            cluster.newest_note(name, None).await.ok_or_else(over)
         })
     }
 

@@ -102,6 +102,7 @@ pub async fn save_webhooks(home: &NodeHandle, tenant: TenantId) {
 pub fn remove_departed(cells: &Cells, tenants: &BTreeSet<TenantId>) -> io::Result<()> {
     cells.all().iter().try_for_each(|node| {
         node.cell().transcripts().remove_tenants(|tenant| tenants.contains(&tenant));
+        node.live().tallies().forget(|tenant| tenants.contains(&tenant));
         node.inner.remove_files.get().map_or(Ok(()), |remove| remove(tenants))
     })
 }
