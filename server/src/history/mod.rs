@@ -10,7 +10,7 @@ mod upkeep;
 
 use crate::channels::Accounts;
 use crate::resources::Follower;
-use crate::shards::Directory;
+use crate::shards::{Directory, State};
 use anyhow::Context;
 use host::{Joined, NodeHost};
 use std::path::{Path, PathBuf};
@@ -37,6 +37,7 @@ pub struct Running {
     pub history: History,
     host: Arc<NodeHost>,
     dir: PathBuf,
+    directory: Option<Arc<Directory>>,
     account_names: Arc<upkeep::AccountNames>,
     upkeep: Option<JoinHandle<()>>,
 }
@@ -46,11 +47,12 @@ impl Running {
     pub fn new(settings: Settings, data_dir: &Path, secret: &[u8], cells: usize) -> Self {
         let (host, dir) = (Arc::new(NodeHost::new()), data_dir.join(DIRECTORY));
         let history = History::new(settings, dir.clone(), cells, secret, host.clone());
-        Self { history, host, dir, account_names: Arc::default(), upkeep: None }
+        Self { history, host, dir, directory: None, account_names: Arc::default(), upkeep: None }
     }
 
     /// Lets other shards use the same database. Call it before [`Self::start`].
-    pub(crate) fn join_shard(&self, directory: Option<Arc<Directory>>) {
+    pub(crate) fn join_shard(&mut self, directory: Option<Arc<Directory>>) {
+        self.directory.clone_from(&directory);
         let Some((shard, directory)) = directory.and_then(|directory| Some((directory.own()?, directory))) else { return };
         let host = Arc::clone(&self.host);
         let holds = move |tenant| if directory.is_sharded() { holds(&host.joined()?.cells, tenant) } else { Some(true) };
@@ -72,6 +74,12 @@ impl Running {
         caught_up: tokio::sync::watch::Receiver<bool>,
     ) -> anyhow::Result<()> {
         self.account_names.add(accounts);
+        // The shared history has rows of tenants whose keys have left with them.
+        for (keys, directory) in cells.all().iter().filter_map(|node| node.keys().zip(self.directory.clone())) {
+            let is_away =
+                move |tenant| !directory.is_local(tenant) || matches!(directory.locate(tenant).state, State::Moving { .. });
+            tidegate_router::internal::know_absent_tenants(keys, is_away);
+        }
         let history = &self.history;
         if let Some(transport) = &transport {
             transport.serve(ServiceId::History, Arc::new(peers::Lender::new(history.clone(), &self.dir)));
