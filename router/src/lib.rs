@@ -102,6 +102,6 @@ pub mod internal {
     pub use tidegate_store::internal::{Bucket, Tenancy, attach_bucket, blobs_to_offload, bucket_backlog};
     pub use tidegate_store::internal::{delete_object, objects_to_delete, offload_blob};
     pub use tidegate_store::internal::{document_kind, document_name, documents_of_kinds};
-    pub use tidegate_store::internal::{is_record_key, know_deleted_tenants};
+    pub use tidegate_store::internal::{is_record_key, know_absent_tenants, know_deleted_tenants};
     pub use tidegate_store::internal::{set_file_quota, set_tokens_max};
 }

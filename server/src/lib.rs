@@ -89,6 +89,11 @@ pub mod internal {
 
     pub use crate::edge::Edge;
 
+    /// The shard of a cluster's data node.
+    pub fn shard_of(checked: &crate::config::Checked) -> Option<tidegate_model::internal::ShardId> {
+        checked.cluster.as_ref()?.shard
+    }
+
     /// Has the first start on a data directory create a web inbox.
     pub fn request_first_inbox(dir: &std::path::Path, name: &str) -> std::io::Result<()> {
         crate::resources::request_first_inbox(dir, name)

@@ -69,7 +69,7 @@ pub(crate) enum Command {
     Backup(super::backup::Backup),
     /// Verify a backup and restore it into a new data directory.
     Restore(super::backup::Restore),
-    /// Move a node's history from SQLite to PostgreSQL.
+    /// Move a node's history from SQLite to PostgreSQL, or rewind it after a restore.
     #[command(subcommand)]
     History(super::migrate::History),
     /// Report on a running node's queues, agents or channels for a range of dates.

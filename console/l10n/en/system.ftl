@@ -239,6 +239,7 @@ node = Node
 nodes = Nodes
 shard = Shard
 shards = Shards
+missing-tenants = Shard { $shard } lacks the data of these tenants: { $tenants }. Repeat a creation that failed, or restore the shard from a backup.
 edges = Edge nodes
 edge-connected = Connected
 no-answer = No answer

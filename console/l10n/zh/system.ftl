@@ -236,6 +236,7 @@ node = 节点
 nodes = 集群节点
 shard = 分片
 shards = 分片
+missing-tenants = 分片 { $shard } 缺少以下租户的数据：{ $tenants }。请重新执行失败的创建操作，或从备份恢复该分片。
 edges = 边缘节点
 edge-connected = 已连接
 no-answer = 无响应

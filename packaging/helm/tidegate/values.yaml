@@ -72,6 +72,7 @@ persistence:
   size: 20Gi
   storageClass: ""
 
+# Enough to begin with. For a peak, take the figures from the sizing table in docs/operating/scale-out.md; `edges.resources` too.
 resources:
   requests:
     cpu: "1"

@@ -38,7 +38,7 @@ pub mod internal {
     /// What the server implements and calls for moves between shards.
     pub mod moves {
         pub use crate::http::moves::{
-            MovePhase, PlannedMove, RebalancePlan, ShardLoad, TenantMove, TenantMoves, attach, policy_versions,
+            MoveDelay, MovePhase, PlannedMove, RebalancePlan, ShardLoad, TenantMove, TenantMoves, attach, policy_versions,
         };
     }
 

@@ -44,6 +44,14 @@ pub mod internal {
         crate::documents::of_kinds(documents, kinds)
     }
 
+    /// Tells the keys which tenants are in another shard or on their way: a missing key of theirs is not reported as damage. Once.
+    pub fn know_absent_tenants(
+        keys: &crate::keys::Keys,
+        is_away: impl Fn(tidegate_model::TenantId) -> bool + Send + Sync + 'static,
+    ) {
+        keys.know_away(Box::new(is_away));
+    }
+
     /// Tells the keys which tenants are deleted: their texts count as erased if a key is missing, not as damaged. Once.
     pub fn know_deleted_tenants(
         keys: &crate::keys::Keys,

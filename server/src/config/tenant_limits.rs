@@ -38,8 +38,8 @@ pub(crate) struct Quotas {
     #[schemars(range(min = 1, max = 36_500))]
     pub(crate) audit_days: Option<u32>,
     /// Inboxes, provider accounts, mailboxes, lines and AI agents that it may create over the API. Each seat of an AI
-    /// agent counts as one. The default is 200.
-    #[schemars(range(max = 1_000))]
+    /// agent counts as one. The default is 200. Above 1000, it makes room only for seats.
+    #[schemars(range(max = 20_000))]
     pub(crate) resources_max: Option<u32>,
     /// MiB of files in those resources, such as FAQs and prompts. The default is 32.
     #[schemars(range(max = 1_024))]
@@ -120,7 +120,7 @@ pub(crate) fn check_quotas(given: &Quotas, check: &mut Check<'_>) -> Option<Quot
         ("files_mib", given.files_mib, 1, 1 << 30),
         ("web_sessions_per_second", given.web_sessions_per_second, 1, 1_000_000),
         ("audit_days", given.audit_days, 1, DAYS_MAX),
-        ("resources_max", given.resources_max, 0, 1_000),
+        ("resources_max", given.resources_max, 0, 20_000),
         ("resource_files_mib", given.resource_files_mib, 0, 1_024),
     ] {
         if let Some(value) = value.filter(|value| !(least..=most).contains(value)) {

@@ -231,7 +231,7 @@ impl Server {
             cells: cells.clone(),
             transport,
             caught_up: caught_up.clone(),
-            forwarder: forwarder.clone(),
+            other_shards: forwarder.clone().map(|forwarder| forwarder as _),
         };
         host.node = Some(Arc::new(node));
         let (local, (web, desk)) = (Local { cells: cells.clone(), assistant: ai.assistant(), blobs }, parts.sockets);

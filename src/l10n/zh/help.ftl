@@ -235,7 +235,11 @@ tidegate-erase = 永久抹除某位客户的消息
     .tenant = 租户编号；有多个租户时必须指定
     .json = 以 JSON 输出被抹除的会话
 
-tidegate-history = 把节点的历史数据从 SQLite 迁移到 PostgreSQL
+tidegate-history = 把节点的历史数据从 SQLite 迁移到 PostgreSQL，或在恢复后将其回退
+tidegate-history-rewind = 恢复单个分片后，删除其租户在 PostgreSQL 中晚于备份的数据。其他分片的数据不变
+    .config = 配置文件，须已设置 history.url
+    .dir = 数据目录，优先于配置文件
+    .json = 以 JSON 输出摘要
 tidegate-history-migrate = 把已停止节点的 SQLite 历史数据复制到 history.url 指定的空 PostgreSQL 数据库，并校验
     .config = 配置文件，须已设置 history.url
     .dir = 数据目录，优先于配置文件

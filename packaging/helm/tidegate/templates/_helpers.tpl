@@ -52,7 +52,18 @@ A selector cannot change, so shard 1 keeps the chart's own name and the others h
 {{- else if (.Values.edges).exclusive }}
 {{- fail "edges.exclusive needs edges.keys" }}
 {{- end }}
+{{- range $set := $sets }}
+{{- $shared := false }}
 {{- range $sets }}
+{{- $same := eq (.region | default "") ($set.region | default "") }}
+{{- $shared = or $shared (and $same (not (empty .id))) }}
+{{- if and $set.id $set.region (not $set.publicUrl) (not $same) }}
+{{- fail (printf "shard %d has a region, so it needs a publicUrl, to which the pods outside that region send its clients" (int $set.id)) }}
+{{- end }}
+{{- end }}
+{{- if and .region (not $shared) }}
+{{- fail (printf "edges.region is %s, and no shard is in that region" .region) }}
+{{- end }}
 {{- $_ := set . "name" (print $name .suffix) }}
 {{- $_ = set . "selector" (dict "app.kubernetes.io/name" (print "tidegate" .suffix) "app.kubernetes.io/instance" $.Release.Name) }}
 {{- if gt (len .name) 52 }}

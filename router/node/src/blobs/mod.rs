@@ -405,7 +405,10 @@ impl<D: Disk> Blobs for Files<D> {
                 (Ok(found), _) => Ok(found),
                 // This node was given its state, and the words with it are in the others' logs.
                 (Err(LogError::Elsewhere), Some(cluster)) => Ok(cluster.named_file(tenant, conversation, hash).await),
-                (Err(_), _) => Err(BlobError::Failed),
+                (Err(error), _) => {
+                    tracing::warn!(%error, "a file cannot be looked up in the log or the history");
+                    Err(BlobError::Failed)
+                }
             }
         })
     }

@@ -157,6 +157,11 @@ impl Tallies {
         self.inner.tally(tenant).lock().name_rules(names);
     }
 
+    /// Forgets tenants that have left the shard. The history has their counts if they return.
+    pub(crate) fn forget(&self, is_gone: impl Fn(TenantId) -> bool) {
+        self.inner.tallies.retain(|tenant, _| !is_gone(*tenant));
+    }
+
     /// Takes over what the history counted before this process started.
     pub async fn restore(&self, tenant: TenantId, earlier: Earlier) {
         let _stopped = self.inner.sender.send(Batch { tenant, events: vec![Event::Restore(Box::new(earlier))] }).await;

@@ -101,6 +101,8 @@ struct Inner {
     shared: Option<shared::Shared>,
     on_destroy: OnceLock<DestroyHook>,
     is_deleted: OnceLock<expiry::IsDeleted>,
+    /// Whether a tenant is in another shard or on its way, so that its keys may be missing here.
+    is_away: OnceLock<expiry::IsDeleted>,
 }
 
 #[derive(Default)]
@@ -184,6 +186,7 @@ impl Keys {
             shared,
             on_destroy: OnceLock::new(),
             is_deleted: OnceLock::new(),
+            is_away: OnceLock::new(),
         };
         let keys = Self { inner: Arc::new(inner), table };
         let found = Found { keys: keys.len(), broken: keys.damaged_files().iter().map(|(_, slots)| slots).sum() };
@@ -581,10 +584,11 @@ impl Sealer for Keys {
             Unsealed::Erased => Arc::from(ERASED),
             _ if self.inner.is_deleted.get().is_some_and(|is_deleted| is_deleted(tenant)) => Arc::from(ERASED),
             Unsealed::Broken | Unsealed::Elsewhere => {
-                if !self.inner.has_told.swap(true, Ordering::Relaxed) {
+                let is_away = self.inner.is_away.get().is_some_and(|is_away| is_away(tenant));
+                if !is_away && !self.inner.has_told.swap(true, Ordering::Relaxed) {
                     tracing::error!(
                         "messages cannot be decrypted: their keys are damaged or belong to another data directory; restore the \
-                         key directory"
+                         key directory, unless this node was just restored and its history database is newer than the backup"
                     );
                 }
                 Arc::from(&b""[..])

@@ -49,6 +49,8 @@ fn a_missing_key_is_reported_unless_its_tenant_is_deleted() {
         (body.to_vec(), keys.inner.has_told.load(Ordering::Relaxed))
     };
     assert_eq!(read(TENANT), (ERASED.to_vec(), false));
+    keys.know_away(Box::new(|tenant| tenant == TenantId(3)));
+    assert_eq!(read(TenantId(3)), (Vec::new(), false), "another shard has its keys");
     assert_eq!(read(TenantId(2)), (Vec::new(), true));
 }
 

@@ -281,6 +281,7 @@ async fn edit(Path((tenant, customer)): Path<(String, String)>, sent: Sent) -> R
 }
 
 async fn remove(Path(path): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
+    super::moves::check_not_moving(&asked.api, asked.read_at(&path.0, &[])?.0)?;
     let (directory, customer) = named(path, &asked).await?;
     let id = directory.remove(&customer).await.map_err(to_problem)?;
     let mut response = Json(CustomerRef { id: id.clone() }).into_response();
@@ -299,6 +300,8 @@ async fn merge(Path((tenant, customer)): Path<(String, String)>, sent: Sent) -> 
 }
 
 async fn unmerge(Path(path): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
+    // It may destroy the key of a record that only held the merge.
+    super::moves::check_not_moving(&asked.api, asked.read_at(&path.0, &[])?.0)?;
     let (directory, customer) = named(path, &asked).await?;
     answer(&directory, directory.unmerge(&customer).await)
 }
