@@ -187,10 +187,13 @@ pub(crate) fn of_blob(error: &BlobError) -> Problem {
             problem
         }
         BlobError::DiskFull => Problem::of("no-room", "the node's disk is full; the file was not stored"),
-        BlobError::Failed => Problem::of("files-failed", "the node's disk failed; the file was not stored"),
+        BlobError::Failed => Problem::of("files-failed", "the file cannot be stored or read; the node's log has the cause"),
         BlobError::Damaged => Problem::of("damaged-file", "the stored file is corrupt and cannot be downloaded"),
         BlobError::Unknown => unknown_file(),
-        BlobError::Busy { retry_after } => Problem::busy(*retry_after),
+        BlobError::Busy { retry_after } => Problem {
+            retry_after: Some(*retry_after),
+            ..Problem::of("busy", "the file cannot be stored or read just now; try again")
+        },
         BlobError::Closed => Problem::port(&PortError::Closed),
         _ => Problem::of("internal", "try again later"),
     }

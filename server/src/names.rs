@@ -42,6 +42,8 @@ pub(crate) struct Names {
 struct Stale {
     all: bool,
     tenants: BTreeSet<TenantId>,
+    /// Those that were not here when they were read. The routing table learns of one that comes back only after its cell does.
+    absent: BTreeSet<TenantId>,
 }
 
 /// A cell has one follower, so this one passes everything on to the history's.
@@ -62,6 +64,7 @@ impl Names {
 
     /// Reads every tenant's names, and then keeps them current by tasks in `tasks`.
     pub(crate) async fn start(self: Arc<Self>, cells: &Cells, history: &History, tasks: &mut JoinSet<()>) {
+        let mut routes = cells.first().cluster().map(|cluster| cluster.atlas().watch());
         self.stale.lock().all = true;
         if tokio::time::timeout(START_DELAY_MAX, self.refresh(cells)).await.is_err() {
             self.stale.lock().all = true;
@@ -79,7 +82,10 @@ impl Names {
         tasks.spawn(async move {
             loop {
                 if self.refresh(&cells).await {
-                    self.wanted.notified().await;
+                    tokio::select! {
+                        () = self.wanted.notified() => {}
+                        Some(()) = async { routes.as_mut()?.changed().await.ok() } => {}
+                    }
                 } else {
                     tokio::time::sleep(RETRY).await;
                 }
@@ -89,7 +95,9 @@ impl Names {
 
     /// False if a tenant could not be read, and stays stale.
     async fn refresh(&self, cells: &Cells) -> bool {
-        let Stale { all, mut tenants } = std::mem::take(&mut *self.stale.lock());
+        let Stale { all, mut tenants, mut absent } = std::mem::take(&mut *self.stale.lock());
+        tenants.extend(absent.extract_if(.., |tenant| cells.of(*tenant).has_tenant(*tenant)));
+        self.stale.lock().absent = absent;
         if all {
             tenants.extend(residents(cells));
         }
@@ -97,6 +105,7 @@ impl Names {
         for tenant in tenants {
             reset_agent_names(&self.table, tenant);
             if !cells.of(tenant).has_tenant(tenant) {
+                self.stale.lock().absent.extend((!cells.is_deleted(tenant)).then_some(tenant));
                 tidegate_channels::internal::declare_names(&self.table, tenant, &[]);
                 set_ai_timelines(&self.table, tenant, BTreeMap::new());
             } else if self.read(cells.of(tenant), tenant).await.is_none() {

@@ -142,7 +142,31 @@ async fn a_socket_in_another_region_is_told_where_to_go() {
 
 mod nightly {
     use super::*;
+    use crate::support::postgres::Postgres;
     use std::process::Command;
+    use tokio::task::block_in_place;
+
+    /// Whether a node reads a returning tenant's names before or after its routing table has it back is a race, hence the rounds.
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_new_edge_knows_the_names_of_a_tenant_that_has_come_back() {
+        let server = block_in_place(Postgres::new);
+        let plan = Plan { more: format!("[history]\nurl = '{}'\n", server.url()), ..Plan::of(&[1, 1], 1) };
+        let mut stand = block_in_place(|| Stand::start(plan));
+        for shard in [2, 1, 2, 1, 2, 1] {
+            block_in_place(|| {
+                stand.ok("e1", "POST", "/v1/tenants/1/move", &json!({ "shard": shard }));
+                stand.until("the move to end", || {
+                    let now = stand.get("e1", "/v1/tenants/1/move");
+                    now["phase"] == "settled" && now["shard"] == shard
+                });
+                assert!(stand.take("e1").terminate().0.success());
+                stand.restart("e1");
+            });
+            let mut page = stand.customer("e1", 1).await;
+            soon("begin", page.begin(&Begin::default())).await;
+            assert_eq!(soon("a position", page.wait_standing()).await.queue, "sales", "in shard {shard}");
+        }
+    }
 
     #[test]
     fn an_edge_opens_no_session_for_a_tenant_that_its_shard_has_lost() {
