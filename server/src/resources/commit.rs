@@ -38,6 +38,8 @@ const ACCOUNTS_FROM: u64 = 1_000;
 const SEATS_FROM: u64 = 1_000_000;
 /// A tenant's quotas unless it has others.
 const RESOURCES_MAX: u32 = 200;
+/// The most that any quota allows, if an AI agent counts once for all its seats.
+const SEPARATE_RESOURCES_MAX: usize = 1_000;
 const FILES_MIB: u32 = 32;
 /// How long a deleted AI agent has to hand over its contacts.
 const HAND_OVER_MS: u64 = 10_000;
@@ -314,8 +316,13 @@ impl Resources {
         let (count, old, new) =
             (stored.iter().map(|one| weight(one)).sum::<u64>(), before.map_or(0, |one| weight(one)), weight(next));
         if new > old && count - old + new > u64::from(most) {
-            let seats = if new > 1 { "; each seat of an AI agent counts as one" } else { "" };
+            let seats = format!("; each seat of an AI agent counts as one, so this needs {}", count - old + new);
+            let seats = if new > 1 { &seats } else { "" };
             let detail = format!("the tenant has {count} resources, and its quota resources_max allows {most}{seats}");
+            return Err(Problem::of("limit-reached", detail));
+        }
+        if before.is_none() && is_counted(next) && stored.iter().filter(|one| is_counted(one)).count() >= SEPARATE_RESOURCES_MAX {
+            let detail = format!("a tenant can have {SEPARATE_RESOURCES_MAX} inboxes, accounts and AI agents, whatever its quota");
             return Err(Problem::of("limit-reached", detail));
         }
         let bytes = |one: &Stored| one.file_sizes.values().sum::<usize>();

@@ -1,8 +1,8 @@
-// The tenants of this server: suspend, export and delete. A tenant's own administrator can only export it.
+// The tenants of this server: suspend, export, move and delete. A tenant's own administrator can only export it.
 
-import { Building2, Download, Pause, Play, Trash2 } from "lucide-preact";
+import { ArrowLeftRight, Building2, Download, Pause, Play, Trash2 } from "lucide-preact";
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { ok } from "../../api/client";
 import { may, now, staff, staffGrant, tenant as onScreen } from "../../api/session";
 import { dateTime, isoDay } from "../../lib/dates";
@@ -16,8 +16,10 @@ import { type PageProps, Refusal, TextField } from "../form";
 import { actionColumn, AddButton, EditButton, FormPage, ListCard, Named, Pending, placeOf, usePages, useRowActions } from "../team/list";
 import { t } from "./messages";
 import { readTenants, type Tenant, TenantForm, tenantName, tenantPath } from "./tenant-form";
+import { MoveDialog } from "./tenant-move";
 
 const DELETION_POLL_MS = 2000;
+const MOVE_POLL_MS = 2000;
 const TAIL_BYTES = 4096;
 
 /** An export is complete only if its last line is `end`. */
@@ -78,11 +80,18 @@ function stateOf({ state, suspended_since_ms: since }: Tenant): VNode {
 }
 
 /** Empty unless the cluster has shards. */
-const shardOf = ({ shard, region }: Tenant & { shard?: number | null; region?: string | null }): string => [shard, region].filter(Boolean).join(" · ");
+function shardOf({ shard, moving_to: to, region }: Tenant): string {
+  return [to ? `${shard} → ${to}` : shard, region].filter(Boolean).join(" · ");
+}
 
 function AllTenants({ parts }: PageProps): VNode {
   const { data, error, reload } = useLoad(readTenants, []);
   const [doomed, setDoomed] = useState<Tenant>();
+  const [moving, setMoving] = useState<Tenant>();
+  useEffect(() => {
+    const timer = data?.some(({ moving_to: to }) => to) ? setTimeout(reload, MOVE_POLL_MS) : undefined;
+    return () => clearTimeout(timer);
+  }, [data, reload]);
   const [deleted, setDeleted] = useState<Tenant[]>([]);
   const actions = useRowActions(error);
   const pages = usePages("tenants", data ?? [], (one) => `${one.tenant} ${tenantName(one)}`);
@@ -107,6 +116,7 @@ function AllTenants({ parts }: PageProps): VNode {
         {state === "active"
           ? <IconButton {...named("suspend")} icon={Pause} data-suspend={tenant} onClick={ask} />
           : <IconButton {...named("resume")} icon={Play} data-resume={tenant} onClick={() => actions.run(resume)} />}
+        {!!entry.shard && !entry.moving_to && may("drain") && <IconButton {...named("move-tenant")} icon={ArrowLeftRight} data-move={tenant} onClick={() => setMoving(entry)} />}
         {may("erase_customers") && <IconButton {...named("delete")} icon={Trash2} data-remove={tenant} onClick={() => setDoomed(entry)} />}
       </>
     );
@@ -131,6 +141,7 @@ function AllTenants({ parts }: PageProps): VNode {
         <Table caption={title} columns={columns} rows={pages.rows} attributes={({ tenant }) => ({ key: tenant })} empty={t("no-match")} />
         {pages.pager}
       </ListCard>
+      {moving && <MoveDialog entry={moving} begun={reload} close={() => setMoving(undefined)} />}
       {doomed && <DeleteDialog entry={doomed} begun={() => begun(doomed)} close={() => setDoomed(undefined)} />}
     </Page>
   );
