@@ -30,6 +30,10 @@ pub fn keys_after(keys: &Keys, tenant: TenantId, after: Option<u128>) -> io::Res
 }
 
 impl Keys {
+    pub(crate) fn know_away(&self, is_away: IsDeleted) {
+        let _already = self.inner.is_away.set(is_away);
+    }
+
     pub(crate) fn know_deleted(&self, is_deleted: IsDeleted) {
         let _already = self.inner.is_deleted.set(is_deleted);
     }
