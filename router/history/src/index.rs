@@ -49,7 +49,7 @@ type Mails = BTreeMap<FileHash, (Hashes, Hashes)>;
 struct Indexed {
     /// All of its bodies are erased or have expired.
     is_erased: bool,
-    /// Whether all of its e-mails were read.
+    /// Whether all of its bodies and e-mails were read.
     is_complete: bool,
     /// Its hashes as the database takes them, if they have changed.
     entry: Option<String>,
@@ -248,10 +248,15 @@ impl Shared {
         }
         let (items, stored) = (encrypted_items(db, tenant, contacts, "AND content <> ''")?, stored_hashes(db, tenant, contacts)?);
         let profiles = self.earlier_profiles(db, tenant, contacts)?;
+        let is_shared = self.is_server() && self.shard.get().is_some();
         let found = workers::map(&Vec::from_iter(0..contacts.len()), |&place| {
             let open = |item: &TranscriptItem| self.open(tenant, contacts[place].1, item.clone());
-            let items: Vec<_> = items[place].iter().map(open).collect();
-            self.index_one(tenant, &items, profiles[place].as_ref().map(open), &stored[place], mails)
+            let opened: Vec<_> = items[place].iter().map(open).collect();
+            let found = self.index_one(tenant, &opened, profiles[place].as_ref().map(open), &stored[place], mails);
+            // The keys may have left with their tenant meanwhile. Its new shard then finds the contact in the queue.
+            let lacks_key =
+                || items[place].iter().zip(&opened).any(|(stored, read)| !stored.body.is_empty() && read.body.is_empty());
+            Indexed { is_complete: found.is_complete && !(is_shared && lacks_key()), ..found }
         });
         let (mut erased, mut done, mut later, mut entries, mut replaces) = (Vec::new(), Vec::new(), Vec::new(), Vec::new(), false);
         for (((contact, _), found), stored) in contacts.iter().zip(found).zip(&stored) {

@@ -21,8 +21,6 @@ pub(super) struct Checked {
     pub entries: Option<Span>,
     /// Whether the log holds what is behind the newest snapshot.
     pub goes_on: bool,
-    /// In a cluster, each cell's last entry; with no time if only a snapshot has it.
-    pub ends: BTreeMap<CellId, (Seq, Timestamp)>,
 }
 
 /// Reads every record of the logs in a copied directory, and every snapshot.
@@ -38,7 +36,7 @@ pub(super) fn check(data: &Path) -> anyhow::Result<Checked> {
     let newest = newest_snapshot(&log)?;
     let span = recovery.groups.get(&GROUP);
     let entries = span.map(|span| Span { first: span.first_index, last: span.last_index });
-    Ok(Checked { node: None, entries, goes_on: recovery.first.segment <= 1 || newest >= recovery.first, ends: BTreeMap::new() })
+    Ok(Checked { node: None, entries, goes_on: recovery.first.segment <= 1 || newest >= recovery.first })
 }
 
 fn whole(dir: &Path, what: &str) -> anyhow::Result<Recovery> {
@@ -72,14 +70,11 @@ fn newest_snapshot(log: &Path) -> anyhow::Result<Position> {
 fn among_others(data: &Path, log: &Path) -> anyhow::Result<Checked> {
     let stopped = Stopped::open(RealDisk::beside(log)?).context("the log of a cluster node")?;
     let Some(stopped) = stopped else { bail!("{} is not the log of a cluster node", log.display()) };
-    let mut checked = Checked { node: Some(stopped.node().0), entries: None, goes_on: true, ends: BTreeMap::new() };
+    let mut checked = Checked { node: Some(stopped.node().0), entries: None, goes_on: true };
     for cell in stopped.cells() {
         let told = stopped.read(cell, |record| {
-            for (seq, at) in record.parts.iter().filter_map(|part| codec::stamped(&part.bytes)) {
-                checked.ends.insert(cell, (seq, at));
-                if cell == data_dir::FIRST {
-                    checked.entries.get_or_insert(Span { first: seq.0, last: seq.0 }).last = seq.0;
-                }
+            for (seq, _) in record.parts.iter().filter_map(|part| codec::stamped(&part.bytes)).filter(|_| cell == data_dir::FIRST) {
+                checked.entries.get_or_insert(Span { first: seq.0, last: seq.0 }).last = seq.0;
             }
             Ok(())
         });
@@ -91,11 +86,25 @@ fn among_others(data: &Path, log: &Path) -> anyhow::Result<Checked> {
         let snapshots = log_of(&data_dir::of(data, cell)).1;
         let newest = if snapshots.is_dir() { newest_snapshot(&snapshots)?.to_bits() } else { 0 };
         checked.goes_on &= told.behind.0 <= newest;
-        let end = checked.ends.entry(cell).or_default();
+    }
+    Ok(checked)
+}
+
+/// Each cell's last committed entry in a cluster node's directory; with no time if only a snapshot has it.
+pub(super) fn log_ends(data: &Path) -> anyhow::Result<BTreeMap<CellId, (Seq, Timestamp)>> {
+    let stopped = Stopped::open(RealDisk::beside(log_of(data).1)?)?.context("this is not the log of a cluster node")?;
+    let end_of = |cell: CellId| -> anyhow::Result<_> {
+        let mut end = (Seq(0), Timestamp(0));
+        stopped.read(cell, |record| {
+            end = record.parts.iter().filter_map(|part| codec::stamped(&part.bytes)).fold(end, Ord::max);
+            Ok(())
+        })?;
+        let snapshots = log_of(&data_dir::of(data, cell)).1;
         if snapshots.is_dir() {
             let ids = SnapshotStore::new(RealDisk::beside(&snapshots)?).list().context("snapshots")?;
             end.0 = ids.iter().map(|id| Seq(id.sequence)).fold(end.0, Seq::max);
         }
-    }
-    Ok(checked)
+        Ok((cell, end))
+    };
+    stopped.cells().map(end_of).collect()
 }

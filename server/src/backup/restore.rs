@@ -2,7 +2,7 @@
 //!
 //! Until all of it is on the disk a file says so, and a node refuses to start there. It refuses to know in which order the copy was made.
 
-use super::check::check;
+use super::check::{check, log_ends};
 use super::manifest::{Manifest, Stored};
 use super::taken::{create, directory, pour, sync};
 use super::{DATA, KEYS, log_of, top};
@@ -97,11 +97,9 @@ impl<'a> Part<'a> {
 /// becomes that of a group which has this node alone; `entropy` tells it from the former one.
 pub fn restore(parts: &[Part<'_>], dir: &Path, entropy: u64, bar: &ProgressBar) -> anyhow::Result<()> {
     parts.iter().try_for_each(|part| part.check(bar))?;
-    let mut ends = None;
     if let Some(node) = parts.first() {
         let checked = check(&node.backup.join(DATA)).with_context(|| format!("{} cannot be restored", node.backup.display()))?;
         ensure!(checked.goes_on, "{}: the log starts after the newest snapshot", node.backup.display());
-        ends = checked.node.map(|_| (checked.ends, Timestamp(node.manifest.began_ms)));
     }
     directory(dir)?;
     let mark = dir.join(UNFINISHED);
@@ -112,16 +110,16 @@ pub fn restore(parts: &[Part<'_>], dir: &Path, entropy: u64, bar: &ProgressBar) 
     }
     create(&dir.join(super::epoch::RESTORED))?;
     // The keys may be newer than the history.
-    let history = dir.join(tidegate_history::DIRECTORY);
-    tidegate_history::note_unknown_erasures(&history).context("the history's directory")?;
-    if let Some((ends, began_at)) = ends {
-        let now = Timestamp(crate::system::wall_ms());
-        tidegate_history::internal::note_restore(&history, &ends, began_at, now).context("the history's directory")?;
-    }
+    tidegate_history::note_unknown_erasures(&dir.join(tidegate_history::DIRECTORY)).context("the history's directory")?;
     let (log, path) = log_of(dir);
     if !log.is_empty() {
         let disk = RealDisk::open(&path).with_context(|| format!("{} cannot be used", path.display()))?;
         refound(disk, entropy).context("the cluster cannot be re-created")?;
+        // Only now do the last entries, which were in doubt, count as committed.
+        let ends = log_ends(dir).context("the restored log")?;
+        let [began_at, now] = [parts.first().map_or(0, |node| node.manifest.began_ms), crate::system::wall_ms()].map(Timestamp);
+        tidegate_history::internal::note_restore(&dir.join(tidegate_history::DIRECTORY), &ends, began_at, now)
+            .context("the history's directory")?;
     }
     sync(dir)?;
     fs::remove_file(&mark).with_context(|| format!("{} cannot be removed", mark.display()))?;
