@@ -250,13 +250,18 @@ mod nightly {
             soon("a message", page.send_text("before")).await;
             pages.push(page);
         }
-        ok(&stand, "e1", "POST", "1/move", &json!({ "shard": 2 }));
-        let (mut longest, mut sent) = (std::time::Duration::ZERO, 0);
-        while sent % 10 != 0 || ok(&stand, "s2a", "GET", "1/move", &Value::Null)["phase"] != "settled" {
-            let began = Instant::now();
-            soon("a message", pages[sent % 1_000].send_text("during")).await;
-            (longest, sent) = (longest.max(began.elapsed()), sent + 1);
-        }
+        let (mut longest, mut sent, runtime) = (std::time::Duration::ZERO, 0_usize, tokio::runtime::Handle::current());
+        block_in_place(|| {
+            std::thread::scope(|scope| {
+                // Beside the messages, so that one of them waits for the whole pause.
+                let moving = scope.spawn(|| cluster(&stand, "e1", "move --tenant 1 --shard 2").ends(0, &[]));
+                while !moving.is_finished() {
+                    let began = Instant::now();
+                    runtime.block_on(soon("a message", pages[sent % 1_000].send_text("during")));
+                    (longest, sent) = (longest.max(began.elapsed()), sent + 1);
+                }
+            });
+        });
         println!("the slowest of {sent} messages took {longest:?}");
         for (at, page) in pages.iter_mut().enumerate() {
             let last = soon("a message", page.send_text("after")).await.n;
