@@ -78,7 +78,7 @@ mod nightly {
         std::fs::write(site.path("s3.secret"), "wrong").expect("written");
         let node = site.start();
         node.says("the object storage fails");
-        assert!(node.get("/metrics").text.contains("tidegate_storage_local_files 1"));
+        assert!(node.admin_request("GET", "/metrics", Site::ADMIN, "", "").text.contains("tidegate_storage_local_files 1"));
         node.kill();
 
         std::fs::write(site.path("s3.secret"), SECRET_KEY).expect("written");

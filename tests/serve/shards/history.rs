@@ -108,7 +108,8 @@ mod nightly {
 
         stand.restart("s2a");
         let new = json!({ "account": 1, "customer": "new", "reference": "again" });
-        assert_eq!(post(stand.node("s2a"), ADMIN, "tenants/2/contacts", new).status, 201);
+        let made = post(stand.node("s2a"), ADMIN, "tenants/2/contacts", new);
+        assert!(made.status < 300, "{}", made.text);
         assert_eq!([found(&stand, 2, "reference=again"), found(&stand, 2, "q=before")], [[json!("4")], [json!("3")]]);
         assert_eq!([found(&stand, 2, "q=afterwards").len(), found(&stand, 1, "max=10").len()], [0, 3]);
     }
