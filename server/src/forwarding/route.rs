@@ -75,6 +75,11 @@ impl Passed {
         let mut head = self.head.clone();
         // Only as HTTP/1.1 may a request have a path without an authority.
         head.version = Version::HTTP_11;
+        // HTTP/2 drops every header that `Connection` names, so a client could hide its own address from the limits and the audit.
+        head.headers.remove(header::CONNECTION);
+        if head.headers.contains_key(header::UPGRADE) {
+            head.headers.insert(header::CONNECTION, HeaderValue::from_static("upgrade"));
+        }
         let client = self.client().and_then(|address| HeaderValue::try_from(address.to_string()).ok());
         head.headers.extend(client.map(|address| (CLIENT, address)));
         head.headers.extend(tenant.map(|tenant| (TENANT, HeaderValue::from(tenant.0))));

@@ -69,7 +69,8 @@ async fn any_node_takes_another_shards_requests_mail_and_calls() {
     let (first, again) = (begin.send(&other).expect("an answer"), begin.send(&edge).expect("an answer"));
     assert_eq!((first.status, again.header("idempotent-replay"), &again.body), (201, Some("true"), &first.body));
     assert!(events.any(|line| line.expect("a line").contains("contact.began")));
-    let token = request("POST", "/v1/tenants/2/seats/1/token").bearer(ADMIN).header("x-forwarded-for", "192.0.2.7");
+    let token = Request::new("node", "POST", "/v1/tenants/2/seats/1/token").header("connection", "close, tidegate-client");
+    let token = token.timeout(PATIENCE).bearer(ADMIN).header("x-forwarded-for", "192.0.2.7");
     let token =
         token.header("tidegate-client", "192.0.2.66:1").header("tidegate-topic", "smtp").body("{}").send(&edge).expect("an answer");
     let audit = stand.get("s2a", "/v1/audit").to_string();
