@@ -10,7 +10,7 @@ use crate::config::{Config, Inbox};
 use brand::Brand;
 use parking_lot::RwLock;
 use std::collections::{BTreeMap, HashMap, HashSet};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use tidegate_model::{AccountId, TenantId};
 use tokio::sync::watch;
 
@@ -61,7 +61,10 @@ impl LiveInbox {
 
 /// See the module head. It holds nothing of the node, so anything may keep it.
 #[derive(Default)]
-pub struct Inboxes(RwLock<Table>);
+pub struct Inboxes(RwLock<Table>, OnceLock<Holders>);
+
+/// Says which tenant a name belongs to, if it knows.
+type Holders = Box<dyn Fn(&str) -> Option<TenantId> + Send + Sync>;
 
 #[derive(Default)]
 struct Table {
@@ -123,7 +126,7 @@ impl Inboxes {
         for ((tenant, account), name) in std::mem::take(&mut config.channels) {
             table.tenants.entry(tenant).or_default().others.insert(account, name);
         }
-        Self(RwLock::new(table))
+        Self(RwLock::new(table), OnceLock::new())
     }
 
     /// Replaces a tenant's inboxes and the names of its other accounts. Its open connections are checked again.
@@ -146,9 +149,15 @@ impl Inboxes {
         }
     }
 
+    /// From now on a name leads only to its holder's inbox. A shard that was restored may still have one whose name has gone to
+    /// another tenant. Only the first call counts.
+    pub fn resolve_names_with(&self, holder: impl Fn(&str) -> Option<TenantId> + Send + Sync + 'static) {
+        self.1.get_or_init(|| Box::new(holder));
+    }
+
     /// The account of the inbox with this name.
     pub fn account(&self, name: &str) -> Option<(TenantId, AccountId)> {
-        self.0.read().by_name.get(name).map(|live| (live.inbox.tenant, live.inbox.account))
+        self.named(name).map(|live| (live.inbox.tenant, live.inbox.account))
     }
 
     /// The origins of the inbox with this name.
@@ -164,7 +173,12 @@ impl Inboxes {
     }
 
     pub(crate) fn named(&self, name: &str) -> Option<Arc<LiveInbox>> {
-        self.0.read().by_name.get(name).cloned()
+        let holder = self.1.get().and_then(|holder| holder(name));
+        let table = self.0.read();
+        match holder {
+            Some(tenant) => table.tenants.get(&tenant)?.inboxes.iter().find(|live| live.inbox.name == name).cloned(),
+            None => table.by_name.get(name).cloned(),
+        }
     }
 
     /// The inbox of an account.
@@ -206,6 +220,20 @@ mod tests {
         let (name, origins, face) = ("shop".to_owned(), vec![origin.to_owned()], Face::named("shop"));
         let inbox = Inbox { name, tenant, account: AccountId(1), origins, verified_only: false, site_keys: None, face };
         vec![LiveInbox::new(inbox, None, None, false)]
+    }
+
+    #[test]
+    fn a_restored_inbox_gets_no_visitor_of_the_tenant_that_holds_its_name() {
+        let (inboxes, restored, holder) = (Inboxes::default(), TenantId(1), TenantId(2));
+        inboxes.resolve_names_with(move |_| Some(holder));
+        inboxes.set(restored, shop(restored, "https://old.example"), BTreeMap::new());
+        assert_eq!(inboxes.account("shop"), None);
+        inboxes.set(holder, shop(holder, "https://new.example"), BTreeMap::new());
+        for again in [shop(restored, "https://old.example"), Vec::new()] {
+            inboxes.set(restored, again, BTreeMap::new());
+            assert_eq!(inboxes.account("shop"), Some((holder, AccountId(1))));
+            assert_eq!(inboxes.origins("shop"), ["https://new.example"]);
+        }
     }
 
     #[test]

@@ -14,7 +14,7 @@ pub(crate) use routed::{Local, Routed};
 pub(crate) use source::{DataNode, Source};
 
 use crate::channels::{Accounts, AccountsCopy, Sockets};
-use crate::shards::{Shards, State};
+use crate::shards::{PublicName, Shards, State};
 use copies::Placed;
 use messages::{Changes, Holder, Position, Request, Settings, rank};
 use parking_lot::Mutex;
@@ -55,6 +55,9 @@ impl Mirror {
     /// From now on `sockets` serve the tenants of every shard.
     pub(crate) fn new(routed: Arc<Routed>, sockets: &Arc<Sockets>, names: Arc<NameTable>) -> Arc<Self> {
         let (shards, copies) = (Arc::clone(&routed.shards), Arc::clone(&routed.copies));
+        let directory = shards.directory();
+        let holder = move |name: &str| directory.is_sharded().then(|| directory.tenant_named(&PublicName::inbox(name))).flatten();
+        sockets.inboxes().resolve_names_with(holder);
         sockets.place_with(Arc::new(Placed { copies: Arc::clone(&copies), inboxes: sockets.inboxes() }));
         Arc::new(Self { shards, copies, sockets: Arc::clone(sockets), names, routed, changing: Mutex::default() })
     }
