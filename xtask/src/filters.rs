@@ -8,9 +8,9 @@ use crate::parts::{PARTS, Part, Tier, Work};
 use crate::process::{Run, is_set};
 use crate::suites;
 
-pub const NODES: &str = "package(tidegate) & test(/^(api|compat|demo|drill|product|security|serve|tutorials|voice)::/) - test(/^serve::cluster::/) \
+pub const NODES: &str = "package(tidegate) & test(/^(api|compat|demo|drill|product|security|serve|tutorials|voice)::/) - test(/^serve::(cluster|shards)::/) \
                          | package(tidegate-router) & test(/^(live|cell::kill)::/)";
-pub const CLUSTER: &str = "package(tidegate) & test(/^serve::cluster::/)";
+pub const CLUSTER: &str = "package(tidegate) & test(/^serve::(cluster|shards)::/)";
 pub const BROWSER: &str = "package(tidegate-browser)";
 /// Tests that only use a node's address. The others read its directory, its metrics or its audit log, which each node has for itself.
 pub const BALANCED: &str = "(package(tidegate-browser) | package(tidegate) & test(/^(api::(document|platform)|security::people|serve::\

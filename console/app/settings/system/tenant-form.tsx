@@ -50,6 +50,7 @@ export function TenantForm({ entry, all, place, saved }: { entry?: Tenant; all: 
   const [draft, setDraft] = useState<{ name?: string; source: string; number?: number; size: string; region?: string }>({ name: entry?.name ?? undefined, source: "default", size: "large" });
   const [begun] = useState({});
   const regions = useLoad(readRegions, []).data ?? [];
+  const size = useLoad(async () => entry && (await ok(staff.GET("/v1/tenants/{tenant}", tenantPath(entry.tenant)))).size, []).data;
   const bind = binder(draft, setDraft, "", "");
   const template = TEMPLATES.find((one) => one === draft.source);
   const title = entry ? tenantName(entry) : t("add-tenant");
@@ -70,6 +71,7 @@ export function TenantForm({ entry, all, place, saved }: { entry?: Tenant; all: 
           <TextField label={t("name")} required pattern=".*\S.*" bytes={64} {...bind("name")} />
           {!entry && <SelectField label={t("start-from")} hint={t(template ? `template-${template}-hint` : "copy-hint")} options={sources} {...bind("source")} />}
           {!entry && regions.length > 0 && <SelectField label={t("region")} hint={t("region-hint")} options={[["", t("region-any")], ...regions.map((one): Option => [one, one])]} {...bind("region")} />}
+          {size && <p class="hint">{t("size-now", { size: t(`size-${size}`) })}</p>}
         </section>
         {!entry && (
           <Advanced>
