@@ -143,6 +143,8 @@ async fn a_tenant_goes_to_another_shard_and_back_with_its_chats_files_webhooks_a
 
 mod nightly {
     use super::*;
+    use crate::serve::resources::post;
+    use crate::serve::shards::stand::ADMIN;
     use std::time::Instant;
 
     #[test]
@@ -163,13 +165,9 @@ mod nightly {
         stand.until("tenant 3", || stand.ask("s1a", "GET", "/v1/tenants/3/policy", &Value::Null).status == 200);
         assert!(cluster(&stand, "s2a", "rebalance").ends(0, &[]).out.contains("no move"));
         for (tenant, customer) in [1, 3].into_iter().flat_map(|tenant| (0..10).map(move |customer| (tenant, customer))) {
-            ok(
-                &stand,
-                "s1a",
-                "POST",
-                &format!("{tenant}/contacts"),
-                &json!({ "account": 1, "customer": format!("c{customer}"), "reference": format!("order{customer}") }),
-            );
+            let new = json!({ "account": 1, "customer": format!("c{customer}"), "reference": format!("order{customer}") });
+            let answer = post(stand.node("s1a"), ADMIN, &format!("tenants/{tenant}/contacts"), new);
+            assert!(answer.status < 300, "{}", answer.text);
         }
         let shards = || [1, 3].map(|tenant| ok(&stand, "s1a", "GET", &format!("{tenant}/move"), &Value::Null)["shard"].clone());
         assert!(cluster(&stand, "s2a", "rebalance").ends(0, &[]).out.contains("add --apply"));
