@@ -128,3 +128,20 @@ pub(super) fn event_reader(moves: Weak<Moves>) -> ReadOtherShard {
         })
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Postcard sends a variant's position, and nodes of two releases talk during an upgrade. Append; never reorder.
+    #[test]
+    fn variants_keep_their_positions() {
+        fn variants<T: DeserializeOwned>() -> String {
+            let error = serde_json::from_str::<T>("\"?\"").err().expect("no such variant").to_string();
+            error.split('`').skip(3).step_by(2).collect::<Vec<_>>().join(" ")
+        }
+        assert_eq!(variants::<Question>(), "Profile Reserve Leader Read AwaitExport AwaitArrival Moves Events Delay Loads");
+        assert_eq!(variants::<Read>(), "FollowKeys ChangedKeys List Documents Files File Policies Policy IsReady Export State");
+        assert_eq!(variants::<Listing>(), "Keys Notes Webhooks");
+    }
+}

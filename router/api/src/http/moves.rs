@@ -135,7 +135,7 @@ pub(super) fn operations() -> Vec<Op> {
     let problems = ["bad-parameter", "unknown-parameter", "unknown-tenant", "not-movable", "busy", "closed"];
     vec![
         post(PATH, begin)
-            .audited("tenant.move")
+            .audited("tenant.move_to_shard")
             .named("node", "moveTenantToShard", "Begin to move a tenant to another shard")
             .says(
                 "Both shards must use the same PostgreSQL database. The tenant is served while its data is copied, and its inputs \
@@ -153,7 +153,7 @@ pub(super) fn operations() -> Vec<Op> {
             .answers::<TenantMove>(200, "Where the tenant is.")
             .problems(&problems),
         delete(PATH, cancel)
-            .audited("tenant.move.cancel")
+            .audited("tenant.cancel_move")
             .named("node", "cancelTenantMove", "Cancel a move that is still copying")
             .needs(Permission::Drain)
             .answers::<TenantMove>(200, "The tenant is not moving.")
