@@ -11,7 +11,7 @@ use crate::verify::Client;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, Once, Weak};
 use tidegate_channels::channel::Host;
 use tidegate_channels::internal::OtherShards;
 use tidegate_model::{AccountId, TenantId};
@@ -20,6 +20,7 @@ const TOPIC: &str = "smtp";
 const UNREACHABLE: &str = "451 4.4.1 This mailbox cannot be reached now; try again later";
 /// Temporary, so that the sender goes on to the domain's next server.
 const OTHER_REGION: &str = "451 4.4.4 This mailbox is served in another region; use its own mail server";
+const OTHER_PORT: &str = "451 4.3.5 This mailbox takes mail on another port; try again later";
 
 /// A mailbox of another shard that has accepted a recipient.
 #[derive(Serialize, Deserialize)]
@@ -123,6 +124,7 @@ async fn answer(mailboxes: Arc<Mailboxes>, endpoints: Vec<Arc<Endpoint>>, mut re
         let accepted = match found {
             // The tenant may have just moved here, and its mailboxes are not in force yet.
             None if mailboxes.of(TenantId(tenant)).is_empty() => Err(UNREACHABLE),
+            None if is_on_other_port(&endpoints, listener, address) => Err(OTHER_PORT),
             None => Err(NO_MAILBOX),
             Some((_, mailbox)) if !smtp::admit(&mailbox) => Err(OVERLOADED),
             Some((_, mailbox)) => Ok(Remote { tenant, account: mailbox.account.account.0, bytes_max: mailbox.bytes_max() }),
@@ -135,4 +137,19 @@ async fn answer(mailboxes: Arc<Mailboxes>, endpoints: Vec<Arc<Endpoint>>, mut re
     request.drain(..=line_end);
     let reply = endpoint.store(&mailbox, &smtp::read(request).await, &envelope).await;
     serde_json::to_vec(&reply).ok()
+}
+
+/// Whether a like listener with another port has the address. The shards are then probably configured differently by mistake, and
+/// the message should wait at its sender, not bounce.
+fn is_on_other_port(endpoints: &[Arc<Endpoint>], (port, is_loopback): ListenerKey, address: &str) -> bool {
+    static WARNING: Once = Once::new();
+    let other = endpoints.iter().find(|endpoint| key_of(endpoint).1 == is_loopback && endpoint.mailbox_of(address).is_some());
+    if let Some((own, _)) = other.map(|endpoint| key_of(endpoint)) {
+        WARNING.call_once(|| {
+            tracing::warn!(
+                "mail that reaches another shard on port {port} is deferred: its mailbox listens on {own}; use one port"
+            );
+        });
+    }
+    other.is_some()
 }

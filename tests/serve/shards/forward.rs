@@ -56,7 +56,12 @@ fn conversations(stand: &Stand, name: &str, tenant: u32) -> usize {
 
 #[tokio::test]
 async fn any_node_takes_another_shards_requests_mail_and_calls() {
-    let mut stand = Stand::start(plan(1));
+    let (mut plan, port) = (plan(1), tidegate_harness::lease_ports(1));
+    plan.tenants.entry(2).or_default().push_str(&format!(
+        "[[tenant.email]]\nname = 'apart'\naccount = 26\naddress = 'apart@shop2.example'\nsmtp.listen = '127.0.0.1:{port}'\n\
+         send.directory = 'sent2'\nverify.trusted_header = 'mx.shop.example'\n"
+    ));
+    let mut stand = Stand::start(plan);
     let request = |method, path: &str| Request::new("node", method, path).close().timeout(PATIENCE);
     let (edge, other) = (stand.address("e1"), stand.address("s1a"));
 
@@ -103,6 +108,7 @@ async fn any_node_takes_another_shards_requests_mail_and_calls() {
     for (address, reply) in [("nobody@shop2.example", "550"), ("Help+order@shop2.example", "250"), ("help@shop1.example", "250")] {
         assert_eq!(&client.say(&format!("RCPT TO:<{address}>\r\n"))[..3], reply, "{address}");
     }
+    assert!(client.say("RCPT TO:<apart@shop2.example>\r\n").starts_with("451 4.3.5"), "a mailbox on another port");
     client.say("DATA\r\n");
     assert_eq!(client.say(&format!("{}.\r\n", letter("relayed"))), "250 2.0.0 Stored");
     assert_eq!((conversations(&stand, "s2a", 1), conversations(&stand, "s1a", 2)), (1, before + 2));
