@@ -17,6 +17,7 @@ pub(super) fn lines(status: &Value, lang: Lang) -> Vec<String> {
     let mut lines = Vec::new();
     for shard in list(&status["shards"]) {
         let state = match shard["state"].as_str() {
+            Some("ready") if !list(&shard["missing_tenants"]).is_empty() => lang.say("incomplete", "数据不完整"),
             Some("ready") => lang.say("ready", "就绪"),
             Some("silent") => lang.say("does not answer", "无响应"),
             _ => lang.say("not ready", "未就绪"),

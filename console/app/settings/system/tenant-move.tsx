@@ -1,4 +1,4 @@
-// Begins a tenant's move to another shard.
+// Begins a tenant's move to another shard, and says what holds it up.
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
@@ -12,6 +12,13 @@ import { type Option, SelectField } from "../form";
 import { t } from "./messages";
 import type { ShardsStatus } from "./status";
 import { type Tenant, tenantName, tenantPath } from "./tenant-form";
+
+const DELAY_POLL_MS = 2000;
+
+export function MoveDelay({ tenant }: { tenant: number }): VNode | null {
+  const { data } = useLoad(() => ok(staff.GET("/v1/tenants/{tenant}/move", tenantPath(tenant))), [tenant], DELAY_POLL_MS);
+  return data?.waits_for ? <div class="hint">{t(`move-waits-${data.waits_for}`)}</div> : null;
+}
 
 export function MoveDialog({ entry, begun, close }: { entry: Tenant; begun(): Promise<void>; close(): void }): VNode {
   const status = useLoad(async () => (await ok(staff.GET("/v1/status"))) as unknown as ShardsStatus, []);

@@ -1,6 +1,6 @@
 // The tenants of this server: suspend, export, move and delete. A tenant's own administrator can only export it.
 
-import { ArrowLeftRight, Building2, Download, Pause, Play, Trash2 } from "lucide-preact";
+import { ArrowLeftRight, Building2, Download, Pause, Play, Trash2, X } from "lucide-preact";
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { ok } from "../../api/client";
@@ -16,7 +16,7 @@ import { type PageProps, Refusal, TextField } from "../form";
 import { actionColumn, AddButton, EditButton, FormPage, ListCard, Named, Pending, placeOf, usePages, useRowActions } from "../team/list";
 import { t } from "./messages";
 import { readTenants, type Tenant, TenantForm, tenantName, tenantPath } from "./tenant-form";
-import { MoveDialog } from "./tenant-move";
+import { MoveDelay, MoveDialog } from "./tenant-move";
 
 const DELETION_POLL_MS = 2000;
 const MOVE_POLL_MS = 2000;
@@ -109,7 +109,10 @@ function AllTenants({ parts }: PageProps): VNode {
     const suspend = (): Promise<void> => ok(staff.POST("/v1/tenants/{tenant}/suspend", request)).then(reload);
     const resume = (): Promise<void> => ok(staff.POST("/v1/tenants/{tenant}/resume", request)).then(reload);
     const ask = (): void => actions.ask({ title: named("suspend").label, text: t("suspend-text"), action: t("suspend"), act: suspend });
-    return ["active", "suspended"].includes(state) && (
+    const remove = may("erase_customers") && <IconButton {...named("delete")} icon={Trash2} data-remove={tenant} onClick={() => setDoomed(entry)} />;
+    const cancelMove = (): Promise<void> => ok(staff.DELETE("/v1/tenants/{tenant}/move", tenantPath(tenant))).then(reload);
+    if (state === "unavailable") return remove;
+    return state !== "deleting" && (
       <>
         <EditButton id={String(tenant)} name={tenantName(entry)} open={() => place.edit(String(tenant))} />
         <IconButton {...named("export")} icon={Download} data-export={tenant} disabled={actions.busy} onClick={() => actions.run(() => exportTenant(tenant))} />
@@ -117,14 +120,15 @@ function AllTenants({ parts }: PageProps): VNode {
           ? <IconButton {...named("suspend")} icon={Pause} data-suspend={tenant} onClick={ask} />
           : <IconButton {...named("resume")} icon={Play} data-resume={tenant} onClick={() => actions.run(resume)} />}
         {!!entry.shard && !entry.moving_to && may("drain") && <IconButton {...named("move-tenant")} icon={ArrowLeftRight} data-move={tenant} onClick={() => setMoving(entry)} />}
-        {may("erase_customers") && <IconButton {...named("delete")} icon={Trash2} data-remove={tenant} onClick={() => setDoomed(entry)} />}
+        {!!entry.moving_to && may("drain") && <IconButton {...named("cancel-move")} icon={X} data-cancel-move={tenant} onClick={() => actions.run(cancelMove)} />}
+        {remove}
       </>
     );
   }
   const columns: Column<Tenant>[] = [
     { label: t("name"), cell: (one) => <Named name={tenantName(one)} badges={one.tenant === onScreen.value && <Badge tone="accent">{t("current")}</Badge>} /> },
     { label: t("tenant-id"), cell: ({ tenant }) => tenant },
-    ...(data.some(shardOf) ? [{ label: t("shard"), cell: shardOf }] : []),
+    ...(data.some(shardOf) ? [{ label: t("shard"), cell: (one: Tenant) => <>{shardOf(one)}{!!one.moving_to && may("drain") && <MoveDelay tenant={one.tenant} />}</> }] : []),
     { label: t("status"), cell: stateOf },
     actionColumn(buttons),
   ];
