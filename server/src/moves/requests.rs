@@ -147,6 +147,12 @@ impl Moves {
         if let Some(why) = obstacle(&profile, (self.database().await?, self.bucket.as_deref()), decides) {
             return Some(Err(why));
         }
+        // After a restore. This shard's log would take the import for a repetition, when the tenant is already paused.
+        self.cluster.catch_up_all().await.ok()?;
+        if self.has_tenant(tenant) || self.residence(tenant).moves() as usize > profile.moves {
+            let why = "the target shard remembers a stay of the tenant that a restore has undone; choose another shard";
+            return Some(Err(why.to_owned()));
+        }
         let cell = cell.unwrap_or_else(|| self.least_loaded_cell());
         match reserve_home(&self.cells, tenant, cell, &profile.limits).await {
             Err(CreateTenantError::Port(_)) => None,
