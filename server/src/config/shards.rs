@@ -254,7 +254,12 @@ fn check_nodes(cluster: &Cluster, shards: &[Shard], faults: &mut Faults<'_>) {
             fault(format!("expected at most {GATEWAYS_MAX} gateways, found {gateways}"));
         }
         if !(1..=VOTERS_MAX).contains(&count(Some(shard.id), NodeRole::Voter)) {
-            fault(format!("expected 1 to {VOTERS_MAX} nodes that vote; three nodes survive the loss of one"));
+            let hint = if shard.id != ShardId::FIRST && count(Some(shard.id), NodeRole::Voter) == 0 {
+                "to remove the shard, move its tenants away, then delete its [[cluster.shard]] and its nodes from every file"
+            } else {
+                "three nodes survive the loss of one"
+            };
+            fault(format!("expected 1 to {VOTERS_MAX} nodes that vote; {hint}"));
         }
     }
     let edges = count(None, NodeRole::Edge);
