@@ -65,7 +65,14 @@ impl Mirror {
     /// Follows every other shard, also those that a reload adds. Start it after the sockets.
     pub(crate) async fn run(self: Arc<Self>) {
         let (mut directory, mut tasks, mut followed) = (self.shards.changes(), JoinSet::new(), HashMap::new());
+        let mut warned_of = BTreeSet::new();
         loop {
+            for (_, entry) in self.shards.tenants().into_iter().filter(|(_, entry)| entry.state != State::Deleted) {
+                if self.shards.shard(entry.shard).is_none() && warned_of.insert(entry.shard) {
+                    let remedy = "its tenants cannot be served here; add the shard and its nodes to this node's file, and reload";
+                    tracing::warn!(shard = entry.shard.0, "this node's configuration lacks a shard: {remedy}");
+                }
+            }
             let others: Vec<_> =
                 self.shards.list().iter().map(|shard| shard.id).filter(|id| Some(*id) != self.shards.own()).collect();
             for shard in &others {
