@@ -182,9 +182,7 @@ impl Administration {
         }
         // It could begin anew beside its state, if another shard has that by now.
         if !self.has_tenant(id) && self.placement(id).is_some_and(|row| row.has_moved) {
-            return Err(Error::NotReplicated(
-                "this shard lacks a tenant that has moved before; restore the shard, or delete the tenant",
-            ));
+            return Err(Error::LostTenant);
         }
         if self.has_tenant(id) && cell.is_some_and(|cell| cell as usize != self.cells.place_of(id) + 1) {
             return Err(Error::BadPlace(

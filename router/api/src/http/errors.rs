@@ -27,6 +27,7 @@ pub(super) fn to_problem(error: Error) -> Problem {
 
         Error::SilentShard(_) | Error::Directory(_) => Problem::of("busy", detail).after(Millis(1_000)),
         Error::TenantElsewhere => Problem::of("busy", detail).after(Millis(250)),
+        Error::LostTenant => Problem::of("contradictory", detail),
         Error::OfShard(problem) => Problem::told(problem),
         Error::BadPlace(field, _) => Problem::field(field, detail),
 
