@@ -8,6 +8,7 @@ use crate::change::{Change, Queue, What};
 use crate::fold::{Changed, Open};
 use crate::inbox::Inbox;
 use crate::rows::{CONTACT, Contact, conversation_text};
+use crate::shards::{CAME, LEFT, task_of};
 use crate::sql::{Db, params};
 use crate::{Database, Error, PeerCopy, Shared, store};
 use std::collections::hash_map::Entry;
@@ -238,6 +239,10 @@ impl Projector {
                 }
             };
             open.apply(change, by_tenant.entry(change.tenant).or_default());
+            if matches!(change.what, What::Came | What::Left) {
+                let task = task_of(self.shared.shard(), if matches!(change.what, What::Came) { CAME } else { LEFT });
+                store::set_progress(db, change.tenant, &task, (change.logged_at, 0))?;
+            }
             if let What::Progress(id, _) = change.what {
                 find_reopened(db, change.tenant, open, id)?;
                 inherit(db, change.tenant, open, id)?;

@@ -6,8 +6,9 @@
 use crate::fold::STATES;
 use crate::index::enqueue;
 use crate::rows::{CONTACT, Contact, HOUR_MS, reason_of};
+use crate::shards::{CAME, LEFT, task_of};
 use crate::sql::{Db, Pool, params};
-use crate::{Database, Error, Settings};
+use crate::{Database, Error, Settings, store};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -108,8 +109,12 @@ pub fn rewind(dir: &Path, settings: &Settings, shard: ShardId) -> Result<Option<
         let tenants =
             pool.read(|db| db.all(written, params![cell, at], |row| (TenantId(row.int(0) as u32), Timestamp(row.int(1)))))?;
         for (tenant, until) in tenants {
-            rewind_tenant(&pool, tenant, until)?;
-            rewound.push(tenant);
+            // One that came from another shard after the backup is not in the restored log, which therefore reuses none of its numbers.
+            let is_later = |task| pool.read(|db| Ok(store::progress(db, tenant, &task_of(shard, task))?.0 > at));
+            if !is_later(CAME)? || is_later(LEFT)? {
+                rewind_tenant(&pool, tenant, until)?;
+                rewound.push(tenant);
+            }
         }
         let back = "UPDATE log_cursor SET seq = ?3, at_ms = ?4 WHERE cell = ?1 AND seq = ?2 RETURNING seq";
         pool.write(CellId(1), |db| db.int(back, params![cell, from, seq.0, at]))?.ok_or(Error::Overtaken)?;

@@ -7,6 +7,10 @@ use std::time::Duration;
 use tidegate_model::internal::ShardId;
 use tidegate_model::{CellId, Seq, TenantId, Timestamp};
 
+/// Each shard's tasks in `progress` for the log time at which a tenant last came to one of its cells, and last left one.
+pub(crate) const CAME: &str = "came";
+pub(crate) const LEFT: &str = "left";
+
 /// Whether this node's shard has a tenant, and so its keys; none while the node cannot tell.
 pub type HoldsTenant = Box<dyn Fn(TenantId) -> Option<bool> + Send + Sync>;
 

@@ -12,9 +12,9 @@ use tidegate_model::internal::pool;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_router::http::AccessError;
 
-/// The seats that an AI agent's settings ask for; 1 for any other resource.
+/// The seats that an AI agent's settings ask for.
 pub(super) fn seat_count(settings: &Value) -> u32 {
-    settings.get("seat").and(settings["seats"].as_u64()).map_or(1, |count| count.try_into().unwrap_or(u32::MAX))
+    settings["seats"].as_u64().map_or(1, |count| count.try_into().unwrap_or(u32::MAX))
 }
 
 impl Numbers {

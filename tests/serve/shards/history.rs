@@ -118,6 +118,25 @@ mod nightly {
     }
 
     #[test]
+    fn a_rewind_spares_a_tenant_that_came_after_the_backup() {
+        let server = Postgres::new();
+        let mut stand = Stand::start(Plan { more: section(&server), ..Plan::of(&[1, 1], 0) });
+        let [dir, backup, file] = ["s2a", "backup", "s2a.toml"].map(|name| stand.path(name).to_str().expect("UTF-8").to_owned());
+        tidegate(["backup", &dir, &backup]).ends(0, &[]);
+        [1, 2].into_iter().for_each(|tenant| add_contacts(&stand, tenant, 2));
+        stand.ok("s1a", "POST", "/v1/tenants/1/move", &json!({ "shard": 2 }));
+        let writer = "SELECT id FROM progress WHERE tenant = 1 AND task = 'writer'";
+        stand.until("shard 2 to write the tenant's rows", || server.query(writer) == "65");
+        let contacts = || server.query("SELECT tenant, count(*) FROM contact GROUP BY 1 ORDER BY 1");
+        assert_eq!(contacts(), "1|2\n2|2");
+        stand.kill("s2a");
+        std::fs::remove_dir_all(&dir).expect("removed");
+        tidegate(["restore", &backup, &dir]).ends(0, &[]);
+        tidegate(["history", "rewind", "-c", &file]).ends(0, &[]);
+        assert_eq!(contacts(), "1|2");
+    }
+
+    #[test]
     fn the_sqlite_histories_of_two_shards_migrate_into_one_database() {
         let (mut stand, server) = (Stand::start(Plan::of(&[1, 1], 0)), Postgres::new());
         for tenant in [1, 2] {
