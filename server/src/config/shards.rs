@@ -107,6 +107,19 @@ impl Layout {
         self.nodes.iter().find(|node| node.id == id)
     }
 
+    /// Digests of the shards with their voters, and of the edges, in any order. Addresses, keys and gateways may differ between files.
+    pub(crate) fn digests(&self) -> [u64; 2] {
+        let mut digests = [0; 2];
+        for node in self.nodes.iter().filter(|node| !node.is_gateway) {
+            let (shard, cells) = node.shard.and_then(|id| self.shard(id)).map_or((0, 0), |shard| (shard.id.0, shard.cells));
+            let mut hash = blake3::Hasher::new();
+            hash.update(&node.id.0.to_le_bytes()).update(&shard.to_le_bytes()).update(&cells.to_le_bytes());
+            let hash = hash.update(node.region.as_deref().unwrap_or("").as_bytes()).finalize();
+            digests[usize::from(node.shard.is_none())] ^= u64::from_le_bytes(std::array::from_fn(|at| hash.as_bytes()[at]));
+        }
+        digests
+    }
+
     pub(crate) fn has_several_shards(&self) -> bool {
         self.shards.len() > 1
     }

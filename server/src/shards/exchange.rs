@@ -6,6 +6,7 @@
 use super::messages::{Answer, Question};
 use super::sets::{Held, Set, summary};
 use super::{Report, Shards};
+use crate::config::Node;
 use futures_util::future::join_all;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -129,6 +130,21 @@ impl Shards {
                 let nodes = shards.iter().filter_map(|shard| self.any_node_of(*shard, turn)).filter(differs);
                 join_all(nodes.map(|node| self.pull(node, set))).await;
             }
+            sleep(COMPARE_EVERY).await;
+        }
+    }
+
+    /// Finds the nodes whose files list other shards or nodes than this one's, for as long as the node runs.
+    pub(super) async fn keep_comparing_lists(self: Arc<Self>) {
+        loop {
+            self.until_sharded().await;
+            let layout = self.layout();
+            let own = layout.digests();
+            let answers = join_all(layout.nodes.iter().map(|node| self.question(node.id, &Question::Lists, PATIENCE))).await;
+            // An edge need not know the other edges.
+            let differs = |node: &Node, answer: &Option<Answer>| matches!(answer, Some(Answer::Lists(theirs)) if theirs[0] != own[0] || (node.shard.is_some() && theirs[1] != own[1]));
+            let differing = layout.nodes.iter().zip(&answers).filter(|(node, answer)| differs(node, answer));
+            *self.differing.write() = differing.map(|(node, _)| node.id).collect();
             sleep(COMPARE_EVERY).await;
         }
     }

@@ -18,6 +18,8 @@ pub(super) enum Question {
     Keep(Set, Vec<Object>),
     /// For the leader of shard 1's first cell.
     Change(TenantId, Change),
+    /// The digests of its lists of shards and nodes. Edges answer this too.
+    Lists,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -28,6 +30,7 @@ pub(super) enum Answer {
     Buckets(Vec<Object>, Vec<usize>),
     Kept,
     Changed(Result<Entry, ChangeError>),
+    Lists([u64; 2]),
 }
 
 /// Answers the other nodes.
@@ -59,6 +62,7 @@ impl Shards {
         }
         let answer = match question {
             Question::Report => self.own_report().map(Answer::Report),
+            Question::Lists => Some(Answer::Lists(self.layout().digests())),
             Question::Digests(set) => self.with_set(set, |held| Answer::Digests(held.digests())).await,
             Question::Buckets(set, wanted) => {
                 self.with_set(set, |held| held.buckets(wanted)).await.map(|(objects, rest)| Answer::Buckets(objects, rest))

@@ -22,7 +22,7 @@ use exchange::Rounds;
 use parking_lot::{Mutex, RwLock};
 use serde::{Deserialize, Serialize};
 use sets::{Grants, Set};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -68,6 +68,8 @@ pub(crate) struct Shards {
     /// Never set on an edge.
     data: OnceLock<Data>,
     reports: RwLock<BTreeMap<NodeId, (Report, Instant)>>,
+    /// The nodes that list other shards or nodes. Only a data node looks for them.
+    differing: RwLock<BTreeSet<NodeId>>,
     /// For [`Report::grants`].
     summaries: [AtomicU64; 2],
     is_loaded: AtomicBool,
@@ -114,6 +116,7 @@ impl Shards {
             carrier: Arc::clone(carrier),
             data: OnceLock::new(),
             reports: RwLock::default(),
+            differing: RwLock::default(),
             summaries: Default::default(),
             is_loaded: AtomicBool::new(false),
             refreshes: Rounds::default(),
@@ -143,6 +146,7 @@ impl Shards {
             relay_writes(cluster, Box::new(relay));
         }
         self.carrier.spawn(Arc::clone(self).keep_grants());
+        self.carrier.spawn(Arc::clone(self).keep_comparing_lists());
     }
 
     /// Takes the shards and nodes of a configuration that was read again.
@@ -171,6 +175,11 @@ impl Shards {
 
     pub(crate) fn is_connected(&self, node: NodeId) -> bool {
         self.connected().contains(&node)
+    }
+
+    /// Whether a node's file lists other shards or nodes than this one's.
+    pub(crate) fn lists_differ(&self, node: NodeId) -> bool {
+        self.differing.read().contains(&node)
     }
 
     /// This node too.

@@ -66,6 +66,17 @@ async fn a_cluster_gains_a_shard_and_each_outlives_the_other() {
     stand.node("s2a").says("tenant 1 is in shard 1");
     stand.write();
 
+    // A file with another list is named.
+    let differs = |stand: &Stand| stand.get("s1a", "/v1/status")["shards"][1]["nodes"][0]["list_differs"] == true;
+    edit(&stand, "s2a", "[[cluster.shard]]\nid = 2\n", "[[cluster.shard]]\nid = 1\ncells = 2\n[[cluster.shard]]\nid = 2\n");
+    assert!(!differs(&stand));
+    signal("HUP", &stand.node("s2a").pid());
+    stand.until("the other list to be noticed", || differs(&stand));
+    let (base, token_file) = (stand.node("s1a").base(), stand.path("admin.token"));
+    let status = tidegate(["cluster", "status", "--at", &base, "--token-file", token_file.to_str().expect("UTF-8")]);
+    assert!(status.out.contains("its file lists other shards or nodes"), "{}", status.out);
+    stand.write();
+
     // Shard 2 misses the end of a token, and of a user.
     let made = stand.ok("s2a", "POST", "/v1/tokens", &json!({ "name": "shop", "role": "viewer" }));
     let token = text(&made["token"]);
