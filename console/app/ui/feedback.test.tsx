@@ -18,3 +18,10 @@ test("the server's English is folded away unless it says which value is wrong", 
   const isFolded = (status: number): boolean => !!render(<Problem error={new ApiError({ status, detail: "Why" })} />).container.querySelector("details small");
   expect([403, 503, 400, 422].map(isFolded)).toEqual([true, true, false, false]);
 });
+
+test("a refusal by region says so, and links to this page there", () => {
+  const error = new ApiError({ type: "/problems/wrong-region", status: 421, location: "https://eu.example.com" });
+  const { container } = render(<Problem error={error} />);
+  expect(container.textContent).toContain("another region");
+  expect(container.querySelector("a")?.href).toBe("https://eu.example.com/");
+});

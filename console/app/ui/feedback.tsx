@@ -3,7 +3,8 @@
 import { signal } from "@preact/signals";
 import type { LucideIcon } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
-import { ApiError, type Problem as Details } from "../api/client";
+import { ApiError, base, type Problem as Details } from "../api/client";
+import { pageIn, regionOf } from "../api/region";
 import { common } from "../lib/common";
 import { visible } from "../lib/text";
 import "./feedback.css";
@@ -36,9 +37,11 @@ export function Problem({ error }: { error?: unknown }): VNode | null {
   if (!error) return null;
   const { detail, title, status = 0 } = detailsOf(error);
   const more = (detail ?? title) && <small lang="en">{visible(detail ?? title)}</small>;
+  const region = regionOf(detailsOf(error), base);
+  const there = region && <a href={pageIn(region, base, location.href)}>{region}</a>;
   return (
     <div class="problem notice bad" role="alert">
-      {problemText(error)} {more && (EXPLAINED_BY_SERVER.includes(status) ? more : <details><summary>{common("technical-details")}</summary>{more}</details>)}
+      {problemText(error)}{there && <> {there}</>} {more && (EXPLAINED_BY_SERVER.includes(status) ? more : <details><summary>{common("technical-details")}</summary>{more}</details>)}
     </div>
   );
 }

@@ -23,6 +23,7 @@ retry = Try again
 technical-details = Technical details
 loading = Loading…
 none = Nothing to show
+failure-wrong-region = This tenant's data stays in another region. Do this in that region's console.
 failure-other = The request failed.
 failure-unreachable = The server cannot be reached. What you see may be out of date.
 failure-400 = The server did not accept these values.

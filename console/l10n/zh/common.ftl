@@ -23,6 +23,7 @@ retry = 重试
 technical-details = 技术细节
 loading = 加载中…
 none = 暂无内容
+failure-wrong-region = 该租户的数据只保存在另一个区域，请在该区域的控制台中操作。
 failure-other = 请求失败。
 failure-unreachable = 无法连接服务器，当前内容可能已过时。
 failure-400 = 服务器未接受这些内容。
