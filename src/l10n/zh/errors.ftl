@@ -990,3 +990,7 @@ moves-title-busy = 服务繁忙
     .en = The service is busy
 moves-title-unknown = 资源不存在
     .en = Resource not found
+moves-undone = 目标分片记有该租户的一段已被恢复操作撤销的驻留
+    .en = the target shard remembers a stay of the tenant that a restore has undone
+moves-other-shard = 请选择其他分片
+    .en = choose another shard

@@ -84,7 +84,9 @@ async fn a_tenant_its_pools_and_its_tokens_grow_while_customers_talk() {
     };
     assert_eq!([pool("pool", 1).status, pool("later", 1).status, pool("pool", 3).status], [201, 201, 200]);
     assert_eq!(seats(&node).as_array().map(Vec::len), Some(5));
-    assert!(pool("pool", 200).problem(409, "limit-reached")["detail"].to_string().contains("resources_max"));
+    for name in ["pool", "new"] {
+        assert!(pool(name, 200).problem(409, "limit-reached")["detail"].to_string().contains("resources_max"), "{name}");
+    }
     let quotas = json!({ "settings": { "resources_max": 4_097 } });
     assert_eq!(ask(&node, ADMIN, "PUT", "~/resources/quotas/default", quotas).status, 201, "room for the largest pool");
     ask(&node, ADMIN, "DELETE", "~/agents/2001000001", Value::Null).problem(409, "resource-in-use");

@@ -165,14 +165,14 @@ fn offer_among_outputs(tenant: &mut Tenant) -> Option<(SeatId, OfferId)> {
 #[test]
 fn evicted_conversations_leave_no_timers_behind() {
     let limits = Limits { conversations: 2_048, engagements: 2_048, effects: 2_048, ..Limits::SMALL };
-    let timers = |tenant: &Tenant| tenant.room().into_iter().find(|(table, _)| *table == "timers");
-    let reserved = timers(&Tenant::new(TenantId(1), limits, guard()));
-    for (version, piles_up) in [(since::STAGED_TIMERS - 1, true), (SEM_VERSION, false)] {
+    let [before, staged] = [since::STAGED_TIMERS - 1, SEM_VERSION].map(|version| {
         // All 15,000 come and go within the policy's `idle_close_after`.
         let tenant = serve_a_peak(version, limits, 10, 1_500, 60_000);
         assert_eq!((tenant.conversations(), tenant.check()), (limits.conversations, Ok(())));
-        assert_eq!(timers(&tenant) > reserved, piles_up, "version {version}");
-    }
+        snapshot(&tenant).len()
+    });
+    // About 13,000 were evicted, and a timer takes at least seven bytes.
+    assert!(staged + 10_000 * 7 < before, "{staged} bytes with staged timers, {before} without");
 }
 
 #[test]
