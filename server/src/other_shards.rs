@@ -82,6 +82,7 @@ impl OtherShards {
             "ready": fresh.is_some_and(|report| report.ready),
             "release": report.as_ref().map(|(report, _)| &report.release),
             "leads": fresh.iter().flat_map(|report| &report.leads).map(|cell| cell.0).collect::<Vec<_>>(),
+            "list_differs": self.shards.lists_differ(node.id),
             "silent_ms": report.as_ref().map(|(_, age)| age.as_millis() as u64),
         })
     }
@@ -166,7 +167,8 @@ impl port::Shards for OtherShards {
         let (nodes, tenants) = (self.shards.nodes(), self.tenants());
         let edge = |node: &Node| {
             let id = format!("{:016x}", node.id.0);
-            json!({ "node": id, "name": node.name, "region": node.region, "connected": self.shards.is_connected(node.id) })
+            let (is_connected, differs) = (self.shards.is_connected(node.id), self.shards.lists_differ(node.id));
+            json!({ "node": id, "name": node.name, "region": node.region, "connected": is_connected, "list_differs": differs })
         };
         let moving = |(tenant, entry): (TenantId, Entry)| {
             let row = placement(entry);

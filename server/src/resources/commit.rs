@@ -312,7 +312,9 @@ impl Resources {
         let is_counted = |one: &Stored| self.catalogue.kind(&one.kind).is_none_or(|kind| kind.number_key().is_some());
         let before = stored.iter().find(|one| one.key() == next.key());
         let most = quotas.as_ref().and_then(|quotas| quotas.resources_max).unwrap_or(RESOURCES_MAX);
-        let weight = |one: &Stored| if is_counted(one) { u64::from(seat_count(&one.settings)) } else { 0 };
+        // By its kind, because a new AI agent has no seat number yet.
+        let has_seats = |one: &Stored| self.catalogue.kind(&one.kind).is_some_and(|kind| kind.number_key() == Some("seat"));
+        let weight = |one: &Stored| if has_seats(one) { u64::from(seat_count(&one.settings)) } else { u64::from(is_counted(one)) };
         let (count, old, new) =
             (stored.iter().map(|one| weight(one)).sum::<u64>(), before.map_or(0, |one| weight(one)), weight(next));
         if new > old && count - old + new > u64::from(most) {

@@ -12,6 +12,16 @@ fn region(of: &Value, lang: Lang) -> String {
     of["region"].as_str().map_or(String::new(), |region| format!(" ({} {region})", lang.say("region", "区域")))
 }
 
+fn other_list(node: &Value, lang: Lang) -> &'static str {
+    if node["list_differs"] != true {
+        return "";
+    }
+    lang.say(
+        "; its file lists other shards or nodes than the asked node's: make them equal and reload",
+        "；其配置文件列出的分片或节点与被查询的节点不同：请改为一致后重载",
+    )
+}
+
 /// None for a cluster without shards and edges.
 pub(super) fn lines(status: &Value, lang: Lang) -> Vec<String> {
     let mut lines = Vec::new();
@@ -39,7 +49,7 @@ pub(super) fn lines(status: &Value, lang: Lang) -> Vec<String> {
             if edge["connected"] == true { lang.say("connected", "已连接") } else { lang.say("not connected", "未连接") };
         let gap = if lines.last().is_some_and(|last| last.starts_with(' ')) { "\n" } else { "" };
         let name = edge["name"].as_str().unwrap_or("-");
-        lines.push(format!("{gap}{} {name}{}: {state}", lang.say("edge", "边缘节点"), region(edge, lang)));
+        lines.push(format!("{gap}{} {name}{}: {state}{}", lang.say("edge", "边缘节点"), region(edge, lang), other_list(edge, lang)));
     }
     for one in list(&status["moves"]) {
         let (tenant, from, to) =
@@ -62,7 +72,7 @@ fn node_line(node: &Value, lang: Lang) -> String {
     } else {
         format!(", {} {}", lang.say("leads cell", "主节点，单元"), cells.join(" "))
     };
-    format!("  {}: {state}{leads}", node["name"].as_str().unwrap_or("-"))
+    format!("  {}: {state}{leads}{}", node["name"].as_str().unwrap_or("-"), other_list(node, lang))
 }
 
 /// Fails if another shard cannot serve its tenants, or any shard lacks some.
