@@ -171,8 +171,9 @@ fn evicted_conversations_leave_no_timers_behind() {
         assert_eq!((tenant.conversations(), tenant.check()), (limits.conversations, Ok(())));
         snapshot(&tenant).len()
     });
-    // About 13,000 were evicted, and a timer takes at least seven bytes.
-    assert!(staged + 10_000 * 7 < before, "{staged} bytes with staged timers, {before} without");
+    // Of the 13,000 that were evicted, 2,048 came before the table was full, and about as many have left only just now. A timer takes
+    // at least seven bytes.
+    assert!(staged + 8_000 * 7 < before, "{staged} bytes with staged timers, {before} without");
 }
 
 #[test]
