@@ -145,6 +145,9 @@ fn signs_in_to_any_shard(stand: &Stand) {
     let second = ok_as(stand, ("s2a", text(&first["token"])), "POST", "/v1/auth/switch", &switch);
     let (first, second) = (("s2a", text(&first["token"])), ("s1a", text(&second["token"])));
     assert_eq!(columns(&ok_as(stand, second, "GET", "/v1/tenants", &Value::Null)["tenants"], &["tenant"]), json!([[7]]));
+    for (method, path) in [("GET", "/metrics"), ("POST", "/v1/drain")] {
+        ask_as(stand, second, method, path, &Value::Null).problem(403, "forbidden");
+    }
     ask_as(stand, second, "GET", "/v1/tenants/1", &Value::Null).problem(404, "unknown-tenant");
     stand.ok("s2a", "DELETE", "/v1/tenants/1/users/ada", &Value::Null);
     ask_as(stand, first, "GET", "/v1/auth/me", &Value::Null).problem(401, "unauthorised");

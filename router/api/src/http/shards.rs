@@ -81,7 +81,10 @@ impl Api {
 /// Only a data node can read an API token, so a request that names no tenant may come here first. Any other request comes only
 /// while its tenant moves or is new: its handler refuses it then, before it changes anything.
 pub(super) async fn run(api: &Api, request: Request, next: Next) -> Response {
-    if api.people().sharded().is_none() {
+    // Nobody passes on what is about this node itself.
+    let is_about_node =
+        |path: &str| !path.starts_with("/v1/") || path == "/v1/drain" || path.ends_with("/lead") && path.starts_with("/v1/cells/");
+    if api.people().sharded().is_none() || is_about_node(request.uri().path()) {
         return next.run(request).await;
     }
     let (named, bound, desk) = tenants_of(api, &request);
