@@ -100,6 +100,15 @@ impl Forwarder {
             Target::Named(name) => (self.shards.tenant_named(&name), Some(ShardId::FIRST)),
             Target::Unknown => (None, self.shards.own()),
         };
+        // A deleted tenant's shard may have been removed since. Every shard has the record of the deletion.
+        let entry = tenant.map(|tenant| self.shards.locate(tenant));
+        if entry.is_some_and(|entry| entry.state == State::Deleted && self.shards.shard(entry.shard).is_none()) {
+            let request = Request::from_parts(head, body);
+            if self.shards.own().is_none() {
+                return self.at_any_shard(request).await;
+            }
+            return routes.clone().call(request).await.into_response();
+        }
         let may_cross = target::may_cross_regions(head.uri.path());
         if let Some(refusal) = tenant.filter(|_| !may_cross).and_then(|tenant| self.refuse_region(tenant)) {
             return refusal;
