@@ -121,7 +121,11 @@ impl Turn<'_> {
                 }
                 (self.entry.is_committed || source.read::<bool>(Read::IsReady).await?).then_some(())
             }
-            Step::Commit => self.change(Change::CommitMove { move_number }).await,
+            Step::Commit => {
+                // The tenant could not be served here without it, and there is no way back.
+                self.moves.has_own_history().await?.then_some(())?;
+                self.change(Change::CommitMove { move_number }).await
+            }
             Step::Export => {
                 let source = self.source().await?;
                 work.paused.get_or_insert_with(Instant::now);

@@ -37,6 +37,8 @@ pub(super) enum Question {
     Delay(TenantId),
     /// The recent load of your shard's tenants.
     Loads,
+    /// Can your shard store the history of a tenant that comes?
+    HasOwnHistory,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -100,6 +102,7 @@ impl Moves {
                 encode(&page)
             }
             Question::Delay(tenant) => encode(&self.delay(tenant).await?),
+            Question::HasOwnHistory => encode(&self.has_own_history().await?),
             Question::Loads => encode(&self.recent_loads().await?),
         }
     }
@@ -140,7 +143,10 @@ mod tests {
             let error = serde_json::from_str::<T>("\"?\"").err().expect("no such variant").to_string();
             error.split('`').skip(3).step_by(2).collect::<Vec<_>>().join(" ")
         }
-        assert_eq!(variants::<Question>(), "Profile Reserve Leader Read AwaitExport AwaitArrival Moves Events Delay Loads");
+        assert_eq!(
+            variants::<Question>(),
+            "Profile Reserve Leader Read AwaitExport AwaitArrival Moves Events Delay Loads HasOwnHistory"
+        );
         assert_eq!(variants::<Read>(), "FollowKeys ChangedKeys List Documents Files File Policies Policy IsReady Export State");
         assert_eq!(variants::<Listing>(), "Keys Notes Webhooks");
     }

@@ -6,6 +6,7 @@ use super::{Moves, coming_to, is_under_way};
 use crate::shards::{Change, ChangeError, Entry, State};
 use std::sync::{Arc, Weak};
 use tidegate_core::tenant::MOVES_MAX;
+use tidegate_history::internal::database_id;
 use tidegate_http::Problem;
 use tidegate_model::internal::{ShardId, since};
 use tidegate_model::port::BoxFuture;
@@ -97,8 +98,12 @@ impl Moves {
         let lacks_leader = |(shard, cell)| self.shards.leader_of(shard, cell).is_none();
         let waits_for = if other.is_some_and(|other| lacks_leader(other) || lacks_leader((ShardId::FIRST, CellId(1)))) {
             Some(MoveDelay::Shard)
-        } else if is_moving {
-            self.ask(entry.shard, &Question::Delay(tenant)).await.unwrap_or(Some(MoveDelay::Shard))
+        } else if let Some((to, _)) = other.filter(|_| is_moving) {
+            match self.ask::<Option<MoveDelay>>(entry.shard, &Question::Delay(tenant)).await {
+                None => Some(MoveDelay::Shard),
+                Some(None) => (self.ask::<bool>(to, &Question::HasOwnHistory).await != Some(true)).then_some(MoveDelay::History),
+                Some(delay) => delay,
+            }
         } else {
             None
         };
@@ -142,6 +147,11 @@ impl Moves {
 
     /// In the target: the tenant's cell, or why it cannot come.
     pub(super) async fn reserve(&self, tenant: TenantId, cell: Option<CellId>, profile: Profile) -> Option<Result<CellId, String>> {
+        if !self.has_own_history().await? {
+            let why = "the target shard's history belongs to another log, such as that of a removed shard with the same id; see its \
+                       nodes' logs, or add a shard with a new id";
+            return Some(Err(why.to_owned()));
+        }
         let standings = self.cluster.standings();
         let decides = standings.iter().filter(|node| node.silent.is_some()).map(|node| node.decides).min()?;
         if let Some(why) = obstacle(&profile, (self.database().await?, self.bucket.as_deref()), decides) {
@@ -158,6 +168,23 @@ impl Moves {
             Err(CreateTenantError::Port(_)) => None,
             reserved => Some(reserved.map_err(|error| error.to_string())),
         }
+    }
+
+    /// Whether the database holds this shard's own log; none while it is unavailable or behind.
+    pub(super) async fn has_own_history(&self) -> Option<bool> {
+        let (cursors, history) = (self.history.cursors(), self.history.clone());
+        self.cluster.catch_up_all().await.ok()?;
+        if let Err(error) = tokio::task::spawn_blocking(move || database_id(&history)).await.ok()? {
+            return matches!(error, tidegate_history::Error::Foreign).then_some(false);
+        }
+        for ((cell, node), cursor) in (1..).map(CellId).zip(self.cells.all()).zip(cursors) {
+            // The writer of an empty log would notice this only at the tenant's import.
+            if cursor?.seq > node.cell().applied() {
+                return Some(false);
+            }
+            self.await_history(cell, node.cell().applied()).await.then_some(())?;
+        }
+        Some(true)
     }
 
     fn least_loaded_cell(&self) -> CellId {

@@ -140,7 +140,7 @@ impl Moves {
         Some((!self.await_history(node.cluster()?.cell(), node.cell().applied()).await).then_some(MoveDelay::History))
     }
 
-    async fn await_history(&self, cell: CellId, seq: Seq) -> bool {
+    pub(super) async fn await_history(&self, cell: CellId, seq: Seq) -> bool {
         let deadline = Instant::now() + WAIT;
         while Instant::now() < deadline {
             let history = self.history.clone();

@@ -157,6 +157,41 @@ mod nightly {
     }
 
     #[test]
+    fn no_tenant_is_paused_for_a_target_whose_history_is_not_its_own_or_cannot_be_written() {
+        let server = Postgres::new();
+        let mut stand = Stand::start(Plan { cells: 2, ..plan(&server, &[1, 1], 0) });
+        stand.until("every cell to have a cursor", || server.query("SELECT count(*) FROM log_cursor") == "4");
+        let set_cursor = |stand: &mut Stand, seq: u32| {
+            stand.kill("s2a");
+            server.query(&format!("UPDATE log_cursor SET seq = {seq}, at_ms = {seq} WHERE cell = 66"));
+            stand.restart("s2a");
+        };
+        let begin = |stand: &Stand| stand.ask("s1a", "POST", MOVE, &json!({ "shard": 2 }));
+        // As a removed shard leaves it, for a cell whose log is empty.
+        set_cursor(&mut stand, 50);
+        stand.until("a lasting answer", || begin(&stand).status != 503);
+        let refused = begin(&stand).problem(409, "not-movable");
+        assert!(refused["detail"].as_str().is_some_and(|why| why.contains("another log")), "{refused}");
+        set_cursor(&mut stand, 0);
+
+        // The source's history holds the move up, until the target's has failed.
+        let hold = |name: &str, check: &str, tenant: u32| {
+            server.query(&format!("ALTER TABLE log_cursor ADD CONSTRAINT {name} CHECK ({check}) NOT VALID"));
+            let (path, new) = (format!("tenants/{tenant}/contacts"), json!({ "account": 1, "customer": "c", "reference": name }));
+            assert_eq!(post(stand.node(&format!("s{tenant}a")), ADMIN, &path, new).status, 201);
+        };
+        hold("source", "cell > 64", 1);
+        stand.until("the move to begin", || begin(&stand).status == 202);
+        hold("target", "cell <= 64", 2);
+        server.query("ALTER TABLE log_cursor DROP CONSTRAINT source");
+        stand.node("s2a").says("step=Commit");
+        let held = stand.get("s1a", MOVE);
+        assert_eq!([&held["phase"], &held["waits_for"]], ["copying", "history"]);
+        server.query("ALTER TABLE log_cursor DROP CONSTRAINT target");
+        until_settled(&stand, "s1a", 2);
+    }
+
+    #[test]
     fn rebalancing_moves_one_of_two_busy_tenants_which_can_then_be_deleted() {
         let server = Postgres::new();
         let mut plan = super::plan(&server, &[1, 1], 0);
