@@ -18,7 +18,7 @@ const LOCAL_SECONDS_MAX: u64 = 2_592_000;
 pub(crate) struct StorageSettings {
     /// The bucket, as s3://BUCKET or s3://BUCKET/PREFIX. The nodes of a cluster share it.
     url: String,
-    /// The service, such as "https://s3.eu-west-1.amazonaws.com". Write `{bucket}` where its host name must include the bucket.
+    /// The service, such as `https://s3.eu-west-1.amazonaws.com`. Write `{bucket}` where its host name must include the bucket.
     endpoint: String,
     /// The region that requests are signed for.
     #[serde(default = "region")]

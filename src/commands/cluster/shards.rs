@@ -49,7 +49,12 @@ pub(super) fn lines(status: &Value, lang: Lang) -> Vec<String> {
             if edge["connected"] == true { lang.say("connected", "已连接") } else { lang.say("not connected", "未连接") };
         let gap = if lines.last().is_some_and(|last| last.starts_with(' ')) { "\n" } else { "" };
         let name = edge["name"].as_str().unwrap_or("-");
-        lines.push(format!("{gap}{} {name}{}: {state}{}", lang.say("edge", "边缘节点"), region(edge, lang), other_list(edge, lang)));
+        lines.push(format!(
+            "{gap}{} {name}{}: {state}{}",
+            lang.say("edge", "边缘节点"),
+            region(edge, lang),
+            other_list(edge, lang)
+        ));
     }
     for one in list(&status["moves"]) {
         let (tenant, from, to) =

@@ -994,3 +994,7 @@ moves-undone = 目标分片记有该租户的一段已被恢复操作撤销的�
     .en = the target shard remembers a stay of the tenant that a restore has undone
 moves-other-shard = 请选择其他分片
     .en = choose another shard
+moves-foreign-history = 目标分片的历史会话属于另一份日志，例如某个已移除且编号相同的分片
+    .en = the target shard's history belongs to another log, such as that of a removed shard with the same id
+moves-new-id = 请查看其节点的日志，或用新的编号添加分片
+    .en = see its nodes' logs, or add a shard with a new id
