@@ -1,7 +1,7 @@
 """What waiting customers cost an edge: edge_sockets.py PATH_OF_TIDEGATE [SOCKETS]
 
-It starts one data node and two edges on loopback. 15,000 customers connect to the first edge, begin a contact and wait. It prints each
-node's memory for a socket, and its CPU while they wait. The second edge has no clients.
+It starts one data node and two edges on loopback. 15,000 customers connect to the first edge, begin a contact and wait. It prints
+each node's memory for a socket, and its CPU while they wait. The second edge has no clients.
 """
 
 import asyncio
@@ -108,7 +108,8 @@ async def measure(pids: dict[str, int], port: int, count: int) -> None:
         memory, cpu = usage(pid)
         print(
             f"{name}: {empty[name][0] / 1e6:.0f} MB empty, {memory / 1e6:.0f} MB with {count} sockets, "
-            f"{(memory - empty[name][0]) / count / 1e3:.1f} kB each; {(full[name][1] - empty[name][1]) / count * 1e3:.2f} ms of CPU "
+            f"{(memory - empty[name][0]) / count / 1e3:.1f} kB each; "
+            f"{(full[name][1] - empty[name][1]) / count * 1e3:.2f} ms of CPU "
             f"for each arrival; {(cpu - full[name][1]) / WATCH_SECONDS:.3f} core while they wait"
         )
     customers.cancel()

@@ -221,7 +221,8 @@ def main() -> None:
     config = render(f"{image},{regions}", "-f", "values.yaml")["ConfigMap", "tidegate"]["data"]["tidegate.toml"]
     assert re.findall(r'region = "(\w+)"', config) == ["cn", "eu", "eu"] and config.count("public_url") == 2
     for mistake, hint in (("region=eu", "publicUrl"), ("shards[0].region=eu", "publicUrl"), ("edges.region=mars", "edges.region")):
-        ran = subprocess.run([HELM, "template", CHART, "-f", "values.yaml", "--set", f"{image},{mistake}"], capture_output=True, check=False)
+        template = [HELM, "template", CHART, "-f", "values.yaml", "--set", f"{image},{mistake}"]
+        ran = subprocess.run(template, capture_output=True, check=False)
         assert ran.returncode != 0 and hint in ran.stderr.decode(), mistake
     # Seven nodes would each fill segments of the default size with zeroes.
     run(check_shards, render(f"{image},env[0].name=TIDEGATE__SEGMENT_MIB", "-f", "values.yaml", "--set-string", "env[0].value=1"))
