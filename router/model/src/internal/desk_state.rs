@@ -105,9 +105,7 @@ impl Told {
                 notices.push(SeatNotice::Assigned { claim, contact, conversation });
             }
             let told = told.unwrap_or_default();
-            if let Some(until) = open.wrap_up_until
-                && told.wrap_up != Some(until)
-            {
+            if let Some(until) = open.wrap_up_until.filter(|until| told.wrap_up != Some(*until)) {
                 notices.push(SeatNotice::WrapUp { claim: open.claim, until });
             }
             match open.parked {
