@@ -22,7 +22,7 @@ edges:
   # Whether the Service sends clients to the edges only. In a running cluster, set it once they are ready.
   exclusive: false
   region: ""
-  # Those of the data nodes by default. An edge needs about 30 kB for each open chat: request 2Gi for 50,000.
+  # Those of the data nodes by default. Allow an edge 30 kB for each open chat: request 2Gi for 50,000.
   nodeSelector: {}
   resources: {}
 # A Secret with each pod's .crt and .key, cluster.secret and admin.token. All its files appear beside the configuration.
