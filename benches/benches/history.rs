@@ -24,7 +24,7 @@ static ALLOCATOR: LargeTables<mimalloc::MiMalloc> = LargeTables(mimalloc::MiMall
 const TENANT: TenantId = TenantId(1);
 const TENANT_TABLE: &str =
     "[[tenant]]\nid = 1\nsize = 'large'\npolicy = 'policy.toml'\n[[tenant.inbox]]\nname = 'shop'\naccount = 1\n";
-const POLICY: &str = "name = 'shop'\ndefault_queue = 'shop'\ndefault_class = 'regular'\nidle_close_after = '1m'\n\
+const POLICY: &str = "name = 'shop'\ndefault_queue = 'shop'\ndefault_class = 'regular'\nidle_close_after = '1min'\n\
                       [[class]]\nname = 'regular'\n[[queue]]\nname = 'shop'\n";
 /// Customers who are served at the same time. Beyond that, arrivals wait and the rate falls.
 const AT_ONCE: usize = 1_024;
