@@ -10,8 +10,8 @@ use tidegate_model::policy::{AgentProfile, Requirement};
 use tidegate_model::{ClassName, Level, Timestamp};
 use tidegate_sim::floor::{Happened, Setup};
 use tidegate_sim::internal::ahead::{
-    Figures, Forecast, ForecastError, HORIZON_MS, History, Kind, Open, Proposal, Question, QueueState, Range, Snapshot, Spell,
-    Traffic, forecast,
+    Figures, Forecast, ForecastError, HORIZON_MS, History, Kind, Member, Open, Proposal, Question, QueueState, Range, Snapshot,
+    Spell, Traffic, forecast,
 };
 use tidegate_sim::scenario::parse;
 
@@ -125,6 +125,7 @@ impl Centre {
             accept_ms: Vec::new(),
             queues: QUEUES.into_iter().enumerate().map(queue).collect(),
             shifts: Vec::new(),
+            scheduled: None,
         }
     }
 }
@@ -217,6 +218,26 @@ fn the_warm_up_skips_no_step_and_settings_that_are_left_out_are_named() {
     let forecast = ask(&overloaded(), &policy(&text)).expect("a forecast");
     assert_eq!(forecast.basis.simplified_queues, ["support"]);
     assert_eq!(forecast.proposed, Some(forecast.current));
+}
+
+#[test]
+fn a_published_schedule_says_who_comes_and_goes() {
+    let plain = overloaded();
+    let outlook = |periods: &[std::ops::Range<u64>], question: &Question| {
+        let agents = plain.agents.iter().enumerate().flat_map(|(index, agent)| {
+            periods.iter().map(move |works_ms| Member { agent: agent.clone(), index: Some(index), works_ms: works_ms.clone() })
+        });
+        ask(&Snapshot { scheduled: Some(agents.collect()), ..plain.clone() }, question).expect("a forecast")
+    };
+    let staying = outlook(std::slice::from_ref(&(0..u64::MAX)), &Question::default());
+    assert!(staying.basis.uses_schedule);
+    assert_eq!(staying.current, ask(&plain, &Question::default()).expect("a forecast").current);
+
+    // Everybody pauses from the tenth minute to the fortieth.
+    let pausing = outlook(&[0..600_000, 2_400_000..u64::MAX], &staffing("sales", -4));
+    assert!(ranges(&pausing.current.total)[1].median > ranges(&staying.current.total)[1].high);
+    assert_eq!(pausing.current.agents_at_end, staying.current.agents);
+    assert_eq!(pausing.change.map(|change| (change.agents, change.agents_at_end)), Some((-4, -4)));
 }
 
 #[test]

@@ -158,6 +158,7 @@ impl Copied {
         Snapshot {
             now: self.real(*now),
             shifts: past.shifts(setup.policy.base(), self.real(*now), &roster),
+            scheduled: None,
             observed_ms: now.since(since).0,
             peak_plans_ms: setup.peak_plans_until.iter().map(|(name, until)| (name.clone(), until.since(*now).0)).collect(),
             agents: self.profiles(&people),

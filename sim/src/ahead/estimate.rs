@@ -134,7 +134,7 @@ impl<'s> Model<'s> {
         let is_unusual = model.queues.iter().any(|queue| queue.is_unusual);
         let fits_today = |agents: usize| agents > 0 && !(is_unusual && 2 * snapshot.agents.len() > 3 * agents);
         let weeks = snapshot.shifts.iter().zip(1..).filter(|(shifts, week)| fits_today(shifts.len()) && is_ordinary(*week));
-        model.shifts = weeks.map(|(shifts, _)| &shifts[..]).collect();
+        model.shifts = weeks.filter(|_| snapshot.scheduled.is_none()).map(|(shifts, _)| &shifts[..]).collect();
         model.open.sort_by_key(|open| std::cmp::Reverse(open.age_ms));
         Ok(model)
     }

@@ -13,6 +13,7 @@ mod stored;
 mod summary;
 mod variant;
 
+pub use shifts::Member;
 pub use stored::{SHIFT_TIMES, SLOT_MS, SLOTS, STORED_DAYS, Shift, Slot, Stored, same_time, shift_times, window_start};
 pub use summary::{Basis, Figures, Forecast, Outlook, PlanOutlook, QueueBasis, QueueFigures, Range, Step};
 
@@ -65,6 +66,8 @@ pub struct Snapshot {
     pub queues: Vec<QueueState>,
     /// The agents at this time one week ago, two weeks ago and so on. A week that is missing has none.
     pub shifts: Vec<Vec<Shift>>,
+    /// The hour's working periods by the published schedule, which replace `shifts`. Each ready agent has one that starts at zero.
+    pub scheduled: Option<Vec<Member>>,
 }
 
 /// One queue's present and recent past.

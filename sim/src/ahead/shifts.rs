@@ -8,11 +8,12 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use tidegate_model::policy::AgentProfile;
 
-/// An agent of a variant.
-#[derive(Clone)]
-pub(super) struct Member {
+/// One agent's period of work. A break divides a shift into two.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Member {
+    /// Their skills and capacity.
     pub agent: AgentProfile,
-    /// Their index in the snapshot, unless they are added.
+    /// Their index in the snapshot, if they are ready now.
     pub index: Option<usize>,
     /// When they take contacts, from now.
     pub works_ms: Range<u64>,

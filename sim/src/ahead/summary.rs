@@ -64,6 +64,8 @@ pub struct Basis {
     pub stored_days: usize,
     /// Earlier days whose shift changes are played.
     pub shift_days: usize,
+    /// Whether agents start, pause and stop by the published schedule instead.
+    pub uses_schedule: bool,
     /// The queues with traffic.
     pub queues: Vec<QueueBasis>,
     /// Queues whose `relax` or `preferred_score` the forecast leaves out: its contacts have no own skills or preferred agents.
@@ -232,6 +234,7 @@ impl Forecast {
                 history_s: snapshot.observed_ms / 1_000,
                 stored_days: queues.iter().map(|queue| queue.stored_days).max().unwrap_or(0),
                 shift_days: model.shifts.len(),
+                uses_schedule: snapshot.scheduled.is_some(),
                 queues,
                 simplified_queues: simplified.into_iter().collect(),
             },

@@ -12,7 +12,7 @@ use crate::floor::{Resumed, Setup, Stopped};
 use crate::report::Tally;
 use crate::scenario::{Arrivals, PeakPeriod, Phase, Rate, Spread, WholeScenario};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tidegate_core::policy::{PeakAction, WholePolicy};
 use tidegate_model::ClassName;
 use tidegate_model::policy::{AgentProfile, Policy, Queue, Step};
@@ -86,7 +86,7 @@ impl Day {
         let policy = proposal.policy.as_ref().unwrap_or(&snapshot.policy);
         let queues = model.queues.iter().map(|queue| successor(policy.base(), &queue.state.name));
         let queues = queues.collect::<Result<Vec<_>, _>>()?;
-        let mut staff = shifts::staff(&snapshot.agents, shifts);
+        let mut staff = snapshot.scheduled.clone().unwrap_or_else(|| shifts::staff(&snapshot.agents, shifts));
         for (name, change) in &proposal.agents {
             change_staff(&mut staff, policy.base(), name, *change)?;
         }
@@ -190,7 +190,9 @@ fn change_staff(staff: &mut Vec<Member>, policy: &Policy, name: &str, change: i6
             (0..count).map(|n| Member::added(nth(n).map_or(&plain, |at| &staff[at].agent).clone(), 0)).collect();
         staff.extend(added);
     } else if count <= serving.len() {
-        (0..count).rev().filter_map(nth).for_each(|at| drop(staff.swap_remove(at)));
+        let removed: BTreeSet<usize> = (0..count).rev().filter_map(nth).filter_map(|at| staff.swap_remove(at).index).collect();
+        // They do not come back after a break.
+        staff.retain(|member| member.index.is_none_or(|index| !removed.contains(&index)));
     } else {
         let problem = format!("cannot remove {count} agents from queue \"{name}\": {} are ready", serving.len());
         return Err(ForecastError::Question { field: FIELD, problem });
@@ -241,7 +243,8 @@ fn scenario(
 
 /// The open contacts of this variant. It leaves out those of removed agents, and those that their agent has no capacity for.
 fn place(model: &Model<'_>, queues: &[&Queue], staff: &[Member], now_ms: u64) -> Vec<(usize, Resumed)> {
-    let seats = staff.iter().enumerate().filter_map(|(id, member)| Some((member.index?, (id as u32, member.agent.units))));
+    let present = staff.iter().enumerate().filter(|(_, member)| member.works_ms.start == 0);
+    let seats = present.filter_map(|(id, member)| Some((member.index?, (id as u32, member.agent.units))));
     let mut seats: BTreeMap<usize, (u32, u16)> = seats.collect();
     let placed = model.open.iter().enumerate().filter_map(|(index, open)| {
         let demand = &model.demands[open.demand];
@@ -293,6 +296,7 @@ mod tests {
                 accept_ms: Vec::new(),
                 queues: vec![QueueState { name: "sales".into(), ..QueueState::default() }],
                 shifts: Vec::new(),
+                scheduled: None,
             };
             let model = Model::new(&snapshot, &traffic).expect("a model");
             let other = Proposal { policy: Some(read(tidegate_harness::sample_policy(!seed))), ..Proposal::default() };

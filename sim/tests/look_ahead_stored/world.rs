@@ -281,6 +281,7 @@ pub(crate) fn snapshot(lines: &[Line], now: u64, observed_ms: u64) -> Snapshot {
         accept_ms: Vec::new(),
         queues,
         shifts: (1..=4).map(|week| lines.iter().flat_map(|line| line.shifts(now - 7 * week * DAY)).collect()).collect(),
+        scheduled: None,
     }
 }
 

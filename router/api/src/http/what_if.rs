@@ -250,8 +250,11 @@ struct ForecastBasis {
     history_s: u64,
     /// The most earlier days that a queue's arrivals are learnt from, up to 28. With none, the recent rates are assumed to hold.
     stored_days: u64,
-    /// Earlier days on this weekday whose shift changes are played, up to 4. With none, the ready agents stay for the hour.
+    /// Earlier days on this weekday whose shift changes are played, up to 4. With none and no schedule, the ready agents stay for the hour.
     shift_days: u64,
+    /// Whether agents start, pause and stop by the published schedule instead.
+    #[serde(default)]
+    uses_schedule: bool,
     /// The queues with traffic.
     queues: Vec<ForecastQueueBasis>,
     /// Queues whose `relax` or `preferred_score` the forecast leaves out: its contacts have no own skills or preferred agents.
