@@ -182,6 +182,8 @@ impl Session {
 
     /// Adds a recipient, and gives the reply.
     async fn add_recipient(&mut self, address: String) -> String {
+        // Before the look-up, since the node may catch up just after it.
+        let is_starting = self.is_starting();
         let destination = if let Some(mailbox) = self.endpoint.mailbox_of(&address) {
             let key = (mailbox.account.tenant, mailbox.account.account);
             if !self.recipients.iter().any(|(own, _)| own.key() == key) && !admit(&mailbox) {
@@ -192,7 +194,7 @@ impl Session {
             match relay::find(&self.endpoint, &address).await {
                 Some(Ok(remote)) => Destination::OtherShard(remote),
                 Some(Err(reply)) => return reply,
-                None if self.is_starting() => return "451 4.3.2 The server is starting; try again later".to_owned(),
+                None if is_starting => return "451 4.3.2 The server is starting; try again later".to_owned(),
                 None => return NO_MAILBOX.to_owned(),
             }
         };

@@ -17,6 +17,8 @@ pub struct ObjectFiles {
     inner: RwLock<Inner>,
     /// Held while files are written, so that readers do not wait for the disk.
     writing: Mutex<()>,
+    /// Held until the watchers know of a new object. A node whose digests equal another's takes itself to have caught up.
+    announcing: Mutex<()>,
     watchers: RwLock<Vec<Watcher>>,
 }
 
@@ -50,7 +52,13 @@ impl ObjectFiles {
                 _ => tracing::warn!("{} is not a replicated record and is ignored", path.join(name).display()),
             }
         }
-        Ok(Self { dir, inner: RwLock::new(inner), writing: Mutex::new(()), watchers: RwLock::default() })
+        Ok(Self {
+            dir,
+            inner: RwLock::new(inner),
+            writing: Mutex::new(()),
+            announcing: Mutex::new(()),
+            watchers: RwLock::default(),
+        })
     }
 
     /// Calls `changed` after each object that is written here or arrives from another node.
@@ -114,6 +122,7 @@ impl Shelf for ObjectFiles {
             }
             let bytes = postcard::to_allocvec(object).map_err(io::Error::other)?;
             notes::write(&*self.dir, &format!("{}-{}.note", object.name.tenant.0, object.name.of), &bytes)?;
+            let _announcing = self.announcing.lock();
             // Only now: nobody is told of an object that is not durable.
             self.inner.write().put(object.clone());
             self.watchers.read().iter().for_each(|changed| changed(object.name));
@@ -138,6 +147,7 @@ impl Shelf for ObjectFiles {
     }
 
     fn digests(&self) -> Vec<u64> {
+        let _announced = self.announcing.lock();
         self.inner.read().digests.all()
     }
 

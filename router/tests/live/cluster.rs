@@ -16,8 +16,10 @@ use tidegate_model::input::{InboundAct, SeatAct};
 use tidegate_model::port::{BoxFuture, Ingress as _, PortError};
 use tidegate_model::time::Millis;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
+use tidegate_router::auth::Tokens;
 use tidegate_router::cell::Retain;
 use tidegate_router::cluster::{ClusterConfig, Transport};
+use tidegate_router::documents::Documents;
 use tidegate_router::events::{EventNo, EventsConfig};
 use tidegate_router::live::{Delivery, OutboxKey, Promise, PushAnswer, PushChannel};
 use tidegate_router::node::{Node, NodeConfig, NodeHandle};
@@ -474,4 +476,28 @@ async fn decisions_change_once_every_node_knows_how() {
         hub.until("the newest version", async || decides(node).await == SEM_VERSION).await;
     }
     hub.agree(&[&a, &b, &new]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_has_not_caught_up_on_documents_while_the_others_give_it_only_tokens() {
+    let (hub, home) = (Arc::<Hub>::default(), tempfile::tempdir().expect("a directory"));
+    let nodes = all(&hub, &[1, 2, 3].map(FaultyDisk::new), |_| ()).await;
+    let cluster = |at: usize| nodes[at].cluster().expect("one of several");
+    let keep_documents = |at: usize| {
+        cluster(at).keep_documents(Documents::open(&home.path().join(format!("documents-{at}")), || 1).expect("opened").shelf());
+    };
+    for at in 0..3 {
+        let tokens = Tokens::open(&home.path().join(format!("tokens-{at}.json")), b"the cluster's secret", || 1);
+        cluster(at).keep_tokens(Arc::new(tokens.expect("opened")));
+    }
+    hub.until("the tokens", async || cluster(0).knows_grants()).await;
+    keep_documents(0);
+    let answers = AtomicU64::new(0);
+    hub.until("many answers between the nodes", async || answers.fetch_add(1, Ordering::SeqCst) == 50).await;
+    assert!(!cluster(0).knows_grants(), "no other node has shown its documents");
+    (1..3).for_each(keep_documents);
+    hub.until("the documents", async || cluster(0).knows_grants()).await;
+    for node in &nodes {
+        within("a drain", node.drain()).await.expect("clean");
+    }
 }

@@ -4,13 +4,15 @@
 //! table's matter (`tidegate_store::auth`).
 
 use super::documents::Written;
-use super::{Asked, COMPARE_FIRST, Kind};
+use super::{Asked, COMPARE_FIRST, Kind, PATIENCE};
 use crate::Cluster;
+use crate::messages::packed;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use tidegate_model::NodeId;
+use tidegate_model::wire::{Refused, Request, ServiceId, WireError};
 use tidegate_store::auth::{Tokens, token_name};
 use tokio::time::Instant;
 
@@ -78,10 +80,9 @@ impl Cluster {
     /// Copies one shelf from a majority, and from `first` before that.
     async fn copy_from(&self, kind: Kind, first: Option<NodeId>) -> bool {
         let (voters, majority) = self.voters();
-        let copy = move |peer, kind| async move { self.take_over(peer, kind, self.inner.depot.shelf(kind)?).await };
-        // A node of the first release has tokens, but no documents.
+        let copy = move |peer| async move { self.take_over(peer, kind, self.inner.depot.shelf(kind)?).await };
         let copy_all = move |peer| async move {
-            copy(peer, kind).await.is_some() || (kind == Kind::Documents && copy(peer, Kind::Tokens).await.is_some())
+            copy(peer).await.is_some() || (kind == Kind::Documents && self.predates_documents(peer).await)
         };
         if let Some(first) = first
             && !copy_all(first).await
@@ -96,6 +97,12 @@ impl Cluster {
             copied += usize::from(is_copied);
         }
         true
+    }
+
+    /// Whether a node is of the first release, which cannot read a request for documents. One that is starting or unreachable is not.
+    async fn predates_documents(&self, peer: NodeId) -> bool {
+        let request = Request { service: ServiceId::Blob, cell: self.cell(), body: packed(&Asked::Digests(Kind::Documents)) };
+        matches!(self.inner.transport.request(peer, request, PATIENCE).await, Err(WireError::Refused(Refused::Invalid(_))))
     }
 
     /// Whether a majority would know of a token that is made now.
