@@ -48,6 +48,7 @@ fn public(method: HttpMethod, path: &'static str, id: &'static str, summary: &'s
         "closed",
         "tenant-suspended",
         "tenant-deleted",
+        "wrong-region",
     ])
 }
 

@@ -57,7 +57,7 @@ fn new(method: HttpMethod, name: &'static str, path: &'static str, serve: Method
     let token = |_: &str| (shape::pattern("^[0-9a-f]{12}$"), "The token's public id.");
     Op::new(method, path, route, if path.starts_with("/v1/tokens/") { token } else { shape::path_parameter })
         .problems(&["rate-limited", "timeout"])
-        .problems(if path.contains("{tenant}") { &["unknown-tenant", "tenant-deleted"] } else { &[] })
+        .problems(if path.contains("{tenant}") { &["unknown-tenant", "tenant-deleted", "wrong-region"] } else { &[] })
         .problems(if path.matches('{').count() > 1 { &["bad-parameter"] } else { &[] })
 }
 
