@@ -128,3 +128,67 @@ fn a_restored_first_shard_learns_the_directory_from_the_others() {
     stand.ok("s2a", "PUT", "/v1/tenants/7", &json!({ "size": "small" }));
     stand.get("s2a", "/v1/tenants/7/policy/versions");
 }
+
+mod nightly {
+    use crate::serve::shards::stand::{Plan, Stand};
+    use crate::support::node::signal;
+    use serde_json::{Value, json};
+
+    /// Repeats a write until it succeeds. Meanwhile only errors that invite a retry are allowed.
+    fn put(stand: &Stand, node: &str, path: &str, body: &Value) {
+        stand.until(path, || {
+            let answer = stand.ask(node, "PUT", path, body);
+            assert!([200, 201, 503, 504].contains(&answer.status), "{path}: {} {}", answer.status, answer.text);
+            answer.status < 300
+        });
+    }
+
+    /// Waits until every node lists these tenants, each once and in its shard, and serves them.
+    fn until_listed(stand: &Stand, tenants: &[(u32, u32)]) {
+        for node in stand.names() {
+            stand.until(&format!("{node} to list {tenants:?}"), || {
+                let list = stand.get(&node, "/v1/tenants");
+                let rows = list["tenants"].as_array().expect("tenants").iter().map(|row| json!([row["tenant"], row["shard"]]));
+                rows.collect::<Value>() == json!(tenants)
+            });
+            for (tenant, _) in tenants {
+                stand.get(&node, &format!("/v1/tenants/{tenant}/policy"));
+            }
+        }
+    }
+
+    #[test]
+    fn tenants_and_names_that_are_created_during_elections_exist_once() {
+        let mut stand = Stand::start(Plan::of(&[3, 1], 0));
+        let (mut tenants, inbox) = (vec![(1, 1), (2, 2)], json!({ "settings": {} }));
+        for tenant in 7..13 {
+            let (leader, shard) = (stand.leader(1), 1 + tenant % 2);
+            let (dying, path) = (stand.take(&leader), format!("/v1/tenants/{tenant}"));
+            std::thread::scope(|scope| {
+                scope.spawn(|| dying.kill());
+                put(&stand, "s2a", &path, &json!({ "size": "small", "shard": shard }));
+                put(&stand, "s2a", &format!("{path}/resources/inbox/name{tenant}"), &inbox);
+            });
+            tenants.push((tenant, shard));
+            stand.restart(&leader);
+            let rival = format!("/v1/tenants/{}/resources/inbox/name{tenant}", 3 - shard);
+            stand.ask(&leader, "PUT", &rival, &inbox).problem(409, "already-taken");
+        }
+        until_listed(&stand, &tenants);
+    }
+
+    /// A paused process is silent, as one behind a broken link is, and reads what was sent to it when it resumes.
+    #[test]
+    fn a_shard_serves_while_the_directorys_shard_is_silent_and_both_agree_afterwards() {
+        let stand = Stand::start(Plan::of(&[1, 1], 0));
+        let (first, body) = (stand.node("s1a").pid(), json!({ "size": "small", "shard": 2 }));
+        signal("STOP", &first);
+        let created = stand.ask("s2a", "PUT", "/v1/tenants/7", &body);
+        let own = stand.ask("s2a", "PUT", "/v1/tenants/2/agents/3", &json!({ "name": "Wang" }));
+        signal("CONT", &first);
+        assert!([503, 504].contains(&created.status), "{} {}", created.status, created.text);
+        assert!(own.status < 300, "{} {}", own.status, own.text);
+        put(&stand, "s2a", "/v1/tenants/7", &body);
+        until_listed(&stand, &[(1, 1), (2, 2), (7, 2)]);
+    }
+}
