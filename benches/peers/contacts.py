@@ -20,6 +20,7 @@ import time
 import urllib.error
 import urllib.request
 from collections import defaultdict
+from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from pathlib import Path
 from statistics import median
@@ -297,15 +298,16 @@ def allow_open_files() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
 
 
-def main() -> None:
-    parts = {part.__name__: part for part in [cost, surge, rush, waiting]}
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+Part = Callable[[argparse.Namespace], None]
+
+
+def run_parts(parser: argparse.ArgumentParser, all_parts: list[Part]) -> None:
+    """Adds the common arguments, and runs the parts that the command line names."""
+    parts = {part.__name__: part for part in all_parts}
     parser.add_argument("binary", help="a release build")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=10, help="of each measurement")
-    parser.add_argument("--rates", type=float, nargs="*", default=[100, 300], help="contacts a second, to compare costs at")
     parser.add_argument("--parts", default=",".join(parts))
-    parser.add_argument("--session-request", dest="hello", action="store_false", help="open sessions over HTTP, as 0.1.0 does")
     options = parser.parse_args()
     if unknown := set(options.parts.split(",")) - set(parts):
         parser.error(f"unknown parts: {', '.join(unknown)}")
@@ -314,6 +316,13 @@ def main() -> None:
     for part in options.parts.split(","):
         parts[part](options)
     print(f"\nLoad average: {os.getloadavg()[0]:.1f}")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--rates", type=float, nargs="*", default=[100, 300], help="contacts a second, to compare costs at")
+    parser.add_argument("--session-request", dest="hello", action="store_false", help="open sessions over HTTP, as 0.1.0 does")
+    run_parts(parser, [cost, surge, rush, waiting])
 
 
 if __name__ == "__main__":

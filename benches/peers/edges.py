@@ -9,7 +9,6 @@ one. CPU includes what a node uses when idle, and the history's catching up. `wa
 
 import argparse
 import json
-import os
 import subprocess
 import sys
 import time
@@ -17,7 +16,7 @@ from collections import defaultdict
 from pathlib import Path
 from statistics import mean
 
-from contacts import LOAD_CORE, NO_REFUSALS, SERVER_CORE, Run, allow_open_files, build_programs, checked, spread, table
+from contacts import LOAD_CORE, NO_REFUSALS, SERVER_CORE, Run, checked, run_parts, spread, table
 
 NODES, CORES = 3, f"{SERVER_CORE},{LOAD_CORE}"
 LAYOUTS = {0: "no edge", 1: "one edge", 3: "three edges"}
@@ -104,21 +103,9 @@ def waiting(options: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    parts = {part.__name__: part for part in [cost, idle, waiting]}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("binary", help="a release build")
-    parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--seconds", type=float, default=10, help="of each measurement")
     parser.add_argument("--rate", type=float, default=200, help="contacts a second")
-    parser.add_argument("--parts", default=",".join(parts))
-    options = parser.parse_args()
-    if unknown := set(options.parts.split(",")) - set(parts):
-        parser.error(f"unknown parts: {', '.join(unknown)}")
-    build_programs()
-    allow_open_files()
-    for part in options.parts.split(","):
-        parts[part](options)
-    print(f"\nLoad average: {os.getloadavg()[0]:.1f}")
+    run_parts(parser, [cost, idle, waiting])
 
 
 if __name__ == "__main__":
