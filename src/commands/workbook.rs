@@ -11,12 +11,10 @@ use anyhow::{Context, anyhow};
 use std::fs::File;
 use std::io::{BufReader, BufWriter, Write};
 use std::path::Path;
-use tidegate_exchange::book::graft::put_sheets;
 use tidegate_exchange::book::plan::{Contents, PlanError, contents};
-use tidegate_exchange::book::results::tables;
-use tidegate_exchange::book::table::Table;
 use tidegate_exchange::book::template::template;
 use tidegate_exchange::intake::Reading;
+use tidegate_exchange::internal::workbook::{Sheet, add_to, results};
 use tidegate_exchange::moment::Moment;
 use tidegate_exchange::sheet::Book;
 use tidegate_sim::run::Outcome;
@@ -75,16 +73,16 @@ pub fn text(path: &Path, lang: Lang) -> Result<String, Failure> {
 
 /// Puts results into sheets of the workbook.
 pub fn put(path: &Path, outcome: &Outcome, lang: Lang) -> Result<(), Failure> {
-    put_tables(path, |start| tables(outcome, start, None, lang.language()), lang)
+    put_tables(path, |start| results(outcome, start, lang.language()), lang)
 }
 
 /// Puts tables into the workbook; `tables` is told when its first interval begins.
-pub fn put_tables(path: &Path, tables: impl FnOnce(Moment) -> Vec<Table>, lang: Lang) -> Result<(), Failure> {
+pub fn put_tables(path: &Path, tables: impl FnOnce(Moment) -> Vec<Sheet>, lang: Lang) -> Result<(), Failure> {
     let tables = tables(read(path, lang)?.planned.start);
     let beside = Beside::new(path)?;
     let from = File::open(path).with_context(|| format!("{} cannot be read", path.display()))?;
     let mut to = BufWriter::new(beside.create()?);
-    put_sheets(BufReader::new(from), &tables, &mut to).with_context(|| path.display().to_string())?;
+    add_to(BufReader::new(from), &tables, &mut to).with_context(|| path.display().to_string())?;
     to.flush().with_context(|| format!("{} cannot be written", path.display()))?;
     beside.take_place()?;
     let names: Vec<&str> = tables.iter().map(|table| table.name.as_str()).collect();

@@ -10,6 +10,7 @@ use tidegate_exchange::book::results::tables;
 use tidegate_exchange::book::table::{Field, Look, Table};
 use tidegate_exchange::book::template::template;
 use tidegate_exchange::intake::{ReadError, Reading};
+use tidegate_exchange::internal::workbook::{self, Chart, GridRow, Sheet};
 use tidegate_exchange::problem::{Faults, Language};
 use tidegate_exchange::sheet::Book;
 use tidegate_sim::floor::Setup;
@@ -87,6 +88,59 @@ fn results_come_in_and_the_planners_own_stays() {
     assert_eq!(parts(&again).keys().collect::<Vec<_>>(), new.keys().collect::<Vec<_>>());
     assert_eq!(read(&again).expect("a scenario").scenario, planned.scenario);
     foreign(&again);
+}
+
+fn rows_of(bytes: &[u8], sheet: &str) -> Vec<String> {
+    let (mut book, mut rows) = (Book::open(Cursor::new(bytes), "plan.xlsx").expect("a workbook"), Vec::new());
+    let read = book.rows(sheet, &mut |row| {
+        rows.push(row.join("|"));
+        Ok(())
+    });
+    read.expect("the sheet");
+    rows
+}
+
+fn added(book: &[u8], sheets: &[Sheet]) -> Vec<u8> {
+    let mut to = Cursor::new(Vec::new());
+    workbook::add_to(Cursor::new(book), sheets, &mut to).expect("added");
+    to.into_inner()
+}
+
+#[test]
+fn times_and_charts_come_into_a_workbook_once_whatever_its_epoch() {
+    let noon = jiff::civil::date(2026, 3, 2).at(12, 30, 0, 0);
+    let row = vec![workbook::Cell::DateTime(noon), workbook::Cell::Count(7.0), workbook::Cell::Share(f64::NAN)];
+    let chart = Chart { title: "Volume".into(), x: 0, bars: vec![1], lines: vec![2] };
+    let sheets = [Sheet { chart: Some(chart), ..Sheet::new("By interval", &["from", "offered", "service level"], vec![row]) }];
+    let own = template(Language::English).expect("a workbook");
+    let mut from_1904 = ZipWriter::new(Cursor::new(Vec::new()));
+    for (name, part) in parts(&own) {
+        let text = String::from_utf8(part).expect("XML").replace("<workbookPr ", "<workbookPr date1904=\"1\" ");
+        from_1904.start_file(name, SimpleFileOptions::default()).expect("a part");
+        from_1904.write_all(text.as_bytes()).expect("in memory");
+    }
+    let from_1904 = from_1904.finish().expect("an archive").into_inner();
+    let twice = added(&added(&own, &sheets), &sheets);
+    for book in [&workbook::write(&sheets).expect("written"), &twice, &added(&from_1904, &sheets)] {
+        assert_eq!(rows_of(book, "By interval")[1], "2026-03-02 12:30:00|7");
+        let parts = parts(book);
+        let text = |part: &[u8]| String::from_utf8_lossy(part).into_owned();
+        let charts: Vec<_> = parts.iter().filter(|(name, _)| name.starts_with("xl/charts/")).collect();
+        assert!(charts.len() == 1 && text(charts[0].1).contains("'By interval'!$B$2"), "{:?}", parts.keys());
+        assert_eq!(text(&parts["[Content_Types].xml"]).matches(charts[0].0.as_str()).count(), 1);
+        assert_eq!(parts.values().filter(|part| text(part).contains("tabSelected")).count(), 1);
+    }
+}
+
+#[test]
+fn a_grid_shows_a_night_under_the_day_that_it_starts() {
+    let monday = jiff::civil::date(2026, 3, 2);
+    let (tuesday, wednesday) = (jiff::civil::date(2026, 3, 3), jiff::civil::date(2026, 3, 4));
+    let shifts = vec![(monday.at(22, 0, 0, 0), tuesday.at(6, 0, 0, 0))];
+    let person = GridRow { name: "=1+1".into(), group: "sales".into(), shifts, leave: vec![wednesday], hours: 7.5 };
+    let book = workbook::write(&[workbook::grid("Grid", monday, wednesday, &[person], Language::Chinese)]).expect("written");
+    let expected = ["坐席|组|周一 2026-03-02|周二 2026-03-03|周三 2026-03-04|计薪工时", "=1+1|sales|22:00–06:00 +1|休假|7.5"];
+    assert_eq!(rows_of(&book, "Grid"), expected);
 }
 
 /// What another program reads of it; skipped where that is not there.

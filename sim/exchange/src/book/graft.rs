@@ -5,7 +5,8 @@
 //! that has to stand. A sheet of the same name is replaced, so formulas that point to it still do. Parts: ECMA-376, part 1, 12.3 and
 //! 18.8; part 2, 7 to 10. Nothing here knows what the tables say.
 
-use super::table::{Table, sheets_of};
+use super::table::{Table, sheet_of};
+use super::writer::{self, Sheet};
 use super::xml::{Changes, Element, elements};
 use quick_xml::escape::escape;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +19,9 @@ const WORKBOOK: &str = "xl/workbook.xml";
 const LINKS: &str = "xl/_rels/workbook.xml.rels";
 const TYPES: &str = "[Content_Types].xml";
 const SHEET_TYPE: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.worksheet+xml";
-const SHEET_LINK: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships/worksheet";
+const DRAWING_TYPE: &str = "application/vnd.openxmlformats-officedocument.drawing+xml";
+const CHART_TYPE: &str = "application/vnd.openxmlformats-officedocument.drawingml.chart+xml";
+const LINK_KINDS: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
 /// Formats of cells, in the order in which their lists stand.
 const LISTS: [&str; 3] = ["fonts", "fills", "borders"];
 
@@ -43,6 +46,11 @@ fn shape(cause: impl ToString) -> GraftError {
 /// # Errors
 /// [`GraftError`].
 pub fn put_sheets(from: impl Read + Seek, tables: &[Table], to: impl Write + Seek) -> Result<(), GraftError> {
+    add_to(from, &tables.iter().map(sheet_of).collect::<Vec<_>>(), to)
+}
+
+/// Copies a workbook to `to` with these sheets and their charts.
+pub(crate) fn add_to(from: impl Read + Seek, sheets: &[Sheet], to: impl Write + Seek) -> Result<(), GraftError> {
     let mut archive = ZipArchive::new(from).map_err(shape)?;
     let mut part = |name: &str| -> Result<String, GraftError> {
         let mut text = String::new();
@@ -51,14 +59,17 @@ pub fn put_sheets(from: impl Read + Seek, tables: &[Table], to: impl Write + See
         Ok(text)
     };
     let (workbook, links, types) = (part(WORKBOOK)?, part(LINKS)?, part(TYPES)?);
-    let plan = Plan::new(&workbook, &links, &types, tables)?;
+    let plan = Plan::new(&workbook, &links, &types, sheets)?;
     let styles_at = plan.styles.clone();
-    let (styles, new) = (part(&styles_at)?, sheets_of(tables)?);
+    let (styles, new) = (part(&styles_at)?, writer::parts(sheets, plan.counts_from_1904)?);
     let (styles, first) = with_formats(&styles, &new.styles)?;
     let mut written: BTreeMap<String, String> = plan.changed;
     written.insert(styles_at, styles);
     for (path, sheet) in plan.paths.iter().zip(&new.sheets) {
-        written.insert(path.clone(), renumbered(sheet, first));
+        written.insert(path.clone(), renumbered(&sheet.sheet, first));
+        if let Some((drawing, chart)) = &sheet.chart {
+            add_chart(&mut written, path, drawing, chart)?;
+        }
     }
     let mut writer = ZipWriter::new(to);
     let names = archive.file_names().map(|name| name.map(|name| name.into_owned()));
@@ -77,16 +88,47 @@ pub fn put_sheets(from: impl Read + Seek, tables: &[Table], to: impl Write + See
     Ok(())
 }
 
+/// Adds a sheet's chart. Its parts are named after the sheet's, so the next run replaces them.
+fn add_chart(parts: &mut BTreeMap<String, String>, sheet: &str, drawing: &str, chart: &str) -> Result<(), GraftError> {
+    let name: String = sheet.chars().filter(char::is_ascii_alphanumeric).collect();
+    let (drawing_at, chart_at) = (format!("xl/drawings/tidegate-{name}.xml"), format!("xl/charts/tidegate-{name}.xml"));
+    let mut types = parts.remove(TYPES).unwrap_or_default();
+    for (from, kind, path, media_type, text) in
+        [(sheet, "drawing", &drawing_at, DRAWING_TYPE, drawing), (drawing_at.as_str(), "chart", &chart_at, CHART_TYPE, chart)]
+    {
+        let links = format!(
+            "<?xml version=\"1.0\" encoding=\"UTF-8\" standalone=\"yes\"?>\n\
+             <Relationships xmlns=\"http://schemas.openxmlformats.org/package/2006/relationships\">\
+             <Relationship Id=\"rId1\" Type=\"{LINK_KINDS}/{kind}\" Target=\"/{path}\"/></Relationships>"
+        );
+        parts.insert(links_of(from), links);
+        parts.insert(path.clone(), text.to_owned());
+        let (listed, part) = (read(TYPES, &types)?, format!("/{path}"));
+        if let Some(root) = listed.first().filter(|_| listed.iter().all(|one| one.attribute("PartName") != Some(&part))) {
+            types.insert_str(root.close, &format!("<Override PartName=\"{part}\" ContentType=\"{media_type}\"/>"));
+        }
+    }
+    parts.insert(TYPES.to_owned(), types);
+    Ok(())
+}
+
+/// The part that lists what a part links to.
+fn links_of(path: &str) -> String {
+    let (directory, file) = path.rsplit_once('/').unwrap_or(("", path));
+    format!("{directory}/_rels/{file}.rels")
+}
+
 /// Which parts change, and where the new sheets go.
 struct Plan {
     paths: Vec<String>,
     changed: BTreeMap<String, String>,
     dropped: BTreeSet<String>,
     styles: String,
+    counts_from_1904: bool,
 }
 
 impl Plan {
-    fn new(workbook: &str, links: &str, types: &str, tables: &[Table]) -> Result<Self, GraftError> {
+    fn new(workbook: &str, links: &str, types: &str, tables: &[Sheet]) -> Result<Self, GraftError> {
         let (own, linked, typed) = (read(WORKBOOK, workbook)?, read(LINKS, links)?, read(TYPES, types)?);
         let list = own.iter().find(|element| element.depth == 1 && element.name == "sheets");
         let list = list.ok_or_else(|| shape(format!("{WORKBOOK} has no list of sheets")))?;
@@ -121,8 +163,7 @@ impl Plan {
                     return Err(shape(format!("two sheets share the file {path}")));
                 }
                 // What hung on the old sheet hangs on it no more.
-                let (directory, file) = path.rsplit_once('/').unwrap_or(("", path.as_str()));
-                dropped.insert(format!("{directory}/_rels/{file}.rels"));
+                dropped.insert(links_of(&path));
                 replaced = true;
                 paths.push(path);
                 continue;
@@ -132,7 +173,9 @@ impl Plan {
             in_book.put(list.close, format!("<sheet name=\"{name}\" sheetId=\"{next}\" {link_name}=\"tidegate{next}\"/>"));
             in_links.put(
                 close(&linked),
-                format!("<Relationship Id=\"tidegate{next}\" Type=\"{SHEET_LINK}\" Target=\"worksheets/tidegate{next}.xml\"/>"),
+                format!(
+                    "<Relationship Id=\"tidegate{next}\" Type=\"{LINK_KINDS}/worksheet\" Target=\"worksheets/tidegate{next}.xml\"/>"
+                ),
             );
             in_types.put(
                 close(&typed),
@@ -155,7 +198,8 @@ impl Plan {
             in_book.attribute(workbook, computing, "fullCalcOnLoad", "1");
         }
         let changed = [(WORKBOOK, in_book.made(workbook)), (LINKS, in_links.made(links)), (TYPES, in_types.made(types))];
-        Ok(Self { paths, changed: changed.map(|(name, text)| (name.to_owned(), text)).into(), dropped, styles })
+        let counts_from_1904 = own.iter().any(|element| matches!(element.attribute("date1904"), Some("1" | "true")));
+        Ok(Self { paths, changed: changed.map(|(name, text)| (name.to_owned(), text)).into(), dropped, styles, counts_from_1904 })
     }
 }
 
@@ -217,7 +261,8 @@ fn shifted(text: &str, before: &str, offset: usize) -> String {
 /// A new sheet whose cells' formats have moved. Texts of cells cannot look like a tag: their brackets are escaped.
 fn renumbered(sheet: &str, first: usize) -> String {
     let mut parts = sheet.split("<c ");
-    let mut moved = parts.next().unwrap_or_default().to_owned();
+    // Selected together with the planner's own sheet, it would receive everything that is typed there.
+    let mut moved = parts.next().unwrap_or_default().replacen(" tabSelected=\"1\"", "", 1);
     for part in parts {
         let (tag, rest) = part.split_at(part.find('>').unwrap_or(part.len()));
         moved.push_str("<c ");

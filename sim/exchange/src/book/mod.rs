@@ -17,8 +17,13 @@ pub mod graft;
 pub mod results;
 pub mod table;
 
+mod grid;
+pub(crate) mod internal;
 mod sheets;
+mod writer;
 mod xml;
 
 /// Unpacked bytes of a part that is changed.
 const PART_BYTES_MAX: u64 = 256 << 20;
+/// Columns of a grid that stand before its days.
+const GRID_NAME_COLUMNS: usize = 2;

@@ -3,17 +3,18 @@
 //! Every mean stands with its 95 % interval, shares are shares, times are the planner's own clock. The first lines say by which
 //! scenario, seed and digest the figures can be made again. It refuses to know how a figure was made.
 
-use super::table::{Field, Look, Table};
+use super::table::{Look, Table, table_of};
 use super::words::{self, Name};
+use super::writer::{Cell, Chart, Sheet};
 use crate::moment::{Moment, Zone};
 use crate::problem::Language;
 use tidegate_sim::run::{DemandReport, Figure, Outcome};
 
-fn number(value: Option<f64>, look: Look) -> Field {
-    value.filter(|value| value.is_finite()).map_or(Field::Empty, |value| Field::Number(value, look))
+fn number(value: Option<f64>, look: Look) -> Cell {
+    value.filter(|value| value.is_finite()).map_or(Cell::Empty, if look == Look::Share { Cell::Share } else { Cell::Number })
 }
 
-fn with_interval(figure: &Figure, look: Look) -> [Field; 3] {
+fn with_interval(figure: &Figure, look: Look) -> [Cell; 3] {
     let within = |end: f64| if look == Look::Share { end.clamp(0.0, figure.mean.unwrap_or(0.0).max(1.0)) } else { end };
     let [low, high] = figure.ci95.map_or([None, None], |ends| ends.map(within).map(Some));
     [number(figure.mean, look), number(low, look), number(high, look)]
@@ -34,6 +35,11 @@ fn heads(language: Language, names: &[(Name, bool)]) -> Vec<String> {
 
 /// The results as three tables; `start` is when the scenario begins.
 pub fn tables(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: Language) -> Vec<Table> {
+    sheets(outcome, start, zone, language).into_iter().map(table_of).collect()
+}
+
+/// The same with real times and a chart.
+pub(crate) fn sheets(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: Language) -> Vec<Sheet> {
     let say = |name: Name| name.say(language).to_owned();
     let report = &outcome.report;
     let served_within = Name("service level", "服务水平");
@@ -42,13 +48,13 @@ pub fn tables(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: L
     let staffed = Name("agents staffed", "在岗坐席");
 
     let row = |demand: &DemandReport| {
-        let mut row = vec![Field::Text(if demand.name == "all" { say(Name("all", "全部")) } else { demand.name.clone() })];
+        let mut row = vec![Cell::Text(if demand.name == "all" { say(Name("all", "全部")) } else { demand.name.clone() })];
         row.extend(with_interval(&demand.offered, Look::Number));
-        row.push(Field::Number(demand.service_level.within_s, Look::Number));
+        row.push(Cell::Number(demand.service_level.within_s));
         row.extend(with_interval(&demand.service_level.served_within_of_offered, Look::Share));
         row.extend(with_interval(&demand.abandoned_share, Look::Share));
         row.extend(with_interval(&demand.wait_s.mean, Look::Number));
-        row.push(Field::Number(demand.wait_s.p95, Look::Number));
+        row.push(Cell::Number(demand.wait_s.p95));
         row
     };
     let all = (report.demands.len() > 1).then_some(&report.all);
@@ -61,7 +67,7 @@ pub fn tables(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: L
         outcome.digest,
         outcome.config_sha256
     );
-    let whole = Table {
+    let whole = Sheet {
         name: say(words::RESULT),
         title: vec![
             outcome.scenario.clone(),
@@ -82,14 +88,15 @@ pub fn tables(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: L
             ],
         ),
         rows: report.demands.iter().chain(all).map(row).collect(),
+        ..Sheet::default()
     };
 
     let clock = |from_s: f64| {
         let utc_s = start.utc_s + from_s as i64;
         let moment = zone.map_or(start.later(from_s as i64), |zone| zone.at(utc_s));
-        moment.clock().strftime("%Y-%m-%d %H:%M").to_string()
+        moment.clock()
     };
-    let intervals = Table {
+    let intervals = Sheet {
         name: say(words::RESULT_INTERVALS),
         title: Vec::new(),
         head: heads(
@@ -109,7 +116,7 @@ pub fn tables(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: L
             .intervals
             .iter()
             .map(|interval| {
-                let mut row = vec![Field::Text(clock(interval.from_s))];
+                let mut row = vec![Cell::DateTime(clock(interval.from_s))];
                 row.extend(with_interval(&interval.offered, Look::Number));
                 row.extend(with_interval(&interval.served_within_of_offered, Look::Share));
                 row.extend(with_interval(&interval.abandoned_share, Look::Share));
@@ -120,8 +127,11 @@ pub fn tables(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: L
                 row
             })
             .collect(),
+        // Each figure is followed by the two ends of its confidence interval.
+        chart: Some(Chart { title: say(words::RESULT_INTERVALS), x: 0, bars: vec![1], lines: vec![4] }),
+        is_grid: false,
     };
-    let groups = Table {
+    let groups = Sheet {
         name: say(words::RESULT_AGENTS),
         title: Vec::new(),
         head: heads(language, &[(Name("group", "组"), false), (staffed, false), (occupancy, true)]),
@@ -129,11 +139,12 @@ pub fn tables(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: L
             .groups
             .iter()
             .map(|group| {
-                let mut row = vec![Field::Text(group.name.clone()), number(group.staffed.mean, Look::Number)];
+                let mut row = vec![Cell::Text(group.name.clone()), number(group.staffed.mean, Look::Number)];
                 row.extend(with_interval(&group.occupancy, Look::Share));
                 row
             })
             .collect(),
+        ..Sheet::default()
     };
     vec![whole, intervals, groups]
 }

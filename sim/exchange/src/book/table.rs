@@ -3,9 +3,7 @@
 //! Numbers stay numbers, with one of a few formats that every spreadsheet program has built in, so the sheet can be computed with.
 //! It refuses to know where the sheet goes.
 
-use rust_xlsxwriter::{Format, Workbook, XlsxError};
-use std::io::{Cursor, Read};
-use zip::ZipArchive;
+use super::writer::{Cell, Sheet};
 
 /// How a number is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,61 +38,27 @@ pub struct Table {
     pub rows: Vec<Vec<Field>>,
 }
 
-/// New sheets as XML, and the formats that they use.
-pub(super) struct NewSheets {
-    pub sheets: Vec<String>,
-    pub styles: String,
-}
-
-pub(super) fn sheets_of(tables: &[Table]) -> std::io::Result<NewSheets> {
-    let book = written(tables).map_err(std::io::Error::other)?;
-    let mut archive = ZipArchive::new(Cursor::new(book))?;
-    let mut part = |name: String| {
-        let mut text = String::new();
-        archive.by_name(&name)?.read_to_string(&mut text)?;
-        Ok::<_, std::io::Error>(text)
+pub(super) fn sheet_of(table: &Table) -> Sheet {
+    let cell = |field: &Field| match field {
+        Field::Empty => Cell::Empty,
+        Field::Text(text) => Cell::text(text),
+        Field::Number(value, Look::Number) => Cell::Number(*value),
+        Field::Number(value, Look::Share) => Cell::Share(*value),
     };
-    let sheets = (1..=tables.len()).map(|number| part(format!("xl/worksheets/sheet{number}.xml"))).collect::<Result<_, _>>()?;
-    Ok(NewSheets { sheets, styles: part("xl/styles.xml".into())? })
+    let rows = table.rows.iter().map(|row| row.iter().map(cell).collect()).collect();
+    Sheet { name: table.name.clone(), title: table.title.clone(), head: table.head.clone(), rows, ..Sheet::default() }
 }
 
-/// The tables as a workbook of their own; texts stand in their cells, not in a list that the other workbook would have to share.
-fn written(tables: &[Table]) -> Result<Vec<u8>, XlsxError> {
-    let mut book = Workbook::new();
-    let (bold, number) = (Format::new().set_bold(), Format::new().set_num_format_index(2));
-    let share = Format::new().set_num_format_index(10);
-    for table in tables {
-        let sheet = book.add_worksheet_with_constant_memory()?.set_name(&table.name)?;
-        let mut widths: Vec<usize> = table.head.iter().map(|name| name.chars().count()).collect();
-        for row in &table.rows {
-            for (width, field) in widths.iter_mut().zip(row) {
-                if let Field::Text(text) = field {
-                    *width = text.chars().count().max(*width);
-                }
-            }
-        }
-        for (column, width) in (0..).zip(&widths) {
-            sheet.set_column_width(column, (*width as f64 + 2.0).clamp(9.0, 60.0))?;
-        }
-        let mut at = 0;
-        for line in &table.title {
-            sheet.write_string(at, 0, line)?;
-            at += 1;
-        }
-        for (column, name) in (0..).zip(&table.head) {
-            sheet.write_string_with_format(at, column, name, &bold)?;
-        }
-        for row in &table.rows {
-            at += 1;
-            for (column, field) in (0..).zip(row) {
-                match field {
-                    Field::Empty => {}
-                    Field::Text(text) => _ = sheet.write_string(at, column, text)?,
-                    Field::Number(value, Look::Number) => _ = sheet.write_number_with_format(at, column, *value, &number)?,
-                    Field::Number(value, Look::Share) => _ = sheet.write_number_with_format(at, column, *value, &share)?,
-                }
-            }
-        }
-    }
-    book.save_to_buffer()
+/// A table has no chart, and its times are text.
+pub(super) fn table_of(sheet: Sheet) -> Table {
+    let field = |cell| match cell {
+        Cell::Empty => Field::Empty,
+        Cell::Text(text) => Field::Text(text),
+        Cell::Count(value) | Cell::Number(value) => Field::Number(value, Look::Number),
+        Cell::Share(value) => Field::Number(value, Look::Share),
+        Cell::DateTime(time) => Field::Text(time.strftime("%Y-%m-%d %H:%M").to_string()),
+        Cell::Date(day) => Field::Text(day.to_string()),
+    };
+    let rows = sheet.rows.into_iter().map(|row| row.into_iter().map(field).collect()).collect();
+    Table { name: sheet.name, title: sheet.title, head: sheet.head, rows }
 }
