@@ -5,10 +5,11 @@ import "./lib/theme";
 import { render } from "preact";
 import { loadLanguage } from "./lib/language";
 import Workplace from "./shell";
+import { Workforce } from "./shell/workforce";
 import SignIn from "./sign-in";
 import Start from "./start";
 import Wall from "./wall";
 
 const root = document.getElementById("page");
-const View = { start: Start, "sign-in": SignIn, wall: Wall }[root?.dataset.page ?? ""] ?? Workplace;
+const View = { start: Start, "sign-in": SignIn, wall: Wall, planner: Workforce }[root?.dataset.page ?? ""] ?? Workplace;
 if (root) loadLanguage().then(() => render(<View />, root));

@@ -22,5 +22,5 @@ pub use table::{FILES, File, Kind};
 #[doc(hidden)]
 pub mod internal {
     pub use crate::demonstration::mark_as_demonstration;
-    pub use crate::serve::routes_framed_by;
+    pub use crate::serve::{planner_routes, routes_framed_by};
 }

@@ -3,7 +3,7 @@
 //! Packing and hashing happen once, when a file is first requested. Nothing depends on a request but two of its headers, the
 //! version that it names and the chat's inbox.
 
-use crate::table::{FILES, File, Kind};
+use crate::table::{FILES, File, Kind, PLANNER};
 use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::extract::RawQuery;
@@ -146,6 +146,15 @@ pub fn routes() -> Router {
 pub fn routes_framed(inboxes: impl IntoIterator<Item = (String, Vec<String>)>) -> Router {
     let inboxes: BTreeMap<_, _> = inboxes.into_iter().collect();
     routes_framed_by(move |inbox| inboxes.get(inbox).cloned().unwrap_or_default())
+}
+
+/// The routes of `tidegate planner`: its page at `/`, and the scripts and styles.
+pub fn planner_routes() -> Router {
+    let assets = FILES.iter().filter(|file| file.kind != Kind::Page).map(|file| (format!("/console/{}", file.name), *file));
+    assets.chain([("/".to_owned(), PLANNER)]).fold(Router::new(), |router, (path, file)| {
+        let ready = Arc::new(LazyLock::new(move || Ready::of(file)));
+        router.route(&path, get(move |asked: HeaderMap| async move { ready.answer(&asked, None) }))
+    })
 }
 
 /// The chat page's policy for an inbox with these origins.

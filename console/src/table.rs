@@ -56,6 +56,9 @@ macro_rules! files {
     };
 }
 
+/// The page of `tidegate planner`, which a node does not serve.
+pub(crate) const PLANNER: File = File { name: "planner.html", kind: Kind::Page, bytes: include_bytes!("planner.html") };
+
 /// Every file.
 pub const FILES: &[File] = files! {
     Page "chat.html";
@@ -66,9 +69,11 @@ pub const FILES: &[File] = files! {
     Page "wall.html";
     Module "app.js";
     Module "zh.js";
+    Module "workforce.js";
     Module "chat.js";
     Module "widget.js";
     Style "app.css";
+    Style "workforce.css";
     Style "chat.css";
     Style "demonstration.css";
     Picture "icon.svg";

@@ -114,6 +114,18 @@ async fn paths_that_are_nobodys_are_not_ours() {
 }
 
 #[tokio::test]
+async fn the_planner_serves_its_page_and_no_other() {
+    let get =
+        |path| tidegate_console::internal::planner_routes().oneshot(Request::get(path).body(Body::empty()).expect("a request"));
+    let page = get("/").await.expect("it answers");
+    assert_eq!(header(&page, "content-security-policy"), tidegate_console::CSP_PAGE);
+    assert!(String::from_utf8(bytes(page).await).expect("text").contains("data-page=\"planner\""));
+    for (path, status) in [("/console/workforce.js", 200), ("/console/", 404), ("/sign-in/", 404)] {
+        assert_eq!(get(path).await.expect("it answers").status(), status, "{path}");
+    }
+}
+
+#[tokio::test]
 async fn only_an_inboxs_own_origins_may_frame_its_chat() {
     let inboxes = [("shop", "https://shop.example"), ("银行", "https://bank.example"), ("odd", "https://a.example;script-src")];
     let routes = routes_framed(inboxes.map(|(inbox, origin)| (inbox.to_owned(), vec![origin.to_owned()])));

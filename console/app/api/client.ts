@@ -30,7 +30,7 @@ export class ApiError extends Error {
 }
 
 /** The node's address, with a proxy's prefix, ending in a slash. */
-export const base = new URL(document.getElementById("page")?.dataset.page === "start" ? "./" : "../", location.href).href;
+export const base = new URL(["start", "planner"].includes(document.getElementById("page")?.dataset.page ?? "") ? "./" : "../", location.href).href;
 
 /** Where the links in e-mails lead unless the node knows its own address. The node accepts only plain ones. */
 export const linkBase = /^https?:[\w.~:/[\]-]{3,200}$/.test(base) ? base : undefined;

@@ -31,7 +31,7 @@ export const failure = signal<unknown>(null);
 export const isSwitchPending = signal(false);
 
 /** An agent's grant. It becomes the `deskGrant` when the inbox is opened, because only one tab can be connected to a seat. */
-const agent = signal<Grant | null>(null);
+export const agent = signal<Grant | null>(null);
 function ownSeatIn(here: number | null): typeof issuedSeat {
   const me = staffGrant.value?.me;
   const seat = me?.tenant ? me.seat : me?.seats?.find((one) => one.tenant === here)?.seat;

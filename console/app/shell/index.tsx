@@ -26,10 +26,11 @@ import { InboxElsewhere, TakeConversations } from "./own-seat";
 import { Rail, waiting } from "./rail";
 import { allowedSections, home, section } from "./sections";
 import { followTenants, tenantLabel } from "./tenants";
+import { Workforce } from "./workforce";
 import "./shell.css";
 
 const VIEWS: Record<string, FunctionComponent> = {
-  live: Live, peak: Peak, reports: Reports, conversations: Conversations, customers: Customers, settings: Settings,
+  live: Live, peak: Peak, reports: Reports, workforce: Workforce, conversations: Conversations, customers: Customers, settings: Settings,
 };
 
 // Computed, so that a renewed token or a new message does not redraw the section.

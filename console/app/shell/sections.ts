@@ -1,7 +1,7 @@
 // The sections of the workplace, who may open each, and which one is on screen.
 
 import { computed } from "@preact/signals";
-import { Activity, ChartColumn, Inbox, type LucideIcon, MessagesSquare, Settings, Users, Waves } from "lucide-preact";
+import { Activity, CalendarClock, ChartColumn, Inbox, type LucideIcon, MessagesSquare, Settings, Users, Waves } from "lucide-preact";
 import { may, staffGrant } from "../api/session";
 import { route } from "../lib/route";
 import { hasInbox, page } from "./access";
@@ -12,11 +12,14 @@ export interface Section {
   isAllowed(): boolean;
 }
 
+const PLANNING_ROLES = ["planner", "supervisor", "admin"];
+
 const SECTIONS: Section[] = [
   { name: "inbox", icon: Inbox, isAllowed: () => hasInbox.value || (!!staffGrant.value?.me.login && may("write_roster")) },
   { name: "live", icon: Activity, isAllowed: () => may("read_floor") },
   { name: "peak", icon: Waves, isAllowed: () => may("simulate") },
   { name: "reports", icon: ChartColumn, isAllowed: () => may("read_figures") },
+  { name: "workforce", icon: CalendarClock, isAllowed: () => hasInbox.value || PLANNING_ROLES.includes(staffGrant.value?.me.role ?? "") },
   { name: "conversations", icon: MessagesSquare, isAllowed: () => may("read_transcripts") },
   { name: "customers", icon: Users, isAllowed: () => may("read_transcripts") },
   { name: "settings", icon: Settings, isAllowed: () => may("read_policy") },

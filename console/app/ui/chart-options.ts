@@ -11,8 +11,8 @@ export interface Series {
   values: Values;
   /** The name of a colour token. */
   color: string;
-  /** A `line` has no points; by default a short series has them. */
-  kind?: "area" | "bars" | "line";
+  /** A `line` has no points; by default a short series has them. `steps` hold each value across its interval. */
+  kind?: "area" | "bars" | "line" | "steps";
   dashed?: boolean;
   band?: { low: Values; high: Values };
 }
@@ -23,6 +23,8 @@ export interface Drawing {
   series: Series[];
   text(value: number): string;
   unit: "count" | "share" | "seconds";
+  /** The time zone of the axis and its labels; by default the browser's. */
+  zone?: { name: string; hourMinute(ms: number): string; monthDay(ms: number): string };
   /** Labels an axis that is not time. */
   tick?(x: number): string;
   /** A labelled vertical line. */
@@ -52,11 +54,12 @@ function seriesOptions(one: Series, color: string, isBare: boolean): Plot.Series
   if (one.kind === "bars") return { fill: `${color}55`, width: 0, points: { show: false }, paths: Plot.paths.bars?.({ size: [0.7, 48], radius: 0.15 }) };
   function filter(plot: Plot, at: number): number[] | null {
     const values = plot.data[at] ?? [];
-    return isBare || one.kind === "line" || values.length > POINTS_SHOWN_MAX ? lonePoints(values) : [...Array(values.length).keys()];
+    return isBare || one.kind === "line" || one.kind === "steps" || values.length > POINTS_SHOWN_MAX ? lonePoints(values) : [...Array(values.length).keys()];
   }
   return {
     stroke: color,
     width: isBare ? 1.5 : 2,
+    ...(one.kind === "steps" && { paths: Plot.paths.stepped?.({ align: 1 }) }),
     dash: one.dashed ? [7, 5] : undefined,
     fill: one.kind === "area" ? `${color}22` : undefined,
     points: { show: true, size: isBare ? 4 : 6, fill: color, filter },
@@ -65,7 +68,7 @@ function seriesOptions(one: Series, color: string, isBare: boolean): Plot.Series
 
 /** `newest` is asked at each redraw, so that new values need no new plot. */
 export function optionsOf(newest: () => Drawing, style: CSSStyleDeclaration): Omit<Plot.Options, "width" | "height"> {
-  const { series, unit, isBare = false, tick } = newest();
+  const { series, unit, isBare = false, tick, zone } = newest();
   // The tokens that charts use are six hexadecimal digits, so two more make them translucent.
   const color = (name: string): string => style.getPropertyValue(name).trim();
   const fontPx = Math.round(parseFloat(style.fontSize) * 0.85);
@@ -83,7 +86,8 @@ export function optionsOf(newest: () => Drawing, style: CSSStyleDeclaration): Om
   function timeLabels(_: Plot, ticks: number[]): string[] {
     const [first = 0, second = Infinity] = newest().x;
     const isDaily = second - first > DAY_MS * 0.9;
-    return ticks.map((ms) => (hourMinute(ms) === "00:00" ? monthDay(ms) : isDaily ? "" : hourMinute(ms)));
+    const write = zone ?? { hourMinute, monthDay };
+    return ticks.map((ms) => (write.hourMinute(ms) === "00:00" ? write.monthDay(ms) : isDaily ? "" : write.hourMinute(ms)));
   }
   function drawMarker({ ctx, bbox, valToPos }: Plot): void {
     const { marker, level } = newest();
@@ -105,6 +109,7 @@ export function optionsOf(newest: () => Drawing, style: CSSStyleDeclaration): Om
 
   return {
     ms: 1,
+    ...(zone && { tzDate: (ms: number) => Plot.tzDate(new Date(ms), zone.name) }),
     padding: isBare ? [3, 2, 2, 2] : [newest().marker ? 24 : 12, 24, 0, 0],
     legend: { show: false },
     cursor: { show: !isBare, y: false, drag: { x: false, y: false }, points: { show: false } },

@@ -24,7 +24,7 @@ function usePlot(drawing: Drawing, onCursor?: (at: number | null, left: number) 
   const plot = useRef<Plot | null>(null);
   const newest = useRef(drawing);
   newest.current = drawing;
-  const shape = JSON.stringify([drawing.unit, drawing.series.map((one) => [one.color, one.kind, one.dashed, !!one.band])]);
+  const shape = JSON.stringify([drawing.unit, drawing.zone?.name, drawing.series.map((one) => [one.color, one.kind, one.dashed, !!one.band])]);
   useEffect(() => {
     const parent = box.current;
     if (!parent) return;
