@@ -24,6 +24,7 @@ mod migrate;
 mod peak_tests;
 mod people;
 mod periods;
+mod planning;
 mod pressure;
 mod projector;
 mod read;

@@ -69,7 +69,7 @@ pub struct TrafficScope {
 pub type ReadyMinutes = BTreeMap<SeatId, u64>;
 
 /// Whether a row that begins with `is_ai`, `cause` and `result` asked for a person. One that was moved counts in its next queue.
-fn is_demand(row: &dyn Row) -> bool {
+pub(crate) fn is_demand(row: &dyn Row) -> bool {
     let is_agents_own = [Cause::Outbound, Cause::Internal, Cause::Resumed].iter().any(|cause| cause.slug() == row.text(1));
     row.int(0) == 0 && !is_agents_own && row.text(2) != Stay::MOVED
 }

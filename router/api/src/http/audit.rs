@@ -168,13 +168,25 @@ pub(super) async fn declared(
 ) -> Response {
     request.extensions_mut().insert(need);
     match act.zip(api.security().cloned()) {
-        Some((act, security)) => guarded(api, security, act, request, next).await,
+        Some((act, security)) => {
+            let grant = api.who(request.headers()).ok();
+            // A dry run needs less and changes nothing; the route itself refuses whoever lacks even that.
+            let is_permitted = grant.as_ref().is_some_and(|grant| grant.role.may(act.need));
+            recorded(security, act, grant, is_permitted, request, next).await
+        }
         None => next.run(request).await,
     }
 }
 
-async fn guarded(api: Api, security: Arc<Security>, act: Act, request: Request, next: Next) -> Response {
-    let grant = api.who(request.headers()).ok();
+/// Runs a request, and records it as an action or as a refused attempt.
+pub(super) async fn recorded(
+    security: Arc<Security>,
+    act: Act,
+    grant: Option<AdminGrant>,
+    is_permitted: bool,
+    request: Request,
+    next: Next,
+) -> Response {
     let from = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|from| from.0.ip().to_string()).unwrap_or_default();
     let actor = actor(grant.as_ref(), &from);
     // What a tenant's token does belongs to that tenant, whatever the path names: no other tenant may read of it.
@@ -183,8 +195,6 @@ async fn guarded(api: Api, security: Arc<Security>, act: Act, request: Request, 
     let mark = own.map(|_| (OWN_TOKEN, "true".to_owned()));
     let mut details = details_of(&act, &request);
     details.extend(mark.clone());
-    // A dry run needs less and changes nothing; the route itself refuses whoever lacks even that.
-    let is_permitted = grant.is_some_and(|grant| grant.role.may(act.need));
     if !is_permitted {
         let response = next.run(request).await;
         if matches!(response.status(), StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) {

@@ -36,12 +36,17 @@ impl Api {
     /// The grant of a request's token, when it permits `need` at a tenant that exists here.
     pub(super) fn allow_at(&self, headers: &HeaderMap, need: Permission, tenant: &str) -> Result<(AdminGrant, TenantId), Problem> {
         let grant = self.grant(headers, need)?;
+        self.reach(grant.tenant, tenant).map(|tenant| (grant, tenant))
+    }
+
+    /// The tenant that a path names, if it exists here and the token is not limited to another.
+    pub(super) fn reach(&self, only: Option<TenantId>, tenant: &str) -> Result<TenantId, Problem> {
         let id = decimal(tenant).and_then(|id| u32::try_from(id).ok()).map(TenantId);
         // A tenant of somebody else and one that does not exist look the same.
-        let id = id.filter(|id| grant.tenant.is_none_or(|only| only == *id));
+        let id = id.filter(|id| only.is_none_or(|only| only == *id));
         id.map_or(Ok(()), |id| self.check_not_deleted(id).and_then(|()| self.check_not_elsewhere(id)))?;
         match id.filter(|id| self.node(*id).has_tenant(*id)) {
-            Some(id) => self.node(id).check_past_start(id).map(|()| (grant, id)).map_err(|_| catching_up()),
+            Some(id) => self.node(id).check_past_start(id).map(|()| id).map_err(|_| catching_up()),
             None => {
                 id.map_or(Ok(()), |id| self.check_not_missing(id))?;
                 Err(Problem::not_found("unknown-tenant", "the tenant does not exist on this node, or this token cannot access it")

@@ -29,6 +29,7 @@ mod history;
 mod idempotency;
 mod identities;
 pub(crate) mod mail_sign_in;
+pub(crate) mod mounted;
 pub(crate) mod moves;
 mod names;
 mod op;
@@ -120,6 +121,7 @@ struct Inner {
     security: OnceLock<Arc<audit::Security>>,
     look_ahead: OnceLock<what_if::LookAhead>,
     mail_sign_in: OnceLock<Arc<dyn mail_sign_in::MailSignIn>>,
+    mounted: OnceLock<Vec<Arc<mounted::MountedRoute>>>,
     moves: OnceLock<Arc<dyn moves::TenantMoves>>,
     drills: OnceLock<Vec<TenantId>>,
     /// Those whose quotas allow drills now.
@@ -158,6 +160,7 @@ impl Api {
             security: OnceLock::new(),
             look_ahead: OnceLock::new(),
             mail_sign_in: OnceLock::new(),
+            mounted: OnceLock::new(),
             moves: OnceLock::new(),
             drills: OnceLock::new(),
             drills_allowed: Mutex::default(),
@@ -280,7 +283,7 @@ pub fn router_within(api: Api, time_max: Duration) -> Router {
         };
         router = router.route(op.path, serve);
     }
-    router
+    mounted::add_to(router, &api)
         .fallback(no_route)
         .method_not_allowed_fallback(no_method)
         .with_state(api.clone())

@@ -1,0 +1,160 @@
+//! What workforce management reads: the demand for people by queue and interval, and the periods of agents' states.
+
+use crate::report::too_large;
+use crate::rows::{HOUR_MS, exit_of};
+use crate::sql::{Db, Row, params};
+use crate::traffic::is_demand;
+use crate::{Error, History, STATES};
+use std::collections::BTreeMap;
+use std::ops::Range;
+use tidegate_model::record::Exit;
+use tidegate_model::{Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
+
+/// Intervals that one statement reads, so that a long range does not hold a connection.
+const INTERVALS_AT_ONCE: usize = 96;
+/// Periods of one reading.
+const PERIODS_MAX: usize = 2_000_000;
+
+/// The stays that asked for a person in one queue and interval.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Demand {
+    /// All of them, including open ones.
+    pub offered: u64,
+    /// Those that an agent accepted.
+    pub answered: u64,
+    /// Those accepted within the acceptable wait.
+    pub answered_within: u64,
+    /// Those whose customer left while waiting.
+    pub abandoned: u64,
+    /// Those whose agent has finished.
+    pub handled: u64,
+    /// Their talk and wrap-up time.
+    pub handle_time: Millis,
+}
+
+/// A time that a human agent spent in one state.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AgentPeriod {
+    /// Their seat.
+    pub seat: SeatId,
+    /// How many agents were removed from it before them; none if they still have it.
+    pub removals: Option<u32>,
+    /// One of [`STATES`].
+    pub state: &'static str,
+    /// The reason of a pause.
+    pub reason: ReasonName,
+    /// Its start.
+    pub since: Timestamp,
+    /// Its end; none while it lasts.
+    pub until: Option<Timestamp>,
+}
+
+/// From when on no record of the tenant has expired or been lost.
+pub fn complete_since(history: &History, tenant: TenantId) -> Timestamp {
+    let gaps = history.cursors().into_iter().flatten().map(|cursor| cursor.since);
+    gaps.fold(history.cutoff(tenant, |retention| retention.records), Timestamp::max)
+}
+
+/// The demand in the intervals between ascending boundaries, by their start. `within` gives a queue's acceptable wait. Blocking.
+///
+/// # Errors
+/// The database cannot be read.
+pub fn demand(
+    history: &History,
+    tenant: TenantId,
+    boundaries: &[Timestamp],
+    within: impl Fn(QueueName) -> Millis,
+) -> Result<BTreeMap<(Timestamp, QueueName), Demand>, Error> {
+    let sql = "SELECT t.is_ai, t.cause, t.result, t.queue, t.entered_ms, t.accepted_ms,
+                      (SELECT s.talk_ms + s.released_ms - s.ended_ms FROM segment s
+                       WHERE s.tenant = ?1 AND s.contact = t.contact AND s.id = t.segment)
+               FROM stay t WHERE t.tenant = ?1 AND t.entered_ms >= ?2 AND t.entered_ms < ?3";
+    let mut all = BTreeMap::new();
+    for first in (0..boundaries.len().saturating_sub(1)).step_by(INTERVALS_AT_ONCE) {
+        let part = &boundaries[first..boundaries.len().min(first + INTERVALS_AT_ONCE + 1)];
+        all.extend(history.read(|db| {
+            let mut found = BTreeMap::<_, Demand>::new();
+            db.scan(sql, params![tenant.0, part[0], part[part.len() - 1]], |row| {
+                if is_demand(row) {
+                    let (queue, entered) = (QueueName(row.int(3)), Timestamp(row.int(4)));
+                    let start = part[part.partition_point(|start| *start <= entered) - 1];
+                    found.entry((start, queue)).or_default().add(row, within(queue));
+                }
+            })?;
+            Ok(found)
+        })?);
+    }
+    Ok(all)
+}
+
+impl Demand {
+    fn add(&mut self, row: &dyn Row, within: Millis) {
+        self.offered += 1;
+        let Some(accepted) = row.time(5) else {
+            self.abandoned += u64::from(matches!(exit_of(row.text(2), 0), Some(Exit::AbandonedWaiting | Exit::CustomerLeft)));
+            return;
+        };
+        self.answered += 1;
+        self.answered_within += u64::from(accepted.since(Timestamp(row.int(4))) <= within);
+        if let Some(time) = row.optional(6) {
+            self.handled += 1;
+            self.handle_time.0 += time;
+        }
+    }
+}
+
+/// The periods that have not ended, and with a range the finished ones that may overlap it. Blocking.
+///
+/// # Errors
+/// The database cannot be read, or there are too many.
+pub fn agent_periods(history: &History, tenant: TenantId, range: Option<Range<Timestamp>>) -> Result<Vec<AgentPeriod>, Error> {
+    let (periods, rows) = history.read(|db| {
+        let (tenures, mut periods, mut rows) = (tenures(db, tenant)?, Vec::new(), 0);
+        let mut take = |row: &dyn Row| {
+            rows += 1;
+            let (seat, since) = (SeatId(row.int(0)), Timestamp(row.int(3)));
+            let tenure = tenures.get(&seat).and_then(|all| all.iter().find(|tenure| since < tenure.until));
+            let state = STATES.into_iter().find(|state| *state == row.text(1));
+            if let Some(state) = state.filter(|_| tenure.is_none_or(|tenure| !tenure.is_ai)) {
+                let (removals, reason) = (tenure.and_then(|tenure| tenure.removals), ReasonName(row.int(2)));
+                periods.push(AgentPeriod { seat, removals, state, reason, since, until: row.time(4) });
+            }
+        };
+        if let Some(range) = &range {
+            let sql = format!(
+                "SELECT agent, state, reason, since_ms, until_ms FROM agent_state
+                 WHERE tenant = ?1 AND since_ms >= ?2 AND since_ms < ?3 LIMIT {PERIODS_MAX}"
+            );
+            // A finished state is stored in parts that end with the hour.
+            db.scan(&sql, params![tenant.0, range.start.0 / HOUR_MS * HOUR_MS, range.end], &mut take)?;
+        }
+        db.scan(
+            "SELECT id, state, reason, since_ms, CAST(NULL AS BIGINT) FROM agent WHERE tenant = ?1",
+            params![tenant.0],
+            &mut take,
+        )?;
+        Ok((periods, rows))
+    })?;
+    if rows >= PERIODS_MAX { Err(too_large(PERIODS_MAX, "agent states")) } else { Ok(periods) }
+}
+
+/// One agent's time on a seat.
+struct Tenure {
+    until: Timestamp,
+    removals: Option<u32>,
+    is_ai: bool,
+}
+
+/// Each seat's agents, the earliest first.
+fn tenures(db: &mut Db, tenant: TenantId) -> Result<BTreeMap<SeatId, Vec<Tenure>>, Error> {
+    let mut all = BTreeMap::<_, Vec<_>>::new();
+    let sql = "SELECT seat, is_ai, removed_ms, removals FROM former_agent WHERE tenant = ?1 ORDER BY seat, removals";
+    db.scan(sql, params![tenant.0], |row| {
+        let tenure = Tenure { until: Timestamp(row.int(2)), removals: Some(row.int(3) as u32), is_ai: row.int(1) > 0 };
+        all.entry(SeatId(row.int(0))).or_default().push(tenure);
+    })?;
+    db.scan("SELECT id, is_ai FROM agent WHERE tenant = ?1", params![tenant.0], |row| {
+        all.entry(SeatId(row.int(0))).or_default().push(Tenure { until: Timestamp::NEVER, removals: None, is_ai: row.int(1) > 0 });
+    })?;
+    Ok(all)
+}
