@@ -112,8 +112,8 @@ impl LocalStore {
         lock.try_lock().map_err(|error| match error {
             TryLockError::Error(error) => failed(error),
             TryLockError::WouldBlock => Error::busy(text!(
-                "Another planner is using {shown}. Use its page, or choose another directory with --data.",
-                "另一个 planner 正在使用 {shown}。请使用它的页面，或用 --data 指定其他目录。"
+                "Another planner is using {shown}. Use its page, or choose another directory with --dir.",
+                "另一个 planner 正在使用 {shown}。请使用它的页面，或用 --dir 指定其他目录。"
             )),
         })?;
         let index = Mutex::new(Index::read(directory).map_err(failed)?);
