@@ -77,6 +77,7 @@ mod shards;
 pub mod suggest;
 #[doc(hidden)]
 pub mod system;
+mod workforce;
 
 pub use server::{Builder, Error, ReloadError, Server};
 pub use tidegate_channels::channel;

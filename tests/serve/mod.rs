@@ -21,6 +21,7 @@
 //! | `providers.rs` | a provider account's health is in status and metrics; its customers are surveyed |
 //! | `peak_plans.rs` | peak plans are switched over the API, expire, and are read back from stored data |
 //! | `look_ahead.rs` | a forecast starts from the live state, and bad requests are refused |
+//! | `workforce/` | forecast, schedule and publish on a node; roles; schedules survive a restart and a change of leader |
 //! | `traces.rs` | traces to somebody else's collector; its secret is in no log |
 //! | `monitoring.rs` | dashboards, alerts, the unit and the packages fit the node |
 //! | `answers.rs` | every message that was said is reviewed, and tried with a FAQ |
@@ -89,4 +90,5 @@ mod tuned;
 mod web_chat;
 mod webhooks;
 mod wechat;
+mod workforce;
 mod workplace;

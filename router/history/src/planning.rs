@@ -8,12 +8,14 @@ use crate::{Error, History, STATES};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use tidegate_model::record::Exit;
-use tidegate_model::{Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
+use tidegate_model::{AccountId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
 
 /// Intervals that one statement reads, so that a long range does not hold a connection.
 const INTERVALS_AT_ONCE: usize = 96;
 /// Periods of one reading.
 const PERIODS_MAX: usize = 2_000_000;
+/// Stays that show which accounts feed a queue.
+const RECENT_MAX: usize = 2_000;
 
 /// The stays that asked for a person in one queue and interval.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -101,6 +103,15 @@ impl Demand {
             self.handle_time.0 += time;
         }
     }
+}
+
+/// The queue and the account of the latest stays. Blocking.
+///
+/// # Errors
+/// The database cannot be read.
+pub fn recent_stays(history: &History, tenant: TenantId) -> Result<Vec<(QueueName, AccountId)>, Error> {
+    let sql = format!("SELECT queue, account FROM stay WHERE tenant = ?1 ORDER BY entered_ms DESC LIMIT {RECENT_MAX}");
+    history.read(|db| db.all(&sql, params![tenant.0], |row| (QueueName(row.int(0)), AccountId(row.int(1) as u32))))
 }
 
 /// The periods that have not ended, and with a range the finished ones that may overlap it. Blocking.

@@ -3,11 +3,11 @@
 use super::check::check;
 use super::manifest::{Holds, Link, Manifest, Stored};
 use super::taken::{create, pour, settled};
-use super::{DATA, EVENTS, KEYS, is_log, is_passing, log_of, of_each_cell, top};
+use super::{DATA, EVENTS, KEYS, is_log, is_passing, log_of, of_each_cell, top, workforce};
 use crate::data_dir;
 use anyhow::{Context, anyhow, ensure};
 use indicatif::ProgressBar;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -132,7 +132,13 @@ impl Copier<'_> {
             }
         };
         (self.manifest.node, self.manifest.entries) = (checked.node, checked.entries);
+        let mut last_pieces = BTreeMap::new();
         for path in files(self.from, "")? {
+            if let Some((tenant, piece)) = workforce::document(&path) {
+                let last = last_pieces.entry(tenant).or_insert(0);
+                *last = piece.unwrap_or(0).max(*last);
+                continue;
+            }
             let (top, name) = (top(&path), data_dir::within(&path).strip_prefix(log));
             let is_copied = CURSORS.contains(&top)
                 || [EVENTS, HISTORY].contains(&top)
@@ -140,6 +146,9 @@ impl Copier<'_> {
             if !is_copied && top != KEYS {
                 self.file(&path)?;
             }
+        }
+        for (tenant, last_piece) in last_pieces {
+            workforce::read(self.from, tenant, last_piece)?.iter().try_for_each(|(path, bytes)| self.bytes(path, bytes))?;
         }
         if self.manifest.holds == Holds::AllButKeys { Ok(()) } else { self.keys() }
     }

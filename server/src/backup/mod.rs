@@ -16,6 +16,7 @@ mod place;
 mod rebuild;
 mod restore;
 mod taken;
+mod workforce;
 
 pub use copy::{copy, copy_log, needed, standing};
 pub(crate) use epoch::token_epoch;

@@ -34,6 +34,7 @@ use crate::names::Names;
 use crate::resources::{Catalogue, Closer, Declared, Follower, MailSignIns, Resources, Surrounding};
 use crate::shards::{Directory, Shards};
 use crate::system::{random, wall_ms};
+use crate::workforce::Workforce;
 use anyhow::Context;
 use apply::FromFile;
 use futures_util::future::BoxFuture;
@@ -300,7 +301,13 @@ impl Server {
         }
         let others = Some(channels::openapi());
         let api = http::Api::beside(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others).guarded(guard);
-        let api = api.forecasting(crate::look_ahead::forecaster(history.history.clone()));
+        let placed = directory.clone();
+        let keeps = move |tenant| placed.as_ref().is_none_or(|directory| directory.keeps_documents_of(tenant));
+        let workforce = Workforce::new(&cells, history.history.clone(), &workplace.documents, Box::new(keeps));
+        workforce.mount(&api);
+        channels.plan_with(&workforce);
+        clocks.spawn(Arc::clone(&workforce).run());
+        let api = api.forecasting(crate::look_ahead::forecaster(history.history.clone(), workforce));
         api.attach_history(history.history.clone());
         let documents = Arc::clone(&workplace.documents);
         api.attach_workplace(workplace);

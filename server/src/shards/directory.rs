@@ -166,6 +166,12 @@ impl Directory {
         !self.is_sharded() || Some(self.locate(tenant).shard) == self.own
     }
 
+    /// Whether this shard may change a tenant's documents. Once a move is committed, the target would miss the change.
+    pub(crate) fn keeps_documents_of(&self, tenant: TenantId) -> bool {
+        let is_paused = |entry: Entry| entry.is_committed && matches!(entry.state, State::Moving { .. });
+        self.is_local(tenant) && !self.find(tenant).is_some_and(is_paused)
+    }
+
     /// All rows by id, those of deleted tenants too.
     pub(crate) fn tenants(&self) -> Vec<(TenantId, Entry)> {
         self.table().rows.values().map(|row| (row.tenant, row.entry.clone())).collect()

@@ -1,0 +1,157 @@
+//! Workforce management on a node: serves the operations of `tidegate-workforce` in the API.
+//!
+//! `routes` admits a request on any node and runs it on the leader of the first cell, which has the jobs and decides on all writes.
+//! A handler gets the tenant's records (`store`) and its contact centre (`centre`).
+
+mod centre;
+mod openapi;
+mod pieces;
+mod replicas;
+mod routes;
+mod store;
+#[cfg(test)]
+mod store_tests;
+
+pub(crate) use openapi::describe;
+pub(crate) use pieces::{piece_name, piece_number, root_name};
+pub(crate) use routes::PASSED;
+
+use centre::NodeCentre;
+use parking_lot::Mutex;
+use replicas::{Deciding, KeepsTenant, Reading};
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+use store::{Replicas, TenantStore};
+use tidegate_history::History;
+use tidegate_model::TenantId;
+use tidegate_router::documents::Documents;
+use tidegate_router::node::Cells;
+use tidegate_workforce::internal::{Caller, Context, Jobs, Language, Records, Text};
+use tokio::runtime::Handle;
+use tokio::sync::Semaphore;
+
+/// What precedes an operation's own path.
+const PREFIX: &str = "/v1/tenants/{tenant}/workforce/";
+/// The lowest priority: a plan can wait for a customer.
+const NICE: i32 = 19;
+/// A tenant's handlers that run at once in each of its lanes. Others wait.
+const LANE_MAX: usize = 4;
+/// The handlers of all tenants that do not simulate.
+const HANDLERS_MAX: usize = 64;
+/// How often the jobs of tenants that this node no longer decides for are cancelled.
+const SWEEP: Duration = Duration::from_secs(2);
+
+/// A node's part.
+pub(crate) struct Workforce {
+    cells: Cells,
+    history: History,
+    deciding: Arc<Deciding>,
+    jobs: Jobs,
+    tenants: Mutex<HashMap<TenantId, Arc<Tenant>>>,
+    handlers: Arc<Semaphore>,
+}
+
+/// What this node keeps for a tenant that has used workforce management.
+struct Tenant {
+    store: Arc<TenantStore>,
+    own_copy: Arc<TenantStore>,
+    /// Apart, so that neither agents nor calendar clients can hold up a planner.
+    staff: Arc<Semaphore>,
+    agents: Arc<Semaphore>,
+    public: Arc<Semaphore>,
+}
+
+fn text(en: impl Into<String>, zh: impl Into<String>) -> Text {
+    Text { en: en.into(), zh: zh.into() }
+}
+
+fn lower_priority() {
+    // On Linux this affects the calling thread only.
+    let _unchanged = rustix::process::setpriority_process(None, NICE);
+}
+
+impl Workforce {
+    /// Call it within the runtime.
+    pub(crate) fn new(cells: &Cells, history: History, documents: &Documents, keeps: KeepsTenant) -> Arc<Self> {
+        let (cluster, runtime) = (cells.first().cluster().cloned(), Handle::current());
+        let threads = std::thread::available_parallelism().map_or(1, usize::from);
+        let workforce = Arc::new(Self {
+            cells: cells.clone(),
+            history,
+            deciding: Arc::new(Deciding { shelf: documents.shelf(), cluster, keeps, runtime }),
+            jobs: Jobs::new(threads.min(8), lower_priority),
+            tenants: Mutex::default(),
+            handlers: Arc::new(Semaphore::new(HANDLERS_MAX)),
+        });
+        let (gauges, weak) = (cells.first().gauges(), Arc::downgrade(&workforce));
+        let measure = |read: fn(&Self) -> u64| {
+            let weak = weak.clone();
+            move || weak.upgrade().map_or(0, |workforce| read(&workforce))
+        };
+        let (running, queued) = (measure(|it| it.jobs.counts().0 as u64), measure(|it| it.jobs.counts().1 as u64));
+        gauges.export("tidegate_workforce_jobs_running", "Forecasts, schedules and other plans that are being calculated", running);
+        gauges.export("tidegate_workforce_jobs_queued", "Plans that wait to be calculated", queued);
+        let fullest = measure(|it| it.known().iter().map(|(_, tenant)| tenant.store.bytes()).max().unwrap_or(0));
+        gauges.register("workforce_bytes", store::BYTES_MAX, move || Some(fullest()));
+        workforce
+    }
+
+    fn known(&self) -> Vec<(TenantId, Arc<Tenant>)> {
+        self.tenants.lock().iter().map(|(id, tenant)| (*id, Arc::clone(tenant))).collect()
+    }
+
+    /// There is one for each tenant, since two stores would not wait for each other's writes.
+    fn tenant(&self, id: TenantId) -> Arc<Tenant> {
+        let store = |replicas: Arc<dyn Replicas>| Arc::new(TenantStore::new(id, Arc::clone(&self.deciding.shelf), replicas));
+        let new = || {
+            let [staff, agents, public] = [(); 3].map(|()| Arc::new(Semaphore::new(LANE_MAX)));
+            Arc::new(Tenant { store: store(self.deciding.clone()), own_copy: store(Arc::new(Reading)), staff, agents, public })
+        };
+        Arc::clone(self.tenants.lock().entry(id).or_insert_with(new))
+    }
+
+    /// Blocking.
+    fn context(&self, tenant: TenantId, store: &Arc<TenantStore>, caller: Caller, may_act: bool) -> Context {
+        let (cells, history, runtime) = (self.cells.clone(), self.history.clone(), self.deciding.runtime.clone());
+        let centre = NodeCentre { tenant, cells, history, runtime, may_act };
+        Context {
+            tenant: tenant.0,
+            caller,
+            language: Language::English,
+            now_ms: centre.now().0.cast_signed(),
+            store: Records::new(store.clone()),
+            centre: Some(Arc::new(centre)),
+            jobs: self.jobs.clone(),
+        }
+    }
+
+    /// A context that reads this node's own copy of the records, and changes nothing. Blocking.
+    pub(crate) fn reading(&self, tenant: TenantId) -> Context {
+        self.context(tenant, &self.tenant(tenant).own_copy, Caller { plans: true, ..Caller::default() }, false)
+    }
+
+    /// Cancels the jobs whose results could not be stored: after a change of leader, a move or a deletion, and when it is dropped.
+    pub(crate) async fn run(self: Arc<Self>) {
+        struct CancelAll(Jobs);
+        impl Drop for CancelAll {
+            fn drop(&mut self) {
+                self.0.cancel_all();
+            }
+        }
+        let _at_the_end = CancelAll(self.jobs.clone());
+        loop {
+            tokio::time::sleep(SWEEP).await;
+            for (id, tenant) in self.known() {
+                let is_gone = self.cells.is_deleted(id) || !(self.deciding.keeps)(id);
+                if is_gone || self.deciding.term(id).is_err() {
+                    self.jobs.forget(id.0);
+                    tenant.store.forget();
+                }
+                if is_gone {
+                    tenant.own_copy.forget();
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! Describes the workforce operations in the API's document.
+
+use super::routes::{admits, paths};
+use tidegate_http::operation::Operation as Described;
+use tidegate_http::schema::{any_text, decimal, pattern};
+use tidegate_router::auth::Role;
+use tidegate_workforce::internal::{Access, Operation, Shape};
+use utoipa::openapi::path::HttpMethod;
+use utoipa::openapi::tag::TagBuilder;
+use utoipa::openapi::{OpenApi, Ref, RefOr, Schema};
+
+const TAG: &str = "workforce";
+
+/// Adds them to a document.
+pub(crate) fn describe(document: &mut OpenApi) {
+    let says = "Forecasts, schedules, agents' requests, adherence and the day's plan. Texts follow `Accept-Language`.";
+    document.tags.get_or_insert_default().push(TagBuilder::new().name(TAG).description(Some(says)).build());
+    paths().for_each(|(operation, path)| described(operation, path).describe(document));
+}
+
+fn parameter(name: &str) -> (RefOr<Schema>, &'static str) {
+    match name {
+        "tenant" => (pattern(decimal(u32::MAX.into())), "The tenant."),
+        _ => (any_text(), "As an earlier response gave it."),
+    }
+}
+
+fn described(operation: &Operation, path: &'static str) -> Described {
+    let method = match operation.method {
+        "POST" => HttpMethod::Post,
+        "PUT" => HttpMethod::Put,
+        "DELETE" => HttpMethod::Delete,
+        _ => HttpMethod::Get,
+    };
+    let mut described = Described::new(method, path, (), parameter)
+        .named(TAG, operation.name, operation.summary)
+        .says(operation.description)
+        .problems(&["bad-parameter", "unknown-parameter", "bad-field", "unknown-item", "conflict", "unfit", "limit-reached"])
+        .problems(&["too-large", "unknown-tenant", "tenant-suspended", "tenant-deleted", "no-such-route"])
+        .problems(&["rate-limited", "busy", "timeout", "history-unavailable", "internal"])
+        .problems(if operation.audit.is_some() { &["audit-failed"] } else { &[] });
+    if let Some(admits) = admits(operation.access) {
+        let roles: Vec<_> = Role::ALL.into_iter().filter(|role| admits(*role, false)).map(|role| format!("`{role}`")).collect();
+        let (scheme, who) = match operation.access {
+            Access::Own => ("agent_token", "Needs a desk token, or the token or session of somebody with a seat.".to_owned()),
+            Access::Staff => ("platform_token", format!("Needs a seat, or one of the roles {}.", roles.join(", "))),
+            _ => ("platform_token", format!("Needs one of the roles {}.", roles.join(", "))),
+        };
+        described = described.secured(scheme, who).problems(&["unauthorised", "forbidden"]);
+    }
+    described = operation.queries.iter().fold(described, |described, (name, says)| described.query(name, any_text(), says));
+    let with_schemas = |described: Described, schemas: Vec<(String, RefOr<Schema>)>| {
+        schemas.into_iter().fold(described, |described, (name, schema)| described.shape(&name, schema))
+    };
+    described = match operation.request() {
+        Shape::Empty => described,
+        Shape::Bytes => described.body("application/octet-stream", any_text()),
+        Shape::Json { name, schemas } => {
+            with_schemas(described, schemas).body("application/json", Ref::from_schema_name(name).into()).problems(&["malformed"])
+        }
+    };
+    match operation.response() {
+        Shape::Empty => described.answer(204, "Done.", None),
+        Shape::Bytes => described.answer(200, "The file.", Some(("*/*", any_text()))),
+        Shape::Json { name, schemas } => with_schemas(described, schemas).answer(
+            200,
+            "The result.",
+            Some(("application/json", Ref::from_schema_name(name).into())),
+        ),
+    }
+}
