@@ -10,12 +10,12 @@ import { api, type Schemas } from "./api";
 import { Failure } from "./failure";
 import { shared } from "./messages";
 
-export function EqualCommand({ command, id = "command" }: { command?: Schemas["WorkforceCommand"] | null; id?: string }): VNode | null {
+export function EqualCommand({ command, title, id = "command" }: { command?: Schemas["WorkforceCommand"] | null; title?: string; id?: string }): VNode | null {
   const { error, run } = useAction();
   if (!command) return null;
   return (
     <details class="card workforce-command">
-      <summary>{shared("command")}</summary>
+      <summary>{title ?? shared("command")}</summary>
       <div class="stack">
         <Copy id={id} label={shared(command.files.length > 0 ? "command-with-files" : "command-alone")} text={command.line} rows={2} />
         <div class="row">

@@ -432,10 +432,10 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
     let controls = "['watch', 'act', 'switch'].filter((name) => document.querySelector(`[data-${name}]`))";
     let roles = [
         ("viewer", "live reports settings", ""),
-        ("planner", "live peak reports settings", ""),
-        ("supervisor", "live peak reports conversations customers settings", "watch act"),
+        ("planner", "live peak reports workforce settings", ""),
+        ("supervisor", "live peak reports workforce conversations customers settings", "watch act"),
         ("operator", "live peak reports conversations customers settings", "watch act switch"),
-        ("agent", "inbox", ""),
+        ("agent", "inbox workforce", ""),
     ];
     for (role, allowed, expected) in roles {
         // A desk that answers no pings is signed out after a while.

@@ -1,0 +1,90 @@
+// What a schedule achieves: its headline figures, coverage, simulated service level, and the rules that it breaks.
+
+import type { VNode } from "preact";
+import { count, type Metric, percent, seconds } from "../../lib/format";
+import { visible, visibleName } from "../../lib/text";
+import type { Series } from "../../ui/chart";
+import { Badge, type Tone } from "../../ui/feedback";
+import { Card, type Column, Table, Tile, Tiles } from "../../ui/layout";
+import { gradeOf } from "../../ui/service-level";
+import { IntervalChart } from "../interval-chart";
+import { dayLabel, hours } from "../time";
+import type { Simulation } from "./editing";
+import { t } from "./messages";
+import type { Evaluated, Slot, View } from "./model";
+
+interface Results {
+  view: View;
+  simulation: Simulation;
+}
+
+export const toneOf = (level: Metric, target: number): Tone =>
+  (typeof level === "number" ? gradeOf({ offered: 1, served_within: level, target_percent: target * 100 }) : "plain");
+
+export function Headlines({ view, simulation: { result, before, isStale } }: Results): VNode {
+  const [total, earlier] = [result?.evaluation.total, before?.evaluation.total];
+  const was = (now: Metric, then: Metric): string | false => !!earlier && percent(now) !== percent(then) && t("was", { value: percent(then) });
+  return (
+    <div id="headlines" class="schedule-result" aria-busy={isStale} aria-live="polite" data-revision={result?.revision}>
+      <Tiles>
+        <Tile name="service_level" label={t("simulated-level")} value={percent(total?.service_level)} tone={toneOf(total?.service_level, view.target)}>
+          {[t("target", { share: percent(view.target), seconds: view.within_s }), was(total?.service_level, earlier?.service_level)].filter(Boolean).join(" · ")}
+        </Tile>
+        <Tile name="abandonment" label={t("metric-abandonment")} value={percent(total?.abandonment)}>{was(total?.abandonment, earlier?.abandonment)}</Tile>
+        <Tile name="occupancy" label={t("metric-occupancy")} value={percent(total?.occupancy)}>{was(total?.occupancy, earlier?.occupancy)}</Tile>
+        <Tile name="paid_hours" label={t("paid-hours")} value={hours(view.paid_hours)}>{view.absence > 0 && t("with-absence", { share: percent(view.absence) })}</Tile>
+        <Tile name="breaches" label={t("breaches")} value={count(view.breaches.length)} tone={view.breaches.length > 0 ? "warn" : "plain"} />
+      </Tiles>
+    </div>
+  );
+}
+
+export function Charts({ view, simulation, day }: Results & { day?: View["days"][number] }): VNode {
+  const isShown = ({ start_ms }: { start_ms: number }): boolean => !day || (start_ms >= day.start_ms && start_ms < day.end_ms);
+  const [coverage, intervals] = [view.coverage.filter(isShown), simulation.result?.evaluation.intervals.filter(isShown)];
+  const staff: Series[] = [
+    { label: t("required"), values: coverage.map((one) => one.required), color: "--series-2", kind: "bars" },
+    { label: t("scheduled"), values: coverage.map((one) => one.scheduled), color: "--series-1", kind: "line" },
+  ];
+  if (view.absence > 0) staff.push({ label: t("expected"), values: coverage.map((one) => one.expected), color: "--series-3", kind: "line", dashed: true });
+  return (
+    <div class="columns">
+      <Card id="coverage" title={t("coverage")} lead={t("coverage-lead")}>
+        <IntervalChart label={t("coverage")} zone={view.zone} unit="count" x={coverage.map((one) => one.start_ms)} series={staff} />
+      </Card>
+      <Card id="levels" title={t("simulated-level")} lead={simulation.result ? t("levels-lead", { count: simulation.result.evaluation.replications }) : !simulation.error && t("simulating")}>
+        {intervals && (
+          <div class="schedule-result" aria-busy={simulation.isStale}>
+            <IntervalChart label={t("simulated-level")} zone={view.zone} unit="share" x={intervals.map((one) => one.start_ms)} level={{ y: view.target, label: percent(view.target) }}
+              series={[{ label: t("metric-service_level"), values: intervals.map((one) => one.service.service_level ?? null), color: "--series-1", kind: "line" }]} />
+          </div>
+        )}
+      </Card>
+    </div>
+  );
+}
+
+export function Queues({ view, simulation }: Results): VNode | null {
+  const queues = simulation.result?.evaluation.queues ?? [];
+  const columns: Column<Evaluated["evaluation"]["queues"][number]>[] = [
+    { label: t("queue"), cell: ({ queue }) => <bdi>{visibleName(queue)}</bdi> },
+    { label: t("metric-offered"), number: true, cell: ({ service }) => count(service.offered) },
+    { label: t("metric-service_level"), number: true, cell: ({ service }) => <Badge tone={toneOf(service.service_level, view.target)}>{percent(service.service_level)}</Badge> },
+    { label: t("metric-abandonment"), number: true, cell: ({ service }) => percent(service.abandonment) },
+    { label: t("metric-mean_wait_s"), number: true, cell: ({ service }) => seconds(service.wait_s) },
+  ];
+  return queues.length > 1 ? <Card title={t("queues")}><Table id="by-queue" caption={t("queues")} columns={columns} rows={queues} /></Card> : null;
+}
+
+export function Breaches({ view, open }: { view: View; open?(slot: Slot): void }): VNode {
+  const people = new Map(view.people.map((person) => [person.id, person]));
+  return (
+    <ul class="schedule-breaches" tabindex={0} aria-label={t("breaches")}>
+      {view.breaches.map(({ person, shift: id, text }) => {
+        const shift = people.get(person)?.shifts.find((one) => one.id === id);
+        const who = [visibleName(people.get(person)?.name), shift && dayLabel(shift.day)].filter(Boolean).join(" · ");
+        return <li>{shift && open ? <button type="button" onClick={() => open({ person, day: shift.day, shift })}><bdi>{who}</bdi></button> : <b><bdi>{who}</bdi></b>} {visible(text)}</li>;
+      })}
+    </ul>
+  );
+}
