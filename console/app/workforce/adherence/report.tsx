@@ -109,7 +109,7 @@ function Results({ report, link }: { report: Report; link: Link }): VNode {
 export function AdherenceReport({ from, to, tolerance, link }: { from?: string; to?: string; tolerance: number; link: Link }): VNode {
   const query = { from, to, tolerance_min: tolerance };
   const { data, error } = useLoad(() => api.get<Report>("adherence", query), [from, to, tolerance]);
-  const zone = useRef<string>();
+  const zone = useRef<string | undefined>(undefined);
   zone.current = data?.zone ?? zone.current;
   const saving = useAction();
   const [first, last] = [from ?? data?.from ?? "", to ?? from ?? data?.to ?? ""];
