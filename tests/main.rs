@@ -18,6 +18,7 @@ mod manuals;
 mod misleading_input;
 mod plan;
 mod plan_cases;
+mod planner;
 mod planning_options;
 mod product;
 mod reading;

@@ -150,10 +150,12 @@ fn a_workbook_keeps_its_shift_times_and_gets_result_sheets() {
     assert!((120.0..=136.0).contains(&number(&plan["cost"])), "{}", plan["cost"]);
     assert!(sheet(&file, "Plan")[0][0].starts_with("plan: the shifts meet the targets"));
     assert_eq!(sheet(&file, "Plan by interval").len(), 17);
+    const SHIFTS: [(&str, &str, &str); 3] =
+        [("early", "08:00:00", "14:00:00"), ("late", "10:00:00", "16:00:00"), ("both", "08:00:00", "16:00:00")];
     let shifts = sheet(&file, "Plan shifts");
     for row in &shifts[1..] {
         let times = (row[0].as_str(), &row[1][11..], &row[2][11..]);
-        assert!([("early", "08:00", "14:00"), ("late", "10:00", "16:00"), ("both", "08:00", "16:00")].contains(&times), "{row:?}");
+        assert!(SHIFTS.contains(&times), "{row:?}");
     }
     let rostered: usize = shifts[1..].iter().map(|row| row[3].parse::<usize>().expect("agents")).sum();
     assert!(rostered >= 15 && sheet(&file, "Plan roster").len() == rostered + 1, "{shifts:?}");
@@ -179,6 +181,7 @@ fn a_workbooks_settings_and_people_are_kept() {
     book.save(&file).expect("saved");
     let plan = answer(&["plan", &file], 0);
     assert_eq!(json!([plan["shifts"]["cover"]["cost"], plan["workforce"]["fte"]]), json!([320.0, 4.0]));
-    let row = |name| [name, "day", "2026-03-07 08:00", "2026-03-07 12:00"];
+    let row = |name| [name, "day", "2026-03-07 08:00:00", "2026-03-07 12:00:00"];
+    assert_eq!(sheet(&file, "Plan grid")[1], ["A", "day", "08:00–12:00", "4"]);
     assert_eq!(sheet(&file, "Plan roster")[1..], ["A", "C", "E", "=F"].map(row));
 }

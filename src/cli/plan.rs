@@ -59,6 +59,9 @@ pub struct Plan {
     /// Write the roster as iCalendar, with one event per agent shift.
     #[arg(long, value_name = "FILE")]
     pub calendar: Option<PathBuf>,
+    /// Write the plan as a new workbook (.xlsx) with a chart, the shifts and a grid of people by day.
+    #[arg(long, value_name = "FILE.xlsx", conflicts_with = "roster")]
+    pub workbook: Option<PathBuf>,
     /// Write a self-contained HTML report in the language of --lang; includes the breakdown of --why.
     #[arg(long, value_name = "FILE.html", conflicts_with = "roster")]
     pub report: Option<PathBuf>,

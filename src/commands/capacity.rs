@@ -323,7 +323,8 @@ fn write(path: &Path, weeks: &[Week], input: &Input, notes: &[String], lang: Lan
         Some(Format::Xlsx) => {
             let workbook = || -> Result<Vec<u8>, XlsxError> {
                 let (mut book, date) = (Workbook::new(), rust_xlsxwriter::Format::new().set_num_format("yyyy-mm-dd"));
-                let sheet = book.add_worksheet().write_row(0, 0, names())?.set_freeze_panes(1, 1)?;
+                let sheet = book.add_worksheet().set_name(lang.say("Weeks", "各周"))?;
+                sheet.write_row(0, 0, names())?.set_freeze_panes(1, 1)?;
                 sheet.set_column_range_width(0, COLUMNS.len() as u16, 14)?;
                 for (row, week) in (1..).zip(weeks) {
                     sheet.write_datetime_with_format(row, 0, ExcelDateTime::parse_from_str(&week.start)?, &date)?;

@@ -27,6 +27,7 @@ const GROUPS: [(&str, &str, &[&str]); 4] = [
         "plan",
         "Plan staffing:",
         &[
+            "planner",
             "staff",
             "example",
             "simulate",

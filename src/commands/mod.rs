@@ -31,6 +31,7 @@ mod merge;
 mod migrate;
 pub mod outcomes;
 mod plan;
+mod planner;
 mod readers;
 mod recorded;
 mod replay;
@@ -81,6 +82,7 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
         Command::Backtest(args) => backtest::run(&args, lang),
         Command::Simulate(args) => simulate::run(&args, lang),
         Command::Plan(args) => plan::run(&args, lang),
+        Command::Planner(args) => planner::run(&args, lang),
         Command::Merge(args) => merge::run(&args, lang),
         Command::Compare(args) => compare::run(&args, lang),
         Command::Calibrate(args) => calibrate::run(&args, &environment, lang),

@@ -45,6 +45,8 @@ pub(crate) enum Command {
     Serve(Serve),
     /// Rehearse a peak: play a scenario against live nodes on all channels, and check every contact.
     Drill(super::drill::Drill),
+    /// Forecast, staff and schedule in the browser, without a node.
+    Planner(super::planner::Planner),
     /// Find the agents needed in each interval, from a forecast or a call log.
     Staff(super::staff::Staff),
     /// Check the simulator and Erlang C and A against your own call log.

@@ -48,3 +48,6 @@ pub use kind::{Kind, kind};
 pub use remedy::{Remedies, remedies};
 
 pub mod book;
+
+#[doc(hidden)]
+pub mod internal;

@@ -167,6 +167,10 @@ fn directory(named: Option<&Path>, lang: Lang) -> anyhow::Result<(PathBuf, Optio
 /// Prints the address of the console, and asks the system to open it; a system without a browser is no fault.
 fn open_console(address: &str, lang: Lang) {
     eprintln!("{} {address}", lang.say("Console:", "控制台："));
+    open_browser(address, lang);
+}
+
+pub(super) fn open_browser(address: &str, lang: Lang) {
     let opener = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
     let opened = Command::new(opener).arg(address).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
     if let Err(error) = opened {

@@ -101,6 +101,7 @@ fn broken_rules(lang: Lang) -> Failure {
 fn make(args: &Plan, setup: &Setup, options: &Options, config_sha256: String, crew: &Threads, lang: Lang) -> Result<(), Failure> {
     let scenario = setup.whole_scenario().base();
     shifts::check_files(args, scenario, options)?;
+    args.workbook.iter().try_for_each(|path| sheets::check(path, args, scenario, lang))?;
     eprintln!(
         "{} {}",
         crew.count(),
@@ -134,6 +135,7 @@ fn make(args: &Plan, setup: &Setup, options: &Options, config_sha256: String, cr
     // A file that cannot be written costs no plan: it is printed all the same.
     let written = [
         args.output.iter().try_for_each(|path| write_staffed(&args.scenario, path, answer.solution.whole_staffed().clone())),
+        args.workbook.iter().try_for_each(|path| sheets::write(path, scenario, &answer.solution, lang)),
         args.report.iter().try_for_each(|page| page::write(args, page, &answer, setup, crew, lang)),
         shifts::files(args, &plan.slotted(scenario), setup, Some(&plan.staffing()), made.as_ref().map(|made| &made.roster), crew),
         Some(&args.scenario)

@@ -330,6 +330,12 @@ tidegate-simulate = 仿真一个场景：服务水平、等待时长和占用率
     .check = 场景 `fairness` 表中的目标未达成时，退出码为 1
     .json = 以 JSON 输出指标、分布和各次仿真的结果
 
+tidegate-planner = 在浏览器中完成预测、人力测算和排班，无需节点
+    .listen = 监听地址，格式为 HOST:PORT；若不是回环地址，输出的链接会带有访问密钥（默认 127.0.0.1:8070，被占用时改用空闲端口）
+    .dir = 保存文件、预测和排班的目录（默认 ~/.local/share/tidegate/planner）
+    .no-open = 不打开浏览器
+    .json = 以一行 JSON 输出地址，且不打开浏览器
+
 tidegate-plan = 求出满足场景服务目标的人力配置和班次
     .scenario = 含 `plan` 表的场景（TOML），或含目标的规划工作簿（.xlsx）
     .seed = 随机种子；默认取场景中的设置
@@ -347,6 +353,7 @@ tidegate-plan = 求出满足场景服务目标的人力配置和班次
     .rules = 为其他排班工具写出 rules.json：班次类型、人员和约束
     .write-roster = 写出班表，每名坐席的每项活动一行；格式为 CSV，文件名以 .parquet 结尾时为 Parquet
     .calendar = 以 iCalendar 格式写出班表，每名坐席的每个班次一个日程
+    .workbook = 将方案写成新的工作簿（.xlsx），含图表、班次和按人按日的排班表
     .report = 生成独立的 HTML 报告，语言由 --lang 决定；包含 --why 的分解
     .json = 以 JSON 输出计划及其全部指标
 

@@ -9,12 +9,25 @@ use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 /// Commits are synced, because the log is removed on their word. Deleted rows are overwritten, for erasure.
-const SETTINGS: &str = "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON; PRAGMA cache_size = -8192;
-                        PRAGMA wal_autocheckpoint = 8192; PRAGMA journal_size_limit = 67108864;";
+const SETTINGS: &str = "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON;
+                        PRAGMA journal_size_limit = 67108864;";
+/// 8 MiB of cache, and a checkpoint after 32 MiB.
+const USUAL: &str = "PRAGMA cache_size = -8192; PRAGMA wal_autocheckpoint = 8192;";
+/// 256 MiB of each. A large transaction touches index pages at random, and would otherwise write each of them several times.
+const AT_PEAK: &str = "PRAGMA cache_size = -262144; PRAGMA wal_autocheckpoint = 65536;";
+/// A transaction that changes this many rows starts a peak or prolongs it.
+const PEAK_ROWS: u64 = 16_384;
+const PEAK_HOLD: Duration = Duration::from_secs(60);
 
-pub(super) struct Sqlite(rusqlite::Connection);
+pub(super) struct Sqlite {
+    connection: rusqlite::Connection,
+    /// Rows changed up to the last commit.
+    changed_rows: u64,
+    peak_until: Option<Instant>,
+}
 
 impl From<rusqlite::Error> for Error {
     fn from(error: rusqlite::Error) -> Self {
@@ -46,7 +59,21 @@ impl Sqlite {
         // A statement is then planned once, not again for each set of parameters.
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
         connection.execute_batch(SETTINGS)?;
-        Ok(Self(connection))
+        connection.execute_batch(USUAL)?;
+        Ok(Self { connection, changed_rows: 0, peak_until: None })
+    }
+
+    /// Gives the connection more memory while its transactions are large, and takes it back afterwards.
+    fn follow_load(&mut self, now: Instant) -> Result<(), Error> {
+        let before = std::mem::replace(&mut self.changed_rows, self.connection.total_changes());
+        let was_peak = self.peak_until.is_some();
+        let is_large = self.changed_rows - before >= PEAK_ROWS;
+        self.peak_until = if is_large { Some(now + PEAK_HOLD) } else { self.peak_until.filter(|until| now < *until) };
+        match (was_peak, self.peak_until.is_some()) {
+            (false, true) => self.script(AT_PEAK),
+            (true, false) => self.script(USUAL),
+            _ => Ok(()),
+        }
     }
 }
 
@@ -82,15 +109,20 @@ impl Connection for Sqlite {
         Dialect::Sqlite
     }
 
+    fn commit(&mut self) -> Result<(), Error> {
+        self.script("COMMIT")?;
+        self.follow_load(Instant::now())
+    }
+
     fn script(&mut self, sql: &str) -> Result<(), Error> {
-        Ok(self.0.execute_batch(sql)?)
+        Ok(self.connection.execute_batch(sql)?)
     }
 
     fn each(&mut self, sql: &str, sets: &[Vec<Value>], row: &mut dyn FnMut(usize, &dyn Row)) -> Result<(), Error> {
         if sets.is_empty() {
             return Ok(());
         }
-        let mut statement = self.0.prepare_cached(sql)?;
+        let mut statement = self.connection.prepare_cached(sql)?;
         for (place, set) in sets.iter().enumerate() {
             for (number, value) in (1..=statement.parameter_count()).zip(set) {
                 let value = match value {
@@ -122,5 +154,27 @@ impl Row for rusqlite::Row<'_> {
 
     fn blob(&self, column: usize) -> &[u8] {
         self.get_ref(column).ok().and_then(|value| value.as_blob().ok()).unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Connection, Instant, PEAK_HOLD, PEAK_ROWS, Sqlite};
+
+    #[test]
+    fn the_cache_is_large_only_while_transactions_are() {
+        let home = tempfile::tempdir().expect("a directory");
+        let mut db = Sqlite::open(&home.path().join("history.sqlite")).expect("opened");
+        let cache_kib =
+            |db: &Sqlite| -db.connection.pragma_query_value(None, "cache_size", |row| row.get::<_, i64>(0)).expect("read");
+        db.script("CREATE TABLE t (n)").expect("created");
+        for (rows, kib) in [(PEAK_ROWS - 1, 8_192), (1, 8_192), (PEAK_ROWS, 262_144), (1, 262_144)] {
+            let numbers = format!("WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c WHERE n < {rows})");
+            db.script(&format!("BEGIN; {numbers} INSERT INTO t SELECT n FROM c")).expect("inserted");
+            db.commit().expect("committed");
+            assert_eq!(cache_kib(&db), kib, "after {rows} rows");
+        }
+        db.follow_load(Instant::now() + PEAK_HOLD).expect("set");
+        assert_eq!(cache_kib(&db), 8_192);
     }
 }

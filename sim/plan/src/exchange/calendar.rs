@@ -69,7 +69,7 @@ fn event(text: &mut String, scenario: &Scenario, begins: Moment, person: &Person
 }
 
 /// Text as a value: backslash, semicolon, comma and line ends are escaped.
-fn escaped(text: &str) -> String {
+pub(crate) fn escaped(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
         match c {
@@ -83,7 +83,7 @@ fn escaped(text: &str) -> String {
 }
 
 /// Adds a line, folded into parts of at most 75 octets that cut no character.
-fn fold(text: &mut String, line: &str) {
+pub(crate) fn fold(text: &mut String, line: &str) {
     let mut length = 0;
     for c in line.chars() {
         if length + c.len_utf8() > LINE_BYTES_MAX {

@@ -9,7 +9,7 @@
 //! All moments carry their offset from universal time; the scenario's `plan.begins` says when it begins. Texts in, texts out: files are
 //! opened by the caller.
 
-mod calendar;
+pub(crate) mod calendar;
 mod need;
 mod roster;
 mod rules;
