@@ -1,5 +1,7 @@
 //! What Tidegate's other crates need. It is no part of the stable API.
 
+pub use crate::table::column::{Column, columns, preview};
+
 /// Workbooks with real times, charts and a roster's grid.
 pub mod workbook {
     pub use crate::book::internal::*;

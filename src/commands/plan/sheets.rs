@@ -82,11 +82,13 @@ pub fn tables(scenario: &Scenario, solution: &Solution, start: Moment, lang: Lan
 pub fn check(path: &Path, args: &Plan, scenario: &Scenario, lang: Lang) -> Result<(), Failure> {
     let is_xlsx = path.extension().is_some_and(|end| end.eq_ignore_ascii_case("xlsx"));
     let is_input = path.canonicalize().is_ok_and(|path| args.scenario.canonicalize().is_ok_and(|input| input == path));
-    if !is_xlsx || is_input {
-        let remedy = lang.say("name an .xlsx file that is not the input", "请指定一个 .xlsx 文件，且不能是输入文件");
+    if !is_xlsx || is_input || crate::results::check_place(Some(path)).is_err() {
+        let remedy = lang.say(
+            "choose an .xlsx file in an existing directory, other than the input",
+            "请在已有目录中指定一个 .xlsx 文件，且不能是输入文件",
+        );
         return Err(Failure::Input(anyhow!("--workbook {}: {remedy}", path.display())));
     }
-    crate::results::check_place(Some(path))?;
     start(scenario).map(drop)
 }
 
