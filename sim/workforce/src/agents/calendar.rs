@@ -2,14 +2,14 @@
 //!
 //! Times are in UTC, so no calendar needs a zone's rules. An event keeps its UID when its shift moves.
 
-use super::mine::{DAY_MS, shifts_of};
+use super::mine::{DAY_MS, shifts_of, zone_near};
 use super::record::{self, Subscription};
 use crate::centre::PersonId;
 use crate::context::{Context, random_bytes};
 use crate::error::{Error, Language, Result, Text, text};
 use crate::operation::{File, NoBody, NoContent, Request};
 use crate::schedule::{self, ActivityKind};
-use crate::time::{self, local};
+use crate::time::{self, Day, local};
 use jiff::tz::TimeZone;
 use serde::Serialize;
 use tidegate_plan::internal::calendar_line;
@@ -105,8 +105,14 @@ fn calendar(cx: &Context, person: &PersonId) -> Result<String> {
         let times = (shift.start_ms, shift.end_ms);
         event(format!("shift {} {}", week.week, shift.id), times, summary, &breaks.collect::<Vec<_>>().join("\n"));
     }
-    for leave in schedule::leave_between(cx, from_ms, until_ms)?.iter().filter(|leave| leave.person == *person) {
-        event(format!("leave {}", leave.request), (leave.from_ms, leave.until_ms), activity_name(ActivityKind::Leave), "");
+    let zone = time::zone("", &zone_near(cx, Day::of(cx.now_ms, &TimeZone::UTC), None)?)?;
+    for leave in schedule::leave_between(cx, &zone, from_ms, until_ms)?.iter().filter(|leave| leave.person == *person) {
+        event(
+            format!("leave {} {}", leave.request, leave.from_ms),
+            (leave.from_ms, leave.until_ms),
+            activity_name(ActivityKind::Leave),
+            "",
+        );
     }
     calendar_line(&mut out, "END", "VCALENDAR");
     Ok(out)

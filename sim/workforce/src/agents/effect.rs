@@ -62,7 +62,9 @@ pub(super) fn read(cx: &Context, request: &Request) -> Result<Effect> {
     match &request.subject {
         Subject::Leave(asked) => {
             let leave = leave::granted(cx, &request, asked)?;
-            let others = schedule::leave_between(cx, asked.from_ms, asked.until_ms)?.into_iter().map(|other| other.person);
+            let others = schedule::leave_between(cx, &time::zone("", &request.zone)?, asked.from_ms, asked.until_ms)?
+                .into_iter()
+                .map(|other| other.person);
             effect.others_on_leave = others.filter(|person| *person != leave.person).collect::<BTreeSet<_>>().len();
             let weeks = schedule::published_between(cx, leave.from_ms, leave.until_ms)?;
             let days = (0..=asked.first.days_until(asked.last)).map(|days| asked.first.plus(days));
@@ -76,7 +78,7 @@ pub(super) fn read(cx: &Context, request: &Request) -> Result<Effect> {
         Subject::Swap(swap) => {
             let before = swaps::published_week(cx, swap)?;
             let after = swaps::swapped(&before, &request.person.id, swap)?;
-            effect.breaches = schedule::new_breaches(&before, &after).iter().map(|breach| breach.view(cx)).collect();
+            effect.breaches = schedule::new_breaches(&before, &after)?.iter().map(|breach| breach.view(cx)).collect();
             effect.add(cx, &before, &after)?;
         }
     }
@@ -92,7 +94,7 @@ fn has_day(week: &Schedule, day: Day) -> bool {
 impl Effect {
     /// Adds the days of one week on which its two versions differ.
     fn add(&mut self, cx: &Context, before: &Schedule, after: &Schedule) -> Result<()> {
-        let zone = time::zone("", &before.zone)?;
+        let zone = before.time_zone();
         let (old, new) = (before.worked(), after.worked());
         // A night shift at a week's end is in two weeks, and counts in the one in which it starts.
         let on_queue_ms = |shifts: &[Shift]| -> i64 {

@@ -220,7 +220,8 @@ pub(super) fn week(cx: &Context, request: &Request) -> Result<MySchedule> {
     let zone = time::zone("zone", &zone_name).map_err(|error| Error::parameter("zone", error.text))?;
     let from = from.unwrap_or_else(|| Day::of(cx.now_ms, &zone).monday());
     let (from_ms, until_ms) = (from.start_ms(&zone), from.plus(7).start_ms(&zone));
-    let (weeks, mut leave) = (schedule::published_shifts(cx, from_ms, until_ms)?, schedule::leave_between(cx, from_ms, until_ms)?);
+    let (weeks, mut leave) =
+        (schedule::published_shifts(cx, from_ms, until_ms)?, schedule::leave_between(cx, &zone, from_ms, until_ms)?);
     leave.retain(|leave| leave.person == *person);
     let mut shifts = shifts_of(&weeks, person);
     shifts.retain(|(_, shift)| (from_ms..until_ms).contains(&shift.start_ms));

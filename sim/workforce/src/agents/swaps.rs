@@ -8,7 +8,7 @@ use crate::centre::PersonId;
 use crate::context::Context;
 use crate::error::{Error, Result, text};
 use crate::operation::Request;
-use crate::schedule::{self, ActivityKind, Breach, Rule, Schedule, Shift};
+use crate::schedule::{self, ActivityKind, Breach, Schedule, Shift};
 use crate::store::Change;
 use crate::time::{Day, HOUR_MS};
 use serde::{Deserialize, Serialize};
@@ -136,7 +136,7 @@ pub(super) fn ask(cx: &Context, _: &Request, new: NewSwap) -> Result<Entry> {
     let takes =
         new.takes.map(|id| option.shifts.iter().copied().find(|shift| shift.id == id).ok_or_else(impossible)).transpose()?;
     let swap = Swap { week: new.week, colleague: option.colleague, gives: slot(&shift), takes };
-    if schedule::new_breaches(&week, &swapped(&week, &shift.person, &swap)?).iter().any(is_impossible) {
+    if schedule::new_breaches(&week, &swapped(&week, &shift.person, &swap)?)?.iter().any(is_impossible) {
         return Err(impossible());
     }
     let mut open = requests::of_caller(cx)?;
@@ -149,7 +149,7 @@ pub(super) fn ask(cx: &Context, _: &Request, new: NewSwap) -> Result<Entry> {
 
 /// A breach that no approver can accept.
 fn is_impossible(breach: &Breach) -> bool {
-    matches!(breach.rule, Rule::Overlap | Rule::Leave)
+    matches!(breach.rule, "overlap" | "leave")
 }
 
 /// The week after the swap.
@@ -176,7 +176,7 @@ pub(super) fn published_week(cx: &Context, swap: &Swap) -> Result<Schedule> {
 pub(super) fn carry_out(cx: &Context, person: &PersonId, swap: &Swap, accepts_breaches: bool) -> Result<Vec<Change>> {
     let before = published_week(cx, swap)?;
     let after = swapped(&before, person, swap)?;
-    match schedule::new_breaches(&before, &after).into_iter().find(|breach| is_impossible(breach) || !accepts_breaches) {
+    match schedule::new_breaches(&before, &after)?.into_iter().find(|breach| is_impossible(breach) || !accepts_breaches) {
         Some(breach) => Err(Error::refused(breach.text)),
         None => schedule::amend(cx, &before, &after),
     }

@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::error::{Error, Result, Text, text};
 use crate::operation::{File, Request};
 use crate::schedule::{self, Evaluation, Member, Schedule, Scope, Service, Shift};
-use crate::time::{self, Day, HOUR_MS, MINUTE_MS, local};
+use crate::time::{Day, HOUR_MS, MINUTE_MS, local};
 use jiff::tz::TimeZone;
 use std::collections::BTreeMap;
 use tidegate_exchange::internal::workbook::{self, Cell, Chart, GridRow, Sheet};
@@ -17,15 +17,18 @@ pub(super) fn download(cx: &Context, request: &Request) -> Result<File> {
         None | Some("published") => schedule::published(cx, day)?
             .ok_or_else(|| Error::not_found(text!("This week is not published.", "该周的班表尚未发布。")))?,
         Some(_) => {
-            return Err(Error::parameter("version", text!("Write published, or leave it out.", "请填写 published，或省略此参数。")));
+            return Err(Error::parameter(
+                "version",
+                text!("Write published, or leave it out.", "请填写 published，或省略此参数。"),
+            ));
         }
     };
     let evaluation = schedule::evaluate(&week, &Scope::week(&week), &cx.crew())?;
     let mut shifts = week.worked();
     shifts.retain(|shift| shift.start_ms >= week.start_ms());
     shifts.sort_by_key(|shift| shift.start_ms);
-    let book = Book { cx, zone: time::zone("", &week.zone)?, week: &week, shifts };
-    let sheets = [book.grid(), book.shifts(), book.breaks(), book.coverage(&evaluation), book.summary(&evaluation)];
+    let book = Book { cx, zone: week.time_zone(), week: &week, shifts };
+    let sheets = [book.grid(), book.shifts(), book.breaks(), book.coverage(&evaluation), book.summary(&evaluation)?];
     Ok(File::xlsx(format!("schedule-{day}.xlsx"), workbook::write(&sheets).map_err(Error::internal)?))
 }
 
@@ -142,7 +145,7 @@ impl Book<'_> {
         }
     }
 
-    fn summary(&self, evaluation: &Evaluation) -> Sheet {
+    fn summary(&self, evaluation: &Evaluation) -> Result<Sheet> {
         let row = |label: Cell, hours: Cell, service: &Service| [label, hours].into_iter().chain(service_cells(service)).collect();
         let days = evaluation.days.iter().map(|one| {
             let hours = paid_hours(self.shifts.iter().filter(|shift| Day::of(shift.start_ms, &self.zone) == one.day));
@@ -160,8 +163,8 @@ impl Book<'_> {
                 "服务指标为 {runs} 次仿真的平均值，服务水平目标为 {target:.0}%。"
             ),
         ];
-        let breaches = schedule::breaches(self.week).into_iter().map(|breach| breach.text);
+        let breaches = schedule::breaches(self.week)?.into_iter().map(|breach| breach.text);
         sheet.title = lines.into_iter().chain(breaches).map(|line| self.cx.say(line)).chain([String::new()]).collect();
-        sheet
+        Ok(sheet)
     }
 }
