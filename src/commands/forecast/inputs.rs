@@ -4,105 +4,19 @@ use crate::cli::IntervalFile;
 use crate::commands::readers;
 use crate::failure::Failure;
 use crate::say::Lang;
-use std::collections::{BTreeMap, BTreeSet};
-use std::ops::RangeInclusive;
+use std::collections::BTreeMap;
 use std::path::Path;
 use tidegate_exchange::problem::Problem;
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::forecast::answer::Moments;
 use tidegate_sim::forecast::core::Events;
-use tidegate_sim::forecast::holidays::Calendar;
-use tidegate_sim::forecast::series::Series;
-use tidegate_sim::internal::{hours_changed, leave_out_empty_days, lone_days, one_off_openings};
+use tidegate_workforce::internal::forecast::{EVENT_COLUMNS, events_of};
+
+pub use tidegate_workforce::internal::forecast::{add_holidays, irregular_days};
 
 /// Reads a table of special days, written the same way as the history.
 pub fn read_events(path: &Path, like: &IntervalFile, lang: Lang) -> Result<Events, Failure> {
-    const DATE: &[&str] = &["ds", "date", "day", "日期"];
-    const EVENT: &[&str] = &["event", "name", "holiday", "事件", "活动", "节日", "名称"];
-    readers::table(path, &like.table.for_another_file(), &[DATE, EVENT], lang, |table| {
-        let (date, event) = (table.require(DATE)?, table.require(EVENT)?);
-        let mut events = Events::new();
-        while let Some(row) = table.next_row()? {
-            let day = row.date(date)?.and_then(|day| DayNumber::of_date(&day.to_string()));
-            let day = day.ok_or_else(|| row.fault(date, Problem::Missing))?;
-            let name = row.text(event)?.ok_or_else(|| row.fault(event, Problem::Missing))?;
-            if events.insert(day, name.to_owned()).is_some() {
-                return Err(row.fault(date, Problem::Overlap).into());
-            }
-        }
-        Ok(events)
-    })
-}
-
-/// Adds a country's holidays to the events, and returns what had to be assumed.
-pub fn add_holidays<'a>(
-    calendar: Option<Calendar>,
-    events: &mut Events,
-    history: impl Iterator<Item = &'a Series>,
-    ahead: RangeInclusive<DayNumber>,
-    lang: Lang,
-) -> Vec<String> {
-    let Some(calendar) = calendar else { return Vec::new() };
-    let assumed = calendar.add_to(events, &history.flat_map(|series| series.days.keys().copied()).collect(), ahead);
-    let unseen = Vec::from_iter(assumed.unseen).join(", ");
-    let years = assumed.incomplete_years.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-    let notes = match lang {
-        Lang::En => [
-            format!("These holidays are not in the history, and are forecast like a Sunday: {unseen}."),
-            format!("The days off and make-up days of {years} are not known in full; add them with --events."),
-        ],
-        Lang::Zh => [
-            format!("以下节假日未在历史数据中出现，按周日预测：{unseen}。"),
-            format!("{years} 年的放假和调休安排不完整；请用 --events 补充。"),
-        ],
-    };
-    notes.into_iter().zip([unseen, years]).filter(|(_, list)| !list.is_empty()).map(|(note, _)| note).collect()
-}
-
-/// Leaves out the empty days of open weekdays before `first`, and names them and whatever else breaks the weekly pattern.
-pub fn irregular_days<'a>(
-    history: impl Iterator<Item = &'a mut Series>,
-    events: &Events,
-    first: DayNumber,
-    has_seasons: bool,
-    lang: Lang,
-) -> Vec<String> {
-    let mut found: [BTreeSet<DayNumber>; 4] = Default::default();
-    for series in history {
-        found[0].extend(leave_out_empty_days(series, events, first, has_seasons));
-        found[1].extend(one_off_openings(series, events, first).into_keys());
-        found[2].extend(lone_days(series, events, first));
-        found[3].extend(hours_changed(series, events, first));
-    }
-    let [empty, one_off, lone, changed] = found.each_ref().map(latest_dates);
-    let notes = match lang {
-        Lang::En => [
-            format!(
-                "Days without contacts on a weekday that is usually open are taken as closures or gaps in the export, and left out: {empty}. List those that will recur in --events."
-            ),
-            format!("Contacts outside the usual opening hours are taken as one-offs, and left out: {one_off}."),
-            format!(
-                "Only one day of its weekday had contacts: {lone}. The forecast for that weekday rests on it; if it was a one-off, remove its rows."
-            ),
-            format!(
-                "The opening hours changed on {changed}. The forecast still mixes the old hours with the new: it is too low in added hours, and too high in others. Once the new hours have two weeks of history, give only those rows."
-            ),
-        ],
-        Lang::Zh => [
-            format!("以下日期通常营业却没有来量，视为临时停业或导出缺失，不予计入：{empty}。会再次出现的日期请列入 --events。"),
-            format!("以下日期在通常营业时间之外的来量视为偶发，不予计入：{one_off}。"),
-            format!("同一星期几中只有这一天有来量：{lone}。该星期几的预测以它为依据；若属偶发，请删除这一天的行。"),
-            format!(
-                "营业时间自 {changed} 起有变化。预测仍混合了新旧营业时间：新增时段偏低，其他时段偏高。新营业时间满两周后，请只提供这些行。"
-            ),
-        ],
-    };
-    notes.into_iter().zip(found).filter(|(_, days)| !days.is_empty()).map(|(note, _)| note).collect()
-}
-
-fn latest_dates(days: &BTreeSet<DayNumber>) -> String {
-    let dates = days.iter().skip(days.len().saturating_sub(8)).map(|day| day.date()).collect::<Vec<_>>().join(", ");
-    if days.len() > 8 { format!("…, {dates}") } else { dates }
+    readers::table(path, &like.table.for_another_file(), &EVENT_COLUMNS, lang, events_of)
 }
 
 /// Reads another engine's points, sample paths or quantiles, by queue.

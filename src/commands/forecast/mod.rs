@@ -20,27 +20,21 @@ use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use clap::Args;
 use history::{Channels, Queues};
-use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
+use serde_json::json;
+use std::collections::BTreeMap;
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 use tidegate_exchange::moment::Zone;
 use tidegate_sim::calibrate::{At, DayNumber};
-use tidegate_sim::forecast::accuracy::{Accuracy, QUANTILES};
 use tidegate_sim::forecast::ahead::{Ahead, AheadError, Question};
 use tidegate_sim::forecast::aht::AhtModel;
 use tidegate_sim::forecast::answer::Moments;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;
-use tidegate_sim::forecast::rolling::{Compared, Rolling};
 use tidegate_sim::forecast::series::{MAX_DAYS, Series, SeriesError, write_paths, written};
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::scenario::Scenario;
-
-/// Sample paths that quantiles are judged by.
-const JUDGED_PATHS: usize = 200;
-/// Days without which there is neither a fit nor a week before.
-const LEAST_DAYS: usize = 14;
+use tidegate_workforce::internal::forecast::{Forecasted, Judged, Volumes, forecast_csv, judged};
 
 const FROM_HELP: &str = "Input dialect: generic, genesys, calabrio, iex, connect, connect-history or forecast; detected from the \
     first row by default. With --at: the first day, such as 2026-09-01, or an RFC 3339 time";
@@ -127,22 +121,6 @@ pub fn date(text: &str) -> Result<DayNumber, String> {
     DayNumber::of_date(text).ok_or_else(|| "write a date as 2026-11-09".into())
 }
 
-/// One queue's forecast.
-struct Forecasted<'a> {
-    series: &'a Series,
-    ahead: Ahead,
-    /// `None` if the history has no handle times.
-    aht: Option<AhtModel>,
-    judged: Option<Judged>,
-}
-
-/// The backtest of one queue.
-struct Judged {
-    compared: Compared,
-    four_week_mean: Accuracy,
-    from: DayNumber,
-}
-
 pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     let (history, channels, input) = series(args, lang)?;
     let (mut series, handled): (Vec<_>, Vec<_>) = history.into_iter().unzip();
@@ -171,14 +149,17 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
         let answer = answer.get(&series.id);
         let ahead = ahead(args, series, &events, answer, (first, days), &streams, lang)?;
         let aht = AhtModel::fit(handled, series.step_s, DayNumber(ahead.paths.days[0].0 + i64::from(args.today)));
-        forecasts.push(Forecasted { series, judged: judged(args, series, &events, answer, &streams), ahead, aht });
+        let is_known = |day: DayNumber| {
+            args.begin.is_none_or(|begin| day < begin) && !(args.today && series.days.keys().next_back() == Some(&day))
+        };
+        forecasts.push(Forecasted { series, judged: judged(series, is_known, args.judge, &events, answer, &streams), ahead, aht });
         hint(series, &forecasts[forecasts.len() - 1].ahead, args.sparse, lang);
     }
     if let Some(path) = &args.paths {
         sample_days(path, &forecasts)?;
     }
     if let (None, Some(path)) = (&args.scenario, &args.output) {
-        write_intervals(path, args, &forecasts, &channels, lang)?;
+        write_intervals(path, args, &forecasts, &channels, first, lang)?;
     }
     if let (Some(from), Some(to), Some(scenario)) = (&args.scenario, &args.output, &mut scenario) {
         put(from, scenario.base_mut(), &forecasts, args.keep_aht, lang)?;
@@ -282,28 +263,6 @@ fn ahead(
     })
 }
 
-/// How good the forecast would have been on the weeks held out, or on the days that another engine answered.
-fn judged(args: &Forecast, series: &Series, events: &Events, answer: Option<&Moments>, streams: &Streams) -> Option<Judged> {
-    let mut known = series.clone();
-    let last = *known.days.keys().next_back()?;
-    // A day that is not over says little of a day.
-    known.days.retain(|day, _| args.begin.is_none_or(|begin| *day < begin) && !(args.today && *day == last));
-    let (first, last) = (known.days.keys().next()?.0, known.days.keys().next_back()?.0);
-    let answered = |answer: &Moments| {
-        let days = answer.keys().map(|at| at.day().0).filter(|day| (first..=last).contains(day));
-        Some((days.clone().min()?, days.max()?))
-    };
-    // What is left of an answer's days is judged at once: the engine knew nothing of them either.
-    let (from, step, answer) = match answer.and_then(answered) {
-        Some((from, until)) => (from, (until - from + 1) as usize, answer),
-        None => (last + 1 - 7 * i64::from(args.judge), 7, None),
-    };
-    let history = usize::try_from(from - first).ok().filter(|days| *days >= LEAST_DAYS && from <= last)?;
-    let rolling = Rolling { history, step, ahead: step, paths: JUDGED_PATHS };
-    let (compared, four_week_mean) = rolling.with_four_week_mean(&known, events, streams, answer)?;
-    Some(Judged { compared, four_week_mean, from: DayNumber(from) })
-}
-
 /// Says where missing rows may mean something else than they were taken for.
 fn hint(series: &Series, ahead: &Ahead, sparse: bool, lang: Lang) {
     let closed = |day: &DayNumber| ahead.model.weekday[day.weekday()] == 0.0;
@@ -325,6 +284,7 @@ fn write_intervals(
     args: &Forecast,
     forecasts: &[Forecasted<'_>],
     channels: &Channels,
+    first: DayNumber,
     lang: Lang,
 ) -> Result<(), Failure> {
     let refuse = |english, chinese| Err(Failure::Input(anyhow!("{}: {}", path.display(), lang.say(english, chinese))));
@@ -339,25 +299,8 @@ fn write_intervals(
     }
     let beside = Beside::new(path)?;
     let failed = || format!("{} cannot be written", path.display());
-    let mut to = csv::Writer::from_writer(beside.create()?);
-    let header = ["queue", "interval_start", "interval_s", "offered", "aht_s", "day_cv", "interval_cv", "channel"];
-    let columns = header.len() - usize::from(channels.is_empty());
-    to.write_record(&header[..columns]).with_context(failed)?;
-    for forecast @ Forecasted { series, ahead, .. } in forecasts {
-        let queue = tidegate_sim::spreadsheet::guarded(&series.id).into_owned();
-        let channel = tidegate_sim::spreadsheet::guarded(channels.get(&series.id).map_or("", String::as_str)).into_owned();
-        let [day_cv, interval_cv] = [ahead.model.day_variance, ahead.model.interval_variance].map(|of| format!("{:.4}", of.sqrt()));
-        for (day, expected) in ahead.expected.iter().enumerate() {
-            for (at, contacts) in expected.iter().enumerate() {
-                let aht_s = forecast.aht_s(day, at).map_or_else(String::new, |aht_s| format!("{aht_s:.1}"));
-                let start = written(series.at(ahead.paths.days[day], at));
-                let (step_s, contacts) = (series.step_s.to_string(), format!("{contacts:.2}"));
-                let record = [&queue, &start, &step_s, &contacts, &aht_s, &day_cv, &interval_cv, &channel];
-                to.write_record(&record[..columns]).with_context(failed)?;
-            }
-        }
-    }
-    to.flush().with_context(failed)?;
+    let queues: Vec<Volumes> = forecasts.iter().map(|forecast| Volumes::of(forecast, channels)).collect();
+    forecast_csv(&queues, first, beside.create()?).with_context(failed)?;
     beside.take_place()
 }
 
@@ -463,59 +406,6 @@ fn move_plan(scenario: &mut Scenario, first: DayNumber, zone: Option<&Zone>, lan
 
 fn listed(names: impl Iterator<Item = impl std::fmt::Display>) -> String {
     names.map(|name| name.to_string()).collect::<Vec<_>>().join(", ")
-}
-
-impl Forecasted<'_> {
-    /// The AHT in seconds of one interval of a day ahead.
-    fn aht_s(&self, day: usize, interval: usize) -> Option<f64> {
-        let after_s = (self.series.first + interval) as u64 * u64::from(self.series.step_s);
-        self.aht.as_ref().map(|aht| aht.at(self.ahead.paths.days[day], after_s))
-    }
-
-    /// The AHT in seconds of a day's contacts.
-    fn day_aht_s(&self, day: usize) -> Option<f64> {
-        let expected = &self.ahead.expected[day];
-        let seconds: Option<f64> = expected.iter().enumerate().map(|(at, contacts)| Some(contacts * self.aht_s(day, at)?)).sum();
-        seconds.map(|seconds| seconds / expected.iter().sum::<f64>()).filter(|aht_s| aht_s.is_finite())
-    }
-
-    /// The events of the days ahead that the history has never seen. They are forecast as ordinary days.
-    fn unseen_events<'e>(&self, events: &'e Events) -> BTreeSet<&'e str> {
-        let open = self.ahead.paths.days.iter().filter(|day| self.ahead.model.weekday[day.weekday()] > 0.0);
-        let ahead = open.filter_map(|day| events.get(day));
-        ahead.filter(|name| !self.ahead.model.events.contains_key(*name)).map(String::as_str).collect()
-    }
-
-    fn json(&self, events: &Events) -> Value {
-        let Self { series, ahead, judged, .. } = self;
-        let model = &ahead.model;
-        let quantiles =
-            |of: &[f64; 5]| -> Value { QUANTILES.iter().zip(of).map(|(share, value)| (named(*share), json!(value))).collect() };
-        let interval = |day: usize, at: usize| {
-            let begins = written(series.at(ahead.paths.days[day], at));
-            json!({ "ds": begins, "expected": ahead.expected[day][at], "aht_s": self.aht_s(day, at), "quantiles": quantiles(&ahead.quantiles[day][at]) })
-        };
-        let day = |day: usize| {
-            let (expected, of_day) = ahead.day(day);
-            let intervals: Vec<Value> = (0..ahead.expected[day].len()).map(|at| interval(day, at)).collect();
-            json!({ "date": ahead.paths.days[day].date(), "expected": expected, "aht_s": self.day_aht_s(day), "quantiles": quantiles(&of_day), "intervals": intervals })
-        };
-        json!({
-            "unique_id": series.id,
-            "interval_s": series.step_s,
-            "history": { "from": series.days.keys().next().map(|day| day.date()), "until": series.days.keys().next_back().map(|day| day.date()), "days": series.days.len() },
-            "model": { "level": model.level, "weekday": model.weekday, "events": model.events, "day_variance": model.day_variance, "interval_variance": model.interval_variance },
-            "judged": judged.as_ref().map(|Judged { compared: of, four_week_mean, from }| json!({ "from": from.date(), "origins": of.origins, "forecast": of.model, "naive": of.naive, "four_week_mean": four_week_mean, "answer": of.answer })),
-            "unseen_events": self.unseen_events(events),
-            "answered": ahead.answered,
-            "days": (0..ahead.expected.len()).map(day).collect::<Vec<_>>(),
-        })
-    }
-}
-
-/// A quantile's name, as engines write it: q05.
-fn named(share: f64) -> String {
-    format!("q{:02.0}", share * 100.0)
 }
 
 /// The first moment of a day that history does not know yet.

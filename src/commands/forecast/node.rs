@@ -4,7 +4,7 @@
 
 use super::Forecast;
 use crate::cli::reading::Origin;
-use crate::commands::history::{Client, Period, log_time, universal};
+use crate::commands::history::{Client, Period, universal};
 use crate::commands::intervals::told;
 use crate::failure::Failure;
 use crate::say::Lang;
@@ -19,6 +19,7 @@ use tidegate_exchange::table::{Options, Source};
 use tidegate_history::{Interval, boundaries};
 use tidegate_model::{TenantId, Timestamp};
 use tidegate_sim::forecast::series::Series;
+use tidegate_workforce::internal::forecast::{Counts, interval_file};
 
 const INTERVAL_MINUTES: u32 = 30;
 const DAY_MINUTES: u32 = 1_440;
@@ -43,11 +44,11 @@ struct Row {
     aht_s: Option<f64>,
 }
 
-/// The intervals of the range, each with its end, and each queue's rows by their start.
+/// The intervals of the range, each with its end, and each queue's rows by their start, in milliseconds.
 #[derive(Default)]
 struct Volumes {
-    intervals: Vec<(Timestamp, Timestamp)>,
-    queues: BTreeMap<String, BTreeMap<Timestamp, Row>>,
+    intervals: Vec<(i64, i64)>,
+    queues: BTreeMap<String, BTreeMap<i64, Counts>>,
 }
 
 pub fn read(client: &Client, args: &Forecast, lang: Lang) -> Result<Vec<(Series, Handled)>, Failure> {
@@ -57,7 +58,7 @@ pub fn read(client: &Client, args: &Forecast, lang: Lang) -> Result<Vec<(Series,
     if volumes.queues.is_empty() {
         return Err(Failure::Input(anyhow!("{}: no contact asked for an agent in this range; check --from and --to", client.at)));
     }
-    let file = interval_file(&volumes, &period).context("the intervals cannot be written")?;
+    let file = interval_file(&volumes.intervals, &volumes.queues, &period.zone).context("the intervals cannot be written")?;
     let (mut source, mut history) = (Source::new(Cursor::new(file), &client.at), History::default());
     let reading = Reading { zone: args.read.zone.clone(), ..Reading::default() };
     let read = tidegate_exchange::intervals::read(&mut source, &reading, &Options::default(), &mut history);
@@ -82,16 +83,19 @@ fn volumes(client: &Client, period: &Period, minutes: u32, today: bool) -> Resul
     for (start, end) in pieces.take_while(|(start, _)| *start < to) {
         let starts = boundaries(start, end, Some(interval), &period.zone).map_err(|error| anyhow!("{error}"))?;
         let whole = starts.windows(2).map(|pair| (pair[0], pair[1])).filter(|(start, end)| from <= *start && *end <= to);
-        volumes.intervals.extend(whole);
+        volumes.intervals.extend(whole.map(|(start, end)| (universal(start).as_millisecond(), universal(end).as_millisecond())));
         let mut query = Period { from: Some(start), to: Some(end), ..period.clone() }.report_query()?;
         query.push(("interval", Some(name.to_owned())));
         let report: Report = client.get(tenant, "reports/queues", &query)?;
         client.note_current(report.current);
         for mut row in report.rows {
-            let start = log_time(row.start.parse().context("the answer is not that of a Tidegate node")?);
+            let start = row.start.parse::<jiff::Timestamp>().context("the answer is not that of a Tidegate node")?.as_millisecond();
             let is_wanted = row.offered + row.open > 0 && volumes.intervals.binary_search_by_key(&start, |(at, _)| *at).is_ok();
             if let Some(queue) = row.queue.take().filter(|_| is_wanted) {
-                volumes.queues.entry(queue).or_default().insert(start, row);
+                // An open contact that has a queue has asked for an agent too.
+                let (offered, handled) = (row.offered + row.open, row.handled.min(row.offered));
+                let counts = Counts { offered, handled, handle_s: row.aht_s.map(|aht_s| aht_s * handled as f64) };
+                volumes.queues.entry(queue).or_default().insert(start, counts);
             }
         }
     }
@@ -110,23 +114,4 @@ fn first_day(client: &Client, tenant: TenantId, period: &Period, from: Timestamp
         }
     }
     Ok(low)
-}
-
-/// Each queue has a row for every interval from the day of its first contact.
-fn interval_file(volumes: &Volumes, period: &Period) -> anyhow::Result<Vec<u8>> {
-    let mut file = csv::Writer::from_writer(Vec::new());
-    file.write_record(["queue", "interval_start", "interval_s", "offered", "handled", "handle_s"])?;
-    for (queue, rows) in &volumes.queues {
-        let first = rows.keys().next().map(|at| period.midnight(period.date(*at), 0)).unwrap_or_default();
-        for (start, end) in volumes.intervals.iter().filter(|(start, _)| *start >= first) {
-            let row = rows.get(start);
-            // An open contact that has a queue has asked for an agent too.
-            let (offered, handled) = row.map_or((0, 0), |row| (row.offered + row.open, row.handled.min(row.offered)));
-            let handle_s = row.and_then(|row| row.aht_s).map_or_else(String::new, |aht_s| format!("{:.3}", aht_s * handled as f64));
-            let text = universal(*start).to_zoned(period.zone.clone()).strftime("%Y-%m-%dT%H:%M:%S%:z").to_string();
-            let [length_s, offered, handled] = [end.since(*start).0 / 1_000, offered, handled].map(|number| number.to_string());
-            file.write_record([queue, &text, &length_s, &offered, &handled, &handle_s])?;
-        }
-    }
-    Ok(file.into_inner().map_err(csv::IntoInnerError::into_error)?)
 }

@@ -2,12 +2,11 @@
 //!
 //! What the reader understood and the mistakes that it found go to stderr.
 
-mod input;
 mod progress;
 mod refusal;
 
-pub use input::Input;
 pub use progress::Readers;
+pub use tidegate_workforce::internal::forecast::Input;
 
 use super::intervals::told;
 use crate::cli::reading::{AgentStates, CallLog, IntervalFile, RecordFormat, TableFile};
@@ -27,9 +26,7 @@ use tidegate_exchange::{Kind, calls, intervals, roster, states};
 use tidegate_plan::exchange::ROSTER_BYTES_MAX;
 use tidegate_sim::calibrate::machines::Watch;
 use tidegate_sim::calibrate::read::{self, Limits, ReadReport};
-
-/// With more invalid rows than this, a result would describe only a part of a call log.
-const INVALID_SHARE_MAX: f64 = 0.02;
+use tidegate_workforce::internal::forecast::{INVALID_SHARE_MAX, kind_of};
 
 /// Opens a file. A pipe is copied first, because a table is read from its beginning more than once.
 fn opened(path: &Path) -> Result<File, Failure> {
@@ -64,13 +61,8 @@ pub fn kind(path: &Path, file: &IntervalFile, lang: Lang) -> Result<Kind, Failur
     }
     let mut options = file.for_workload(false);
     options.wall_clock = true;
-    // These name values of a call log, not columns.
-    options.map.retain(|(name, _)| !["served", "left", "high"].contains(&name.as_str()));
-    if options.map.len() < file.map.len() || options.map.iter().any(|(name, _)| name == "outcome") {
-        return Ok(Kind::Calls);
-    }
     let mut source = source(path)?;
-    tidegate_exchange::kind(&mut source, &options).map_err(|error| refused(error, &mut source, &file.reading(), &options, lang))
+    kind_of(&mut source, &options).map_err(|error| refused(error, &mut source, &file.reading(), &options, lang))
 }
 
 /// Reads one interval file into `sink`; the caller reports its bad rows.

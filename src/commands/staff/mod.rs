@@ -1,11 +1,11 @@
 //! `tidegate staff`: a forecast or a call log in, agents by interval out.
 //!
-//! This module has the arguments and reads the input. `table` holds the result as rows of cells, which `files` and `page` write.
+//! This module has the arguments and reads the input. A [`View`] holds the result as cells, which `files` and `page` write.
 
 pub(super) mod files;
 mod page;
-mod table;
 
+use super::columns::aligned;
 use super::crew::Threads;
 use super::readers::Input;
 use super::{heard, print_json, readers};
@@ -19,15 +19,17 @@ use files::Format;
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::PathBuf;
-use table::View;
+use tidegate_exchange::Kind;
 use tidegate_exchange::intervals::UNDATED;
-use tidegate_exchange::row::{IntervalRow, Label, series_names};
-use tidegate_exchange::{Channel, Kind};
+use tidegate_exchange::row::IntervalRow;
 use tidegate_plan::OpeningHours;
 use tidegate_plan::staff::{self, Deferred, Interval, Method, Options, StaffError, Staffed};
 use tidegate_sim::calibrate::{Calibration, DayNumber, Tally, calibrate};
 use tidegate_sim::erlang::units::Goal;
 use tidegate_sim::kernel::Streams;
+use tidegate_workforce::internal::forecast::{self as shared, View, staff_intervals, staff_refusal};
+
+pub(super) use tidegate_workforce::internal::forecast::channel_of;
 
 /// `tidegate staff`.
 #[derive(Debug, Args)]
@@ -185,9 +187,9 @@ pub fn run(args: &Staff, lang: Lang) -> Result<(), Failure> {
     let mut staffed = staffed.map_err(|error| refused(error, lang))?;
     check_backlog_days(args, &staffed, lang)?;
     drop_invented_dates(&mut staffed);
-    let view = View::new(&staffed, &input, notes, lang);
+    let view = View::new(&staffed, &input, notes, lang.into());
     for (path, format) in &outputs {
-        files::write(path, *format, &view)?;
+        files::write(path, *format, &view, lang)?;
     }
     if outputs.iter().any(|(path, _)| path.as_os_str() == "-") {
         input.lines(lang).iter().chain(&view.notes).for_each(|note| eprintln!("{note}"));
@@ -195,7 +197,7 @@ pub fn run(args: &Staff, lang: Lang) -> Result<(), Failure> {
     } else if args.json {
         print_json(&view.json().context("the result cannot be written as JSON")?)
     } else {
-        heard(std::io::stdout().write_all(view.text(args.output.is_empty()).as_bytes()))
+        heard(std::io::stdout().write_all(text(&view, args.output.is_empty()).as_bytes()))
     }
 }
 
@@ -295,59 +297,12 @@ fn intervals(args: &Staff, lang: Lang) -> Result<(Vec<Interval>, Input), Failure
         )));
     }
     rows.retain(|row| args.queue.is_empty() || args.queue.iter().any(|name| name == row.queue()));
-    let channels: BTreeSet<Channel> = rows.iter().filter_map(|row| channel_of(row.queue(), row.label(Label::Channel))).collect();
-    let is_concurrent = args.concurrency.is_some_and(|chats| chats > 1) || args.slow_down.len() > 1;
-    if channels.contains(&Channel::Voice) && (is_concurrent || args.deferred) {
-        return Err(calls_cannot_wait(lang));
-    }
-    if channels.iter().any(|channel| *channel != Channel::Voice) && !is_concurrent && !args.deferred {
-        input.assume(
-            "chats and e-mail are handled like calls; see --concurrency and --deferred".into(),
-            "在线会话和邮件按电话的方式处理；见 --concurrency 和 --deferred".into(),
-        );
-    }
-    note_twelve_hour_clock(rows.iter().map(|row| row.start.local_s()), &mut input);
-    let name = series_names(&rows);
-    // Without a zone or an offset, times are those of a wall clock.
-    let has_offsets = args.read.zone.is_some() || rows.iter().any(|row| row.start.offset_s != 0);
-    let interval = |row: &IntervalRow| {
-        let Some(offered) = row.demand() else {
-            let missing = lang.say("the volume is missing; write 0 if there are no contacts", "缺少来量；没有会话时请填 0");
-            return Err(Failure::Input(anyhow!("{} {}: {missing}", row.queue(), row.start)));
-        };
-        let worked = row.handle().zip(row.worked_on()).filter(|(_, contacts)| contacts.as_f64() > 0.0);
-        let aht_s = worked.map(|(seconds, contacts)| seconds.as_f64() / contacts.as_f64());
-        let mut interval = Interval::new(row.start.utc_s, row.interval_s, offered.as_f64(), aht_s);
-        interval.queue = name(row);
-        interval.utc_offset_s = has_offsets.then_some(row.start.offset_s);
-        interval.shrinkage = row.shrinkage();
-        [interval.day_cv, interval.interval_cv] = row.variation().map(Option::unwrap_or_default);
-        Ok(interval)
-    };
-    Ok((rows.iter().map(interval).collect::<Result<_, _>>()?, input))
-}
-
-/// The kind of channel by its column, or else by a name such as `sales/voice`.
-pub(super) fn channel_of(queue: &str, channel: &str) -> Option<Channel> {
-    Channel::of(channel).or_else(|| Channel::of(queue.rsplit_once('/').filter(|_| channel.is_empty())?.1))
+    let intervals = staff_intervals(&rows, &options(args), args.read.zone.is_some(), &mut input, lang.into());
+    Ok((intervals.map_err(|refusal| Failure::Input(anyhow!(refusal)))?, input))
 }
 
 pub(super) fn calls_cannot_wait(lang: Lang) -> Failure {
-    Failure::Input(anyhow!(lang.say(
-        "the file has calls, which can neither overlap nor wait; choose the other channel's rows with --where",
-        "文件中含有电话，而电话既不能并发也不能延后；请用 --where 筛选其他渠道的行"
-    )))
-}
-
-/// Warns if intervals start at 12 and at 1, never after 12, and not in some of the hours between.
-pub(super) fn note_twelve_hour_clock(local_starts_s: impl Iterator<Item = i64>, input: &mut Input) {
-    let hours: BTreeSet<i64> = local_starts_s.map(|start_s| start_s.rem_euclid(86_400) / 3_600).collect();
-    if hours.first() == Some(&1) && hours.last() == Some(&12) && hours.len() < 12 {
-        input.assume(
-            "times are on a 24-hour clock, so 1:00 is at night; if it is after noon, write 13:00 or 1:00 PM".into(),
-            "时间按 24 小时制读取，1:00 是凌晨；若指下午，请写成 13:00 或 1:00 PM".into(),
-        );
-    }
+    Failure::Input(anyhow!(shared::calls_cannot_wait(lang.into())))
 }
 
 /// Refuses to clear a backlog in fewer days than were asked for.
@@ -377,30 +332,19 @@ fn drop_invented_dates(staffed: &mut Staffed) {
     }
 }
 
-/// The library's error, with the flag that solves it.
 fn refused(error: StaffError, lang: Lang) -> Failure {
-    let (flag, chinese) = match &error {
-        StaffError::Cancelled => return Failure::check(lang.say("interrupted; nothing was written", "已中断；没有写入任何文件")),
-        StaffError::NoHandleTime { queue } => (
-            " (--aht, or --map aht=COLUMN if the file has a row for each interval)",
-            format!("技能组“{queue}”有来量但没有处理时长；请添加 AHT 列，或统一指定"),
-        ),
-        StaffError::NoPatience => (" (--patience)", "Erlang A 需要客户放弃前的平均等待时长".into()),
-        StaffError::NobodyAbandons => (" (--patience)", "放弃率目标需要客户放弃前的平均等待时长".into()),
-        StaffError::NotDeferred => {
-            (" (--deferred)", "可延后处理的工作按服务水平仿真，不适用耐心、并发或其他目标；请去掉这些选项".into())
-        }
-        StaffError::NoOpeningHours => (" (--open)", "来量是每日总量；请给出营业时间".into()),
-        StaffError::NeverOpen { queue } => (" (--open)", format!("技能组“{queue}”的所有日期都不营业；请更正营业时间")),
-        StaffError::NotSimulated => (" (--no-simulation)", "simulated 方法需要仿真；请开启仿真，或选择 Erlang 方法".into()),
-        StaffError::TooManyContacts { contacts, replications } => (
-            " (--reps, --no-simulation)",
-            format!("{contacts:.0} 个会话重复 {replications} 次，仿真量过大；请减少次数、缩短时间范围或关闭仿真"),
-        ),
-        StaffError::Overlap { interval } => ("", format!("{interval} 与前一个时段重叠；每个技能组的每个时段只能有一行")),
-        StaffError::NoContacts => ("", "所有时段都没有来量；请检查来量列".into()),
-        StaffError::TooManyIntervals => ("", format!("时段超过 {} 个；请缩短时间范围或减少技能组", staff::INTERVALS_MAX)),
-        _ => return Failure::Input(error.into()),
-    };
-    Failure::Input(if lang == Lang::Zh { anyhow!("{chinese}{flag}") } else { anyhow!("{error}{flag}") })
+    if error == StaffError::Cancelled {
+        return Failure::check(lang.say("interrupted; nothing was written", "已中断；没有写入任何文件"));
+    }
+    Failure::Input(match staff_refusal(&error, lang.into()) {
+        Some((problem, flag)) => anyhow!("{problem}{flag}"),
+        None => error.into(),
+    })
+}
+
+/// For the terminal. The totals come last, where they stay in view.
+fn text(view: &View<'_>, with_intervals: bool) -> String {
+    let labels = 1 + usize::from(view.columns[0].is_shown);
+    let intervals = if with_intervals { aligned(&view.shown_intervals(), labels) + "\n" } else { String::new() };
+    format!("{}{intervals}{}\n{}\n", view.input.text(view.lang), aligned(&view.shown_totals(), 1), view.notes.join("\n"))
 }

@@ -1,7 +1,7 @@
 //! A staffing result as a self-contained HTML page: totals, a chart for each queue and day, and the intervals.
 
-use super::table::{Cell, View};
 use crate::results;
+use crate::say::Lang;
 use tidegate_plan::staff::StaffedInterval;
 use tidegate_report::blocks::{Table, figure, paragraph, section};
 use tidegate_report::clock::Clock;
@@ -12,12 +12,13 @@ use tidegate_report::picture::{Day, Extreme, Line, Look};
 use tidegate_report::words::Words;
 use tidegate_sim::run::Figure;
 use tidegate_sim::scenario::ClockTime;
+use tidegate_workforce::internal::forecast::{Cell, View};
 
 /// With more days and queues than this, only the busiest have a chart.
 const CHARTS_MAX: usize = 14;
 
-pub fn html(view: &View<'_>) -> String {
-    let (lang, words) = (view.lang, Words::new(results::language(view.lang)));
+pub fn html(view: &View<'_>, lang: Lang) -> String {
+    let words = Words::new(results::language(lang));
     let title = lang.say("Staffing requirement", "人力需求");
     let [totals, days, intervals] = [lang.say("Totals", "合计"), lang.say("By day", "按天"), lang.say("By interval", "按时段")];
     let notes = view.notes.iter().map(|note| paragraph(Html::text(note)));
@@ -25,7 +26,7 @@ pub fn html(view: &View<'_>) -> String {
     let main = [
         section("input", lang.say("Input", "输入"), input),
         section("totals", totals, std::iter::once(table(view.shown_totals(), totals)).chain(notes).collect()),
-        section("days", days, charts(view, &words)),
+        section("days", days, charts(view, &words, lang)),
         section("intervals", intervals, table(view.shown_intervals(), intervals)),
     ];
     let footer = Html::text(&format!("tidegate {VERSION}"));
@@ -43,7 +44,7 @@ fn local_s(interval: &StaffedInterval) -> i64 {
     interval.start_s + i64::from(interval.utc_offset_s.unwrap_or(0))
 }
 
-fn charts(view: &View<'_>, words: &Words) -> Html {
+fn charts(view: &View<'_>, words: &Words, lang: Lang) -> Html {
     let same_day = |a: &StaffedInterval, b: &StaffedInterval| {
         (&a.queue, a.interval_s, local_s(a).div_euclid(86_400)) == (&b.queue, b.interval_s, local_s(b).div_euclid(86_400))
     };
@@ -53,14 +54,14 @@ fn charts(view: &View<'_>, words: &Words) -> Html {
         days.sort_by_key(|(_, day)| std::cmp::Reverse(day.iter().map(|of| u64::from(of.agents)).sum::<u64>()));
         days.truncate(CHARTS_MAX);
         days.sort_by_key(|(place, _)| *place);
-        html.push(paragraph(Html::text(view.lang.say("Only the busiest days are drawn.", "仅绘制最繁忙的几天。"))));
+        html.push(paragraph(Html::text(lang.say("Only the busiest days are drawn.", "仅绘制最繁忙的几天。"))));
     }
-    days.into_iter().for_each(|(_, day)| html.push(chart(view, day, words)));
+    days.into_iter().for_each(|(_, day)| html.push(chart(view, day, words, lang)));
     html
 }
 
-fn chart(view: &View<'_>, day: &[StaffedInterval], words: &Words) -> Html {
-    let (lang, first) = (view.lang, &day[0]);
+fn chart(view: &View<'_>, day: &[StaffedInterval], words: &Words, lang: Lang) -> Html {
+    let first = &day[0];
     let line = |name: &str, look, named, value: fn(&StaffedInterval) -> u32| {
         let mut values = Vec::new();
         let exactly = |agents: u32| Figure { mean: Some(agents.into()), ci95: None, n: 1 };

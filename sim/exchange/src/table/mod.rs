@@ -5,6 +5,7 @@
 //! names the option in [`Options`]; what they settle is listed in [`Understood`].
 
 pub(crate) mod cell;
+pub(crate) mod column;
 pub(crate) mod dates;
 mod filter;
 pub(crate) mod handle_parts;
@@ -77,6 +78,8 @@ pub struct Table<'a> {
     skipped: (Vec<u64>, usize),
     /// What each column is used as.
     roles: BTreeMap<usize, String>,
+    /// The first values of each column.
+    examples: Vec<Vec<String>>,
     /// By column of names: the spellings seen, and the first one of each key.
     spellings: BTreeMap<usize, (BTreeSet<String>, BTreeMap<String, String>)>,
     exclusions: Vec<Exclusion>,
@@ -146,6 +149,7 @@ impl<'a> Table<'a> {
             merged,
             skipped: (skipped.clone(), skipped.len()),
             roles: BTreeMap::new(),
+            examples: Vec::new(),
             spellings: BTreeMap::new(),
             exclusions: Vec::new(),
             unit: options.unit,
@@ -160,6 +164,7 @@ impl<'a> Table<'a> {
         table.map(options, known)?;
         table.filter(&options.filters)?;
         table.settle(known)?;
+        table.keep_examples();
         if table.ahead.is_empty() && table.excluded() > 0 {
             return Err(Fault::new(table.file(), table.place(), "--where", "", Problem::NoMatch).into());
         }
@@ -333,7 +338,7 @@ impl<'a> Table<'a> {
                 .iter()
                 .map(|(Note(en, zh), rows)| Note(format!("left out: {rows} ({en})"), format!("未使用：{rows} 行（{zh}）"))),
         );
-        Understood { notes, left_out, ..self.understood.clone() }
+        Understood { notes, left_out, columns: self.columns(), ..self.understood.clone() }
     }
 
     /// Assigns the best free column to a role. Each tier is a list of keys; a mapped column comes before all of them. Two different

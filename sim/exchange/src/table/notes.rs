@@ -30,6 +30,7 @@ pub struct Understood {
     /// The notes that change a result if they are wrong.
     pub(crate) assumed: Vec<Note>,
     pub(crate) left_out: Vec<(Note, u64)>,
+    pub(crate) columns: Vec<super::column::Column>,
 }
 
 impl Understood {

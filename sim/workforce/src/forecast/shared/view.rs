@@ -1,8 +1,7 @@
 //! A staffing result as notes and two tables, of intervals and of totals, for the terminal and for every file format.
 
-use crate::commands::columns::aligned;
-use crate::commands::readers::Input;
-use crate::say::Lang;
+use super::{Input, Say};
+use tidegate_exchange::problem::Language;
 use tidegate_exchange::table::PLAUSIBLE_HANDLE_S;
 use tidegate_plan::staff::{Method, Requirement, Staffed, StaffedInterval, Total};
 use tidegate_report::html::visible;
@@ -10,12 +9,15 @@ use tidegate_report::html::visible;
 /// A value of a table.
 #[derive(Clone, Copy, Debug)]
 pub enum Cell<'a> {
+    /// No value.
     Empty,
+    /// A name.
     Text(&'a str),
     /// An interval's start, as in the JSON.
     Start(&'a str),
     /// A number, with the decimals that people see.
     Number(f64, usize),
+    /// A share from 0 to 1.
     Share(f64),
 }
 
@@ -23,7 +25,9 @@ pub enum Cell<'a> {
 pub struct Column {
     /// Its name in CSV files, in every language.
     pub key: &'static str,
+    /// Its name for people.
     pub name: &'static str,
+    /// Its value in one interval.
     pub cell: fn(&StaffedInterval) -> Cell<'_>,
     /// Whether the terminal and the report show it; files have every column.
     pub is_shown: bool,
@@ -31,13 +35,18 @@ pub struct Column {
 
 /// See the module.
 pub struct View<'a> {
+    /// The result.
     pub staffed: &'a Staffed,
+    /// What it rests on.
     pub input: &'a Input,
+    /// Assumptions and warnings.
     pub notes: Vec<String>,
+    /// The columns of the intervals.
     pub columns: Vec<Column>,
     /// The first row names the methods, and the first cell of each row the metric.
     pub totals: Vec<Vec<Cell<'a>>>,
-    pub lang: Lang,
+    /// The language of names and notes.
+    pub lang: Language,
 }
 
 impl Cell<'_> {
@@ -68,11 +77,12 @@ fn metric<'a>(interval: &StaffedInterval, cell: Cell<'a>) -> Cell<'a> {
 
 impl<'a> View<'a> {
     /// `notes` describe the input; the assumptions and warnings follow them.
-    pub fn new(staffed: &'a Staffed, input: &'a Input, mut notes: Vec<String>, lang: Lang) -> Self {
+    pub fn new(staffed: &'a Staffed, input: &'a Input, mut notes: Vec<String>, lang: Language) -> Self {
         notes.extend(assumptions(staffed, lang));
         Self { staffed, input, notes, columns: columns(staffed, lang), totals: totals(staffed, lang), lang }
     }
 
+    /// The result for programs.
     pub fn json(&self) -> serde_json::Result<serde_json::Value> {
         serde_json::to_value(self.staffed).map(|result| self.input.added_to(result))
     }
@@ -84,19 +94,13 @@ impl<'a> View<'a> {
         std::iter::once(columns().map(|column| column.name.to_owned()).collect()).chain(rows).collect()
     }
 
+    /// The totals' cells.
     pub fn shown_totals(&self) -> Vec<Vec<String>> {
         self.totals.iter().map(|row| row.iter().map(|cell| cell.shown()).collect()).collect()
     }
-
-    /// For the terminal. The totals come last, where they stay in view.
-    pub fn text(&self, with_intervals: bool) -> String {
-        let labels = 1 + usize::from(self.columns[0].is_shown);
-        let intervals = if with_intervals { aligned(&self.shown_intervals(), labels) + "\n" } else { String::new() };
-        format!("{}{intervals}{}\n{}\n", self.input.text(self.lang), aligned(&self.shown_totals(), 1), self.notes.join("\n"))
-    }
 }
 
-fn columns(staffed: &Staffed, lang: Lang) -> Vec<Column> {
+fn columns(staffed: &Staffed, lang: Language) -> Vec<Column> {
     let column =
         |key, en, zh, is_shown, cell: fn(&StaffedInterval) -> Cell<'_>| Column { key, name: lang.say(en, zh), cell, is_shown };
     let has_queues = staffed.intervals.iter().any(|of| of.queue != staffed.intervals[0].queue);
@@ -127,7 +131,7 @@ fn shows_asa(staffed: &Staffed) -> bool {
     staffed.options.max_asa_s.is_some() || staffed.options.deferred.is_some()
 }
 
-fn totals(staffed: &Staffed, lang: Lang) -> Vec<Vec<Cell<'static>>> {
+fn totals(staffed: &Staffed, lang: Language) -> Vec<Vec<Cell<'static>>> {
     let all = staffed.totals;
     let methods = [("Erlang C", Some(all.erlang_c)), ("Erlang A", all.erlang_a), (lang.say("simulated", "仿真"), all.simulated)];
     let methods: Vec<(&str, Total)> = methods.into_iter().filter_map(|(name, total)| Some((name, total?))).collect();
@@ -154,8 +158,8 @@ fn totals(staffed: &Staffed, lang: Lang) -> Vec<Vec<Cell<'static>>> {
     rows
 }
 
-fn assumptions(staffed: &Staffed, lang: Lang) -> Vec<String> {
-    let pick = |en: String, zh: String| if lang == Lang::En { en } else { zh };
+fn assumptions(staffed: &Staffed, lang: Language) -> Vec<String> {
+    let pick = |en: String, zh: String| if lang == Language::English { en } else { zh };
     let round = |number: f64| (number * 10.0).round() / 10.0;
     let options = &staffed.options;
     let (level, within_s) = (round(options.service_level * 100.0), round(options.within_s));

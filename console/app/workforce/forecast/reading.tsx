@@ -1,0 +1,116 @@
+// How a history file was understood, and the controls that correct it.
+
+import type { VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { submitted } from "../../lib/hooks";
+import { visibleName } from "../../lib/text";
+import { Advanced, binder, CheckField, LinesField, NumberField, type Option, SelectField, TextField } from "../../settings/form";
+import { Button } from "../../ui/button";
+import { Card, Table } from "../../ui/layout";
+import type { Schemas } from "../api";
+import { t } from "./messages";
+import { Lines, Name } from "./parts";
+import { type FileColumn, INTERVAL_ROLES, LOG_ROLES, type Reading, roleOf, withRole } from "./roles";
+
+interface Props {
+  file: Schemas["WorkforceData"];
+  busy: boolean;
+  /** Reads the file again with other options. */
+  apply(reading: Reading): void;
+}
+
+const DURATIONS = ["aht", "avg_talk", "avg_hold", "avg_wrap", "handle_s", "talk_s", "hold_s", "wrap_s", "wait_s"];
+const UNITS: Record<number, string> = { 1: "ms", 1_000: "s", 60_000: "min", 3_600_000: "h" };
+const FORMATS: Option[] = [["genesys", "Genesys Cloud"], ["calabrio", "Calabrio"], ["iex", "NICE IEX"], ["connect-history", "Amazon Connect"]];
+const ENCODINGS = ["utf-8", "utf-16", "gb18030", "big5", "shift_jis", "windows-1252"];
+
+const choices = (name: string, values: string[]): Option[] => [["", t("detect")], ...values.map((value): Option => [value, t(`choice-${name}-${value}`)])];
+
+export const zoneOptions = (): Option[] => [...new Set(["UTC", ...Intl.supportedValuesOf("timeZone")])].map((zone) => [zone, zone]);
+
+function remedyText({ option, values }: Schemas["WorkforceReadingRemedy"]): string {
+  if (option === "skip-bad") return t("skip-bad");
+  const isChoice = ["dates", "decimal", "unit", "hour"].includes(option);
+  const last = isChoice ? `${t(`reading-${option}`)}: ${t(`choice-${option}-${values.at(-1)}`)}` : values.at(-1);
+  return visibleName([...values.slice(0, -1), last].join(" · "));
+}
+
+export function Problems({ file, busy, apply }: Props): VNode | null {
+  if (file.problems.length === 0) return null;
+  return (
+    <div class="notice bad stack" id="data-problems" role="alert">
+      <strong>{t("unreadable")}</strong>
+      <Lines lines={file.problems} />
+      <p>{t(file.found.remedies.length > 0 ? "choose-remedy" : "correct-below")}</p>
+      <div class="row">
+        {file.found.remedies.map((remedy) => <Button data-remedy={remedy.option} disabled={busy} onClick={() => apply(remedy.reading)}>{remedyText(remedy)}</Button>)}
+      </div>
+    </div>
+  );
+}
+
+export function Columns({ file: { found, reading, summary }, busy, apply }: Props): VNode | null {
+  const roles = found.is_call_log ? LOG_ROLES : INTERVAL_ROLES;
+  const titleOf = (column: FileColumn): string => column.header || t("column-numbered", { n: found.columns.indexOf(column) + 1 });
+  function role(column: FileColumn): VNode {
+    const [value, at] = [roleOf(reading, column), found.columns.indexOf(column)];
+    return (
+      <select aria-label={t("use-of", { column: visibleName(titleOf(column)) })} data-column={at} value={value} disabled={busy}
+        onChange={(event) => apply(withRole(reading, found, at, event.currentTarget.value))}>
+        <option value="">{t(summary.is_readable || column.name === "-" ? "not-used" : "detect")}</option>
+        {roles.map((one) => <option key={one} value={one}>{t(found.is_call_log ? `log-${one}` : `holds-${one}`)}</option>)}
+        {value && !roles.includes(value) && <option value={value}>{visibleName(value)}</option>}
+      </select>
+    );
+  }
+  const unit = (column: FileColumn): string => (DURATIONS.includes(roleOf(reading, column)) ? t(`choice-unit-${UNITS[column.unit_ms ?? 1_000] ?? "s"}`) : "");
+  if (found.columns.length === 0) return null;
+  return (
+    <Card title={t("columns")} lead={t(found.is_call_log ? "columns-of-log" : "columns-of-intervals")}>
+      <Table id="data-columns" caption={t("columns")} rows={found.columns} columns={[
+        { label: t("column"), cell: (column) => <strong><Name text={titleOf(column)} /></strong> },
+        { label: t("first-values"), cell: (column) => <span class="hint"><Name text={column.examples.join(" · ")} /></span> },
+        { label: t("used-as"), cell: role },
+        { label: t("unit"), cell: unit },
+      ]} />
+      <div class="fields">
+        <SelectField id="data-zone" label={t("zone")} hint={t("zone-hint")} options={zoneOptions()} value={reading.zone} disabled={busy}
+          set={(zone) => zone && apply({ ...reading, zone })} />
+        <SelectField id="data-unit" label={t("reading-unit")} hint={t("option-hint", { flag: "--unit" })} options={choices("unit", Object.values(UNITS))}
+          value={reading.unit} disabled={busy} set={(value) => apply({ ...reading, unit: value })} />
+        <SelectField id="data-dates" label={t("reading-dates")} hint={t("option-hint", { flag: "--dates" })} options={choices("dates", ["dmy", "mdy", "ymd"])}
+          value={reading.dates} disabled={busy} set={(dates) => apply({ ...reading, dates })} />
+      </div>
+    </Card>
+  );
+}
+
+export function MoreOptions({ file, busy, apply }: Props): VNode {
+  const [reading, setReading] = useState(file.reading);
+  useEffect(() => setReading(file.reading), [file.summary.id, file.revision]);
+  const bind = binder(reading, setReading);
+  // Errors name the command line's options.
+  const flag = (name: string): { hint: string } => ({ hint: t("option-hint", { flag: `--${name}` }) });
+  return (
+    <Advanced id="data-options" title={t("more-options")}>
+      {file.details.length > 0 && <div class="hint"><Lines lines={file.details} /></div>}
+      <form class="stack" onSubmit={submitted(() => apply(reading))}>
+        <div class="fields">
+          <SelectField label={t("reading-format")} {...flag("from")} options={[...choices("format", ["generic"]), ...FORMATS]} {...bind("format")} />
+          <TextField label={t("reading-sheet")} {...flag("sheet")} placeholder={t("detect")} {...bind("sheet")} />
+          <SelectField label={t("reading-encoding")} {...flag("encoding")} options={[["", t("detect")], ...ENCODINGS.map((one): Option => [one, one])]} {...bind("encoding")} />
+          <SelectField label={t("reading-decimal")} {...flag("decimal")} options={choices("decimal", ["point", "comma"])} {...bind("decimal")} />
+          <NumberField label={t("reading-interval")} {...flag("interval")} min={1} max={1440} placeholder={t("detect")} {...bind("interval_min")} />
+          <SelectField label={t("reading-hour")} {...flag("hour")} options={choices("hour", ["first", "second", "both"])} {...bind("hour")} />
+        </div>
+        <LinesField label={t("reading-filters")} hint={t("reading-filters-hint")} rows={2} {...bind("filters")} />
+        <CheckField label={t("skip-bad")} {...flag("skip-bad")} {...bind("skip_bad")} />
+        <CheckField label={t("sparse")} {...flag("sparse")} {...bind("sparse")} />
+        <div class="row">
+          <Button type="submit" disabled={busy}>{t("read-again")}</Button>
+          <Button kind="quiet" disabled={busy} onClick={() => apply({ zone: reading.zone })}>{t("detect-all")}</Button>
+        </div>
+      </form>
+    </Advanced>
+  );
+}

@@ -1,0 +1,36 @@
+//! What the pages share with `tidegate forecast` and `tidegate staff`, so that both give the same figures.
+//!
+//! Nothing here touches a file, the terminal or the store.
+
+mod book;
+mod history;
+mod input;
+mod queue;
+mod special_days;
+mod staffing;
+mod view;
+mod volumes;
+
+pub use book::xlsx;
+pub use history::{
+    Channels, Counts, INVALID_SHARE_MAX, Queues, contact_series, interval_file, interval_series, keep_live, kind_of,
+};
+pub use input::Input;
+pub use queue::{Forecasted, Judged, judged};
+pub use special_days::{EVENT_COLUMNS, add_holidays, events_of, irregular_days};
+pub use staffing::{calls_cannot_wait, channel_of, staff_intervals, staff_refusal};
+pub use view::{Cell, Column, View};
+pub use volumes::{Volumes, forecast_csv};
+
+use tidegate_exchange::problem::Language;
+
+/// Chooses between an English and a Chinese text.
+trait Say {
+    fn say(self, english: &'static str, chinese: &'static str) -> &'static str;
+}
+
+impl Say for Language {
+    fn say(self, english: &'static str, chinese: &'static str) -> &'static str {
+        if self == Self::Chinese { chinese } else { english }
+    }
+}

@@ -1,0 +1,245 @@
+//! Stored forecasts. A version never changes: it is a [`Base`], which other versions may share, and a list of overrides.
+
+use super::data::newest_first;
+use super::events::{EVENTS_FILE, SpecialDays};
+use super::overrides::{Override, applied};
+use super::shared::{Volumes, forecast_csv};
+use super::{number_of, rounded};
+use crate::context::Context;
+use crate::error::{Error, Result, Text, check_name, text};
+use crate::operation::{File, NoContent, Operation, Request, delete, get, post};
+use crate::store::{Change, Stored, Versioned};
+use crate::time::Day;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+pub(super) const NAME_CHARS_MAX: usize = 80;
+pub(super) const FORECAST_FILE: &str = "forecast.csv";
+
+pub(super) fn operations() -> Vec<Operation> {
+    vec![
+        get("forecasts", list).named("listWorkforceForecasts", "List the forecast versions"),
+        post("forecasts/{id}/versions", revise)
+            .named("reviseWorkforceForecast", "Make a version with other overrides")
+            .audited("workforce.forecast.override"),
+        delete("forecasts/{id}", remove)
+            .named("deleteWorkforceForecast", "Delete a forecast version")
+            .audited("workforce.forecast.delete"),
+        get("forecasts/{id}/file", download).named("downloadWorkforceForecast", "Download a forecast with its overrides as CSV"),
+        get("forecasts/{id}/events", download_events)
+            .named("downloadWorkforceForecastEvents", "Download a forecast's events as CSV"),
+    ]
+}
+
+/// What the model expects, and how it came to that.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Base {
+    pub(super) zone: String,
+    pub(super) first: Day,
+    pub(super) days: u16,
+    /// The history file, which may be gone.
+    pub(super) data: String,
+    pub(super) data_name: String,
+    pub(super) is_from_node: bool,
+    pub(super) special: SpecialDays,
+    /// With the holidays.
+    pub(super) events_ahead: Vec<(Day, String)>,
+    /// The equal command.
+    pub(super) args: Vec<String>,
+    pub(super) notes: Vec<Text>,
+    /// At least one queue; all have intervals of one length.
+    pub(super) volumes: Vec<Volumes>,
+    /// One for each of `volumes`.
+    pub(super) spreads: Vec<Spread>,
+}
+
+impl Stored for Base {
+    const KIND: &'static str = "forecast-base";
+    const COUNT_MAX: usize = 200;
+}
+
+/// The 5 % and 95 % quantiles by day and interval, and the past errors.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Spread {
+    pub(super) low: Vec<Vec<f64>>,
+    pub(super) high: Vec<Vec<f64>>,
+    pub(super) backtest: Option<Backtest>,
+}
+
+/// The errors of forecasting each of the history's last weeks from the weeks before it.
+#[derive(Clone, Serialize, Deserialize, ToSchema)]
+#[schema(as = WorkforceBacktest)]
+pub(super) struct Backtest {
+    pub(super) from: Day,
+    /// Absolute error by interval over actual volume.
+    pub(super) wape: f64,
+    /// The part of it that random arrivals alone cause.
+    pub(super) wape_floor: f64,
+    /// Forecast minus actual, over actual.
+    pub(super) bias: f64,
+    /// The WAPE of the mean of the four weeks before.
+    pub(super) four_week_mean_wape: f64,
+}
+
+#[derive(Clone, Serialize, Deserialize, ToSchema)]
+#[schema(as = WorkforceForecastSummary)]
+pub(super) struct Summary {
+    id: String,
+    name: String,
+    zone: String,
+    first: Day,
+    days: u16,
+    queues: Vec<String>,
+    /// All contacts, with the overrides.
+    offered: f64,
+    /// The number of overrides.
+    overrides: usize,
+    created_ms: i64,
+    created_by: String,
+    /// The version whose overrides were changed to make this one.
+    parent: Option<String>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Version {
+    pub(super) summary: Summary,
+    base: String,
+    pub(super) overrides: Vec<Override>,
+}
+
+impl Stored for Version {
+    const KIND: &'static str = "forecast";
+    const COUNT_MAX: usize = 1_000;
+}
+
+#[derive(Serialize, ToSchema)]
+#[schema(as = WorkforceForecastList)]
+struct List {
+    /// Newest first.
+    forecasts: Vec<Summary>,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = WorkforceForecastRevision)]
+struct Revision {
+    /// By default that of this version.
+    name: Option<String>,
+    /// All overrides of the new version.
+    overrides: Vec<Override>,
+}
+
+/// One version, with its overrides applied.
+pub(crate) struct Forecast {
+    pub(crate) id: String,
+    pub(crate) name: String,
+    /// The IANA time zone of its days.
+    pub(crate) zone: String,
+    pub(crate) first: Day,
+    pub(crate) days: u16,
+    pub(super) queues: Vec<Volumes>,
+    pub(super) version: Version,
+    pub(super) base: Base,
+}
+
+impl Forecast {
+    pub(super) fn interval_s(&self) -> u32 {
+        self.queues.first().map_or(3_600, |queue| queue.interval_s)
+    }
+
+    /// The file that `tidegate staff` reads.
+    pub(super) fn csv(&self) -> Result<Vec<u8>> {
+        let mut file = Vec::new();
+        forecast_csv(&self.queues, number_of(self.first), &mut file).map_err(Error::internal)?;
+        Ok(file)
+    }
+}
+
+fn unknown() -> Error {
+    Error::not_found(text!("This forecast does not exist; it may have been deleted", "该预测不存在，可能已被删除"))
+}
+
+fn require<T: Stored>(cx: &Context, id: &str) -> Result<Versioned<T>> {
+    cx.store.get::<T>(id)?.ok_or_else(unknown)
+}
+
+pub(crate) fn load(cx: &Context, id: &str) -> Result<Forecast> {
+    let version = require::<Version>(cx, id)?.value;
+    let base = require::<Base>(cx, &version.base)?.value;
+    let queues = applied(&base.volumes, base.first, &version.overrides)?;
+    let Summary { id, name, zone, first, days, .. } = version.summary.clone();
+    Ok(Forecast { id, name, zone, first, days, queues, version, base })
+}
+
+/// The newest version that has this day.
+pub(crate) fn covering(cx: &Context, day: Day) -> Result<Option<Forecast>> {
+    let has_day = |of: &Summary| (0..i32::from(of.days)).contains(&of.first.days_until(day));
+    newest_first::<Version>(cx)?
+        .iter()
+        .find(|version| has_day(&version.value.summary))
+        .map(|version| load(cx, &version.key))
+        .transpose()
+}
+
+fn summary(cx: &Context, name: String, base: &Base, overrides: &[Override], parent: Option<String>) -> Result<Summary> {
+    let queues = applied(&base.volumes, base.first, overrides)?;
+    Ok(Summary {
+        id: cx.store.next_id("forecast")?.to_string(),
+        name,
+        zone: base.zone.clone(),
+        first: base.first,
+        days: base.days,
+        offered: rounded(queues.iter().flat_map(|queue| queue.offered.iter().flatten()).sum()),
+        queues: queues.into_iter().map(|queue| queue.name).collect(),
+        overrides: overrides.len(),
+        created_ms: cx.now_ms,
+        created_by: cx.caller.name.clone(),
+        parent,
+    })
+}
+
+/// Stores the first version of a base, and returns its id.
+pub(super) fn add(cx: &Context, name: String, base: &Base) -> Result<String> {
+    let summary = summary(cx, name, base, &[], None)?;
+    let id = summary.id.clone();
+    let version = Version { summary, base: id.clone(), overrides: Vec::new() };
+    cx.store.commit(vec![Change::put(&id, 0, base)?, Change::put(&id, 0, &version)?])?;
+    Ok(id)
+}
+
+fn revise(cx: &Context, request: &Request, Revision { name, overrides }: Revision) -> Result<Summary> {
+    let parent = require::<Version>(cx, request.param("id"))?;
+    let name = name.unwrap_or_else(|| parent.value.summary.name.clone());
+    check_name("/name", &name, NAME_CHARS_MAX)?;
+    let base = require::<Base>(cx, &parent.value.base)?;
+    let summary = summary(cx, name, &base.value, &overrides, Some(parent.key.clone()))?;
+    let version = Version { summary, base: base.key, overrides };
+    // The parent gets a new revision, so that whoever is deleting it with its base fails.
+    let changes = vec![Change::put(&parent.key, parent.revision, &parent.value)?, Change::put(&version.summary.id, 0, &version)?];
+    cx.store.commit(changes)?;
+    Ok(version.summary)
+}
+
+fn remove(cx: &Context, request: &Request) -> Result<NoContent> {
+    let version = require::<Version>(cx, request.param("id"))?;
+    let sibling =
+        cx.store.list::<Version>()?.into_iter().find(|other| other.key != version.key && other.value.base == version.value.base);
+    let base = match sibling {
+        Some(sibling) => Change::unchanged::<Version>(&sibling.key, sibling.revision),
+        None => Change::delete::<Base>(&version.value.base, require::<Base>(cx, &version.value.base)?.revision),
+    };
+    cx.store.commit(vec![Change::delete::<Version>(&version.key, version.revision), base])?;
+    Ok(NoContent)
+}
+
+fn list(cx: &Context, _: &Request) -> Result<List> {
+    Ok(List { forecasts: newest_first::<Version>(cx)?.into_iter().map(|version| version.value.summary).collect() })
+}
+
+fn download(cx: &Context, request: &Request) -> Result<File> {
+    Ok(File::csv(FORECAST_FILE, load(cx, request.param("id"))?.csv()?))
+}
+
+fn download_events(cx: &Context, request: &Request) -> Result<File> {
+    Ok(File::csv(EVENTS_FILE, load(cx, request.param("id"))?.base.special.csv()?))
+}
