@@ -68,6 +68,7 @@ mod mirror;
 mod moves;
 mod names;
 mod other_shards;
+mod planner;
 mod remote_ports;
 mod resources;
 #[doc(hidden)]
@@ -89,6 +90,7 @@ pub mod internal {
     pub use crate::bucket::BackupBucket;
 
     pub use crate::edge::Edge;
+    pub use crate::planner::Planner;
 
     /// The shard of a cluster's data node.
     pub fn shard_of(checked: &crate::config::Checked) -> Option<tidegate_model::internal::ShardId> {

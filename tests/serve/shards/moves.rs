@@ -56,6 +56,13 @@ fn assert_erased(stand: &Stand, at: &str, page: &WebClient) {
     assert!(!left.contains("a secret") && left.contains("erased"), "{left}");
 }
 
+/// Reads and writes a workforce record of tenant 1.
+fn change_target(stand: &Stand, at: &str, from_s: f64, to_s: f64) {
+    let mut saved = ok(stand, at, "GET", "1/workforce/targets", &Value::Null);
+    assert_eq!(std::mem::replace(&mut saved["targets"]["within_s"], to_s.into()), from_s);
+    ok(stand, at, "PUT", "1/workforce/targets", &json!({ "revision": saved["revision"], "targets": saved["targets"] }));
+}
+
 /// The files that a node has in the directory of one cell.
 fn files_in(stand: &Stand, cell: &str) -> usize {
     std::fs::read_dir(stand.path(cell).join("blobs")).expect("a directory").flatten().map(|entry| count(&entry.path())).sum()
@@ -76,6 +83,7 @@ async fn a_tenant_goes_to_another_shard_and_back_with_its_chats_files_webhooks_a
     let id = ok(&stand, "s1a", "POST", "1/webhooks", &hook)["id"].clone();
     assert_eq!(ok(&stand, "s2a", "POST", "2/webhooks", &hook)["id"], id, "another tenant has that number in the target");
     ok(&stand, "s1a", "PUT", "1/replies/hello", &json!({ "title": "Hello", "text": "How can I help?" }));
+    change_target(&stand, "s2a", 20.0, 30.0);
     let erased_before = erased_customer(&stand, "s1a").await;
     let (mut page, mut desk) = (stand.customer("s1a", 1).await, stand.desk("s2a", 1, 1).await);
     let claim = meet(&mut page, &mut desk).await;
@@ -123,10 +131,12 @@ async fn a_tenant_goes_to_another_shard_and_back_with_its_chats_files_webhooks_a
     assert!(delivered.contains("\"in 1\"") && delivered.contains("\"in 2?\"") && !delivered.contains("a secret"), "{delivered}");
     assert_eq!(ok(&stand, "s2a", "GET", &format!("2/webhooks/{id}"), &Value::Null)["url"], hook["url"]);
     let erased_abroad = erased_customer(&stand, "s2a").await;
+    change_target(&stand, "s1a", 30.0, 40.0);
 
     cluster(&stand, "s2a", "move --tenant 1 --shard 1").ends(0, &[]);
     let last = soon("an answer", desk.send_text(&claim.claim, "back")).await.n;
     page_items(&mut page, last).await;
+    change_target(&stand, "s2a", 40.0, 50.0);
     // Its three contacts of the last ten minutes count, wherever they began.
     let plan = cluster(&stand, "s2a", "rebalance").ends(0, &[]).out;
     assert!(plan.contains("shard 1: 18 -> 18 ") && plan.contains("shard 2: 0 -> 0 ") && plan.contains("no move"), "{plan}");

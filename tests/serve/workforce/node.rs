@@ -2,7 +2,7 @@
 
 use super::stand::{ADMIN, Stand};
 use crate::serve::cluster::stand::Stand as Cluster;
-use crate::serve::workplace::{ask, get, join, ok, text};
+use crate::serve::workplace::{get, join, ok, text};
 use crate::support::run::tidegate;
 use crate::support::sip::until;
 use serde_json::{Value, json};
@@ -51,15 +51,16 @@ fn a_published_week_survives_a_kill_and_a_restore_and_is_not_a_successors() {
     let has_shifts = |person: &&Value| person["shifts"].as_array().is_some_and(|shifts| shifts.len() > 1);
     let person = week["people"].as_array().and_then(|people| people.iter().find(has_shifts)).expect("somebody works");
     let seat: u64 = text(&person["id"]).trim_end_matches("-0").parse().expect("a seat");
-    let calendar = text(&stand.ok(&stand.agent(seat), "POST", "me/calendar", json!({}))["path"]);
+    let calendar = format!("/{}", text(&stand.ok(&stand.agent(seat), "POST", "me/calendar", Value::Null)["path"]));
+    let feed = |stand: &Stand, path: &str| stand.node.admin_request("GET", path, "", "", "");
 
     let stand = stand.restart();
     let path = format!("schedules/{}", stand.day(0));
     assert_eq!(stand.get(ADMIN, &path)["people"], week["people"]);
-    assert!(stand.ask("", "GET", &calendar, Value::Null).text.contains("BEGIN:VEVENT"));
+    assert!(feed(&stand, &calendar).text.contains("BEGIN:VEVENT"));
     ok(&stand.node, ADMIN, "PUT", "tenants/2", json!({ "size": "small" }));
     assert_eq!(get(&stand.node, ADMIN, "tenants/2/workforce/schedules")["schedules"], json!([]));
-    assert_eq!(ask(&stand.node, "", "GET", &format!("tenants/2/workforce/{calendar}"), Value::Null).status, 404);
+    assert_eq!(feed(&stand, &calendar.replace("tenants/1", "tenants/2")).status, 404);
 
     let (data, backup) = (stand.site.path("data"), stand.site.path("backup"));
     tidegate(["backup".as_ref(), data.as_os_str(), backup.as_os_str()]).ends(0, &[]);
@@ -69,17 +70,17 @@ fn a_published_week_survives_a_kill_and_a_restore_and_is_not_a_successors() {
     let stand = Stand { node: stand.site.start(), ..stand };
     assert_eq!(stand.get(ADMIN, &path)["people"], week["people"]);
 
-    let (former, mine) = (stand.agent(seat), format!("me/schedule?from={}&days=7", stand.day(0)));
-    assert_ne!(stand.get(&former, &mine)["shifts"], json!([]));
+    let (former, mine) = (stand.agent(seat), format!("me/schedule?from={}", stand.day(0)));
+    assert!(stand.get(&former, &mine)["paid_hours"].as_f64() > Some(0.0));
     ok(&stand.node, ADMIN, "DELETE", &format!("~/agents/{seat}"), Value::Null);
     ok(&stand.node, ADMIN, "PUT", &format!("~/agents/{seat}"), json!({ "name": "Successor" }));
     stand.ask(&former, "GET", &mine, Value::Null).problem(401, "unauthorised");
-    assert_eq!(stand.ask("", "GET", &calendar, Value::Null).status, 404);
-    assert_eq!(stand.get(&stand.agent(seat), &mine)["shifts"], json!([]));
+    assert_eq!(feed(&stand, &calendar).status, 404);
+    assert_eq!(stand.get(&stand.agent(seat), &mine)["paid_hours"], 0.0);
 }
 
 /// Three weeks before 2040-01-02, with two contacts in each half hour of the morning.
-fn volumes() -> String {
+pub fn volumes() -> String {
     let row = |slot: u32| format!("2039-12-{}T{:02}:{:02}:00,sales,2,180\n", 11 + slot / 8, 8 + slot % 8 / 2, slot % 2 * 30);
     format!("start,queue,offered,aht_s\n{}", (0..21 * 8).map(row).collect::<Vec<_>>().concat())
 }
