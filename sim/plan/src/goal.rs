@@ -17,6 +17,8 @@ use tidegate_sim::scenario::{AtEnd, Over, Scenario, Target};
 const DAY_MS: u64 = 86_400_000;
 /// Spare agent time that weighs as much as one contact, so that an occupancy cap is on the scale of the other goals.
 const CONTACT_MS: f64 = 300_000.0;
+/// A usual share of idle time, which gives an occupancy cap a tolerance like that of the other goals.
+const IDLE_SHARE: f64 = 0.15;
 
 /// What is counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,7 +35,7 @@ enum Measure {
 pub(crate) struct Goal {
     /// The target's place in the plan; none for the one that nobody asked for.
     pub target: Option<usize>,
-    demand: Option<usize>,
+    pub demand: Option<usize>,
     measure: Measure,
     bound: f64,
     /// The grid's interval in which contacts ask; all of them without one.
@@ -122,6 +124,17 @@ impl Goal {
     pub(crate) fn at_least(&self, sums: &PairSums, error: f64) -> f64 {
         let freedom = sums.n.saturating_sub(1).max(1) as f64;
         self.error(sums).map_or(f64::NEG_INFINITY, |deviation| self.surplus(sums) - t_quantile(1.0 - error, freedom) * deviation)
+    }
+
+    /// What it tolerates in a replication, in the unit of its surplus: the late or abandoned contacts, or the waiting.
+    pub(crate) fn tolerance(&self, sums: &PairSums) -> f64 {
+        let share = match self.measure {
+            Measure::ServedWithin => 1.0 - self.bound,
+            Measure::Abandoned | Measure::LeftOver => self.bound,
+            Measure::WaitMs => 1.0,
+            Measure::Occupancy => IDLE_SHARE / CONTACT_MS,
+        };
+        share * sums.y as f64 / sums.n.max(1) as f64
     }
 
     /// Whether anybody counts for it.

@@ -1,4 +1,10 @@
-//! What the binary needs. It is no part of the stable API.
+//! What the binary and the workforce pages need. It is no part of the stable API.
+
+pub use crate::by_agent::{
+    Assignment, Broken, OffQueue, PATTERN_COLUMNS, Pattern, ROSTERING_ROUNDS_MAX, Requirement, Rostered, Rostering, Turn,
+    Violation, evaluate, evaluate_by_demand, evaluated_scenario, evaluation_replications, read_people, read_shifts, roster_of,
+    rostering_flags, solve_by_agent, violations, write_people, write_shifts,
+};
 
 use crate::day::{Day, DayError};
 use tidegate_core::policy::WholePolicy;
@@ -21,4 +27,10 @@ pub fn recorded_policy(day: &Day) -> &WholePolicy {
 /// The day as a scenario for this policy.
 pub fn recorded_scenario(day: &Day, policy: &WholePolicy) -> WholeScenario {
     day.whole_scenario(policy)
+}
+
+/// Adds a property to an iCalendar text, with its value escaped and its line folded.
+pub fn calendar_line(text: &mut String, name: &str, value: &str) {
+    use crate::exchange::calendar::{escaped, fold};
+    fold(text, &format!("{name}:{}", escaped(value)));
 }

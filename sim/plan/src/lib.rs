@@ -9,6 +9,7 @@
 //! - `choice`, `search`: the cheapest plan, by linear programs over what the floor shows; `judge`: whether it holds.
 //! - `shifts`: the cheapest shifts that cover a requirement; `roster`: people with their shifts, played by the floor and repaired;
 //!   `exchange`: files for other rostering tools;
+//! - `by_agent`: each agent's own week, under rules such as the same start time;
 //! - `apart`: what a requirement is made of;
 //! - `merit`: what policies are judged by; `compare`, `tune`: policies before the same customers; `day`: a recorded day under other policies.
 //!
@@ -32,6 +33,8 @@ mod search;
 mod plan;
 mod planned;
 mod planner;
+
+mod by_agent;
 
 mod compat;
 #[doc(hidden)]

@@ -214,17 +214,7 @@ impl Planner<'_> {
         };
         let (plan, occupancy) = crate::plan::requirement(&planner, options)?;
         let staffed = whole.with_base(plan.on(scenario));
-        let mut solution = Solution {
-            holds: plan.standing == Standing::Shown,
-            workforce: Workforce::new(scenario, &plan, options.fte_hours),
-            staffed: staffed.to_released(),
-            whole_staffed: staffed,
-            plan,
-            checks: Checks { occupancy, unanswered: 0.0 },
-            shifts: None,
-            people: Vec::new(),
-            breaches: Vec::new(),
-        };
+        let mut solution = Solution::new(scenario, plan, staffed, Checks { occupancy, unanswered: 0.0 }, options);
         if with_shifts {
             solution.add_shifts(&planner, options)?;
         }
@@ -233,6 +223,21 @@ impl Planner<'_> {
 }
 
 impl Solution {
+    /// A solution without shifts.
+    pub(crate) fn new(scenario: &Scenario, plan: Planned, staffed: WholeScenario, checks: Checks, options: &Options) -> Self {
+        Self {
+            holds: plan.standing == Standing::Shown,
+            workforce: Workforce::new(scenario, &plan, options.fte_hours),
+            staffed: staffed.to_released(),
+            whole_staffed: staffed,
+            plan,
+            checks,
+            shifts: None,
+            people: Vec::new(),
+            breaches: Vec::new(),
+        }
+    }
+
     /// The scenario with the shifts, or else with the required agents.
     pub const fn whole_staffed(&self) -> &WholeScenario {
         &self.whole_staffed

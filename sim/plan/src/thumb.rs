@@ -97,7 +97,7 @@ pub(crate) fn generalists(trial: &Trial<'_>, pooled: &Rule) -> Option<Rule> {
 }
 
 /// What the formula is asked for: the demand's own targets, else those of all contacts.
-fn aims(trial: &Trial<'_>, targets: &[Target], demand: Option<usize>) -> Vec<Aim> {
+pub(crate) fn aims(trial: &Trial<'_>, targets: &[Target], demand: Option<usize>) -> Vec<Aim> {
     let scenario = trial.planner.scenario.base();
     let name = demand.map(|d| &scenario.demand[d].name);
     let own: Vec<&Target> = targets.iter().filter(|target| name.is_some() && target.demand.as_ref() == name).collect();
@@ -112,7 +112,14 @@ fn aims(trial: &Trial<'_>, targets: &[Target], demand: Option<usize>) -> Vec<Aim
 }
 
 /// Agents by interval. Where the formula has no answer: the load and its square root.
-fn need(trial: &Trial<'_>, approach: Approach, offered: &[f64], handle_s: f64, patience_s: Option<f64>, aims: &[Aim]) -> Vec<f64> {
+pub(crate) fn need(
+    trial: &Trial<'_>,
+    approach: Approach,
+    offered: &[f64],
+    handle_s: f64,
+    patience_s: Option<f64>,
+    aims: &[Aim],
+) -> Vec<f64> {
     let interval = trial.levers.interval.seconds();
     let rates: Vec<f64> = offered.iter().map(|contacts| contacts / interval).collect();
     let simple = |rate: &f64| rate * handle_s + (rate * handle_s).sqrt();

@@ -2,6 +2,7 @@
 //!
 //! What a shift may be, how it is covered and played is `tidegate-plan`'s. Here stand the names of files and the words for people.
 
+use super::options::Terms;
 use super::text;
 use crate::cli::Plan;
 use crate::commands::columns::aligned;
@@ -15,7 +16,8 @@ use std::io::Write;
 use std::path::Path;
 use tidegate_exchange::columns::write_table;
 use tidegate_exchange::roster::Defaults;
-use tidegate_plan::exchange::{NoMoment, ROSTER_COLUMNS, calendar, read_roster, roster_day, rules, write_roster};
+use tidegate_plan::exchange::{NoMoment, ROSTER_COLUMNS, RosterFaults, calendar, read_roster, roster_day, rules, write_roster};
+use tidegate_plan::internal::{evaluate, evaluated_scenario, read_shifts, roster_of, violations};
 use tidegate_plan::roster::{Checks, Repaired, Roster, Scored};
 use tidegate_plan::solve::{Options, Solution};
 use tidegate_plan::{Planner, Staffing};
@@ -64,35 +66,64 @@ pub fn check_files(args: &Plan, scenario: &Scenario, options: &Options) -> Resul
     }
 }
 
-/// Scores a roster that another tool has made.
-pub fn returned(
+/// Reads a file in the roster's format with `read`.
+pub(super) fn read_file<T>(
     args: &Plan,
     file: &Path,
-    setup: &Setup,
-    options: &Options,
-    config_sha256: String,
-    crew: &Threads,
+    scenario: &Scenario,
     lang: Lang,
-) -> Result<(Returned, Roster), Failure> {
-    let scenario = setup.whole_scenario().base();
-    let shown = file.display().to_string();
+    read: fn(&Scenario, &str, &str) -> Result<T, RosterFaults>,
+) -> Result<T, Failure> {
     let mut defaults = Defaults::default();
     (defaults.offset_s, defaults.date) = roster_day(scenario);
     defaults.group = Some(scenario.group[0].name.clone()).filter(|_| scenario.group.len() == 1);
     let plain = readers::roster(file, &args.table, &defaults, lang)?;
-    let roster = read_roster(scenario, &shown, &plain.text).map_err(|mut faults| {
+    read(scenario, &file.display().to_string(), &plain.text).map_err(|mut faults| {
         faults.0.iter_mut().for_each(|fault| fault.line = plain.line_in_file(fault.line));
         Failure::Input(anyhow!("{faults}"))
-    })?;
+    })
+}
+
+/// Scores a roster that another tool has made. Also gives the scenario that was simulated.
+pub(super) fn returned(
+    args: &Plan,
+    file: &Path,
+    setup: &Setup,
+    Terms { options, rostering }: &Terms,
+    config_sha256: String,
+    crew: &Threads,
+    lang: Lang,
+) -> Result<(Returned, Roster, Scenario), Failure> {
+    let scenario = setup.whole_scenario().base();
+    let input = |error: &dyn std::fmt::Display| Failure::Input(anyhow!("{error}"));
+    let (roster, breaches, shifts) = match rostering {
+        Some(rostering) => {
+            let mut shifts = read_file(args, file, scenario, lang, read_shifts)?;
+            let period = 0..(scenario.length.whole_ms() / 60_000) as i64;
+            let neighbours = rostering.kept.iter().filter(|shift| !period.contains(&shift.from_min) && !shifts.contains(shift));
+            shifts.extend(neighbours.cloned().collect::<Vec<_>>());
+            let broken = violations(scenario, options, rostering, &shifts).map_err(|error| input(&error))?;
+            shifts.retain(|shift| shift.from_min < period.end);
+            (roster_of(&shifts), broken.iter().map(|violation| violation.sentence(scenario)).collect(), shifts)
+        }
+        None => {
+            let roster = read_file(args, file, scenario, lang, read_roster)?;
+            let breaches = roster.breaches_with(scenario, options);
+            (roster, breaches, Vec::new())
+        }
+    };
     crew.expects(String::new(), scenario.replications.into());
-    let scored = Planner::of(setup, crew).with_seed(args.seed.unwrap_or(scenario.seed)).score(&roster, options);
+    let planner = Planner::of(setup, crew).with_seed(args.seed.unwrap_or(scenario.seed));
+    let (scored, staffed) = match args.quick {
+        true => (evaluate(&planner, &shifts).map(|scored| (scored, Checks::default())), evaluated_scenario(scenario, &shifts)),
+        false => (planner.score(&roster, options), roster.on(scenario)),
+    };
     crew.done();
-    let (scored, checks) = scored.map_err(|error| Failure::Input(anyhow!("{error}")))?;
+    let (scored, checks) = scored.map_err(|error| input(&error))?;
     let hours = roster.hours(scenario.group.len());
     let hour = |name: &String| scenario.plan.as_ref().and_then(|plan| plan.cost.get(name)).copied().unwrap_or(1.0);
     let cost = hours.iter().zip(&scenario.group).map(|(hours, group)| hours * hour(&group.name)).sum();
-    let (people, breaches) = (roster.people.len(), roster.breaches_with(scenario, options));
-    Ok((Returned { config_sha256, people, hours, cost, breaches, checks, scored }, roster))
+    Ok((Returned { config_sha256, people: roster.people.len(), hours, cost, breaches, checks, scored }, roster, staffed))
 }
 
 /// Writes the files that were asked for.

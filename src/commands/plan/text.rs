@@ -66,8 +66,11 @@ pub fn print(scenario: &Scenario, solution: &Solution, lang: Lang, out: &mut dyn
         Some(_) => lang.say("targets with exactly the required agents, before shifts", "恰好按所需人力配置时的目标（排班之前）"),
         None => lang.say("targets, validated on fresh simulated traffic", "目标（用新的仿真话务检验）"),
     };
-    writeln!(out, "\n{heading}")?;
-    plan.worst().iter().try_for_each(|one| writeln!(out, "  {}", target(scenario, one, lang)))?;
+    // Rostering by agent simulates only shifts, whose targets are printed with them.
+    if solution.shifts.as_ref().is_none_or(|made| made.scored.targets != plan.targets) {
+        writeln!(out, "\n{heading}")?;
+        plan.worst().iter().try_for_each(|one| writeln!(out, "  {}", target(scenario, one, lang)))?;
+    }
     if let (Some(highest), None) = (&solution.checks.occupancy, &solution.shifts) {
         writeln!(out, "  {}", occupancy(scenario, highest, lang))?;
     }

@@ -89,13 +89,18 @@ impl fmt::Display for RosterFaults {
 /// # Errors
 /// [`NoMoment`].
 pub fn write_roster(scenario: &Scenario, roster: &Roster) -> Result<String, NoMoment> {
+    write_roster_around(scenario, roster, 0)
+}
+
+/// Writes a roster whose times count from `margin_s` before the scenario.
+pub(crate) fn write_roster_around(scenario: &Scenario, roster: &Roster, margin_s: i64) -> Result<String, NoMoment> {
     let begins = begins(scenario)?;
     let mut writer = WriterBuilder::new().from_writer(Vec::new());
     let mut rows = vec![ROSTER_COLUMNS.map(String::from)];
     for person in &roster.people {
         let mut add = |activity: &str, from: u64, until: u64| {
             if from < until {
-                let at = |seconds: u64| begins.later(seconds as i64).unwrap_or(begins).to_string();
+                let at = |seconds: u64| begins.later(seconds as i64 - margin_s).unwrap_or(begins).to_string();
                 let group = &scenario.group[person.group].name;
                 rows.push([guarded(&person.name).into(), guarded(group).into(), activity.into(), at(from), at(until)]);
             }
@@ -129,9 +134,15 @@ pub fn roster_day(scenario: &Scenario) -> (i32, Option<String>) {
 /// # Errors
 /// The first faults, each with line, field and remedy.
 pub fn read_roster(scenario: &Scenario, file: &str, text: &str) -> Result<Roster, RosterFaults> {
-    let mut reader = Reader { file, scenario, faults: Vec::new() };
+    read_roster_around(scenario, file, text, 0)
+}
+
+/// Reads a roster that may reach `margin_s` beyond both ends of the scenario. Its times count from the first margin's start.
+pub(crate) fn read_roster_around(scenario: &Scenario, file: &str, text: &str, margin_s: i64) -> Result<Roster, RosterFaults> {
+    let length_s = (scenario.length.whole_ms() / 1_000) as i64 + 2 * margin_s;
+    let mut reader = Reader { file, scenario, length_s, faults: Vec::new() };
     let mut roster = Roster::default();
-    match begins(scenario) {
+    match begins(scenario).and_then(|begins| begins.later(-margin_s).ok_or(NoMoment)) {
         Ok(begins) => {
             let spells = reader.spells(text);
             roster = reader.people(spells, begins);
@@ -159,6 +170,7 @@ struct Spell {
 struct Reader<'a> {
     file: &'a str,
     scenario: &'a Scenario,
+    length_s: i64,
     faults: Vec<RosterFault>,
 }
 
@@ -323,7 +335,7 @@ impl Reader<'_> {
 
     /// Spells that touch are one duty, from the first work to the last.
     fn duties(&mut self, spells: &[Spell], begins: Moment) -> Vec<Duty> {
-        let length = (self.scenario.length.whole_ms() / 1_000) as i64;
+        let length = self.length_s;
         let mut duties: Vec<Duty> = Vec::new();
         let mut pending: Vec<Away> = Vec::new();
         for spell in spells {

@@ -28,8 +28,9 @@ const WEEKDAYS: [(&str, &str); 7] = [
     ("saturday", "六"),
     ("sunday", "日"),
 ];
-const LIST: [char; 5] = [',', ';', '，', '；', '、'];
-const FAULTS_MAX: usize = 20;
+pub(crate) const LIST: [char; 5] = [',', ';', '，', '；', '、'];
+pub(crate) const DATES_REMEDY: &str = "write dates such as 2026-03-04 or 2026-03-04..2026-03-06";
+pub(crate) const FAULTS_MAX: usize = 20;
 
 /// One person's terms.
 #[derive(Clone, Debug, PartialEq)]
@@ -170,11 +171,7 @@ fn add(scenario: &Scenario, cells: [&str; 7], people: &mut Vec<Contract>) -> Res
             person.availability.push(Availability::new(weekdays, hours.transpose()?));
         }
     }
-    for spell in leave.split(LIST).map(str::trim).filter(|spell| !spell.is_empty()) {
-        let days = range(spell, &[" - "], day_number).filter(|(first, last)| first <= last);
-        let (first, last) = days.ok_or_else(|| wrong(6, "write dates such as 2026-03-04 or 2026-03-04..2026-03-06"))?;
-        person.leave.push(first..=last);
-    }
+    person.leave.extend(dates(leave).ok_or_else(|| wrong(6, DATES_REMEDY))?);
     match known {
         Some(at) => people[at] = person,
         None => people.push(person),
@@ -182,14 +179,20 @@ fn add(scenario: &Scenario, cells: [&str; 7], people: &mut Vec<Contract>) -> Res
     Ok(())
 }
 
+/// A list of dates and ranges of dates.
+pub(crate) fn dates(text: &str) -> Option<Vec<RangeInclusive<i64>>> {
+    let spell = |spell| range(spell, &[" - "], day_number).filter(|(first, last)| first <= last).map(|(first, last)| first..=last);
+    text.split(LIST).map(str::trim).filter(|spell| !spell.is_empty()).map(spell).collect()
+}
+
 /// `a..b`, `a to b` and the like, or one value as both ends.
-fn range<T: Copy>(text: &str, dashes: &[&str], read: impl Fn(&str) -> Option<T>) -> Option<(T, T)> {
+pub(crate) fn range<T: Copy>(text: &str, dashes: &[&str], read: impl Fn(&str) -> Option<T>) -> Option<(T, T)> {
     let ends = ["..", " to ", "–", "~", "～", "至", "到"].iter().chain(dashes).find_map(|between| text.split_once(between));
     let (first, last) = ends.unwrap_or((text, text));
     Some((read(first.trim())?, read(last.trim())?))
 }
 
-fn weekdays(text: &str) -> Option<[bool; 7]> {
+pub(crate) fn weekdays(text: &str) -> Option<[bool; 7]> {
     let day = |name: &str| {
         let name = name.to_lowercase().replace('天', "日");
         let chinese = name.trim_start_matches("星期").trim_start_matches('周');
@@ -207,13 +210,13 @@ fn weekdays(text: &str) -> Option<[bool; 7]> {
 }
 
 /// `37:30` or `37:30:00` in minutes.
-fn minutes(text: &str) -> Option<u64> {
+pub(crate) fn minutes(text: &str) -> Option<u64> {
     let mut parts = text.split([':', '：']).map(|part| part.parse::<u16>().ok().map(u64::from));
     let (hours, minutes) = (parts.next()??, parts.next()??);
     (minutes < 60 && parts.all(|seconds| seconds == Some(0))).then_some(60 * hours + minutes)
 }
 
-fn minute_of_day(text: &str) -> Option<u64> {
+pub(crate) fn minute_of_day(text: &str) -> Option<u64> {
     minutes(text).filter(|minutes| *minutes <= 1_440)
 }
 

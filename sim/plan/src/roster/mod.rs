@@ -4,8 +4,8 @@
 //! scenario's own shifts ([`Roster::on`]), is played like any other scenario ([`score`]), and when what is missed is covered again, that is
 //! [`repair`]. Moments are seconds after the scenario's start. It knows no file format.
 
-mod contract;
-mod play;
+pub(crate) mod contract;
+pub(crate) mod play;
 mod repair;
 pub(crate) mod rules;
 
@@ -200,7 +200,7 @@ impl Roster {
     }
 }
 
-fn shift(from: u64, until: u64, away: &[(u64, u64)], agents: u32) -> Shift {
+pub(crate) fn shift(from: u64, until: u64, away: &[(u64, u64)], agents: u32) -> Shift {
     let span = |seconds: u64| Span::from_seconds(seconds as f64).unwrap_or_default();
     let pause = |(begins, ends): &(u64, u64)| Pause { after: span(begins - from), lasts: span(ends - begins), stagger: Span::ZERO };
     Shift { from: span(from), lasts: span(until - from), agents, hand_over: Span::ZERO, pauses: away.iter().map(pause).collect() }

@@ -15,7 +15,7 @@ use serde::Serialize;
 use thiserror::Error;
 use tidegate_sim::floor::{Setup, SetupError};
 use tidegate_sim::run::{Outcome, Part, Report};
-use tidegate_sim::scenario::AtEnd;
+use tidegate_sim::scenario::{AtEnd, Scenario};
 
 /// What the floor made of a roster.
 #[derive(Clone, Debug, Serialize)]
@@ -78,9 +78,11 @@ impl Planner<'_> {
 }
 
 /// A roster as it was seen.
-pub(super) struct Looked {
+pub(crate) struct Looked {
     setup: Setup,
-    part: Part,
+    pub part: Part,
+    pub goals: Vec<Goal>,
+    pub seen: Seen,
     targets: Vec<Held>,
     checks: Checks,
     pub holds: bool,
@@ -104,9 +106,20 @@ impl Looked {
 
 /// Plays up to `times` as many replications as the first look has. The n-th roster that is judged for one answer may err with α / (n (n + 1)).
 pub(super) fn look(planner: &Planner<'_>, options: &Options, roster: &Roster, times: u64, nth: u32) -> Result<Looked, RosterError> {
+    look_at(planner, options, roster.on(planner.scenario.base()), times, nth)
+}
+
+/// As [`look`], for the scenario with its shifts.
+pub(crate) fn look_at(
+    planner: &Planner<'_>,
+    options: &Options,
+    staffed: Scenario,
+    times: u64,
+    nth: u32,
+) -> Result<Looked, RosterError> {
     let scenario = planner.scenario.base();
     let plan = scenario.plan.as_ref().ok_or(RosterError::NoPlan)?;
-    let setup = planner.setup(roster.on(scenario)).map_err(RosterError::Setup)?.by_demand();
+    let setup = planner.setup(staffed).map_err(RosterError::Setup)?.by_demand();
     let levers = Levers::new(scenario, plan);
     let intervals = scenario.length.whole_ms().div_ceil(scenario.grid.whole_ms()) as usize;
     let mut asked = goals(scenario, &plan.target, intervals, options.max_occupancy);
@@ -131,7 +144,7 @@ pub(super) fn look(planner: &Planner<'_>, options: &Options, roster: &Roster, ti
             let occupancy = options.max_occupancy.map(|cap| Occupancy::new(cap, scenario, &asked, &seen, error));
             let left = asked.iter().zip(&seen.sums).filter(|(goal, _)| goal.is_left_over());
             let checks = Checks { occupancy, unanswered: left.fold(0.0, |all, (_, sums)| all + sums.x as f64 / sums.n as f64) };
-            return Ok(Looked { setup, part: run.part, targets, checks, holds, lost });
+            return Ok(Looked { setup, part: run.part, goals: asked, seen, targets, checks, holds, lost });
         }
         (from, until, k) = (until, 2 * until, k + 1.0);
     }

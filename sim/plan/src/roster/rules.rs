@@ -77,7 +77,8 @@ impl Rules {
         }
     }
 
-    fn day(&self, minute: u64) -> i64 {
+    /// The date of a minute, counted from 1970-01-01.
+    pub(crate) fn day(&self, minute: u64) -> i64 {
         self.first_day.unwrap_or(0) + ((self.start + minute) / DAY_MIN) as i64
     }
 
@@ -98,7 +99,7 @@ impl Rules {
         let on_leave = |from: u64, until: u64| {
             from < until && person.leave.iter().any(|leave| *leave.start() <= self.day(until - 1) && self.day(from) <= *leave.end())
         };
-        if on_leave(stint.from, stint.until) || on_leave(0, stint.until.saturating_sub(self.length)) {
+        if on_leave(stint.from, stint.until) || self.repeats && on_leave(0, stint.until.saturating_sub(self.length)) {
             return Some(Obstacle::Leave);
         }
         let within = |(from, until): (u64, u64)| {
@@ -188,6 +189,6 @@ impl Rules {
 }
 
 /// 0 is Monday; 1970-01-01 was a Thursday.
-fn weekday(day: i64) -> usize {
+pub(crate) fn weekday(day: i64) -> usize {
     (day + 3).rem_euclid(7) as usize
 }

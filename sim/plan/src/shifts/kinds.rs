@@ -60,16 +60,16 @@ impl Beginning {
     }
 }
 
-fn minutes(span: Span) -> u64 {
+pub(crate) fn minutes(span: Span) -> u64 {
     span.whole_ms() / 60_000
 }
 
-fn every(rule: &ShiftRule, interval: Span) -> u64 {
+pub(crate) fn every(rule: &ShiftRule, interval: Span) -> u64 {
     minutes(rule.every.unwrap_or(interval)).max(1)
 }
 
 /// The kinds of shift: those of the options, or else the scenario's.
-pub(super) fn kinds<'a>(scenario: &'a Scenario, options: &'a Options) -> &'a [ShiftRule] {
+pub(crate) fn kinds<'a>(scenario: &'a Scenario, options: &'a Options) -> &'a [ShiftRule] {
     scenario.plan.as_ref().filter(|_| options.shifts.is_empty()).map_or(&options.shifts, |plan| &plan.shift)
 }
 
@@ -198,6 +198,6 @@ impl Slots {
 }
 
 /// Greatest common divisor; Euclid.
-fn divisor(a: u64, b: u64) -> u64 {
+pub(crate) fn divisor(a: u64, b: u64) -> u64 {
     if b == 0 { a } else { divisor(b, a % b) }
 }

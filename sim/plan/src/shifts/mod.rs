@@ -15,9 +15,9 @@ mod stands_in;
 mod why;
 
 pub use kinds::{BEGINNINGS_MAX, SLOTS_MAX};
-pub(crate) use kinds::{open, repeats};
+pub(crate) use kinds::{divisor, every, kinds, minutes, open, repeats};
 pub use why::{Gap, Why};
-pub(crate) use why::{clock, no_further_shift};
+pub(crate) use why::{clock, gap_words, no_further_shift};
 
 pub use crate::compat::cover;
 
@@ -244,7 +244,8 @@ pub(crate) fn presence(group: &Group) -> f64 {
     group.shrinkage.iter().map(|shrinkage| 1.0 - shrinkage.share).product()
 }
 
-fn hour(plan: &Plan, group: &Group) -> f64 {
+/// Cost of a group's paid hour.
+pub(crate) fn hour(plan: &Plan, group: &Group) -> f64 {
     plan.cost.get(&group.name).copied().unwrap_or(1.0)
 }
 

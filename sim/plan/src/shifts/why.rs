@@ -137,6 +137,11 @@ impl Solved<'_> {
     }
 }
 
+/// A gap in words, where nobody has counted what keeps people from it.
+pub(crate) fn gap_words(scenario: &Scenario, gap: &Gap) -> String {
+    words(scenario, gap, &Obstacles::new(), false)
+}
+
 fn words(scenario: &Scenario, gap: &Gap, obstacles: &Obstacles, unwrapped: bool) -> String {
     let clock = |min: u64| clock(scenario, min);
     let Gap { group, from_min, until_min, agents, why, .. } = gap;
@@ -157,7 +162,7 @@ fn words(scenario: &Scenario, gap: &Gap, obstacles: &Obstacles, unwrapped: bool)
         Why::People => {
             let each: Vec<String> = obstacles.iter().map(|(obstacle, people)| format!("{people} {}", obstacle.words())).collect();
             let remedy = "add agents to plan.people.names or the people table, or relax their rules";
-            (format!("no agent is free: {}", each.join(", ")), remedy)
+            (format!("no agent is free{}{}", if each.is_empty() { "" } else { ": " }, each.join(", ")), remedy)
         }
         Why::Dearer => ("one more shift costs more than this gap".into(), "add a shorter shift, or raise plan.cover.under"),
     };
