@@ -1,0 +1,43 @@
+//! Agents required and scheduled, by interval.
+
+use super::types::{Schedule, Shift};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+/// Agents on the queues in one interval, on average.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, ToSchema)]
+#[schema(as = WorkforceCoverage)]
+pub(crate) struct Coverage {
+    pub start_ms: i64,
+    /// What the target needs, for the volumes that the week was solved for.
+    pub required: f64,
+    /// On shift, less activities and leave.
+    pub scheduled: f64,
+    /// The same, less unplanned absence and pauses.
+    pub expected: f64,
+}
+
+pub(crate) fn coverage(schedule: &Schedule) -> Vec<Coverage> {
+    let (origin_ms, step_ms, presence) = (schedule.start_ms(), schedule.interval_ms(), schedule.losses.presence());
+    let interval = |(i, scheduled): (usize, f64)| Coverage {
+        start_ms: origin_ms + i as i64 * step_ms,
+        required: schedule.required.get(i).copied().unwrap_or(0.0),
+        scheduled,
+        expected: scheduled * presence,
+    };
+    on_queues(&schedule.worked(), origin_ms, step_ms, schedule.intervals()).into_iter().enumerate().map(interval).collect()
+}
+
+/// The mean number of agents on the queues in each of `count` steps.
+pub(super) fn on_queues(shifts: &[Shift], origin_ms: i64, step_ms: i64, count: usize) -> Vec<f64> {
+    let mut sums_ms = vec![0; count];
+    for (from_ms, until_ms) in shifts.iter().flat_map(Shift::on_queue) {
+        let (mut at, until) = ((from_ms - origin_ms).max(0), (until_ms - origin_ms).min(count as i64 * step_ms));
+        while at < until {
+            let next = ((at / step_ms + 1) * step_ms).min(until);
+            sums_ms[(at / step_ms) as usize] += next - at;
+            at = next;
+        }
+    }
+    sums_ms.into_iter().map(|sum_ms: i64| sum_ms as f64 / step_ms as f64).collect()
+}

@@ -1,0 +1,115 @@
+//! The simulated service of a week's shifts. The seed is fixed, so that two versions of a week meet the same customers.
+
+use super::scenario::{Model, Scope};
+use super::types::Schedule;
+use crate::error::{Error, Result, text};
+use crate::time::Day;
+use serde::{Deserialize, Serialize};
+use tidegate_plan::{Planner, internal};
+use tidegate_sim::run::{Crew, DemandReport, IntervalReport};
+use utoipa::ToSchema;
+
+/// Simulated service. Shares run from 0 to 1, and are null where no contact came.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[schema(as = WorkforceService)]
+pub(crate) struct Service {
+    pub offered: f64,
+    /// The share of offered contacts that were answered within the threshold.
+    pub service_level: Option<f64>,
+    pub abandonment: Option<f64>,
+    /// The mean wait of offered contacts.
+    pub wait_s: Option<f64>,
+    /// Null for a queue, and where nobody works.
+    pub occupancy: Option<f64>,
+}
+
+/// The simulated service of a schedule.
+#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+#[schema(as = WorkforceEvaluation)]
+pub(crate) struct Evaluation {
+    pub total: Service,
+    pub days: Vec<DayService>,
+    pub queues: Vec<QueueService>,
+    pub intervals: Vec<IntervalService>,
+    pub interval_s: u32,
+    /// The service level target.
+    pub target: f64,
+    pub replications: u64,
+}
+
+/// The service of one day.
+#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+#[schema(as = WorkforceDayService)]
+pub(crate) struct DayService {
+    pub day: Day,
+    pub service: Service,
+}
+
+/// The service of one queue.
+#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+#[schema(as = WorkforceQueueService)]
+pub(crate) struct QueueService {
+    pub queue: String,
+    pub service: Service,
+}
+
+/// The service of one interval.
+#[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
+#[schema(as = WorkforceIntervalService)]
+pub(crate) struct IntervalService {
+    pub start_ms: i64,
+    pub service: Service,
+}
+
+/// Simulates a part of the week, with its shifts as they will be worked.
+pub(crate) fn evaluate(schedule: &Schedule, scope: &Scope, crew: &dyn Crew) -> Result<Evaluation> {
+    let mut model = Model::new(schedule, scope)?;
+    let policy = model.for_simulation()?;
+    let scored = internal::evaluate(&Planner::new(&model.scenario, &policy, crew), &model.assignments(&schedule.worked()));
+    if crew.stopped() {
+        return Err(Error::cancelled());
+    }
+    let scored =
+        scored.map_err(|error| Error::refused(text!("The schedule cannot be simulated: {error}", "无法仿真此班表：{error}")))?;
+    let (report, zone) = (&scored.report, schedule.time_zone());
+    let start_ms = |interval: &IntervalReport| model.origin_ms + (interval.from_s * 1e3).round() as i64;
+    let day = |interval: &IntervalReport| Day::of(start_ms(interval), &zone);
+    let days = report.intervals.chunk_by(|a, b| day(a) == day(b)).map(|of| DayService { day: day(&of[0]), service: sum(of) });
+    let queues = schedule.demand.queues.iter().zip(&report.demands);
+    let intervals = report.intervals.chunks(1).map(|one| IntervalService { start_ms: start_ms(&one[0]), service: sum(one) });
+    Ok(Evaluation {
+        total: Service { occupancy: sum(&report.intervals).occupancy, ..of_demand(&report.all) },
+        days: days.collect(),
+        queues: queues.map(|(queue, report)| QueueService { queue: queue.name.clone(), service: of_demand(report) }).collect(),
+        intervals: intervals.collect(),
+        interval_s: schedule.demand.interval_s,
+        target: schedule.targets.service_level,
+        replications: scored.replications,
+    })
+}
+
+fn of_demand(report: &DemandReport) -> Service {
+    Service {
+        offered: report.offered.mean.unwrap_or(0.0),
+        service_level: report.service_level.served_within_of_offered.mean,
+        abandonment: report.abandoned_share.mean,
+        wait_s: report.wait_s.mean.mean,
+        occupancy: None,
+    }
+}
+
+fn sum(intervals: &[IntervalReport]) -> Service {
+    // Each takes an interval's mean and its weight.
+    let mean = |of: fn(&IntervalReport) -> Option<(f64, f64)>| {
+        let (sum, weights) =
+            intervals.iter().filter_map(of).fold((0.0, 0.0), |all, (x, weight)| (all.0 + x * weight, all.1 + weight));
+        (weights > 0.0).then(|| sum / weights)
+    };
+    Service {
+        offered: intervals.iter().filter_map(|of| of.offered.mean).fold(0.0, |all, offered| all + offered),
+        service_level: mean(|of| of.served_within_of_offered.mean.zip(of.offered.mean)),
+        abandonment: mean(|of| of.abandoned_share.mean.zip(of.offered.mean)),
+        wait_s: mean(|of| of.wait_s.mean.zip(of.offered.mean)),
+        occupancy: mean(|of| of.occupancy.mean.zip(of.staffed.mean)),
+    }
+}
