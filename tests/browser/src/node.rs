@@ -84,9 +84,18 @@ impl Node {
         (Self { admin: token.trim().to_owned(), ..node }, printed)
     }
 
+    /// Starts `tidegate planner`, which has no administration and no agents.
+    pub async fn planner() -> Self {
+        Self::spawn("planner", tempfile::tempdir().expect("a directory"), "127.0.0.1:0", &[]).await
+    }
+
     async fn run(dir: tempfile::TempDir, listen: &str, further: &[&str]) -> Self {
+        Self::spawn("serve", dir, listen, further).await
+    }
+
+    async fn spawn(subcommand: &str, dir: tempfile::TempDir, listen: &str, further: &[&str]) -> Self {
         let mut command = Command::new(binary());
-        command.args(["serve", "--json", "--listen", listen, "--dir"]).arg(dir.path().join("data")).args(further);
+        command.args([subcommand, "--json", "--listen", listen, "--dir"]).arg(dir.path().join("data")).args(further);
         tidegate_harness::tune_node(command.as_std_mut());
         let errors = std::fs::File::create(dir.path().join("stderr")).expect("a file");
         let mut child = command.stdout(Stdio::piped()).stderr(errors).kill_on_drop(true).spawn().expect("the binary runs");
@@ -103,6 +112,11 @@ impl Node {
     /// Its process.
     pub fn pid(&self) -> u32 {
         self.child.id().expect("it runs")
+    }
+
+    /// Its data directory.
+    pub fn data_dir(&self) -> PathBuf {
+        self.dir.path().join("data")
     }
 
     /// `http://host:port`.

@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 use shop::Shop;
 use tidegate_channels::client::http::send;
 
-/// The sections of the workplace. Each has a test below.
-const SECTIONS: [&str; 7] = ["inbox", "live", "peak", "reports", "conversations", "customers", "settings"];
+/// The sections of the workplace. Each has a test below, but `workforce`, whose pages need a past: see that module.
+const SECTIONS: [&str; 8] = ["inbox", "live", "peak", "reports", "workforce", "conversations", "customers", "settings"];
 /// The pages of Settings for two of its three tests. The third takes all others.
 const ACCOUNT_PAGES: [&str; 2] = ["email", "messaging"];
 const RESOURCE_PAGES: [&str; 6] = ["widget", "voice", "ai", "review", "retention", "quotas"];

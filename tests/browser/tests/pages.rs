@@ -36,6 +36,7 @@ mod support;
 mod talk;
 mod voice;
 mod widget;
+mod workforce;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_customer_is_served_by_an_agent_in_another_window() {
