@@ -47,12 +47,12 @@ pub(crate) fn revoke_leave(cx: &Context, request: &str) -> Result<Change> {
     Change::put(KEY, revision, &Approved(all))
 }
 
-/// The approved requests that overlap a range.
-pub(crate) fn leave_between(cx: &Context, from_ms: i64, until_ms: i64) -> Result<Vec<Leave>> {
-    Ok(load(cx)?.0.into_iter().filter(|leave| leave.from_ms < until_ms && from_ms < leave.until_ms).collect())
+/// The leave that overlaps a range: approved requests, and the days that a planner has entered in people's terms.
+pub(crate) fn leave_between(cx: &Context, zone: &TimeZone, from_ms: i64, until_ms: i64) -> Result<Vec<Leave>> {
+    with_entered(cx, &Settings::load(cx)?.0, zone, from_ms, until_ms)
 }
 
-/// The same, and the days that a planner has entered in people's terms.
+/// The same, for settings that are loaded.
 pub(super) fn with_entered(cx: &Context, settings: &Settings, zone: &TimeZone, from_ms: i64, until_ms: i64) -> Result<Vec<Leave>> {
     let entered = settings.people.iter().flat_map(|terms| {
         terms.leave.iter().map(|days| Leave {
@@ -62,7 +62,5 @@ pub(super) fn with_entered(cx: &Context, settings: &Settings, zone: &TimeZone, f
             request: String::new(),
         })
     });
-    let mut all = leave_between(cx, from_ms, until_ms)?;
-    all.extend(entered.filter(|leave| leave.from_ms < until_ms && from_ms < leave.until_ms));
-    Ok(all)
+    Ok(load(cx)?.0.into_iter().chain(entered).filter(|leave| leave.from_ms < until_ms && from_ms < leave.until_ms).collect())
 }

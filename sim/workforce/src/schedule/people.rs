@@ -1,7 +1,7 @@
 //! Who can be scheduled and how contacts reach them: a node's agents and policy, or the local planner's own list.
 
 use super::types::{Member, Route, Schedule};
-use crate::centre::{Centre, PersonId};
+use crate::centre::{ActivePolicy, Centre, PersonId, Queue};
 use crate::context::Context;
 use crate::error::{Result, text};
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,7 +30,7 @@ pub(super) fn route(cx: &Context, schedule: &mut Schedule) -> Result<()> {
     let active = centre.policy()?;
     for demand in std::mem::take(&mut schedule.demand.queues) {
         let name = if demand.name.is_empty() { &active.policy.base().default_queue } else { &demand.name };
-        let Some(queue) = active.queues.iter().find(|queue| queue.name == *name) else {
+        let Some(queue) = queue_named(&active, name) else {
             schedule.left_out.push(demand.name);
             continue;
         };
@@ -71,7 +71,11 @@ pub(super) fn refresh(cx: &Context, schedule: &mut Schedule) -> Result<()> {
 
 fn agents(centre: &dyn Centre, schedule: &mut Schedule) -> Result<Vec<Member>> {
     let active = centre.policy()?;
-    schedule.is_policy_outdated = schedule.routes.iter().any(|route| active.queues.iter().all(|queue| queue.name != route.queue));
+    let queues: Option<Vec<&Queue>> = schedule.routes.iter().map(|route| queue_named(&active, &route.queue)).collect();
+    schedule.is_policy_outdated = queues.is_none();
+    for (route, queue) in schedule.routes.iter_mut().zip(queues.into_iter().flatten()) {
+        route.queue.clone_from(&queue.name);
+    }
     let people = centre.people()?.into_iter().filter(|person| !person.is_disabled);
     if schedule.is_policy_outdated {
         let known =
@@ -88,6 +92,13 @@ fn agents(centre: &dyn Centre, schedule: &mut Schedule) -> Result<Vec<Member>> {
         is_gone: false,
     });
     Ok(members.collect())
+}
+
+/// The queue that has a name, or that replaces the one that had it.
+fn queue_named<'a>(active: &'a ActivePolicy, name: &str) -> Option<&'a Queue> {
+    let named = |name: &str| active.queues.iter().find(|queue| queue.name == name);
+    let heir = active.policy.base().queues.iter().find(|queue| queue.replaces.iter().any(|old| old == name));
+    named(name).or_else(|| named(&heir?.name))
 }
 
 fn local_member(schedule: &Schedule, id: PersonId, name: String, queues: &[String]) -> Member {

@@ -1,7 +1,7 @@
 //! Publishing a draft, and changing a published week without losing the change at the next publication.
 
 use super::records::{self, Draft, Published};
-use super::rules::{breaches, check_changed, check_shifts};
+use super::rules::{breaches, changed, check_changed, check_shifts};
 use super::types::{Schedule, Shift};
 use crate::centre::PersonId;
 use crate::context::Context;
@@ -49,8 +49,11 @@ pub(super) fn publish(cx: &Context, mut draft: Schedule, accepts_breaches: bool)
 pub(crate) fn amend(cx: &Context, before: &Schedule, after: &Schedule) -> Result<Vec<Change>> {
     check_changed(before, after)?;
     let key = before.week.to_string();
-    let published =
+    let mut published =
         Schedule { shifts: after.shifts.clone(), next_id: after.next_id, published_ms: Some(cx.now_ms), ..before.clone() };
+    // These were agreed with somebody, so solving again must keep them.
+    let agreed: BTreeSet<u32> = changed(before, after).iter().map(|shift| shift.id).collect();
+    published.shifts.iter_mut().for_each(|shift| shift.is_locked |= agreed.contains(&shift.id));
     let draft = match records::stored(cx, before.week)?.filter(|stored| stored.is_draft) {
         Some(mut draft) => {
             carry_over(&published, &before.shifts, &mut draft);
@@ -62,8 +65,8 @@ pub(crate) fn amend(cx: &Context, before: &Schedule, after: &Schedule) -> Result
 }
 
 fn carry_over(published: &Schedule, before: &[Shift], draft: &mut Schedule) {
-    let (changed, zone) = (changed_days(published, before), published.time_zone());
-    let is_changed = |shift: &Shift| changed.contains(&(shift.person.clone(), Day::of(shift.start_ms, &zone)));
+    let (days, zone) = (changed_days(published, before), published.time_zone());
+    let is_changed = |shift: &Shift| days.contains(&(shift.person.clone(), Day::of(shift.start_ms, &zone)));
     draft.shifts.retain(|shift| !is_changed(shift));
     draft.next_id = draft.next_id.max(published.next_id);
     draft.published_ms = published.published_ms;
@@ -76,7 +79,6 @@ fn carry_over(published: &Schedule, before: &[Shift], draft: &mut Schedule) {
         if draft.member(&shift.person).is_none() {
             draft.people.extend(published.member(&shift.person).cloned());
         }
-        // It was agreed with somebody, so solving again must keep it.
-        draft.shifts.push(Shift { is_locked: true, ..shift.clone() });
+        draft.shifts.push(shift.clone());
     }
 }

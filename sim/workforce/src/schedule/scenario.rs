@@ -82,6 +82,11 @@ impl<'a> Model<'a> {
         });
         let demand: Vec<Demand> = demand.collect();
         let (group, people) = groups(schedule);
+        let mut plan = plan(schedule, &demand, begins, range.len() == count);
+        // Absences are drawn by name, so somebody without shifts must keep their place.
+        for (name, place) in schedule.people.iter().map(|member| &people[&member.id]) {
+            plan.people.names.entry(group[*place].name.clone()).or_default().push(name.clone());
+        }
         let base = Scenario {
             name: format!("week of {}", schedule.week),
             about: String::new(),
@@ -96,7 +101,7 @@ impl<'a> Model<'a> {
             within: span(schedule.targets.within_s),
             replications: 30,
             seed: 1,
-            plan: Some(plan(schedule, &demand, begins, range.len() == count)),
+            plan: Some(plan),
             demand,
             group,
             ai: Vec::new(),

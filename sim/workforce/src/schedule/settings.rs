@@ -19,7 +19,7 @@ use utoipa::ToSchema;
 pub(super) const KEY: &str = "settings";
 const TERMS_MAX: usize = 5_000;
 /// The longest list in one person's terms.
-const LIST_MAX: usize = 64;
+const LIST_MAX: usize = 52;
 /// Shift types count in these steps, which bounds the solver's grid.
 const STEP_MIN: u32 = 5;
 
@@ -227,12 +227,8 @@ impl ShiftType {
 
     fn check(&self, at: &str) -> Result<()> {
         check_name(&format!("{at}/name"), &self.name, NAME_BYTES_MAX)?;
-        // The people file lists shift types in one cell.
-        if self.name.len() > NAME_BYTES_MAX || self.name.trim() != self.name || self.name.contains(SEPARATORS) {
-            let text = text!(
-                "Enter a name of at most {NAME_BYTES_MAX} bytes, without outer spaces, commas, semicolons, slashes or bars.",
-                "名称最长 {NAME_BYTES_MAX} 字节，首尾不能有空格，也不能含逗号、顿号、分号、斜杠或竖线。"
-            );
+        if self.name.len() > NAME_BYTES_MAX {
+            let text = text!("A name has at most {NAME_BYTES_MAX} bytes.", "名称最长 {NAME_BYTES_MAX} 字节（一个汉字占 3 字节）。");
             return Err(Error::invalid(format!("{at}/name"), text));
         }
         for (field, time) in [("earliest", self.earliest), ("latest", self.latest)] {
@@ -265,8 +261,6 @@ impl ShiftType {
         Ok(())
     }
 }
-
-const SEPARATORS: [char; 7] = [',', ';', '，', '；', '、', '/', '|'];
 
 impl Rules {
     fn check(&self, at: &str) -> Result<()> {

@@ -250,7 +250,7 @@ fn wrong_settings_name_their_field() {
     let (cx, _) = node(2);
     for (field, wrong, named) in [
         ("/shift_types", json!([]), ""),
-        ("/shift_types/0/name", json!("early, late"), ""),
+        ("/shift_types/0/name", json!("early\nlate"), ""),
         ("/shift_types/0/earliest", json!("24:00"), ""),
         ("/shift_types/0/every_min", json!(0), ""),
         ("/shift_types/0/breaks/1/earliest_min", json!(100), ""),
