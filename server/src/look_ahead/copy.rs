@@ -4,7 +4,9 @@
 //! forecast is of the work that reaches people.
 
 use super::diverted::{self, Period, Switches};
+use super::scheduled::{self, Attendance};
 use super::stored::{Cache, Past, Wanted};
+use crate::workforce::person_id;
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 use tidegate_core::policy::WholePolicy;
@@ -18,7 +20,8 @@ use tidegate_router::http::Problem;
 use tidegate_router::node::NodeHandle;
 use tidegate_router::statistics::WINDOW;
 use tidegate_router::statistics::recent::{Recent, Spells};
-use tidegate_sim::internal::ahead::{CONTACTS_MAX, History, Kind, Open, QueueState, Snapshot, Spell, Stored};
+use tidegate_sim::internal::ahead::{CONTACTS_MAX, History, Kind, Member, Open, QueueState, Snapshot, Spell, Stored};
+use tidegate_workforce::internal::{PersonId, WorkingPeriods};
 
 /// Conversation slots that one query looks at.
 const SLOTS: u32 = 2_048;
@@ -48,6 +51,8 @@ struct Setup {
     peak_plans_until: Vec<(String, Timestamp)>,
     agents: Vec<AgentView>,
     seats: Vec<SeatView>,
+    /// Who has each seat in a schedule, unless they are disabled.
+    ids: HashMap<SeatId, PersonId>,
     weights: HashMap<AccountId, u16>,
     /// Skills that the policy does not declare.
     names: Vec<String>,
@@ -63,14 +68,17 @@ type Patient = HashSet<(QueueName, AccountId)>;
 
 impl Setup {
     fn of(tenant: &Tenant) -> Option<Self> {
-        let plans = tenant.peak_plans();
+        let (plans, agents) = (tenant.peak_plans(), tenant.agents());
+        let access = agents.iter().map(|agent| (agent.seat, tenant.seat_access(agent.seat))).filter(|(_, access)| !access.disabled);
+        let ids = access.map(|(seat, access)| (seat, person_id(seat, access.removals))).collect();
         Some(Self {
             policy: tenant.whole_policy()?.clone(),
             peak_plans_until: plans
                 .iter()
                 .filter_map(|plan| Some((plan.name.clone(), tenant.peak_plan_until(&plan.name)?)))
                 .collect(),
-            agents: tenant.agents(),
+            agents,
+            ids,
             seats: tenant.seats(),
             weights: tenant.accounts().iter().map(|account| (account.account, account.weight)).collect(),
             names: tenant.kept_names().map(|(_, name)| name.to_owned()).collect(),
@@ -130,7 +138,7 @@ impl Copied {
         Wanted::new(self.setup.policy.base(), self.real(self.now), self.real(until))
     }
 
-    pub(super) fn snapshot(self, past: &Past) -> Snapshot {
+    pub(super) fn snapshot(self, past: &Past, schedule: Option<&WorkingPeriods>) -> Snapshot {
         let Self { now, setup, recent, .. } = &self;
         let is_ai = |agent: &&AgentView| agent.skills.iter().any(|(skill, _)| *skill == SkillName::of(AI_SKILL));
         let ai: HashSet<SeatId> = setup.agents.iter().filter(is_ai).map(|agent| agent.seat).collect();
@@ -158,7 +166,7 @@ impl Copied {
         Snapshot {
             now: self.real(*now),
             shifts: past.shifts(setup.policy.base(), self.real(*now), &roster),
-            scheduled: None,
+            scheduled: schedule.map(|schedule| self.scheduled(schedule, &roster, &people)),
             observed_ms: now.since(since).0,
             peak_plans_ms: setup.peak_plans_until.iter().map(|(name, until)| (name.clone(), until.since(*now).0)).collect(),
             agents: self.profiles(&people),
@@ -166,6 +174,28 @@ impl Copied {
             queues,
             policy: self.setup.policy,
         }
+    }
+
+    /// Everybody's working periods in the next hour.
+    fn scheduled(&self, schedule: &WorkingPeriods, roster: &[(SeatId, AgentProfile)], ready: &[&AgentView]) -> Vec<Member> {
+        let now_ms = self.real(self.now).0.cast_signed();
+        let ready: HashMap<SeatId, usize> = ready.iter().map(|agent| agent.seat).zip(0..).collect();
+        let signed_in = self.setup.seats.iter().filter(|seat| seat.presence != Presence::SignedOut);
+        let signed_in: HashSet<SeatId> = signed_in.map(|seat| seat.seat).collect();
+        let mut members = Vec::new();
+        for (seat, agent) in roster {
+            let index = ready.get(seat).copied();
+            let attendance = match index {
+                Some(_) => Attendance::Ready,
+                None if signed_in.contains(seat) => Attendance::Away,
+                None => Attendance::SignedOut,
+            };
+            let periods = self.setup.ids.get(seat).and_then(|id| schedule.get(id)).into_iter().flatten();
+            let periods: Vec<_> = periods.map(|(from_ms, until_ms)| (from_ms - now_ms, until_ms - now_ms)).collect();
+            let works = scheduled::works_ms(attendance, &periods).into_iter();
+            members.extend(works.map(|works_ms| Member { agent: agent.clone(), index, works_ms }));
+        }
+        members
     }
 
     fn kind(&self, queue: QueueName, class: ClassName, account: AccountId, patient: &Patient) -> Kind {

@@ -1,10 +1,12 @@
-//! The what-if route's work: copies a tenant's state (`copy`), adds its `stored` history, and runs the simulator on a low-priority
-//! thread of its own.
+//! The what-if route's work: copies a tenant's state (`copy`), adds its `stored` history and who is `scheduled`, and runs the
+//! simulator on a low-priority thread of its own.
 
 mod copy;
 mod diverted;
+mod scheduled;
 mod stored;
 
+use crate::workforce::Workforce;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,7 +17,8 @@ use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
 use tidegate_router::http::{Forecaster, Problem, WhatIf, WhatIfError};
 use tidegate_router::node::NodeHandle;
-use tidegate_sim::internal::ahead::{self, ForecastError, Proposal, Question, Snapshot, Traffic};
+use tidegate_sim::internal::ahead::{self, ForecastError, HORIZON_MS, Proposal, Question, Snapshot, Traffic};
+use tidegate_workforce::internal::{WorkingPeriods, working_periods};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 /// About a tenth of a core that another thread wants. The lowest priority would starve a forecast when it is needed most.
@@ -25,19 +28,32 @@ const TIME_MAX: Duration = Duration::from_secs(20);
 /// Fixed, so that two forecasts differ only by what they were asked.
 const SEED: u64 = 1;
 
+/// What a node's forecasts share.
+struct Sources {
+    cache: Arc<stored::Cache>,
+    switches: diverted::Switches,
+    workforce: Arc<Workforce>,
+    started: Instant,
+}
+
 /// The API's forecaster, for a node that starts now.
-pub(crate) fn forecaster(history: History) -> Forecaster {
-    let (cache, started) = (Arc::new(stored::Cache::new(history)), Instant::now());
-    let switches = Arc::new(diverted::Switches::default());
-    Box::new(move |node, tenant, request, permit| {
-        forecast(Arc::clone(&cache), Arc::clone(&switches), started, node, tenant, request, permit)
-    })
+pub(crate) fn forecaster(history: History, workforce: Arc<Workforce>) -> Forecaster {
+    let cache = Arc::new(stored::Cache::new(history));
+    let sources = Arc::new(Sources { cache, switches: diverted::Switches::default(), workforce, started: Instant::now() });
+    Box::new(move |node, tenant, request, permit| forecast(Arc::clone(&sources), node, tenant, request, permit))
+}
+
+impl Sources {
+    /// The published schedule of the next hour. Blocking.
+    fn schedule(&self, tenant: TenantId) -> Option<WorkingPeriods> {
+        let cx = self.workforce.reading(tenant);
+        let periods = working_periods(&cx, cx.now_ms + HORIZON_MS.cast_signed());
+        periods.inspect_err(|error| tracing::warn!("the forecast lacks the published schedule: {error}")).ok()?
+    }
 }
 
 fn forecast(
-    cache: Arc<stored::Cache>,
-    switches: Arc<diverted::Switches>,
-    started: Instant,
+    sources: Arc<Sources>,
     node: NodeHandle,
     tenant: TenantId,
     request: WhatIf,
@@ -45,13 +61,14 @@ fn forecast(
 ) -> BoxFuture<Result<Value, WhatIfError>> {
     Box::pin(async move {
         let until = Instant::now() + TIME_MAX;
-        let copy = copy::Copied::take(&node, tenant, started.elapsed(), &switches).await?;
+        let copy = copy::Copied::take(&node, tenant, sources.started.elapsed(), &sources.switches).await?;
         let (sender, receiver) = oneshot::channel();
         let work = move || {
             // On Linux this affects the calling thread only.
             let _unchanged = rustix::process::setpriority_process(None, NICE);
-            let past = cache.past(tenant, copy.wanted(&cache));
-            let result = run(&copy.snapshot(&past), request, &|| !sender.is_closed() && Instant::now() < until);
+            let past = sources.cache.past(tenant, copy.wanted(&sources.cache));
+            let snapshot = copy.snapshot(&past, sources.schedule(tenant).as_ref());
+            let result = run(&snapshot, request, &|| !sender.is_closed() && Instant::now() < until);
             drop(permit);
             let _caller_gone = sender.send(result);
         };

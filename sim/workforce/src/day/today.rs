@@ -1,0 +1,229 @@
+//! [`Today`]: the published schedule, and a copy of it with the volumes and the need that are now expected.
+
+use super::reforecast::{Evidence, Update};
+use crate::centre::{ActivePolicy, PersonId, Recorded, Volume};
+use crate::context::Context;
+use crate::error::{Error, Result, Text, text};
+use crate::forecast::Demand;
+use crate::schedule::{self, Leave, Schedule, Scope};
+use crate::time::{self, Day, MINUTE_MS};
+use jiff::tz::TimeZone;
+use serde::Deserialize;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use tidegate_model::policy::Queue;
+use tidegate_sim::erlang::{self, Formula, Patience, ServiceLevelKind, Target};
+use utoipa::ToSchema;
+
+/// Nothing is proposed for sooner than this, because agents must hear of it first.
+pub(super) const NOTICE_MS: i64 = 15 * MINUTE_MS;
+/// How long after the start of their shift an agent who is signed out counts as missing.
+const LATE_MS: i64 = 10 * MINUTE_MS;
+
+/// What the caller knows better than the history.
+#[derive(Clone, Copy, Debug, Default, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schema(as = WorkforceAssumptions)]
+pub(super) struct Assumptions {
+    /// The volume to expect from now on, in percent of the forecast: 10 to 1,000. Default: the re-forecast.
+    pub(super) percent: Option<u32>,
+    /// Leaves out the present shifts of agents who have not signed in.
+    pub(super) without_missing: bool,
+}
+
+impl Assumptions {
+    /// `error` names the field.
+    pub(super) fn checked(self, error: impl FnOnce(Text) -> Error) -> Result<Self> {
+        if self.percent.is_some_and(|percent| !(10..=1_000).contains(&percent)) {
+            return Err(error(text!("Enter a percentage from 10 to 1,000.", "请输入 10 到 1,000 之间的百分比。")));
+        }
+        Ok(self)
+    }
+}
+
+/// Today's part of the published schedule.
+pub(super) struct Published {
+    pub(super) schedule: Schedule,
+    pub(super) policy: ActivePolicy,
+    pub(super) zone: TimeZone,
+    pub(super) day: Day,
+    pub(super) now_ms: i64,
+    /// The next local midnight.
+    pub(super) end_ms: i64,
+}
+
+impl Published {
+    pub(super) fn load(cx: &Context) -> Result<Option<Self>> {
+        let weeks = schedule::published_between(cx, cx.now_ms, cx.now_ms + 1)?;
+        let Some(schedule) = weeks.into_iter().find(|week| (week.start_ms()..week.end_ms()).contains(&cx.now_ms)) else {
+            return Ok(None);
+        };
+        let zone = time::zone("", &schedule.zone)?;
+        let day = Day::of(cx.now_ms, &zone);
+        Ok(Some(Self {
+            policy: cx.centre()?.policy()?,
+            end_ms: day.plus(1).start_ms(&zone),
+            now_ms: cx.now_ms,
+            schedule,
+            zone,
+            day,
+        }))
+    }
+
+    pub(super) fn require(cx: &Context) -> Result<Self> {
+        Self::load(cx)?.ok_or_else(|| Error::refused(text!("No schedule is published for today.", "今天没有已发布的班表。")))
+    }
+
+    /// The queue that has this name, or had it.
+    pub(super) fn queue(&self, name: &str) -> Option<&Queue> {
+        let queues = || self.policy.policy.base().queues.iter();
+        queues().find(|queue| queue.name == name).or_else(|| queues().find(|queue| queue.replaces.iter().any(|old| old == name)))
+    }
+
+    fn queue_name(&self, name: &str) -> String {
+        self.queue(name).map_or(name, |queue| queue.name.as_str()).to_owned()
+    }
+
+    /// The present name of each queue of the forecast, in its order.
+    pub(super) fn queue_names(&self) -> impl Iterator<Item = String> {
+        self.schedule.routes.iter().map(|route| self.queue_name(&route.queue))
+    }
+
+    /// A time on the plan's clock, such as `14:30`.
+    pub(super) fn clock(&self, at_ms: i64) -> String {
+        time::local(at_ms, &self.zone).strftime("%H:%M").to_string()
+    }
+
+    pub(super) fn interval_ms(&self) -> i64 {
+        i64::from(self.schedule.demand.interval_s) * 1_000
+    }
+
+    /// The index of the forecast's interval that holds an instant of the week.
+    pub(super) fn interval(&self, at_ms: i64) -> usize {
+        ((at_ms - self.schedule.demand.start_ms).max(0) / self.interval_ms()) as usize
+    }
+
+    pub(super) fn start_ms(&self, interval: usize) -> i64 {
+        self.schedule.demand.start_ms + interval as i64 * self.interval_ms()
+    }
+
+    /// Today's intervals.
+    pub(super) fn intervals(&self) -> Range<usize> {
+        self.interval(self.day.start_ms(&self.zone))..self.interval(self.end_ms - 1) + 1
+    }
+
+    /// The present interval and today's later ones.
+    pub(super) fn remaining(&self) -> Range<usize> {
+        self.interval(self.now_ms)..self.intervals().end
+    }
+
+    /// The rest of the day, with the peak plans that are on.
+    pub(super) fn scope(&self) -> Scope {
+        let mut scope = Scope::new(self.now_ms, self.end_ms);
+        let on = self.policy.peak_plans_until_ms.iter().filter(|(_, until_ms)| **until_ms > self.now_ms);
+        scope.peak_plans = on.map(|(name, until_ms)| (name.clone(), self.now_ms, self.end_ms.min(*until_ms))).collect();
+        scope
+    }
+}
+
+/// The day as it now looks.
+pub(super) struct Today {
+    pub(super) published: Published,
+    /// The schedule with the new forecast and need in the remaining intervals, and without those who are assumed absent.
+    pub(super) expected: Schedule,
+    /// Under the queues' present names.
+    pub(super) actual: Recorded<Volume>,
+    pub(super) queues: BTreeMap<String, (Evidence, Update)>,
+    /// Agents who should be on the queues but are signed out, with the end of their shift.
+    pub(super) missing: BTreeMap<PersonId, i64>,
+}
+
+impl Today {
+    pub(super) fn new(cx: &Context, published: Published, assumptions: Assumptions) -> Result<Self> {
+        let (centre, demand) = (cx.centre()?, &published.schedule.demand);
+        let from_ms = published.start_ms(published.intervals().start);
+        let mut actual = centre.volumes(from_ms, cx.now_ms.max(from_ms + 1), demand.interval_s, &published.zone)?;
+        actual.rows.iter_mut().for_each(|row| row.queue = published.queue_name(&row.queue));
+        let queues = updates(&published, &actual);
+
+        let mut expected = published.schedule.clone();
+        for (queue, name) in expected.demand.queues.iter_mut().zip(published.queue_names()) {
+            let (_, update) = queues[&name];
+            let volume = assumptions.percent.map_or(update.volume, |percent| f64::from(percent) / 100.0);
+            let remaining = published.remaining();
+            for (offered, aht_s) in queue.offered.iter_mut().zip(&mut queue.aht_s).take(remaining.end).skip(remaining.start) {
+                *offered *= volume;
+                *aht_s *= update.handle_time;
+            }
+            queue.day_cv = queue.day_cv.min(update.volume_cv);
+        }
+        for interval in published.remaining() {
+            let (before, after) = (need(&published.schedule, interval), need(&expected, interval));
+            if let Some(required) = expected.required.get_mut(interval).filter(|_| before > 0.0) {
+                *required *= after / before;
+            }
+        }
+
+        let missing = missing(cx, &published.schedule)?;
+        for (person, until_ms) in missing.iter().filter(|_| assumptions.without_missing) {
+            let from_ms = published.start_ms(published.remaining().start);
+            expected.leave.push(Leave { person: person.clone(), from_ms, until_ms: *until_ms, request: String::new() });
+        }
+        Ok(Self { published, expected, actual, queues, missing })
+    }
+}
+
+/// The contacts that a forecast expects in an interval, in all queues.
+pub(super) fn offered(demand: &Demand, interval: usize) -> f64 {
+    demand.queues.iter().filter_map(|queue| queue.offered.get(interval)).sum()
+}
+
+/// Each forecast queue's evidence from the time that the history knows, and its update.
+fn updates(published: &Published, actual: &Recorded<Volume>) -> BTreeMap<String, (Evidence, Update)> {
+    let mut queues: BTreeMap<String, (Evidence, f64)> = BTreeMap::new();
+    let mut handle_times: BTreeMap<(String, usize), f64> = BTreeMap::new();
+    for (queue, name) in published.schedule.demand.queues.iter().zip(published.queue_names()) {
+        let (evidence, day_cv) = queues.entry(name.clone()).or_default();
+        *day_cv = day_cv.max(queue.day_cv);
+        for interval in published.intervals() {
+            let (Some(offered), Some(aht_s)) = (queue.offered.get(interval), queue.aht_s.get(interval)) else { continue };
+            let known_ms = actual.until_ms.min(published.start_ms(interval + 1)) - actual.from_ms.max(published.start_ms(interval));
+            let expected = offered * known_ms.max(0) as f64 / published.interval_ms() as f64;
+            evidence.expected += expected;
+            evidence.extra_variance += (expected * queue.interval_cv) * (expected * queue.interval_cv);
+            handle_times.extend((known_ms > 0).then(|| ((name.clone(), interval), *aht_s)));
+        }
+    }
+    for row in &actual.rows {
+        let Some(aht_s) = handle_times.get(&(row.queue.clone(), published.interval(row.start_ms))) else { continue };
+        let (offered, handled) = (row.offered as f64, row.handled as f64);
+        let seen = Evidence { offered, handled, handle_s: row.handle_s, expected_handle_s: handled * aht_s, ..Evidence::default() };
+        queues.entry(row.queue.clone()).or_default().0.add(&seen);
+    }
+    let mut all = Evidence::default();
+    queues.values().for_each(|(evidence, _)| all.add(evidence));
+    queues.into_iter().map(|(name, (evidence, day_cv))| (name, (evidence, evidence.update(day_cv, &all)))).collect()
+}
+
+/// The agents that an interval would need as one pool, by Erlang's formula. Only the ratio of two such numbers is used, so that the
+/// solver's requirement keeps what it knows of skills and concurrency.
+fn need(schedule: &Schedule, interval: usize) -> f64 {
+    let (demand, targets) = (&schedule.demand, &schedule.targets);
+    let work_s: f64 =
+        demand.queues.iter().filter_map(|queue| Some(queue.offered.get(interval)? * queue.aht_s.get(interval)?)).sum();
+    let (contacts, interval_s) = (offered(demand, interval), f64::from(demand.interval_s));
+    let patience = targets.patience_s.map_or(Patience::Endless, |mean| Patience::Exponential { mean });
+    let kind = ServiceLevelKind::ServedWithinOfOffered;
+    let target = Target::ServiceLevel { kind, share: targets.service_level, within: targets.within_s };
+    let need = erlang::Demand::new(contacts / interval_s, work_s / contacts)
+        .and_then(|demand| erlang::agents_for(Formula::Queue(patience), demand, &[target]));
+    // Without contacts, or beyond the formula's range, the load stands in.
+    need.map_or(work_s / interval_s, |need| need.fractional)
+}
+
+fn missing(cx: &Context, schedule: &Schedule) -> Result<BTreeMap<PersonId, i64>> {
+    let signed_in: BTreeSet<PersonId> = cx.centre()?.live_states()?.into_iter().map(|state| state.person).collect();
+    let is_due = |(from_ms, until_ms): &(i64, i64)| (from_ms + LATE_MS..*until_ms).contains(&cx.now_ms);
+    let due = schedule.worked().into_iter().filter(|shift| shift.on_queue().iter().any(is_due));
+    Ok(due.filter(|shift| !signed_in.contains(&shift.person)).map(|shift| (shift.person, shift.end_ms)).collect())
+}
