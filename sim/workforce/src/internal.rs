@@ -2,7 +2,9 @@
 
 pub use crate::centre::*;
 pub use crate::context::{Caller, Context, language_of};
+pub use crate::day::{WorkingPeriods, working_periods};
 pub use crate::error::{Error, ErrorKind, Language, Result, Text};
+pub use crate::forecast::shared as forecast;
 pub use crate::jobs::Jobs;
 pub use crate::local_store::LocalStore;
 pub use crate::operation::{Access, File, Operation, Request, Response, Shape};

@@ -1,0 +1,40 @@
+//! Adherence from the router's own agent states.
+
+use super::stand::{ADMIN, Stand};
+use crate::serve::workplace::ok;
+use crate::support::sip::until;
+use serde_json::{Value, json};
+
+fn person(response: &Value, id: &str) -> Value {
+    response["people"].as_array().expect("people").iter().find(|person| person["id"] == id).cloned().unwrap_or_default()
+}
+
+#[test]
+fn a_late_agent_appears_live_and_in_the_report() {
+    let stand = Stand::new();
+    let (week, day) = (stand.publish_week(), stand.day(0));
+    let shifts = person(&week, "1-0")["shifts"].take();
+    let today = shifts.as_array().expect("shifts").iter().filter(|shift| shift["day"] == day);
+    let mut edits: Vec<_> = today.map(|shift| json!({ "op": "remove", "shift": shift["id"] })).collect();
+    edits.push(json!({ "op": "add", "person": "1-0", "day": day, "shift_type": week["shift_types"][0], "start": "09:00" }));
+    let edited =
+        stand.ok(ADMIN, "POST", &format!("schedules/{day}/edits"), json!({ "revision": week["revision"], "edits": edits }));
+    let publishing = json!({ "revision": edited["schedule"]["revision"], "accept_breaches": true });
+    stand.ok(ADMIN, "POST", &format!("schedules/{day}/publish"), publishing);
+
+    let (supervisor, two_hours_ms) = (stand.token("supervisor"), 2 * 3_600_000);
+    let late = person(&stand.get(&supervisor, "adherence/live"), "1-0");
+    assert_eq!(json!([late["status"], late["deviation"], late["state"]]), json!(["out", "late", "signed_out"]));
+    assert!(late["deviation_ms"].as_i64() >= Some(two_hours_ms), "{late}");
+    assert_eq!(stand.ask(&stand.agent(2), "GET", "adherence/live", Value::Null).status, 403);
+
+    for act in ["sign_in", "ready"] {
+        ok(&stand.node, ADMIN, "POST", "~/seats/1/commands", json!({ "act": act }));
+    }
+    until("the agent is ready", || (person(&stand.get(&supervisor, "adherence/live"), "1-0")["state"] == "ready").then_some(()));
+    let row = until("time on the queues", || {
+        Some(person(&stand.get(&supervisor, "adherence"), "1-0")).filter(|row| row["figures"]["conformance"].as_f64() > Some(0.0))
+    });
+    assert_eq!([&row["figures"]["late"], &row["exceptions"][0]["deviation"]], [&json!(1), &json!("late")]);
+    assert!(row["exceptions"][0]["length_ms"].as_i64() >= Some(two_hours_ms), "{row}");
+}
