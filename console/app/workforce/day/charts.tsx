@@ -50,7 +50,7 @@ export function Charts({ today, nowMs }: { today: Schemas["WorkforceOutlook"]; n
             {...axis}
             label={t("day-service-level")}
             unit="share"
-            level={{ value: today.target, label: t("day-target") }}
+            level={{ y: today.target, label: t("day-target") }}
             series={[
               { label: t("day-actual"), color: "--series-1", values: values((row) => row.service_level) },
               { label: t("day-simulated"), color: "--series-2", kind: "line", dashed: true, values: values((row) => row.simulated_service_level) },

@@ -85,7 +85,7 @@ function Review({ proposal, today, assumptions, onChange, onClose }: Shared & { 
             label={t("day-level-ahead")}
             zone={today.zone}
             unit="share"
-            level={{ value: today.target, label: t("day-target") }}
+            level={{ y: today.target, label: t("day-target") }}
             x={intervals.slice(0, shown).map((interval) => interval.start_ms)}
             series={[
               { label: t("day-as-is"), color: "--soft", kind: "line", dashed: true, values: levels(effect.before) },

@@ -197,11 +197,11 @@ impl Adjusted {
     fn add_skills(&mut self, today: &Published, person: &PersonId, queue: &str) -> Result<Text, Text> {
         let name = self.name(person)?;
         let step = today.queue(queue).and_then(|queue| queue.steps.first());
-        let step = step.ok_or_else(|| text!("The policy has no such queue.", "路由策略中没有此队列。"))?;
+        let step = step.ok_or_else(|| text!("The policy has no such queue.", "路由策略中没有此技能组。"))?;
         let member = self.schedule.people.iter_mut().find(|member| member.id == *person);
         let found = member.and_then(|member| Some((lacking(member, step)?, member)));
         let (added, member) = found.ok_or_else(|| {
-            text!("{name} already serves {queue}, or is excluded from it.", "{name} 已在服务 {queue}，或被该队列排除在外。")
+            text!("{name} already serves {queue}, or is excluded from it.", "{name} 已在服务 {queue}，或被该技能组排除在外。")
         })?;
         let skills = added.iter().map(|(skill, level)| format!("{skill} {level}")).collect::<Vec<_>>().join(", ");
         member.skills.extend(added);
