@@ -223,6 +223,20 @@ async fn run_a_week(language: &'static str) {
     user.visit("adherence").await;
     user.sees("#adherence-live [data-status=out][data-deviation=late]").await;
     user.inspect("adherence").await;
+
+    shop.add_contacts(&node.data_dir(), 0);
+    user.visit("day").await;
+    user.sees("#day-gaps li").await;
+    let before = user.figure("simulated").await;
+    user.press("#day-propose").await;
+    user.sees("#day-proposals article").await;
+    user.inspect("day").await;
+    user.press("#day-proposals [data-action=review]").await;
+    user.press("#day-apply").await;
+    user.sees("#day-applied [data-kind]").await;
+    user.browser
+        .until(&format!("parseFloat(document.querySelector('[data-figure=simulated] .tile-value')?.textContent) > {before}"))
+        .await;
     user.browser.end().await;
 }
 
