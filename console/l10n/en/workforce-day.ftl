@@ -70,3 +70,4 @@ day-applied = Applied
 day-applied-lead = The last 24 hours, and added skills that agents still have. Undo restores what has not begun.
 day-undo = Undo
 day-undone = Undone
+day-unsimulated = These peak plans are on, but the simulation leaves them out: { $plans }

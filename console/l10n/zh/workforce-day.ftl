@@ -70,3 +70,4 @@ day-applied = 已应用的调整
 day-applied-lead = 最近 24 小时的调整，以及坐席仍保留的新增技能。撤销只恢复尚未开始的部分。
 day-undo = 撤销
 day-undone = 已撤销
+day-unsimulated = 以下预案已开启，但未计入仿真：{ $plans }

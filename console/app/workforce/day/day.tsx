@@ -122,6 +122,7 @@ export function DayPage(): VNode {
           {(today.known_until_ms ?? 0) < data.now_ms - LAG_MS && (
             <Notice>{today.known_until_ms ? t("day-behind", { time: clock(today.known_until_ms, today.zone) }) : t("day-no-history")}</Notice>
           )}
+          {today.unsimulated_peak_plans.length > 0 && <Notice>{t("day-unsimulated", { plans: listed(today.unsimulated_peak_plans.map(visibleName)) })}</Notice>}
           <Headline today={today} />
           {today.missing.length > 0 && (
             <Notice id="day-missing">

@@ -1,6 +1,6 @@
 //! The changes that a supervisor can make to today, and what each does to a schedule.
 
-use super::today::Published;
+use super::today::{Published, admits};
 use crate::centre::PersonId;
 use crate::context::Context;
 use crate::error::{Error, Result, Text, text};
@@ -196,6 +196,9 @@ impl Adjusted {
 
     fn add_skills(&mut self, today: &Published, person: &PersonId, queue: &str) -> Result<Text, Text> {
         let name = self.name(person)?;
+        if self.schedule.is_policy_outdated {
+            return Err(text!("The queues have changed since this week was scheduled.", "本周排班之后技能组已有变动。"));
+        }
         let step = today.queue(queue).and_then(|queue| queue.steps.first());
         let step = step.ok_or_else(|| text!("The policy has no such queue.", "路由策略中没有此技能组。"))?;
         let member = self.schedule.people.iter_mut().find(|member| member.id == *person);
@@ -209,8 +212,11 @@ impl Adjusted {
     }
 
     fn switch_on(&mut self, today: &Published, name: &str, until_ms: i64) -> Result<Text, Text> {
-        if today.policy.policy.peak_plans().iter().all(|plan| plan.name != name) {
-            return Err(text!("The policy has no such peak plan.", "路由策略中没有此预案。"));
+        if !today.can_simulate(name) {
+            return Err(text!(
+                "The policy has no such peak plan, or it cannot be simulated.",
+                "路由策略中没有此预案，或该预案无法仿真。"
+            ));
         }
         let on = self.scope.peak_plans.iter().filter(|(own, ..)| own == name).map(|(.., until_ms)| *until_ms);
         if until_ms <= on.fold(today.now_ms, i64::max) || until_ms > today.end_ms {
@@ -236,10 +242,6 @@ impl Adjustment {
             Self::PeakPlan { .. } => Kind::PeakPlan,
         }
     }
-}
-
-pub(super) fn admits(step: &Step, skills: &BTreeMap<String, u8>) -> bool {
-    step.admits(|skill, level| skills.get(skill).is_some_and(|own| *own >= level.0))
 }
 
 /// The fewest skills that would let somebody serve a step; `None` if they already do, or if no skill would help.

@@ -1,9 +1,9 @@
 //! Proposals: adjustments of one kind, with their simulated effect on the rest of the day.
 
-use super::adjustment::{ADJUSTMENTS_MAX, Adjusted, Adjustment, Kind, admits, lacking};
+use super::adjustment::{ADJUSTMENTS_MAX, Adjusted, Adjustment, Kind, lacking};
 use super::applied::Log;
 use super::search;
-use super::today::{Assumptions, Published, Today};
+use super::today::{Assumptions, Published, Today, admits};
 use crate::centre::PersonId;
 use crate::context::Context;
 use crate::error::{Error, Result, text};
@@ -165,7 +165,7 @@ impl<'a> Baseline<'a> {
             self.progress.set(done, total);
             match kind {
                 Kind::Skills => {
-                    for queue in strained.iter().take(QUEUES_MAX) {
+                    for queue in strained.iter().take(QUEUES_MAX).filter(|_| !published.schedule.is_policy_outdated) {
                         found.extend(self.skills(queue)?);
                     }
                 }
@@ -224,13 +224,10 @@ impl<'a> Baseline<'a> {
         let published = &self.today.published;
         let plans = published.policy.policy.peak_plans().iter().filter(|plan| {
             let is_off = published.policy.peak_plans_until_ms.get(&plan.name).is_none_or(|on_ms| *on_ms < until_ms);
-            is_off && published.queue_names().any(|name| plan.rules.iter().any(|rule| rule.queue == name))
+            let is_relevant = published.queue_names().any(|name| plan.rules.iter().any(|rule| rule.queue == name));
+            is_off && is_relevant && published.can_simulate(&plan.name)
         });
-        let tried =
-            plans.take(PEAK_PLANS_MAX).map(|plan| self.simulate(vec![Adjustment::PeakPlan { name: plan.name.clone(), until_ms }]));
-        // The simulator refuses a plan that sends contacts to agents whom the schedule does not have, such as AI agents.
-        let tried = tried.filter_map(Result::ok).collect();
-        self.progress.check()?;
-        Ok(tried)
+        let adjustments = plans.take(PEAK_PLANS_MAX).map(|plan| Adjustment::PeakPlan { name: plan.name.clone(), until_ms });
+        adjustments.map(|adjustment| self.simulate(vec![adjustment])).collect()
     }
 }

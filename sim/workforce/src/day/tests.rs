@@ -253,3 +253,26 @@ fn a_day_on_which_the_clocks_go_back_has_25_hours_and_the_night_shift_before_it(
     cx.now_ms = sunday.at_minute(23 * 60 + 30, &berlin);
     assert_eq!(working_periods(&cx, cx.now_ms + HOUR_MS).unwrap(), None, "the next week is not published");
 }
+
+#[test]
+fn a_plan_that_diverts_to_ai_agents_is_named_and_a_renamed_queue_keeps_its_contacts() {
+    let monday = Monday::new(30);
+    let edit = |old: &str, new: &str| {
+        let mut contents = monday.centre.lock();
+        contents.policy = contents.policy.replacen(old, new, 1);
+    };
+    edit("skills = [", "skills = ['bot', ");
+    edit("queue = [", "queue = [{ name = 'bots', step = [{ name = 'bots', requires = { bot = 1 } }] },");
+    edit("action = 'callback'", "action = 'ai-first', to = 'bots'");
+    monday.centre.lock().peak_plans_until_ms.insert("later".to_owned(), monday.at(12, 0));
+    let before = monday.today();
+    assert_eq!(before["unsimulated_peak_plans"], json!(["later"]));
+
+    edit(r#"default_queue = "sales""#, "default_queue = 'orders'");
+    edit(r#"{ name = "sales", step"#, "{ name = 'orders', replaces = ['sales'], step");
+    edit("queue = 'sales'", "queue = 'orders'");
+    monday.centre.lock().volumes[5].queue = "orders".to_owned();
+    let after = monday.today();
+    assert_eq!((&after["queues"][0]["queue"], &after["total"]), (&json!("orders"), &before["total"]));
+    assert!(monday.proposals().iter().any(|proposal| proposal["kind"] == "overtime"));
+}

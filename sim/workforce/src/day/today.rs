@@ -11,7 +11,7 @@ use jiff::tz::TimeZone;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use tidegate_model::policy::Queue;
+use tidegate_model::policy::{Queue, Step};
 use tidegate_sim::erlang::{self, Formula, Patience, ServiceLevelKind, Target};
 use utoipa::ToSchema;
 
@@ -117,12 +117,26 @@ impl Published {
         self.interval(self.now_ms)..self.intervals().end
     }
 
+    /// Whether the policy has this peak plan, and the schedule has people for the queues that it diverts to. AI agents are not people.
+    pub(super) fn can_simulate(&self, name: &str) -> bool {
+        let is_served = |to: &String| {
+            let mut steps = self.queue(to).into_iter().flat_map(|queue| &queue.steps);
+            steps.any(|step| self.schedule.people.iter().any(|member| admits(step, &member.skills)))
+        };
+        let plan = self.policy.policy.peak_plans().iter().find(|plan| plan.name == name);
+        !self.schedule.is_policy_outdated && plan.is_some_and(|plan| plan.rules.iter().flat_map(|rule| &rule.to).all(is_served))
+    }
+
+    /// The peak plans that are on, each with its end.
+    pub(super) fn peak_plans(&self) -> impl Iterator<Item = (&String, &i64)> {
+        self.policy.peak_plans_until_ms.iter().filter(|(_, until_ms)| **until_ms > self.now_ms)
+    }
+
     /// The rest of the day, with the peak plans that are on.
     pub(super) fn scope(&self) -> Scope {
-        let mut scope = Scope::new(self.now_ms, self.end_ms);
-        let on = self.policy.peak_plans_until_ms.iter().filter(|(_, until_ms)| **until_ms > self.now_ms);
-        scope.peak_plans = on.map(|(name, until_ms)| (name.clone(), self.now_ms, self.end_ms.min(*until_ms))).collect();
-        scope
+        let on = self.peak_plans().filter(|(name, _)| self.can_simulate(name));
+        let peak_plans = on.map(|(name, until_ms)| (name.clone(), self.now_ms, self.end_ms.min(*until_ms))).collect();
+        Scope { peak_plans, ..Scope::new(self.now_ms, self.end_ms) }
     }
 }
 
@@ -171,6 +185,10 @@ impl Today {
         }
         Ok(Self { published, expected, actual, queues, missing })
     }
+}
+
+pub(super) fn admits(step: &Step, skills: &BTreeMap<String, u8>) -> bool {
+    step.admits(|skill, level| skills.get(skill).is_some_and(|own| *own >= level.0))
 }
 
 /// The contacts that a forecast expects in an interval, in all queues.

@@ -43,6 +43,8 @@ struct Outlook {
     queues: Vec<QueueOutlook>,
     /// Queues that had contacts today but are not in the forecast. No figure includes them.
     unplanned_queues: Vec<String>,
+    /// Peak plans that are on but are left out of the simulation, such as those that divert to AI agents.
+    unsimulated_peak_plans: Vec<String>,
     /// The names of agents who have been due on the queues for ten minutes, but are signed out.
     missing: Vec<String>,
     intervals: Vec<Interval>,
@@ -159,6 +161,11 @@ impl Outlook {
             total: Traffic::new(today, |queue| today.queues.contains_key(queue), Some(&evaluation.total)),
             queues: today.queues.keys().map(queue).collect(),
             unplanned_queues: unplanned.into_iter().filter(|name| !today.queues.contains_key(*name)).cloned().collect(),
+            unsimulated_peak_plans: published
+                .peak_plans()
+                .map(|(name, _)| name.clone())
+                .filter(|name| !published.can_simulate(name))
+                .collect(),
             missing: today.missing.keys().filter_map(|id| Some(expected.member(id)?.name.clone())).collect(),
             gaps: gaps(&intervals, published.interval_ms()),
             intervals,
