@@ -50,7 +50,7 @@ impl Names {
     }
 }
 
-pub(super) fn person_id(seat: SeatId, removals: u32) -> PersonId {
+pub(crate) fn person_id(seat: SeatId, removals: u32) -> PersonId {
     PersonId(format!("{}-{removals}", seat.0))
 }
 

@@ -12,6 +12,7 @@ mod store;
 #[cfg(test)]
 mod store_tests;
 
+pub(crate) use centre::person_id;
 pub(crate) use openapi::describe;
 pub(crate) use pieces::{piece_name, piece_number, root_name};
 pub(crate) use routes::PASSED;

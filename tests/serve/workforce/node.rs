@@ -80,7 +80,7 @@ fn a_published_week_survives_a_kill_and_a_restore_and_is_not_a_successors() {
 }
 
 /// Three weeks before 2040-01-02, with two contacts in each half hour of the morning.
-pub fn volumes() -> String {
+pub(crate) fn volumes() -> String {
     let row = |slot: u32| format!("2039-12-{}T{:02}:{:02}:00,sales,2,180\n", 11 + slot / 8, 8 + slot % 8 / 2, slot % 2 * 30);
     format!("start,queue,offered,aht_s\n{}", (0..21 * 8).map(row).collect::<Vec<_>>().concat())
 }

@@ -5,32 +5,32 @@
 use std::path::Path;
 
 /// Agents 1 to 12 have both skills, 13 to 15 only `sales`, and 16 to 18 only `support`. Each is named `Agent` and their seat.
-pub const AGENTS: u64 = 18;
-pub const DAYS: u32 = 56;
+pub(crate) const AGENTS: u64 = 18;
+pub(crate) const DAYS: u32 = 56;
 
 #[derive(Clone, Copy)]
-pub struct Shop {
+pub(crate) struct Shop {
     /// From UTC.
-    pub offset_hours: i64,
+    pub(crate) offset_hours: i64,
 }
 
 impl Shop {
-    pub fn now() -> Self {
+    pub(crate) fn now() -> Self {
         let hour = std::time::UNIX_EPOCH.elapsed().expect("a clock").as_secs() / 3_600 % 24;
         Self { offset_hours: 11 - hour.cast_signed() }
     }
 
     /// These zones' signs are reversed.
-    pub fn zone(self) -> String {
+    pub(crate) fn zone(self) -> String {
         format!("Etc/GMT{:+}", -self.offset_hours)
     }
 
-    pub fn policy(self) -> String {
+    pub(crate) fn policy(self) -> String {
         include_str!("policy.toml").replace("@zone@", &self.zone())
     }
 
     /// A configuration without an administrator, beside a `policy.toml`.
-    pub fn config() -> String {
+    pub(crate) fn config() -> String {
         let agent = |seat| {
             let skills = match seat {
                 ..=12 => "sales = 5, support = 5",
@@ -47,7 +47,7 @@ impl Shop {
     /// Adds the usual contacts of today and of so many days before. With 0, after the past, it doubles this morning.
     ///
     /// The node must have stored its queues' names, as it has once a report has answered.
-    pub fn add_contacts(self, data_dir: &Path, days: u32) {
+    pub(crate) fn add_contacts(self, data_dir: &Path, days: u32) {
         let offset_ms = format!("({})", self.offset_hours * 3_600_000);
         let sql = include_str!("past.sql").replace("@offset_ms@", &offset_ms).replace("@days@", &days.to_string());
         let history = rusqlite::Connection::open(data_dir.join("history/history.sqlite")).expect("the history");
