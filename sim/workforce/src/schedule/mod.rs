@@ -34,4 +34,6 @@ pub(crate) use rules::{Breach, BreachView, breaches, break_window, new_breaches}
 #[cfg(test)]
 pub(crate) use sample::sample;
 pub(crate) use scenario::Scope;
-pub(crate) use types::{Activity, ActivityKind, Leave, Member, Schedule, Shift};
+#[cfg(test)]
+pub(crate) use types::Activity;
+pub(crate) use types::{ActivityKind, Leave, Member, Schedule, Shift};

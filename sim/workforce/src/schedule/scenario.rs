@@ -28,7 +28,7 @@ const WAIT_MAX_S: f64 = 86_400.0;
 /// Leave for this much of a day makes it a day of leave.
 const LEAVE_DAY_MS: i64 = 12 * HOUR_MS;
 
-/// The part of a week to simulate, and how it starts.
+/// The part of a week to simulate.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Scope {
     /// It is widened to whole intervals, and cut to the week.
@@ -36,8 +36,6 @@ pub(crate) struct Scope {
     pub until_ms: i64,
     /// Peak plans that are on: name, start and end.
     pub peak_plans: Vec<(String, i64, i64)>,
-    /// Contacts that wait at the start, by queue.
-    pub waiting: BTreeMap<String, u32>,
 }
 
 impl Scope {
@@ -78,7 +76,7 @@ impl<'a> Model<'a> {
         let mut taken = BTreeSet::new();
         let demand = schedule.demand.queues.iter().zip(&schedule.routes).map(|(queue, route)| {
             let name = unique(&queue.name, &route.queue, NAME_BYTES_MAX, &mut taken);
-            demand(schedule, name, (queue, route), range.clone(), scope.waiting.get(&queue.name).copied().unwrap_or(0))
+            demand(schedule, name, (queue, route), range.clone())
         });
         let demand: Vec<Demand> = demand.collect();
         let (group, people) = groups(schedule);
@@ -250,7 +248,7 @@ fn group(name: String, skills: BTreeMap<String, u8>, units: u16, cost_ms: i64, l
     }
 }
 
-fn demand(schedule: &Schedule, name: String, (queue, route): (&QueueDemand, &Route), range: Range<usize>, backlog: u32) -> Demand {
+fn demand(schedule: &Schedule, name: String, (queue, route): (&QueueDemand, &Route), range: Range<usize>) -> Demand {
     let grid = span_ms(schedule.interval_ms());
     let mean = span((queue.aht_s.iter().sum::<f64>() / queue.aht_s.len() as f64).max(0.001));
     let factors = queue.aht_s[range.clone()].iter().map(|aht_s| aht_s / mean.seconds()).collect();
@@ -269,7 +267,7 @@ fn demand(schedule: &Schedule, name: String, (queue, route): (&QueueDemand, &Rou
         channel: None,
         within: Some(span(route.within_s)),
         deadline: None,
-        arrivals: Some(Arrivals { contacts, grid: Some(grid), busyness, backlog, ..Arrivals::default() }),
+        arrivals: Some(Arrivals { contacts, grid: Some(grid), busyness, ..Arrivals::default() }),
         patience: Some(patience),
         patience_profile: None,
         handle: Spread::Exponential { mean },
