@@ -25,6 +25,24 @@ pub struct Plan {
     /// Roster these people (a table: agent, group, min_hours, max_hours, weekdays, available, leave).
     #[arg(long, value_name = "FILE")]
     pub people: Option<PathBuf>,
+    /// Plan each agent's own week, on real dates. The next five options and the people table's pattern columns imply it.
+    #[arg(long)]
+    pub by_agent: bool,
+    /// Give each agent the same start time through a week, or starts that differ by at most so many minutes.
+    #[arg(long, value_name = "MINUTES", num_args = 0..=1, require_equals = true, default_missing_value = "0")]
+    pub same_start: Option<u64>,
+    /// Give each agent two consecutive days off in each week.
+    #[arg(long)]
+    pub days_off_together: bool,
+    /// Most working days in a week.
+    #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u8).range(1..=7))]
+    pub max_days: Option<u8>,
+    /// Keep these shifts and plan around them: locked shifts, and those of the neighbouring weeks (a table like that of --roster).
+    #[arg(long, value_name = "FILE")]
+    pub keep: Option<PathBuf>,
+    /// Time zone, such as Europe/Berlin, so that shifts keep their local start times when the clocks change.
+    #[arg(long, allow_hyphen_values = true)]
+    pub zone: Option<tidegate_exchange::moment::Zone>,
     /// Random seed; defaults to the scenario's.
     #[arg(long)]
     pub seed: Option<u64>,
@@ -47,6 +65,9 @@ pub struct Plan {
     /// Evaluate another tool's roster instead of planning (a table: agent, group, activity, start, end).
     #[arg(long, value_name = "FILE", conflicts_with = "need")]
     pub roster: Option<PathBuf>,
+    /// Simulate --roster only a few times, always with the same customers, to compare edits; a missed target is no failure.
+    #[arg(long, requires = "roster")]
+    pub quick: bool,
     /// Write need.json for other rostering tools: the marginal value of one more agent, by interval and skill set.
     #[arg(long, value_name = "FILE")]
     pub need: Option<PathBuf>,

@@ -27,6 +27,12 @@ impl Lang {
     }
 }
 
+impl From<Lang> for Language {
+    fn from(lang: Lang) -> Self {
+        lang.language()
+    }
+}
+
 pub fn run(command: &Intervals, lang: Lang) -> Result<(), Failure> {
     let Intervals::Convert(args) = command;
     let (account, left_out) = convert(args, lang)?;

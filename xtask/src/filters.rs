@@ -16,7 +16,7 @@ pub const BROWSER: &str = "package(tidegate-browser)";
 pub const BALANCED: &str = "(package(tidegate-browser) | package(tidegate) & test(/^(api::(document|platform)|security::people|serve::\
     (ai|identity|look_ahead|models|resources::(agents|queues)|tasks|tenancy::(changes|grants)|webhooks|wechat))::/)) \
     - test(/::survival::|over_http_alone|counted_once|stops_nobody_else|people_sign_in|when_the_token_expires|while_nothing_is_decided/) \
-    - test(/^journey::|^settings::(people_and_answers|every_tab)|^console::a_supervisor_steps_into|a_task_starts_at_its_time/)";
+    - test(/^(journey|workforce)::|^settings::(people_and_answers|every_tab)|^console::a_supervisor_steps_into|a_task_starts_at_its_time/)";
 pub const FUZZ: &str = "package(tidegate-fuzz)";
 pub const UPGRADE: &str = "package(tidegate) & test(/^serve::(cluster::rolling|shards::upgrade)::nightly::/)";
 pub const STALE_LEADER: &str = "package(tidegate) & test(/^serve::cluster::stale::/)";

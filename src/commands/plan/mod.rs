@@ -18,10 +18,12 @@ use crate::failure::Failure;
 use crate::results;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
+use options::Terms;
 use serde::Serialize;
 use std::io::Write;
 use std::path::Path;
-use tidegate_plan::solve::{Options, Solution, SolveError};
+use tidegate_plan::internal::{Requirement, Rostered, read_shifts, solve_by_agent};
+use tidegate_plan::solve::{Solution, SolveError};
 use tidegate_plan::{PlanError, Planner, Stage, Standing};
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::floor::Setup;
@@ -37,6 +39,17 @@ struct Answer {
     /// The plan's people by cause.
     #[serde(skip_serializing_if = "Option::is_none")]
     why: Option<why::Why>,
+    #[serde(flatten)]
+    by_agent: Option<ByAgent>,
+}
+
+/// What rostering by agent adds to the answer.
+#[derive(Debug, Serialize)]
+struct ByAgent {
+    requirements: Vec<Requirement>,
+    /// Shifts of agents who have preferences, and those of them that meet all.
+    shifts_with_preferences: usize,
+    shifts_as_preferred: usize,
 }
 
 pub fn run(args: &Plan, lang: Lang) -> Result<(), Failure> {
@@ -45,7 +58,8 @@ pub fn run(args: &Plan, lang: Lang) -> Result<(), Failure> {
         Some(times) => simulate::read_at_peak(&args.scenario, times, lang)?,
         None => simulate::read_in(&args.scenario, lang)?,
     };
-    let options = options::read(args, setup.whole_scenario().base(), lang)?;
+    let mut terms = options::read(args, setup.whole_scenario().base(), lang)?;
+    let options = &terms.options;
     let input = |error: &dyn std::fmt::Display| Failure::Input(anyhow!("{}: {error}", args.scenario.display()));
     let mut applied = options.apply(setup.whole_scenario().base()).map_err(|error| input(&error))?;
     if let (Some(plan), Some(day)) = (&mut applied.plan, options.first_day) {
@@ -60,31 +74,26 @@ pub fn run(args: &Plan, lang: Lang) -> Result<(), Failure> {
         setup.whole_policy().clone(),
     );
     let setup = setup.map_err(|error| Failure::Input(anyhow!("{error}")))?;
+    if let (Some(file), Some(rostering)) = (&args.keep, &mut terms.rostering) {
+        rostering.kept = shifts::read_file(args, file, setup.whole_scenario().base(), lang, read_shifts)?;
+    }
     let crew = Threads::new(args.threads, 0, None);
     match &args.roster {
-        Some(file) => score(args, file, &setup, &options, config_sha256, &crew, lang),
-        None => make(args, &setup, &options, config_sha256, &crew, lang),
+        Some(file) => score(args, file, &setup, &terms, config_sha256, &crew, lang),
+        None => make(args, &setup, &terms, config_sha256, &crew, lang),
     }
 }
 
 /// Scores another tool's roster.
-fn score(
-    args: &Plan,
-    file: &Path,
-    setup: &Setup,
-    options: &Options,
-    hash: String,
-    crew: &Threads,
-    lang: Lang,
-) -> Result<(), Failure> {
+fn score(args: &Plan, file: &Path, setup: &Setup, terms: &Terms, hash: String, crew: &Threads, lang: Lang) -> Result<(), Failure> {
     let scenario = setup.whole_scenario().base();
-    let (returned, roster) = shifts::returned(args, file, setup, options, hash, crew, lang)?;
+    let (returned, roster, staffed) = shifts::returned(args, file, setup, terms, hash, crew, lang)?;
     if let Some(path) = &args.output {
-        write_staffed(&args.scenario, path, setup.whole_scenario().with_base(roster.on(scenario)))?;
+        write_staffed(&args.scenario, path, setup.whole_scenario().with_base(staffed))?;
     }
     shifts::files(args, scenario, setup, None, Some(&roster), crew)?;
     print(args.json, &returned, |out| shifts::print_returned(scenario, &returned, lang, out))?;
-    if !returned.scored.holds {
+    if !returned.scored.holds && !args.quick {
         return Err(Failure::check(lang.say(
             "the roster is not confirmed to meet the targets at the stated confidence",
             "未能以给定的置信度确认该排班表达标",
@@ -98,8 +107,8 @@ fn broken_rules(lang: Lang) -> Failure {
 }
 
 /// Makes the plan, prints it, and writes its files.
-fn make(args: &Plan, setup: &Setup, options: &Options, config_sha256: String, crew: &Threads, lang: Lang) -> Result<(), Failure> {
-    let scenario = setup.whole_scenario().base();
+fn make(args: &Plan, setup: &Setup, terms: &Terms, config_sha256: String, crew: &Threads, lang: Lang) -> Result<(), Failure> {
+    let (scenario, options) = (setup.whole_scenario().base(), &terms.options);
     shifts::check_files(args, scenario, options)?;
     args.workbook.iter().try_for_each(|path| sheets::check(path, args, scenario, lang))?;
     eprintln!(
@@ -111,7 +120,15 @@ fn make(args: &Plan, setup: &Setup, options: &Options, config_sha256: String, cr
     let planner = Planner::of(setup, crew).with_seed(seed).with_progress(&watch);
     // A wrong question is told before minutes of search.
     let asked = args.why.as_deref().map(|asked| why::Asked::new(scenario, asked, &args.order)).transpose()?;
-    let solution = planner.solve(options).map_err(|error| match error {
+    let solved = match &terms.rostering {
+        Some(rostering) => {
+            solve_by_agent(&planner, options, rostering).map(|Rostered { solution, requirements, wishes, .. }| {
+                (solution, Some(ByAgent { requirements, shifts_as_preferred: wishes.0, shifts_with_preferences: wishes.1 }))
+            })
+        }
+        None => planner.solve(options).map(|solution| (solution, None)),
+    };
+    let (solution, by_agent) = solved.map_err(|error| match error {
         SolveError::Plan(error) => refused(&args.scenario, scenario, error, lang),
         error => Failure::Input(anyhow!("{}: {error}", args.scenario.display())),
     })?;
@@ -125,7 +142,7 @@ fn make(args: &Plan, setup: &Setup, options: &Options, config_sha256: String, cr
         Ok(why) => (why, None),
         Err(failure) => (None, Some(failure)),
     };
-    let answer = Answer { config_sha256, solution, why };
+    let answer = Answer { config_sha256, solution, why, by_agent };
     let Solution { plan, shifts: made, .. } = &answer.solution;
     if made.is_none() && !options.shifts.is_empty() {
         let words =
@@ -147,6 +164,10 @@ fn make(args: &Plan, setup: &Setup, options: &Options, config_sha256: String, cr
         text::print(scenario, &answer.solution, lang, out)?;
         answer.why.iter().try_for_each(|why| why::print(why, lang, out))?;
         shifts::print(scenario, &answer.solution, lang, out)?;
+        if let Some(counts) = answer.by_agent.as_ref().filter(|counts| counts.shifts_with_preferences > 0) {
+            let words = lang.say("shifts that meet their agent's preferences: ", "符合坐席偏好的班次：");
+            writeln!(out, "\n{words}{} / {}", counts.shifts_as_preferred, counts.shifts_with_preferences)?;
+        }
         writeln!(out, "\nconfig_sha256 {}", answer.config_sha256)
     })?;
     written.into_iter().chain(unexplained.map(Err)).collect::<Result<(), _>>()?;

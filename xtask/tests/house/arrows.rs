@@ -95,7 +95,10 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("tidegate-plan", &["tidegate-core", "tidegate-model", "tidegate-sim"]),
     ("tidegate-exchange", &["tidegate-sim"]),
     ("tidegate-report", &["tidegate-plan", "tidegate-sim"]),
-    ("tidegate-workforce", &["tidegate-core", "tidegate-exchange", "tidegate-model", "tidegate-plan", "tidegate-sim"]),
+    (
+        "tidegate-workforce",
+        &["tidegate-core", "tidegate-exchange", "tidegate-model", "tidegate-plan", "tidegate-report", "tidegate-sim"],
+    ),
     ("tidegate-python", &["tidegate-exchange", "tidegate-plan", "tidegate-sim"]),
     ("tidegate-console", &[]),
     ("tidegate-drill", &["tidegate-channels", "tidegate-model", "tidegate-sim", "tidegate-voice"]),

@@ -14,6 +14,7 @@ import { linkState } from "../state/connection";
 import { openDialog } from "../state/screen";
 import { catalogue, isAway, isRestored, offers, pauseReason, presence } from "../state/store";
 import { labelOf, t } from "../state/text";
+import { NextBreak } from "./next-break";
 import { Offers } from "./offers";
 import "./bar.css";
 
@@ -53,6 +54,7 @@ function Middle(): VNode {
       <Offers />
       {isCut && <p class="banner desk-alert" data-state={state} role="alert"><WifiOff size={16} aria-hidden /><span>{t(`banner-${state}`)}</span></p>}
       {!isCut && isMissed && <p class="desk-alert" role="alert"><span>{t("not-responding")}</span></p>}
+      <NextBreak />
     </div>
   );
 }

@@ -56,6 +56,12 @@ function minuteOfDay(text: string): number | null {
 
 const clockText = (minute: number): string => [Math.floor(minute / 60), minute % 60].map((part) => String(part).padStart(2, "0")).join(":");
 
+/** `13:30` for `1:30 pm` or `下午1点半`. Midnight is `00:00`. */
+export function parseTime(typed: string): string | null {
+  const minute = minuteOfDay(plain(typed).toLowerCase().replace(/\s+/g, ""));
+  return minute === null ? null : clockText(minute % 1440);
+}
+
 /** `09:00-12:00, 13:00-17:30` for `9-12，1pm to 5:30pm`. An empty text means closed. */
 export function parseHours(typed: string): string | null {
   const text = plain(typed).toLowerCase();

@@ -20,6 +20,7 @@ pub use need::{Gain, Need, NeedError, SkillSet};
 pub use roster::{
     ROSTER_BYTES_MAX, ROSTER_COLUMNS, ROSTER_ROWS_MAX, RosterFault, RosterFaults, read_roster, roster_day, write_roster,
 };
+pub(crate) use roster::{read_roster_around, write_roster_around};
 pub use rules::rules;
 
 use thiserror::Error;
