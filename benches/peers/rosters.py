@@ -66,7 +66,7 @@ OPEN = range(7 * 4, 22 * 4)
 SKILLS = {"a": "a = 1", "b": "b = 1", "ab": "a = 1, b = 1"}
 INSTANCES = {
     "small": Instance({"a": 60}, (Team("a", 18, FULL), Team("a", 8, PART))),
-    "medium": Instance({"a": 210}, (Team("a", 45, FULL), Team("a", 15, PART))),
+    "medium": Instance({"a": 210}, (Team("a", 52, FULL), Team("a", 18, PART))),
     "full-time": Instance({"a": 600}, (Team("a", 200, FULL),)),
     "mixed": Instance({"a": 680}, (Team("a", 100, RESTED, 5), Team("a", 50, RESTED), Team("a", 50, PART))),
     "skills": Instance({"a": 400, "b": 220}, (Team("a", 95, FULL), Team("b", 50, FULL), Team("ab", 25, FULL), Team("ab", 30, PART))),

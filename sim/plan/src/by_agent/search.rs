@@ -1,19 +1,23 @@
 //! The search for everybody's weeks.
 //!
-//! Each sweep gives every person in turn their best week at the present prices, and then moves the prices towards the short slots. The
-//! slope starts flat, which finds the peaks that decide the cost as a linear program would, and steepens until no slot is left short. The
+//! Each sweep gives every person in turn their best week at the present prices, and then moves the prices towards the short slots. In each
+//! cycle the slope starts flat, which finds the peaks that decide the cost as a linear program would, and steepens until no slot is left short. The
 //! best roster by true prices is kept. Steps are counted, never timed, so every machine gets the same roster.
 
 use super::coverage::{Coverage, Row};
 use super::problem::{Member, Problem, Random};
 use super::week::{DaySets, Weeks};
 
-/// The slope in the first and the last sweep.
-const SLOPES: (f64, f64) = (0.1, 4.0);
+/// Sweeps of one cycle at most. Several short cycles find more than a long one.
+const CYCLE_SWEEPS: usize = 100;
+/// The slope in a cycle's first and last sweep.
+const SLOPES: (f64, f64) = (0.5, 6.0);
 /// A price moves by this part of the slope for each agent too few or too many.
-const STEP: f64 = 0.2;
-/// Sweeps at true prices that finish a run.
-const FINAL_SWEEPS: usize = 4;
+const STEP: f64 = 0.3;
+/// Shifts' values are blurred by this part of the slope, so that people also move between nearly equal weeks.
+const NOISE: f64 = 0.5;
+/// Sweeps at true prices that finish a cycle.
+const FINAL_SWEEPS: usize = 3;
 
 /// See the module.
 pub(super) struct Search<'a> {
@@ -40,13 +44,18 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Improves the roster for the rows' present need, in so many sweeps unless it is stopped.
+    /// Improves the roster for the rows' present need, in about so many sweeps unless it is stopped.
     pub(super) fn run(&mut self, sweeps: usize, is_stopped: &dyn Fn() -> bool) {
+        let cycles = sweeps.div_ceil(CYCLE_SWEEPS);
+        (0..cycles).for_each(|_| self.cycle(sweeps / cycles, is_stopped));
+    }
+
+    fn cycle(&mut self, sweeps: usize, is_stopped: &dyn Fn() -> bool) {
         let mut best = (self.price(), self.members.clone());
         for sweep in (0..sweeps).take_while(|_| !is_stopped()) {
-            let part = sweep as f64 / sweeps as f64;
-            let slope = SLOPES.0 + (SLOPES.1 - SLOPES.0) * part * part * part;
+            let slope = SLOPES.0 + (SLOPES.1 - SLOPES.0) * sweep as f64 / sweeps as f64;
             self.coverage.reprice(if sweep == 0 { 0.0 } else { STEP * slope }, Some(slope));
+            self.weeks.noise = NOISE * slope;
             self.sweep();
             let price = self.price();
             if price < best.0 {
@@ -54,12 +63,8 @@ impl<'a> Search<'a> {
             }
         }
         self.restore(best.1);
-        self.settle(is_stopped);
-    }
-
-    /// Makes the changes that pay at true prices.
-    pub(super) fn settle(&mut self, is_stopped: &dyn Fn() -> bool) {
         self.coverage.reprice(0.0, None);
+        self.weeks.noise = 0.0;
         (0..FINAL_SWEEPS).take_while(|_| !is_stopped()).for_each(|_| self.sweep());
     }
 

@@ -32,8 +32,8 @@ const JUDGEMENT_LOOKS: u64 = 8;
 const RISE: f64 = 0.05;
 const RISES_MAX: usize = 12;
 /// The fewest and most sweeps of a search. Between them, sweeps times people times slots is [`SEARCH_WORK`].
-const SWEEPS: (f64, f64) = (30.0, 300.0);
-const SEARCH_WORK: f64 = 30e6;
+const SWEEPS: (f64, f64) = (40.0, 400.0);
+const SEARCH_WORK: f64 = 60e6;
 
 /// The state of the rounds.
 struct Rounds<'a> {

@@ -27,6 +27,8 @@ pub(super) type DaySets = Option<(u64, u128)>;
 #[derive(Debug)]
 pub(super) struct Weeks<'a> {
     problem: &'a Problem,
+    /// The width of the random error that each shift's value gets.
+    pub(super) noise: f64,
     /// Worth up to each slot.
     sums: Vec<f64>,
     /// By shape and earliest slot: what a break loses at least.
@@ -55,6 +57,7 @@ impl<'a> Weeks<'a> {
     pub(super) fn new(problem: &'a Problem) -> Self {
         Self {
             problem,
+            noise: 0.0,
             sums: vec![0.0; problem.slots + 1],
             losses: vec![vec![0.0; problem.slots + 1]; problem.shapes.len()],
             values: vec![0.0; problem.starts.len()],
@@ -63,7 +66,7 @@ impl<'a> Weeks<'a> {
         }
     }
 
-    /// Gives a person the best week that is found, which is never worse than their present one.
+    /// Gives a person the best week that is found, which but for noise is never worse than their present one.
     pub(super) fn replan(
         &mut self,
         coverage: &mut Coverage<'_>,
@@ -78,7 +81,7 @@ impl<'a> Weeks<'a> {
             coverage.add(terms.group, &job, -1);
             present.push(job.start);
         }
-        self.value(coverage, member, week);
+        self.value(coverage, member, week, random);
         let others = member.working_days();
         let allowed = sets.filter(|(known, _)| *known == others).map_or_else(
             || (0..DAY_SETS).fold(0, |all, days| all | (u128::from(problem.allows_days(terms, week, others, days as u64)) << days)),
@@ -107,7 +110,7 @@ impl<'a> Weeks<'a> {
     }
 
     /// Values the week's starts for a person who has no shift in it.
-    fn value(&mut self, coverage: &Coverage<'_>, member: &Member, week: usize) {
+    fn value(&mut self, coverage: &Coverage<'_>, member: &Member, week: usize, random: &mut Random) {
         let (problem, terms, days) = (self.problem, &self.problem.people[member.terms], self.problem.days_of(week));
         let before = |day: usize| problem.starts.partition_point(|start| start.day < day);
         let starts = before(days.start)..before(days.end);
@@ -129,6 +132,7 @@ impl<'a> Weeks<'a> {
             for window in &start.breaks {
                 value -= self.losses[window.shape][start.from + window.earliest];
             }
+            value += self.noise * (random.below(1_024) as f64 / 1_024.0 - 0.5);
             self.values[at] = value;
             let line = start.clock * problem.lengths.len() + start.length;
             let best = &mut self.best[line][start.day - days.start];
