@@ -1,8 +1,8 @@
 //! The search for everybody's weeks.
 //!
-//! Each sweep gives every person in turn their best week at the present prices, and then moves the prices towards the short slots. In each
-//! cycle the slope starts flat, which finds the peaks that decide the cost as a linear program would, and steepens until no slot is left short. The
-//! best roster by true prices is kept. Steps are counted, never timed, so every machine gets the same roster.
+//! Each sweep gives every person in turn their best week at the present prices, and then moves the prices towards the short slots.
+//! In each cycle the slope starts flat, which finds the peaks that decide the cost as a linear program would, and steepens until no
+//! slot is left short. The best roster by true prices is kept. Steps are counted, never timed, so every machine gets the same roster.
 
 use super::coverage::{Coverage, Row};
 use super::problem::{Member, Problem, Random};
@@ -10,8 +10,9 @@ use super::week::{DaySets, Weeks};
 
 /// Sweeps of one cycle at most. Several short cycles find more than a long one.
 const CYCLE_SWEEPS: usize = 100;
-/// The slope in a cycle's first and last sweep.
-const SLOPES: (f64, f64) = (0.5, 6.0);
+/// The slope in a cycle's first sweep, and in the last sweep of one cycle after another. Small teams need the steep ones.
+const SLOPE_FIRST: f64 = 0.5;
+const SLOPES_LAST: [f64; 4] = [12.0, 6.0, 24.0, 8.0];
 /// A price moves by this part of the slope for each agent too few or too many.
 const STEP: f64 = 0.3;
 /// Shifts' values are blurred by this part of the slope, so that people also move between nearly equal weeks.
@@ -47,13 +48,14 @@ impl<'a> Search<'a> {
     /// Improves the roster for the rows' present need, in about so many sweeps unless it is stopped.
     pub(super) fn run(&mut self, sweeps: usize, is_stopped: &dyn Fn() -> bool) {
         let cycles = sweeps.div_ceil(CYCLE_SWEEPS);
-        (0..cycles).for_each(|_| self.cycle(sweeps / cycles, is_stopped));
+        SLOPES_LAST.iter().cycle().take(cycles).for_each(|last| self.cycle(sweeps / cycles, *last, is_stopped));
     }
 
-    fn cycle(&mut self, sweeps: usize, is_stopped: &dyn Fn() -> bool) {
+    fn cycle(&mut self, sweeps: usize, last_slope: f64, is_stopped: &dyn Fn() -> bool) {
         let mut best = (self.price(), self.members.clone());
         for sweep in (0..sweeps).take_while(|_| !is_stopped()) {
-            let slope = SLOPES.0 + (SLOPES.1 - SLOPES.0) * sweep as f64 / sweeps as f64;
+            let part = sweep as f64 / sweeps as f64;
+            let slope = SLOPE_FIRST + (last_slope - SLOPE_FIRST) * part * part;
             self.coverage.reprice(if sweep == 0 { 0.0 } else { STEP * slope }, Some(slope));
             self.weeks.noise = NOISE * slope;
             self.sweep();
