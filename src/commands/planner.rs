@@ -17,7 +17,7 @@ const USUAL_ADDRESS: &str = "127.0.0.1:8070";
 
 /// `tidegate planner`.
 #[derive(Debug, Args)]
-pub struct Planner {
+pub(crate) struct Planner {
     /// Address to listen on, as HOST:PORT. Unless it is loopback, the printed link has an access key [default: 127.0.0.1:8070, or a
     /// free port].
     #[arg(long, value_parser = tidegate_server::config::address)]
@@ -33,7 +33,7 @@ pub struct Planner {
     json: bool,
 }
 
-pub fn run(args: &Planner, lang: Lang) -> Result<(), Failure> {
+pub(super) fn run(args: &Planner, lang: Lang) -> Result<(), Failure> {
     let no_home =
         || anyhow!(lang.say("no home directory was found; name a directory with --dir", "找不到主目录，请用 --dir 指定目录"));
     let dir = args.dir.clone().or_else(usual_dir).ok_or_else(|| Failure::Input(no_home()))?;
