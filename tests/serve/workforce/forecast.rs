@@ -24,7 +24,7 @@ fn export() -> String {
 fn run(stand: &Stand, token: &str, command: &Value, dir: &Path) -> Value {
     let text = |value: &Value| value.as_str().expect("text").to_owned();
     for file in command["files"].as_array().expect("files") {
-        std::fs::write(dir.join(text(&file["name"])), stand.ask(token, "GET", &text(&file["path"]), Value::Null).body)
+        std::fs::write(dir.join(text(&file["name"])), stand.ask(token, "GET", &text(&file["path"]), Value::Null).text)
             .expect("written");
     }
     let args = command["args"].as_array().expect("arguments").iter().map(text);
@@ -46,7 +46,7 @@ fn the_commands_that_the_pages_show_give_the_same_forecast_and_staffing() {
 
     run(&stand, &token, &stand.get(&token, &base)["command"], dir.path());
     let written = std::fs::read_to_string(dir.path().join("forecast.csv")).expect("the command's forecast");
-    assert_eq!(stand.ask(&token, "GET", &format!("{base}/file"), Value::Null).body, written);
+    assert_eq!(stand.ask(&token, "GET", &format!("{base}/file"), Value::Null).text, written);
     assert_eq!(written.lines().count(), 1 + 2 * 2 * 8);
 
     let overrides = json!([{ "first": "2026-03-02", "last": "2026-03-02", "percent": 35 }]);

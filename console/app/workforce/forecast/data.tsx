@@ -22,6 +22,7 @@ import { IntervalChart } from "../interval-chart";
 import { type Job, JobProgress, useJob } from "../job";
 import { href } from "../registry";
 import { dayLabel } from "../time";
+import { NewDialog } from "./forecast";
 import { t } from "./messages";
 import { Lines, type Made, Name } from "./parts";
 import { Columns, MoreOptions, Problems, zoneOptions } from "./reading";
@@ -114,7 +115,7 @@ export function DataPage({ parts }: { parts: string[] }): VNode {
   const list = useLoad(() => api.get<Schemas["WorkforceDataList"]>("data"), []);
   const id = parts[0] ?? list.data?.files[0]?.id;
   const shown = useLoad(() => (id ? api.get<Schemas["WorkforceData"]>(path`data/${id}`) : undefined), [id, language.value]);
-  const [dialog, setDialog] = useState<"history" | "delete" | null>(null);
+  const [dialog, setDialog] = useState<"history" | "delete" | "forecast" | null>(null);
   const reading = useJob<Made>("data", async (made) => {
     await Promise.all([list.reload(), made.id === id && shown.reload()]);
     navigate(href("data", [made.id]), "replace");
@@ -146,6 +147,7 @@ export function DataPage({ parts }: { parts: string[] }): VNode {
       )}
       <JobProgress job={reading} label={t("reading")} />
       <JobProgress job={forecasting} label={t("forecasting")} />
+      {!!forecasting.error && <div class="row"><Button onClick={() => setDialog("forecast")}>{t("choose-days")}</Button></div>}
       {(id ? !file && !shown.error : !list.data && !list.error) && <Loading />}
       {file && (
         <>
@@ -157,6 +159,7 @@ export function DataPage({ parts }: { parts: string[] }): VNode {
         </>
       )}
       {dialog === "history" && <HistoryDialog zone={zone} onClose={() => setDialog(null)} onTake={(wanted) => reading.start(() => api.post<Job>("data/history", wanted))} />}
+      {dialog === "forecast" && <NewDialog data={id} onClose={() => setDialog(null)} onMake={(wanted) => forecasting.start(() => api.post<Job>("forecasts", wanted))} />}
       {dialog === "delete" && (
         <Confirm title={t("delete-file")} action={t("delete")} onClose={() => setDialog(null)} onConfirm={remove}><p>{t("delete-file-effect")}</p></Confirm>
       )}

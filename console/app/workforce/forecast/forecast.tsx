@@ -29,10 +29,10 @@ import { type Chosen, dayRange, lastDay, Lines, type Made, Name, QueuePicker, si
 type Forecast = Schemas["WorkforceForecast"];
 type Wanted = Partial<Schemas["WorkforceForecastRequest"]>;
 
-function NewDialog({ onClose, onMake }: { onClose(): void; onMake(wanted: Wanted): void }): VNode {
+export function NewDialog({ data, onClose, onMake }: { data?: string; onClose(): void; onMake(wanted: Wanted): void }): VNode {
   const list = useLoad(() => api.get<Schemas["WorkforceDataList"]>("data"), []);
   const files = list.data?.files.filter((file) => file.is_readable) ?? [];
-  const [wanted, set] = useState<Wanted>({});
+  const [wanted, set] = useState<Wanted>({ data });
   const [leftOut, setLeftOut] = useState<string[]>([]);
   const id = wanted.data ?? files[0]?.id;
   const file = useLoad(() => (id ? api.get<Schemas["WorkforceData"]>(path`data/${id}`) : undefined), [id]);

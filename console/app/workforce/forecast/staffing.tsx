@@ -20,7 +20,7 @@ import { IntervalChart } from "../interval-chart";
 import { type Job, JobProgress, useJob } from "../job";
 import { href } from "../registry";
 import { t } from "./messages";
-import { type Chosen, dayRange, decimal, lastDay, QueuePicker, WithVersion } from "./parts";
+import { type Chosen, dayRange, decimal, lastDay, Lines, QueuePicker, WithVersion } from "./parts";
 
 type Saved = Schemas["WorkforceSavedTargets"];
 type Staffing = Schemas["WorkforceStaffing"];
@@ -80,7 +80,7 @@ function Answer({ staffing, level }: { staffing: Staffing; level?: number }): VN
       </Tiles>
       <Card title={t("agents-by-interval")} actions={badge}>
         <IntervalChart tall label={t("agents-by-interval")} unit="count" {...axis} series={agents} />
-        {staffing.unsettled_intervals > 0 && <Notice>{t("unsettled", { n: staffing.unsettled_intervals })}</Notice>}
+        {staffing.warnings.length > 0 && <Notice><Lines lines={staffing.warnings} /></Notice>}
       </Card>
       <Card title={t("service-by-interval")}>
         <IntervalChart label={t("service-by-interval")} unit="share" {...axis} level={level ? { y: level, label: t("target") } : undefined} series={[

@@ -97,7 +97,7 @@ impl Forecast {
     /// The intervals of the local clock for a chart: each one's start, its day, and its seconds after midnight.
     pub(super) fn slots(&self) -> Result<Vec<(i64, usize, u32)>> {
         let rules = zone("/zone", &self.zone)?;
-        let mut slots = Vec::new();
+        let mut slots: Vec<(i64, usize, u32)> = Vec::new();
         for day in 0..self.days {
             for time_s in (0..86_400).step_by(self.interval_s() as usize) {
                 let start_ms = self.first.plus(day.into()).at_minute(time_s / 60, &rules);

@@ -19,7 +19,7 @@ mod view;
 
 pub(crate) use demand::{Demand, QueueDemand};
 pub(crate) use targets::{Targets, targets};
-pub(crate) use versions::{Forecast, covering, load};
+pub(crate) use versions::{Forecast, load};
 
 use crate::operation::Operation;
 use crate::time::Day;

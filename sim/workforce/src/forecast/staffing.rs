@@ -1,7 +1,7 @@
 //! The Staffing step: a forecast's file goes through the reader and the calculation of `tidegate staff`.
 
 use super::demand::no_aht;
-use super::shared::{Input, View, staff_intervals, staff_refusal, xlsx};
+use super::shared::{Input, View, channel_of, staff_intervals, staff_refusal, xlsx};
 use super::targets::measured_shrinkage;
 use super::versions::FORECAST_FILE;
 use super::{Forecast, Targets, load, number_of, option};
@@ -16,9 +16,9 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io::Cursor;
 use tidegate_exchange::intake::Reading;
-use tidegate_exchange::intervals;
-use tidegate_exchange::row::IntervalRow;
+use tidegate_exchange::row::{IntervalRow, Label};
 use tidegate_exchange::table::{Options, Source};
+use tidegate_exchange::{Channel, intervals};
 use tidegate_plan::staff::{Method, StaffError, Staffed, StaffedInterval, Total, staff};
 use utoipa::ToSchema;
 
@@ -61,8 +61,8 @@ struct Staffing {
     /// By the best of the methods: the simulation, else Erlang A, else Erlang C.
     total: Totals,
     methods: Vec<Totals>,
-    /// Intervals whose figures are extrapolated, because the simulation did not settle.
-    unsettled_intervals: usize,
+    /// Where the figures may mislead.
+    warnings: Vec<String>,
     starts_ms: Vec<i64>,
     /// Agents at work, in all queues.
     agents: Vec<u32>,
@@ -214,7 +214,7 @@ fn calculate(
         shrinkage: options.shrinkage.unwrap_or(0.0),
         total: Totals::new(staffed.method, staffed.total()),
         methods: totals.into_iter().filter_map(|(method, total)| Some(Totals::new(method, total?))).collect(),
-        unsettled_intervals: staffed.simulation.map_or(0, |simulation| simulation.unsettled_intervals),
+        warnings: warnings(&staffed, &rows).map(|warning| cx.say(warning)).collect(),
         starts_ms: Vec::new(),
         agents: Vec::new(),
         scheduled: Vec::new(),
@@ -226,6 +226,36 @@ fn calculate(
     };
     staffing.chart(forecast, &staffed)?;
     Ok(staffing)
+}
+
+fn warnings(staffed: &Staffed, rows: &[IntervalRow]) -> impl Iterator<Item = Text> {
+    let unsettled = staffed.simulation.map_or(0, |simulation| simulation.unsettled_intervals);
+    let is_not_voice =
+        |row: &IntervalRow| channel_of(row.queue(), row.label(Label::Channel)).is_some_and(|of| of != Channel::Voice);
+    let all = [
+        (
+            unsettled > 0,
+            text!(
+                "The simulation did not settle in {unsettled} interval(s), whose figures are extrapolated.",
+                "仿真在 {unsettled} 个时段未收敛，其数字由推算得出。"
+            ),
+        ),
+        (
+            rows.iter().any(|row| row.interval_s > 3_600),
+            text!(
+                "Intervals are longer than an hour, so peaks within them are understaffed.",
+                "时段长于一小时，因此时段内的高峰会人手不足。"
+            ),
+        ),
+        (
+            staffed.options.concurrency.is_none_or(|chats| chats == 1) && rows.iter().any(is_not_voice),
+            text!(
+                "Chats and e-mail are staffed like calls. For chats, choose their queue and set the chats at once.",
+                "在线会话和邮件按电话的方式计算。对于在线会话，请选择其技能组并设置并发会话数。"
+            ),
+        ),
+    ];
+    all.into_iter().filter(|(applies, _)| *applies).map(|(_, warning)| warning)
 }
 
 impl Staffing {

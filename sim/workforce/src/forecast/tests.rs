@@ -2,7 +2,7 @@
 
 use super::shared::Volumes;
 use super::versions::{self, Base, Spread};
-use super::{Forecast, covering, load, targets};
+use super::{Forecast, load, targets};
 use crate::centre::Volume;
 use crate::context::Context;
 use crate::error::{ErrorKind, Language, Result};
@@ -205,10 +205,6 @@ fn an_override_makes_a_version_that_outlives_its_parent() {
     assert_eq!(
         get(&cx, "forecasts/2?queue=sales")["days"][0]["sum"],
         json!({ "offered": 240.0, "base": 200.0, "aht_s": 180.0, "workload_hours": 12.0 })
-    );
-    assert_eq!(
-        (covering(&cx, monday).unwrap().unwrap().id.as_str(), covering(&cx, monday.plus(7)).unwrap().is_none()),
-        ("2", true)
     );
 
     for (field, value, pointer) in

@@ -171,16 +171,6 @@ pub(crate) fn load(cx: &Context, id: &str) -> Result<Forecast> {
     Ok(Forecast { id, name, zone, first, days, queues, version, base })
 }
 
-/// The newest version that has this day.
-pub(crate) fn covering(cx: &Context, day: Day) -> Result<Option<Forecast>> {
-    let has_day = |of: &Summary| (0..i32::from(of.days)).contains(&of.first.days_until(day));
-    newest_first::<Version>(cx)?
-        .iter()
-        .find(|version| has_day(&version.value.summary))
-        .map(|version| load(cx, &version.key))
-        .transpose()
-}
-
 fn summary(cx: &Context, name: String, base: &Base, overrides: &[Override], parent: Option<String>) -> Result<Summary> {
     let queues = applied(&base.volumes, base.first, overrides)?;
     Ok(Summary {
