@@ -27,7 +27,6 @@ pub(super) struct Published<T = Schedule>(pub T);
 #[derive(Serialize, Deserialize)]
 pub(super) struct Outline {
     pub zone: String,
-    pub published_ms: Option<i64>,
     pub people: Vec<Member>,
     pub shifts: Vec<Shift>,
 }
@@ -39,9 +38,6 @@ pub(crate) struct PublishedWeek {
     pub zone: String,
     pub start_ms: i64,
     pub end_ms: i64,
-    pub revision: u64,
-    /// When it last changed.
-    pub published_ms: i64,
     pub people: Vec<Member>,
     pub shifts: Vec<Shift>,
 }
@@ -107,15 +103,14 @@ pub(crate) fn published_shifts(cx: &Context, from_ms: i64, until_ms: i64) -> Res
     let settings = if weeks.is_empty() { Settings::default() } else { Settings::load(cx)?.0 };
     for week in weeks {
         let Some(record) = cx.store.get::<Published<Outline>>(&week.to_string())? else { continue };
-        let Outline { zone, published_ms, people, shifts } = record.value.0;
+        let Outline { zone, people, shifts } = record.value.0;
         let time_zone = zone_named(&zone);
         let (start_ms, end_ms) = (week.start_ms(&time_zone), week.plus(WEEK_DAYS).start_ms(&time_zone));
         let leave = leave::with_entered(cx, &settings, &time_zone, start_ms, end_ms + SHIFT_MAX_MS)?;
         let shifts = shifts.iter().filter_map(|shift| shift.without(&leave));
         let shifts: Vec<Shift> = shifts.filter(|shift| shift.overlaps(from_ms, until_ms)).collect();
         if !shifts.is_empty() || (start_ms < until_ms && from_ms < end_ms) {
-            let (revision, published_ms) = (record.revision, published_ms.unwrap_or_default());
-            found.push(PublishedWeek { week, zone, start_ms, end_ms, revision, published_ms, people, shifts });
+            found.push(PublishedWeek { week, zone, start_ms, end_ms, people, shifts });
         }
     }
     Ok(found)

@@ -23,8 +23,10 @@ use tidegate_sim::scenario::{
     Shrinkage, ShrinkageCode, Span, Spread, Staffing, Target, WholeScenario,
 };
 
-/// Without a patience a customer leaves after a day. One who waited for ever would be in no service level.
-const WAIT_MAX_S: f64 = 86_400.0;
+/// Without a patience, customers leave so long after the threshold: live ones, and those who can wait. Somebody who waited for ever
+/// would be in no service level, and somebody who waited from closing to opening would swamp the mean wait.
+const LIVE_WAIT_MAX_S: f64 = 1_800.0;
+const WAIT_MAX_S: f64 = 3.0 * 86_400.0;
 /// Leave for this much of a day makes it a day of leave.
 const LEAVE_DAY_MS: i64 = 12 * HOUR_MS;
 
@@ -254,7 +256,7 @@ fn demand(schedule: &Schedule, name: String, (queue, route): (&QueueDemand, &Rou
     let factors = queue.aht_s[range.clone()].iter().map(|aht_s| aht_s / mean.seconds()).collect();
     let patience = match schedule.targets.patience_s.filter(|_| !route.can_wait) {
         Some(mean_s) => Spread::Exponential { mean: span(mean_s) },
-        None => Spread::Constant { value: span(WAIT_MAX_S + route.within_s) },
+        None => Spread::Constant { value: span(route.within_s + if route.can_wait { WAIT_MAX_S } else { LIVE_WAIT_MAX_S }) },
     };
     let busyness = busyness(queue.day_cv * queue.day_cv, queue.interval_cv * queue.interval_cv, grid);
     let contacts = Some(queue.offered[range].to_vec());
