@@ -40,10 +40,11 @@ export function LiveAdherence({ tolerance }: { tolerance: number }): VNode {
   if (!data) return error ? <Failure error={error} /> : <Loading />;
   const { zone } = data;
   if (!zone) return <NothingPublished title={t("none-now")} />;
+  // A pause code that the policy does not list comes as a hash.
   const state = ({ state, reason }: Person): VNode => (
     <span class="adherence-state">
       <StateDot state={state} />{term("state", state)}
-      {reason && <bdi class="hint">{labelOf(reasons?.find(({ code }) => code === reason), reason)}</bdi>}
+      {reason && !reason.startsWith("#") && <bdi class="hint">{labelOf(reasons?.find(({ code }) => code === reason), reason)}</bdi>}
     </span>
   );
   const columns: Column<Person>[] = [

@@ -16,6 +16,8 @@ use std::ops::Range;
 use utoipa::ToSchema;
 
 pub(super) const DAYS_MAX: i32 = 31;
+/// An agent is paused between signing in and becoming ready. So short a state is no event of its own.
+const BRIEF_MS: i64 = 30_000;
 
 /// Adherence over a range of days.
 #[derive(Serialize, ToSchema)]
@@ -141,7 +143,7 @@ impl Figures {
         self.queue.worked_ms += ms_if(works);
         self.queue.absent_ms += ms_if(is_queue && !works && !is_paused);
         self.queue.paused_ms += ms_if(is_queue && is_paused);
-        self.queue.pauses += u32::from(is_queue && is_paused);
+        self.queue.pauses += u32::from(is_queue && is_paused && slice.length_ms() >= BRIEF_MS);
         self.queue.worked_in_breaks_ms += ms_if(works && is_shift && !is_queue);
         self.adherence = share(self.scheduled_ms - self.exception_ms, self.scheduled_ms);
         self.conformance = share(self.queue.worked_ms, self.queue.scheduled_ms);
@@ -291,12 +293,19 @@ impl Tally<'_> {
     }
 }
 
-/// Joins the slices of each exception.
+/// Joins the slices of each exception. A brief one takes the kind of an exception that it touches.
 fn exceptions(slices: &[Slice]) -> Vec<Exception> {
-    let runs = slices.chunk_by(|a, b| a.exception() == b.exception() && a.end_ms == b.start_ms);
-    let exception = |run: &[Slice]| {
-        let (start_ms, end_ms) = (run.first()?.start_ms, run.last()?.end_ms);
-        Some(Exception { start_ms, end_ms, length_ms: end_ms - start_ms, deviation: run.first()?.exception()? })
-    };
-    runs.filter_map(exception).collect()
+    let mut all: Vec<Exception> = Vec::new();
+    for slice in slices {
+        let Some(deviation) = slice.exception() else { continue };
+        let (start_ms, end_ms, length_ms) = (slice.start_ms, slice.end_ms, slice.length_ms());
+        match all.last_mut().filter(|last| last.end_ms == start_ms) {
+            Some(last) if last.deviation == deviation || last.length_ms.min(length_ms) < BRIEF_MS => {
+                let deviation = if length_ms < BRIEF_MS { last.deviation } else { deviation };
+                *last = Exception { end_ms, length_ms: end_ms - last.start_ms, deviation, ..*last };
+            }
+            _ => all.push(Exception { start_ms, end_ms, length_ms, deviation }),
+        }
+    }
+    all
 }

@@ -60,6 +60,7 @@ fn exceptions(report: &Value, id: &str) -> Value {
 fn a_day_names_each_kind_of_exception_and_forgives_short_ones() {
     let week = Week::new(&[("p1", 0, "09:00", 8), ("p2", 0, "09:00", 8), ("p3", 0, "09:00", 8), ("p4", 0, "09:00", 8)]);
     week.record("p1", 0, &[(Available, 903, 1200), (Handling, 1200, 1304), (Paused, 1304, 1334), (Available, 1334, 1800)]);
+    week.centre.lock().periods.push(period("p2", Paused, at(0, 924) - 5_000, at(0, 924)));
     week.record("p2", 0, &[(Available, 924, 1300), (Available, 1330, 1612)]);
     week.record("p4", 0, &[(Available, 900, 1000), (Paused, 1000, 1010), (Paused, 1010, 1020), (Available, 1100, 1700)]);
     week.record("p5", 0, &[(Available, 900, 1100)]);
