@@ -21,19 +21,19 @@ export function Charts({ today, nowMs }: { today: Schemas["WorkforceOutlook"]; n
   const axis = { zone: today.zone, x: rows.map((row) => row.start_ms), marker: { x: nowMs, label: t("day-now") } };
   return (
     <>
+      <Card title={t("day-contacts")}>
+        <IntervalChart
+          {...axis}
+          label={t("day-contacts")}
+          unit="count"
+          series={[
+            { label: t("day-actual"), color: "--series-1", kind: "bars", values: values((row) => row.offered) },
+            { label: t("day-forecast"), color: "--soft", kind: "line", dashed: true, values: values((row) => row.forecast) },
+            { label: t("day-reforecast"), color: "--series-2", kind: "line", values: values((row) => row.reforecast) },
+          ]}
+        />
+      </Card>
       <div class="columns">
-        <Card title={t("day-contacts")}>
-          <IntervalChart
-            {...axis}
-            label={t("day-contacts")}
-            unit="count"
-            series={[
-              { label: t("day-actual"), color: "--series-1", kind: "bars", values: values((row) => row.offered) },
-              { label: t("day-forecast"), color: "--soft", kind: "line", dashed: true, values: values((row) => row.forecast) },
-              { label: t("day-reforecast"), color: "--series-2", kind: "line", values: values((row) => row.reforecast) },
-            ]}
-          />
-        </Card>
         <Card title={t("day-agents")}>
           <IntervalChart
             {...axis}

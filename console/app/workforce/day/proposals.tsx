@@ -42,7 +42,7 @@ function Effect({ proposal: { before, after, paid_hours } }: { proposal: Proposa
       {row(t("day-service-level"), "service_level", percent, true)}
       {row(t("day-abandonment"), "abandonment", percent)}
       {row(t("day-wait"), "wait_s", seconds)}
-      {paid_hours > 0 && <><dt>{t("day-paid")}</dt><dd>{hours(paid_hours)}</dd></>}
+      {paid_hours > 0 && <><dt>{t("day-paid")}</dt><dd>+{hours(paid_hours)}</dd></>}
     </dl>
   );
 }

@@ -18,7 +18,9 @@ use tidegate_model::policy::Queue;
 use utoipa::ToSchema;
 
 /// A smaller change of a share is not worth a proposal.
-const SHARE_MIN: f64 = 0.005;
+const SHARE_MIN: f64 = 0.01;
+/// An interval this far below the target needs more people, whatever the head counts say.
+const FAR_BELOW: f64 = 0.1;
 /// How many of the queues that miss the target get a proposal of skills, and how many peak plans are tried.
 const QUEUES_MAX: usize = 2;
 const PEAK_PLANS_MAX: usize = 4;
@@ -96,7 +98,9 @@ impl Proposal {
     /// In an overload the service level is near zero either way, and a callback lowers only abandonment.
     fn helps(&self) -> bool {
         let is_quicker = self.change(|service| service.wait_s) <= -0.1 * self.before.total.wait_s.unwrap_or(0.0).max(100.0);
-        self.gain() >= SHARE_MIN
+        // Moving breaks costs nothing.
+        let gain_min = if self.kind == Kind::Breaks { SHARE_MIN / 4.0 } else { SHARE_MIN };
+        self.gain() >= gain_min
             || self.change(|service| service.abandonment) <= -SHARE_MIN
             || (is_quicker && self.gain() > -SHARE_MIN)
     }
@@ -152,6 +156,10 @@ impl<'a> Baseline<'a> {
         if late.is_none() && strained.is_empty() {
             return Ok(found);
         }
+        // While every queue meets the day's target, a weak interval is part of the plan.
+        let floor = if strained.is_empty() { 0.0 } else { self.evaluation.target - FAR_BELOW };
+        let far_below = self.evaluation.intervals.iter().filter(|one| one.service.service_level.is_some_and(|level| level < floor));
+        let far_below: Vec<i64> = far_below.map(|interval| interval.start_ms).collect();
         let stages = [
             (Kind::Breaks, text!("Trying break moves", "正在尝试调整休息时间")),
             (Kind::Overtime, text!("Trying overtime", "正在尝试加班")),
@@ -175,7 +183,7 @@ impl<'a> Baseline<'a> {
                 }
                 _ => {
                     let people = self.people(kind, &strained, log);
-                    let chosen = search::choose(self.cx, &self.today, kind, &people, self.progress)?;
+                    let chosen = search::choose(self.cx, &self.today, kind, &people, &far_below, self.progress)?;
                     found.extend((!chosen.is_empty()).then(|| self.simulate(chosen)).transpose()?);
                 }
             }

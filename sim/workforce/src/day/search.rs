@@ -71,7 +71,16 @@ impl Shortage {
 }
 
 /// Adjustments of one kind, at most one for each of `people`. Among equal ones, those of earlier people are taken.
-pub(super) fn choose(cx: &Context, today: &Today, kind: Kind, people: &[&Member], progress: &Progress) -> Result<Vec<Adjustment>> {
+///
+/// The intervals in `late` count as at least one agent short: head counts do not show a lack of one skill.
+pub(super) fn choose(
+    cx: &Context,
+    today: &Today,
+    kind: Kind,
+    people: &[&Member],
+    late: &[i64],
+    progress: &Progress,
+) -> Result<Vec<Adjustment>> {
     let (schedule, worked) = (&today.published.schedule, today.expected.worked());
     let mut candidates = Vec::new();
     for member in people {
@@ -85,6 +94,10 @@ pub(super) fn choose(cx: &Context, today: &Today, kind: Kind, people: &[&Member]
         }
     }
     let (mut shortage, mut chosen) = (Shortage::new(today, &worked), Vec::new());
+    for start_ms in late.iter().filter(|_| kind != Kind::Breaks) {
+        let range = shortage.range(&(*start_ms..start_ms + today.published.interval_ms()));
+        shortage.slots[range].iter_mut().for_each(|short| *short = short.max(1.0));
+    }
     let (mut open, rules): (BTreeSet<usize>, _) = ((0..candidates.len()).collect(), RuleCheck::new(schedule));
     while chosen.len() < ADJUSTMENTS_MAX {
         let gains = open.iter().map(|at| (shortage.gain(&candidates[*at]), *at));
