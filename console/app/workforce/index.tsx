@@ -57,7 +57,7 @@ export default function Workforce(): VNode {
   const pages = PAGES.filter((page) => can(page.who) && !(isLocal && page.needsNode));
   const page: WorkforcePage | undefined = pages.find((one) => one.id === id) ?? pages[0];
   const content = useRef<HTMLDivElement>(null);
-  const title = isLocal && `${page?.label()} · ${shared("planner")}`;
+  const title = isLocal && `${page?.label()} · ${shared("planner")} · ${shared("product")}`;
   useLayoutEffect(() => content.current?.scrollTo(0, 0), [id, parts[0]]);
   useLayoutEffect(() => void (title && (document.title = title)), [title]);
   if (!page) return <div class="shell-middle"><Empty icon={Lock} title={shared("failure-403")} /></div>;

@@ -1,6 +1,6 @@
 # The workforce pages' frame and shared parts.
 workforce = Workforce
-planner = Tidegate planner
+planner = Planner
 group-plan = Plan
 group-follow = Follow
 group-setup = Set up

@@ -1,6 +1,6 @@
 # The workforce pages' frame and shared parts.
 workforce = 排班管理
-planner = Tidegate 排班
+planner = 排班工具
 group-plan = 计划
 group-follow = 跟踪
 group-setup = 设置

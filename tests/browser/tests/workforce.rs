@@ -122,7 +122,7 @@ async fn plan_from_an_export(language: &'static str) {
     user.inspect("grid").await;
     let (hours, level) = (user.figure("paid_hours").await, user.figure("service_level").await);
     let printed = user.run_command("command").await;
-    assert_eq!(printed["PAID_HOURS"].as_f64(), Some(hours), "{printed}");
+    assert_eq!(printed["shifts"]["cover"]["groups"][0]["hours"].as_f64(), Some(hours));
 
     browser.keys("#grid .shift", DELETE).await;
     user.sees("#undo:enabled").await;

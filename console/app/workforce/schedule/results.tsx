@@ -40,15 +40,19 @@ export function Headlines({ view, simulation: { result, before, isStale } }: Res
 }
 
 export function Charts({ view, simulation, day }: Results & { day?: View["days"][number] }): VNode {
-  const isShown = ({ start_ms }: { start_ms: number }): boolean => !day || (start_ms >= day.start_ms && start_ms < day.end_ms);
+  const inDay = view.coverage.filter(({ start_ms }) => !day || (start_ms >= day.start_ms && start_ms < day.end_ms));
+  // The closed hours at either end are left out, but for the interval that ends the last step.
+  const isOpen = (one: View["coverage"][number]): boolean => one.required > 0 || one.scheduled > 0;
+  const [first, last] = [inDay.find(isOpen) ?? inDay[0], inDay[inDay.findLastIndex(isOpen) + 1] ?? inDay.at(-1)];
+  const isShown = ({ start_ms }: { start_ms: number }): boolean => start_ms >= first.start_ms && start_ms <= last.start_ms;
   const [coverage, intervals] = [view.coverage.filter(isShown), simulation.result?.evaluation.intervals.filter(isShown)];
   const staff: Series[] = [
-    { label: t("required"), values: coverage.map((one) => one.required), color: "--series-2", kind: "bars" },
-    { label: t("scheduled"), values: coverage.map((one) => one.scheduled), color: "--series-1", kind: "line" },
+    { label: t("required"), values: coverage.map((one) => one.required), color: "--series-2", kind: "steps" },
+    { label: t("scheduled"), values: coverage.map((one) => one.scheduled), color: "--series-1", kind: "steps" },
   ];
-  if (view.absence > 0) staff.push({ label: t("expected"), values: coverage.map((one) => one.expected), color: "--series-3", kind: "line", dashed: true });
+  if (view.absence > 0) staff.push({ label: t("expected"), values: coverage.map((one) => one.expected), color: "--series-3", kind: "steps", dashed: true });
   return (
-    <div class="columns">
+    <div class={day ? "columns" : "stack"}>
       <Card id="coverage" title={t("coverage")} lead={t("coverage-lead")}>
         <IntervalChart label={t("coverage")} zone={view.zone} unit="count" x={coverage.map((one) => one.start_ms)} series={staff} />
       </Card>
