@@ -24,6 +24,9 @@ use utoipa::ToSchema;
 
 const REPLICATIONS_MIN: u32 = 12;
 const REPLICATIONS_MAX: u32 = 600;
+/// The contacts to simulate by default: a fifth of the command's, because the page runs it after every change.
+const USUAL_CONTACTS: f64 = 1e6;
+const USUAL_REPLICATIONS_MIN: u32 = 48;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -172,12 +175,12 @@ fn calculate(
     args.extend(flags.into_iter().chain(wanted.queue.iter().flat_map(|name| option("queue", name))));
     options.simulate = simulates;
     if simulates {
-        (options.method, options.replications) = (Some(Method::Simulated), wanted.replications);
-        args.extend(
-            option("method", "simulated")
-                .into_iter()
-                .chain(wanted.replications.into_iter().flat_map(|count| option("reps", count))),
-        );
+        let queues = forecast.chosen(wanted.queue.as_deref())?.into_iter().map(|at| &forecast.queues[at]);
+        let contacts: f64 = queues.flat_map(|queue| queue.offered.iter().flatten()).sum();
+        let replications =
+            wanted.replications.unwrap_or(((USUAL_CONTACTS / contacts) as u32).clamp(USUAL_REPLICATIONS_MIN, REPLICATIONS_MAX));
+        (options.method, options.replications) = (Some(Method::Simulated), Some(replications));
+        args.extend(option("method", "simulated").into_iter().chain(option("reps", replications)));
     } else {
         args.push("--no-simulation".to_owned());
     }
