@@ -116,6 +116,7 @@ version-option = { $n ->
    *[other] Version { $id } · { $name } · { $n } overrides
 }
 version-saved = Saved as version { $id }
+all-days = All days
 all-queues = All queues
 new-forecast = New forecast
 make-forecast = Make the forecast

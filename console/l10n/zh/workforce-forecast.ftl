@@ -115,6 +115,7 @@ version-option = { $n ->
    *[other] 版本 { $id } · { $name } · { $n } 项调整
 }
 version-saved = 已保存为版本 { $id }
+all-days = 全部日期
 all-queues = 全部技能组
 new-forecast = 新建预测
 make-forecast = 生成预测

@@ -15,7 +15,7 @@ import { IntervalChart } from "../interval-chart";
 import { href } from "../registry";
 import { dayLabel } from "../time";
 import { t } from "./messages";
-import { type Chosen, dayRange, lastDay, Name, QueuePicker, signedPercent, WithVersion } from "./parts";
+import { type Chosen, dayRange, lastDay, Name, QueuePicker, signedPercent, useZoom, WithVersion } from "./parts";
 
 type Errors = Schemas["WorkforceForecastErrors"];
 
@@ -31,6 +31,7 @@ function Shown({ version, picker }: Chosen): VNode {
   const [queue, setQueue] = useState("");
   const { data, error } = useLoad(() => api.get<Schemas["WorkforceAccuracy"]>(path`forecasts/${version.id}/accuracy`, { queue: queue || undefined }), [queue]);
   const total = data?.total;
+  const zoom = useZoom(data?.starts_ms ?? [], version.zone);
   return (
     <Page title={t("accuracy")} lead={t("accuracy-lead")}>
       <div class="row">
@@ -52,10 +53,10 @@ function Shown({ version, picker }: Chosen): VNode {
             {version.overrides > 0 && <Tile name="base_wape" label={t("wape-before")} value={percent(total.base_wape)} />}
             <Tile name="aht" label={t("actual-aht")} value={seconds(total.actual_aht_s)}>{`${t("forecast")}: ${seconds(total.forecast_aht_s)}`}</Tile>
           </Tiles>
-          <Card title={t("contacts-by-interval")} lead={data.source ? t("actuals-from-file", { name: visibleName(data.source) }) : t("actuals-from-node")}>
-            <IntervalChart tall label={t("contacts-by-interval")} unit="count" zone={data.zone} x={data.starts_ms} series={[
-              { label: t("actual"), values: data.actual, color: paletteColor(1), kind: "area" },
-              { label: t("forecast"), values: data.forecast, color: paletteColor(0), kind: "line" },
+          <Card title={t("contacts-by-interval")} lead={data.source ? t("actuals-from-file", { name: visibleName(data.source) }) : t("actuals-from-node")} actions={zoom.picker}>
+            <IntervalChart tall label={t("contacts-by-interval")} unit="count" zone={data.zone} x={zoom.cut(data.starts_ms)} series={[
+              { label: t("actual"), values: zoom.cut(data.actual), color: paletteColor(1), kind: "area" },
+              { label: t("forecast"), values: zoom.cut(data.forecast), color: paletteColor(0), kind: "line" },
             ]} />
           </Card>
           <div class="columns">

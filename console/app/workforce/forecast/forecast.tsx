@@ -24,7 +24,7 @@ import { href } from "../registry";
 import { dayLabel, hours } from "../time";
 import { t } from "./messages";
 import { type Override, OverrideDialog, Overrides } from "./overrides";
-import { type Chosen, dayRange, lastDay, Lines, type Made, Name, QueuePicker, signedPercent, WithVersion } from "./parts";
+import { type Chosen, dayRange, lastDay, Lines, type Made, Name, QueuePicker, signedPercent, useZoom, WithVersion } from "./parts";
 
 type Forecast = Schemas["WorkforceForecast"];
 type Wanted = Partial<Schemas["WorkforceForecastRequest"]>;
@@ -66,18 +66,19 @@ export function NewDialog({ data, onClose, onMake }: { data?: string; onClose():
 }
 
 function Charts({ forecast: { chart, summary, total } }: { forecast: Forecast }): VNode {
-  const band = chart.low.length > 0 ? { low: chart.low, high: chart.high } : undefined;
-  const series: Series[] = [{ label: t("forecast"), values: chart.offered, color: paletteColor(0), kind: band ? "line" : "area", band }];
-  if (summary.overrides > 0) series.push({ label: t("before-overrides"), values: chart.base, color: paletteColor(1), kind: "line", dashed: true });
-  const axis = { zone: summary.zone, x: chart.starts_ms };
+  const { picker, cut } = useZoom(chart.starts_ms, summary.zone);
+  const band = chart.low.length > 0 ? { low: cut(chart.low), high: cut(chart.high) } : undefined;
+  const series: Series[] = [{ label: t("forecast"), values: cut(chart.offered), color: paletteColor(0), kind: band ? "line" : "area", band }];
+  if (summary.overrides > 0) series.push({ label: t("before-overrides"), values: cut(chart.base), color: paletteColor(1), kind: "line", dashed: true });
+  const axis = { zone: summary.zone, x: cut(chart.starts_ms) };
   return (
     <>
-      <Card title={t("contacts-by-interval")} lead={t(band ? "band-shown" : "band-hidden")}>
+      <Card title={t("contacts-by-interval")} lead={t(band ? "band-shown" : "band-hidden")} actions={picker}>
         <IntervalChart tall label={t("contacts-by-interval")} unit="count" {...axis} series={series} />
       </Card>
       {typeof total.aht_s === "number" && (
         <Card title={t("aht-by-interval")}>
-          <IntervalChart label={t("aht-by-interval")} unit="seconds" {...axis} series={[{ label: t("aht"), values: chart.aht_s, color: paletteColor(2), kind: "line" }]} />
+          <IntervalChart label={t("aht-by-interval")} unit="seconds" {...axis} series={[{ label: t("aht"), values: cut(chart.aht_s), color: paletteColor(2), kind: "line" }]} />
         </Card>
       )}
     </>
@@ -162,7 +163,7 @@ function Shown({ version, picker, reload }: Chosen): VNode {
             <Tile name="workload" label={t("workload")} value={hours(forecast.total.workload_hours && Math.round(forecast.total.workload_hours))} />
           </Tiles>
           <Charts forecast={forecast} />
-          <Overrides forecast={forecast} onAdd={() => override(version.first)} />
+          <Overrides forecast={forecast} onAdd={() => override(forecast.days.find(({ sum }) => sum.offered > 0)?.day ?? version.first)} />
           <Tables forecast={forecast} onOverride={override} />
           {version.overrides > 0 && <p class="hint">{t("command-before-overrides")}</p>}
           <EqualCommand command={forecast.command} />

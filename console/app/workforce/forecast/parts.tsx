@@ -2,6 +2,7 @@
 
 import { ChartLine } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
+import { useMemo, useState } from "preact/hooks";
 import { dateTime } from "../../lib/dates";
 import { type Metric, UNKNOWN } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
@@ -13,7 +14,7 @@ import { Page } from "../../ui/layout";
 import { api, type Schemas } from "../api";
 import { Failure } from "../failure";
 import { href } from "../registry";
-import { addDays, dayLabel } from "../time";
+import { addDays, dayLabel, dayOf } from "../time";
 import { t } from "./messages";
 
 export type Version = Schemas["WorkforceForecastSummary"];
@@ -38,6 +39,25 @@ export function QueuePicker({ queues, value, set }: { queues: string[]; value: s
       {queues.map((queue) => <option key={queue} value={queue}>{visibleName(queue)}</option>)}
     </select>
   );
+}
+
+export interface Zoom {
+  picker: VNode;
+  /** The values of the chosen day. */
+  cut<Value>(values: Value[]): Value[];
+}
+
+/** Lets the reader choose one day of a chart's intervals. */
+export function useZoom(startsMs: number[], zone: string): Zoom {
+  const [day, setDay] = useState("");
+  const days = useMemo(() => startsMs.map((ms) => dayOf(ms, zone)), [startsMs, zone]);
+  const picker = (
+    <select id="forecast-day" aria-label={t("day")} value={day} onChange={(event) => setDay(event.currentTarget.value)}>
+      <option value="">{t("all-days")}</option>
+      {[...new Set(days)].map((one) => <option key={one} value={one}>{dayLabel(one)}</option>)}
+    </select>
+  );
+  return { picker, cut: (values) => (day ? values.filter((_, at) => days[at] === day) : values) };
 }
 
 export interface Chosen {

@@ -31,8 +31,11 @@ export const zoneOptions = (): Option[] => [...new Set(["UTC", ...Intl.supported
 function remedyText({ option, values }: Schemas["WorkforceReadingRemedy"]): string {
   if (option === "skip-bad") return t("skip-bad");
   const isChoice = ["dates", "decimal", "unit", "hour"].includes(option);
-  const last = isChoice ? `${t(`reading-${option}`)}: ${t(`choice-${option}-${values.at(-1)}`)}` : values.at(-1);
-  return visibleName([...values.slice(0, -1), last].join(" · "));
+  const named = (value: string): string =>
+    value.replace(/(^|,)(date|time|offered|aht)=/g, (_, comma: string, role: string) => `${comma && " · "}${t(`holds-${role}`)}: `);
+  const parts = values.map(named);
+  if (isChoice) parts.splice(-1, 1, `${t(`reading-${option}`)}: ${t(`choice-${option}-${values.at(-1)}`)}`);
+  return visibleName(parts.join(" · "));
 }
 
 export function Problems({ file, busy, apply }: Props): VNode | null {

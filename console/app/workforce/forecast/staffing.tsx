@@ -20,7 +20,7 @@ import { IntervalChart } from "../interval-chart";
 import { type Job, JobProgress, useJob } from "../job";
 import { href } from "../registry";
 import { t } from "./messages";
-import { type Chosen, dayRange, decimal, lastDay, Lines, QueuePicker, WithVersion } from "./parts";
+import { type Chosen, dayRange, decimal, lastDay, Lines, QueuePicker, useZoom, WithVersion } from "./parts";
 
 type Saved = Schemas["WorkforceSavedTargets"];
 type Staffing = Schemas["WorkforceStaffing"];
@@ -65,9 +65,10 @@ function TargetFields({ targets, set, measured, canPool }: { targets: Draft; set
 
 function Answer({ staffing, level }: { staffing: Staffing; level?: number }): VNode {
   const { total, methods } = staffing;
-  const axis = { zone: staffing.zone, x: staffing.starts_ms };
-  const agents: Series[] = [{ label: t("at-work"), values: staffing.agents, color: paletteColor(0), kind: "steps" }];
-  if (staffing.shrinkage > 0) agents.push({ label: t("scheduled"), values: staffing.scheduled, color: paletteColor(1), kind: "steps" });
+  const { picker, cut } = useZoom(staffing.starts_ms, staffing.zone);
+  const axis = { zone: staffing.zone, x: cut(staffing.starts_ms) };
+  const agents: Series[] = [{ label: t("at-work"), values: cut(staffing.agents), color: paletteColor(0), kind: "steps" }];
+  if (staffing.shrinkage > 0) agents.push({ label: t("scheduled"), values: cut(staffing.scheduled), color: paletteColor(1), kind: "steps" });
   const badge = <Badge id="staffing-method" tone={total.method === "simulated" ? "good" : "plain"}>{t(`method-${total.method}`)}</Badge>;
   return (
     <>
@@ -78,14 +79,14 @@ function Answer({ staffing, level }: { staffing: Staffing; level?: number }): VN
         <Tile name="occupancy" label={t("metric-occupancy")} value={percent(total.occupancy)} />
         {typeof total.cost === "number" && <Tile name="cost" label={t("cost")} value={count(total.cost)} />}
       </Tiles>
-      <Card title={t("agents-by-interval")} actions={badge}>
+      <Card title={t("agents-by-interval")} actions={<>{badge}{picker}</>}>
         <IntervalChart tall label={t("agents-by-interval")} unit="count" {...axis} series={agents} />
         {staffing.warnings.length > 0 && <Notice><Lines lines={staffing.warnings} /></Notice>}
       </Card>
       <Card title={t("service-by-interval")}>
         <IntervalChart label={t("service-by-interval")} unit="share" {...axis} level={level ? { y: level, label: t("target") } : undefined} series={[
-          { label: t("metric-service_level"), values: staffing.service_level, color: paletteColor(3), kind: "line" },
-          { label: t("metric-occupancy"), values: staffing.occupancy, color: paletteColor(2), kind: "line" },
+          { label: t("metric-service_level"), values: cut(staffing.service_level), color: paletteColor(3), kind: "line" },
+          { label: t("metric-occupancy"), values: cut(staffing.occupancy), color: paletteColor(2), kind: "line" },
         ]} />
       </Card>
       <Card title={t("methods")} lead={t("methods-lead")}>

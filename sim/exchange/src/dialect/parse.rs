@@ -107,6 +107,17 @@ impl Parser {
         if wall_clock && lacks_length && matches!(commonest_step_s(&times), (2.., step_s) if step_s >= 7 * i64::from(DAY_S)) {
             return Err(table.header_fault("interval_start", Problem::Coarse));
         }
+        // A report may have longer intervals than the vendor's import takes.
+        if let Some(fixed_s) = dialect.layout().length_s.filter(|_| wall_clock) {
+            let longer_s = longer_step_s(&times, fixed_s).filter(|_| reading.interval_s.is_none());
+            parser.length_s = reading.interval_s.or(longer_s).or(Some(fixed_s));
+            if let Some(minutes) = longer_s.map(|seconds| seconds / 60) {
+                table.assume(note!(
+                    "intervals are {minutes} minutes long, the step between rows (see --interval)",
+                    "时段长度为 {minutes} 分钟，即相邻行的间隔（见 --interval）"
+                ));
+            }
+        }
         if parser.length_s.is_none() && lacks_length {
             parser.length_s = usual_step_s(&times);
             parser.steps = wall_clock.then(Default::default);
@@ -352,6 +363,16 @@ fn commonest_step_s(times: &[Times]) -> (usize, i64) {
     let starts: BTreeSet<i64> = times.iter().filter_map(Times::start).map(seconds).collect();
     let (count, Reverse(step)) = commonest(starts.iter().zip(starts.iter().skip(1)).map(|(one, next)| Reverse(next - one)));
     (count, step)
+}
+
+/// Half an hour or an hour, if that is above `fixed_s` and so many rows all keep it that chance cannot be the reason.
+fn longer_step_s(times: &[Times], fixed_s: u32) -> Option<u32> {
+    const STEPS_MIN: usize = 12;
+    let (steps, step_s) = commonest_step_s(times);
+    let minutes: BTreeSet<i64> =
+        times.iter().filter_map(Times::start).map(|start| i64::from(start.clock().minute()) * 60 % step_s.max(1)).collect();
+    let is_kept = steps >= STEPS_MIN && matches!(step_s, 1_800 | 3_600) && minutes.len() == 1;
+    u32::try_from(step_s).ok().filter(|step_s| is_kept && *step_s > fixed_s)
 }
 
 impl Role {

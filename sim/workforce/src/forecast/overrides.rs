@@ -97,6 +97,13 @@ impl Override {
         }
         // A closed day that is opened takes the shape of the other days, or else an even one.
         let own = |&(queue, day, at): &(usize, usize, usize)| queues[queue].offered[day][at];
+        if self.percent.is_some_and(|percent| percent > 0.0) && cells.iter().all(|cell| own(cell) <= 0.0) {
+            let text = text!(
+                "No contacts are forecast at these times; set a number of contacts instead",
+                "这些时间没有预计来量；请改为设定来量"
+            );
+            return Err(Error::invalid(format!("{pointer}/percent"), text));
+        }
         let usual = |&(queue, _, at): &(usize, usize, usize)| queues[queue].offered.iter().map(|day| day[at]).sum::<f64>();
         let has_any = |shape: &Vec<f64>| shape.iter().any(|contacts| *contacts > 0.0);
         let shape = Some(cells.iter().map(own).collect())

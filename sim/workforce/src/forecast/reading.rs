@@ -219,7 +219,7 @@ pub(super) fn read(name: &str, bytes: Arc<[u8]>, reading: &Reading, is_cancelled
         if let ReadError::Fault(fault) = &error {
             reader.suggest(fault);
         }
-        reader.read.problems.push(Error::from(error).text);
+        reader.read.problems.push(problem_of(error));
     }
     if is_cancelled() {
         return Err(Error::cancelled());
@@ -234,6 +234,21 @@ pub(super) fn read(name: &str, bytes: Arc<[u8]>, reading: &Reading, is_cancelled
         read.queues = read.queues.into_iter().map(|(series, handled)| (series.filled(), handled)).collect();
     }
     Ok(read)
+}
+
+/// The reader's words, except where they would send a planner to the command line for a column.
+fn problem_of(error: ReadError) -> Text {
+    let missing = match &error {
+        ReadError::Fault(fault) if matches!(fault.problem, Problem::Header | Problem::Mapping) => fault.field.as_str(),
+        _ => "",
+    };
+    match missing {
+        "offered" => text!("No column was recognised as the offered contacts.", "未能识别出来量所在的列。"),
+        "interval_start" | "time" | "date" => {
+            text!("No column was recognised as the date and time.", "未能识别出日期和时间所在的列。")
+        }
+        _ => Error::from(error).text,
+    }
 }
 
 struct Reader<'a> {

@@ -99,6 +99,7 @@ fn a_genesys_export_is_understood_and_forecast_on_the_local_clock() {
     let data = upload(&cx, &history(header, 14, |day, hour| format!("{day}T{hour:02}:00:00Z,Sales,voice,10,10,2400")));
     assert_eq!(roles(&data), ["interval_start", "queue", "channel", "offered", "handled", "handle_s"]);
     assert_eq!((&data["found"]["format"], &data["found"]["queues"][0]["aht_s"]), (&json!("genesys"), &json!(240.0)));
+    assert!(data["notes"][1].as_str().unwrap().contains("60 minutes long"), "{data}");
     assert_eq!(data["found"]["columns"][3]["examples"], json!(["10", "10", "10"]));
 
     let forecast = made(&cx, "POST", "forecasts", json!({ "data": "1" })).unwrap();
@@ -107,7 +108,7 @@ fn a_genesys_export_is_understood_and_forecast_on_the_local_clock() {
         forecast["command"]["line"],
         "tidegate forecast calls.csv --zone Europe/Berlin --begin 2026-02-16 --days 14 -o forecast.csv"
     );
-    assert!(get(&cx, "forecasts/1/file").as_str().unwrap().contains("Sales,2026-02-16 10:00:00,900,10.00,240.0,"));
+    assert!(get(&cx, "forecasts/1/file").as_str().unwrap().contains("Sales,2026-02-16 10:00:00,3600,10.00,240.0,"));
     assert!(get(&cx, "forecasts/1/workbook").as_str().unwrap().starts_with("PK"));
     assert_eq!(call(&agent(&cx, "p1"), "GET", "forecasts/1", Value::Null).unwrap_err().kind, ErrorKind::Forbidden);
 }
@@ -214,6 +215,8 @@ fn an_override_makes_a_version_that_outlives_its_parent() {
         wrong[field] = value;
         assert_eq!(revise(&cx, "1", json!([wrong])).unwrap_err().field, Some(format!("/overrides/0{pointer}")));
     }
+    let closing = json!({ "first": monday, "last": monday, "percent": -100 });
+    assert_eq!(revise(&cx, "1", json!([closing, morning])).unwrap_err().field.as_deref(), Some("/overrides/1/percent"));
     call(&cx, "DELETE", "forecasts/1", Value::Null).unwrap();
     assert_eq!(get(&cx, "forecasts/2")["total"]["base"], 4_200.0);
     call(&cx, "DELETE", "forecasts/2", Value::Null).unwrap();
