@@ -76,7 +76,7 @@ function RequestRow({ entry: { request, actions }, onChange }: { entry: Entry; o
     <li data-request={request.id} data-status={request.status}>
       <div class="row">
         <div class="grow heading"><p>{subjectText(request)}</p><Notes request={request} /></div>
-        {actions.includes("accept") ? <Badge tone="accent">{t("awaits-you")}</Badge> : <StatusBadge status={request.status} />}
+        {!actions.includes("accept") && <StatusBadge status={request.status} />}
         {actions.map((action) => (
           <Button small key={action} data-action={action} kind={action === "accept" ? "primary" : "plain"} disabled={busy}
             onClick={() => (request.status === "approved" ? setAsking(true) : run(() => answer(action)))}>{t(`action-${action}`)}</Button>
@@ -115,10 +115,16 @@ export function MyShifts({ parts: [from] }: { parts: string[] }): VNode {
   const turn = (days: number) => (): void => data && navigate(href("my-shifts", [addDays(data.from, days)]));
   const dialog = data && { zone: data.zone, onSent: reload, onClose: () => setForm(undefined) };
   const { weeks = [], days = [], requests: decided = [] } = data?.notices ?? {};
+  const proposed = requests.data?.requests.filter((entry) => entry.actions.includes("accept")) ?? [];
   return (
     <Page id="my-shifts" title={t("my-shifts")} lead={data && t("in-zone", { zone: data.zone })}
       actions={<Button id="ask-leave" kind="primary" icon={TreePalm} disabled={!data} onClick={() => setForm("leave")}>{t("ask-leave")}</Button>}>
       <Failure error={week.error ?? requests.error} />
+      {proposed.length > 0 && (
+        <Card id="proposed-swaps" title={t("awaits-you")}>
+          <ul class="request-list">{proposed.map((entry) => <RequestRow key={entry.request.id} entry={entry} onChange={reload} />)}</ul>
+        </Card>
+      )}
       {data && weeks.length + days.length + decided.length > 0 && <Notices week={data} onChange={reload} />}
       <Card title={data ? `${dayLabel(data.from)} – ${dayLabel(addDays(data.from, 6))}` : t("my-shifts")}
         lead={data?.days.some((day) => day.is_published) && t("paid", { hours: hours(data.paid_hours) })}
@@ -132,7 +138,7 @@ export function MyShifts({ parts: [from] }: { parts: string[] }): VNode {
         {data ? <ol class="my-week">{data.days.map((day) => <DayColumn key={day.day} day={day} week={data} onSwap={setForm} />)}</ol> : !week.error && <Loading />}
       </Card>
       <div class="columns">
-        {requests.data && <MyRequests entries={requests.data.requests} onChange={reload} />}
+        {requests.data && <MyRequests entries={requests.data.requests.filter((entry) => !proposed.includes(entry))} onChange={reload} />}
         {data && <Calendar createdMs={data.calendar_created_ms} onChange={week.reload} />}
       </div>
       {dialog && form === "leave" && <LeaveForm {...dialog} day={data.from > today(data.zone) ? data.from : addDays(today(data.zone), 1)} />}
