@@ -32,13 +32,15 @@ function shiftButton(view: View, shift: Shift, name: string): VNode {
   const breaches = view.breaches.filter((one) => one.shift === shift.id).map((one) => visible(one.text));
   const [when, type] = [times(shift.start_ms, shift.end_ms, view.zone), visibleName(shift.shift_type)];
   const notes = [shift.is_locked && t("locked"), shift.is_on_leave && t("on-leave"), shift.is_changed && t("changed"), ...breaches].filter(Boolean);
+  const [span, nextDay] = when.split(" ");
   const at = view.shift_types.indexOf(shift.shift_type);
   return (
     <button type="button" class="slot shift" tabindex={-1} draggable data-shift={shift.id} data-leave={shift.is_on_leave} data-changed={shift.is_changed}
       data-breach={breaches.length > 0} style={{ "--type": `var(${at < 0 ? "--edge" : paletteColor(at)})` }}
       title={notes.join("\n") || undefined} aria-label={[name, when, type, ...notes].join(", ")}>
-      <b>{when}</b>
+      <b>{span}</b>
       <span>
+        {nextDay && <b>{nextDay}</b>}
         <bdi class="ellipsis">{shift.is_on_leave ? t("on-leave") : type}</bdi>
         {shift.is_locked && <Lock size={11} aria-hidden />}
         {breaches.length > 0 && <TriangleAlert size={12} aria-hidden />}
@@ -91,7 +93,8 @@ function Head({ view, simulation, openDay }: Pick<GridProps, "view" | "simulatio
           <th scope="col" key={day} data-day={day}>
             <button type="button" title={t("open-day")} onClick={() => openDay(day)}>{dayLabel(day)}</button>
             <span title={t("metric-service_level")} class="schedule-result" aria-busy={simulation.isStale}><Badge tone={toneOf(level, view.target)}>{percent(level)}</Badge></span>
-            <small class="hint">{t("people-count-short", { count: people })}{short_hours >= 0.05 && ` · ${t("short", { hours: Math.round(short_hours * 10) / 10 })}`}</small>
+            <small class="hint">{t("people-count-short", { count: people })}</small>
+            <small class="short">{short_hours >= 0.05 && t("short", { hours: Math.round(short_hours * 10) / 10 })}</small>
           </th>
         );
       })}

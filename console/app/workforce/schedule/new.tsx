@@ -14,7 +14,7 @@ import { api, isLocal, path, type Schemas } from "../api";
 import { Failure } from "../failure";
 import { type Job, JobProgress, useJob } from "../job";
 import { href } from "../registry";
-import { addDays, dayLabel, mondayOf } from "../time";
+import { addDays, dayLabel, dayTime, mondayOf } from "../time";
 import { lengthText } from "./fields";
 import { t } from "./messages";
 import type { Settings, View, Weeks } from "./model";
@@ -63,7 +63,7 @@ function Form({ forecasts, weeks, settings }: { forecasts: Forecast[]; weeks: We
       <Card>
         <div class="fields">
           <SelectField id="schedule-forecast" label={t("forecast")} disabled={job.isRunning} value={forecast.id} set={(id) => choose({ ...chosen, forecast: id })}
-            options={forecasts.map(({ id, name, first }) => [id, `${visibleName(name)} · ${dayLabel(first)}`] as const)} />
+            options={forecasts.map(({ id, name, created_ms, zone }) => [id, t("forecast-made", { name: visibleName(name), time: dayTime(created_ms, zone) })] as const)} />
           <SelectField id="schedule-week" label={t("week")} disabled={job.isRunning} value={week} set={(day) => choose({ forecast: forecast.id, week: day })}
             options={starts.map((day) => [day, weekLabel(day)] as const)} hint={forecast.zone} />
         </div>
@@ -72,10 +72,10 @@ function Form({ forecasts, weeks, settings }: { forecasts: Forecast[]; weeks: We
       </Card>
       <Inputs {...settings} />
       <Failure error={replaced.error} />
-      <JobProgress job={job} label={t("building")} />
       <div class="row actions">
         <Button id="build" type="submit" kind="primary" icon={Sparkles} disabled={job.isRunning || !week || (!!existing(week) && !replaced.data)}>{t("build")}</Button>
       </div>
+      <JobProgress job={job} label={t("building")} />
     </form>
   );
 }

@@ -52,7 +52,7 @@ function List({ settings, roster, save }: SettingsProps): VNode {
   const addButton = isLocal && <Button id="add-people" kind="primary" icon={UserPlus} onClick={() => setOpen("add")}>{t("add-people")}</Button>;
   const columns: Column<Terms>[] = [
     {
-      label: t("name"),
+      label: t("person-name"),
       cell: (terms) => (
         <span class="row schedule-person">
           <input type="checkbox" aria-label={t("pick", { name: visibleName(terms.name) })} checked={picked.includes(terms.person)} onChange={() => toggle(terms)} />

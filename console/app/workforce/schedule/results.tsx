@@ -8,30 +8,36 @@ import { Badge, type Tone } from "../../ui/feedback";
 import { Card, type Column, Table, Tile, Tiles } from "../../ui/layout";
 import { gradeOf } from "../../ui/service-level";
 import { IntervalChart } from "../interval-chart";
-import { dayLabel, hours } from "../time";
+import { hours } from "../time";
 import type { Simulation } from "./editing";
 import { t } from "./messages";
 import type { Evaluated, Slot, View } from "./model";
+
+type Service = Evaluated["evaluation"]["total"];
 
 interface Results {
   view: View;
   simulation: Simulation;
 }
 
+const ABANDONMENT_SHOWN_MIN = 0.0005;
+
 export const toneOf = (level: Metric, target: number): Tone =>
   (typeof level === "number" ? gradeOf({ offered: 1, served_within: level, target_percent: target * 100 }) : "plain");
 
 export function Headlines({ view, simulation: { result, before, isStale } }: Results): VNode {
   const [total, earlier] = [result?.evaluation.total, before?.evaluation.total];
-  const was = (now: Metric, then: Metric): string | false => !!earlier && percent(now) !== percent(then) && t("was", { value: percent(then) });
+  function tile(name: keyof Service, label: string, write: (value: Metric) => string, tone?: Tone): VNode {
+    const [now, then] = [write(total?.[name]), write(earlier?.[name])];
+    return <Tile name={name} label={label} value={now} tone={tone}>{earlier && now !== then ? t("was", { value: then }) : t("simulated")}</Tile>;
+  }
   return (
     <div id="headlines" class="schedule-result" aria-busy={isStale} aria-live="polite" data-revision={result?.revision}>
       <Tiles>
-        <Tile name="service_level" label={t("simulated-level")} value={percent(total?.service_level)} tone={toneOf(total?.service_level, view.target)}>
-          {[t("target", { share: percent(view.target), seconds: view.within_s }), was(total?.service_level, earlier?.service_level)].filter(Boolean).join(" · ")}
-        </Tile>
-        <Tile name="abandonment" label={t("metric-abandonment")} value={percent(total?.abandonment)}>{was(total?.abandonment, earlier?.abandonment)}</Tile>
-        <Tile name="occupancy" label={t("metric-occupancy")} value={percent(total?.occupancy)}>{was(total?.occupancy, earlier?.occupancy)}</Tile>
+        {tile("service_level", t("metric-service_level"), percent, toneOf(total?.service_level, view.target))}
+        {/* Without a patience among the targets next to nobody abandons, which is no result. */}
+        {(total?.abandonment ?? 0) >= ABANDONMENT_SHOWN_MIN ? tile("abandonment", t("metric-abandonment"), percent) : tile("wait_s", t("metric-mean_wait_s"), seconds)}
+        {tile("occupancy", t("metric-occupancy"), percent)}
         <Tile name="paid_hours" label={t("paid-hours")} value={hours(view.paid_hours)}>{view.absence > 0 && t("with-absence", { share: percent(view.absence) })}</Tile>
         <Tile name="breaches" label={t("breaches")} value={count(view.breaches.length)} tone={view.breaches.length > 0 ? "warn" : "plain"} />
       </Tiles>
@@ -86,8 +92,7 @@ export function Breaches({ view, open }: { view: View; open?(slot: Slot): void }
     <ul class="schedule-breaches" tabindex={0} aria-label={t("breaches")}>
       {view.breaches.map(({ person, shift: id, text }) => {
         const shift = people.get(person)?.shifts.find((one) => one.id === id);
-        const who = [visibleName(people.get(person)?.name), shift && dayLabel(shift.day)].filter(Boolean).join(" · ");
-        return <li>{shift && open ? <button type="button" onClick={() => open({ person, day: shift.day, shift })}><bdi>{who}</bdi></button> : <b><bdi>{who}</bdi></b>} {visible(text)}</li>;
+        return <li>{shift && open ? <button type="button" onClick={() => open({ person, day: shift.day, shift })}>{visible(text)}</button> : visible(text)}</li>;
       })}
     </ul>
   );

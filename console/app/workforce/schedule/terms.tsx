@@ -42,7 +42,7 @@ export function TermsForm({ first, pointer, types, others, save, close }: TermsP
     <Editor title={t("terms")} dirty={changed.length > 0} save={() => save(Object.fromEntries(changed))} close={close}>
       {others > 0 && <p class="notice accent">{t("terms-several", { count: others + 1 })}</p>}
       <div class="fields">
-        {isLocal && others === 0 && <TextField label={t("name")} required {...bind("name")} />}
+        {isLocal && others === 0 && <TextField label={t("person-name")} required {...bind("name")} />}
         <NumberField label={t("min-hours")} min={0} max={168} fraction {...bind("min_hours")} />
         <NumberField label={t("max-hours")} min={0} max={168} fraction placeholder={t("no-limit")} {...bind("max_hours")} />
         {isLocal && <LinesField label={t("queues")} hint={t("queues-hint")} rows={2} {...bind("queues")} />}

@@ -3,6 +3,7 @@
 import { Redo2, Undo2 } from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
+import { percent } from "../../lib/format";
 import { navigate, route } from "../../lib/route";
 import { visible } from "../../lib/text";
 import { Button, IconButton } from "../../ui/button";
@@ -27,9 +28,9 @@ function Status({ view }: { view: View }): VNode {
   const published = typeof view.published_ms === "number" && t("published-at", { time: dayTime(view.published_ms, view.zone) });
   const draft = view.version > 0 ? t("draft-changes", { count: view.changes }) : t("draft");
   return (
-    <span id="week-status" data-draft={view.is_draft}>
-      {!isLocal && <Badge tone={view.is_draft ? "warn" : "good"}>{view.is_draft ? draft : t("published")}</Badge>} {[published, view.zone].filter(Boolean).join(" · ")}
-    </span>
+    <p id="week-status" class="hint schedule-status" data-draft={view.is_draft}>
+      {!isLocal && <Badge tone={view.is_draft ? "warn" : "good"}>{view.is_draft ? draft : t("published")}</Badge>} {[t("target", { share: percent(view.target), seconds: view.within_s }), view.zone, published].filter(Boolean).join(" · ")}
+    </p>
   );
 }
 
@@ -40,7 +41,7 @@ function Body({ view, editing, simulation, isReadOnly }: { view: View; editing: 
   const day = view.days.find((one) => one.day === query.get("day"));
   const openDay = (to: string): void => navigate(href("schedule", [view.week], { version: query.get("version"), day: to }));
   const people = view.people.filter((one) => matches(search, one.name, ...one.skills, ...one.shifts.map((shift) => shift.shift_type)));
-  const spans = [{ value: "", label: t("week") }, ...view.days.map((one) => ({ value: one.day, label: dayLabel(one.day), attributes: { "data-span": one.day } }))];
+  const spans = [{ value: "", label: t("whole-week") }, ...view.days.map((one) => ({ value: one.day, label: dayLabel(one.day), attributes: { "data-span": one.day } }))];
   function undoByKey(event: KeyboardEvent): void {
     const key = event.key.toLowerCase();
     if (!(event.ctrlKey || event.metaKey) || !["z", "y"].includes(key) || event.target instanceof HTMLInputElement) return;
@@ -49,6 +50,7 @@ function Body({ view, editing, simulation, isReadOnly }: { view: View; editing: 
   }
   return (
     <>
+      <Status view={view} />
       {view.notes.map((note) => <Notice>{visible(note)}</Notice>)}
       <Headlines view={view} simulation={simulation} />
       {!!simulation.error && <div class="row"><div class="grow"><Failure error={simulation.error} /></div><Button onClick={simulation.retry}>{t("retry")}</Button></div>}
@@ -88,7 +90,7 @@ export function Week({ week, weeks, isReadOnly, onListed }: { week: string; week
     </>
   );
   return (
-    <Page id="schedule" title={t("schedule")} lead={view && <Status view={view} />} actions={actions}>
+    <Page id="schedule" title={t("schedule")} actions={actions}>
       {view ? <Body view={view} editing={editing} simulation={simulation} isReadOnly={isReadOnly} /> : error ? <Failure error={error} /> : <Loading />}
     </Page>
   );
