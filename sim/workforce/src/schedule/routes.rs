@@ -205,6 +205,10 @@ fn create(cx: &Context, _: &Request, asked: SolveRequest) -> Result<Job> {
     let forecast = forecast::load(cx, &asked.forecast).map_err(|error| error.at("/forecast"))?;
     let week = asked.week.unwrap_or_else(|| solve::first_week(&forecast));
     let task = Task::new(cx, &forecast, week, asked.revision)?;
+    // The default shift type is named in the caller's language, and its shifts keep that name.
+    if let (defaults, 0) = Settings::load(cx)? {
+        cx.store.put(settings::KEY, 0, &defaults)?;
+    }
     cx.spawn(format!("schedule:{week}"), move |cx, progress| task.run(cx, progress).map(|()| serde_json::json!({ "week": week })))
 }
 

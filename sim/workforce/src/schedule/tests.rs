@@ -5,7 +5,7 @@ use super::types::{ActivityKind, Leave, Schedule, Shift};
 use super::{amend, coverage, grant_leave, new_breaches, revoke_leave, sample};
 use crate::centre::PersonId;
 use crate::context::Context;
-use crate::error::{ErrorKind, Result};
+use crate::error::{ErrorKind, Language, Result};
 use crate::fake_centre::FakeCentre;
 use crate::forecast;
 use crate::testing::{self, call, finish};
@@ -76,7 +76,8 @@ fn the_local_planner_gets_a_week_without_entering_anybody() {
     let cx = testing::context();
     let forecast = forecast::sample(&cx, "Europe/Berlin", day("2026-03-20"), 14, &[("售后, \"VIP\"", 6.0)]);
     assert_eq!(solve(&cx, json!({ "forecast": forecast.id })).unwrap(), json!({ "week": "2026-03-23" }));
-    let view = read(&cx, "2026-03-23");
+    let view = read(&Context { language: Language::Chinese, ..cx.clone() }, "2026-03-23");
+    assert_eq!(view["shift_types"], json!([view["people"][0]["shifts"][0]["shift_type"]]), "whoever reads it");
     assert_eq!((view["coverage"].as_array().unwrap().len(), rules(&view)), (167 * 2, vec![]));
     for person in view["people"].as_array().unwrap() {
         let starts: BTreeSet<_> = person["shifts"].as_array().unwrap().iter().map(|shift| shift["start"].as_str()).collect();
