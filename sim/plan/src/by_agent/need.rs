@@ -23,7 +23,7 @@ use tidegate_sim::scenario::Demand;
 /// Unions of groups are added up to so many rows.
 const ROWS_MAX: usize = 24;
 /// One more square root of agents divides the late contacts by about e to this power.
-const RESPONSE: f64 = 1.8;
+const RESPONSE: f64 = 1.5;
 /// The largest step of a margin, and its range.
 const STEP_MAX: f64 = 0.8;
 const MARGINS: (f64, f64) = (-2.0, 8.0);
@@ -181,15 +181,15 @@ impl Need {
 /// What a simulation advises, if the roster is to be judged by `judged` replications.
 pub(super) fn advice(looked: &Looked, judged: u64) -> Vec<Advice> {
     let counted = || looked.goals.iter().zip(&looked.seen.sums).filter(|(goal, sums)| goal.counts(sums) && sums.y > 0);
-    // The unluckiest of so many goals is about so many standard errors off.
-    let unlucky = (2.0 * libm::log(counted().count().max(1) as f64)).sqrt();
+    // The unluckiest of so many goals is about √(2 ln n) standard errors off. Half is allowed for; another judgement does the rest.
+    let unlucky = 0.5 * (2.0 * libm::log(counted().count().max(1) as f64)).sqrt();
     let advise = |(goal, sums): (&Goal, &PairSums)| {
         let (surplus, error) = (goal.surplus(sums), goal.error(sums).unwrap_or(0.0));
         let judged_error = error * (sums.n as f64 / judged as f64).sqrt();
         let (room, tolerance) = ((JUDGED_BY + unlucky) * judged_error, goal.tolerance(sums).max(f64::MIN_POSITIVE));
         let step = |room: f64| (libm::log((1.0 + (room - surplus) / tolerance).max(1e-3)) / RESPONSE).clamp(-STEP_MAX, STEP_MAX);
         // Margins fall only by what is not this simulation's own luck.
-        let step = if surplus < room { step(room) } else { step(room + error).min(0.0) };
+        let step = if surplus < room { step(room) } else { step(room + 0.5 * error).min(0.0) };
         let is_met = surplus >= JUDGED_BY * judged_error;
         (!(goal.is_left_over() && is_met)).then(|| Advice { goal: goal.clone(), step, is_met })
     };

@@ -1,7 +1,7 @@
 //! The rounds of rostering by agent: search, simulate, correct the requirement, and search again.
 //!
-//! The first rounds move the requirement both ways, on the same customers. The cheapest roster that seemed to hold is then judged on new
-//! customers, and from there on the requirement only rises.
+//! The first rounds move the requirement both ways and then only up, on the same customers. The cheapest roster that seemed to hold
+//! is judged on new customers. If it fails, the requirement rises again.
 
 use super::coverage::Row;
 use super::evaluate::contacts;
@@ -22,11 +22,12 @@ use crate::{CELLS_MAX, Effort, PlanError, Planner, Stage};
 use std::cell::{Cell, RefCell};
 
 /// Rounds of search and simulation at most.
-pub const ROSTERING_ROUNDS_MAX: usize = FREE_ROUNDS + JUDGEMENTS_MAX;
+pub const ROSTERING_ROUNDS_MAX: usize = FREE_ROUNDS + RISING_ROUNDS + JUDGEMENTS_MAX;
 const FREE_ROUNDS: usize = 4;
+const RISING_ROUNDS: usize = 3;
 const JUDGEMENTS_MAX: usize = 6;
-/// The fewest and most replications of a look, and how many looks a judgement may take.
-const LOOKS: (u64, u64) = (8, 48);
+/// The fewest and most replications of a look (half the fewest for a huge centre), and how many looks a judgement may take.
+const LOOKS: (u64, u64) = (16, 48);
 const JUDGEMENT_LOOKS: u64 = 8;
 /// The least rise of a margin after the first failed judgement, and how often a rise is repeated until it asks for another shift.
 const RISE: f64 = 0.05;
@@ -70,9 +71,10 @@ pub fn solve_by_agent(planner: &Planner<'_>, options: &Options, rostering: &Rost
         return Err(SolveError::Options(format!("{}: the group of a kept shift is not in the scenario", shift.person)));
     }
     let model = Model::new(&period)?;
-    let looks = ((planner.effort.look as f64 / contacts(scenario)) as u64).clamp(LOOKS.0, LOOKS.1);
+    let [look, judgement] = [planner.effort.look, planner.effort.judgement].map(|all| (all as f64 / contacts(scenario)) as u64);
+    let looks = look.clamp(LOOKS.0, LOOKS.1).min((judgement / JUDGEMENT_LOOKS).max(LOOKS.0 / 2));
     (planner.watch)(Stage::Load, (2 + FREE_ROUNDS as u64 + JUDGEMENT_LOOKS) * looks);
-    let (needs, played) = first_needs(&planner, &period, &model, looks)?;
+    let (needs, played) = first_needs(&planner, &period, &model, looks / 2)?;
     let rows =
         needs.rows.iter().map(|need| Row::new(need.groups.clone(), need.is_whole, model.on_queue(&rostering.kept, &need.groups)));
     let search = Search::new(&model.problem, rows.collect());
@@ -104,35 +106,46 @@ fn first_needs(planner: &Planner<'_>, period: &Period<'_>, model: &Model<'_>, lo
 }
 
 impl Rounds<'_> {
-    fn run(&mut self) -> Result<Outcome, SolveError> {
+    /// Corrects the requirement on the same customers. Gives the cheapest roster that seemed to hold, or else the last.
+    fn calibrate(&mut self) -> Result<Outcome, SolveError> {
         let (mut last, mut cheapest): (Option<Outcome>, Option<Outcome>) = (None, None);
-        let mut advised = Vec::new();
-        for round in 0..FREE_ROUNDS {
-            self.needs.follow(&advised, &self.search.coverage.rows, None);
-            if !self.needs.ask(&mut self.search.coverage.rows) && round > 0 {
-                break;
+        let mut advised: Vec<Advice> = Vec::new();
+        for round in 0..FREE_ROUNDS + RISING_ROUNDS {
+            let is_changed = if round < FREE_ROUNDS {
+                self.needs.follow(&advised, &self.search.coverage.rows, None);
+                self.needs.ask(&mut self.search.coverage.rows)
+            } else {
+                advised.iter().any(|advice| !advice.is_met) && self.raise(&advised, RISE)
+            };
+            if !is_changed && round > 0 {
+                continue;
             }
             self.search();
-            let Some(outcome) = self.look(None)? else { return Ok(cheapest.or(last).ok_or(PlanError::Stopped)?) };
-            advised = self.advice(&outcome.looked);
             // Among equals the later one wins, whose days are better balanced.
-            let is_cheaper = cheapest.as_ref().is_none_or(|best| self.price(&outcome.members) <= self.price(&best.members) + 1e-6);
+            let is_cheaper =
+                cheapest.as_ref().is_none_or(|best| self.price(&self.search.members) <= self.price(&best.members) + 1e-6);
+            if !is_cheaper && round >= FREE_ROUNDS {
+                break;
+            }
+            // The first step is long, and needs no precision.
+            let Some(outcome) = self.look(if round == 0 { self.looks / 2 } else { self.looks }, 0)? else { break };
+            advised = self.advice(&outcome.looked);
             if is_cheaper && advised.iter().all(|advice| advice.is_met) {
                 cheapest = Some(outcome);
             } else {
                 last = Some(outcome);
             }
         }
-        if let Some(best) = &cheapest {
-            self.needs = best.needs.clone();
-            self.needs.ask(&mut self.search.coverage.rows);
-            self.search.restore(best.members.clone());
-        } else if self.raise(&advised, RISE) {
-            self.search();
-        }
-        let mut best = cheapest.or(last).ok_or(PlanError::Stopped)?;
+        Ok(cheapest.or(last).ok_or(PlanError::Stopped)?)
+    }
+
+    fn run(&mut self) -> Result<Outcome, SolveError> {
+        let mut best = self.calibrate()?;
+        self.needs = best.needs.clone();
+        self.needs.ask(&mut self.search.coverage.rows);
+        self.search.restore(best.members.clone());
         for judgement in 1..=JUDGEMENTS_MAX {
-            let Some(outcome) = self.look(Some(judgement))? else { return Ok(Outcome { is_stopped: true, ..best }) };
+            let Some(outcome) = self.look(self.looks, judgement)? else { return Ok(Outcome { is_stopped: true, ..best }) };
             best = outcome;
             if best.looked.holds || judgement == JUDGEMENTS_MAX || !self.raise(&self.advice(&best.looked), RISE * judgement as f64)
             {
@@ -186,9 +199,8 @@ impl Rounds<'_> {
         self.count += 1;
     }
 
-    /// Simulates the present roster: a look, or the n-th judgement. `None` if it was stopped.
-    fn look(&mut self, judgement: Option<usize>) -> Result<Option<Outcome>, SolveError> {
-        let nth = judgement.unwrap_or(0);
+    /// Simulates the present roster: a look if `nth` is 0, or else that judgement. `None` if it was stopped.
+    fn look(&mut self, replications: u64, nth: usize) -> Result<Option<Outcome>, SolveError> {
         if nth > 0 {
             (self.planner.watch)(Stage::Judgement(nth), JUDGEMENT_LOOKS * self.looks);
         }
@@ -196,7 +208,7 @@ impl Rounds<'_> {
             return Ok(None);
         }
         let seed = self.planner.seed.wrapping_add((nth as u64).wrapping_mul(0x9E37_79B9_7F4A_7C15));
-        let planner = Planner { seed, replications: self.looks, ..self.planner };
+        let planner = Planner { seed, replications, ..self.planner };
         let members = self.search.members.clone();
         let staffed = roster_of(&assignments(self.period, self.model, &members)).on(self.period.scenario);
         let looked = look_at(&planner, self.period.options, staffed, if nth > 0 { JUDGEMENT_LOOKS } else { 1 }, nth.max(1) as u32)?;
