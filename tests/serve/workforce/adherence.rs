@@ -1,7 +1,6 @@
 //! Adherence from the router's own agent states.
 
 use super::stand::{ADMIN, Stand};
-use crate::serve::workplace::ok;
 use crate::support::sip::until;
 use serde_json::{Value, json};
 
@@ -29,7 +28,9 @@ fn a_late_agent_appears_live_and_in_the_report() {
     assert_eq!(stand.ask(&stand.agent(2), "GET", "adherence/live", Value::Null).status, 403);
 
     for act in ["sign_in", "ready"] {
-        ok(&stand.node, ADMIN, "POST", "~/seats/1/commands", json!({ "act": act }));
+        let (keyed, body) = (format!("application/json\r\nidempotency-key: {act}"), json!({ "act": act }).to_string());
+        let answer = stand.node.admin_request("POST", "/v1/tenants/1/seats/1/commands", ADMIN, &keyed, &body);
+        assert!(answer.status < 300, "{}", answer.text);
     }
     until("the agent is ready", || (person(&stand.get(&supervisor, "adherence/live"), "1-0")["state"] == "ready").then_some(()));
     let row = until("time on the queues", || {
