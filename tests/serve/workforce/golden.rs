@@ -1,6 +1,5 @@
 //! Stored workforce records must open in every later release.
 
-use super::node::volumes;
 use super::stand::{ADMIN, Stand};
 use crate::serve::workplace::golden::tar;
 use crate::serve::workplace::text;
@@ -12,7 +11,7 @@ const WEEK: &str = "schedules/2040-01-02";
 const PUBLISHED: &str = "schedules/2040-01-02?version=published";
 /// What must read as it did: paths, and places in their responses.
 const PARTS: [(&str, &str); 12] = [
-    ("data/1", "/name"),
+    ("data/1", "/found/last"),
     ("forecasts", "/forecasts/0/offered"),
     ("targets", "/targets/within_s"),
     ("events", "/revision"),
@@ -39,16 +38,10 @@ fn parts(stand: &Stand) -> Value {
 
 fn record(archive: &Path) {
     let stand = Stand::without_past();
-    let run = |path: &str, body: Value| stand.finish(ADMIN, &stand.ok(ADMIN, "POST", path, body));
     for (path, field) in [("targets", "targets"), ("events", "days"), ("schedule-settings", "settings")] {
         stand.ok(ADMIN, "PUT", path, json!({ "revision": 0, field: stand.get(ADMIN, path)[field] }));
     }
-    let upload = "/v1/tenants/1/workforce/data?name=calls.csv&zone=Europe/Berlin";
-    let data = stand.finish(ADMIN, &stand.node.admin_request("POST", upload, ADMIN, "application/octet-stream", &volumes()).json());
-    let forecast = run("forecasts", json!({ "data": data["id"], "first": "2040-01-02", "days": 7 }));
-    run("schedules", json!({ "forecast": forecast["id"] }));
-    let publishing = json!({ "revision": stand.get(ADMIN, WEEK)["revision"], "accept_breaches": true });
-    let week = stand.ok(ADMIN, "POST", &format!("{WEEK}/publish"), publishing);
+    let week = stand.publish_small_week("2040-01-02");
     let worker =
         week["people"].as_array().and_then(|all| all.iter().find(|one| one["shifts"] != json!([]))).expect("somebody works");
     let removal = json!({ "revision": week["revision"], "edits": [{ "op": "remove", "shift": worker["shifts"][0]["id"] }] });
@@ -88,10 +81,14 @@ fn the_recorded_workforce_is_read_back() {
     read_back(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/workforce-1/node.tar.gz"));
 }
 
-#[test]
-fn this_versions_workforce_is_read_back() {
-    let dir = tempfile::tempdir().expect("a temporary directory");
-    let archive = std::env::var_os("TIDEGATE_GOLDEN_WORKFORCE").map_or_else(|| dir.path().join("node.tar.gz"), Into::into);
-    record(&archive);
-    read_back(&archive);
+mod nightly {
+    use super::*;
+
+    #[test]
+    fn this_versions_workforce_is_read_back() {
+        let dir = tempfile::tempdir().expect("a temporary directory");
+        let archive = std::env::var_os("TIDEGATE_GOLDEN_WORKFORCE").map_or_else(|| dir.path().join("node.tar.gz"), Into::into);
+        record(&archive);
+        read_back(&archive);
+    }
 }

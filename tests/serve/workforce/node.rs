@@ -1,6 +1,6 @@
 //! What a node adds to the library: roles, tenants, the audit log, and records that outlive a process and a leader.
 
-use super::stand::{ADMIN, Stand};
+use super::stand::{ADMIN, Stand, volumes};
 use crate::serve::cluster::stand::Stand as Cluster;
 use crate::serve::workplace::{get, join, ok, text};
 use crate::support::run::tidegate;
@@ -46,16 +46,17 @@ fn every_operation_admits_its_roles_and_is_audited() {
 
 #[test]
 fn a_published_week_survives_a_kill_and_a_restore_and_is_not_a_successors() {
-    let stand = Stand::new();
-    let week = stand.publish_week();
-    let has_shifts = |person: &&Value| person["shifts"].as_array().is_some_and(|shifts| shifts.len() > 1);
+    let stand = Stand::without_past();
+    let first = stand.day(1);
+    let week = stand.publish_small_week(&first);
+    let has_shifts = |person: &&Value| person["shifts"].as_array().is_some_and(|shifts| !shifts.is_empty());
     let person = week["people"].as_array().and_then(|people| people.iter().find(has_shifts)).expect("somebody works");
     let seat: u64 = text(&person["id"]).trim_end_matches("-0").parse().expect("a seat");
     let calendar = format!("/{}", text(&stand.ok(&stand.agent(seat), "POST", "me/calendar", Value::Null)["path"]));
     let feed = |stand: &Stand, path: &str| stand.node.admin_request("GET", path, "", "", "");
 
     let stand = stand.restart();
-    let path = format!("schedules/{}", stand.day(0));
+    let path = format!("schedules/{first}");
     assert_eq!(stand.get(ADMIN, &path)["people"], week["people"]);
     assert!(feed(&stand, &calendar).text.contains("BEGIN:VEVENT"));
     ok(&stand.node, ADMIN, "PUT", "tenants/2", json!({ "size": "small" }));
@@ -70,19 +71,13 @@ fn a_published_week_survives_a_kill_and_a_restore_and_is_not_a_successors() {
     let stand = Stand { node: stand.site.start(), ..stand };
     assert_eq!(stand.get(ADMIN, &path)["people"], week["people"]);
 
-    let (former, mine) = (stand.agent(seat), format!("me/schedule?from={}", stand.day(0)));
+    let (former, mine) = (stand.agent(seat), format!("me/schedule?from={first}"));
     assert!(stand.get(&former, &mine)["paid_hours"].as_f64() > Some(0.0));
     ok(&stand.node, ADMIN, "DELETE", &format!("~/agents/{seat}"), Value::Null);
     ok(&stand.node, ADMIN, "PUT", &format!("~/agents/{seat}"), json!({ "name": "Successor" }));
     stand.ask(&former, "GET", &mine, Value::Null).problem(401, "unauthorised");
     assert_eq!(feed(&stand, &calendar).status, 404);
     assert_eq!(stand.get(&stand.agent(seat), &mine)["paid_hours"], 0.0);
-}
-
-/// Three weeks before 2040-01-02, with two contacts in each half hour of the morning.
-pub(crate) fn volumes() -> String {
-    let row = |slot: u32| format!("2039-12-{}T{:02}:{:02}:00,sales,2,180\n", 11 + slot / 8, 8 + slot % 8 / 2, slot % 2 * 30);
-    format!("start,queue,offered,aht_s\n{}", (0..21 * 8).map(row).collect::<Vec<_>>().concat())
 }
 
 #[test]
@@ -98,8 +93,9 @@ fn any_node_serves_a_schedule_and_the_next_leader_has_it() {
         job["result"].clone()
     };
     let upload = path("data?name=calls.csv&zone=Asia%2FShanghai");
-    let data =
-        finish(cluster.node(one).admin_request("POST", &upload, admin.trim(), "application/octet-stream", &volumes()).json());
+    let data = finish(
+        cluster.node(one).admin_request("POST", &upload, admin.trim(), "application/octet-stream", &volumes("2040-01-02")).json(),
+    );
     let wanted = json!({ "data": data["id"], "first": "2040-01-02", "days": 7 });
     let forecast = finish(cluster.ask(one, "POST", &path("forecasts"), &wanted).json());
     finish(cluster.ask(one, "POST", &path("schedules"), &json!({ "forecast": forecast["id"] })).json());

@@ -81,8 +81,21 @@ impl Stand {
 
     /// Forecasts, schedules and publishes the week that begins today, and returns it.
     pub(crate) fn publish_week(&self) -> Value {
-        let (wanted, path) = (json!({ "forecast": self.forecast(), "week": self.day(0) }), format!("schedules/{}", self.day(0)));
-        self.finish(ADMIN, &self.ok(ADMIN, "POST", "schedules", wanted));
+        self.publish(&self.forecast(), &self.day(0))
+    }
+
+    /// The same, much faster, for a week from `first` on with the [`volumes`] of a file.
+    pub(crate) fn publish_small_week(&self, first: &str) -> Value {
+        let path = format!("/v1/tenants/1/workforce/data?name=calls.csv&zone={}", self.shop.zone().replace('+', "%2B"));
+        let data =
+            self.finish(ADMIN, &self.node.admin_request("POST", &path, ADMIN, "application/octet-stream", &volumes(first)).json());
+        let forecast = self.finish(ADMIN, &self.ok(ADMIN, "POST", "forecasts", json!({ "data": data["id"], "days": 7 })));
+        self.publish(&text(&forecast["id"]), first)
+    }
+
+    fn publish(&self, forecast: &str, first: &str) -> Value {
+        let path = format!("schedules/{first}");
+        self.finish(ADMIN, &self.ok(ADMIN, "POST", "schedules", json!({ "forecast": forecast, "week": first })));
         let publishing = json!({ "revision": self.get(ADMIN, &path)["revision"], "accept_breaches": true });
         self.ok(ADMIN, "POST", &format!("{path}/publish"), publishing)
     }
@@ -97,4 +110,14 @@ impl Stand {
         assert_eq!(job["state"], "done", "{job}");
         job["result"].take()
     }
+}
+
+/// A file of the two weeks before a day, with two contacts for `sales` in each half hour from 08:00 to 12:00.
+pub(crate) fn volumes(before: &str) -> String {
+    let end: jiff::civil::Date = before.parse().expect("a date");
+    let row = |slot: i64| {
+        let day = end - jiff::Span::new().days(14 - slot / 8);
+        format!("{day}T{:02}:{:02}:00,sales,2,180\n", 8 + slot % 8 / 2, slot % 2 * 30)
+    };
+    format!("start,queue,offered,aht_s\n{}", (0..14 * 8).map(row).collect::<Vec<_>>().concat())
 }
