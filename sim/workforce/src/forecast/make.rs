@@ -22,6 +22,8 @@ use tidegate_sim::kernel::Streams;
 use tidegate_sim::run::Crew;
 use utoipa::ToSchema;
 
+/// Whole weeks, so that FTE are not biased, and always with one from Monday to Sunday.
+const USUAL_DAYS: u16 = 14;
 const DAYS_MAX: u16 = 92;
 /// Queues × days × intervals a day.
 const INTERVALS_MAX: usize = 40_000;
@@ -52,7 +54,7 @@ struct Wanted {
     name: Option<String>,
     /// By default the day after the history. Only earlier days are used.
     first: Option<Day>,
-    /// 1 to 92; by default up to the end of the week after that of `first`.
+    /// 1 to 92; 14 by default.
     days: Option<u16>,
     /// By default all that have enough history.
     #[serde(default)]
@@ -68,7 +70,7 @@ fn create(cx: &Context, _: &Request, wanted: Wanted) -> Result<Job> {
         )
     })?;
     let first = wanted.first.unwrap_or(last.plus(1));
-    let days = wanted.days.unwrap_or(14 - number_of(first).weekday() as u16);
+    let days = wanted.days.unwrap_or(USUAL_DAYS);
     if !(1..=DAYS_MAX).contains(&days) {
         return Err(Error::invalid("/days", text!("Choose 1 to {DAYS_MAX} days", "请选择 1 到 {DAYS_MAX} 天")));
     }

@@ -149,10 +149,7 @@ fn estimate(cx: &Context, request: &Request, mut wanted: Wanted) -> Result<Staff
 
 fn simulate(cx: &Context, request: &Request, mut wanted: Wanted) -> Result<Job> {
     let forecast = checked(cx, request, &mut wanted)?;
-    cx.spawn("staffing", move |cx: &Context, progress: &Progress| {
-        progress.stage(text!("Simulating every interval", "正在仿真各时段"));
-        calculate(cx, &forecast, &wanted, true, progress)
-    })
+    cx.spawn("staffing", move |cx: &Context, progress: &Progress| calculate(cx, &forecast, &wanted, true, progress))
 }
 
 fn refused(error: StaffError) -> Error {
