@@ -143,7 +143,7 @@ impl Needs {
         is_changed
     }
 
-    /// Moves the margins as advised. With `least` they only rise, and for a goal that is not met by that much at least.
+    /// Moves the margins as advised. With `least` they only rise, for the goals that are not met, and by that much at least.
     pub(super) fn follow(&mut self, advice: &[Advice], rows: &[Row], least: Option<f64>) {
         let (of_interval, grids, slots) = (self.of_interval, self.grids, self.slots);
         for (need, row) in self.rows.iter_mut().zip(rows) {
@@ -159,7 +159,7 @@ impl Needs {
                     || (intervals.start * of_interval..slots.min(intervals.end * of_interval)).filter(|slot| need.reached[*slot]);
                 let short: i32 = reached().map(|slot| (row.need[slot] - row.staffed[slot]).max(0)).sum();
                 let is_stuck = f64::from(short) > SHORT_MAX * reached().map(|slot| f64::from(row.need[slot])).sum::<f64>();
-                let step = least.map_or(*step, |least| step.max(if *is_met { 0.0 } else { least }));
+                let step = least.map_or(*step, |least| if *is_met { 0.0 } else { step.max(least) });
                 let step = if is_stuck { step.min(0.0) } else { step };
                 steps[intervals].iter_mut().for_each(|old| *old = Some(old.map_or(step, |old| old.max(step))));
             }
@@ -179,7 +179,7 @@ impl Need {
 }
 
 /// What a simulation advises, if the roster is to be judged by `judged` replications.
-pub(super) fn advice(looked: &Looked, judged: u64) -> Vec<Advice> {
+pub(super) fn advice(looked: &Looked, judged: u64, is_judgement: bool) -> Vec<Advice> {
     let counted = || looked.goals.iter().zip(&looked.seen.sums).filter(|(goal, sums)| goal.counts(sums) && sums.y > 0);
     // The unluckiest of so many goals is about √(2 ln n) standard errors off. Half is allowed for; another judgement does the rest.
     let unlucky = 0.5 * (2.0 * libm::log(counted().count().max(1) as f64)).sqrt();
@@ -190,7 +190,11 @@ pub(super) fn advice(looked: &Looked, judged: u64) -> Vec<Advice> {
         let step = |room: f64| (libm::log((1.0 + (room - surplus) / tolerance).max(1e-3)) / RESPONSE).clamp(-STEP_MAX, STEP_MAX);
         // Margins fall only by what is not this simulation's own luck.
         let step = if surplus < room { step(room) } else { step(room + 0.5 * error).min(0.0) };
-        let is_met = surplus >= JUDGED_BY * judged_error;
+        // A look leaves a close case to the judgement, because one more shift is a large step for a small team.
+        let is_met = match is_judgement {
+            true => surplus >= (surplus - goal.at_least(sums, looked.error)) * (sums.n as f64 / judged as f64).sqrt(),
+            false => surplus + 0.5 * error >= JUDGED_BY * judged_error,
+        };
         (!(goal.is_left_over() && is_met)).then(|| Advice { goal: goal.clone(), step, is_met })
     };
     counted().filter_map(advise).collect()

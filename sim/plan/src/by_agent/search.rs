@@ -45,10 +45,18 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Improves the roster for the rows' present need, in about so many sweeps unless it is stopped.
+    /// Improves the roster for the rows' present need, in so many sweeps at most. Two cycles in a row without a gain end it.
     pub(super) fn run(&mut self, sweeps: usize, is_stopped: &dyn Fn() -> bool) {
         let cycles = sweeps.div_ceil(CYCLE_SWEEPS);
-        SLOPES_LAST.iter().cycle().take(cycles).for_each(|last| self.cycle(sweeps / cycles, *last, is_stopped));
+        let mut in_vain = 0;
+        for last in SLOPES_LAST.iter().cycle().take(cycles) {
+            let before = self.price();
+            self.cycle(sweeps / cycles, *last, is_stopped);
+            in_vain = if self.price() < before - self.problem.wish() { 0 } else { in_vain + 1 };
+            if in_vain == 2 {
+                break;
+            }
+        }
     }
 
     fn cycle(&mut self, sweeps: usize, last_slope: f64, is_stopped: &dyn Fn() -> bool) {

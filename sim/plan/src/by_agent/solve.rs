@@ -129,7 +129,7 @@ impl Rounds<'_> {
             }
             // The first step is long, and needs no precision.
             let Some(outcome) = self.look(if round == 0 { self.looks / 2 } else { self.looks }, 0)? else { break };
-            advised = self.advice(&outcome.looked);
+            advised = self.advice(&outcome.looked, false);
             if is_cheaper && advised.iter().all(|advice| advice.is_met) {
                 cheapest = Some(outcome);
             } else {
@@ -147,7 +147,9 @@ impl Rounds<'_> {
         for judgement in 1..=JUDGEMENTS_MAX {
             let Some(outcome) = self.look(self.looks, judgement)? else { return Ok(Outcome { is_stopped: true, ..best }) };
             best = outcome;
-            if best.looked.holds || judgement == JUDGEMENTS_MAX || !self.raise(&self.advice(&best.looked), RISE * judgement as f64)
+            if best.looked.holds
+                || judgement == JUDGEMENTS_MAX
+                || !self.raise(&self.advice(&best.looked, true), RISE * judgement as f64)
             {
                 break;
             }
@@ -156,8 +158,8 @@ impl Rounds<'_> {
         Ok(best)
     }
 
-    fn advice(&self, looked: &Looked) -> Vec<Advice> {
-        advice(looked, JUDGEMENT_LOOKS * self.looks)
+    fn advice(&self, looked: &Looked, is_judgement: bool) -> Vec<Advice> {
+        advice(looked, JUDGEMENT_LOOKS * self.looks, is_judgement)
     }
 
     fn price(&self, members: &[Member]) -> f64 {
@@ -193,7 +195,8 @@ impl Rounds<'_> {
         // Before the first search, a group without names has about two people for each agent of the peak.
         let peak = self.search.coverage.rows.iter().flat_map(|row| &row.need).max().map_or(0, |peak| 2 * *peak as usize);
         let size = self.search.members.len().max(peak.min(problem.people_max)).max(1) * problem.slots.max(problem.starts.len() / 2);
-        let effort = (self.planner.effort.look as f64 / Effort::default().look as f64).min(1.0);
+        // The first two requirements are only probes.
+        let effort = (self.planner.effort.look as f64 / Effort::default().look as f64).min(if self.count < 2 { 0.25 } else { 1.0 });
         let sweeps = (effort * (SEARCH_WORK / size as f64).min(SWEEPS.1)).max(SWEEPS.0);
         self.search.run(sweeps as usize, &|| crew.stopped());
         self.count += 1;

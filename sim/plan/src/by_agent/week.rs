@@ -142,20 +142,22 @@ impl<'a> Weeks<'a> {
         }
     }
 
-    /// Minima over sliding windows, by doubling.
+    /// Minima over sliding windows, by doubling. Test builds do not inline ranges, so the hottest loops count by hand.
     fn value_breaks(&mut self, slots: Range<usize>) {
         let sums = &self.sums[slots.start..=slots.end];
         for (shape, losses) in self.problem.shapes.iter().zip(&mut self.losses) {
             let losses = &mut losses[slots.start..slots.start + sums.len().saturating_sub(shape.lasts)];
-            for at in 0..losses.len() {
+            let (mut at, mut width) = (0, 1);
+            while at < losses.len() {
                 losses[at] = sums[at + shape.lasts] - sums[at];
+                at += 1;
             }
-            let mut width = 1;
             while width <= shape.leeway {
-                let step = width.min(shape.leeway + 1 - width);
-                for at in 0..losses.len().saturating_sub(step) {
+                let (mut at, step) = (0, width.min(shape.leeway + 1 - width));
+                while at + step < losses.len() {
                     let later = losses[at + step];
                     losses[at] = if later < losses[at] { later } else { losses[at] };
+                    at += 1;
                 }
                 width += step;
             }
@@ -250,9 +252,9 @@ impl<'a> Tree<'a> {
             let lengths = || choices.iter().map(|(_, start)| problem.lengths[problem.starts[*start].length]);
             let (top, shortest, longest) =
                 (choices.first().unwrap_or(&NONE).0, lengths().min().unwrap_or(0), lengths().max().unwrap_or(0));
-            for days in 0..1 << day {
-                let (value, least, most) = bounds[days];
-                bounds[days | (1 << day)] = (value + top, least + shortest, most + longest);
+            let (without, with) = bounds.split_at_mut(1 << day);
+            for ((value, least, most), with) in without.iter().zip(with) {
+                *with = (value + top, least + shortest, most + longest);
             }
         }
         Self { problem, choices, bounds, minutes, nodes: 0, path: Vec::new(), best }

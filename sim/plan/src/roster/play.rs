@@ -83,6 +83,8 @@ pub(crate) struct Looked {
     pub part: Part,
     pub goals: Vec<Goal>,
     pub seen: Seen,
+    /// The probability of error that its last look was allowed.
+    pub error: f64,
     targets: Vec<Held>,
     checks: Checks,
     pub holds: bool,
@@ -144,7 +146,7 @@ pub(crate) fn look_at(
             let occupancy = options.max_occupancy.map(|cap| Occupancy::new(cap, scenario, &asked, &seen, error));
             let left = asked.iter().zip(&seen.sums).filter(|(goal, _)| goal.is_left_over());
             let checks = Checks { occupancy, unanswered: left.fold(0.0, |all, (_, sums)| all + sums.x as f64 / sums.n as f64) };
-            return Ok(Looked { setup, part: run.part, goals: asked, seen, targets, checks, holds, lost });
+            return Ok(Looked { setup, part: run.part, goals: asked, seen, error, targets, checks, holds, lost });
         }
         (from, until, k) = (until, 2 * until, k + 1.0);
     }
