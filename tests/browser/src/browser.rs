@@ -8,7 +8,7 @@ use fantoccini::wd::{Capabilities, WindowHandle};
 use fantoccini::{Client, ClientBuilder, Locator};
 use hyper_util::client::legacy::connect::HttpConnector;
 use serde_json::{Value, json};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 use tidegate_harness::{is_root, lease_ports, require, skip};
@@ -37,7 +37,7 @@ const HEADLESS_SHELL: &str = "/usr/bin/chromium-headless-shell";
 pub struct Browser {
     _driver: Driver,
     /// Takes all that the browser writes.
-    home: tempfile::TempDir,
+    _home: tempfile::TempDir,
     client: Client,
 }
 
@@ -98,7 +98,7 @@ impl Browser {
                 Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,
             }
         };
-        Self { _driver: driver, home, client }
+        Self { _driver: driver, _home: home, client }
     }
 
     /// Opens an address in the current window.
@@ -220,17 +220,6 @@ impl Browser {
             .then(({ violations }) => violations.filter((one) => ['serious', 'critical'].includes(one.impact))
                 .flatMap((one) => one.nodes.map((node) => `${one.id}: ${node.target}: ${node.failureSummary}`)))";
         assert_eq!(self.run(check, Vec::new()).await, json!([]));
-    }
-
-    /// Waits until a download of this name is complete.
-    pub async fn downloaded(&self, name: &str) -> PathBuf {
-        let (path, begun) = (self.home.path().join(name), Instant::now());
-        while !path.metadata().is_ok_and(|file| file.len() > 0) {
-            assert!(begun.elapsed() < PATIENCE, "no {name}; the page shows: {}", self.ask("document.body.innerText").await);
-            // Paces: looks again, and leaves the browser the processor.
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-        path
     }
 
     /// The current window.

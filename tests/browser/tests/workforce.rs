@@ -5,7 +5,7 @@
 #[path = "../../serve/workforce/shop.rs"]
 mod shop;
 
-use crate::support::{AWAKE, CTRL, LIVE, picture, says};
+use crate::support::{self, AWAKE, CTRL, LIVE, picture, says};
 use serde_json::{Value, json};
 use shop::{DAYS, Shop};
 use std::process::Command;
@@ -15,6 +15,8 @@ const DELETE: &str = "\u{e017}";
 /// True once the figures are those of the schedule in the grid.
 const SIMULATED: &str = "document.querySelector('#grid')?.dataset.revision
     && document.querySelector('#headlines[aria-busy=false]')?.dataset.revision === document.querySelector('#grid').dataset.revision";
+const KEEP_DOWNLOAD: &str =
+    "window.saved = null; URL.createObjectURL = (blob) => void (window.saved = blob); HTMLAnchorElement.prototype.click = () => {}";
 
 /// A browser that speaks one language.
 struct User {
@@ -65,11 +67,13 @@ impl User {
         self.number(&format!("[data-figure={name}] .tile-value")).await
     }
 
-    /// The page shows no failure, clips nothing and has no serious accessibility fault.
+    /// The page shows no failure and clips nothing. Its accessibility is checked in the long tier, and the grid's in both.
     async fn inspect(&self, name: &str) {
         assert_eq!(self.browser.ask("document.querySelector('.problem, #crashed')?.textContent").await, Value::Null, "{name}");
         picture(&self.browser, &format!("workforce-{name}-{}.png", self.language)).await;
-        self.browser.assert_accessible().await;
+        if support::nightly() || name == "grid" {
+            self.browser.assert_accessible().await;
+        }
     }
 
     /// From data that has been read to the form for a new schedule, by pressing "next".
@@ -82,6 +86,15 @@ impl User {
         self.sees("#build").await;
     }
 
+    /// The file that a button saves. It is taken from the page, because the headless shell refuses downloads.
+    async fn download(&self, button: &str) -> Vec<u8> {
+        self.browser.run(KEEP_DOWNLOAD, vec![]).await;
+        self.press(button).await;
+        self.browser.until("window.saved !== null").await;
+        serde_json::from_value(self.browser.ask("saved.arrayBuffer().then((all) => [...new Uint8Array(all)])").await)
+            .expect("bytes")
+    }
+
     /// Downloads the files of a command that the page shows, and returns what it prints with `--json`.
     async fn run_command(&self, id: &str) -> Value {
         let card = format!("details:has(#{id})");
@@ -90,8 +103,7 @@ impl User {
         let names: Vec<String> = serde_json::from_value(self.browser.ask(&files).await).expect("names");
         let dir = tempfile::tempdir().expect("a directory");
         for name in names {
-            self.press(&format!("{card} [data-file='{name}']")).await;
-            std::fs::copy(self.browser.downloaded(&name).await, dir.path().join(&name)).expect("copied");
+            std::fs::write(dir.path().join(&name), self.download(&format!("{card} [data-file='{name}']")).await).expect("written");
         }
         let line = self.text(&format!("document.getElementById('{id}').value")).await;
         let script = format!("\"$0\" {} --json", line.strip_prefix("tidegate ").expect("a command"));
@@ -138,9 +150,7 @@ async fn plan_from_an_export(language: &'static str) {
     user.inspect("shift").await;
     user.press("#save-shift").await;
     browser.until(&says("#grid .shift", "07:00–")).await;
-    user.press("#workbook").await;
-    let week = user.text("document.getElementById('week').value").await;
-    assert!(std::fs::read(browser.downloaded(&format!("schedule-{week}.xlsx")).await).expect("a file").starts_with(b"PK"));
+    assert!(user.download("#workbook").await.starts_with(b"PK"));
     user.press("[data-span]").await;
     user.sees("#timeline [data-kind=meal]").await;
     user.inspect("timeline").await;
@@ -170,7 +180,7 @@ async fn publish(user: &User, node: &Node) -> (String, String) {
         user.press(control).await;
     }
     user.forecast_and_staff().await;
-    user.press("#schedule-week option").await;
+    user.fill("#schedule-week", &user.text("document.querySelector('#schedule-week option')?.value").await).await;
     user.press("#build").await;
     user.browser.until(SIMULATED).await;
     user.press("#publish").await;
