@@ -25,7 +25,7 @@ fn a_doubled_morning_raises_a_gap_that_an_applied_proposal_narrows() {
     assert!(busy["gaps"][0]["short"].as_u64() >= Some(1) && level(&busy) < level(&usual) - 0.1, "{}", busy["gaps"]);
 
     let proposals = stand.finish(&supervisor, &stand.ok(&supervisor, "POST", "day/proposals", json!({})))["proposals"].take();
-    let best = &proposals[0];
+    let best = proposals.as_array().into_iter().flatten().find(|one| one["may_apply"] == true).expect("a proposal");
     let wanted = json!({ "stamp": best["stamp"], "adjustments": best["adjustments"] });
     assert_eq!(stand.ask(&stand.agent(1), "POST", "day/applied", wanted.clone()).status, 403);
     stand.ok(&supervisor, "POST", "day/applied", wanted.clone());
