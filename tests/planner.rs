@@ -8,14 +8,14 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use tidegate_harness::http::{Request, Response};
 
-pub struct Planner {
+pub(crate) struct Planner {
     child: Child,
     /// `HOST:PORT`.
-    pub address: String,
+    pub(crate) address: String,
 }
 
 impl Planner {
-    pub fn start(dir: &Path) -> Self {
+    pub(crate) fn start(dir: &Path) -> Self {
         let mut command = Command::new(env!("CARGO_BIN_EXE_tidegate"));
         command.args(["planner", "--json", "--listen", "127.0.0.1:0", "--dir"]).arg(dir);
         let child = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().expect("the binary runs");
@@ -27,7 +27,7 @@ impl Planner {
     }
 
     /// Calls an operation at a path below `workforce/`.
-    pub fn request(&self, method: &str, path: &str, body: impl AsRef<[u8]>) -> Response {
+    pub(crate) fn request(&self, method: &str, path: &str, body: impl AsRef<[u8]>) -> Response {
         self.send(self.prepare(method, path).body(body))
     }
 
