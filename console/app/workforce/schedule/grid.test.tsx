@@ -21,7 +21,7 @@ test("the keyboard moves, copies and removes shifts, and keeps its place", () =>
   const { container, rerender } = render(grid(week(1)));
   const press = (key: string, ctrlKey = false) => fireEvent.keyDown(document.activeElement ?? container, { key, ctrlKey });
   const stops = container.querySelectorAll<HTMLElement>("tbody [tabindex='0']");
-  expect([...stops].map((one) => one.getAttribute("aria-label"))).toEqual(["a, Mon, Mar 22, 22:00–06:00 +1, night"]);
+  expect([...stops].map((one) => one.textContent)).toEqual(["22:00–06:00+1night, a, Mon, Mar 22"]);
   stops[0].focus();
   press("x", true);
   press("ArrowDown");

@@ -37,7 +37,7 @@ function shiftButton(view: View, shift: Shift, name: string): VNode {
   return (
     <button type="button" class="slot shift" tabindex={-1} draggable data-shift={shift.id} data-leave={shift.is_on_leave} data-changed={shift.is_changed}
       data-breach={breaches.length > 0} style={{ "--type": `var(${at < 0 ? "--edge" : paletteColor(at)})` }}
-      title={notes.join("\n") || undefined} aria-label={[name, when, type, ...notes].join(", ")}>
+      title={notes.join("\n") || undefined}>
       <b>{span}</b>
       <span>
         {nextDay && <b>{nextDay}</b>}
@@ -45,6 +45,7 @@ function shiftButton(view: View, shift: Shift, name: string): VNode {
         {shift.is_locked && <Lock size={11} aria-hidden />}
         {breaches.length > 0 && <TriangleAlert size={12} aria-hidden />}
       </span>
+      <small class="unseen">{["", name, ...notes].join(", ")}</small>
     </button>
   );
 }
