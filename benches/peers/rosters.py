@@ -69,7 +69,9 @@ INSTANCES = {
     "medium": Instance({"a": 210}, (Team("a", 52, FULL), Team("a", 18, PART))),
     "full-time": Instance({"a": 600}, (Team("a", 200, FULL),)),
     "mixed": Instance({"a": 680}, (Team("a", 100, RESTED, 5), Team("a", 50, RESTED), Team("a", 50, PART))),
-    "skills": Instance({"a": 400, "b": 220}, (Team("a", 95, FULL), Team("b", 50, FULL), Team("ab", 25, FULL), Team("ab", 30, PART))),
+    "skills": Instance(
+        {"a": 400, "b": 220}, (Team("a", 95, FULL), Team("b", 50, FULL), Team("ab", 25, FULL), Team("ab", 30, PART))
+    ),
 }
 
 
@@ -86,7 +88,9 @@ def weeks(team: Team) -> list[tuple[int, ...]]:
 def volumes(calls: int, late: int) -> list[float]:
     """A morning and an afternoon peak; each queue has them a little later."""
     peaks = ((42 + late, 0.9), (62 + late, 0.7))
-    shape = [0.35 + sum(size * math.exp(-(((at - peak) / 9) ** 2)) for peak, size in peaks) if at in OPEN else 0 for at in range(DAY)]
+    shape = [
+        0.35 + sum(size * math.exp(-(((at - peak) / 9) ** 2)) for peak, size in peaks) if at in OPEN else 0 for at in range(DAY)
+    ]
     return [round(calls / 4 * weekday * part * len(OPEN) / sum(shape), 2) for weekday in WEEKDAYS for part in shape]
 
 
@@ -107,7 +111,11 @@ def scenario(instance: Instance) -> str:
     for kind in dict.fromkeys(team.kind for team in instance.teams):
         breaks = [f'{{ earliest = "{15 * a}min", latest = "{15 * b}min", lasts = "{15 * n}min" }}' for a, b, n in kind.breaks]
         lines += ["[[plan.shift]]", f'name = "{kind.name}"', f'lasts = "{15 * kind.lasts}min"', 'every = "30min"']
-        lines += [f'earliest = "{15 * starts(kind)[0]}min"', f'latest = "{15 * starts(kind)[-1]}min"', f"break = [{', '.join(breaks)}]"]
+        lines += [
+            f'earliest = "{15 * starts(kind)[0]}min"',
+            f'latest = "{15 * starts(kind)[-1]}min"',
+            f"break = [{', '.join(breaks)}]",
+        ]
     return "\n".join(lines) + "\n"
 
 
@@ -201,7 +209,15 @@ def main() -> None:
             plan, took = ours(str(args.tidegate.resolve()), instance, Path(folder))
             hours = checked_hours(instance, Path(folder) / "roster.csv", plan["requirements"])
         best, bound = peer(instance, plan["requirements"], args.seconds)
-        cells = [name, len(people(instance)), f"{took:.1f}", hours, best, "proven" if best == bound else bound, f"{hours / bound - 1:.1%}"]
+        cells = [
+            name,
+            len(people(instance)),
+            f"{took:.1f}",
+            hours,
+            best,
+            "proven" if best == bound else bound,
+            f"{hours / bound - 1:.1%}",
+        ]
         print("| " + " | ".join(map(str, cells)) + " |", flush=True)
 
 

@@ -14,6 +14,8 @@ use tidegate_sim::scenario::{BreakRule, PEOPLE_MAX};
 const SLOTS_MAX: i64 = 12_000;
 /// Most people times possible shifts.
 const CHOICES_MAX: usize = 20_000_000;
+/// Beyond this price of a missing or surplus agent, pay would be lost in rounding.
+const PRICE_MAX: f64 = 1e4;
 /// The rest of a night is a shift of its own only if it lasts so long.
 const CARRIED_LEAST_MIN: i64 = 120;
 
@@ -61,8 +63,8 @@ impl<'a> Model<'a> {
             rest: period.rules.rest.div_ceil(slot_min as u64) as usize,
             in_seven_days: period.rules.shifts_a_week.map_or(7, |most| most.min(7) as u32),
             costs: hours.iter().map(|hour| hour / dearest).collect(),
-            under: period.plan.cover.under,
-            over: period.plan.cover.over,
+            under: period.plan.cover.under.min(PRICE_MAX),
+            over: period.plan.cover.over.min(PRICE_MAX),
             people: Vec::new(),
             people_max: PEOPLE_MAX,
         };
