@@ -152,7 +152,7 @@ mod nightly {
                 rows.collect::<Value>() == json!(tenants)
             });
             for (tenant, _) in tenants {
-                stand.get(&node, &format!("/v1/tenants/{tenant}/policy"));
+                stand.get(&node, &format!("/v1/tenants/{tenant}/queues"));
             }
         }
     }
