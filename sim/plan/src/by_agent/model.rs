@@ -101,8 +101,7 @@ impl<'a> Model<'a> {
     pub(super) fn reached(&self, period: &Period<'_>, groups: &[usize]) -> Vec<bool> {
         let mut reached = vec![false; self.problem.slots];
         for start in &self.problem.starts {
-            let allowed = &period.kinds[start.kind].group;
-            if allowed.is_empty() || groups.iter().any(|g| allowed.contains(&period.scenario.group[*g].name)) {
+            if groups.iter().any(|group| period.is_for(start.kind, *group)) {
                 reached[start.from..start.until].fill(true);
             }
         }
@@ -173,7 +172,8 @@ fn room(period: &Period<'_>) -> Vec<Vec<i64>> {
     let mut room: Vec<Vec<i64>> =
         period.kinds.iter().map(|kind| vec![kind.agents_max.unwrap_or(u32::MAX).into(); period.days()]).collect();
     for shift in period.rostering.kept.iter().filter(|shift| period.has(shift)) {
-        if let Some(room) = period.fitting(shift).next().and_then(|kind| room[kind].get_mut(period.day(shift) as usize)) {
+        let kind = period.fitting(shift).find(|kind| period.is_for(*kind, shift.group));
+        if let Some(room) = kind.and_then(|kind| room[kind].get_mut(period.day(shift) as usize)) {
             *room = (*room - 1).max(0);
         }
     }

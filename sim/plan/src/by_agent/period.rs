@@ -124,13 +124,21 @@ impl<'a> Period<'a> {
         shift.from_min == 0 && self.fitting(shift).next().is_none()
     }
 
-    /// The shift types that a shift may be of.
+    /// Whether a group may work a shift type.
+    pub(super) fn is_for(&self, kind: usize, group: usize) -> bool {
+        let allowed = &self.kinds[kind].group;
+        allowed.is_empty() || self.scenario.group.get(group).is_some_and(|group| allowed.contains(&group.name))
+    }
+
+    /// The shift types that a shift may be of, those of its group first. In a workbook several groups have types of one name.
     pub(super) fn kinds_of(&self, shift: &Assignment) -> Vec<usize> {
-        match &shift.kind {
-            Some(name) => self.kinds.iter().position(|kind| kind.name == *name).into_iter().collect(),
+        let mut kinds: Vec<usize> = match &shift.kind {
+            Some(name) => (0..self.kinds.len()).filter(|kind| self.kinds[*kind].name == *name).collect(),
             None if self.is_carried(shift) => (0..self.kinds.len()).collect(),
             None => self.fitting(shift).collect(),
-        }
+        };
+        kinds.sort_by_key(|kind| !self.is_for(*kind, shift.group));
+        kinds
     }
 
     /// Whether one of these shift types is in a list; an empty list has all.
@@ -146,8 +154,7 @@ impl<'a> Period<'a> {
     /// What keeps a person from a shift of one of these types.
     pub(super) fn bar(&self, agent: &Agent<'_>, kinds: &[usize], stint: &Stint) -> Option<Bar> {
         let (pattern, date) = (agent.pattern, self.rules.day(stint.from));
-        let for_others =
-            |kind: &usize| !self.kinds[*kind].group.is_empty() && !self.kinds[*kind].group.contains(&agent.contract.group);
+        let for_others = |kind: &usize| !self.is_for(*kind, agent.group);
         match self.rules.barred(&agent.contract, stint) {
             Some(Obstacle::Leave) => Some(Bar::Leave),
             Some(_) => Some(Bar::Unavailable),

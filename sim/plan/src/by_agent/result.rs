@@ -215,7 +215,7 @@ fn gaps(period: &Period<'_>, model: &Model<'_>, needs: &Needs, at_work: &[Assign
     let (scenario, slot_min) = (period.scenario, model.slot_min as u64);
     let mut room = model.problem.room.clone();
     for shift in at_work.iter().filter(|shift| period.has(shift) && !period.rostering.kept.contains(shift)) {
-        period.kinds_of(shift).into_iter().for_each(|kind| room[kind][period.day(shift) as usize] -= 1);
+        period.kinds_of(shift).into_iter().take(1).for_each(|kind| room[kind][period.day(shift) as usize] -= 1);
     }
     let (mut gaps, mut short_hours): (Vec<Gap>, f64) = (Vec::new(), 0.0);
     for (whole, slot) in needs.rows.iter().filter(|row| row.is_whole).flat_map(|row| (0..needs.slots).map(move |slot| (row, slot)))
@@ -229,7 +229,11 @@ fn gaps(period: &Period<'_>, model: &Model<'_>, needs: &Needs, at_work: &[Assign
             continue;
         };
         let names: Vec<&str> = row.groups.iter().map(|g| scenario.group[*g].name.as_str()).collect();
-        let reaching = || model.problem.starts.iter().filter(|start| (start.from..start.until).contains(&slot));
+        let reaching = || {
+            model.problem.starts.iter().filter(|start| {
+                (start.from..start.until).contains(&slot) && row.groups.iter().any(|g| period.is_for(start.kind, *g))
+            })
+        };
         let why = if !row.reached[slot] {
             Why::NoShift
         } else if reaching().all(|start| room[start.kind][start.day] <= 0) {

@@ -12,7 +12,7 @@ use tidegate_plan::solve::{Options, SolveError};
 use tidegate_plan::{Effort, PlanError, Planner, Stage, Standing};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::run::{Alone, Crew, Part};
-use tidegate_sim::scenario::{ShrinkageCode, parse};
+use tidegate_sim::scenario::{ShiftRule, ShrinkageCode, parse};
 
 /// 2 March 2026, a Monday.
 const MONDAY: i64 = 20_514;
@@ -232,6 +232,18 @@ fn few_people_with_every_skill_are_not_asked_to_do_all_the_work() {
     let cover = made.solution.shifts.expect("shifts").cover;
     assert!(made.solution.holds && cover.gaps.is_empty(), "{:?}", cover.gaps);
     assert!(cover.groups[1].there[8..20].iter().all(|agents| *agents >= 1.0));
+}
+
+#[test]
+fn a_workbooks_groups_may_have_shift_types_of_one_name() {
+    let others = "[[group]]\nname = \"others\"\nstaffing = { agents = 1 }\n[plan]\n";
+    let text = centre("2026-03-02T00:00+01:00", 24, 12, DAY_SHIFTS).replace("[plan]\n", others);
+    let part = setup(&text).scenario().plan.as_ref().expect("a plan").shift[1].clone();
+    let mut options = team(2);
+    options.shifts = ["agents", "others"].map(|group| ShiftRule { group: vec![group.into()], ..part.clone() }).into();
+    let made = solved(&text, &options, &Rostering::default());
+    assert!(made.shifts.iter().any(|shift| shift.group == 1));
+    assert_eq!(made.solution.breaches, Vec::<String>::new());
 }
 
 #[test]
