@@ -28,6 +28,8 @@ pub(super) fn works_ms(attendance: Attendance, scheduled: &[(i64, i64)]) -> Vec<
         }
         Attendance::Ready if coming.is_empty() => coming.push((0, i64::MAX)),
         Attendance::Ready => coming[0].0 = 0,
+        // A break is a pause, so somebody who is signed out after their shift has begun is not on one.
+        Attendance::SignedOut if !past.is_empty() => coming.clear(),
         _ if due_since.is_none_or(|from| from >= -GRACE_MS) => {}
         // Others will pause unplanned too, so this one is not counted before their next period.
         Attendance::Away => coming = coming.split_off(1),
@@ -68,6 +70,8 @@ mod tests {
         assert_eq!(works_ms(SignedOut, &[(-3, 120)])[0].start, 1);
         assert_eq!(works(SignedOut, &[(-30, 10), (25, 120)]), []);
         assert_eq!(works(Away, &[(-30, 10), (25, 120)]), [(25, 60)]);
+        assert_eq!(works(SignedOut, &[(-240, -10), (20, 120)]), [], "a no-show during their break");
+        assert_eq!(works(Away, &[(-240, -10), (20, 120)]), [(20, 60)]);
         assert_eq!(works(Away, &[]), []);
     }
 }

@@ -193,17 +193,22 @@ impl<'a> Baseline<'a> {
         Ok(found)
     }
 
-    /// Those who can serve a strained queue. Missing agents come last, and otherwise those with the fewest hours first.
+    /// Nothing is proposed for somebody who has not come, even while they are still expected.
+    fn reachable(&self) -> impl Iterator<Item = &Member> {
+        self.today.published.schedule.people.iter().filter(|member| !member.is_gone && !self.today.missing.contains_key(&member.id))
+    }
+
+    /// Those who can serve a strained queue. Those with the fewest hours come first.
     fn people(&self, kind: Kind, strained: &[&Queue], log: &Log) -> Vec<&Member> {
         let schedule = &self.today.published.schedule;
         let mut paid_ms: BTreeMap<&PersonId, i64> = BTreeMap::new();
         schedule.shifts.iter().for_each(|shift| *paid_ms.entry(&shift.person).or_default() += shift.paid_ms());
         let serves = |member: &Member| strained.iter().flat_map(|queue| &queue.steps).any(|step| admits(step, &member.skills));
         let working_longer = log.working_longer(&self.today.published);
-        let people = schedule.people.iter().filter(|member| !member.is_gone && (strained.is_empty() || serves(member)));
+        let people = self.reachable().filter(|member| strained.is_empty() || serves(member));
         let mut people: Vec<&Member> =
             people.filter(|member| kind == Kind::Breaks || !working_longer.contains(&member.id)).collect();
-        people.sort_by_key(|member| (self.today.missing.contains_key(&member.id), paid_ms.get(&member.id).copied()));
+        people.sort_by_key(|member| paid_ms.get(&member.id).copied());
         people
     }
 
@@ -214,9 +219,9 @@ impl<'a> Baseline<'a> {
         for shift in self.today.expected.worked().into_iter().filter(|shift| shift.overlaps(published.now_ms, published.end_ms)) {
             *left_ms.entry(shift.person).or_default() += shift.end_ms.min(published.end_ms) - shift.start_ms.max(published.now_ms);
         }
-        let people = published.schedule.people.iter().filter(|member| !member.is_gone && left_ms.contains_key(&member.id));
+        let people = self.reachable().filter(|member| left_ms.contains_key(&member.id));
         let mut people: Vec<&Member> = people.filter(|member| lacking(member, step).is_some()).collect();
-        people.sort_by_key(|member| (self.today.missing.contains_key(&member.id), Reverse(left_ms[&member.id])));
+        people.sort_by_key(|member| Reverse(left_ms[&member.id]));
         let mut sizes = [8, 3, 1].map(|part| people.len().div_ceil(part).min(ADJUSTMENTS_MAX)).to_vec();
         sizes.dedup();
         let adjustment = |member: &&Member| Adjustment::Skills { person: member.id.clone(), queue: queue.name.clone() };

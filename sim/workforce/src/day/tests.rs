@@ -45,6 +45,7 @@ impl Monday {
             ..Volume::default()
         };
         centre.lock().volumes = (16..22).map(row).collect();
+        centre.lock().live = (1..=7).map(|number| signed_in(&format!("p{number}"), midnight_ms, cx.now_ms)).collect();
         Self { cx, centre, midnight_ms }
     }
 
@@ -81,6 +82,10 @@ impl Monday {
     fn id(&self, person: &str) -> u32 {
         self.shifts().iter().find(|shift| shift.person.0 == person).unwrap().id
     }
+}
+
+fn signed_in(id: &str, from_ms: i64, until_ms: i64) -> StatePeriod {
+    StatePeriod { person: PersonId(id.to_owned()), state: AgentState::Available, reason: None, from_ms, until_ms }
 }
 
 fn number(value: &Value) -> f64 {
@@ -224,13 +229,7 @@ fn time_that_the_history_lacks_is_not_a_quiet_morning() {
 #[test]
 fn the_caller_can_state_the_volume_and_leave_out_missing_agents() {
     let monday = Monday::new(10);
-    let state = |id: &str| StatePeriod {
-        person: PersonId(id.to_owned()),
-        state: AgentState::Available,
-        reason: None,
-        from_ms: monday.at(8, 0),
-        until_ms: monday.at(11, 0),
-    };
+    let state = |id| signed_in(id, monday.at(8, 0), monday.at(11, 0));
     monday.centre.lock().live = vec![state("p1"), state("p7")];
     let today = monday.day("without_missing=true&percent=150")["today"].take();
     assert_eq!(today["missing"], json!(["Agent 2", "Agent 3"]));
@@ -275,4 +274,29 @@ fn a_plan_that_diverts_to_ai_agents_is_named_and_a_renamed_queue_keeps_its_conta
     let after = monday.today();
     assert_eq!((&after["queues"][0]["queue"], &after["total"]), (&json!("orders"), &before["total"]));
     assert!(monday.proposals().iter().any(|proposal| proposal["kind"] == "overtime"));
+}
+
+#[test]
+fn a_no_show_stays_missing_through_their_break_but_who_signs_out_for_it_does_not() {
+    let mut monday = Monday::new(10);
+    monday.centre.lock().live.pop();
+    // The meal of agent 7 is from 14:00 to 14:30.
+    for minute in [15, 35] {
+        monday.cx.now_ms = monday.at(14, minute);
+        for (left_ms, missing) in [(None, 1), (Some(monday.at(12, 0)), 1), (Some(monday.at(13, 58)), 0)] {
+            monday.centre.lock().periods = left_ms.map(|left_ms| signed_in("p7", monday.at(10, 0), left_ms)).into_iter().collect();
+            let today = monday.day("without_missing=true")["today"].take();
+            assert_eq!(today["missing"].as_array().unwrap().len(), missing, "{minute} {left_ms:?}");
+            assert_eq!(today["intervals"][30]["expected"], json!(4.0 - missing as f64));
+        }
+    }
+}
+
+#[test]
+fn nothing_is_proposed_for_missing_agents() {
+    let monday = Monday::new(30);
+    monday.centre.lock().live.clear();
+    assert_eq!(monday.today()["missing"], json!(["Agent 1", "Agent 2", "Agent 3", "Agent 7"]));
+    let lines: String = monday.proposals().iter().map(|proposal| proposal["lines"].to_string()).collect();
+    assert!(lines.contains("Agent 4") && [1, 2, 3, 7].iter().all(|number| !lines.contains(&format!("Agent {number}"))), "{lines}");
 }

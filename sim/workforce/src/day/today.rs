@@ -5,7 +5,7 @@ use crate::centre::{ActivePolicy, PersonId, Recorded, Volume};
 use crate::context::Context;
 use crate::error::{Error, Result, Text, text};
 use crate::forecast::Demand;
-use crate::schedule::{self, Leave, Schedule, Scope};
+use crate::schedule::{self, Leave, Schedule, Scope, Shift};
 use crate::time::{self, Day, MINUTE_MS};
 use jiff::tz::TimeZone;
 use serde::Deserialize;
@@ -17,7 +17,7 @@ use utoipa::ToSchema;
 
 /// Nothing is proposed for sooner than this, because agents must hear of it first.
 pub(super) const NOTICE_MS: i64 = 15 * MINUTE_MS;
-/// How long after the start of their shift an agent who is signed out counts as missing.
+/// An agent who is signed out counts as missing after this much of their time on the queues.
 const LATE_MS: i64 = 10 * MINUTE_MS;
 
 /// What the caller knows better than the history.
@@ -239,9 +239,23 @@ fn need(schedule: &Schedule, interval: usize) -> f64 {
     need.map_or(work_s / interval_s, |need| need.fractional)
 }
 
+/// Those on shift who are signed out and have missed some time on the queues. Signing out for a break is not missing.
 fn missing(cx: &Context, schedule: &Schedule) -> Result<BTreeMap<PersonId, i64>> {
-    let signed_in: BTreeSet<PersonId> = cx.centre()?.live_states()?.into_iter().map(|state| state.person).collect();
-    let is_due = |(from_ms, until_ms): &(i64, i64)| (from_ms + LATE_MS..*until_ms).contains(&cx.now_ms);
-    let due = schedule.worked().into_iter().filter(|shift| shift.on_queue().iter().any(is_due));
-    Ok(due.filter(|shift| !signed_in.contains(&shift.person)).map(|shift| (shift.person, shift.end_ms)).collect())
+    let (centre, now_ms) = (cx.centre()?, cx.now_ms);
+    let signed_in: BTreeSet<PersonId> = centre.live_states()?.into_iter().map(|state| state.person).collect();
+    let mut out = schedule.worked();
+    out.retain(|shift| shift.overlaps(now_ms, now_ms + 1) && !signed_in.contains(&shift.person));
+    let is_due = |(from_ms, until_ms): &(i64, i64)| (from_ms + LATE_MS..*until_ms).contains(&now_ms);
+    let (mut missing, unclear): (Vec<Shift>, Vec<Shift>) = out.into_iter().partition(|shift| shift.on_queue().iter().any(is_due));
+    // In and just after a break, only the history tells who was there before it.
+    if let Some(from_ms) = unclear.iter().map(|shift| shift.start_ms).min().filter(|from_ms| from_ms + LATE_MS <= now_ms) {
+        let history = centre.state_periods(from_ms, now_ms)?;
+        missing.extend(unclear.into_iter().filter(|shift| {
+            let own = history.rows.iter().filter(|period| period.person == shift.person);
+            let seen_ms = own.map(|period| period.until_ms).fold(history.from_ms, i64::max);
+            let missed = shift.on_queue().into_iter().map(|(from, until)| (until.min(history.until_ms) - from.max(seen_ms)).max(0));
+            missed.sum::<i64>() >= LATE_MS
+        }));
+    }
+    Ok(missing.into_iter().map(|shift| (shift.person, shift.end_ms)).collect())
 }
