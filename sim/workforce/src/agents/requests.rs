@@ -188,6 +188,9 @@ pub(super) fn answer(cx: &Context, request: &Request, answer: Answer) -> Result<
         return Err(record::no_such_request());
     }
     check_allowed(answer.action, &agent_actions(cx, &stored.value), stored.value.status)?;
+    if let (Action::Accept, Some(swap)) = (answer.action, stored.value.swap()) {
+        swaps::check_not_promised(cx.person()?, swap, &of_caller(cx)?)?;
+    }
     apply(cx, &mut stored, answer.action, false)?;
     Ok(agent_entry(cx, stored.value))
 }

@@ -2,7 +2,7 @@
 //!
 //! An agent is never told why a colleague cannot take a shift, because the reason may be the colleague's leave.
 
-use super::record::{self, Party, Slot, Status, Subject, Swap};
+use super::record::{self, AgentRequest, Party, Slot, Status, Subject, Swap};
 use super::requests::{self, Entry};
 use crate::centre::PersonId;
 use crate::context::Context;
@@ -140,11 +140,24 @@ pub(super) fn ask(cx: &Context, _: &Request, new: NewSwap) -> Result<Entry> {
         return Err(impossible());
     }
     let mut open = requests::of_caller(cx)?;
+    check_not_promised(&shift.person, &swap, &open)?;
     open.retain(|other| other.person.id == shift.person && other.status.is_open());
-    if open.iter().any(|other| other.swap() == Some(&swap)) {
-        return Err(Error::refused(text!("You have already proposed this swap.", "您已提交过相同的换班申请。")));
-    }
     Ok(requests::agent_entry(cx, record::create(cx, Subject::Swap(swap), week.zone, &new.note, open.len())?))
+}
+
+/// Refuses a swap with a shift of another open swap that the person has proposed or accepted. An unanswered proposal to them binds nobody
+/// but its sender.
+pub(super) fn check_not_promised(person: &PersonId, swap: &Swap, requests: &[AgentRequest]) -> Result<()> {
+    let ids = |swap: &Swap| [Some(swap.gives.id), swap.takes.map(|takes| takes.id)].into_iter().flatten();
+    let is_promise = |one: &&AgentRequest| one.status == Status::Pending || (one.status.is_open() && one.person.id == *person);
+    let mut promised = requests.iter().filter(is_promise).filter_map(AgentRequest::swap).filter(|other| other.week == swap.week);
+    if promised.any(|other| ids(other).any(|id| ids(swap).any(|own| own == id))) {
+        return Err(Error::refused(text!(
+            "This shift is already in another of your open swaps. Withdraw or decline that one first.",
+            "该班次已在您的另一个待处理换班申请中，请先撤回或拒绝那个申请。"
+        )));
+    }
+    Ok(())
 }
 
 /// A breach that no approver can accept.

@@ -120,18 +120,21 @@ fn wrong_leave_is_refused_at_its_field() {
 }
 
 #[test]
-fn a_swap_needs_the_colleague_first_and_outdates_its_rivals() {
-    let (cx, _) = team();
-    let (first, second) = (agent(&cx, "p1"), agent(&cx, "p2"));
+fn a_swap_needs_the_colleague_first_and_excludes_its_rivals() {
+    let shifts =
+        [("p1", 1, "08:00", 10), ("p1", 2, "09:00", 8), ("p2", 1, "08:00", 10), ("p2", 3, "09:00", 8), ("p3", 4, "09:00", 8)];
+    let (cx, _) = team_in("UTC", WEEK, &shifts);
+    let (first, second, third) = (agent(&cx, "p1"), agent(&cx, "p2"), agent(&cx, "p3"));
     let (wednesday, thursday) = (shift_on(&first, 2), shift_on(&second, 3));
     let exchange = ask(&first, "swaps", json!({ "week": WEEK, "shift": wednesday, "colleague": "p2", "takes": thursday }));
-    let rival = ask(&first, "swaps", json!({ "week": WEEK, "shift": wednesday, "colleague": "p2" }));
+    let again = call(&first, "POST", "me/swaps", json!({ "week": WEEK, "shift": wednesday, "colleague": "p3" }));
+    assert_eq!(again.unwrap_err().kind, ErrorKind::Refused, "a shift is offered once");
+    let rival = ask(&third, "swaps", json!({ "week": WEEK, "shift": shift_on(&third, 4), "colleague": "p2", "takes": thursday }));
     assert_eq!(decide(&cx, exchange, "approve").unwrap_err().kind, ErrorKind::Refused);
     assert_eq!(answer(&first, exchange, "accept").unwrap_err().kind, ErrorKind::Refused);
-    assert_eq!(answer(&agent(&cx, "p3"), exchange, "accept").unwrap_err().kind, ErrorKind::NotFound);
-    for id in [exchange, rival] {
-        answer(&second, id, "accept").unwrap();
-    }
+    assert_eq!(answer(&third, exchange, "accept").unwrap_err().kind, ErrorKind::NotFound);
+    answer(&second, exchange, "accept").unwrap();
+    assert_eq!(answer(&second, rival, "accept").unwrap_err().kind, ErrorKind::Refused, "a shift is promised once");
     let mut supervisor = second.clone();
     supervisor.caller.approves = true;
     assert_eq!(decide(&supervisor, exchange, "approve").unwrap_err().kind, ErrorKind::Refused);
