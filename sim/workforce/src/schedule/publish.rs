@@ -41,7 +41,7 @@ pub(super) fn publish(cx: &Context, mut draft: Schedule, accepts_breaches: bool)
     let (key, revision) = (draft.week.to_string(), draft.revision);
     let before = records::stored_published(cx, draft.week)?;
     let (version, expected) = before.map_or((1, 0), |before| (before.version + 1, before.revision));
-    let published = Published(Schedule { version, published_ms: Some(cx.now_ms), ..draft });
+    let published = Published(Schedule { version, published_ms: Some(cx.now_ms), overruled: BTreeSet::new(), ..draft });
     cx.store.commit(vec![Change::put(&key, expected, &published)?, Change::delete::<Draft>(&key, revision)]).map(drop)
 }
 
@@ -51,9 +51,11 @@ pub(crate) fn amend(cx: &Context, before: &Schedule, after: &Schedule) -> Result
     let key = before.week.to_string();
     let mut published =
         Schedule { shifts: after.shifts.clone(), next_id: after.next_id, published_ms: Some(cx.now_ms), ..before.clone() };
-    // These were agreed with somebody, so solving again must keep them.
-    let agreed: BTreeSet<u32> = changed(before, after).iter().map(|shift| shift.id).collect();
+    // These were agreed with somebody, so solving again must keep them. Undoing a change unlocks its shift again.
+    let was_locked = |id: &u32| before.shift(*id).is_some_and(|was| was.is_locked);
+    let agreed: BTreeSet<u32> = changed(before, after).iter().map(|shift| shift.id).filter(|id| !was_locked(id)).collect();
     published.shifts.iter_mut().for_each(|shift| shift.is_locked |= agreed.contains(&shift.id));
+    note_given_away(before, &mut published);
     let draft = match records::stored(cx, before.week)?.filter(|stored| stored.is_draft) {
         Some(mut draft) => {
             carry_over(&published, &before.shifts, &mut draft);
@@ -64,14 +66,34 @@ pub(crate) fn amend(cx: &Context, before: &Schedule, after: &Schedule) -> Result
     Ok(vec![Change::put(&key, before.revision, &Published(published))?, draft])
 }
 
+/// Keeps solving from giving somebody back the hours that a colleague has taken from them.
+fn note_given_away(before: &Schedule, published: &mut Schedule) {
+    let zone = published.time_zone();
+    let day_of = |shift: &Shift| (shift.person.clone(), Day::of(shift.start_ms, &zone));
+    let is_taken = |old: &&Shift| published.shift(old.id).is_some_and(|new| new.person != old.person);
+    let given: BTreeSet<_> = before.shifts.iter().filter(is_taken).map(day_of).collect();
+    published.given_away.extend(given);
+    for shift in &mut published.shifts {
+        // Somebody who still works that day keeps exactly that.
+        shift.is_locked |= published.given_away.remove(&day_of(shift));
+    }
+}
+
 fn carry_over(published: &Schedule, before: &[Shift], draft: &mut Schedule) {
     let (days, zone) = (changed_days(published, before), published.time_zone());
-    let is_changed = |shift: &Shift| days.contains(&(shift.person.clone(), Day::of(shift.start_ms, &zone)));
-    draft.shifts.retain(|shift| !is_changed(shift));
+    let day_of = |shift: &Shift| (shift.person.clone(), Day::of(shift.start_ms, &zone));
+    // A shift that the draft has moved elsewhere is still the same shift, and must not be worked twice.
+    let ids: BTreeSet<u32> = before.iter().filter(|shift| days.contains(&day_of(shift))).map(|shift| shift.id).collect();
+    let moved = draft.shifts.iter().filter(|shift| ids.contains(&shift.id)).map(day_of);
+    let replaced: BTreeSet<_> = moved.chain(days.iter().cloned()).collect();
+    let edited = changed_days(draft, before);
+    draft.overruled.extend(edited.intersection(&replaced).cloned());
+    draft.shifts.retain(|shift| !ids.contains(&shift.id) && !days.contains(&day_of(shift)));
     draft.next_id = draft.next_id.max(published.next_id);
     draft.published_ms = published.published_ms;
-    for shift in published.shifts.iter().filter(|shift| is_changed(shift)) {
-        // Calendars know the published shift by its id, so the draft's own shift gives way.
+    draft.given_away.clone_from(&published.given_away);
+    for shift in published.shifts.iter().filter(|shift| days.contains(&day_of(shift))) {
+        // Both versions may have added a shift under one id. Calendars know the published one by it.
         if let Some(at) = draft.shifts.iter().position(|own| own.id == shift.id) {
             let own = draft.shifts.swap_remove(at);
             draft.add(own);

@@ -67,7 +67,11 @@ pub(crate) fn breaches(schedule: &Schedule) -> Result<Vec<Breach>> {
     let found = found.iter().filter(|violation| violation.rule != Broken::Leave).filter_map(|violation| {
         let (rule, at_ms) = (&violation.rule, model.origin_ms + violation.at_min * MINUTE_MS);
         let person = ids.get(violation.person.as_str())?;
-        Some(Breach::new(schedule, person, (!rule.is_weekly()).then_some(at_ms), rule.slug(), rule.words()))
+        let words = match rule {
+            Broken::DayOff => ["an approved swap gave them this day off", "已批准的换班使其当天休息"].map(String::from),
+            _ => rule.words(),
+        };
+        Some(Breach::new(schedule, person, (!rule.is_weekly()).then_some(at_ms), rule.slug(), words))
     });
     let mut found: Vec<Breach> = found.collect();
     for member in schedule.people.iter().filter(|member| member.is_gone) {

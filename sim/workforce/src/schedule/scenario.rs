@@ -198,6 +198,10 @@ impl<'a> Model<'a> {
                 contract.availability = availability(terms);
                 rostering.patterns.insert(name.clone(), pattern(terms, schedule.week, &rostering.everybody));
             }
+            for (_, day) in schedule.given_away.iter().filter(|(person, _)| *person == member.id) {
+                let own = rostering.patterns.entry(name.clone()).or_insert_with(|| rostering.everybody.clone());
+                own.off.push(number(*day)..=number(*day));
+            }
             options.people.push(contract);
         }
         (options, rostering)

@@ -50,6 +50,8 @@ pub(super) fn blank(cx: &Context, forecast: &Forecast, week: Day) -> Result<Sche
         numbered: Vec::new(),
         solved_with: Vec::new(),
         inputs: String::new(),
+        given_away: BTreeSet::new(),
+        overruled: BTreeSet::new(),
         revision: 0,
         is_draft: false,
         now_ms: cx.now_ms,
@@ -157,7 +159,7 @@ impl Task {
             new.people = old.people;
         }
         (new.revision, new.is_draft, new.next_id) = (old.revision, old.is_draft, old.next_id);
-        (new.version, new.published_ms) = (old.version, old.published_ms);
+        (new.version, new.published_ms, new.given_away) = (old.version, old.published_ms, old.given_away);
         Ok(())
     }
 

@@ -214,6 +214,47 @@ fn a_change_of_the_published_week_survives_the_next_publication() {
     assert_eq!(ids, [(overtime, "p2".to_owned()), (overtime + 1, "p3".to_owned())]);
 }
 
+/// Gives the published shift with the id 1 to somebody else.
+fn give_away(cx: &Context, to: &str) {
+    let before = published(cx, day(WEEK)).unwrap().unwrap();
+    let mut after = before.clone();
+    after.shift_mut(1).unwrap().person = PersonId(to.to_owned());
+    cx.store.commit(amend(cx, &before, &after).unwrap()).unwrap();
+}
+
+#[test]
+fn a_swap_overrules_the_draft_and_the_planner_is_told() {
+    let (cx, _) = node(3);
+    sample(&cx, "UTC", WEEK, &[("p1", 0, "09:00", 8), ("p1", 1, "09:00", 8)]);
+    edit(&cx, WEEK, json!([{ "op": "change", "shift": 1, "person": "p2" }, { "op": "remove", "shift": 2 }])).unwrap();
+    give_away(&cx, "p3");
+    assert_eq!(shifts(&cx, WEEK).iter().map(|shift| (shift.id, shift.person.0.as_str())).collect::<Vec<_>>(), [(1, "p3")]);
+    let note = read(&cx, WEEK)["notes"][0].to_string();
+    assert!(note.contains("for: Agent 1 2026-03-09, Agent 2 2026-03-09."), "{note}");
+    assert_eq!(publish(&cx, WEEK, false).unwrap()["notes"], json!([]));
+}
+
+#[test]
+fn a_day_that_was_given_away_stays_off() {
+    let (cx, _) = node(2);
+    sample(&cx, "UTC", WEEK, &[("p1", 0, "09:00", 8)]);
+    // Only that day is possible for them, and their contract asks for it.
+    set(&cx, |settings| {
+        settings["people"][0]["availability"] = json!([{ "weekdays": [0] }]);
+        settings["people"][0]["min_hours"] = json!(7);
+    })
+    .unwrap();
+    give_away(&cx, "p2");
+    let forecast = forecast::sample(&cx, "UTC", day(WEEK), 7, &[("sales", 1.0)]);
+    solve(&cx, json!({ "forecast": forecast.id, "revision": read(&cx, WEEK)["revision"] })).unwrap();
+    assert!(shifts(&cx, WEEK).iter().all(|shift| shift.person.0 == "p2"));
+
+    let added = edit(&cx, WEEK, json!([{ "op": "add", "person": "p1", "day": WEEK, "shift_type": "Full time" }])).unwrap();
+    assert_eq!(rules(&added["schedule"]), ["day_off"]);
+    give_away(&cx, "p1");
+    assert!(!rules(&read(&cx, WEEK)).contains(&"day_off"), "they have taken it back");
+}
+
 #[test]
 fn the_service_level_follows_shifts_people_and_the_policy() {
     let (cx, centre) = node(3);

@@ -6,7 +6,7 @@ use crate::forecast::{Demand, Targets};
 use crate::time::{Day, HOUR_MS};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use utoipa::ToSchema;
 
 pub(super) const WEEK_DAYS: i32 = 7;
@@ -130,6 +130,12 @@ pub(crate) struct Schedule {
     pub solved_with: Vec<String>,
     /// The key of that command's files.
     pub inputs: String,
+    /// The days that people have off because a colleague took their shift.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub given_away: BTreeSet<(PersonId, Day)>,
+    /// In a draft: the days on which a change of the published week has replaced the planner's own.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub overruled: BTreeSet<(PersonId, Day)>,
 
     // Filled on loading.
     #[serde(skip)]

@@ -253,6 +253,14 @@ fn is_night(shift: &Shift, zone: &TimeZone) -> bool {
 /// What a planner should know about the figures.
 fn notes(schedule: &Schedule) -> Vec<Text> {
     let mut notes = Vec::new();
+    let overruled = schedule.overruled.iter().filter_map(|(person, day)| Some(format!("{} {day}", schedule.member(person)?.name)));
+    let days = overruled.collect::<Vec<_>>().join(", ");
+    if !days.is_empty() {
+        notes.push(text!(
+            "An approved swap or an applied proposal has replaced what this draft had for: {days}. Check these days before you publish.",
+            "已批准的换班或已采纳的建议替换了草稿中的以下安排：{days}。发布前请核对。"
+        ));
+    }
     if !schedule.left_out.is_empty() {
         let queues = schedule.left_out.join(", ");
         notes.push(text!(
