@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { addDays, clock, dayOf, mondayOf, times } from "./time";
+import { setClock } from "../api/session";
+import { addDays, clock, dayLabel, dayOf, dayTime, mondayOf, times } from "./time";
 
 const at = Date.parse;
 
@@ -16,4 +17,10 @@ test("a night shift names the next day, also when the clocks change", () => {
 test("a week starts on Monday", () => {
   expect(["2027-03-22", "2027-03-28", "2027-03-29"].map(mondayOf)).toEqual(["2027-03-22", "2027-03-22", "2027-03-29"]);
   expect(addDays("2028-02-28", 2)).toBe("2028-03-01");
+});
+
+test("a date that is far from today has its year", () => {
+  setClock(at("2026-12-31T12:00Z"));
+  expect(["2027-01-04", "2028-07-03", "2026-03-02"].map(dayLabel)).toEqual(["Mon, Jan 4", "Mon, Jul 3, 2028", "Mon, Mar 2, 2026"]);
+  expect(dayTime(at("2028-07-03T09:00Z"), "UTC")).toContain("2028");
 });

@@ -6,6 +6,8 @@ import { locale } from "../lib/language";
 import { shared } from "./messages";
 
 const DAY_MS = 86_400_000;
+/** A date that is further away than this needs its year. */
+const NEAR_MS = 150 * DAY_MS;
 const A_MONDAY = "2024-01-01";
 
 function formatter(options: Intl.DateTimeFormatOptions, fixed?: string): (ms: number, zone: string) => string {
@@ -18,18 +20,26 @@ function formatter(options: Intl.DateTimeFormatOptions, fixed?: string): (ms: nu
 
 const TIME = { hour: "2-digit", minute: "2-digit" } as const;
 const DATE = { weekday: "short", month: "short", day: "numeric" } as const;
-const [date, weekday] = [formatter(DATE), formatter({ weekday: "short" })];
+
+function withYearIfFar(options: Intl.DateTimeFormatOptions): (ms: number, zone: string) => string {
+  const [near, far] = [formatter(options), formatter({ ...options, year: "numeric" })];
+  return (ms, zone) => (Math.abs(ms - now()) > NEAR_MS ? far : near)(ms, zone);
+}
+
+const [date, shortDate, weekday] = [withYearIfFar(DATE), formatter(DATE), formatter({ weekday: "short" })];
 const numeric = formatter({ year: "numeric", month: "2-digit", day: "2-digit" }, "en-US");
 
 export const clock = formatter(TIME, "en-GB");
 export const monthDay = formatter({ month: "short", day: "numeric" });
-export const dayTime = formatter({ ...DATE, ...TIME });
+export const dayTime = withYearIfFar({ ...DATE, ...TIME });
 
 export const dayOf = (ms: number, zone: string): string => numeric(ms, zone).replace(/(\d+)\/(\d+)\/(\d+)/, "$3-$1-$2");
 export const today = (zone: string): string => dayOf(now(), zone);
 export const addDays = (day: string, days: number): string => new Date(Date.parse(day) + days * DAY_MS).toISOString().slice(0, 10);
 export const mondayOf = (day: string): string => addDays(day, -((new Date(day).getUTCDay() + 6) % 7));
 export const dayLabel = (day: string): string => date(Date.parse(day), "UTC");
+/** Never with a year, for the days of a week that is named elsewhere. */
+export const shortDay = (day: string): string => shortDate(Date.parse(day), "UTC");
 /** 0 is Monday. */
 export const weekdayName = (at: number): string => weekday(Date.parse(addDays(A_MONDAY, at)), "UTC");
 

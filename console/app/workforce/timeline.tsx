@@ -1,6 +1,7 @@
 // People by time of day: a row of bars for each, and an optional thin lane below it.
 
 import type { ComponentChildren, VNode } from "preact";
+import { Scroller } from "./scroller";
 import { clock, times } from "./time";
 import "./timeline.css";
 
@@ -56,23 +57,25 @@ export function Timeline({ zone, fromMs, toMs, rows, nowMs, id, onPick }: Timeli
   }
   const isNowShown = nowMs !== undefined && nowMs >= fromMs && nowMs <= toMs;
   return (
-    <div class="timeline" id={id}>
-      <div class="timeline-row timeline-axis" aria-hidden>
-        <span />
-        <div class="timeline-lanes">{ticksOf(fromMs, toMs, zone).map((ms) => <span style={{ left: `${place(ms)}%` }}>{clock(ms, zone)}</span>)}</div>
-      </div>
-      {rows.map(({ key, label, bars, below, end }) => (
-        <div key={key} class={onPick ? "timeline-row picks" : "timeline-row"} data-row={key} onClick={() => onPick?.(String(key))}>
-          {onPick ? <button type="button" class="ellipsis">{label}</button> : <span class="ellipsis">{label}</span>}
-          <div class="timeline-lanes">
-            {lane(bars, "")}
-            {below && lane(below, "thin")}
-            {isNowShown && <b class="timeline-now" style={{ left: `${place(nowMs)}%` }} />}
-          </div>
-          <span class="timeline-end">{end}</span>
+    <Scroller rows="[data-row]">
+      <div class="timeline" id={id} tabindex={onPick ? undefined : 0}>
+        <div class="timeline-row timeline-axis" aria-hidden>
+          <span />
+          <div class="timeline-lanes">{ticksOf(fromMs, toMs, zone).map((ms) => <span style={{ left: `${place(ms)}%` }}>{clock(ms, zone)}</span>)}</div>
         </div>
-      ))}
-    </div>
+        {rows.map(({ key, label, bars, below, end }) => (
+          <div key={key} class={onPick ? "timeline-row picks" : "timeline-row"} data-row={key} onClick={() => onPick?.(String(key))}>
+            {onPick ? <button type="button" class="ellipsis">{label}</button> : <span class="ellipsis">{label}</span>}
+            <div class="timeline-lanes">
+              {lane(bars, "")}
+              {below && lane(below, "thin")}
+              {isNowShown && <b class="timeline-now" style={{ left: `${place(nowMs)}%` }} />}
+            </div>
+            <span class="timeline-end">{end}</span>
+          </div>
+        ))}
+      </div>
+    </Scroller>
   );
 }
 

@@ -8,6 +8,7 @@ group-mine = For you
 theme-light = Use the light theme
 theme-dark = Use the dark theme
 in-hours = { $n } h
+more-below = { $count } more
 job-queued = Waiting for other work to finish…
 job-lost = The server restarted before this work finished. Start it again.
 job-cancelled = This work was cancelled.

@@ -8,6 +8,7 @@ group-mine = 我的
 theme-light = 使用浅色主题
 theme-dark = 使用深色主题
 in-hours = { $n } 小时
+more-below = 还有 { $count } 行
 job-queued = 正在等待其他任务完成…
 job-lost = 任务完成前服务器已重启，请重新开始。
 job-cancelled = 任务已取消。

@@ -4,13 +4,14 @@
 //! `controls.js` does the pressing; each test here gives it one part of the product.
 
 pub(crate) mod shop;
+mod workforce;
 
 use crate::support::nightly;
 use serde_json::{Value, json};
 use shop::Shop;
 use tidegate_channels::client::http::send;
 
-/// The sections of the workplace. Each has a test below, but `workforce`, whose pages need a past: see that module.
+/// The sections of the workplace. Each has a test here.
 const SECTIONS: [&str; 8] = ["inbox", "live", "peak", "reports", "workforce", "conversations", "customers", "settings"];
 /// The pages of Settings for two of its three tests. The third takes all others.
 const ACCOUNT_PAGES: [&str; 2] = ["email", "messaging"];

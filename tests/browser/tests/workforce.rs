@@ -1,9 +1,9 @@
 //! Workforce management from end to end: a planner with a file and no node, and a planner, an agent and a supervisor on a node.
 //!
-//! Each journey runs in one language here, and in the other in the long tier.
+//! The long tier runs each journey in both languages.
 
 #[path = "../../serve/workforce/shop.rs"]
-mod shop;
+pub(crate) mod shop;
 
 use crate::support::{self, AWAKE, CTRL, LIVE, picture, says};
 use serde_json::{Value, json};
@@ -255,12 +255,12 @@ async fn a_planner_gets_from_an_export_to_a_roster_in_chinese() {
     plan_from_an_export("zh").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_week_is_planned_published_and_followed() {
-    run_a_week("en").await;
-}
-
 mod nightly {
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_week_is_planned_published_and_followed() {
+        super::run_a_week("en").await;
+    }
+
     #[tokio::test(flavor = "multi_thread")]
     async fn a_planner_gets_from_an_export_to_a_roster() {
         super::plan_from_an_export("en").await;

@@ -8,7 +8,8 @@ import { language } from "../../lib/language";
 import { visible, visibleName } from "../../lib/text";
 import { paletteColor } from "../../ui/chart";
 import { Badge, toast } from "../../ui/feedback";
-import { dayLabel, hours, times } from "../time";
+import { Scroller } from "../scroller";
+import { hours, shortDay, times } from "../time";
 import type { Simulation } from "./editing";
 import { t } from "./messages";
 import { type Edit, moved, pasted, type Person, type Shift, type Slot, type View } from "./model";
@@ -56,7 +57,7 @@ function Row({ view, person }: { view: View; person: Person }): VNode {
   const limits = person.max_hours ?? person.min_hours;
   function cell(day: string): VNode {
     const shifts = person.shifts.filter((shift) => shift.day === day);
-    const [where, isAway] = [`${name}, ${dayLabel(day)}`, person.leave.some((one) => one.days.includes(day))];
+    const [where, isAway] = [`${name}, ${shortDay(day)}`, person.leave.some((one) => one.days.includes(day))];
     const free = (
       <button type="button" class="slot" tabindex={-1} data-leave={isAway} aria-label={`${where}, ${t(isAway ? "on-leave" : "off")}`}>
         {isAway ? t("on-leave") : <Plus size={14} aria-hidden />}
@@ -92,7 +93,7 @@ function Head({ view, simulation, openDay }: Pick<GridProps, "view" | "simulatio
         const level = simulation.result?.evaluation.days.find((one) => one.day === day)?.service.service_level;
         return (
           <th scope="col" key={day} data-day={day}>
-            <button type="button" title={t("open-day")} onClick={() => openDay(day)}>{dayLabel(day)}</button>
+            <button type="button" title={t("open-day")} onClick={() => openDay(day)}>{shortDay(day)}</button>
             <span title={t("metric-service_level")} class="schedule-result" aria-busy={simulation.isStale}><Badge tone={toneOf(level, view.target)}>{percent(level)}</Badge></span>
             <small class="hint">{t("people-count-short", { count: people })}</small>
             <small class="short">{short_hours >= 0.05 && t("short", { hours: Math.round(short_hours * 10) / 10 })}</small>
@@ -200,14 +201,16 @@ export function Grid({ view, people, simulation, edit, open, openDay }: GridProp
     if (from?.shift && to) edit?.(event.ctrlKey || event.altKey ? pasted(from.shift, to) : moved(from, to));
   }
   return (
-    <div class="schedule-grid" data-editable={!!edit}>
-      <table id="grid" role="grid" aria-label={t("grid")} aria-readonly={!edit} data-revision={view.revision}>
-        <thead><Head view={view} simulation={simulation} openDay={openDay} /></thead>
-        <tbody ref={body} onKeyDown={press} onClick={click} onFocusIn={(event) => stopAt(buttonOf(event) ?? undefined)} onDragStart={startDrag} onDragOver={hover}
-          onDragLeave={(event) => buttonOf(event)?.removeAttribute("data-over")} onDrop={drop} onDragEnd={() => (dragged.current = undefined)}>
-          {people.map((person) => <Row key={person.id} view={view} person={person} />)}
-        </tbody>
-      </table>
-    </div>
+    <Scroller rows="tbody tr">
+      <div class="schedule-grid" data-editable={!!edit}>
+        <table id="grid" role="grid" aria-label={t("grid")} aria-readonly={!edit} data-revision={view.revision}>
+          <thead><Head view={view} simulation={simulation} openDay={openDay} /></thead>
+          <tbody ref={body} onKeyDown={press} onClick={click} onFocusIn={(event) => stopAt(buttonOf(event) ?? undefined)} onDragStart={startDrag} onDragOver={hover}
+            onDragLeave={(event) => buttonOf(event)?.removeAttribute("data-over")} onDrop={drop} onDragEnd={() => (dragged.current = undefined)}>
+            {people.map((person) => <Row key={person.id} view={view} person={person} />)}
+          </tbody>
+        </table>
+      </div>
+    </Scroller>
   );
 }

@@ -14,7 +14,7 @@ import { api, isLocal, path, type Schemas } from "../api";
 import { Failure } from "../failure";
 import { type Job, JobProgress, useJob } from "../job";
 import { href } from "../registry";
-import { addDays, dayLabel, dayTime, mondayOf } from "../time";
+import { addDays, dayLabel, dayTime, mondayOf, shortDay } from "../time";
 import { lengthText } from "./fields";
 import { t } from "./messages";
 import type { Settings, View, Weeks } from "./model";
@@ -22,7 +22,7 @@ import { readSettings } from "./settings";
 
 type Forecast = Schemas["WorkforceForecastSummary"];
 
-export const weekLabel = (week: string): string => `${dayLabel(week)} – ${dayLabel(addDays(week, 6))}`;
+export const weekLabel = (week: string): string => `${shortDay(week)} – ${dayLabel(addDays(week, 6))}`;
 
 /** The days on which a week inside the forecast can start. A week may replace another, but not overlap it. */
 function startsOf({ first, days }: Forecast, weeks: Weeks): string[] {

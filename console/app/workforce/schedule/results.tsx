@@ -8,6 +8,7 @@ import { Badge, type Tone } from "../../ui/feedback";
 import { Card, type Column, Table, Tile, Tiles } from "../../ui/layout";
 import { gradeOf } from "../../ui/service-level";
 import { IntervalChart } from "../interval-chart";
+import { Scroller } from "../scroller";
 import { hours } from "../time";
 import type { Simulation } from "./editing";
 import { t } from "./messages";
@@ -89,11 +90,13 @@ export function Queues({ view, simulation }: Results): VNode | null {
 export function Breaches({ view, open }: { view: View; open?(slot: Slot): void }): VNode {
   const people = new Map(view.people.map((person) => [person.id, person]));
   return (
-    <ul class="schedule-breaches" tabindex={0} aria-label={t("breaches")}>
-      {view.breaches.map(({ person, shift: id, text }) => {
-        const shift = people.get(person)?.shifts.find((one) => one.id === id);
-        return <li>{shift && open ? <button type="button" onClick={() => open({ person, day: shift.day, shift })}>{visible(text)}</button> : visible(text)}</li>;
-      })}
-    </ul>
+    <Scroller rows="li">
+      <ul class="schedule-breaches" tabindex={0} aria-label={t("breaches")}>
+        {view.breaches.map(({ person, shift: id, text }) => {
+          const shift = people.get(person)?.shifts.find((one) => one.id === id);
+          return <li>{shift && open ? <button type="button" onClick={() => open({ person, day: shift.day, shift })}>{visible(text)}</button> : visible(text)}</li>;
+        })}
+      </ul>
+    </Scroller>
   );
 }

@@ -14,7 +14,7 @@ import { isLocal } from "../api";
 import { EqualCommand } from "../command";
 import { Failure } from "../failure";
 import { href } from "../registry";
-import { dayLabel, dayTime } from "../time";
+import { dayTime, shortDay } from "../time";
 import { Actions, WeekPicker } from "./actions";
 import { Day } from "./day";
 import { type Editing, type Simulation, useEditing, useSimulation } from "./editing";
@@ -41,7 +41,7 @@ function Body({ view, editing, simulation, isReadOnly }: { view: View; editing: 
   const day = view.days.find((one) => one.day === query.get("day"));
   const openDay = (to: string): void => navigate(href("schedule", [view.week], { version: query.get("version"), day: to }));
   const people = view.people.filter((one) => matches(search, one.name, ...one.skills, ...one.shifts.map((shift) => shift.shift_type)));
-  const spans = [{ value: "", label: t("whole-week") }, ...view.days.map((one) => ({ value: one.day, label: dayLabel(one.day), attributes: { "data-span": one.day } }))];
+  const spans = [{ value: "", label: t("whole-week") }, ...view.days.map((one) => ({ value: one.day, label: shortDay(one.day), attributes: { "data-span": one.day } }))];
   function undoByKey(event: KeyboardEvent): void {
     const key = event.key.toLowerCase();
     if (!(event.ctrlKey || event.metaKey) || !["z", "y"].includes(key) || event.target instanceof HTMLInputElement) return;

@@ -1,0 +1,89 @@
+//! The controls of the workforce pages, in a shop with a past, a forecast and a published week.
+
+mod nightly {
+    use crate::controls::shop::Shop;
+    use crate::controls::{crawl, finish, open, reload_if_stale};
+    use crate::workforce::shop::Shop as Past;
+    use serde_json::{Value, json};
+    use std::time::{Duration, Instant};
+    use tidegate_browser::PATIENCE;
+
+    const PAST_DAYS: u32 = 28;
+
+    async fn get(shop: &Shop, path: &str) -> Value {
+        shop.call("GET", &format!("~/workforce/{path}"), Value::Null).await
+    }
+
+    async fn post(shop: &Shop, path: &str, body: Value) -> Value {
+        shop.call("POST", &format!("~/workforce/{path}"), body).await
+    }
+
+    /// Starts a job, and returns its result.
+    async fn work(shop: &Shop, path: &str, body: Value) -> Value {
+        let (mut job, begun) = (post(shop, path, body).await, Instant::now());
+        while job["state"] != "done" {
+            assert!(job["error"].is_null() && begun.elapsed() < PATIENCE, "{path}: {job}");
+            // Paces: asks again, and leaves the node the processor.
+            tokio::time::sleep(Duration::from_millis(100)).await;
+            job = get(shop, &format!("jobs/{}", job["id"].as_str().expect("an id"))).await;
+        }
+        job["result"].take()
+    }
+
+    /// Makes the forecast and the published week that begins today, unless they are still there.
+    async fn plan(shop: &Shop, past: Past) {
+        if get(shop, "forecasts").await["forecasts"] == json!([]) {
+            let data = work(shop, "data/history", json!({ "zone": past.zone() })).await;
+            work(shop, "forecasts", json!({ "data": data["id"], "days": 14 })).await;
+        }
+        if get(shop, "schedules").await["schedules"] == json!([]) {
+            let forecast = get(shop, "forecasts").await["forecasts"][0].take();
+            work(shop, "schedules", json!({ "forecast": forecast["id"], "week": forecast["first"] })).await;
+            let week = format!("schedules/{}", forecast["first"].as_str().expect("a day"));
+            let revision = get(shop, &week).await["revision"].take();
+            post(shop, &format!("{week}/publish"), json!({ "revision": revision, "accept_breaches": true })).await;
+        }
+    }
+
+    async fn pages(is_mine: impl Fn(&str) -> bool) {
+        let Some(shop) = Shop::open(false).await else { return };
+        let (past, token) = (Past::now(), shop.team_lead().await);
+        shop.call("GET", "~/reports/queues?from=2020-01-01&to=2020-01-01", Value::Null).await;
+        past.add_contacts(&shop.node.data_dir(), PAST_DAYS);
+        shop.load("console", &token).await;
+        open(&shop, "#/workforce").await;
+        let tabs = "[...document.querySelectorAll('.workforce > nav a')].map((one) => one.dataset.tab).join(' ')";
+        let pages = shop.browser.until(tabs).await;
+        let mut faults = Vec::new();
+        for page in pages.as_str().expect("names").split(' ').filter(|page| is_mine(page)) {
+            let route = format!("#/workforce/{page}");
+            let start = async || {
+                reload_if_stale(&shop, "console", &token).await;
+                plan(&shop, past).await;
+                open(&shop, &route).await;
+            };
+            let scope = json!({ "within": ".settings-content", "route": route, "depth": 2 });
+            faults.push(crawl(&shop, scope, &[], start).await);
+        }
+        assert!(!faults.is_empty(), "{pages}");
+        finish(shop, &faults).await;
+    }
+
+    const FORECASTING: [&str; 5] = ["data", "forecast", "staffing", "accuracy", "events"];
+    const SCHEDULING: [&str; 3] = ["schedule", "shift-types", "people"];
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn forecasting() {
+        pages(|page| FORECASTING.contains(&page)).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn scheduling() {
+        pages(|page| SCHEDULING.contains(&page)).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn following_the_day() {
+        pages(|page| !FORECASTING.contains(&page) && !SCHEDULING.contains(&page)).await;
+    }
+}
