@@ -1,6 +1,9 @@
 # Adherence to the published schedule.
 adherence = Adherence
 lead = How agents' states compare with the published schedule.
+my-adherence = My adherence
+my-lead = How your states compare with your published shifts.
+none-of-mine = You have no measured shift on this day.
 tab-live = Now
 tab-report = Report
 tolerance = Deviations up to this length do not count

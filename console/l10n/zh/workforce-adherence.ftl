@@ -1,6 +1,9 @@
 # 排班遵时情况。
 adherence = 遵时
 lead = 对比坐席的实际状态与已发布的排班。
+my-adherence = 我的遵时
+my-lead = 对比您的实际状态与已发布的班次。
+none-of-mine = 您在这一天没有可统计的班次。
 tab-live = 实时
 tab-report = 报表
 tolerance = 不超过此时长的偏离不计入

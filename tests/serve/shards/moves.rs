@@ -292,6 +292,12 @@ mod nightly {
             soon("begin", page.begin(&Begin::default())).await;
             soon("a message", page.send_text("before")).await;
             pages.push(page);
+            // A page that is not read answers no ping, and the edge closes a silent socket.
+            if pages.len() % 100 == 0 {
+                for page in &mut pages {
+                    soon("typing", page.typing()).await;
+                }
+            }
         }
         let (mut longest, mut sent, runtime) = (std::time::Duration::ZERO, 0_usize, tokio::runtime::Handle::current());
         block_in_place(|| {
@@ -306,8 +312,11 @@ mod nightly {
             });
         });
         println!("the slowest of {sent} messages took {longest:?}");
-        for (at, page) in pages.iter_mut().enumerate() {
-            let last = soon("a message", page.send_text("after")).await.n;
+        let mut lasts = Vec::new();
+        for page in &mut pages {
+            lasts.push(soon("a message", page.send_text("after")).await.n);
+        }
+        for (at, (page, last)) in pages.iter().zip(lasts).enumerate() {
             let during = std::iter::repeat_n("during", (sent + 999 - at) / 1_000);
             let expected: Vec<_> = ["before"].into_iter().chain(during).chain(["after"]).collect();
             assert_eq!(texts(&stand, "e1", page, last).await, expected, "chat {at}");

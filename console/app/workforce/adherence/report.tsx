@@ -42,7 +42,7 @@ const figureColumns = (): Column<{ figures: Figures }>[] => [
   })),
 ];
 
-function OneDay({ report }: { report: Report }): VNode {
+export function OneDay({ report }: { report: Report }): VNode {
   const { zone, people } = report;
   const rows = people.map((one) => ({
     key: one.id,
@@ -81,11 +81,7 @@ function OneDay({ report }: { report: Report }): VNode {
   );
 }
 
-function Results({ report, link }: { report: Report; link: Link }): VNode {
-  const { total } = report;
-  if (!report.people.length) return <NothingPublished title={t("none-then")} />;
-  const days: Column<Report["days"][number]>[] = [{ label: t("day"), cell: ({ day }) => <a href={link({ from: day, to: day })}>{dayLabel(day)}</a> }, ...figureColumns()];
-  const people: Column<Person>[] = [{ label: t("person"), cell: nameOf }, ...figureColumns()];
+export function Totals({ total }: { total: Figures }): VNode {
   return (
     <>
       {total.unknown_ms >= 60_000 && <Notice id="adherence-unknown">{t("unknown", { time: length(total.unknown_ms) })}</Notice>}
@@ -95,6 +91,17 @@ function Results({ report, link }: { report: Report; link: Link }): VNode {
         <Tile name="late" label={t("late-starts")} value={count(total.late)} />
         <Tile name="absent" label={t("missed-shifts")} value={count(total.absent)} />
       </Tiles>
+    </>
+  );
+}
+
+function Results({ report, link }: { report: Report; link: Link }): VNode {
+  if (!report.people.length) return <NothingPublished title={t("none-then")} />;
+  const days: Column<Report["days"][number]>[] = [{ label: t("day"), cell: ({ day }) => <a href={link({ from: day, to: day })}>{dayLabel(day)}</a> }, ...figureColumns()];
+  const people: Column<Person>[] = [{ label: t("person"), cell: nameOf }, ...figureColumns()];
+  return (
+    <>
+      <Totals total={report.total} />
       {report.from === report.to
         ? <OneDay report={report} />
         : <Card title={t("days")} lead={t("in-zone", { zone: report.zone })}><Table id="adherence-days" caption={t("days")} columns={days} rows={report.days} /></Card>}

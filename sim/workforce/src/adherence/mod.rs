@@ -37,6 +37,12 @@ pub(crate) fn operations() -> Vec<Operation> {
             .named("getWorkforceLiveAdherence", "Compare agents' present states with the schedule"),
         ranged(get("adherence", read)).named("getWorkforceAdherence", "Report adherence, conformance and shrinkage"),
         ranged(get("adherence/workbook", export)).named("exportWorkforceAdherence", "Download the adherence report as a workbook"),
+        // Not heavy, so that agents cannot use up the planners' places. That is why it takes only one day.
+        get("me/adherence", own)
+            .named("getWorkforceMyAdherence", "Read your own adherence on one day")
+            .query("day", "As YYYY-MM-DD; by default today.")
+            .access(Access::Own)
+            .on_node(),
         get("shrinkage", |cx, _| Ok(Adopted { adopted: shrinkage::adopted(&cx.store)? }))
             .named("getWorkforceShrinkage", "Read the measured shrinkage that new plans use")
             .access(Access::Approve)
@@ -89,6 +95,10 @@ fn read(cx: &Context, request: &Request) -> Result<Report> {
         report.people.iter_mut().for_each(|person| person.exceptions.clear());
     }
     Ok(report)
+}
+
+fn own(cx: &Context, request: &Request) -> Result<Report> {
+    report::measure_of(cx, Some(cx.person()?), request.optional("day")?, None, i64::from(TOLERANCE_MIN) * MINUTE_MS)
 }
 
 fn export(cx: &Context, request: &Request) -> Result<File> {

@@ -177,6 +177,17 @@ fn zone_near(cx: &Context, at_ms: i64) -> Result<String> {
 
 /// Without `to` the report is of one day, and without `from` of today. Every person's exceptions are listed.
 pub(super) fn measure(cx: &Context, from: Option<Day>, to: Option<Day>, tolerance_ms: i64) -> Result<Report> {
+    measure_of(cx, None, from, to, tolerance_ms)
+}
+
+/// With `only`, no figure includes anybody else.
+pub(super) fn measure_of(
+    cx: &Context,
+    only: Option<&PersonId>,
+    from: Option<Day>,
+    to: Option<Day>,
+    tolerance_ms: i64,
+) -> Result<Report> {
     let name = zone_near(cx, from.map_or(cx.now_ms, |from| from.at_minute(12 * 60, &TimeZone::UTC)))?;
     let zone = time::zone("zone", &name)?;
     let from = from.or(to).unwrap_or_else(|| Day::of(cx.now_ms, &zone));
@@ -189,6 +200,7 @@ pub(super) fn measure(cx: &Context, from: Option<Day>, to: Option<Day>, toleranc
     let weeks = schedule::published_shifts(cx, start_ms, end_ms)?;
     let mut tally = Tally {
         cx,
+        only,
         weeks: &weeks,
         tolerance_ms,
         has_timeline: from == to,
@@ -208,6 +220,7 @@ pub(super) fn measure(cx: &Context, from: Option<Day>, to: Option<Day>, toleranc
 
 struct Tally<'a> {
     cx: &'a Context,
+    only: Option<&'a PersonId>,
     weeks: &'a [PublishedWeek],
     tolerance_ms: i64,
     has_timeline: bool,
@@ -236,6 +249,7 @@ impl Tally<'_> {
         let mut by_person = BTreeMap::<&PersonId, (Vec<&Shift>, Vec<&StatePeriod>)>::new();
         shifts.into_iter().for_each(|shift| by_person.entry(&shift.person).or_default().0.push(shift));
         history.rows.iter().for_each(|period| by_person.entry(&period.person).or_default().1.push(period));
+        by_person.retain(|id, _| self.only.is_none_or(|only| only == *id));
         for (id, (mut shifts, periods)) in by_person {
             let is_removed = !self.roster.contains_key(id);
             // Shifts stay in the schedule after their person has left, and are no absence.

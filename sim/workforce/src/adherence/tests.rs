@@ -166,3 +166,16 @@ fn bad_ranges_name_their_parameter() {
         assert_eq!(call(&week.cx, "GET", &format!("adherence?{query}"), Value::Null).unwrap_err().field.as_deref(), Some(name));
     }
 }
+
+#[test]
+fn an_agent_sees_their_own_day_and_nothing_of_a_colleague() {
+    let week = Week::new(&[("p1", 0, "09:00", 4), ("p2", 0, "09:00", 8)]);
+    week.record("p1", 0, &[(Available, 924, 1300)]);
+    week.record("p3", 0, &[(Available, 900, 1100)]);
+    let agent = testing::agent(&week.cx, "p1");
+    let own = call(&agent, "GET", "me/adherence?day=2026-03-23", Value::Null).unwrap();
+    let in_report = person(&week.get("adherence?from=2026-03-23"), "p1").clone();
+    assert_eq!(exceptions(&own, "p1"), json!([["late", 24]]));
+    assert_eq!([&own["total"], &own["days"][0]["figures"]], [&in_report["figures"]; 2]);
+    assert_eq!(own["people"], json!([in_report]));
+}
