@@ -10,7 +10,7 @@ import { Loading, toast } from "../../ui/feedback";
 import { Card, Page, Table } from "../../ui/layout";
 import { api, type Schemas } from "../api";
 import { Failure } from "../failure";
-import { addDays, dayLabel } from "../time";
+import { addDays, shortDay } from "../time";
 import { t } from "./messages";
 import { Name } from "./parts";
 
@@ -58,7 +58,7 @@ export function EventsPage(): VNode {
               <div class="row"><Button id="add-event" type="submit" icon={Plus} disabled={action.busy}>{t("add-event")}</Button></div>
             </form>
             <Table id="events" caption={t("own-events")} rows={events.toReversed()} empty={t("no-events")} columns={[
-              { label: t("day"), cell: ({ day }) => <>{day} <span class="hint">{dayLabel(day)}</span></> },
+              { label: t("day"), cell: ({ day }) => <>{day} <span class="hint">{shortDay(day)}</span></> },
               { label: t("event"), cell: ({ name }) => <Name text={name} /> },
               { label: t("delete"), number: true, cell: (event) => (
                 <IconButton small icon={X} label={t("remove-event", { day: event.day })} disabled={action.busy}
