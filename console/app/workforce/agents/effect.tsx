@@ -9,7 +9,6 @@ import type { Schemas } from "../api";
 import { IntervalChart } from "../interval-chart";
 import { dayLabel, dayTime, hours } from "../time";
 import { t } from "./messages";
-import { dateText } from "./parts";
 
 export type Effect = Schemas["WorkforceRequestEffect"];
 
@@ -36,7 +35,7 @@ export function EffectView({ effect, zone }: { effect: Effect; zone: string }): 
   return (
     <div class="stack" id="request-effect">
       {breaches.map((one) => <Notice tone="bad">{visible(one.text)}</Notice>)}
-      {unknown.length > 0 && <Notice>{t("effect-unpublished", { count: unknown.length, day: dateText(unknown[0]) })}</Notice>}
+      {unknown.length > 0 && <Notice>{t("effect-unpublished", { count: unknown.length, day: dayLabel(unknown[0]) })}</Notice>}
       {!days.length && !unknown.length && <Notice tone="good">{t("effect-none")}</Notice>}
       {days.length > 0 && <Table id="effect-days" caption={t("effect")} columns={columns} rows={days} attributes={(one) => ({ key: one.day, "data-day": one.day })} />}
       {facts.length > 0 && <ul class="my-notices">{facts.map((fact) => <li>{fact}</li>)}</ul>}

@@ -19,7 +19,7 @@ import { addDays, clock, dayLabel, hours, times, today } from "../time";
 import { Calendar } from "./calendar";
 import { LeaveForm, SwapForm } from "./forms";
 import { t } from "./messages";
-import { dateText, type Entry, Notes, type Period, REFRESH_MS, type RequestList, StatusBadge, subjectText } from "./parts";
+import { type Entry, Notes, type Period, REFRESH_MS, type RequestList, StatusBadge, subjectText } from "./parts";
 
 type Week = Schemas["WorkforceMySchedule"];
 type Shift = Schemas["WorkforceMyShift"];
@@ -126,7 +126,7 @@ export function MyShifts({ parts: [from] }: { parts: string[] }): VNode {
         </Card>
       )}
       {data && weeks.length + days.length + decided.length > 0 && <Notices week={data} onChange={reload} />}
-      <Card title={data ? `${dateText(data.from)} – ${dateText(addDays(data.from, 6))}` : t("my-shifts")}
+      <Card title={data ? `${dayLabel(data.from)} – ${dayLabel(addDays(data.from, 6))}` : t("my-shifts")}
         lead={data?.days.some((day) => day.is_published) && t("paid", { hours: hours(data.paid_hours) })}
         actions={
           <div class="row">

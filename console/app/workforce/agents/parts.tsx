@@ -1,12 +1,10 @@
 // How a request reads, for agents and approvers alike.
 
 import type { VNode } from "preact";
-import { now } from "../../api/session";
-import { locale } from "../../lib/language";
 import { visible, visibleName } from "../../lib/text";
 import { Badge, type Tone } from "../../ui/feedback";
 import type { Schemas } from "../api";
-import { dayOf, times } from "../time";
+import { dayLabel, dayOf, times } from "../time";
 import { t } from "./messages";
 
 export type AgentRequest = Schemas["WorkforceRequest"];
@@ -21,20 +19,14 @@ const TONES: Partial<Record<AgentRequest["status"], Tone>> = {
   awaits_colleague: "accent", pending: "warn", approved: "good", rejected: "bad", declined: "bad", revoked: "bad",
 };
 
-/** Such as Tue, Mar 3, with its year unless that is this one. */
-export function dateText(day: string): string {
-  const year = day.startsWith(String(new Date(now()).getFullYear())) ? undefined : "numeric";
-  return new Date(day).toLocaleDateString(locale(), { timeZone: "UTC", weekday: "short", month: "short", day: "numeric", year });
-}
-
 /** Such as Tue, Mar 3 09:00–17:00. */
-export const periodText = ({ start_ms, end_ms }: Period, zone: string): string => `${dateText(dayOf(start_ms, zone))} ${times(start_ms, end_ms, zone)}`;
+export const periodText = ({ start_ms, end_ms }: Period, zone: string): string => `${dayLabel(dayOf(start_ms, zone))} ${times(start_ms, end_ms, zone)}`;
 
 /** One line on what is asked. */
 export function subjectText({ subject, person, zone }: AgentRequest): string {
   if ("leave" in subject) {
     const { first, last, is_whole_days, from_ms, until_ms } = subject.leave;
-    const days = first === last ? dateText(first) : `${dateText(first)} – ${dateText(last)}`;
+    const days = first === last ? dayLabel(first) : `${dayLabel(first)} – ${dayLabel(last)}`;
     return t("subject-leave", { when: is_whole_days ? days : periodText({ start_ms: from_ms, end_ms: until_ms }, zone) });
   }
   const { colleague, gives, takes } = subject.swap;
