@@ -35,7 +35,15 @@ fn described(operation: &Operation, path: &'static str) -> Described {
     let mut described = Described::new(method, path, (), parameter)
         .named(TAG, operation.name, operation.summary)
         .says(operation.description)
-        .problems(&["bad-parameter", "unknown-parameter", "bad-field", "unknown-item", "conflict", "unfit", "limit-reached"])
+        .problems(&[
+            "bad-parameter",
+            "unknown-parameter",
+            "bad-field",
+            "unknown-item",
+            "stale-revision",
+            "wrong-state",
+            "limit-reached",
+        ])
         .problems(&["too-large", "unknown-tenant", "tenant-suspended", "tenant-deleted", "no-such-route"])
         .problems(&["rate-limited", "busy", "timeout", "history-unavailable", "internal"])
         .problems(if operation.audit.is_some() { &["audit-failed"] } else { &[] });

@@ -117,4 +117,5 @@ fn any_node_serves_a_schedule_and_the_next_leader_has_it() {
         std::thread::scope(|scope| [one, other].map(|at| scope.spawn(move || save(at))).map(|it| it.join().expect("sent")));
     statuses.sort_unstable();
     assert_eq!(statuses, [200, 409]);
+    cluster.ask(one, "PUT", &path("schedule-settings"), &saved).problem(409, "stale-revision");
 }
