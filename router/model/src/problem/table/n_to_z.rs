@@ -250,6 +250,16 @@ pub(super) const ROWS: &[ProblemType] = &[
         ["Try again later, and check the node's log.", "稍后再试；查看节点日志。"],
     ),
     row(
+        "stale-revision",
+        409,
+        ["Somebody else changed this first", "他人已先修改此内容"],
+        [
+            "The request names a revision that is no longer current. Nothing was written.",
+            "请求所依据的版本已不是最新版本。未写入任何内容。",
+        ],
+        ["Read it again, and repeat the change.", "请重新读取后再修改。"],
+    ),
+    row(
         "tenant-deleted",
         410,
         ["The tenant was deleted", "租户已删除"],
@@ -519,5 +529,12 @@ pub(super) const ROWS: &[ProblemType] = &[
         ["This service is at another address", "该服务位于另一个地址"],
         ["The tenant's data stays in another region. Nothing was done.", "该租户的数据只保存在另一个区域。请求未被执行。"],
         ["Send the request to the address in `location`.", "请将请求发往 `location` 给出的地址。"],
+    ),
+    row(
+        "wrong-state",
+        409,
+        ["This cannot be done now", "目前无法执行此操作"],
+        ["The state of a plan, a shift or a request does not allow it.", "计划、班次或申请的当前状态不允许此操作。"],
+        ["See `detail` for the reason.", "原因见 `detail`。"],
     ),
 ];
