@@ -10,7 +10,7 @@ import { LeaveDialog } from "../settings/form/guard";
 import { Boundary } from "../shell/boundary";
 import { IconButton } from "../ui/button";
 import { Empty, Toasts } from "../ui/feedback";
-import { pages as adherence } from "./adherence/pages";
+import { pages as adherence, ownPages as ownAdherence } from "./adherence/pages";
 import { pages as agents } from "./agents/pages";
 import { can, isLocal } from "./api";
 import { pages as day } from "./day/pages";
@@ -20,7 +20,7 @@ import { GROUPS, href, type WorkforcePage } from "./registry";
 import { pages as schedule } from "./schedule/pages";
 import "./workforce.css";
 
-const PAGES = GROUPS.flatMap((group) => [...day, ...adherence, ...agents, ...forecast, ...schedule].filter((page) => page.group === group));
+const PAGES = GROUPS.flatMap((group) => [...day, ...adherence, ...agents, ...ownAdherence, ...forecast, ...schedule].filter((page) => page.group === group));
 
 function Tools(): VNode {
   const other = isDark.value ? "light" : "dark";

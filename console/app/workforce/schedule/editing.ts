@@ -49,7 +49,7 @@ export function useEditing(week: string, isPublished: boolean): Editing {
       const { schedule, undo } = await api.post<{ schedule: View; undo: Edit[] }>(path`schedules/${week}/edits`, { revision: state.view?.revision, edits });
       set({ view: schedule, error: undefined, ...stacks(undo) });
     } catch (error) {
-      if (error instanceof ApiError && error.slug === "conflict") await read();
+      if (error instanceof ApiError && error.slug === "stale-revision") await read();
       throw error;
     }
   }

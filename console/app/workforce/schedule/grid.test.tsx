@@ -43,7 +43,7 @@ test("quick edits go in turn, and a colleague's edit ends what can be undone", a
   await act(async () => void (await Promise.all([result.current.apply(REMOVE), result.current.apply(REMOVE)])));
   expect(post.mock.calls.map(([, body]) => (body as View).revision)).toEqual([1, 2]);
   get.mockResolvedValue(week(9));
-  post.mockRejectedValue(new ApiError({ type: "/problems/conflict", status: 409 }));
+  post.mockRejectedValue(new ApiError({ type: "/problems/stale-revision", status: 409 }));
   result.current.undo?.();
   await waitFor(() => expect(result.current.error).toBeInstanceOf(ApiError));
   expect([result.current.view?.revision, result.current.undo]).toEqual([9, undefined]);

@@ -26,7 +26,7 @@ export function WithSettings({ view: Form }: { view(props: SettingsProps): VNode
     try {
       await api.put(PATH, { revision, settings });
     } catch (refused) {
-      throw refused instanceof ApiError && refused.slug === "conflict" ? new Refusal(() => t("settings-stale")) : refused;
+      throw refused instanceof ApiError && refused.slug === "stale-revision" ? new Refusal(() => t("settings-stale")) : refused;
     }
     await reload();
   }

@@ -30,7 +30,7 @@ mod nightly {
         job["result"].take()
     }
 
-    /// Makes the forecast and the published week that begins today, unless they are still there.
+    /// Restores what pressing uses up: a forecast, and a newest week that is published and has a draft.
     async fn plan(shop: &Shop, past: Past) {
         if get(shop, "forecasts").await["forecasts"] == json!([]) {
             let data = work(shop, "data/history", json!({ "zone": past.zone() })).await;
@@ -39,9 +39,18 @@ mod nightly {
         if get(shop, "schedules").await["schedules"] == json!([]) {
             let forecast = get(shop, "forecasts").await["forecasts"][0].take();
             work(shop, "schedules", json!({ "forecast": forecast["id"], "week": forecast["first"] })).await;
-            let week = format!("schedules/{}", forecast["first"].as_str().expect("a day"));
-            let revision = get(shop, &week).await["revision"].take();
-            post(shop, &format!("{week}/publish"), json!({ "revision": revision, "accept_breaches": true })).await;
+        }
+        let newest = get(shop, "schedules").await["schedules"][0].take();
+        let week = format!("schedules/{}", newest["week"].as_str().expect("a day"));
+        let mut view = get(shop, &week).await;
+        if view["version"] == 0 {
+            view = post(shop, &format!("{week}/publish"), json!({ "revision": view["revision"], "accept_breaches": true })).await;
+        }
+        if view["is_draft"] == false {
+            let people = view["people"].as_array().expect("people");
+            let shift = people.iter().find_map(|person| person["shifts"].get(0)).expect("a shift");
+            let lock = json!({ "op": "lock", "shift": shift["id"], "is_locked": shift["is_locked"] == false });
+            post(shop, &format!("{week}/edits"), json!({ "revision": view["revision"], "edits": [lock] })).await;
         }
     }
 
@@ -62,7 +71,8 @@ mod nightly {
                 plan(&shop, past).await;
                 open(&shop, &route).await;
             };
-            let scope = json!({ "within": ".settings-content", "route": route, "depth": 2 });
+            // An agent's notices go for good once they are marked as seen.
+            let scope = json!({ "within": ".settings-content", "except": "#notices a", "route": route, "depth": 2 });
             faults.push(crawl(&shop, scope, &[], start).await);
         }
         assert!(!faults.is_empty(), "{pages}");
