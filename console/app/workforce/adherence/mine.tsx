@@ -5,7 +5,7 @@ import { useLoad } from "../../lib/hooks";
 import { navigate } from "../../lib/route";
 import { Loading, Notice } from "../../ui/feedback";
 import { Page } from "../../ui/layout";
-import { api, type Schemas } from "../api";
+import { mine, type Schemas } from "../api";
 import { Failure } from "../failure";
 import { href } from "../registry";
 import { t } from "./messages";
@@ -13,7 +13,7 @@ import { OneDay, Totals } from "./report";
 
 export function MyAdherence({ parts }: { parts: string[] }): VNode {
   const day = parts.at(0);
-  const { data, error } = useLoad(() => api.get<Schemas["WorkforceAdherenceReport"]>("me/adherence", { day }), [day]);
+  const { data, error } = useLoad(() => mine.get<Schemas["WorkforceAdherenceReport"]>("me/adherence", { day }), [day]);
   // A date field reports every keystroke of a year, so only whole years count.
   const choice = (
     <input id="my-adherence-day" type="date" aria-label={t("day")} value={day ?? data?.from ?? ""}
