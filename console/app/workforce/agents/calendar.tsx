@@ -3,7 +3,6 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { base } from "../../api/client";
-import { date } from "../../lib/dates";
 import { useAction } from "../../lib/hooks";
 import { Copy } from "../../settings/form";
 import { Button } from "../../ui/button";
@@ -11,9 +10,10 @@ import { Card } from "../../ui/layout";
 import { Confirm } from "../../ui/overlay";
 import { mine, type Schemas } from "../api";
 import { Failure } from "../failure";
+import { dayLabel, dayOf } from "../time";
 import { t } from "./messages";
 
-export function Calendar({ createdMs, onChange }: { createdMs?: number | null; onChange(): Promise<void> }): VNode {
+export function Calendar({ createdMs, zone, onChange }: { createdMs?: number | null; zone: string; onChange(): Promise<void> }): VNode {
   const [address, setAddress] = useState("");
   const [question, setQuestion] = useState<"replace" | "revoke">();
   const { busy, error, run } = useAction();
@@ -27,7 +27,7 @@ export function Calendar({ createdMs, onChange }: { createdMs?: number | null; o
     await onChange();
   }
   return (
-    <Card id="calendar" title={t("calendar")} lead={createdMs ? t("calendar-since", { date: date(createdMs) }) : t("calendar-lead")}>
+    <Card id="calendar" title={t("calendar")} lead={createdMs ? t("calendar-since", { date: dayLabel(dayOf(createdMs, zone)) }) : t("calendar-lead")}>
       {address && <Copy id="calendar-address" label={t("calendar-address")} text={address} hint={t("calendar-secret")} />}
       <Failure error={error} />
       <div class="row">

@@ -139,7 +139,7 @@ export function MyShifts({ parts: [from] }: { parts: string[] }): VNode {
       </Card>
       <div class="columns">
         {requests.data && <MyRequests entries={requests.data.requests.filter((entry) => !proposed.includes(entry))} onChange={reload} />}
-        {data && <Calendar createdMs={data.calendar_created_ms} onChange={week.reload} />}
+        {data && <Calendar createdMs={data.calendar_created_ms} zone={data.zone} onChange={week.reload} />}
       </div>
       {dialog && form === "leave" && <LeaveForm {...dialog} day={data.from > today(data.zone) ? data.from : addDays(today(data.zone), 1)} />}
       {dialog && typeof form === "object" && <SwapForm {...dialog} shift={form} />}

@@ -3,7 +3,6 @@
 import { CalendarCheck } from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { dateTime } from "../../lib/dates";
 import { useAction, useFields, useLoad } from "../../lib/hooks";
 import { language } from "../../lib/language";
 import { visibleName } from "../../lib/text";
@@ -14,6 +13,7 @@ import { Dialog } from "../../ui/overlay";
 import { api, path } from "../api";
 import { Failure } from "../failure";
 import { href } from "../registry";
+import { dayTime } from "../time";
 import { type Effect, EffectView } from "./effect";
 import { t } from "./messages";
 import { type Entry, NOTE_CHARS_MAX, Notes, REFRESH_MS, type RequestList, StatusBadge, subjectText } from "./parts";
@@ -58,7 +58,7 @@ function List({ state }: { state: string }): VNode {
   const columns: Column<Entry>[] = [
     { label: t("asked-by"), cell: ({ request }) => visibleName(request.person.name) },
     { label: t("asked-for"), cell: ({ request }) => <><p>{subjectText(request)}</p><Notes request={request} /></> },
-    { label: t("asked-at"), cell: ({ request }) => dateTime(request.created_ms) },
+    { label: t("asked-at"), cell: ({ request }) => dayTime(request.created_ms, request.zone) },
     { label: t("status"), cell: ({ request }) => <StatusBadge status={request.status} /> },
     {
       label: t("decision"),
