@@ -2,8 +2,8 @@
 
 pub use crate::by_agent::{
     Assignment, Broken, OffQueue, PATTERN_COLUMNS, Pattern, ROSTERING_ROUNDS_MAX, Requirement, Rostered, Rostering, Turn,
-    Violation, evaluate, evaluate_by_demand, evaluated_scenario, evaluation_replications, read_people, read_shifts, roster_of,
-    rostering_flags, solve_by_agent, violations, write_people, write_shifts,
+    Violation, counted_hours, evaluate, evaluate_by_demand, evaluated_scenario, evaluation_replications, read_people, read_shifts,
+    roster_of, rostering_flags, solve_by_agent, violations, write_people, write_shifts,
 };
 
 use crate::day::{Day, DayError};

@@ -25,6 +25,7 @@ pub(super) fn read(args: &Plan, scenario: &Scenario, lang: Lang) -> Result<Terms
     rostering.everybody.same_start_min = args.same_start;
     rostering.everybody.days_off_together = args.days_off_together;
     rostering.everybody.max_days = args.max_days;
+    rostering.counts_paid_breaks = args.paid_hours;
     rostering.zone = args.zone.as_ref().map(ToString::to_string);
     if workbook::is_one(&args.scenario) {
         let book = workbook::read(&args.scenario, lang)?;

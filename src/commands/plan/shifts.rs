@@ -17,7 +17,7 @@ use std::path::Path;
 use tidegate_exchange::columns::write_table;
 use tidegate_exchange::roster::Defaults;
 use tidegate_plan::exchange::{NoMoment, ROSTER_COLUMNS, RosterFaults, calendar, read_roster, roster_day, rules, write_roster};
-use tidegate_plan::internal::{evaluate, evaluated_scenario, read_shifts, roster_of, violations};
+use tidegate_plan::internal::{counted_hours, evaluate, evaluated_scenario, read_shifts, roster_of, violations};
 use tidegate_plan::roster::{Checks, Repaired, Roster, Scored};
 use tidegate_plan::solve::{Options, Solution};
 use tidegate_plan::{Planner, Staffing};
@@ -36,7 +36,7 @@ pub struct Returned {
     pub config_sha256: String,
     /// People in it.
     pub people: usize,
-    /// Hours by group, breaks taken off.
+    /// Hours by group, breaks taken off; with `--paid-hours` only the unpaid ones.
     pub hours: Vec<f64>,
     /// Cost of these hours.
     pub cost: f64,
@@ -120,7 +120,10 @@ pub(super) fn returned(
     };
     crew.done();
     let (scored, checks) = scored.map_err(|error| input(&error))?;
-    let hours = roster.hours(scenario.group.len());
+    let hours = match rostering {
+        Some(rostering) => counted_hours(scenario, options, rostering, &shifts).map_err(|error| input(&error))?,
+        None => roster.hours(scenario.group.len()),
+    };
     let hour = |name: &String| scenario.plan.as_ref().and_then(|plan| plan.cost.get(name)).copied().unwrap_or(1.0);
     let cost = hours.iter().zip(&scenario.group).map(|(hours, group)| hours * hour(&group.name)).sum();
     Ok((Returned { config_sha256, people: roster.people.len(), hours, cost, breaches, checks, scored }, roster, staffed))

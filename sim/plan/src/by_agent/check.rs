@@ -52,14 +52,14 @@ pub enum Broken {
     },
     /// Too many hours in the week.
     MaxHours {
-        /// The week's hours, without breaks.
+        /// The week's hours.
         hours: f64,
         /// The limit.
         most: f64,
     },
     /// Too few hours in the week.
     MinHours {
-        /// The week's hours, without breaks.
+        /// The week's hours.
         hours: f64,
         /// The minimum, less leave.
         least: f64,
@@ -159,6 +159,24 @@ pub fn violations(
     Ok(Period::new(&options.apply(scenario)?, options, rostering)?.violations(shifts))
 }
 
+/// By group: the hours of the shifts that start in the scenario's period, as people's hours are counted.
+///
+/// # Errors
+/// Options or patterns that do not fit the scenario.
+pub fn counted_hours(
+    scenario: &Scenario,
+    options: &Options,
+    rostering: &Rostering,
+    shifts: &[Assignment],
+) -> Result<Vec<f64>, SolveError> {
+    let period = Period::new(scenario, options, rostering)?;
+    let of_group = |group: usize| {
+        let theirs = shifts.iter().filter(|shift| shift.group == group && period.has(shift));
+        theirs.map(|shift| period.counted_min(shift)).sum::<u64>() as f64 / 60.0
+    };
+    Ok((0..scenario.group.len()).map(of_group).collect())
+}
+
 impl Period<'_> {
     pub(super) fn violations(&self, shifts: &[Assignment]) -> Vec<Violation> {
         let mut found = Vec::new();
@@ -206,7 +224,7 @@ impl Period<'_> {
 
     fn of_week(&self, agent: &Agent<'_>, days: &BTreeSet<i64>, week: u64) -> Vec<Broken> {
         let (pattern, shifts, first) = (agent.pattern, self.in_week(agent, week), 7 * week as i64);
-        let hours = shifts.iter().map(|shift| shift.worked_min()).sum::<u64>() as f64 / 60.0;
+        let hours = shifts.iter().map(|shift| self.counted_min(shift)).sum::<u64>() as f64 / 60.0;
         let starts = || shifts.iter().filter(|shift| !self.is_carried(shift)).map(|shift| self.clock.wall(shift.from_min) % DAY);
         let apart = starts().max().zip(starts().min()).map_or(0, |(latest, earliest)| latest.abs_diff(earliest));
         let is_whole = first + 7 <= self.days() as i64;

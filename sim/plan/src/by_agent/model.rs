@@ -195,6 +195,7 @@ fn add_start(problem: &mut Problem, period: &Period<'_>, offer: &Offer, slot_min
     let pauses: Vec<&BreakRule> = period.kinds[offer.kind].pauses.iter().filter(|pause| minutes(pause.earliest) > cut).collect();
     let worked = lasts - pauses.iter().map(|pause| minutes(pause.lasts)).sum::<u64>();
     let paid = worked + pauses.iter().filter(|pause| pause.paid).map(|pause| minutes(pause.lasts)).sum::<u64>();
+    let counted = if period.rostering.counts_paid_breaks { paid } else { worked };
     let window = |pause: &&BreakRule| {
         let shape = Shape { lasts: slots(minutes(pause.lasts)), leeway: slots(minutes(pause.latest()) - minutes(pause.earliest)) };
         Window { earliest: slots(minutes(pause.earliest) - cut), shape: place(&mut problem.shapes, shape) }
@@ -207,7 +208,7 @@ fn add_start(problem: &mut Problem, period: &Period<'_>, offer: &Offer, slot_min
         from: slots(offer.from as u64),
         until: slots(offer.until as u64),
         paid: slots(paid),
-        length: place(&mut problem.lengths, worked as u32),
+        length: place(&mut problem.lengths, counted as u32),
         breaks,
         is_night: period.rules.is_night(&stint),
         is_weekend: period.rules.is_weekend(&stint),
@@ -236,7 +237,7 @@ fn terms(period: &Period<'_>, agent: &Agent<'_>, is_unnamed: bool, offers: &[Off
         }
     };
     let of_week = |week: u64| {
-        let worked = period.in_week(agent, week).iter().map(|shift| shift.worked_min()).sum::<u64>() as f64;
+        let worked = period.in_week(agent, week).iter().map(|shift| period.counted_min(shift)).sum::<u64>() as f64;
         let most = agent.contract.max_hours.map_or(f64::from(u16::MAX), |hours| 60.0 * hours);
         ((60.0 * period.due(agent, week) - worked - 1e-6).ceil() as u32, (most - worked + 1e-6) as u32)
     };

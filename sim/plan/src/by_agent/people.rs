@@ -196,7 +196,7 @@ fn dates_text(spells: &[RangeInclusive<i64>]) -> String {
     spells.iter().map(spell).collect::<Vec<_>>().join("; ")
 }
 
-/// The flags of `tidegate plan` for the time zone and for everybody's rules.
+/// The flags of `tidegate plan` for the time zone, the meaning of hours, and everybody's rules.
 pub fn rostering_flags(rostering: &Rostering) -> Vec<String> {
     let everybody = &rostering.everybody;
     let flags = [
@@ -205,6 +205,7 @@ pub fn rostering_flags(rostering: &Rostering) -> Vec<String> {
         everybody
             .same_start_min
             .map(|minutes| if minutes == 0 { "--same-start".to_owned() } else { format!("--same-start={minutes}") }),
+        rostering.counts_paid_breaks.then(|| "--paid-hours".to_owned()),
         everybody.days_off_together.then(|| "--days-off-together".to_owned()),
         everybody.max_days.map(|days| format!("--max-days={days}")),
     ];

@@ -141,6 +141,24 @@ impl<'a> Period<'a> {
         kinds
     }
 
+    /// Minutes that are paid. Breaks are unpaid, unless they are those of a shift type that pays them.
+    pub(super) fn paid_min(&self, shift: &Assignment) -> u64 {
+        let breaks: Vec<u64> = shift.breaks().map(|away| away.lasts_min).collect();
+        let paid = |kind: usize| {
+            let all = &self.kinds[kind].pauses;
+            // The rest of a night has the last breaks of its type.
+            let pauses = &all[if self.is_carried(shift) { all.len().saturating_sub(breaks.len()) } else { 0 }..];
+            let are_these = pauses.iter().map(|pause| minutes(pause.lasts)).eq(breaks.iter().copied());
+            are_these.then(|| pauses.iter().filter(|pause| pause.paid).map(|pause| minutes(pause.lasts)).sum::<u64>())
+        };
+        shift.worked_min() + self.kinds_of(shift).into_iter().find_map(paid).unwrap_or(0)
+    }
+
+    /// Minutes that count towards a person's hours.
+    pub(super) fn counted_min(&self, shift: &Assignment) -> u64 {
+        if self.rostering.counts_paid_breaks { self.paid_min(shift) } else { shift.worked_min() }
+    }
+
     /// Whether one of these shift types is in a list; an empty list has all.
     fn is_listed(&self, kinds: &[usize], list: &[String]) -> bool {
         list.is_empty() || kinds.iter().any(|kind| list.contains(&self.kinds[*kind].name))

@@ -74,7 +74,7 @@ pub(super) struct Problem {
     pub(super) starts: Vec<Start>,
     /// Start times in minutes of the day, in order.
     pub(super) clocks: Vec<u32>,
-    /// Minutes that a shift may have, without breaks.
+    /// Minutes that a shift may add to a person's hours.
     pub(super) lengths: Vec<u32>,
     pub(super) shapes: Vec<Shape>,
     /// By shift type and day: how many may start it.

@@ -7,7 +7,7 @@ use super::problem::{Job, Member};
 use super::terms::{Assignment, OffQueue, roster_of};
 use crate::roster::play::Looked;
 use crate::roster::{Repaired, Share};
-use crate::shifts::{self, Cover, Gap, Taking, Why, Worked, gap_words, hour, minutes, presence};
+use crate::shifts::{self, Cover, Gap, Taking, Why, Worked, gap_words, hour, presence};
 use crate::solve::Solution;
 use crate::{GroupPlan, Planned, Planner, Standing};
 use serde::Serialize;
@@ -158,15 +158,6 @@ fn by_group(needs: &Needs, on_queue: &[Vec<i32>]) -> Vec<Vec<f64>> {
     need
 }
 
-/// Minutes that are paid: all but the unpaid breaks. A shift that fits no type has no paid breaks.
-fn paid_min(period: &Period<'_>, shift: &Assignment) -> u64 {
-    let pauses = period.kinds_of(shift).first().map_or(&[][..], |kind| &period.kinds[*kind].pauses);
-    // The rest of a night has the last breaks of its type.
-    let breaks: Vec<&OffQueue> = shift.breaks().collect();
-    let paid = pauses.iter().rev().zip(breaks.iter().rev()).filter(|(pause, _)| pause.paid);
-    shift.worked_min() + paid.map(|(pause, away)| away.lasts_min.min(minutes(pause.lasts))).sum::<u64>()
-}
-
 fn cover(period: &Period<'_>, model: &Model<'_>, needs: &Needs, at_work: &[Assignment], on_queue: &[Vec<i32>]) -> Cover {
     let inside = || at_work.iter().filter(|shift| period.has(shift));
     let mut alike = BTreeMap::<_, u32>::new();
@@ -191,7 +182,7 @@ fn cover(period: &Period<'_>, model: &Model<'_>, needs: &Needs, at_work: &[Assig
     let without_breaks: Vec<Assignment> = at_work.iter().map(|shift| Assignment { away: Vec::new(), ..shift.clone() }).collect();
     let groups = period.scenario.group.iter().enumerate().map(|(g, group)| {
         let mine = || inside().filter(move |shift| shift.group == g);
-        let hours = mine().map(|shift| paid_min(period, shift)).sum::<u64>() as f64 / 60.0;
+        let hours = mine().map(|shift| period.paid_min(shift)).sum::<u64>() as f64 / 60.0;
         shifts::Rostered {
             name: group.name.clone(),
             shifts: mine().count() as u64,
@@ -260,7 +251,7 @@ fn shares(period: &Period<'_>, shifts: &[Assignment]) -> (Vec<Share>, (usize, us
     let (mut shares, mut wishes) = (Vec::new(), (0, 0));
     for agent in period.agents(shifts) {
         let stints: Vec<_> =
-            agent.shifts.iter().map(|shift| period.stint(shift.from_min, shift.lasts_min, shift.worked_min())).collect();
+            agent.shifts.iter().map(|shift| period.stint(shift.from_min, shift.lasts_min, period.counted_min(shift))).collect();
         for (shift, stint) in agent.shifts.iter().zip(&stints).filter(|_| agent.pattern.has_preferences()) {
             wishes = (wishes.0 + usize::from(period.misses(agent.pattern, &period.kinds_of(shift), stint) == 0), wishes.1 + 1);
         }

@@ -20,6 +20,8 @@ pub struct Rostering {
     pub kept: Vec<Assignment>,
     /// The IANA time zone. With it, start times keep their wall time when the clocks change.
     pub zone: Option<String>,
+    /// Whether people's hours include paid breaks, which makes them paid hours.
+    pub counts_paid_breaks: bool,
 }
 
 /// A person's rules and preferences for a week. Weeks count from the scenario's start.

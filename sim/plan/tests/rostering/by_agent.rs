@@ -3,8 +3,8 @@
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_plan::internal::{
-    Assignment, OffQueue, PATTERN_COLUMNS, Pattern, Rostered, Rostering, Turn, evaluate, read_people, read_shifts, solve_by_agent,
-    violations, write_people, write_shifts,
+    Assignment, OffQueue, PATTERN_COLUMNS, Pattern, Rostered, Rostering, Turn, counted_hours, evaluate, read_people, read_shifts,
+    solve_by_agent, violations, write_people, write_shifts,
 };
 use tidegate_plan::roster::{Availability, CONTRACT_COLUMNS, Contract};
 use tidegate_plan::shifts::Why;
@@ -160,6 +160,25 @@ fn a_week_keeps_start_times_days_off_contracts_and_preferences() {
         assert!(made.shifts.iter().filter(at_work).count() as i32 >= *need, "hour {hour}");
     }
     assert_eq!(solved(&week(DAY_SHIFTS), &options, &rostering).shifts, made.shifts);
+}
+
+#[test]
+fn paid_breaks_count_towards_contracts_on_request() {
+    let text = week(DAY_SHIFTS).replace("lasts = \"1h\" }", "lasts = \"1h\", paid = true }");
+    let (mut options, mut rostering) = (team(3), Rostering { counts_paid_breaks: true, ..strict() });
+    rostering.everybody.shifts = vec!["full".into()];
+    options.people[..2].iter_mut().for_each(|person| (person.min_hours, person.max_hours) = (Some(40.0), Some(40.0)));
+    options.people[2].max_hours = Some(30.0);
+    let lunch = vec![OffQueue { after_min: 240, lasts_min: 60, code: ShrinkageCode::Break }];
+    rostering.kept = vec![Assignment { away: lunch, ..shift("1", 8, 8) }];
+    let made = solved(&text, &options, &rostering);
+    assert_eq!(made.solution.breaches, Vec::<String>::new());
+    let shares: Vec<_> = made.solution.people.iter().map(|person| (person.shifts, person.hours)).collect();
+    assert_eq!(shares, [(5, 40.0), (5, 40.0), (3, 24.0)]);
+    assert_eq!(counted_hours(setup(&text).scenario(), &options, &rostering, &made.shifts), Ok(vec![104.0]));
+    rostering.counts_paid_breaks = false;
+    let broken = violations(setup(&text).scenario(), &options, &rostering, &made.shifts).expect("valid");
+    assert_eq!(broken.iter().map(|violation| violation.rule.slug()).collect::<Vec<_>>(), ["min_hours"; 2]);
 }
 
 #[test]
