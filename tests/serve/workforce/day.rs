@@ -22,7 +22,12 @@ fn a_doubled_morning_raises_a_gap_that_an_applied_proposal_narrows() {
     stand.shop.add_contacts(&stand.site.path("data"), 0);
     let busy = today();
     assert!(number(&busy["total"]["rest_reforecast"]) > 1.4 * number(&busy["total"]["rest_forecast"]), "{}", busy["total"]);
-    assert!(busy["gaps"][0]["short"].as_u64() >= Some(1) && level(&busy) < level(&usual) - 0.1, "{}", busy["gaps"]);
+    assert!(
+        busy["gaps"].as_array().into_iter().flatten().any(|gap| gap["short"].as_u64() >= Some(1))
+            && level(&busy) < level(&usual) - 0.1,
+        "{}",
+        busy["gaps"]
+    );
 
     let proposals = stand.finish(&supervisor, &stand.ok(&supervisor, "POST", "day/proposals", json!({})))["proposals"].take();
     let best = proposals.as_array().into_iter().flatten().find(|one| one["may_apply"] == true).expect("a proposal");

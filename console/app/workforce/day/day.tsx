@@ -49,14 +49,16 @@ function Headline({ today: { total, target } }: { today: Outlook }): VNode {
   );
 }
 
-function Gaps({ today: { gaps, zone } }: { today: Outlook }): VNode {
+function Gaps({ today: { gaps, zone, below_target } }: { today: Outlook }): VNode {
+  const catalog = useCatalog();
+  if (!gaps.length && below_target.length) return <Notice>{t("day-below", { queues: listed(below_target.map((name) => queueName(catalog, name))) })}</Notice>;
   if (!gaps.length) return <Notice tone="good" id="day-no-gap">{t("day-no-gap")}</Notice>;
   return (
     <ul class="day-list day-gaps" id="day-gaps">
       {gaps.map((gap) => (
-        <li class="row" key={gap.start_ms}>
+        <li class="row">
           <strong>{times(gap.start_ms, gap.end_ms, zone)}</strong>
-          <Badge tone="bad">{t("day-short", { n: gap.short })}</Badge>
+          <Badge tone="bad">{gap.short ? t("day-short", { n: gap.short }) : t("day-queue-short", { queue: queueName(catalog, gap.queue) })}</Badge>
           <span class="hint">{t("day-lowest", { level: percent(gap.service_level) })}</span>
         </li>
       ))}

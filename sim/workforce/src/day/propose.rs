@@ -19,8 +19,6 @@ use utoipa::ToSchema;
 
 /// A smaller change of a share is not worth a proposal.
 const SHARE_MIN: f64 = 0.01;
-/// An interval this far below the target needs more people, whatever the head counts say.
-const FAR_BELOW: f64 = 0.1;
 /// How many of the queues that miss the target get a proposal of skills, and how many peak plans are tried.
 const QUEUES_MAX: usize = 2;
 const PEAK_PLANS_MAX: usize = 4;
@@ -138,14 +136,13 @@ impl<'a> Baseline<'a> {
         service.service_level.is_some_and(|level| level < self.evaluation.target)
     }
 
-    /// The queues that miss the target, with the one that loses most contacts first.
+    /// The queues that miss the target, over the day or in some interval by far. The one with most late contacts comes first.
     fn strained(&self) -> Vec<&Queue> {
         let published = &self.today.published;
-        let queues = published.queue_names().zip(&self.evaluation.queues).filter(|(_, own)| self.misses_target(&own.service));
-        let late = |service: &Service| service.offered * (self.evaluation.target - service.service_level.unwrap_or(0.0));
-        let mut queues: Vec<_> = queues.filter_map(|(name, own)| Some((published.queue(&name)?, late(&own.service)))).collect();
-        queues.sort_by(|one, other| other.1.total_cmp(&one.1));
-        queues.into_iter().map(|(queue, _)| queue).collect()
+        let mut queues: Vec<_> =
+            published.strains(&self.evaluation).filter(|own| own.misses_target || !own.weak.is_empty()).collect();
+        queues.sort_by(|one, other| other.late.total_cmp(&one.late));
+        queues.iter().filter_map(|own| published.queue(&own.name)).collect()
     }
 
     /// Those that help, with the best first. There are none while every interval and queue meets the target.
@@ -156,10 +153,8 @@ impl<'a> Baseline<'a> {
         if late.is_none() && strained.is_empty() {
             return Ok(found);
         }
-        // While every queue meets the day's target, a weak interval is part of the plan.
-        let floor = if strained.is_empty() { 0.0 } else { self.evaluation.target - FAR_BELOW };
-        let far_below = self.evaluation.intervals.iter().filter(|one| one.service.service_level.is_some_and(|level| level < floor));
-        let far_below: Vec<i64> = far_below.map(|interval| interval.start_ms).collect();
+        let weak = self.today.published.strains(&self.evaluation).flat_map(|own| own.weak);
+        let far_below: Vec<i64> = weak.map(|(start_ms, _)| start_ms).collect();
         let stages = [
             (Kind::Breaks, text!("Trying break moves", "正在尝试调整休息时间")),
             (Kind::Overtime, text!("Trying overtime", "正在尝试加班")),

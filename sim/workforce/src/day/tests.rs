@@ -300,3 +300,26 @@ fn nothing_is_proposed_for_missing_agents() {
     let lines: String = monday.proposals().iter().map(|proposal| proposal["lines"].to_string()).collect();
     assert!(lines.contains("Agent 4") && [1, 2, 3, 7].iter().all(|number| !lines.contains(&format!("Agent {number}"))), "{lines}");
 }
+
+#[test]
+fn a_queue_whose_agents_lack_its_skill_is_a_gap_although_there_are_enough_in_all() {
+    let monday = Monday::new(10);
+    for person in &mut monday.centre.lock().people[3..6] {
+        person.skills.remove("sales");
+    }
+    let today = monday.today();
+    let gap = &today["gaps"][0];
+    assert_eq!((&gap["queue"], &gap["short"], &gap["service_level"]), (&json!("sales"), &Value::Null, &json!(0.0)));
+    assert_eq!((&gap["start_ms"], &gap["end_ms"]), (&json!(monday.at(13, 0)), &json!(monday.at(18, 0))));
+    assert_eq!(today["below_target"], json!(["sales"]));
+}
+
+#[test]
+fn contacts_that_can_still_be_answered_in_time_are_not_missed() {
+    let monday = Monday::new(10);
+    let waiting = Volume { queue: "sales".to_owned(), start_ms: monday.at(10, 30), offered: 5, undecided: 5, ..Volume::default() };
+    monday.centre.lock().volumes.push(waiting);
+    let today = monday.today();
+    assert_eq!((&today["total"]["offered"], &today["total"]["service_level"]), (&json!(65.0), &json!(0.5)));
+    assert_eq!(today["intervals"][21]["service_level"], json!(0.5));
+}

@@ -5,7 +5,7 @@ use crate::centre::{ActivePolicy, PersonId, Recorded, Volume};
 use crate::context::Context;
 use crate::error::{Error, Result, Text, text};
 use crate::forecast::Demand;
-use crate::schedule::{self, Leave, Schedule, Scope, Shift};
+use crate::schedule::{self, Evaluation, Leave, Schedule, Scope, Shift};
 use crate::time::{self, Day, MINUTE_MS};
 use jiff::tz::TimeZone;
 use serde::Deserialize;
@@ -19,6 +19,19 @@ use utoipa::ToSchema;
 pub(super) const NOTICE_MS: i64 = 15 * MINUTE_MS;
 /// An agent who is signed out counts as missing after this much of their time on the queues.
 const LATE_MS: i64 = 10 * MINUTE_MS;
+
+/// A queue this far below its target in an interval needs more people, whatever the head counts say.
+const FAR_BELOW: f64 = 0.1;
+
+/// How one queue fares in the simulated rest of the day.
+pub(super) struct Strain {
+    pub(super) name: String,
+    pub(super) misses_target: bool,
+    /// The contacts that are answered late or not at all.
+    pub(super) late: f64,
+    /// The intervals that miss the target by far, with their start and service level.
+    pub(super) weak: Vec<(i64, f64)>,
+}
 
 /// What the caller knows better than the history.
 #[derive(Clone, Copy, Debug, Default, Deserialize, ToSchema)]
@@ -125,6 +138,18 @@ impl Published {
         };
         let plan = self.policy.policy.peak_plans().iter().find(|plan| plan.name == name);
         !self.schedule.is_policy_outdated && plan.is_some_and(|plan| plan.rules.iter().flat_map(|rule| &rule.to).all(is_served))
+    }
+
+    /// Each queue of the forecast, against its own target.
+    pub(super) fn strains(&self, evaluation: &Evaluation) -> impl Iterator<Item = Strain> {
+        self.queue_names().zip(&self.schedule.routes).zip(&evaluation.queues).map(|((name, route), own)| {
+            let (level, target) = (own.service.service_level.unwrap_or(1.0), route.service_level);
+            // While the day meets its target, a somewhat weak interval is part of the plan.
+            let floor = if level < target { target - FAR_BELOW } else { target / 2.0 };
+            let levels = evaluation.intervals.iter().zip(&own.levels).filter_map(|(all, level)| Some((all.start_ms, (*level)?)));
+            let weak = levels.filter(|(_, level)| *level < floor).collect();
+            Strain { name, misses_target: level < target, late: own.service.offered * (1.0 - level), weak }
+        })
     }
 
     /// The peak plans that are on, each with its end.

@@ -49,6 +49,8 @@ struct Outlook {
     missing: Vec<String>,
     intervals: Vec<Interval>,
     gaps: Vec<Gap>,
+    /// Queues that miss their target over the rest of the day, with or without a gap.
+    below_target: Vec<String>,
 }
 
 /// The day so far, and the rest of it from the start of the present interval.
@@ -61,7 +63,7 @@ struct Traffic {
     forecast: Option<f64>,
     /// The relative difference of the two: 1 is twice as many as forecast.
     deviation: Option<f64>,
-    /// The service level so far, by the policy's thresholds.
+    /// The service level so far, by the policy's thresholds. Contacts that can still be answered in time are left out.
     service_level: Option<f64>,
     /// The mean handle time so far.
     aht_s: Option<f64>,
@@ -103,14 +105,17 @@ struct Interval {
     is_gap: bool,
 }
 
-/// Consecutive intervals that lack at least half an agent and miss the target in the simulation.
+/// Consecutive intervals that lack at least half an agent and miss the target in the simulation, or in which one queue misses it by
+/// far although there are enough agents in all.
 #[derive(Serialize, ToSchema)]
 #[schema(as = WorkforceGap)]
 struct Gap {
     start_ms: i64,
     end_ms: i64,
-    /// The most agents that one of its intervals lacks.
-    short: u32,
+    /// The queue that lacks agents with its skills; null if there are too few in all.
+    queue: Option<String>,
+    /// The most agents that one of its intervals lacks; null for a queue.
+    short: Option<u32>,
     /// The lowest simulated service level.
     service_level: f64,
 }
@@ -135,10 +140,11 @@ fn ratio(part: f64, whole: f64) -> Option<f64> {
     (whole > 0.0).then(|| part / whole)
 }
 
-/// The contacts of these rows, and their service level.
+/// The contacts of these rows, and their service level without those that can still be answered in time.
 fn sum<'a>(rows: impl Iterator<Item = &'a Volume>) -> (f64, Option<f64>) {
-    let (offered, within) = rows.fold((0, 0), |(offered, within), row| (offered + row.offered, within + row.answered_within));
-    (offered as f64, ratio(within as f64, offered as f64))
+    let add = |all: [u64; 3], row: &Volume| [all[0] + row.offered, all[1] + row.answered_within, all[2] + row.undecided];
+    let [offered, within, undecided] = rows.fold([0; 3], add).map(|count| count as f64);
+    (offered, ratio(within, offered - undecided))
 }
 
 impl Outlook {
@@ -167,7 +173,8 @@ impl Outlook {
                 .filter(|name| !published.can_simulate(name))
                 .collect(),
             missing: today.missing.keys().filter_map(|id| Some(expected.member(id)?.name.clone())).collect(),
-            gaps: gaps(&intervals, published.interval_ms()),
+            gaps: gaps(published, &intervals, evaluation),
+            below_target: published.strains(evaluation).filter(|queue| queue.misses_target).map(|queue| queue.name).collect(),
             intervals,
         }
     }
@@ -225,12 +232,27 @@ fn intervals(today: &Today, evaluation: &Evaluation) -> Vec<Interval> {
     published.intervals().filter_map(interval).collect()
 }
 
-fn gaps(intervals: &[Interval], interval_ms: i64) -> Vec<Gap> {
+fn gaps(published: &Published, intervals: &[Interval], evaluation: &Evaluation) -> Vec<Gap> {
+    let interval_ms = published.interval_ms();
     let gap = |run: &[Interval]| Gap {
         start_ms: run[0].start_ms,
         end_ms: run[run.len() - 1].start_ms + interval_ms,
-        short: run.iter().map(|interval| (-interval.net).round() as u32).max().unwrap_or(0),
+        queue: None,
+        short: run.iter().map(|interval| (-interval.net).round() as u32).max(),
         service_level: run.iter().filter_map(|interval| interval.simulated_service_level).fold(1.0, f64::min),
     };
-    intervals.chunk_by(|one, next| one.is_gap == next.is_gap).filter(|run| run[0].is_gap).map(gap).collect()
+    let mut gaps: Vec<Gap> =
+        intervals.chunk_by(|one, next| one.is_gap == next.is_gap).filter(|run| run[0].is_gap).map(gap).collect();
+    for mut queue in published.strains(evaluation) {
+        queue.weak.retain(|(start_ms, _)| intervals.iter().all(|interval| !interval.is_gap || interval.start_ms != *start_ms));
+        gaps.extend(queue.weak.chunk_by(|one, next| one.0 + interval_ms == next.0).map(|run| Gap {
+            start_ms: run[0].0,
+            end_ms: run[run.len() - 1].0 + interval_ms,
+            queue: Some(queue.name.clone()),
+            short: None,
+            service_level: run.iter().map(|(_, level)| *level).fold(1.0, f64::min),
+        }));
+    }
+    gaps.sort_by_key(|gap| gap.start_ms);
+    gaps
 }
