@@ -7,7 +7,7 @@ import { count, percent, seconds } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
 import { visibleName } from "../../lib/text";
 import { paletteColor } from "../../ui/chart";
-import { Empty, Loading } from "../../ui/feedback";
+import { Empty, Loading, Notice } from "../../ui/feedback";
 import { Card, type Column, Page, Table, Tile, Tiles } from "../../ui/layout";
 import { api, isLocal, path, type Schemas } from "../api";
 import { Failure } from "../failure";
@@ -15,7 +15,7 @@ import { IntervalChart } from "../interval-chart";
 import { href } from "../registry";
 import { dayLabel } from "../time";
 import { t } from "./messages";
-import { type Chosen, dayRange, lastDay, Name, QueuePicker, signedPercent, useZoom, WithVersion } from "./parts";
+import { type Chosen, dayRange, lastDay, Lines, Name, QueuePicker, signedPercent, useZoom, WithVersion } from "./parts";
 
 type Errors = Schemas["WorkforceForecastErrors"];
 
@@ -46,6 +46,7 @@ function Shown({ version, picker }: Chosen): VNode {
       )}
       {data && total && (
         <>
+          {data.notes.length > 0 && <Notice><Lines lines={data.notes} /></Notice>}
           <Tiles id="accuracy-totals">
             <Tile name="actual" label={t("actual")} value={count(total.actual)}>{`${t("forecast")}: ${count(total.forecast)}`}</Tile>
             <Tile name="bias" label={t("bias")} value={signedPercent(total.bias)} />

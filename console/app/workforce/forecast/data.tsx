@@ -3,7 +3,6 @@
 import { ArrowRight, Database, FileUp, Trash2 } from "lucide-preact";
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { dateTime } from "../../lib/dates";
 import { count, seconds, zone as browserZone } from "../../lib/format";
 import { submitted, useLoad } from "../../lib/hooks";
 import { language } from "../../lib/language";
@@ -21,7 +20,7 @@ import { Failure } from "../failure";
 import { IntervalChart } from "../interval-chart";
 import { type Job, JobProgress, useJob } from "../job";
 import { href } from "../registry";
-import { dayLabel } from "../time";
+import { dayLabel, dayTime } from "../time";
 import { NewDialog } from "./forecast";
 import { t } from "./messages";
 import { Lines, type Made, Name } from "./parts";
@@ -132,7 +131,7 @@ export function DataPage({ parts }: { parts: string[] }): VNode {
   const actions = !!list.data?.files.length && (
     <>
       <select id="data-files" class="forecast-pick" aria-label={t("history-file")} value={id} onChange={(event) => navigate(href("data", [event.currentTarget.value]))}>
-        {list.data.files.map((one) => <option key={one.id} value={one.id}>{`${visibleName(one.name)} · ${dateTime(one.created_ms)}`}</option>)}
+        {list.data.files.map((one) => <option key={one.id} value={one.id}>{`${visibleName(one.name)} · ${dayTime(one.created_ms, one.zone)}`}</option>)}
       </select>
       <IconButton icon={Trash2} label={t("delete-file")} disabled={!file || busy} onClick={() => setDialog("delete")} />
       <Button id="next" kind="primary" icon={ArrowRight} disabled={!file?.summary.is_readable || busy}

@@ -3,7 +3,6 @@
 import { ArrowRight, Download, Ellipsis, Pencil, Plus, Trash2 } from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { dateTime } from "../../lib/dates";
 import { count, percent, seconds } from "../../lib/format";
 import { submitted, useAction, useLoad } from "../../lib/hooks";
 import { language } from "../../lib/language";
@@ -21,7 +20,7 @@ import { Failure } from "../failure";
 import { IntervalChart } from "../interval-chart";
 import { type Job, JobProgress, useJob } from "../job";
 import { href } from "../registry";
-import { dayLabel, hours } from "../time";
+import { dayLabel, dayTime, hours } from "../time";
 import { t } from "./messages";
 import { type Override, OverrideDialog, Overrides } from "./overrides";
 import { type Chosen, dayRange, lastDay, Lines, type Made, Name, QueuePicker, signedPercent, useZoom, WithVersion } from "./parts";
@@ -42,7 +41,7 @@ export function NewDialog({ data, onClose, onMake }: { data?: string; onClose():
     <Dialog title={t("new-forecast")} onClose={onClose}>
       <form class="stack" onSubmit={submitted(() => { onClose(); onMake({ ...wanted, data: id, queues: chosen }); })}>
         {list.data && files.length === 0 && <Notice><a href={href("data")}>{t("start-with-data")}</a></Notice>}
-        <SelectField label={t("history-file")} options={files.map((one) => [one.id, `${visibleName(one.name)} · ${dateTime(one.created_ms)}`])} {...bind("data")} value={id} />
+        <SelectField label={t("history-file")} options={files.map((one) => [one.id, `${visibleName(one.name)} · ${dayTime(one.created_ms, one.zone)}`])} {...bind("data")} value={id} />
         <TextField type="date" label={t("first-day")} hint={t("first-day-hint")} {...bind("first")} />
         <NumberField label={t("days")} hint={t("days-hint")} min={1} max={92} {...bind("days")} />
         {queues.length > 1 && (
@@ -141,7 +140,7 @@ function Shown({ version, picker, reload }: Chosen): VNode {
       <div class="row">
         {picker}
         <QueuePicker queues={version.queues} value={queue} set={setQueue} />
-        <span class="hint">{[dayRange(version.first, last), version.zone, visibleName(version.created_by), dateTime(version.created_ms)].filter(Boolean).join(" · ")}</span>
+        <span class="hint">{[dayRange(version.first, last), version.zone, visibleName(version.created_by), dayTime(version.created_ms, version.zone)].filter(Boolean).join(" · ")}</span>
       </div>
       <JobProgress job={job} label={t("forecasting")} />
       <Failure error={error ?? saving.error} />

@@ -3,7 +3,6 @@
 import { ChartLine } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { dateTime } from "../../lib/dates";
 import { type Metric, UNKNOWN } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
 import { navigate } from "../../lib/route";
@@ -14,7 +13,7 @@ import { Page } from "../../ui/layout";
 import { api, type Schemas } from "../api";
 import { Failure } from "../failure";
 import { href } from "../registry";
-import { addDays, dayLabel, dayOf } from "../time";
+import { addDays, dayLabel, dayOf, dayTime } from "../time";
 import { t } from "./messages";
 
 export type Version = Schemas["WorkforceForecastSummary"];
@@ -96,7 +95,7 @@ export function WithVersion({ page, id, children }: VersionProps): VNode {
   const picker = (
     <select id="forecast-version" class="forecast-pick" aria-label={t("version")} value={version.id} onChange={(event) => navigate(href(page, [event.currentTarget.value]))}>
       {data.forecasts.map((one) => (
-        <option key={one.id} value={one.id} title={dateTime(one.created_ms)}>{t("version-option", { id: one.id, name: visibleName(one.name), n: one.overrides })}</option>
+        <option key={one.id} value={one.id} title={dayTime(one.created_ms, one.zone)}>{t("version-option", { id: one.id, name: visibleName(one.name), n: one.overrides })}</option>
       ))}
     </select>
   );

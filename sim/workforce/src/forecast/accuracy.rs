@@ -1,9 +1,10 @@
 //! A forecast version beside what then happened. Only intervals whose actual volume is known are compared.
 
 use super::data::{self, Data, newest_first};
+use super::doubts::repeated_hour;
 use super::node::history_file;
-use super::reading::{Reading, read};
-use super::shared::{Queues, Volumes};
+use super::reading::{Read, Reading, read};
+use super::shared::Volumes;
 use super::{Forecast, load, number_of, rounded, weighted};
 use crate::context::Context;
 use crate::error::{Error, Result, text};
@@ -33,6 +34,8 @@ struct Compared {
     zone: String,
     /// The name of the file with the actual volumes; null for the node's history.
     source: Option<String>,
+    /// How the actual volumes differ from their source.
+    notes: Vec<String>,
     /// Null until an interval's actual volume is known.
     total: Option<Errors>,
     queues: Vec<QueueRow>,
@@ -146,7 +149,7 @@ fn cells(forecast: &Forecast, own: &Volumes, base: &Volumes, series: &Series, ha
 }
 
 /// The actual volumes, and the name of their file.
-fn actuals(cx: &Context, forecast: &Forecast, id: Option<&str>) -> Result<(Queues, Option<String>)> {
+fn actuals(cx: &Context, forecast: &Forecast, id: Option<&str>) -> Result<(Read, Option<String>)> {
     let is_in_zone = |data: &Versioned<Data>| data.value.reading.zone == forecast.zone;
     let file = match id {
         Some(id) => Some(data::require(cx, id)?),
@@ -163,15 +166,18 @@ fn actuals(cx: &Context, forecast: &Forecast, id: Option<&str>) -> Result<(Queue
                 text!("Read this file in the forecast's time zone, {name}", "请按预测的时区 {name} 读取该文件"),
             ));
         }
-        return Ok((data::history(cx, &file, &|| false)?.queues, Some(file.value.name)));
+        return Ok((data::history(cx, &file, &|| false)?, Some(file.value.name)));
     }
-    let Some(centre) = &cx.centre else { return Ok((Vec::new(), None)) };
+    let Some(centre) = &cx.centre else { return Ok((Read::default(), None)) };
     let (rules, end) = (zone("/zone", &forecast.zone)?, forecast.first.plus(forecast.days.into()));
     let interval_s =
         [3_600, 1_800, 900, 300, 60].into_iter().find(|step_s| forecast.interval_s().is_multiple_of(*step_s)).unwrap_or(60);
-    let Some(file) = history_file(&**centre, forecast.first, end, interval_s, &rules)? else { return Ok((Vec::new(), None)) };
+    let Some(file) = history_file(&**centre, forecast.first, end, interval_s, &rules)? else { return Ok((Read::default(), None)) };
     let read = read("history.csv", file.into(), &Reading::in_zone(&forecast.zone), &|| false)?;
-    read.problems.into_iter().next_back().map_or(Ok((read.queues, None)), |problem| Err(Error::refused(problem)))
+    if let Some(problem) = read.problems.last() {
+        return Err(Error::refused(problem.clone()));
+    }
+    Ok((read, None))
 }
 
 fn compare(cx: &Context, request: &Request) -> Result<Compared> {
@@ -180,7 +186,7 @@ fn compare(cx: &Context, request: &Request) -> Result<Compared> {
     let (actual, source) = actuals(cx, &forecast, request.query("data"))?;
     let mut queues: Vec<Cells> = Vec::new();
     for (own, base) in forecast.queues.iter().zip(&forecast.base.volumes) {
-        let found = actual.iter().find(|(series, _)| series.id == own.name);
+        let found = actual.queues.iter().find(|(series, _)| series.id == own.name);
         queues.push(found.map(|(series, handled)| cells(&forecast, own, base, series, handled)).transpose()?.unwrap_or_default());
     }
     let of_chosen = || chosen.iter().map(|at| &queues[*at]);
@@ -189,9 +195,11 @@ fn compare(cx: &Context, request: &Request) -> Result<Compared> {
         errors: errors(of_chosen().flat_map(|cells| cells.range((day, 0)..(day + 1, 0)).map(|(_, cell)| cell))),
     };
     let queue_row = |(own, cells): (&Volumes, &Cells)| QueueRow { name: own.name.clone(), errors: errors(cells.values()) };
+    let own_days = number_of(forecast.first)..number_of(forecast.first.plus(forecast.days.into()));
     let mut compared = Compared {
         zone: forecast.zone.clone(),
         source,
+        notes: actual.repeated_hours.iter().filter(|day| own_days.contains(*day)).map(|day| cx.say(repeated_hour(*day))).collect(),
         total: errors(of_chosen().flat_map(BTreeMap::values)),
         queues: forecast.queues.iter().zip(&queues).map(queue_row).collect(),
         days: (0..forecast.days.into()).map(day_row).collect(),

@@ -1,5 +1,6 @@
 //! The Data step: history files that a planner drops or a node supplies, and how each was understood.
 
+use super::doubts::repeated_hour;
 use super::node::history_file;
 use super::reading::{Read, Reading, Remedy, read};
 use super::{day_of, rounded, weighted};
@@ -125,6 +126,8 @@ struct Summary {
     name: String,
     is_from_node: bool,
     is_readable: bool,
+    /// The time zone in which it is read.
+    zone: String,
     first: Option<Day>,
     last: Option<Day>,
     created_ms: i64,
@@ -240,6 +243,7 @@ impl Data {
         });
         let queues = queues.collect();
         self.notes = texts(|language| read.input.lines(language));
+        self.notes.extend(read.doubts.iter().cloned().chain(read.repeated_hours.iter().copied().map(repeated_hour)));
         self.details = texts(|language| read.understood.iter().flat_map(|understood| understood.lines(language)).collect());
         self.problems = read.problems;
         let columns = read.columns.into_iter();
@@ -269,6 +273,7 @@ impl Data {
             name: self.name.clone(),
             is_from_node: self.is_from_node,
             is_readable: self.problems.is_empty(),
+            zone: self.reading.zone.clone(),
             first: self.found.first,
             last: self.found.last,
             created_ms: self.created_ms,

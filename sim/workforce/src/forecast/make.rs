@@ -2,6 +2,7 @@
 
 use super::data::{self, Data, Made, texts};
 use super::events::{self, EVENTS_FILE};
+use super::holidays::with_names;
 use super::shared::{Forecasted, Queues, Volumes, add_holidays, irregular_days, judged};
 use super::versions::{self, Backtest, Base, Spread};
 use super::{day_of, number_of, option, rounded};
@@ -115,7 +116,7 @@ impl Prepared {
                 .replace(" --events ", "事件")
                 .replace(" --events", "事件")
         };
-        let notes = texts(|language| in_language(language).2.into_iter().map(on_page).collect());
+        let notes = texts(|language| in_language(language).2.into_iter().map(|note| with_names(on_page(note), language)).collect());
         let (queues, events, _) = in_language(crate::error::Language::English);
         Self { queues, events, notes }
     }

@@ -6,7 +6,9 @@
 mod accuracy;
 mod data;
 mod demand;
+mod doubts;
 mod events;
+mod holidays;
 mod make;
 mod node;
 mod overrides;

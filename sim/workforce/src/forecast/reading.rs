@@ -1,10 +1,11 @@
 //! Reads a history file as `tidegate forecast` does, with the options that a planner chose on the page.
 
+use super::doubts::{doubts, markup, stray_end};
 use super::option;
 use super::shared::{Channels, INVALID_SHARE_MAX, Input, Queues, contact_series, interval_series, keep_live, kind_of};
 use crate::error::{Error, Language, Result, Text, text};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Cursor;
 use std::str::FromStr;
 use std::sync::Arc;
@@ -12,13 +13,13 @@ use tidegate_exchange::dialect::Dialect;
 use tidegate_exchange::history::History;
 use tidegate_exchange::intake::{self, ReadError, Refusal};
 use tidegate_exchange::internal::{Column, columns, preview};
-use tidegate_exchange::moment::Hour;
+use tidegate_exchange::moment::{Hour, Zone};
 use tidegate_exchange::problem::{Fault, Problem};
 use tidegate_exchange::row::{IntervalRow, Label};
 use tidegate_exchange::table::{Options, Source, Understood};
 use tidegate_exchange::{ContactHistory, Kind, calls, intervals, remedies};
 use tidegate_sim::calibrate::read::{self as log, Limits, Mapping};
-use tidegate_sim::calibrate::{ClassId, Names, Observed};
+use tidegate_sim::calibrate::{ClassId, DayNumber, Names, Observed};
 use tidegate_sim::forecast::series::MAX_DAYS;
 use utoipa::ToSchema;
 
@@ -93,6 +94,10 @@ pub(super) struct Read {
     pub(super) queues: Queues,
     pub(super) channels: Channels,
     pub(super) problems: Vec<Text>,
+    /// What may be a mistake in a file that was accepted.
+    pub(super) doubts: Vec<Text>,
+    /// The days on which contacts of a repeated hour were averaged.
+    pub(super) repeated_hours: Vec<DayNumber>,
     pub(super) remedies: Vec<Remedy>,
 }
 
@@ -213,7 +218,7 @@ impl Reading {
 /// Reads a file. What is wrong with the file is among the result's problems; only wrong options are an error.
 pub(super) fn read(name: &str, bytes: Arc<[u8]>, reading: &Reading, is_cancelled: &dyn Fn() -> bool) -> Result<Read> {
     let (intake, options) = reading.options()?;
-    let source = Source::new(Cursor::new(bytes), name);
+    let source = Source::new(Cursor::new(Arc::clone(&bytes)), name);
     let mut reader = Reader { source, reading, intake, options, is_cancelled, read: Read::default() };
     if let Err(error) = reader.whole() {
         if let ReadError::Fault(fault) = &error {
@@ -229,6 +234,14 @@ pub(super) fn read(name: &str, bytes: Arc<[u8]>, reading: &Reading, is_cancelled
     if read.problems.is_empty() && read.queues.is_empty() {
         read.problems.push(text!("The file has no valid row with contacts", "文件中没有含会话的有效行"));
     }
+    if let Some(problem) = markup(&bytes).filter(|_| !read.problems.is_empty()) {
+        return Ok(Read { problems: vec![problem], ..Read::default() });
+    }
+    if let Some(problem) = stray_end(&read.queues) {
+        read.problems.push(problem);
+        read.queues.clear();
+    }
+    read.doubts = doubts(&read.queues);
     keep_live(&mut read.queues, &mut read.input);
     if reading.sparse {
         read.queues = read.queues.into_iter().map(|(series, handled)| (series.filled(), handled)).collect();
@@ -282,7 +295,11 @@ impl Reader<'_> {
     }
 
     fn intervals(&mut self) -> Result<(), ReadError> {
-        let mut sink = Bounded { history: History::default(), extent: Extent::default(), is_cancelled: self.is_cancelled };
+        let mut sink = Bounded {
+            history: Clocked { zone: self.intake.zone.clone(), ..Clocked::default() },
+            extent: Extent::default(),
+            is_cancelled: self.is_cancelled,
+        };
         let outcome = intervals::read(&mut self.source, &self.intake, &self.options, &mut sink);
         if sink.extent.is_exceeded() {
             self.read.problems.push(sink.extent.refusal());
@@ -297,7 +314,11 @@ impl Reader<'_> {
                 let told = |fault: &Fault| Text { en: fault.told(Language::English), zh: fault.told(Language::Chinese) };
                 self.refuse_rows(account.faults.total(), account.taken, account.faults.first.iter().map(told));
             }
-            None => (self.read.queues, self.read.channels) = interval_series(sink.history, &mut self.read.input),
+            None => {
+                let repeated = sink.history.ambiguous.iter().filter(|(_, seen)| seen.first && seen.second && seen.contacts);
+                self.read.repeated_hours = repeated.map(|(day, _)| *day).collect();
+                (self.read.queues, self.read.channels) = interval_series(sink.history.history, &mut self.read.input);
+            }
         }
         Ok(())
     }
@@ -395,7 +416,38 @@ struct Bounded<'a, H, Q> {
     is_cancelled: &'a dyn Fn() -> bool,
 }
 
-impl intake::Sink for Bounded<'_, History, (String, String)> {
+/// A history that notices the hours that its clock showed twice.
+#[derive(Default)]
+struct Clocked {
+    history: History,
+    zone: Option<Zone>,
+    ambiguous: BTreeMap<DayNumber, Seen>,
+}
+
+/// What a file has of one repeated hour.
+#[derive(Default)]
+struct Seen {
+    first: bool,
+    second: bool,
+    contacts: bool,
+}
+
+impl intake::Sink for Clocked {
+    fn take(&mut self, row: &IntervalRow) -> Result<(), Refusal> {
+        let local_s = row.start.local_s();
+        let shows_again = |by_s: i64| self.zone.as_ref().is_some_and(|zone| zone.at(row.start.utc_s + by_s).local_s() == local_s);
+        let (is_first, is_second) = (shows_again(3_600), shows_again(-3_600));
+        if is_first || is_second {
+            let seen = self.ambiguous.entry(DayNumber(local_s.div_euclid(86_400))).or_default();
+            seen.first |= is_first;
+            seen.second |= is_second;
+            seen.contacts |= row.demand().is_some_and(|contacts| contacts.as_f64() > 0.0);
+        }
+        intake::Sink::take(&mut self.history, row)
+    }
+}
+
+impl intake::Sink for Bounded<'_, Clocked, (String, String)> {
     fn take(&mut self, row: &IntervalRow) -> Result<(), Refusal> {
         let (queue, channel) = (row.queue(), row.label(Label::Channel));
         self.extent.has_long_name |= queue.len() + channel.len() > QUEUE_NAME_BYTES_MAX;

@@ -309,3 +309,43 @@ fn staffing_follows_the_targets() {
     assert_eq!(targets(&cx).unwrap().shrinkage, Some(0.3));
     assert_eq!(call(&cx, "PUT", "targets", saving).unwrap_err().kind, ErrorKind::Stale);
 }
+
+#[test]
+fn likely_mistakes_in_a_file_are_named() {
+    let cx = context();
+    let stray = upload(&cx, &(steady(14, 40) + "\nsales,2062-02-16 09:00,40,180"));
+    assert!(stray["problems"][0].as_str().unwrap().contains("2062-02-16 come long after"), "{stray}");
+    assert_eq!(stray["found"]["last"], Value::Null);
+
+    let notes =
+        upload(&cx, &(steady(14, 40) + "\nSales,2026-02-15 09:00,1,180\nsales,2025-02-03 09:00,40,180"))["notes"].to_string();
+    assert!(notes.contains("between 2025-02-03 and 2026-02-02") && notes.contains("“Sales” and “sales” are two queues"), "{notes}");
+
+    let page = upload(&cx, "\u{feff}\n<html><table><tr><td>start</td><td>offered</td></tr></table></html>");
+    assert!(page["problems"][0].as_str().unwrap().contains("web page"), "{page}");
+}
+
+#[test]
+fn a_repeated_hour_is_named_with_the_history_and_with_the_accuracy() {
+    let cx = context();
+    let file = |hours: &[u8]| {
+        let rows = hours.iter().map(|hour| format!("sales,2026-10-25T{hour:02}:00:00Z,3600,2\n"));
+        "queue,start,interval_s,offered\n".to_owned() + &rows.collect::<String>()
+    };
+    assert!(!upload(&cx, &file(&[1, 2]))["notes"].to_string().contains("clocks"));
+    assert!(upload(&cx, &file(&[0, 1, 2]))["notes"].to_string().contains("clocks went back on 2026-10-25"));
+
+    sample(&cx, "Europe/Berlin", day("2026-10-25"), 1, &[("other", 1.0)]);
+    assert!(get(&cx, "forecasts/1/accuracy")["notes"][0].as_str().unwrap().contains("2026-10-25"));
+}
+
+#[test]
+fn holidays_are_named_in_the_readers_language() {
+    let mut cx = context();
+    upload(&cx, &steady(14, 40));
+    call(&cx, "PUT", "events", json!({ "revision": 0, "days": { "holidays": "us", "events": [] } })).unwrap();
+    assert_eq!(made(&cx, "POST", "forecasts", json!({ "data": "1", "days": 1 })).unwrap()["days"][0]["event"], "Presidents' Day");
+    cx.language = Language::Chinese;
+    let forecast = get(&cx, "forecasts/1");
+    assert!(forecast["days"][0]["event"] == "总统日" && forecast["notes"].to_string().contains("总统日"), "{}", forecast["notes"]);
+}

@@ -2,13 +2,14 @@
 
 use super::data::{Data, said};
 use super::events::EVENTS_FILE;
+use super::holidays::event_name;
 use super::overrides::Override;
 use super::shared::Volumes;
 use super::versions::{Backtest, Summary};
 use super::{Forecast, load, rounded, weighted};
 use crate::command::Command;
 use crate::context::Context;
-use crate::error::{Error, Result, text};
+use crate::error::{Error, Language, Result, text};
 use crate::operation::{File, Operation, Request, get};
 use crate::time::Day;
 use serde::Serialize;
@@ -105,10 +106,10 @@ impl Forecast {
         }
     }
 
-    fn day_rows(&self, queues: &[usize]) -> Vec<DayRow> {
+    fn day_rows(&self, queues: &[usize], language: Language) -> Vec<DayRow> {
         let row = |at: usize| {
             let day = self.first.plus(at as i32);
-            let event = self.base.events_ahead.iter().find(|(own, _)| *own == day).map(|(_, name)| name.clone());
+            let event = self.base.events_ahead.iter().find(|(own, _)| *own == day).map(|(_, name)| event_name(name, language));
             DayRow { day, event, sum: self.sum(queues, at..at + 1) }
         };
         (0..self.days.into()).map(row).collect()
@@ -162,7 +163,7 @@ fn show(cx: &Context, request: &Request) -> Result<Shown> {
         notes: said(cx, &base.notes),
         queues: forecast.queues.iter().enumerate().map(queue).collect(),
         total: forecast.sum(&chosen, all_days.clone()),
-        days: forecast.day_rows(&chosen),
+        days: forecast.day_rows(&chosen, cx.language),
         chart: forecast.intervals(&chosen)?,
         command,
     })
@@ -186,7 +187,7 @@ fn book(cx: &Context, request: &Request) -> Result<File> {
         name: cx.say(text!("By day", "按天")),
         title: [format!("{} ({})", forecast.name, forecast.zone)].into_iter().chain(said(cx, &forecast.base.notes)).collect(),
         head: head([text!("Day", "日期"), text!("Event", "事件")]),
-        rows: forecast.day_rows(&forecast.chosen(None)?).into_iter().map(day_row).collect(),
+        rows: forecast.day_rows(&forecast.chosen(None)?, cx.language).into_iter().map(day_row).collect(),
         chart: Some(Chart { title: cx.say(text!("Contacts by day", "每日来量")), x: 0, bars: vec![2], lines: vec![3] }),
         ..Sheet::default()
     };
