@@ -80,6 +80,7 @@ exceptions = Exceptions
 no-exceptions = No deviation lasted longer than the tolerance.
 measured-shrinkage = Shrinkage
 shrinkage-lead = Scheduled time that did not reach the queues. Approved leave is left out, and the tolerance does not apply.
+shrinkage-thin = This rests on only { $time } of shifts. Choose more days before you plan with it.
 shrinkage-total = Total
 shrinkage-breaks = Breaks and activities
 shrinkage-absence = Absence

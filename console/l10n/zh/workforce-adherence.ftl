@@ -80,6 +80,7 @@ exceptions = 偏离记录
 no-exceptions = 没有超过容差的偏离。
 measured-shrinkage = 损耗率
 shrinkage-lead = 已排班但未用于接待的时间。不含已批准的休假，也不适用容差。
+shrinkage-thin = 该结果仅基于 { $time }的班次，用于计划前请选择更多日期。
 shrinkage-total = 合计
 shrinkage-breaks = 计划内休息和活动
 shrinkage-absence = 缺勤

@@ -6,6 +6,7 @@
 mod centre;
 mod openapi;
 mod pieces;
+mod receipts;
 mod replicas;
 mod routes;
 mod store;
@@ -19,6 +20,7 @@ pub(crate) use routes::PASSED;
 
 use centre::NodeCentre;
 use parking_lot::Mutex;
+use receipts::Receipts;
 use replicas::{Deciding, KeepsTenant, Reading};
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -57,6 +59,7 @@ pub(crate) struct Workforce {
 struct Tenant {
     store: Arc<TenantStore>,
     own_copy: Arc<TenantStore>,
+    receipts: Receipts,
     /// Apart, so that neither agents nor calendar clients can hold up a planner.
     staff: Arc<Semaphore>,
     agents: Arc<Semaphore>,
@@ -107,7 +110,8 @@ impl Workforce {
         let store = |replicas: Arc<dyn Replicas>| Arc::new(TenantStore::new(id, Arc::clone(&self.deciding.shelf), replicas));
         let new = || {
             let [staff, agents, public] = [(); 3].map(|()| Arc::new(Semaphore::new(LANE_MAX)));
-            Arc::new(Tenant { store: store(self.deciding.clone()), own_copy: store(Arc::new(Reading)), staff, agents, public })
+            let (store, own_copy) = (store(self.deciding.clone()), store(Arc::new(Reading)));
+            Arc::new(Tenant { store, own_copy, receipts: Receipts::default(), staff, agents, public })
         };
         Arc::clone(self.tenants.lock().entry(id).or_insert_with(new))
     }

@@ -4,6 +4,7 @@ use super::routes::{admits, paths};
 use tidegate_http::operation::Operation as Described;
 use tidegate_http::schema::{any_text, decimal, pattern};
 use tidegate_router::auth::Role;
+use tidegate_router::http::KEY_BYTES_MAX;
 use tidegate_workforce::internal::{Access, Operation, Shape};
 use utoipa::openapi::path::HttpMethod;
 use utoipa::openapi::tag::TagBuilder;
@@ -55,6 +56,12 @@ fn described(operation: &Operation, path: &'static str) -> Described {
             _ => ("platform_token", format!("Needs one of the roles {}.", roles.join(", "))),
         };
         described = described.secured(scheme, who).problems(&["unauthorised", "forbidden"]);
+    }
+    if operation.audit.is_some() {
+        let says =
+            "Identifies this write. A retry with the same key on the same path is applied once and gets the original response.";
+        let key = pattern(format!("^[!-~]{{1,{KEY_BYTES_MAX}}}$"));
+        described = described.header("Idempotency-Key", key, says).problems(&["idempotency-conflict", "idempotency-under-way"]);
     }
     described = operation.queries.iter().fold(described, |described, (name, says)| described.query(name, any_text(), says));
     let with_schemas = |described: Described, schemas: Vec<(String, RefOr<Schema>)>| {

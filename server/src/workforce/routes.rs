@@ -1,6 +1,7 @@
 //! Mounts the workforce operations in the API, and carries each admitted request to the node that decides.
 
 use super::centre::person_id;
+use super::receipts::Outcome;
 use super::replicas::no_leader;
 use super::{PREFIX, Workforce, text};
 use axum::body::Body;
@@ -42,6 +43,9 @@ struct Call {
     accept_language: String,
     params: Vec<(String, String)>,
     query: Vec<(String, String)>,
+    /// Identifies a write that has an `Idempotency-Key`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    write_id: Option<String>,
 }
 
 /// Every operation with its whole path.
@@ -89,7 +93,11 @@ impl Call {
             Some(person) => format!("person:{person}"),
             None => format!("holder:{}", grant.name),
         };
-        Self { caller_id, caller_name: name, role: Some(grant.role.word().to_owned()), person, ..call }
+        // Agents' writes are short or harmless to repeat, and must not push out the planners' receipts.
+        let key = request.headers.get("idempotency-key").filter(|_| operation.audit.is_some() && approves(grant.role));
+        let write = key.map(|key| serde_json::json!([caller_id, call.operation, call.params, call.query, key.as_bytes()]));
+        let write_id = write.map(|write| blake3::hash(write.to_string().as_bytes()).to_string());
+        Self { caller_id, caller_name: name, role: Some(grant.role.word().to_owned()), person, write_id, ..call }
     }
 
     fn language(&self) -> Language {
@@ -169,7 +177,7 @@ impl Workforce {
             format!("The response has more than {mib} MiB. Ask for a shorter period, or ask the cluster's leader."),
             format!("响应超过 {mib} MiB。请缩短时间范围，或直接访问集群主节点。"),
         );
-        Some(reply_of(Err(Error::new(ErrorKind::TooLarge, large)), language))
+        Some(refusal(&problem(&Error::new(ErrorKind::TooLarge, large), language)))
     }
 
     async fn run_here(self: &Arc<Self>, operation: &'static Operation, call: Call, body: Vec<u8>) -> Passed {
@@ -192,12 +200,31 @@ impl Workforce {
             approves: role.is_some_and(approves),
             person: call.person,
         };
-        let request = library::Request { params: call.params, query: call.query };
+        let (request, write_id) = (library::Request { params: call.params, query: call.query }, call.write_id);
         let done = tokio::task::spawn_blocking(move || {
             let (_permits, may_act) = (permits, role.is_some_and(|role| role.may(Permission::WriteRoster)));
-            operation.call(&Context { language, ..workforce.context(id, &tenant.store, caller, may_act) }, &request, body)
+            let cx = Context { language, ..workforce.context(id, &tenant.store, caller, may_act) };
+            let run = |body: Vec<u8>| operation.call(&cx, &request, body);
+            match write_id {
+                Some(write_id) => tenant.receipts.once(&*tenant.store, (&write_id, cx.now_ms), body, run),
+                None => run(body).map(Outcome::Done),
+            }
         });
-        reply_of(done.await.unwrap_or_else(|_| Err(Error::internal("see the node's log"))), language)
+        match done.await.unwrap_or_else(|_| Err(Error::internal("see the node's log"))) {
+            Ok(Outcome::Done(response)) => reply_of(response),
+            Ok(Outcome::Repeated(response)) => {
+                let mut reply = reply_of(response);
+                reply.headers.push(("idempotent-replay".to_owned(), b"true".to_vec()));
+                reply
+            }
+            Ok(Outcome::UnderWay) => refusal(
+                &Problem::of("idempotency-under-way", "retry to get its response").at("Idempotency-Key").after(Millis(1_000)),
+            ),
+            Ok(Outcome::OtherBody) => refusal(
+                &Problem::of("idempotency-conflict", "repeat the first request unchanged, or use a new key").at("Idempotency-Key"),
+            ),
+            Err(error) => refusal(&problem(&error, language)),
+        }
     }
 }
 
@@ -211,22 +238,25 @@ fn problem(error: &Error, language: Language) -> Problem {
     problem
 }
 
-fn reply_of(result: Result<library::Response, Error>, language: Language) -> Passed {
+fn refusal(problem: &Problem) -> Passed {
+    Passed {
+        line: (problem.status.as_u16().to_string(), String::new()),
+        headers: Vec::new(),
+        body: problem.body().to_string().into_bytes(),
+    }
+}
+
+fn reply_of(response: library::Response) -> Passed {
     let content_type = |kind: &str| (CONTENT_TYPE.to_string(), kind.as_bytes().to_vec());
-    let (status, headers, body) = match result {
-        Ok(library::Response::Json(body)) => (200, vec![content_type("application/json")], body),
-        Ok(library::Response::File(file)) => (
-            200,
-            vec![content_type(file.media_type), (CONTENT_DISPOSITION.to_string(), file.disposition().into_bytes())],
-            file.bytes,
-        ),
-        Ok(library::Response::Empty) => (204, Vec::new(), Vec::new()),
-        Err(error) => {
-            let problem = problem(&error, language);
-            (problem.status.as_u16(), Vec::new(), problem.body().to_string().into_bytes())
+    let (status, headers, body) = match response {
+        library::Response::Json(body) => ("200", vec![content_type("application/json")], body),
+        library::Response::File(file) => {
+            let name = (CONTENT_DISPOSITION.to_string(), file.disposition().into_bytes());
+            ("200", vec![content_type(file.media_type), name], file.bytes)
         }
+        library::Response::Empty => ("204", Vec::new(), Vec::new()),
     };
-    Passed { line: (status.to_string(), String::new()), headers, body }
+    Passed { line: (status.to_owned(), String::new()), headers, body }
 }
 
 #[cfg(test)]

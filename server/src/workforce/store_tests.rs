@@ -1,13 +1,14 @@
 //! The store under failed writes, changes of leader, moves and its limit.
 
 use super::pieces::{Index, piece_number, root_name};
+use super::receipts::{Outcome, Receipts};
 use super::replicas::no_leader;
 use super::store::{BYTES_MAX, Replicas, TenantStore};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use tidegate_model::TenantId;
 use tidegate_router::replicated::{Name, Object, Shelf};
-use tidegate_workforce::internal::{Action, Change, ErrorKind, Result, Store};
+use tidegate_workforce::internal::{Action, Change, ErrorKind, Response, Result, Store};
 
 const TENANT: TenantId = TenantId(7);
 
@@ -181,4 +182,29 @@ fn a_full_store_takes_deletions_and_then_records_again() {
     assert_eq!(store.bytes(), BYTES_MAX);
     store.commit(vec![change("small", revision, Action::Delete)]).expect("deleted");
     store.commit(vec![put("more", 0, b"text")]).expect("there is room again");
+}
+
+#[test]
+fn a_repeated_write_gets_its_response_while_its_receipt_is_among_the_latest_and_a_day_old_at_most() {
+    const DAY_MS: i64 = 86_400_000;
+    let (store, receipts) = (lead(&Arc::new(Node::default()), 1), Receipts::default());
+    let long = || Response::Json(vec![b'1'; 20_000]);
+    let send = |id: &str, now_ms: i64, body: &str, response: Response| {
+        receipts.once(&store, (id, now_ms), body.into(), |_| Ok(response)).expect("an outcome")
+    };
+    assert!(receipts.once(&store, ("first", 1), Vec::new(), |_| Err(no_leader())).is_err());
+    assert_eq!(send("first", 1, "edit", long()), Outcome::Done(long()), "a refusal is not kept");
+    assert_eq!(send("first", 2, "edit", Response::Empty), Outcome::Repeated(long()));
+    assert_eq!(send("first", 2, "another", long()), Outcome::OtherBody);
+    let overlapping = |_| {
+        assert_eq!(send("second", 3, "", long()), Outcome::UnderWay);
+        Ok(Response::Empty)
+    };
+    receipts.once(&store, ("second", 3), Vec::new(), overlapping).expect("done");
+
+    (10..41).for_each(|number| drop(send(&number.to_string(), number, "", Response::Empty)));
+    assert_eq!(send("second", 50, "", long()), Outcome::Repeated(Response::Empty));
+    assert_eq!(send("first", 50, "edit", Response::Empty), Outcome::Done(Response::Empty));
+    assert_eq!(send("first", 51 + DAY_MS, "edit", long()), Outcome::Done(long()));
+    assert_eq!(store.keys("receipt").map(|keys| keys.len()), Ok(1));
 }

@@ -3,10 +3,12 @@
 use super::stand::{ADMIN, Stand, volumes};
 use crate::serve::cluster::stand::Stand as Cluster;
 use crate::serve::workplace::{get, join, ok, text};
+use crate::support::node::PATIENCE;
 use crate::support::run::tidegate;
 use crate::support::sip::until;
 use serde_json::{Value, json};
 use std::fs;
+use tidegate_harness::http::Request;
 use tidegate_workforce::internal::{Access, operations};
 
 #[test]
@@ -101,13 +103,22 @@ fn any_node_serves_a_schedule_and_the_next_leader_has_it() {
     finish(cluster.ask(one, "POST", &path("schedules"), &json!({ "forecast": forecast["id"] })).json());
     let week = path("schedules/2040-01-02");
     let publishing = json!({ "revision": cluster.get(leader, &week)["revision"], "accept_breaches": true });
-    let published = cluster.ask(other, "POST", &format!("{week}/publish"), &publishing).json();
+    let publish = |address: &str| {
+        let request = Request::new(address, "POST", &format!("{week}/publish")).bearer(admin.trim()).close().timeout(PATIENCE);
+        let request = request.header("content-type", "application/json").header("idempotency-key", "once");
+        request.body(&publishing.to_string()).send(address).expect("an answer")
+    };
+    let first = publish(&cluster.node(other).address()).body;
+    assert!(first.len() > 16 << 10, "the API's own table would remember it: {first}");
+    let published: Value = serde_json::from_str(&first).expect("JSON");
     assert!(published["paid_hours"].as_f64() > Some(0.0), "{published}");
 
     cluster.kill(leader);
     cluster.leader();
     for at in [one, other] {
         assert_eq!(cluster.get(at, &week)["people"], published["people"]);
+        let again = publish(&cluster.node(at).address());
+        assert!(again.body == first && again.head.contains("idempotent-replay: true"), "{}", again.head);
     }
     // Two planners save what they both read, on different nodes.
     let settings = cluster.get(one, &path("schedule-settings"));

@@ -108,7 +108,7 @@ function Results({ report, link }: { report: Report; link: Link }): VNode {
       <Card title={t("people")}>
         <Table id="adherence-people" caption={t("people")} columns={people} rows={report.people} attributes={(one) => ({ key: one.id, "data-person": one.id })} />
       </Card>
-      {report.shrinkage && <ShrinkageCard measured={report.shrinkage} />}
+      {report.shrinkage && <ShrinkageCard measured={report.shrinkage} basisMs={report.total.scheduled_ms} />}
     </>
   );
 }

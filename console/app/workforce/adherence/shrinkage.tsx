@@ -4,14 +4,17 @@ import type { VNode } from "preact";
 import { percent } from "../../lib/format";
 import { useAction, useLoad } from "../../lib/hooks";
 import { Button } from "../../ui/button";
-import { toast } from "../../ui/feedback";
+import { Notice, toast } from "../../ui/feedback";
 import { Card, Tile, Tiles } from "../../ui/layout";
 import { api, can, type Schemas } from "../api";
 import { Failure } from "../failure";
 import { dayLabel } from "../time";
 import { length, t } from "./messages";
 
-export function ShrinkageCard({ measured }: { measured: Schemas["WorkforceShrinkage"] }): VNode {
+/** Below this, one missed shift moves the figure by more than four points. */
+const RELIABLE_MS = 200 * 3_600_000;
+
+export function ShrinkageCard({ measured, basisMs }: { measured: Schemas["WorkforceShrinkage"]; basisMs: number }): VNode {
   const { data, error, reload } = useLoad(() => api.get<Schemas["WorkforceAdoptedShrinkage"]>("shrinkage"), []);
   const action = useAction();
   const adopted = data?.adopted;
@@ -29,6 +32,7 @@ export function ShrinkageCard({ measured }: { measured: Schemas["WorkforceShrink
           {measured.pause_mean_s ? t("pause-mean", { time: length(measured.pause_mean_s * 1000) }) : t("of-present-time")}
         </Tile>
       </Tiles>
+      {basisMs < RELIABLE_MS && <Notice id="shrinkage-thin">{t("shrinkage-thin", { time: length(basisMs) })}</Notice>}
       <Failure error={action.error ?? error} />
       {data && (
         <div class="row">

@@ -13,7 +13,7 @@ use crate::context::Context;
 use crate::error::{Error, Result, text};
 use crate::operation::{Access, File, NoContent, Operation, Request, delete, get, put};
 use crate::shrinkage::{self, Shrinkage};
-use crate::time::{Day, MINUTE_MS};
+use crate::time::{Day, HOUR_MS, MINUTE_MS};
 use report::Report;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -22,6 +22,8 @@ const TOLERANCE_MIN: u8 = 5;
 const TOLERANCE_MIN_MAX: u8 = 60;
 /// More than this says that the schedule was not in use, and no plan could be staffed with it.
 const SHRINKAGE_MAX: f64 = 0.9;
+/// Less than one shift is no measurement.
+const MEASURED_HOURS_MIN: i64 = 8;
 
 pub(crate) fn operations() -> Vec<Operation> {
     let follow = |op: Operation| {
@@ -106,10 +108,11 @@ fn export(cx: &Context, request: &Request) -> Result<File> {
 }
 
 fn adopt(cx: &Context, _: &Request, days: Days) -> Result<Adopted> {
-    let Some(measured) = report::measure(cx, Some(days.from), Some(days.to), 0)?.shrinkage else {
+    let report = report::measure(cx, Some(days.from), Some(days.to), 0)?;
+    let Some(measured) = report.shrinkage.filter(|_| report.total.scheduled_ms >= MEASURED_HOURS_MIN * HOUR_MS) else {
         return Err(Error::refused(text!(
-            "No published shift was measured on these days. Choose other days.",
-            "这些日期没有可统计的已发布班次，请选择其他日期。"
+            "Less than {MEASURED_HOURS_MIN} hours of published shifts were measured on these days. Choose more days.",
+            "这些日期可统计的已发布班次不足 {MEASURED_HOURS_MIN} 小时，请选择更多日期。"
         )));
     };
     if measured.total > SHRINKAGE_MAX {

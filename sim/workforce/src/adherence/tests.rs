@@ -179,3 +179,12 @@ fn an_agent_sees_their_own_day_and_nothing_of_a_colleague() {
     assert_eq!([&own["total"], &own["days"][0]["figures"]], [&in_report["figures"]; 2]);
     assert_eq!(own["people"], json!([in_report]));
 }
+
+#[test]
+fn shrinkage_of_less_than_a_shift_is_not_adopted() {
+    let week = Week::new(&[("p1", 0, "09:00", 4), ("p1", 1, "09:00", 4)]);
+    (0..2).for_each(|day| week.record("p1", day, &[(Available, 930, 1300)]));
+    let adopt = |to: &str| call(&week.cx, "PUT", "shrinkage", json!({"from": "2026-03-23", "to": to}));
+    assert_eq!(adopt("2026-03-23").unwrap_err().kind, ErrorKind::Refused);
+    assert_eq!(adopt("2026-03-24").unwrap()["adopted"]["total"], 0.125);
+}
