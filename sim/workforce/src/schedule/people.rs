@@ -48,10 +48,10 @@ pub(super) fn route(cx: &Context, schedule: &mut Schedule) -> Result<()> {
     Ok(())
 }
 
-/// Brings a week's people, and on a node its policy, up to date. A node's past weeks stay as they were.
+/// Brings a week's people, and on a node its policy, up to date. A week that has been worked stays as it was.
 pub(super) fn refresh(cx: &Context, schedule: &mut Schedule) -> Result<()> {
     let present = match &cx.centre {
-        Some(_) if schedule.end_ms() <= cx.now_ms && !schedule.people.is_empty() => return Ok(()),
+        Some(_) if schedule.is_history() => return Ok(()),
         Some(centre) => agents(centre.as_ref(), schedule)?,
         None if !schedule.numbered.is_empty() => return Ok(()),
         None => {
@@ -66,7 +66,18 @@ pub(super) fn refresh(cx: &Context, schedule: &mut Schedule) -> Result<()> {
     let gone = schedule.people.iter().filter(|member| absent.contains(&member.id));
     let gone: Vec<Member> = gone.map(|member| Member { is_gone: true, ..member.clone() }).collect();
     schedule.people = [present, gone].concat();
+    number_namesakes(&mut schedule.people);
     Ok(())
+}
+
+/// Makes the second Ann "Ann (2)", so that the grid, broken rules and the workbook tell the two apart.
+fn number_namesakes(people: &mut [Member]) {
+    let mut taken: BTreeSet<String> = people.iter().map(|member| member.name.clone()).collect();
+    let mut seen = BTreeSet::new();
+    for member in people.iter_mut().filter(|member| !seen.insert(member.name.trim().to_owned())) {
+        let mut names = (2_u32..).map(|number| format!("{} ({number})", member.name.trim()));
+        member.name = names.find(|name| taken.insert(name.clone())).unwrap_or_default();
+    }
 }
 
 fn agents(centre: &dyn Centre, schedule: &mut Schedule) -> Result<Vec<Member>> {

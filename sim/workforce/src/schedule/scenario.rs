@@ -156,12 +156,13 @@ impl<'a> Model<'a> {
             let away = shift.activities.iter().map(|activity| OffQueue {
                 after_min: ((activity.start_ms - shift.start_ms) / MINUTE_MS) as u64,
                 lasts_min: ((activity.end_ms - activity.start_ms) / MINUTE_MS) as u64,
+                // The planner pays for everything but the code `Break`.
                 code: match activity.kind {
-                    ActivityKind::Break | ActivityKind::Meal => ShrinkageCode::Break,
+                    _ if !activity.is_paid => ShrinkageCode::Break,
                     ActivityKind::Training => ShrinkageCode::Training,
                     ActivityKind::Meeting => ShrinkageCode::Meeting,
                     ActivityKind::Leave => ShrinkageCode::Leave,
-                    ActivityKind::Other => ShrinkageCode::Other,
+                    ActivityKind::Break | ActivityKind::Meal | ActivityKind::Other => ShrinkageCode::Other,
                 },
             });
             Some(Assignment {
@@ -185,7 +186,8 @@ impl<'a> Model<'a> {
             max_days: Some(rules.shifts_a_week),
             ..Pattern::default()
         };
-        let mut rostering = Rostering { everybody, zone: Some(schedule.zone.clone()), ..Rostering::default() };
+        let mut rostering =
+            Rostering { everybody, zone: Some(schedule.zone.clone()), counts_paid_breaks: true, ..Rostering::default() };
         let mut options = Options::default();
         options.max_occupancy = schedule.targets.max_occupancy.map(|cap| cap.clamp(0.05, 1.0));
         for member in &schedule.people {

@@ -97,9 +97,9 @@ pub(crate) struct Terms {
     /// The queues that they serve; empty for all. A node uses the agent's skills.
     #[serde(default)]
     pub queues: Vec<String>,
-    /// The fewest hours a week, without breaks.
+    /// The fewest paid hours a week.
     pub min_hours: Option<f64>,
-    /// The most hours a week, without breaks.
+    /// The most paid hours a week.
     pub max_hours: Option<f64>,
     /// A shift must lie within one of these; empty for any time.
     #[serde(default)]

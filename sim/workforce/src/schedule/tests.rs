@@ -1,6 +1,6 @@
 //! Schedules through their operations, on a store in memory.
 
-use super::records::{current, published, published_shifts};
+use super::records::{current, published, published_shifts, save_draft};
 use super::types::{ActivityKind, Leave, Schedule, Shift};
 use super::{amend, coverage, grant_leave, new_breaches, revoke_leave, sample};
 use crate::centre::PersonId;
@@ -253,6 +253,57 @@ fn a_day_that_was_given_away_stays_off() {
     assert_eq!(rules(&added["schedule"]), ["day_off"]);
     give_away(&cx, "p1");
     assert!(!rules(&read(&cx, WEEK)).contains(&"day_off"), "they have taken it back");
+}
+
+#[test]
+fn contracts_count_the_hours_that_the_grid_shows_as_paid() {
+    let (cx, centre) = node(2);
+    centre.lock().people[1].name = "Agent 1".to_owned();
+    set(&cx, |settings| {
+        settings["people"][0]["min_hours"] = json!(40);
+        settings["people"][0]["max_hours"] = json!(40);
+        settings["people"][1]["min_hours"] = json!(24);
+        settings["people"][1]["max_hours"] = json!(30);
+    })
+    .unwrap();
+    let forecast = forecast::sample(&cx, "UTC", day(WEEK), 7, &[("sales", 1.0)]);
+    solve(&cx, json!({ "forecast": forecast.id })).unwrap();
+    let view = read(&cx, WEEK);
+    assert_eq!(
+        (&view["people"][0]["paid_hours"], &view["people"][1]["paid_hours"], rules(&view)),
+        (&json!(40.0), &json!(24.0), vec![])
+    );
+
+    let free = (0..7)
+        .map(|n| json!(day(WEEK).plus(n)))
+        .find(|day| view["people"][1]["shifts"].as_array().unwrap().iter().all(|one| one["day"] != *day));
+    let edited = edit(&cx, WEEK, json!([{ "op": "add", "person": "p2", "day": free, "shift_type": "Full time" }])).unwrap();
+    let breaches = edited["schedule"]["breaches"].to_string();
+    assert!(breaches.contains("Agent 1 (2): 32 "), "namesakes are told apart: {breaches}");
+}
+
+#[test]
+fn a_past_week_says_which_policy_its_figures_use() {
+    let (cx, centre) = node(1);
+    let week = sample(&cx, "UTC", WEEK, &[("p1", 0, "09:00", 8)]);
+    let renamed = centre.lock().policy.replace("sales", "shop");
+    centre.lock().policy = renamed;
+    let later = Context { now_ms: week.end_ms(), ..cx };
+    assert!(read(&later, WEEK)["notes"][0].as_str().unwrap().contains("is over"));
+
+    // A draft for past days, as an old file's forecast gives, follows the present policy like any other.
+    later.store.commit(save_draft(&Schedule { version: 0, ..week }).unwrap()).unwrap();
+    assert!(read(&later, WEEK)["notes"][0].as_str().unwrap().contains("earlier policy"));
+}
+
+#[test]
+fn a_week_follows_a_queue_that_is_replaced_and_says_so() {
+    let (cx, centre) = node(1);
+    sample(&cx, "UTC", WEEK, &[("p1", 0, "09:00", 8)]);
+    let policy = centre.lock().policy.replace("default_queue = \"sales\"", "default_queue = \"shop\"");
+    centre.lock().policy = policy.replace("{ name = \"sales\", step", "{ name = \"shop\", replaces = [\"sales\"], step");
+    let notes = read(&cx, WEEK)["notes"].clone();
+    assert!(notes[0].as_str().unwrap().contains("“shop” has replaced “sales”") && notes[1].is_null(), "{notes}");
 }
 
 #[test]

@@ -223,6 +223,11 @@ impl Schedule {
         self.week.plus(WEEK_DAYS).start_ms(&self.time_zone())
     }
 
+    /// Whether it was published and is over.
+    pub(super) fn is_history(&self) -> bool {
+        self.version > 0 && self.end_ms() <= self.now_ms
+    }
+
     pub(super) fn interval_ms(&self) -> i64 {
         i64::from(self.demand.interval_s) * 1_000
     }

@@ -163,7 +163,7 @@ pub(super) fn view(cx: &Context, schedule: &Schedule) -> Result<ScheduleView> {
         people: schedule.people.iter().map(|member| viewer.person(member, cx.centre.is_some())).collect(),
         coverage,
         breaches: breaches(schedule)?.iter().map(|breach| breach.view(cx)).collect(),
-        notes: notes(schedule).into_iter().map(|note| cx.say(note)).collect(),
+        notes: notes(schedule, cx.centre.is_some()).into_iter().map(|note| cx.say(note)).collect(),
         command: if cx.caller.plans { files::solving(cx, schedule)? } else { None },
     })
 }
@@ -251,7 +251,7 @@ fn is_night(shift: &Shift, zone: &TimeZone) -> bool {
 }
 
 /// What a planner should know about the figures.
-fn notes(schedule: &Schedule) -> Vec<Text> {
+fn notes(schedule: &Schedule, is_node: bool) -> Vec<Text> {
     let mut notes = Vec::new();
     let overruled = schedule.overruled.iter().filter_map(|(person, day)| Some(format!("{} {day}", schedule.member(person)?.name)));
     let days = overruled.collect::<Vec<_>>().join(", ");
@@ -266,6 +266,20 @@ fn notes(schedule: &Schedule) -> Vec<Text> {
         notes.push(text!(
             "Not planned, because the policy lacks the queue or nobody has its skills: {queues}.",
             "以下技能组不在路由策略中或无人具备其技能，未纳入排班：{queues}。"
+        ));
+    }
+    for (old, new) in schedule.demand.queues.iter().zip(&schedule.routes).map(|(queue, route)| (&queue.name, &route.queue)) {
+        if is_node && !old.is_empty() && old != new {
+            notes.push(text!(
+                "The queue “{new}” has replaced “{old}”. The figures for “{old}” are those of its forecast contacts in “{new}”.",
+                "技能组“{new}”已取代“{old}”。“{old}”的各项数字是其预测来量在“{new}”中的结果。"
+            ));
+        }
+    }
+    if schedule.is_history() {
+        notes.push(text!(
+            "This week is over. Its figures use the people, skills and routing policy that it was last saved with.",
+            "这一周已经结束，各项数字按最后一次保存时的人员、技能和路由策略计算。"
         ));
     }
     if schedule.is_policy_outdated {
