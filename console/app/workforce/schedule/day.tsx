@@ -3,7 +3,7 @@
 import type { VNode } from "preact";
 import { now } from "../../api/session";
 import { visibleName } from "../../lib/text";
-import { times } from "../time";
+import { clock, times } from "../time";
 import { type Bar, Legend, Timeline } from "../timeline";
 import { t } from "./messages";
 import type { Person, Shift, Slot, View } from "./model";
@@ -20,11 +20,13 @@ export function Day({ view, day, people, open }: { view: View; day: View["days"]
   const working = people.map((person) => ({ person, shifts: person.shifts.filter(isInDay) })).filter(({ shifts }) => shifts.length > 0);
   const all = working.flatMap(({ shifts }) => shifts);
   if (all.length === 0) return <p class="hint loading">{t("nobody-works")}</p>;
+  const label = (shift: Shift): string =>
+    (shift.day === day.day ? times(shift.start_ms, shift.end_ms, view.zone) : t("from-day-before", { end: clock(shift.end_ms, view.zone) }));
   const rows = working.toSorted((one, other) => one.shifts[0].start_ms - other.shifts[0].start_ms).map(({ person, shifts }) => ({
     key: person.id,
     label: <bdi>{visibleName(person.name)}</bdi>,
     bars: [...shifts.flatMap(barsOf), ...person.leave.map((one): Bar => ({ startMs: one.from_ms, endMs: one.until_ms, kind: "leave", title: t("on-leave") }))],
-    end: <span class="hint">{shifts.map((shift) => times(shift.start_ms, shift.end_ms, view.zone)).join(", ")}</span>,
+    end: <span class="hint">{shifts.map(label).join(", ")}</span>,
   }));
   function pick(person: string): void {
     const shift = working.find((one) => one.person.id === person)?.shifts.at(-1);

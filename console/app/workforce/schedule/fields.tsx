@@ -12,14 +12,22 @@ export const TimeField = (props: FieldProps<string>): VNode => <ParsedField {...
 
 export const lengthText = (minutes: number): string => `${Math.floor(minutes / 60)}:${String(minutes % 60).padStart(2, "0")}`;
 
-/** Minutes, from `8:30` or `8.5`. */
+/** Minutes, from `8:30`, `8.5` or `8,5`. */
 export function parseLength(typed: string): number | null {
   const [, hours, minutes] = /^(\d+):([0-5]\d)$/.exec(plain(typed)) ?? [];
-  const length = hours ? Number(hours) * 60 + Number(minutes) : Math.round((parseNumber(typed) ?? -1) * 60);
+  const length = hours ? Number(hours) * 60 + Number(minutes) : Math.round((parseNumber(plain(typed).replace(",", ".")) ?? -1) * 60);
   return length >= 0 && length <= 1440 ? length : null;
 }
 
-export const LengthField = (props: FieldProps<number>): VNode => <ParsedField {...props} parse={parseLength} format={lengthText} expected={t("expected-length")} />;
+export const STEP_MIN = 5;
+
+/** Its value and limits are in minutes. The server would name them so, but the field reads in hours. */
+export function LengthField({ min, max, ...props }: FieldProps<number> & { min: number; max: number }): VNode {
+  const { value } = props;
+  const expected = min > max ? t("no-room") : t("expected-length", { min: lengthText(min), max: lengthText(max) });
+  const isWrong = typeof value === "number" && (value < min || value > max || value % STEP_MIN !== 0);
+  return <ParsedField {...props} parse={parseLength} format={lengthText} expected={expected} error={isWrong ? expected : undefined} />;
+}
 
 export const namedOptions = (names: string[]): Option[] => names.map((name) => [name, visibleName(name)]);
 

@@ -2,9 +2,11 @@ import { act, fireEvent, render, renderHook, waitFor } from "@testing-library/pr
 import { expect, test, vi } from "vitest";
 import { ApiError } from "../../api/client";
 import { api } from "../api";
+import { Day } from "./day";
 import { useEditing, useSimulation } from "./editing";
 import { Grid } from "./grid";
-import type { Edit, View } from "./model";
+import type { Edit, ShiftType, View } from "./model";
+import { TypeFields } from "./shift-types";
 
 const DAYS = ["2027-03-22", "2027-03-23"];
 const SHIFT = { id: 1, day: DAYS[0], start: "22:00", shift_type: "night", start_ms: Date.parse("2027-03-22T21:00Z"), end_ms: Date.parse("2027-03-23T05:00Z") };
@@ -26,7 +28,10 @@ test("the keyboard moves, copies and removes shifts, and keeps its place", () =>
   press("x", true);
   press("ArrowDown");
   press("ArrowRight");
+  const isMarked = () => ["[role=status]", "[data-copied]"].map((part) => !!container.querySelector(part));
+  expect(isMarked()).toEqual([true, true]);
   press("v", true);
+  expect(isMarked()).toEqual([false, false]);
   press("ArrowUp");
   press("Home");
   press("Delete");
@@ -63,4 +68,18 @@ test("edits made during a simulation share the next one", async () => {
   await waitFor(() => expect(result.current).toMatchObject({ isStale: false, result: { revision: 3 }, before: { revision: 1 } }));
   expect(answers).toHaveLength(2);
   vi.restoreAllMocks();
+});
+
+test("a day tells last night's shift from its own", () => {
+  const view = week(1, [{ ...SHIFT, activities: [] }]);
+  const day = { day: DAYS[1], start_ms: Date.parse("2027-03-22T23:00Z"), end_ms: Date.parse("2027-03-23T23:00Z") } as View["days"][number];
+  const { container } = render(<Day view={view} day={day} people={view.people} open={() => {}} />);
+  expect(container.querySelector(".timeline-end")?.textContent).toMatch(/day before until .?06:00/);
+});
+
+test("a break that no longer fits its shift says so at its own field, in hours", () => {
+  const breaks = [{ kind: "break", earliest_min: 375, latest_min: 435, length_min: 15, is_paid: true }];
+  const { container } = render(<TypeFields type={{ name: "day", length_min: 450, breaks } as ShiftType} at={0} change={() => {}} />);
+  expect([...container.querySelectorAll<HTMLInputElement>("[aria-invalid=true]")].map((one) => one.name)).toEqual(["0.breaks.0.latest_min"]);
+  expect(container.querySelector(".field-error")?.textContent).toMatch(/6:15.+7:10/);
 });

@@ -7,7 +7,7 @@ import { percent } from "../../lib/format";
 import { language } from "../../lib/language";
 import { visible, visibleName } from "../../lib/text";
 import { paletteColor } from "../../ui/chart";
-import { Badge, toast } from "../../ui/feedback";
+import { Badge } from "../../ui/feedback";
 import { Scroller } from "../scroller";
 import { hours, shortDay, times } from "../time";
 import type { Simulation } from "./editing";
@@ -144,16 +144,17 @@ export function Grid({ view, people, simulation, edit, open, openDay }: GridProp
     stopAt(slotsIn(stop.cell?.isConnected ? stop.cell : body.current)[0]);
     if (hadFocus) stop.button?.focus();
   });
+  useLayoutEffect(() => {
+    const source = copied && body.current?.querySelector(`[data-shift="${copied.shift?.id}"]`);
+    source?.setAttribute("data-copied", "");
+    return () => source?.removeAttribute("data-copied");
+  });
 
   const buttonOf = (event: Event): HTMLElement | null => (event.target as Element).closest<HTMLElement>(SLOT);
   function slotOf(event: Event): Slot | undefined {
     const button = buttonOf(event);
     const [person, day] = [people.find(({ id }) => id === button?.closest("tr")?.dataset.person), button?.closest("td")?.dataset.day];
     return person && day ? { person: person.id, day, shift: person.shifts.find(({ id }) => String(id) === button?.dataset.shift) } : undefined;
-  }
-  function copy(slot: Slot, isCut: boolean): void {
-    setCopied({ ...slot, isCut });
-    toast(t(isCut ? "cut" : "copied-shift"));
   }
   function paste(slot: Slot): void {
     if (copied?.shift) edit?.(copied.isCut ? moved(copied, slot) : pasted(copied.shift, slot));
@@ -162,9 +163,10 @@ export function Grid({ view, people, simulation, edit, open, openDay }: GridProp
   function actionOf(event: KeyboardEvent, slot: Slot): (() => void) | undefined {
     const [key, { shift }] = [`${event.ctrlKey || event.metaKey ? "^" : ""}${event.key.toLowerCase()}`, slot];
     if (!edit || event.altKey) return undefined;
+    if (key === "escape" && copied) return () => setCopied(undefined);
     if (key === "^v") return () => paste(slot);
     if (!shift) return undefined;
-    if (key === "^c" || key === "^x") return () => copy(slot, key === "^x");
+    if (key === "^c" || key === "^x") return () => setCopied({ ...slot, isCut: key === "^x" });
     if (key === "delete" || key === "backspace") return () => event.repeat || edit([{ op: "remove", shift: shift.id }]);
     return key === "l" ? () => edit([{ op: "lock", shift: shift.id, is_locked: !shift.is_locked }]) : undefined;
   }
@@ -211,6 +213,7 @@ export function Grid({ view, people, simulation, edit, open, openDay }: GridProp
           </tbody>
         </table>
       </div>
+      {copied && <p class="notice accent schedule-copied" role="status">{t(copied.isCut ? "cut" : "copied-shift")}</p>}
     </Scroller>
   );
 }

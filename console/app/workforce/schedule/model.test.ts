@@ -31,5 +31,5 @@ test("preferences and rotations follow a shift type that is renamed or removed",
 });
 
 test("a length is written in hours", () => {
-  expect(["8:30", "8.5", "８：３０", "0", "8:60", "25", "-1", "long"].map(parseLength)).toEqual([510, 510, 510, 0, null, null, null, null]);
+  expect(["8:30", "8,5", "8.5", "８：３０", "0", "8:60", "25", "-1", "long"].map(parseLength)).toEqual([510, 510, 510, 510, 0, null, null, null, null]);
 });

@@ -8,7 +8,7 @@ import { visibleName } from "../../lib/text";
 import { binder, CheckField, Editor, NumberField, type Option, Section, SelectField, TextField } from "../../settings/form";
 import { Button, IconButton } from "../../ui/button";
 import { Card, Page } from "../../ui/layout";
-import { LengthField, Rows, TimeField } from "./fields";
+import { LengthField, Rows, STEP_MIN, TimeField } from "./fields";
 import { t } from "./messages";
 import { renamed, type Settings, type ShiftType } from "./model";
 import { type SettingsProps, WithSettings } from "./settings";
@@ -19,7 +19,7 @@ const BREAK: Break = { kind: "break", earliest_min: 90, latest_min: 150, length_
 const MEAL: Break = { kind: "meal", earliest_min: 210, latest_min: 300, length_min: 30, is_paid: false };
 const OFFICE = { earliest: "08:00", latest: "10:00", every_min: 30, length_min: 510, breaks: [BREAK, MEAL] };
 
-function TypeFields({ type, change, at }: { type: ShiftType; change(type: ShiftType): void; at: number }): VNode {
+export function TypeFields({ type, change, at }: { type: ShiftType; change(type: ShiftType): void; at: number }): VNode {
   const pointer = `/settings/shift_types/${at}`;
   const bind = binder(type, change, `${at}.`, pointer);
   const kinds: Option[] = [["break", t("activity-break")], ["meal", t("activity-meal")]];
@@ -27,7 +27,7 @@ function TypeFields({ type, change, at }: { type: ShiftType; change(type: ShiftT
     <>
       <div class="fields schedule-fields">
         <TextField label={t("name")} required {...bind("name")} />
-        <LengthField label={t("length")} hint={t("length-hint")} required {...bind("length_min")} />
+        <LengthField label={t("length")} hint={t("length-hint")} min={30} max={1200} required {...bind("length_min")} />
         <TimeField label={t("earliest")} required {...bind("earliest")} />
         <TimeField label={t("latest")} required {...bind("latest")} />
         <NumberField label={t("every")} min={5} max={1440} required {...bind("every_min")} />
@@ -36,12 +36,15 @@ function TypeFields({ type, change, at }: { type: ShiftType; change(type: ShiftT
       <Rows title={t("breaks")} hint={t("breaks-hint")} add={t("add-break")} fresh={() => BREAK} {...bind("breaks")}>
         {(one, changeOne, place) => {
           const of = binder(one, changeOne, `${at}.breaks.${place}.`, `${pointer}/breaks/${place}`);
+          const before: Break | undefined = type.breaks[place - 1];
+          // A field that is empty for the moment limits nothing.
+          const [first, last] = [(before && before.latest_min + before.length_min) || STEP_MIN, (type.length_min ?? 1200) - (one.length_min ?? 0) - STEP_MIN];
           return (
             <>
               <SelectField label={t("kind")} options={kinds} {...of("kind")} set={(kind) => changeOne({ ...one, kind: kind as Break["kind"] })} />
               <NumberField label={t("minutes")} min={5} max={720} required {...of("length_min")} />
-              <LengthField label={t("break-earliest")} required {...of("earliest_min")} />
-              <LengthField label={t("break-latest")} required {...of("latest_min")} />
+              <LengthField label={t("break-earliest")} min={first} max={last} required {...of("earliest_min")} />
+              <LengthField label={t("break-latest")} min={one.earliest_min ?? first} max={last} required {...of("latest_min")} />
               <CheckField label={t("paid")} {...of("is_paid")} />
             </>
           );
