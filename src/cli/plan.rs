@@ -25,7 +25,7 @@ pub struct Plan {
     /// Roster these people (a table: agent, group, min_hours, max_hours, weekdays, available, leave).
     #[arg(long, value_name = "FILE")]
     pub people: Option<PathBuf>,
-    /// Plan each agent's own week, on real dates. The next five options and the people table's pattern columns imply it.
+    /// Plan each agent's own week, on real dates. The next six options and the people table's pattern columns imply it.
     #[arg(long)]
     pub by_agent: bool,
     /// Give each agent the same start time through a week, or starts that differ by at most so many minutes.
@@ -37,6 +37,9 @@ pub struct Plan {
     /// Most working days in a week.
     #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u8).range(1..=7))]
     pub max_days: Option<u8>,
+    /// Count paid breaks towards min_hours, max_hours and the reported hours.
+    #[arg(long)]
+    pub paid_hours: bool,
     /// Keep these shifts and plan around them: locked shifts, and those of the neighbouring weeks (a table like that of --roster).
     #[arg(long, value_name = "FILE")]
     pub keep: Option<PathBuf>,

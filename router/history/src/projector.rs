@@ -29,8 +29,8 @@ const LONG_ROUND: Duration = Duration::from_secs(2);
 const SMALL: usize = 512;
 /// How often an idle projector checks that the database still has what it stored.
 const ROLLBACK_CHECK: Duration = Duration::from_secs(10);
-/// Changes in one transaction, give or take an entry.
-const BATCH: usize = 32_768;
+/// Changes in one transaction, give or take an entry. A history that is behind writes an index page once for all of them.
+const BATCH: usize = 131_072;
 /// How long it waits for another node's copy, or for the cell that a tenant comes from.
 const PATIENCE: Duration = Duration::from_secs(60);
 
