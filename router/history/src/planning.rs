@@ -26,6 +26,8 @@ pub struct Demand {
     pub answered: u64,
     /// Those accepted within the acceptable wait.
     pub answered_within: u64,
+    /// Those that still wait, and are within the acceptable wait at the last boundary.
+    pub undecided: u64,
     /// Those whose customer left while waiting.
     pub abandoned: u64,
     /// Those whose agent has finished.
@@ -80,7 +82,7 @@ pub fn demand(
                 if is_demand(row) {
                     let (queue, entered) = (QueueName(row.int(3)), Timestamp(row.int(4)));
                     let start = part[part.partition_point(|start| *start <= entered) - 1];
-                    found.entry((start, queue)).or_default().add(row, within(queue));
+                    found.entry((start, queue)).or_default().add(row, within(queue), boundaries[boundaries.len() - 1]);
                 }
             })?;
             Ok(found)
@@ -90,9 +92,10 @@ pub fn demand(
 }
 
 impl Demand {
-    fn add(&mut self, row: &dyn Row, within: Millis) {
+    fn add(&mut self, row: &dyn Row, within: Millis, end: Timestamp) {
         self.offered += 1;
         let Some(accepted) = row.time(5) else {
+            self.undecided += u64::from(row.text(2).is_empty() && end.since(Timestamp(row.int(4))) <= within);
             self.abandoned += u64::from(matches!(exit_of(row.text(2), 0), Some(Exit::AbandonedWaiting | Exit::CustomerLeft)));
             return;
         };

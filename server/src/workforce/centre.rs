@@ -89,6 +89,17 @@ fn zone_in(policy: &str, hours: Option<&str>) -> Option<String> {
     Some(own.or(all.first())?.get("zone")?.as_str()?.to_owned())
 }
 
+/// Adds the seat to a name that several people have.
+fn told_apart(roster: Vec<(SeatId, Person)>) -> Vec<Person> {
+    let (mut counts, plain) = (HashMap::<String, usize>::new(), |person: &Person| person.name.trim().to_lowercase());
+    roster.iter().for_each(|(_, person)| *counts.entry(plain(person)).or_default() += 1);
+    let named = |(seat, person): (SeatId, Person)| match counts[&plain(&person)] {
+        1 => person,
+        _ => Person { name: format!("{} (#{})", person.name, seat.0), ..person },
+    };
+    roster.into_iter().map(named).collect()
+}
+
 impl NodeCentre {
     fn query<R: Send + 'static>(&self, read: impl FnOnce(&Tenant) -> R + Send + 'static) -> Result<R> {
         self.runtime.block_on(async { self.cells.of(self.tenant).query(self.tenant, read).await }).map_err(busy)
@@ -233,7 +244,7 @@ impl Centre for NodeCentre {
     }
 
     fn people(&self) -> Result<Vec<Person>> {
-        Ok(self.roster()?.into_iter().map(|(_, person)| person).collect())
+        Ok(told_apart(self.roster()?))
     }
 
     fn volumes(&self, from_ms: i64, to_ms: i64, interval_s: u32, zone: &TimeZone) -> Result<Recorded<Volume>> {
@@ -263,6 +274,7 @@ impl Centre for NodeCentre {
             offered: counts.offered,
             answered: counts.answered,
             answered_within: counts.answered_within,
+            undecided: counts.undecided,
             abandoned: counts.abandoned,
             handled: counts.handled,
             handle_s: counts.handle_time.0 as f64 / 1_000.0,
@@ -318,7 +330,14 @@ impl Centre for NodeCentre {
 
 #[cfg(test)]
 mod tests {
-    use super::zone_in;
+    use super::*;
+
+    #[test]
+    fn namesakes_get_their_seats() {
+        let roster = (1..).map(SeatId).zip(["Ann", "Lin", "ann"].map(|name| Person { name: name.into(), ..Person::default() }));
+        let names: Vec<_> = told_apart(roster.collect()).into_iter().map(|person| person.name).collect();
+        assert_eq!(names, ["Ann (#1)", "Lin", "ann (#3)"]);
+    }
 
     #[test]
     fn the_zone_is_that_of_the_default_queue() {

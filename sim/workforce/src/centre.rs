@@ -26,7 +26,7 @@ impl std::fmt::Display for PersonId {
 pub struct Person {
     /// Their id.
     pub id: PersonId,
-    /// Their name, which a colleague may have too.
+    /// Their name. A node adds the seat if a colleague has the same.
     pub name: String,
     /// Their level in each skill, 1 to 10.
     pub skills: BTreeMap<String, u8>,
@@ -77,6 +77,8 @@ pub struct Volume {
     pub answered: u64,
     /// Of those, the ones accepted within the queue's acceptable wait.
     pub answered_within: u64,
+    /// Offered contacts that still wait, and can still be accepted within the acceptable wait.
+    pub undecided: u64,
     /// Offered contacts whose customer left while waiting.
     pub abandoned: u64,
     /// Offered contacts whose agent has finished.

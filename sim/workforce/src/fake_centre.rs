@@ -106,6 +106,7 @@ impl Centre for FakeCentre {
             sum.offered += row.offered;
             sum.answered += row.answered;
             sum.answered_within += row.answered_within;
+            sum.undecided += row.undecided;
             sum.abandoned += row.abandoned;
             sum.handled += row.handled;
             sum.handle_s += row.handle_s;

@@ -106,7 +106,7 @@ fn any_node_serves_a_schedule_and_the_next_leader_has_it() {
     let publish = |address: &str| {
         let request = Request::new(address, "POST", &format!("{week}/publish")).bearer(admin.trim()).close().timeout(PATIENCE);
         let request = request.header("content-type", "application/json").header("idempotency-key", "once");
-        request.body(&publishing.to_string()).send(address).expect("an answer")
+        request.body(publishing.to_string()).send(address).expect("an answer")
     };
     let first = publish(&cluster.node(other).address()).body;
     assert!(first.len() > 16 << 10, "the API's own table would remember it: {first}");
