@@ -12,7 +12,7 @@ export interface Section {
   isAllowed(): boolean;
 }
 
-const PLANNING_ROLES = ["planner", "supervisor", "admin"];
+const PLANNING_ROLES = ["operator", "planner", "supervisor", "admin"];
 
 const SECTIONS: Section[] = [
   { name: "inbox", icon: Inbox, isAllowed: () => hasInbox.value || (!!staffGrant.value?.me.login && may("write_roster")) },

@@ -13,7 +13,7 @@ export type Query = Record<string, string | number | boolean | null | undefined>
 /** The page is that of `tidegate planner`, which has one tenant and no accounts. */
 export const isLocal = document.getElementById("page")?.dataset.page === "planner";
 
-const ROLES = { planner: ["planner", "admin"], supervisor: ["planner", "admin", "supervisor"] };
+const ROLES = { planner: ["planner", "admin"], supervisor: ["planner", "admin", "supervisor", "operator"] };
 
 export function can(who: Who): boolean {
   if (who === "agent") return !isLocal && hasInbox.value && inboxElsewhere.value === undefined;

@@ -217,6 +217,8 @@ async fn run_a_week(language: &'static str) {
     user.fill("#leave-form [name=first]", &day).await;
     user.press("#request-send").await;
     user.sees("#my-requests [data-status=pending]").await;
+    user.visit("my-adherence").await;
+    user.sees("#my-adherence :is(.notice.warn, #adherence-total)").await;
 
     user.open(&node, "console", &token(&node, "supervisor").await).await;
     user.press("[data-section=workforce]").await;

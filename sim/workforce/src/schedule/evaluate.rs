@@ -51,6 +51,9 @@ pub(crate) struct DayService {
 pub(crate) struct QueueService {
     pub queue: String,
     pub service: Service,
+    /// Its service level in each interval.
+    #[serde(skip)]
+    pub levels: Vec<Option<f64>>,
 }
 
 /// The service of one interval.
@@ -65,22 +68,26 @@ pub(crate) struct IntervalService {
 pub(crate) fn evaluate(schedule: &Schedule, scope: &Scope, crew: &dyn Crew) -> Result<Evaluation> {
     let mut model = Model::new(schedule, scope)?;
     let policy = model.for_simulation()?;
-    let scored = internal::evaluate(&Planner::new(&model.scenario, &policy, crew), &model.assignments(&schedule.worked()));
+    let planner = Planner::new(&model.scenario, &policy, crew);
+    let scored = internal::evaluate_by_demand(&planner, &model.assignments(&schedule.worked()));
     if crew.stopped() {
         return Err(Error::cancelled());
     }
-    let scored =
+    let (scored, part) =
         scored.map_err(|error| Error::refused(text!("The schedule cannot be simulated: {error}", "无法仿真此班表：{error}")))?;
     let (report, zone) = (&scored.report, schedule.time_zone());
     let start_ms = |interval: &IntervalReport| model.origin_ms + (interval.from_s * 1e3).round() as i64;
     let day = |interval: &IntervalReport| Day::of(start_ms(interval), &zone);
     let days = report.intervals.chunk_by(|a, b| day(a) == day(b)).map(|of| DayService { day: day(&of[0]), service: sum(of) });
-    let queues = schedule.demand.queues.iter().zip(&report.demands);
+    let queues = schedule.demand.queues.iter().zip(&report.demands).zip(part.by_demand()).map(|((queue, report), sums)| {
+        let levels = sums.intervals.iter().map(|sums| sums.served_within.ratio(1.0).mean).collect();
+        QueueService { queue: queue.name.clone(), service: of_demand(report), levels }
+    });
     let intervals = report.intervals.chunks(1).map(|one| IntervalService { start_ms: start_ms(&one[0]), service: sum(one) });
     Ok(Evaluation {
         total: Service { occupancy: sum(&report.intervals).occupancy, ..of_demand(&report.all) },
         days: days.collect(),
-        queues: queues.map(|(queue, report)| QueueService { queue: queue.name.clone(), service: of_demand(report) }).collect(),
+        queues: queues.collect(),
         intervals: intervals.collect(),
         interval_s: schedule.demand.interval_s,
         target: schedule.targets.service_level,
