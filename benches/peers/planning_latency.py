@@ -3,8 +3,8 @@
 
 Usage: planning_latency.py BINARY [SECONDS]
 
-It starts a node of its own on loopback, with 200 agents. One agent pauses and resumes 200 times a second; each command is answered once
-it is in the log. Idle phases alternate with phases in which the node solves a week for all 200.
+It starts a node of its own on loopback, with 200 agents. One agent pauses and resumes 200 times a second; each command is
+answered once it is in the log. Idle phases alternate with phases in which the node solves a week for all 200.
 """
 
 import datetime
