@@ -19,8 +19,9 @@ from collections import Counter, defaultdict
 from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
+from typing import Any
 
-from ortools.sat.python import cp_model
+from ortools.sat.python import cp_model  # type: ignore[import-not-found, unused-ignore]
 
 DAY = 96
 """Quarter hours, the unit of all times here."""
@@ -124,7 +125,7 @@ def people(instance: Instance) -> dict[str, Team]:
     return {f"agent-{number + 1}": team for number, team in enumerate(teams)}
 
 
-def ours(tidegate: str, instance: Instance, folder: Path) -> tuple[dict, float]:
+def ours(tidegate: str, instance: Instance, folder: Path) -> tuple[dict[str, Any], float]:
     """The plan, and the seconds that it took."""
     (folder / "week.toml").write_text(scenario(instance))
     rows = [f"{name},{team.group},{team.min_days * team.kind.paid / 4},{team.kind.name}" for name, team in people(instance).items()]
@@ -138,7 +139,7 @@ def ours(tidegate: str, instance: Instance, folder: Path) -> tuple[dict, float]:
     return json.loads(done.stdout), time.monotonic() - began
 
 
-def checked_hours(instance: Instance, roster: Path, requirements: list[dict]) -> float:
+def checked_hours(instance: Instance, roster: Path, requirements: list[dict[str, Any]]) -> float:
     """The roster's paid hours, if it keeps the rules and covers the requirement."""
     work: dict[str, dict[int, set[int]]] = defaultdict(lambda: defaultdict(set))
     for row in csv.DictReader(roster.read_text().splitlines()):
@@ -162,10 +163,10 @@ def checked_hours(instance: Instance, roster: Path, requirements: list[dict]) ->
     return there.total() / 4
 
 
-def peer(instance: Instance, requirements: list[dict], seconds: float) -> tuple[float, float]:
+def peer(instance: Instance, requirements: list[dict[str, Any]], seconds: float) -> tuple[float, float]:
     """CP-SAT's paid hours and its lower bound."""
     model, there, paid = cp_model.CpModel(), defaultdict(list), []
-    begun: dict[tuple[str, Kind, int], list] = defaultdict(list)
+    begun: dict[tuple[str, Kind, int], list[Any]] = defaultdict(list)
     for team in instance.teams:
         tours = {(start, days): model.new_int_var(0, team.people, "") for start in starts(team.kind) for days in weeks(team)}
         model.add_linear_constraint(sum(tours.values()), team.people if team.min_days else 0, team.people)
