@@ -73,7 +73,8 @@ pub(crate) fn breaches(schedule: &Schedule) -> Result<Vec<Breach>> {
         };
         Some(Breach::new(schedule, person, (!rule.is_weekly()).then_some(at_ms), rule.slug(), words))
     });
-    let mut found: Vec<Breach> = found.collect();
+    let is_present = |breach: &Breach| schedule.member(&breach.person).is_none_or(|member| !member.is_gone);
+    let mut found: Vec<Breach> = found.filter(is_present).collect();
     for member in schedule.people.iter().filter(|member| member.is_gone) {
         let left = schedule.shifts.iter().filter(|shift| shift.person == member.id && shift.end_ms > schedule.now_ms);
         let words =

@@ -343,12 +343,12 @@ fn availability(terms: &Terms) -> Vec<Availability> {
 }
 
 fn pattern(terms: &Terms, week: Day, everybody: &Pattern) -> Pattern {
-    let turns = terms.rotation.iter().flat_map(|rotation| &rotation.shift_types);
+    let rotation = terms.rotation.as_ref().filter(|rotation| rotation.from < week.plus(WEEK_DAYS));
+    let turns = rotation.into_iter().flat_map(|rotation| &rotation.shift_types);
     Pattern {
         rotation: turns.map(|name| Turn { shifts: vec![name.clone()], weekdays: [true; 7] }).collect(),
         // Turns change on the weekday on which this schedule starts.
-        rotation_start: (terms.rotation.as_ref())
-            .map(|rotation| number(rotation.from.plus(-week.days_until(rotation.from).rem_euclid(WEEK_DAYS)))),
+        rotation_start: rotation.map(|rotation| number(rotation.from.plus(-week.days_until(rotation.from).rem_euclid(WEEK_DAYS)))),
         preferred_days_off: flags(&terms.preferred_days_off),
         preferred_shifts: terms.preferred_shift_types.clone(),
         ..everybody.clone()

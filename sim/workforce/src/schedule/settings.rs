@@ -301,7 +301,13 @@ impl Terms {
         }
         let most = self.max_hours.unwrap_or(168.0);
         within(format!("{at}/max_hours"), most, 0.0..=168.0)?;
-        within(format!("{at}/min_hours"), self.min_hours.unwrap_or(0.0), 0.0..=most)?;
+        let least = self.min_hours.unwrap_or(0.0);
+        within(format!("{at}/min_hours"), least, 0.0..=168.0)?;
+        if least > most {
+            let text =
+                text!("The least hours cannot be above the most hours, {most}.", "最少工时不能高于最多工时（{most} 小时）。");
+            return Err(Error::invalid(format!("{at}/min_hours"), text));
+        }
         count(format!("{at}/availability"), self.availability.len(), 0..=LIST_MAX)?;
         for (i, window) in self.availability.iter().enumerate() {
             weekdays(format!("{at}/availability/{i}/weekdays"), &window.weekdays, 1)?;

@@ -297,6 +297,33 @@ fn a_past_week_says_which_policy_its_figures_use() {
 }
 
 #[test]
+fn a_removed_agent_keeps_the_hours_that_are_past_and_breaks_no_other_rule() {
+    let (cx, centre) = node(2);
+    let week = sample(&cx, "UTC", WEEK, &[("p2", 0, "09:00", 8), ("p2", 1, "10:00", 8)]);
+    assert_eq!(rules(&read(&cx, WEEK)), ["same_start"]);
+    centre.lock().people.pop();
+    let view = read(&Context { now_ms: week.start_ms() + 12 * HOUR_MS + 1, ..cx }, WEEK);
+    assert_eq!((&view["paid_hours"], rules(&view)), (&json!(3.0), vec!["gone", "gone"]));
+}
+
+#[test]
+fn a_rotation_begins_in_the_week_of_its_date() {
+    let (cx, _) = node(1);
+    sample(&cx, "UTC", WEEK, &[("p1", 0, "09:00", 8)]);
+    for (from, broken) in [("2026-03-16", vec![]), ("2026-03-15", vec!["rotation"])] {
+        set(&cx, |settings| {
+            let first = settings["shift_types"][0].clone();
+            let mut late = first.clone();
+            late["name"] = json!("Late");
+            settings["shift_types"] = json!([first, late]);
+            settings["people"][0]["rotation"] = json!({ "shift_types": ["Late"], "from": from });
+        })
+        .unwrap();
+        assert_eq!(rules(&read(&cx, WEEK)), broken, "{from}");
+    }
+}
+
+#[test]
 fn a_week_follows_a_queue_that_is_replaced_and_says_so() {
     let (cx, centre) = node(1);
     sample(&cx, "UTC", WEEK, &[("p1", 0, "09:00", 8)]);

@@ -3,7 +3,7 @@
 use super::settings::Settings;
 use crate::centre::PersonId;
 use crate::forecast::{Demand, Targets};
-use crate::time::{Day, HOUR_MS};
+use crate::time::{Day, HOUR_MS, MINUTE_MS};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -271,10 +271,15 @@ impl Schedule {
         self.neighbours.iter().chain(&self.shifts).filter_map(|shift| self.as_worked(shift)).collect()
     }
 
-    /// A shift less leave; nothing if it is not over and its person is gone.
+    /// A shift less leave and, if its person is gone, less what is still to come.
     pub(super) fn as_worked(&self, shift: &Shift) -> Option<Shift> {
         let is_gone = self.people.iter().any(|member| member.is_gone && member.id == shift.person);
-        shift.without(&self.leave).filter(|_| !is_gone || shift.end_ms <= self.now_ms)
+        let worked = shift.without(&self.leave)?;
+        if !is_gone {
+            return Some(worked);
+        }
+        let from_ms = self.now_ms.max(worked.start_ms) / MINUTE_MS * MINUTE_MS;
+        worked.without(&[Leave { person: worked.person.clone(), from_ms, until_ms: i64::MAX, request: String::new() }])
     }
 }
 
