@@ -27,7 +27,7 @@ export function subjectText({ subject, person, zone }: AgentRequest): string {
   if ("leave" in subject) {
     const { first, last, is_whole_days, from_ms, until_ms } = subject.leave;
     const days = first === last ? dayLabel(first) : `${dayLabel(first)} – ${dayLabel(last)}`;
-    return t("subject-leave", { when: is_whole_days ? days : periodText({ start_ms: from_ms, end_ms: until_ms }, zone) });
+    return t("subject-leave", { when: is_whole_days ? days : `${periodText({ start_ms: from_ms, end_ms: until_ms }, zone)} (${zone})` });
   }
   const { colleague, gives, takes } = subject.swap;
   const names = { person: visibleName(person.name), colleague: visibleName(colleague.name), gives: periodText(gives, zone) };

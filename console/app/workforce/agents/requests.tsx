@@ -58,7 +58,7 @@ function List({ state }: { state: string }): VNode {
   const columns: Column<Entry>[] = [
     { label: t("asked-by"), cell: ({ request }) => visibleName(request.person.name) },
     { label: t("asked-for"), cell: ({ request }) => <><p>{subjectText(request)}</p><Notes request={request} /></> },
-    { label: t("asked-at"), cell: ({ request }) => dayTime(request.created_ms, request.zone) },
+    { label: t("asked-at"), cell: ({ request }) => <><p>{dayTime(request.created_ms, request.zone)}</p><p class="hint">{request.zone}</p></> },
     { label: t("status"), cell: ({ request }) => <StatusBadge status={request.status} /> },
     {
       label: t("decision"),

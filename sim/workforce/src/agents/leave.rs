@@ -1,7 +1,9 @@
 //! Requests for leave: whole days, or some hours of one day.
 
+use super::mine::{DAY_MS, zone_near};
 use super::record::{self, AgentRequest, LeaveAsked, Status, Subject};
 use super::requests::{self, Entry};
+use crate::centre::PersonId;
 use crate::context::Context;
 use crate::error::{Error, Result, text};
 use crate::operation::Request;
@@ -35,7 +37,7 @@ pub(super) struct NewLeave {
 }
 
 pub(super) fn ask(cx: &Context, _: &Request, new: NewLeave) -> Result<Entry> {
-    let zone_name = super::mine::zone_near(cx, new.first, new.zone.as_deref())?;
+    let zone_name = zone_near(cx, new.first, new.zone.as_deref())?;
     let zone = time::zone("/zone", &zone_name)?;
     let (first, last, today) = (new.first, new.last.unwrap_or(new.first), Day::of(cx.now_ms, &zone));
     if !(0..DAYS_MAX).contains(&first.days_until(last)) {
@@ -68,13 +70,22 @@ pub(super) fn ask(cx: &Context, _: &Request, new: NewLeave) -> Result<Entry> {
     let person = cx.person()?;
     let mut others = requests::of_caller(cx)?;
     others.retain(|other| other.person.id == *person && (other.status.is_open() || other.status == Status::Approved));
-    let overlaps = |other: &AgentRequest| matches!(&other.subject, Subject::Leave(leave) if leave.from_ms < until_ms && from_ms < leave.until_ms);
-    if others.iter().any(overlaps) {
-        let text = text!("You have already asked for leave in this period.", "您已申请过这段时间的休假。");
-        return Err(Error::refused(text).at("/first"));
+    let asked = LeaveAsked { first, last, is_whole_days, from_ms, until_ms };
+    let (start_ms, end_ms) = time_off(cx, person, &asked)?;
+    for other in &others {
+        let Subject::Leave(other) = &other.subject else { continue };
+        // A night shift moves the ends of whole days by less than a day.
+        if other.from_ms >= end_ms || other.until_ms + DAY_MS <= start_ms {
+            continue;
+        }
+        let (other_start_ms, other_end_ms) = time_off(cx, person, other)?;
+        if other_start_ms < end_ms && start_ms < other_end_ms {
+            let text = text!("You have already asked for leave in this period.", "您已申请过这段时间的休假。");
+            return Err(Error::refused(text).at("/first"));
+        }
     }
     let open = others.iter().filter(|other| other.status.is_open()).count();
-    let subject = Subject::Leave(LeaveAsked { first, last, is_whole_days, from_ms, until_ms });
+    let subject = Subject::Leave(asked);
     Ok(requests::agent_entry(cx, record::create(cx, subject, zone_name, &new.note, open)?))
 }
 
@@ -84,12 +95,18 @@ fn minute(field: &str, clock: Option<&str>) -> Result<i32> {
     Ok(i32::from(time.hour()) * 60 + i32::from(time.minute()))
 }
 
-/// The time that approving a request takes off. A night shift belongs to the day on which it starts.
+/// The leave that approving a request grants.
 pub(super) fn granted(cx: &Context, request: &AgentRequest, asked: &LeaveAsked) -> Result<Leave> {
+    let (from_ms, until_ms) = time_off(cx, &request.person.id, asked)?;
+    Ok(Leave { person: request.person.id.clone(), from_ms, until_ms, request: request.id.to_string() })
+}
+
+/// The time that a request takes off. A night shift belongs to the day on which it starts.
+fn time_off(cx: &Context, person: &PersonId, asked: &LeaveAsked) -> Result<(i64, i64)> {
     let (mut from_ms, mut until_ms) = (asked.from_ms, asked.until_ms);
     if asked.is_whole_days {
         let weeks = schedule::published_shifts(cx, asked.from_ms, asked.until_ms)?;
-        for shift in weeks.iter().flat_map(|week| &week.shifts).filter(|shift| shift.person == request.person.id) {
+        for shift in weeks.iter().flat_map(|week| &week.shifts).filter(|shift| shift.person == *person) {
             if shift.start_ms < asked.from_ms {
                 from_ms = from_ms.max(shift.end_ms);
             } else {
@@ -97,5 +114,5 @@ pub(super) fn granted(cx: &Context, request: &AgentRequest, asked: &LeaveAsked) 
             }
         }
     }
-    Ok(Leave { person: request.person.id.clone(), from_ms, until_ms, request: request.id.to_string() })
+    Ok((from_ms, until_ms))
 }

@@ -126,7 +126,8 @@ pub(super) fn shifts_of<'a>(weeks: &'a [PublishedWeek], person: &PersonId) -> Ve
 /// The time zone of the published week nearest to a day; else the policy's, the caller's or UTC.
 pub(super) fn zone_near(cx: &Context, day: Day, fallback: Option<&str>) -> Result<String> {
     let noon_ms = day.start_ms(&TimeZone::UTC) + DAY_MS / 2;
-    for (from_ms, until_ms) in [(noon_ms, noon_ms + 1), (cx.now_ms - 14 * DAY_MS, cx.now_ms + NOTICE_DAYS * DAY_MS)] {
+    let around = (noon_ms - 14 * DAY_MS, noon_ms + 14 * DAY_MS);
+    for (from_ms, until_ms) in [(noon_ms, noon_ms + 1), around, (cx.now_ms - 14 * DAY_MS, cx.now_ms + NOTICE_DAYS * DAY_MS)] {
         let weeks = schedule::published_shifts(cx, from_ms, until_ms)?;
         if let Some(week) = weeks.into_iter().min_by_key(|week| week.week.plus(3).days_until(day).abs()) {
             return Ok(week.zone);

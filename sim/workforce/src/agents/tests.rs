@@ -101,6 +101,17 @@ fn a_day_off_takes_the_night_that_starts_on_it_across_a_clock_change() {
 }
 
 #[test]
+fn hours_of_a_night_are_in_its_weeks_zone_and_no_part_of_the_next_day() {
+    let (cx, _) = team_in("America/New_York", "2026-06-01", &[("p1", 6, "22:00", 8)]);
+    let first = agent(&cx, "p1");
+    ask(&first, "leave", json!({ "first": "2026-06-08" }));
+    let hours = json!({ "first": "2026-06-08", "from": "02:00", "until": "06:00" });
+    assert_eq!(call(&first, "POST", "me/leave", hours).unwrap()["request"]["zone"], "America/New_York");
+    let later = json!({ "first": "2026-06-08", "from": "09:00", "until": "10:00" });
+    assert_eq!(call(&first, "POST", "me/leave", later).unwrap_err().kind, ErrorKind::Refused);
+}
+
+#[test]
 fn wrong_leave_is_refused_at_its_field() {
     let first = agent(&team().0, "p1");
     ask(&first, "leave", json!({ "first": "2026-03-04", "from": "14:00", "until": "16:00" }));
