@@ -434,7 +434,7 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
         ("viewer", "live reports settings", ""),
         ("planner", "live peak reports workforce settings", ""),
         ("supervisor", "live peak reports workforce conversations customers settings", "watch act"),
-        ("operator", "live peak reports conversations customers settings", "watch act switch"),
+        ("operator", "live peak reports workforce conversations customers settings", "watch act switch"),
         ("agent", "inbox workforce", ""),
     ];
     for (role, allowed, expected) in roles {
