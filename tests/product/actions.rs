@@ -3,7 +3,7 @@
 use super::failure::Checked;
 use super::tenant::Tenant;
 use super::world::World;
-use super::{agents, calls, customers, lifecycle, managers, resources, tasks, workplace};
+use super::{agents, calls, customers, lifecycle, managers, resources, tasks, workforce, workplace};
 use Run::{Agent, Customer, Global, Timed};
 
 /// An action's function. It gets a free `choice`, which it reduces to one of the things that are there.
@@ -61,11 +61,13 @@ pub(crate) static ACTIONS: &[Action] = &[
     action("take", 4, Agent(agents::take)),
     action("reopen", 4, Agent(agents::reopen)),
     action("pick", 4, Agent(agents::pick)),
-    action("transfer", 7, Agent(agents::transfer)),
+    action("transfer", 5, Agent(agents::transfer)),
+    action("request_leave", 2, Agent(workforce::request_leave)),
     action("consult", 2, Agent(agents::consult)),
     action("pause", 2, Agent(agents::pause)),
     action("away", 3, Agent(agents::away)),
-    action("sign_out", 6, Agent(agents::sign_out)),
+    action("sign_out", 4, Agent(agents::sign_out)),
+    action("decide_leave", 2, Agent(workforce::decide_leave)),
     action("finish", 3, Agent(agents::finish)),
     action("assign", 4, Agent(managers::assign)),
     action("cancel", 1, Customer(managers::cancel)),

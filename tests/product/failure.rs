@@ -23,6 +23,8 @@ pub(crate) enum Check {
     Suspension,
     /// A task keeps its times, its attributes and its agent.
     Tasks,
+    /// Requests for leave and calendars are as their agents and approvers left them.
+    Workforce,
     /// Nothing grows with time, and nothing expires while it is in use.
     Lifetime,
     /// The server starts, stops and answers.

@@ -25,6 +25,7 @@ pub(crate) enum Fault {
     MentionIsDropped,
     AnybodyMerges,
     IndexStaysBehind,
+    ApprovalRejects,
 }
 
 impl Fault {
@@ -34,6 +35,7 @@ impl Fault {
             Self::NoteIsSent | Self::MentionIsDropped => Check::Delivery,
             Self::AnybodyMerges => Check::Directory,
             Self::IndexStaysBehind => Check::Search,
+            Self::ApprovalRejects => Check::Workforce,
             Self::SnoozeCloses => Check::Visibility,
             Self::SpamIsAnOrdinaryEnd => Check::Reports,
             Self::ErasureIsDropped | Self::DeletionIsDropped => Check::Removal,
@@ -85,6 +87,7 @@ impl Proxy {
             Fault::MentionIsDropped if method == "PUT" && path.ends_with("/mentions") => return Some(200),
             Fault::AnybodyMerges if path.ends_with("/customer/merge") => return Some(200),
             Fault::IndexStaysBehind if path.contains("/history?q=") => return Some(200),
+            Fault::ApprovalRejects if body["action"] == "approve" => body["action"] = json!("reject"),
             _ => {}
         }
         None

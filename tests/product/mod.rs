@@ -31,6 +31,7 @@ mod switchboard;
 mod tasks;
 mod tenant;
 mod wait;
+mod workforce;
 mod workplace;
 mod world;
 
@@ -91,7 +92,7 @@ fn random_weeks() {
 fn every_action_has_an_effect() {
     let script = parse(
         "write 2 1; write 2 2; mail_transcript 2; mention 2 1 0; mention 2 1 1; reply 2 1 0; reply 2 1 1; mail_transcript 2
-         merge_served 2 1 0; merge_served 2 1 1; replace_agent 2 3; invite 2; erase 2 1; mail_transcript 2
+         merge_served 2 1 0; merge_served 2 1 1; replace_agent 2 3; invite 2; erase 2 1; mail_transcript 2; request_leave; decide_leave
          write 1 0; pick; reply; note; consult; snooze; take; end; reopen; sign_out; assign 1 2; away 1 2; pause 1 2; finish 1 2
          write 1 2; decline 1 2; sign_out 1 2; accept; reply_in_vain; forward; supplier_writes; reply_with_copies; transfer 1 1 3
          start_thread; restart 1 0 5; write 1 1; leave; finish; write 1 3; close; write 1 4; cancel; replace_agent
@@ -147,6 +148,15 @@ fn mentions_merges_and_mail_work_in_a_new_tenant_and_after_restarts() {
 }
 
 #[test]
+fn leave_survives_a_restart_and_stays_with_its_agent() {
+    let script =
+        "request_leave; request_leave; decide_leave; request_leave 1 1 1; request_leave 2; request_leave 1 2; restart; audit
+        replace_agent; audit; request_leave; decide_leave; decide_leave; request_leave; decide_leave 1 1 2; decide_leave
+        wait 1 0 5000; audit; delete_tenant; audit";
+    assert_passes("the leave", &parse(script));
+}
+
+#[test]
 fn what_ends_in_a_peak_is_found_later_unless_it_is_erased_or_has_expired() {
     let script = "write 1 0; end_in_peak; wait 1 0 1500; write 1 3; end_in_peak; shorten_retention; write 1 9; write 1 2; reply
         end_in_peak; end_in_peak; erase 1 9; write 1 10; end_in_peak; restart; audit";
@@ -168,6 +178,7 @@ fn faults_in_resources_tenants_tasks_and_desks_are_found() {
         (Fault::MergeReplaces, "schedule_task; merge_attributes"),
         (Fault::MentionIsDropped, "write 1 0; mention"),
         (Fault::IndexStaysBehind, "write 1 0; audit"),
+        (Fault::ApprovalRejects, "request_leave; decide_leave"),
         (Fault::AnybodyMerges, "write 1 2; write 1 7; merge_served"),
     ] {
         let failure = run(&parse(script), Some(fault)).err().map(|(_, failure)| failure);

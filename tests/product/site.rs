@@ -244,7 +244,7 @@ impl Site {
         "zq".chars().chain((0..6).rev().map(letter)).collect()
     }
 
-    /// A body that is a string is an e-mail.
+    /// A body that is a string is an e-mail, and a response that is a string is a calendar.
     pub(crate) fn request(&self, token: &str, method: &str, path: &str, mut body: Value) -> Checked<(u16, Value)> {
         if let Some(status) = self.proxy.borrow_mut().intercept(method, path, token, &mut body, self.now_ms()) {
             return Ok((status, Value::Null));
@@ -267,6 +267,9 @@ impl Site {
             eprintln!("{} ms: {method} {path} {body}: {} {}", self.now_ms() - START_MS, response.status, response.body);
         }
         secrets::are_not_in(path, &format!("{}{}", response.head, response.body))?;
+        if response.head.contains("text/calendar") {
+            return Ok((response.status, response.body.into()));
+        }
         Ok((response.status, serde_json::from_str(&response.body).unwrap_or_default()))
     }
 

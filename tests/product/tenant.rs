@@ -5,6 +5,7 @@ use super::ledger::{Contact, Ledger, name_of};
 use super::setup::Setup;
 use super::site::{ADMIN, SEATS, Site, list, text};
 use super::sockets::{Owner, Socket};
+use super::workforce::Leave;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -12,6 +13,7 @@ use std::rc::Rc;
 /// The statuses by which the server says that a command does not fit the moment.
 pub(crate) const REFUSALS: [u16; 4] = [403, 404, 409, 422];
 
+#[derive(Default)]
 pub(crate) struct Agent {
     pub name: String,
     pub token: String,
@@ -19,6 +21,9 @@ pub(crate) struct Agent {
     pub mentions: BTreeSet<String>,
     /// The conversations that this person has had.
     pub conversations: BTreeSet<String>,
+    pub leave: Vec<Leave>,
+    /// The path of their calendar subscription.
+    pub calendar: Option<String>,
 }
 
 /// A contact that an agent has.
@@ -38,6 +43,8 @@ pub(crate) struct Tenant {
     pub agents: BTreeMap<u32, Agent>,
     /// The seats and tokens of removed agents.
     pub removed: Vec<(u32, String)>,
+    /// The calendar addresses that were replaced, and those of removed agents.
+    pub old_calendars: Vec<String>,
     pub sockets: BTreeMap<Owner, Socket>,
 }
 
@@ -62,8 +69,9 @@ fn task_is_as_it_was_made(task: &Contact, row: &Value, now_ms: u64) -> Checked {
 
 impl Tenant {
     pub(crate) fn new(id: u32, label: u32, site: Rc<Site>) -> Checked<Self> {
-        let (ledger, agents, removed, sockets) = Default::default();
-        let mut tenant = Self { id, site, ledger, setup: Setup::new(id, label), is_suspended: false, agents, removed, sockets };
+        let (ledger, agents, removed, old_calendars, sockets) = Default::default();
+        let mut tenant =
+            Self { id, site, ledger, setup: Setup::new(id, label), is_suspended: false, agents, removed, old_calendars, sockets };
         (1..=SEATS).try_for_each(|seat| tenant.hire(seat))?;
         Ok(tenant)
     }
@@ -106,7 +114,8 @@ impl Tenant {
         let name = format!("Agent {seat}.{}", self.removed.len());
         self.admin("PUT", &format!("agents/{seat}"), json!({ "name": name, "units": 3 }))?;
         let token = text(&self.admin("POST", &format!("seats/{seat}/token"), json!({ "life_s": 12 * 3_600 }))?["token"]);
-        self.agents.insert(seat, Agent { name, token, mentions: BTreeSet::new(), conversations: BTreeSet::new() });
+        let former = self.agents.insert(seat, Agent { name, token, ..Agent::default() });
+        self.old_calendars.extend(former.and_then(|agent| agent.calendar));
         Ok(())
     }
 

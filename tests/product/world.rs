@@ -8,7 +8,7 @@ use super::removal::Deleted;
 use super::setup::{FIRST_TENANTS, node_files};
 use super::site::{ADMIN, AI_QUEUE, DAY_MS, HOUR_MS, MINUTE_MS, Policy, SEATS, Site};
 use super::tenant::Tenant;
-use super::{agents, assistant, checks, reports, resources, search, secrets, tasks};
+use super::{agents, assistant, checks, reports, resources, search, secrets, tasks, workforce};
 use serde_json::{Value, json};
 use std::rc::Rc;
 
@@ -96,6 +96,7 @@ impl World {
             checks::unanswered_are_listed(tenant)?;
             checks::agents_see_only_their_own(tenant)?;
             checks::mentions_reach_only_the_named(tenant)?;
+            workforce::equals_the_ledger(tenant)?;
             reports::equal_the_ledger(tenant)?;
             search::equals_the_ledger(tenant)
         })
