@@ -28,13 +28,16 @@ pub struct WantedPlace {
 impl WantedPlace {
     /// The shards that fit; never none.
     fn candidates(&self, mut shards: Vec<ListedShard>) -> Result<Vec<ShardId>, Error> {
+        let first_region = shards.iter().find(|shard| shard.id == ShardId::FIRST).and_then(|shard| shard.region.clone());
         let mut keep = |fits: &dyn Fn(&ListedShard) -> bool, field, why| {
             shards.retain(fits);
             if shards.is_empty() { Err(Error::BadPlace(field, why)) } else { Ok(()) }
         };
         keep(&|shard| self.shard.is_none_or(|id| id == shard.id), "/shard", "the cluster has no such shard")?;
         let why = if self.shard.is_some() { "this shard is not in that region" } else { "no shard is in this region" };
-        keep(&|shard| self.region.is_none() || self.region == shard.region, "/region", why)?;
+        // Load alone sends no tenant abroad, where a database of the region's own would keep it for good.
+        let is_at_home = |shard: &ListedShard| self.shard.is_some() || shard.region.is_none() || shard.region == first_region;
+        keep(&|shard| if self.region.is_some() { self.region == shard.region } else { is_at_home(shard) }, "/region", why)?;
         keep(&|shard| self.cell.is_none_or(|cell| cell <= shard.cells), "/cell", "there is no such cell")?;
         Ok(shards.iter().map(|shard| shard.id).collect())
     }
@@ -196,16 +199,17 @@ mod tests {
                 nodes: Vec::new(),
                 is_reachable: true,
             };
-            let shards = [(1, 1, None), (2, 1, Some("eu")), (3, 4, Some("eu"))].map(listed).into();
+            let shards = [(1, 1, None), (2, 1, Some("eu")), (3, 4, Some("eu")), (5, 4, None)].map(listed).into();
             match (WantedPlace { shard: shard.map(ShardId), cell, region: region.map(str::to_owned) }).candidates(shards) {
                 Ok(shards) => Ok(shards.iter().map(|shard| shard.0).collect::<Vec<_>>()),
                 Err(Error::BadPlace(field, _)) => Err(field),
                 Err(other) => panic!("{other}"),
             }
         };
-        assert_eq!(fitting(None, None, None), Ok(vec![1, 2, 3]));
+        assert_eq!(fitting(None, None, None), Ok(vec![1, 5]));
+        assert_eq!(fitting(Some(2), None, None), Ok(vec![2]));
         assert_eq!(fitting(None, Some("eu"), None), Ok(vec![2, 3]));
-        assert_eq!(fitting(None, None, Some(4)), Ok(vec![3]));
+        assert_eq!(fitting(None, None, Some(4)), Ok(vec![5]));
         assert_eq!(fitting(Some(4), None, None), Err("/shard"));
         assert_eq!(fitting(Some(1), Some("eu"), None), Err("/region"));
         assert_eq!(fitting(Some(2), Some("eu"), Some(2)), Err("/cell"));

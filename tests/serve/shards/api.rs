@@ -174,6 +174,9 @@ mod nightly {
         assert_eq!(json!([created["shard"], created["region"]]), json!([2, "eu"]));
         stand.ask("e1", "PUT", "/v1/tenants/7", &json!({ "region": "us" })).problem(422, "bad-field");
         stand.ok("e1", "PUT", "/v1/tenants/8", &json!({ "size": "small", "region": "us" }));
+        for path in ["/v1/tenants/10", "/v1/tenants/11"] {
+            assert_eq!(stand.ok("e1", "PUT", path, &json!({ "size": "small" }))["shard"], 1, "load sends no tenant abroad");
+        }
         stand.ok("e1", "PUT", "/v1/tenants/8/users/ada", &json!({ "role": "admin" }));
         let users = |stand: &Stand| columns(&stand.get("s2a", "/v1/users")["users"], &["login"]);
         assert_eq!(users(&stand), json!([["ada"]]));
