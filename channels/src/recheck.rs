@@ -18,6 +18,12 @@ impl Recheck {
         self.0.as_ref().map_or(Timestamp::NEVER, |(_, due)| *due)
     }
 
+    pub(crate) fn make_due(&mut self) {
+        if let Some((_, due)) = &mut self.0 {
+            *due = Timestamp(0);
+        }
+    }
+
     /// Checks the token if that is due. A refusal is returned once.
     pub(crate) fn refusal<T>(
         &mut self,

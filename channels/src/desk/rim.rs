@@ -257,6 +257,7 @@ async fn run<P: Pipe>(desk: &Arc<DeskService>, pipe: &mut P, hold: &mut Option<H
                     machine.on_notice(notice);
                 }
                 if mail.check_access {
+                    recheck.make_due();
                     // The router may have dropped notices.
                     add_away(shared, hold.as_ref(), machine).await;
                 }

@@ -25,7 +25,15 @@ pub struct LiveInbox {
     pub(crate) has_sign_in: bool,
     /// Whether a line of another shard offers click-to-call here. This node's own lines are asked directly.
     pub(crate) offers_calls: bool,
-    is_replaced: watch::Sender<bool>,
+    status: watch::Sender<Status>,
+}
+
+/// What an inbox's connections watch.
+#[derive(Default)]
+struct Status {
+    is_replaced: bool,
+    /// How often its tenant's shard was restored.
+    restores: u32,
 }
 
 impl LiveInbox {
@@ -40,7 +48,7 @@ impl LiveInbox {
             brand: Brand::default(),
             has_sign_in,
             offers_calls: false,
-            is_replaced: watch::Sender::new(false),
+            status: watch::Sender::new(Status::default()),
         }
     }
 
@@ -50,12 +58,10 @@ impl LiveInbox {
         Self { brand, ..self }
     }
 
-    /// Resolves when the inbox has other settings, or was deleted.
-    pub(crate) fn replaced(&self) -> impl Future<Output = ()> + Send + use<> {
-        let mut is_replaced = self.is_replaced.subscribe();
-        async move {
-            let _ = is_replaced.wait_for(|is_replaced| *is_replaced).await;
-        }
+    /// Resolves when the inbox has other settings, was deleted or was restored, and says whether it was restored.
+    pub(crate) fn replaced(&self) -> impl Future<Output = bool> + Send + use<> {
+        let (mut status, restores) = (self.status.subscribe(), self.status.borrow().restores);
+        async move { status.wait_for(|now| now.is_replaced || now.restores != restores).await.is_ok_and(|now| now.restores != restores) }
     }
 }
 
@@ -145,7 +151,15 @@ impl Inboxes {
             old
         };
         for live in &old.inboxes {
-            live.is_replaced.send_replace(true);
+            live.status.send_modify(|status| status.is_replaced = true);
+        }
+    }
+
+    /// Has a tenant's customers connect again, because the numbers of their items may have gone back.
+    pub fn note_restore(&self, tenant: TenantId) {
+        let inboxes = self.0.read().tenants.get(&tenant).map(|own| own.inboxes.clone()).unwrap_or_default();
+        for live in inboxes {
+            live.status.send_modify(|status| status.restores += 1);
         }
     }
 

@@ -10,7 +10,7 @@ use crate::shared::Shared;
 use crate::socket::{Cut, Ending, Heard, Out, Pipe, ROUNDS_MAX, close_code, maybe};
 use crate::wakeup::{Alarm, Signal, gated};
 use crate::web::frame::Submission;
-use crate::web::machine::{Act, Machine};
+use crate::web::machine::{Act, Machine, close};
 use crate::web::service::{WebService, accept};
 use crate::web::sign_in::superseded;
 use futures_util::FutureExt;
@@ -115,16 +115,16 @@ fn checked_page(
     })
 }
 
-/// Applies the inbox's present settings to a connection. The future gives the grant back when they change.
+/// Applies the inbox's present settings to a connection. The future gives the grant back when they change, and none after a restore.
 fn follow_inbox(
     shared: &Shared,
     machine: &mut Machine,
     grant: CustomerGrant,
     origin: Option<&str>,
-) -> Option<BoxFuture<CustomerGrant>> {
+) -> Option<BoxFuture<Option<CustomerGrant>>> {
     let (inbox, may_write) = shared.check_grant(&grant, origin).map_err(|problem| machine.on_denied(&problem)).ok()?;
     machine.set_may_write(may_write);
-    Some(Box::pin(gated(Box::pin(inbox.replaced())).map(move |()| grant)))
+    Some(Box::pin(gated(Box::pin(inbox.replaced())).map(move |is_restored| (!is_restored).then_some(grant))))
 }
 
 /// Serves a connection to its end.
@@ -248,7 +248,10 @@ async fn run<P: Pipe>(
         let wants_input = machine.wants_input();
         tokio::select! {
             biased;
-            grant = maybe(&mut inbox_changed) => inbox_changed = follow_inbox(shared, machine, grant, origin),
+            grant = maybe(&mut inbox_changed) => match grant {
+                Some(grant) => inbox_changed = follow_inbox(shared, machine, grant, origin),
+                None => machine.on_fault(close::RESTART, "restored from a backup; reconnect"),
+            },
             result = maybe(&mut submit) => {
                 let Some(result) = result else {
                     machine.on_denied(&superseded());

@@ -30,7 +30,7 @@ pub mod internal {
 
     /// What the server implements and calls in a cluster with shards.
     pub mod shards {
-        pub use crate::http::shards::{attach, resume_deletion};
+        pub use crate::http::shards::{attach, resume_deletion, vacate_seat};
         pub use tidegate_people::internal::{DirectoryError, ListedShard, Placement, Shards};
     }
 

@@ -5,11 +5,12 @@
 
 use crate::administration::{Administration, AgentKey};
 use crate::error::Error;
-use crate::users::{LOGIN_RULE, User, login_of};
+use crate::users::{LOGIN_RULE, NODE, User, login_of};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::collections::HashMap;
 use std::sync::Arc;
+use tidegate_model::port::Ingress as _;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_store::auth::Role;
 use tidegate_store::documents::Document;
@@ -37,6 +38,8 @@ fn agent_of(user: &User) -> Option<AgentKey> {
     Some(AgentKey { tenant: TenantId(user.tenant?), seat: SeatId(user.seat?), removals: user.removals })
 }
 
+/// A count of removals that no seat reaches.
+const UNSEATED: u32 = u32::MAX;
 const TAKEN: Error = Error::BadLogin("another user or agent has this login");
 
 impl Administration {
@@ -86,6 +89,34 @@ impl Administration {
             Some(agent) => Ok(!self.is_on_roster(agent).await?),
             None => Ok(false),
         }
+    }
+
+    /// Call it before a new agent gets a seat. A restored shard receives users whose agents it has lost, and they must not become
+    /// the new one, unless that has their `login`. O(users).
+    pub async fn vacate_seat(&self, tenant: TenantId, seat: SeatId, login: Option<&str>) -> Result<(), Error> {
+        if self.other_shards().is_empty() {
+            return Ok(());
+        }
+        for user in [tenant, NODE].map(|home| self.stored_users(Some(home))).concat() {
+            let agent = user.agents().into_iter().find(|own| (own.tenant, own.seat) == (tenant, seat) && own.removals != UNSEATED);
+            let Some(agent) = agent else { continue };
+            // A user is written after their agent, so the roster is read after the user.
+            self.cells.catch_up(tenant).await?;
+            let (access, exists) = self.seat_access(tenant, seat).await?;
+            let is_back = agent.removals == access.removals && login.is_some_and(|login| login.eq_ignore_ascii_case(&user.login));
+            if exists || is_back || agent.removals < access.removals {
+                continue;
+            }
+            let unseat = move |mut user: User| {
+                if agent_of(&user) == Some(agent) {
+                    user.removals = UNSEATED;
+                }
+                user.seats.retain(|own| *own != (tenant.0, seat.0, agent.removals));
+                user
+            };
+            self.write_user(&user.login, user.tenant, move |now| Ok(now.map(unseat))).await?;
+        }
+        Ok(())
     }
 
     /// Checks that an agent can have this login, or none. Whoever writes the roster may touch only users with the role `agent`.

@@ -72,6 +72,11 @@ impl RoutedPorts {
         }
     }
 
+    /// Has a tenant's sockets check their access now.
+    pub fn recheck(&self, tenant: TenantId) {
+        self.0.client.watchers.recheck(tenant);
+    }
+
     /// Whether a conversation is known to have an open contact. Of another shard, only watched and lately refused ones are known.
     pub fn has_contact(&self, tenant: TenantId, conversation: ConversationId) -> bool {
         let client = &self.0.client;

@@ -107,6 +107,7 @@ impl Mirror {
                         let copies = self.copies.tenants.read();
                         missing = copies.iter().filter(|(_, (from, _))| *from == shard).map(|(tenant, _)| *tenant).collect();
                     }
+                    self.set_epoch(shard, changes.epoch, &missing);
                     for (tenant, _) in &changes.tenants {
                         missing.remove(tenant);
                     }
@@ -124,6 +125,18 @@ impl Mirror {
         }
     }
 
+    /// A new epoch from a new process means a restore, so the sockets of the `earlier` process's tenants know too much. The other
+    /// shards adopt the epoch while they run, and their customers stay.
+    fn set_epoch(&self, shard: ShardId, epoch: u64, earlier: &BTreeSet<TenantId>) {
+        let before = self.copies.epochs.write().insert(shard, epoch);
+        if before != Some(epoch) {
+            for tenant in earlier {
+                self.sockets.inboxes().note_restore(*tenant);
+                self.routed.ports.recheck(*tenant);
+            }
+        }
+    }
+
     /// New customers and desks are refused. Open sockets stay, because the tenant may only be on its way to another shard.
     fn note_lost(&self, shard: ShardId, mut tenants: BTreeSet<TenantId>) {
         let _changing = self.changing.lock();
@@ -132,7 +145,6 @@ impl Mirror {
     }
 
     fn apply(&self, shard: ShardId, changes: Changes) {
-        self.copies.epochs.write().insert(shard, changes.epoch);
         for (tenant, settings) in changes.tenants {
             let _changing = self.changing.lock();
             // The shard that a tenant has left may not know it yet.

@@ -1,15 +1,16 @@
 //! [`Catalogue`]: the resources of every tenant as this node has loaded them, from the configuration file and from documents.
 //!
 //! The file comes first: it hides a stored resource of the same kind and name, and a stored resource whose claim it has is not
-//! in force. A tenant of another shard has no resources here.
+//! in force. Nor is one whose name the directory gives to another shard. A tenant of another shard has no resources here.
 
 use super::InForce;
+use super::directory::names_of;
 use super::kinds::{Config, DEFAULT, ResourceKind, Surroundings};
 use super::stored::{self, Stored, Unreadable, Vault};
 use crate::ai::AiConfig;
 use crate::channels::{Accounts, Registry};
 use crate::config::{Bounds, Checked, Quotas, file};
-use crate::shards::Directory;
+use crate::shards::{Directory, PublicName};
 use parking_lot::{Mutex, RwLock};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -281,10 +282,21 @@ impl Catalogue {
         self.declared.read().tenants.keys().copied().filter(|tenant| !self.is_local(*tenant)).collect()
     }
 
-    /// The tenants that have come to this shard or have left it since they were loaded.
+    /// A name of a stored resource that another shard's tenant has. A restore brings back resources that gave their names up.
+    fn lost_name(&self, tenant: TenantId, entry: &Entry) -> Option<PublicName> {
+        let directory = self.directory.as_ref().filter(|directory| directory.is_sharded() && entry.stored.is_some())?;
+        names_of(entry.config.as_ref()?).into_keys().find(|name| {
+            directory.rival(tenant, name).is_some_and(|rival| !directory.is_local(rival))
+                && !directory.names_of(tenant).contains(name)
+        })
+    }
+
+    /// The tenants that have come to this shard, have left it or have lost a name since they were loaded.
     pub(super) fn misplaced(&self) -> Vec<TenantId> {
         let loaded = self.loaded.lock();
-        let left = loaded.tenants.keys().filter(|tenant| !self.is_local(**tenant));
+        let has_lost_name =
+            |tenant: TenantId| loaded.tenants[&tenant].0.iter().any(|entry| self.lost_name(tenant, entry).is_some());
+        let left = loaded.tenants.keys().filter(|tenant| !self.is_local(**tenant) || has_lost_name(**tenant));
         left.chain(loaded.foreign.iter().filter(|tenant| self.is_local(**tenant))).copied().collect()
     }
 
@@ -352,6 +364,9 @@ impl Catalogue {
         for entry in entries.iter_mut().filter(|entry| entry.stored.is_some()) {
             if let Some((_, taken)) = entry.config.as_ref().and_then(|config| loaded.taken(tenant, &entry.key(), config)) {
                 (entry.config, entry.error) = (None, Some(taken));
+            }
+            if let Some(PublicName { sort, value }) = self.lost_name(tenant, entry) {
+                (entry.config, entry.error) = (None, Some(format!("the {sort} {value} belongs to another tenant")));
             }
             loaded.claims.add(tenant, entry);
         }

@@ -23,7 +23,7 @@ const FREE_WITHIN: Duration = Duration::from_secs(1);
 const OF_LISTENER: &str = "number on port";
 
 /// What a resource reserves over all shards, each with the key that sets it.
-fn names_of(config: &Config) -> BTreeMap<PublicName, String> {
+pub(super) fn names_of(config: &Config) -> BTreeMap<PublicName, String> {
     let Config::Account(account) = config else { return BTreeMap::new() };
     let public = account.claims.iter().filter(|(_, sort, _)| !sort.starts_with(OF_LISTENER));
     public.map(|(key, sort, value)| (PublicName { sort: sort.clone(), value: value.clone() }, key.clone())).collect()

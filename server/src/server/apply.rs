@@ -24,6 +24,7 @@ use tidegate_model::{SeatId, TenantId};
 use tidegate_router::audit::Actor;
 use tidegate_router::http::{AccessError, Api};
 use tidegate_router::internal::declared::{self, Item};
+use tidegate_router::internal::shards::vacate_seat;
 use tidegate_router::internal::{grow_tenant, set_tokens_max};
 use tidegate_router::node::{Cells, IfActive, NodeHandle, PolicyText, TenantConfig};
 use tokio::sync::{Mutex, watch};
@@ -525,6 +526,7 @@ impl Run<'_> {
     }
 
     async fn add(&mut self, seat: SeatId, profile: &AgentProfile, file: &AgentRecord) -> anyhow::Result<()> {
+        vacate_seat(self.api, self.tenant, seat, file.login.as_deref()).await.map_err(failure)?;
         self.node.write_roster(self.tenant, &[], &[(seat, profile.clone())]).await?;
         if file.disabled {
             let (_, access) = self.seat(seat).await?;

@@ -194,7 +194,7 @@ impl Directory {
     }
 
     /// Another tenant that has this name or one that overlaps it.
-    pub(super) fn rival(&self, tenant: TenantId, name: &PublicName) -> Option<TenantId> {
+    pub(crate) fn rival(&self, tenant: TenantId, name: &PublicName) -> Option<TenantId> {
         let (table, layout) = (self.table(), self.layout());
         let mut all = rivals_of(&table.owners, name).chain(rivals_of(&layout.names, name));
         all.find(|other| *other != tenant && !table.is_deleted(*other))

@@ -10,5 +10,6 @@ mod isolation;
 mod large;
 mod moves;
 mod remote;
+mod restore;
 pub(crate) mod stand;
 mod upgrade;

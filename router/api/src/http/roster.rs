@@ -136,6 +136,9 @@ async fn write_agent(
     }
     let (access, exists) = api.seat_access(tenant, seat).await?;
     let agent = AgentKey { tenant, seat, removals: access.removals };
+    if !exists {
+        super::shards::vacate_seat(api, tenant, seat, login.as_ref().and_then(Value::as_str)).await?;
+    }
     let login = match login {
         Some(login) => api.people().plan_login(agent, login.as_str()).await.map_err(to_problem)?,
         None => Default::default(),

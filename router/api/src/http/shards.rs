@@ -12,7 +12,7 @@ use std::sync::Arc;
 use tidegate_http::Problem;
 use tidegate_http::internal::Elsewhere;
 use tidegate_model::port::BoxFuture;
-use tidegate_model::{Millis, TenantId};
+use tidegate_model::{Millis, SeatId, TenantId};
 use tidegate_people::internal::{Error, ShardRequest, Shards};
 
 /// What this crate asks another shard itself.
@@ -122,4 +122,9 @@ fn tenants_of(api: &Api, request: &Request) -> (Option<TenantId>, Option<TenantI
         Some(grant) => (named, grant.tenant, None),
         None => (named, None, api.tenant_of_desk_token(token)),
     }
+}
+
+/// Takes an empty seat from the users whose agents a restore has lost, except from the one with the new agent's `login`.
+pub async fn vacate_seat(api: &Api, tenant: TenantId, seat: SeatId, login: Option<&str>) -> Result<(), Problem> {
+    api.people().vacate_seat(tenant, seat, login).await.map_err(to_problem)
 }
