@@ -153,6 +153,19 @@ fn vendors_queue_reports_are_read_as_they_are() {
     }
 }
 
+#[test]
+fn an_error_in_a_vendors_count_is_not_zero() {
+    let genesys = "Interval Start,Interval Complete,Offer,Avg Handle\n\
+        2027-03-01 09:00,TRUE,5,180000\n2027-03-01 09:30,TRUE,COUNT,180000\n";
+    let connect = "StartInterval,EndInterval,Contacts queued,Average handle time\n\
+        2027-03-01 09:00,2027-03-01 09:30,5,180\n2027-03-01 09:30,2027-03-01 10:00,COUNT,180\n";
+    for file in [genesys, connect] {
+        for cell in ["#DIV/0!", "NaN", "n/a"] {
+            run(&with_file(&file.replace("COUNT", cell)), "staff ./in.csv --no-simulation").ends(3, &["in.csv:3", cell]);
+        }
+    }
+}
+
 /// Each log has an answered call of 200 s after 20 s, one abandoned after 45 s, and rows that are no demand.
 #[test]
 fn vendors_call_logs_are_read_as_they_are() {

@@ -164,9 +164,12 @@ impl Parser {
         let mut averages = Vec::new();
         for &(at, column) in &self.columns.roles {
             let wrong = |problem| Complaint::new(problem, column.name, cells.found(at)).at(at);
-            if self.columns.vendor.is_some() && (cells.raw(at) == Ok("") || is_placeholder(cells.found(at))) {
+            // A count of none is blank or a dash. “NaN” or “#DIV/0!” is a count that was lost.
+            let is_count = matches!(column.role, Role::Measure(_)) && !column.role.is_duration();
+            let is_blank = || matches!(cells.raw(at), Ok("" | "-" | "--" | "—")) || !is_count && is_placeholder(cells.found(at));
+            if self.columns.vendor.is_some() && is_blank() {
                 match column.role {
-                    Role::Measure(count) if !column.role.is_duration() => row.set(count, Some(Amount::ZERO)),
+                    Role::Measure(count) if is_count => row.set(count, Some(Amount::ZERO)),
                     _ if column.required => return Err(wrong(Problem::Missing)),
                     _ => {}
                 }
