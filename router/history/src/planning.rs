@@ -59,6 +59,21 @@ pub fn complete_since(history: &History, tenant: TenantId) -> Timestamp {
     gaps.fold(history.cutoff(tenant, |retention| retention.records), Timestamp::max)
 }
 
+/// The time of the tenant's first contact or sign-in on record. Blocking.
+///
+/// # Errors
+/// The database cannot be read.
+pub fn in_use_since(history: &History, tenant: TenantId) -> Result<Option<Timestamp>, Error> {
+    history.read(|db| {
+        let firsts = [
+            db.int("SELECT MIN(entered_ms) FROM stay WHERE tenant = ?1", params![tenant.0])?,
+            db.int("SELECT MIN(since_ms) FROM agent_state WHERE tenant = ?1", params![tenant.0])?,
+            db.int("SELECT MIN(since_ms) FROM agent WHERE tenant = ?1 AND since_ms > 0", params![tenant.0])?,
+        ];
+        Ok(firsts.into_iter().flatten().min().map(Timestamp))
+    })
+}
+
 /// The demand in the intervals between ascending boundaries, by their start. `within` gives a queue's acceptable wait. Blocking.
 ///
 /// # Errors

@@ -5,7 +5,7 @@ use jiff::tz::TimeZone;
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 use tidegate_core::{Tenant, payload};
-use tidegate_history::internal::{AgentPeriod, agent_periods, complete_since, demand, recent_stays, traffic_scope};
+use tidegate_history::internal::{AgentPeriod, agent_periods, complete_since, demand, in_use_since, recent_stays, traffic_scope};
 use tidegate_history::{History, Interval, Labels, boundaries};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::name::{Level, symbol};
@@ -283,7 +283,10 @@ impl Centre for NodeCentre {
     }
 
     fn state_periods(&self, from_ms: i64, to_ms: i64) -> Result<Recorded<StatePeriod>> {
-        let range = self.recorded(timestamp(from_ms), timestamp(to_ms))?;
+        let Range { start, end } = self.recorded(timestamp(from_ms), timestamp(to_ms))?;
+        // Nobody was absent before the tenant was in use.
+        let first = in_use_since(&self.history, self.tenant).map_err(unreadable)?;
+        let range = first.unwrap_or(end).clamp(start, end)..end;
         let (from_ms, until_ms) = (range.start.0.cast_signed(), range.end.0.cast_signed());
         Ok(Recorded { rows: self.periods(Some(range))?, from_ms, until_ms })
     }

@@ -9,6 +9,17 @@ fn person(response: &Value, id: &str) -> Value {
 }
 
 #[test]
+fn shifts_before_the_tenant_was_in_use_are_unknown() {
+    let stand = Stand::without_past();
+    let yesterday = stand.day(-1);
+    stand.publish_small_week(&yesterday);
+    let report = stand.get(ADMIN, &format!("adherence?from={yesterday}"));
+    let total = &report["total"];
+    assert_eq!(json!([total["absent"], total["adherence"], report["shrinkage"]]), json!([0, null, null]));
+    assert!(total["unknown_ms"].as_i64() > Some(0), "{total}");
+}
+
+#[test]
 fn a_late_agent_appears_live_and_in_the_report() {
     let stand = Stand::new();
     let (week, day) = (stand.publish_week(), stand.day(0));
