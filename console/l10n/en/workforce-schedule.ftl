@@ -111,6 +111,7 @@ new-title = Build a schedule
 new-lead = Finds shifts that meet your targets with the fewest paid hours. You can edit the result.
 forecast = Forecast
 forecast-made = { $name }, made { $time }
+forecasting = Making the forecast
 no-forecast = There is no forecast yet
 no-forecast-lead = A schedule is built from a forecast of at least seven days.
 to-data = Start with your data
@@ -164,6 +165,7 @@ nobody-works = There are no shifts on this day.
 on-queues = On the queues
 other-activities = Training, meetings and other
 command-build = Building this week on the command line
+command-build-lead = Download the files below, then run this in their folder to build the week as it was before any edits. It runs its own simulation, so its figures can differ.
 command-simulate = Simulating this schedule on the command line
 
 ## A shift

@@ -105,6 +105,7 @@ new-title = 生成班表
 new-lead = 以最少的计薪工时排出达到目标的班次，生成后可以修改。
 forecast = 预测
 forecast-made = { $name }，生成于 { $time }
+forecasting = 正在生成预测
 no-forecast = 还没有预测
 no-forecast-lead = 生成班表需要至少七天的预测。
 to-data = 从数据开始
@@ -149,6 +150,7 @@ nobody-works = 这一天没有班次。
 on-queues = 接待
 other-activities = 培训、会议及其他
 command-build = 生成本周班表的等效命令
+command-build-lead = 下载下方文件后，在其所在目录运行此命令，可生成修改前的本周班表。该命令另行仿真，各项数字可能有出入。
 command-simulate = 模拟此班表的等效命令
 
 ## A shift

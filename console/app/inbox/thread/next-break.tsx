@@ -21,7 +21,9 @@ const DAY_MS = 86_400_000;
 function when(atMs: number, nowMs: number, timeZone: string): string {
   const dayOf = (ms: number): string => new Date(ms).toLocaleDateString("en", { timeZone });
   const day: Intl.DateTimeFormatOptions = atMs - nowMs > 6 * DAY_MS ? { month: "short", day: "numeric" } : { weekday: "short" };
-  return new Date(atMs).toLocaleString(locale(), { timeZone, hourCycle: "h23", hour: "2-digit", minute: "2-digit", ...(dayOf(atMs) !== dayOf(nowMs) && day) });
+  const at = new Date(atMs);
+  const timeZoneName = at.toLocaleString("en", { timeZone }) === at.toLocaleString("en") ? undefined : "short";
+  return at.toLocaleString(locale(), { timeZone, timeZoneName, hourCycle: "h23", hour: "2-digit", minute: "2-digit", ...(dayOf(atMs) !== dayOf(nowMs) && day) });
 }
 
 export function NextBreak(): VNode | null {

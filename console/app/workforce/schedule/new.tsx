@@ -81,13 +81,15 @@ function Form({ forecasts, weeks, settings }: { forecasts: Forecast[]; weeks: We
 }
 
 export function NewWeek({ weeks }: { weeks: Weeks }): VNode {
-  const { data, error } = useLoad(() => Promise.all([api.get<{ forecasts: Forecast[] }>("forecasts"), readSettings()]), []);
+  const { data, error, reload } = useLoad(() => Promise.all([api.get<{ forecasts: Forecast[] }>("forecasts"), readSettings()]), []);
+  const forecasting = useJob("forecast", () => reload());
   const [forecasts, settings] = [data?.[0].forecasts, data?.[1].settings];
   return (
     <Page title={t("new-title")} lead={t("new-lead")} actions={weeks.length > 0 && <a class="button" href={href("schedule")}>{t("cancel")}</a>}>
       <Failure error={error} />
       {!data && !error && <Loading />}
-      {forecasts?.length === 0 && (
+      {(forecasting.isRunning || !!forecasting.error) && <JobProgress job={forecasting} label={t("forecasting")} />}
+      {forecasts?.length === 0 && !forecasting.isRunning && (
         <Card><Empty icon={ChartSpline} title={t("no-forecast")}>{t("no-forecast-lead")}<a class="button primary" href={href("data")}>{t("to-data")}</a></Empty></Card>
       )}
       {forecasts && settings && forecasts.length > 0 && <Form forecasts={forecasts} weeks={weeks} settings={settings} />}

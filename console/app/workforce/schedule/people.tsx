@@ -30,7 +30,7 @@ function AddPeople({ add, close }: { add(names: string[]): Promise<void>; close(
   const [names, setNames] = useState<string[]>();
   return (
     <Dialog title={t("add-people")} onClose={close}>
-      <Editor title={t("add-people")} saveLabel={t("add")} save={() => add(names ?? [])} close={close}>
+      <Editor title={t("add-people")} saveLabel={t("add")} save={() => add((names ?? []).map((name) => name.replace(/\t+/g, " ")))} close={close}>
         <LinesField label={t("names")} hint={t("names-hint")} name="names" rows={8} required value={names} set={setNames} />
       </Editor>
     </Dialog>

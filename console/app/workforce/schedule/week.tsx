@@ -71,7 +71,7 @@ function Body({ view, editing, simulation, isReadOnly }: { view: View; editing: 
       <Charts view={view} simulation={simulation} day={day} />
       {view.breaches.length > 0 && <Card id="breaches" title={t("breaches")}><Breaches view={view} open={open} /></Card>}
       <Queues view={view} simulation={simulation} />
-      {!isReadOnly && <EqualCommand title={t("command-build")} command={view.command} />}
+      {!isReadOnly && <EqualCommand title={t("command-build")} label={t("command-build-lead")} command={view.command} />}
       {!isReadOnly && <EqualCommand id="evaluation-command" title={t("command-simulate")} command={simulation.result?.command} />}
       {slot && <ShiftDialog view={view} slot={slot} apply={isReadOnly ? undefined : editing.apply} close={() => open(undefined)} />}
     </>

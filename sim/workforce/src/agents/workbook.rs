@@ -85,7 +85,7 @@ impl Book<'_> {
             let wall = |at_ms: i64| local(at_ms, &self.zone).datetime();
             GridRow {
                 name: member.name.clone(),
-                group: member.skills.keys().cloned().collect::<Vec<_>>().join(", "),
+                group: self.week.skill_names(member, self.cx.centre.is_some()).join(", "),
                 shifts: own.iter().map(|shift| (wall(shift.start_ms), wall(shift.end_ms))).collect(),
                 leave: (0..7).map(|days| self.week.week.plus(days)).filter(is_on_leave).map(|day| day.0).collect(),
                 hours: paid_hours(own),

@@ -223,6 +223,12 @@ impl Schedule {
         self.week.plus(WEEK_DAYS).start_ms(&self.time_zone())
     }
 
+    /// A person's skills as people know them. In `tidegate planner` these are the names of their queues.
+    pub(crate) fn skill_names(&self, member: &Member, is_node: bool) -> Vec<String> {
+        let queues = self.demand.queues.iter().zip(&self.routes).filter(|(_, route)| member.skills.contains_key(&route.queue));
+        if is_node { member.skills.keys().cloned().collect() } else { queues.map(|(of, _)| of.name.clone()).collect() }
+    }
+
     /// Whether it was published and is over.
     pub(super) fn is_history(&self) -> bool {
         self.version > 0 && self.end_ms() <= self.now_ms

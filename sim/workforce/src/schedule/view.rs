@@ -188,8 +188,6 @@ impl Viewer<'_> {
         let (schedule, zone) = (self.schedule, &self.zone);
         let worked = || self.worked.iter().filter(|shift| shift.person == member.id);
         let terms = schedule.settings.terms(&member.id);
-        let queues =
-            schedule.demand.queues.iter().zip(&schedule.routes).filter(|(_, route)| member.skills.contains_key(&route.queue));
         let leave = schedule.leave.iter().filter(|leave| leave.person == member.id).map(|leave| {
             let touches = |day: &Day| leave.from_ms < day.plus(1).start_ms(zone) && day.start_ms(zone) < leave.until_ms;
             LeaveView { from_ms: leave.from_ms, until_ms: leave.until_ms, days: schedule.days().filter(touches).collect() }
@@ -200,7 +198,7 @@ impl Viewer<'_> {
         PersonView {
             id: member.id.clone(),
             name: member.name.clone(),
-            skills: if is_node { member.skills.keys().cloned().collect() } else { queues.map(|(of, _)| of.name.clone()).collect() },
+            skills: schedule.skill_names(member, is_node),
             is_gone: member.is_gone,
             paid_hours: paid_hours(worked()),
             min_hours: terms.and_then(|terms| terms.min_hours),
