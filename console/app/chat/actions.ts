@@ -5,7 +5,7 @@ import { browserStore } from "../lib/storage";
 import { bytesText, fitting, NAME_BYTES_MAX, visibleName } from "../lib/text";
 import type { Attachment } from "../transcript/item";
 import { mediaType } from "../transcript/media-type";
-import { isLive, send } from "./connection";
+import { isLive, linkState, send } from "./connection";
 import { lastOf } from "./contact";
 import { reasonText, t } from "./messages";
 import type { Body, Command } from "./outbox";
@@ -41,7 +41,7 @@ export function sendAgain(command: Command): void {
 export async function sendFile(file: File): Promise<boolean> {
   const [name, most] = [visibleName(file.name), face.peek().file_bytes_max ?? 0];
   const misfit = file.size === 0 ? t("file-empty", { name }) : file.size > most && t("file-big", { name, most: bytesText(most) });
-  const obstacle = misfit || (!isLive.peek() && t("file-offline"));
+  const obstacle = misfit || (!isLive.peek() && t(linkState.peek() === "busy" ? "file-busy" : "file-offline"));
   showNote(obstacle || t("uploading", { name }), !obstacle);
   if (obstacle) return false;
   try {

@@ -9,7 +9,7 @@ import { charactersLeft, isComposing, limitField, visibleName } from "../lib/tex
 import { useBlobAddress } from "../transcript/file";
 import { Button, IconButton } from "../ui/button";
 import { askForPerson, sendFile, sendText } from "./actions";
-import { sendTyping } from "./connection";
+import { isLive, sendTyping } from "./connection";
 import { adoptions } from "./identity";
 import { t } from "./messages";
 import { dueForm } from "./profile";
@@ -35,10 +35,11 @@ async function sendStaged(): Promise<void> {
   for (const [at, file] of files.entries()) if (!(await sendFile(file))) return stageFiles(files.slice(at));
 }
 
+/** A file that is refused is dropped. Without a connection, it waits for Send. */
 async function sendChosen(input: HTMLInputElement): Promise<void> {
   const files = [...(input.files ?? [])];
   input.value = "";
-  for (const [at, file] of files.entries()) if (!(await sendFile(file))) return stageFiles(files.slice(at + 1));
+  for (const [at, file] of files.entries()) if (!(await sendFile(file))) return stageFiles(files.slice(isLive.peek() ? at + 1 : at));
 }
 
 function Staged({ file }: { file: File }): VNode {

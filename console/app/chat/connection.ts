@@ -8,6 +8,7 @@ import type { Item } from "../transcript/item";
 import { checkCalls, checkHours, takeAvailability } from "./availability";
 import { isReply, lastOf, stageOf } from "./contact";
 import { type Frame, listen, post } from "./fallback";
+import { proposeVisitor } from "./identity";
 import type { Body, CommandType } from "./outbox";
 import { credentials, failureOf, forgetToken, hasFreshToken, openSession, session, socketQuery, takeSession, web } from "./session";
 import { moveToRegion, site, tellSite } from "./site";
@@ -169,6 +170,9 @@ export function followQueue(): void {
 function resend(): void {
   busyTimer = undefined;
   outbox.rewind();
+  outbox.merge();
+  // Another tab may have taken what was put off.
+  if (!outbox.due().length) isPutOff.value = false;
   flush();
 }
 
@@ -211,6 +215,7 @@ async function flush(): Promise<void> {
 }
 
 export function send(type: CommandType, body?: Body): void {
+  proposeVisitor();
   outbox.add(type, body);
   flush();
 }

@@ -9,6 +9,7 @@ import { isComposing } from "../lib/text";
 import { learnAgentNames } from "./agents";
 import { watchOtherChats } from "./availability";
 import { applyBrand } from "./brand";
+import { adoptUnsent } from "./identity";
 import { Page } from "./page";
 import { inbox, joinSite, moveToRegion, site, tellSite } from "./site";
 import { face, isElder, outbox } from "./state";
@@ -27,6 +28,7 @@ async function start(root: HTMLElement): Promise<void> {
   face.value = found;
   language.value = firstLanguage(face.value.languages);
   isElder.value = face.value.elder_mode !== false && (new URLSearchParams(location.search).get("elder") ?? browserStore.get("elder")) === "1";
+  if (site.peek().visitor.identity) adoptUnsent();
   outbox.recall();
   applyBrand();
   render(<Page />, root);

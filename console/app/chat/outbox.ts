@@ -45,8 +45,6 @@ const byOrder = (a: Command, b: Command): number => a.order - b.order;
 export class Outbox {
   readonly commands = signal<Command[]>([]);
 
-  private readonly ofOtherTabs = new WeakSet<Command>();
-
   constructor(
     private readonly store: Store,
     private readonly items: () => Item[],
@@ -61,12 +59,21 @@ export class Outbox {
   /** Takes over what other tabs of this conversation have not delivered. If they send it too, its id makes it count once. */
   merge(): void {
     const [all, stored] = [this.commands.peek(), this.stored()];
-    const isSettledElsewhere = (one: Command): boolean =>
-      this.ofOtherTabs.has(one) && (!one.sent || !!one.failed) && !one.done && !stored.some(({ id }) => id === one.id);
+    const isSettledElsewhere = (one: Command): boolean => (!one.sent || !!one.failed) && !one.done && !stored.some(({ id }) => id === one.id);
     const kept = all.filter((one) => !isSettledElsewhere(one));
     const added = stored.filter((one) => !this.find(one.id) && (!one.conversation || one.conversation === this.conversation()));
-    for (const command of added) this.ofOtherTabs.add(command);
     if (added.length || kept.length < all.length) this.commands.value = [...kept, ...added].sort(byOrder);
+  }
+
+  /** Moves here what waits in another store and makes sense in any conversation. False if there was nothing. */
+  takeFrom(store: Store): boolean {
+    const other = new Outbox(store, this.items, this.conversation);
+    const waiting = other.stored().filter((one) => !one.failed && ["begin", "message"].includes(one.path));
+    for (const command of waiting) {
+      this.save({ ...command, conversation: undefined });
+      other.erase(command);
+    }
+    return waiting.length > 0;
   }
 
   add(path: CommandType, body: Body = {}): void {

@@ -2,7 +2,7 @@
 
 import { anonymous, ApiError, client, type Schemas } from "../api/client";
 import type { HelloFailure } from "../lib/link";
-import { adoptAnonymousChat, anonymousSaved, choose, others } from "./identity";
+import { adoptAnonymousChat, anonymousSaved, choose, forgetProposals, others, proposedVisitor, proposeVisitor } from "./identity";
 import { inbox, site } from "./site";
 import { conversation, newest, saved } from "./state";
 
@@ -30,16 +30,17 @@ export type OpenedSession = Schemas["OpenSessionResponse"];
 export function credentials(): Omit<Schemas["OpenSession"], "inbox"> {
   const { identity } = site.peek().visitor;
   const visitor = anonymousSaved.get("visitor") ?? undefined;
+  if (!identity) return { name: session.name, visitor: visitor ?? proposedVisitor() };
   // A reload keeps a signed-in customer's conversation on screen.
-  return { name: session.name, ...(identity ? { identity, from_visitor: visitor, conversation: knownConversation() } : { visitor }) };
+  return { name: session.name, identity, from_visitor: visitor, conversation: knownConversation() };
 }
 
 const knownConversation = (): string | undefined => conversation.peek() ?? saved.get("conversation") ?? undefined;
 
 /** The socket's query. By it an overloaded node refuses at once, unless the customer is admitted or may have an open contact. */
 export function socketQuery(): URLSearchParams {
-  const { identity, visitor } = credentials();
-  const unsigned = conversation.peek() ?? (visitor && (knownConversation() ?? "any"));
+  const { identity } = site.peek().visitor;
+  const unsigned = conversation.peek() ?? (anonymousSaved.get("visitor") && (knownConversation() ?? "any"));
   const signedIn = refusals % LOOK_EVERY ? knownConversation() : "any";
   const resume = hasFreshToken() ? "any" : identity ? signedIn : unsigned;
   return new URLSearchParams({ inbox, ...(resume && { resume }) });
@@ -48,7 +49,9 @@ export function socketQuery(): URLSearchParams {
 /** What a refused session means for the connection. */
 export function failureOf(status: number, after?: number): HelloFailure {
   if (status === 503) refusals += 1;
-  return [429, 503].includes(status) ? { state: "busy", after } : { final: status < 500 };
+  if (![429, 503].includes(status)) return { final: status < 500 };
+  proposeVisitor();
+  return { state: "busy", after };
 }
 
 /** False if the session is of another conversation. The page then loads again. */
@@ -57,6 +60,7 @@ export function takeSession(opened: OpenedSession): boolean {
   if (opened.visitor) {
     saved.set("visitor", opened.visitor);
     saved.set("conversation", opened.conversation);
+    forgetProposals();
   } else {
     choose(opened.conversation);
     others.value = opened.others ?? [];

@@ -64,6 +64,7 @@ left = About { $count } characters left
 file-empty = { $name } is empty, so it was not sent.
 file-big = { $name } is too large. The limit is { $most }.
 file-failed = { $name } was not sent. { $why }
+file-busy = We are very busy. Send the file again shortly.
 file-offline = You are offline. Send the file later.
 uploading = Sending { $name }…
 log = Conversation

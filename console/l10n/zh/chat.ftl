@@ -64,6 +64,7 @@ left = 还可输入约 { $count } 个字
 file-empty = { $name } 是空文件，未发送。
 file-big = { $name } 太大，不能超过 { $most }。
 file-failed = { $name } 发送失败：{ $why }
+file-busy = 当前咨询人数较多，请稍后再发送文件。
 file-offline = 您已离线，请稍后发送文件。
 uploading = 正在发送 { $name }…
 log = 会话内容
