@@ -52,3 +52,13 @@ test("refused tabs ask as one visitor, who still counts as new", async () => {
   expect(second).toBe(first);
   expect(tabs[0].socketQuery().has("resume")).toBe(false);
 });
+
+test("of two tabs that open at once, the later one joins the first one's visitor", async () => {
+  const [first, second] = [await openTab(), await openTab()];
+  const opened = (visitor: string) => ({ visitor, conversation: visitor, token: "t", expires_in_s: 60 }) as Parameters<typeof first.takeSession>[0];
+  for (const tab of [first, second]) expect(tab.credentials().visitor).toBeUndefined();
+  expect([first.takeSession(opened("a")), second.takeSession(opened("b"))]).toEqual([true, false]);
+  expect(second.credentials().visitor).toBe("a");
+  // The node may replace a visitor who has signed in since.
+  expect(second.takeSession(opened("c"))).toBe(true);
+});

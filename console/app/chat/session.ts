@@ -13,6 +13,8 @@ const LOOK_EVERY = 4;
 
 /** Since the last session. */
 let refusals = 0;
+/** The visitor that the browser had stored when this tab last asked for a session. */
+let visitorAtRequest: string | undefined;
 
 export const session: { token?: string; renewAt: number; name?: string } = { renewAt: 0 };
 
@@ -30,6 +32,7 @@ export type OpenedSession = Schemas["OpenSessionResponse"];
 export function credentials(): Omit<Schemas["OpenSession"], "inbox"> {
   const { identity } = site.peek().visitor;
   const visitor = anonymousSaved.get("visitor") ?? undefined;
+  visitorAtRequest = visitor;
   if (!identity) return { name: session.name, visitor: visitor ?? proposedVisitor() };
   // A reload keeps a signed-in customer's conversation on screen.
   return { name: session.name, identity, from_visitor: visitor, conversation: knownConversation() };
@@ -58,6 +61,12 @@ export function failureOf(status: number, after?: number): HelloFailure {
 export function takeSession(opened: OpenedSession): boolean {
   refusals = 0;
   if (opened.visitor) {
+    const stored = saved.get("visitor");
+    if (stored && stored !== visitorAtRequest && stored !== opened.visitor) {
+      // Another tab got a visitor meanwhile, whose chat would be lost if this one replaced it.
+      location.reload();
+      return false;
+    }
     saved.set("visitor", opened.visitor);
     saved.set("conversation", opened.conversation);
     forgetProposals();
