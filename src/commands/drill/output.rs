@@ -182,6 +182,12 @@ pub fn of_run(report: &Report, killed: Option<(usize, f64)>, lang: Lang) -> Show
             format!("主节点（节点 {node}）在第 {at_s:.1} 秒被强制终止。"),
         )
     }));
+    sentences.extend(ledger.exits.get("failed").map(|failed| {
+        say(
+            format!("The node ended {failed} contacts as failed, which counts as lost. Calls can end so when their node dies."),
+            format!("节点以 failed 结束了 {failed} 个会话，计为丢失。通话所在的节点宕机时可能出现这种情况。"),
+        )
+    }));
     sentences.extend((unacknowledged > 0).then(|| {
         say(
             format!("{unacknowledged} contacts began without an acknowledgement, and were found in their transcripts."),
