@@ -38,8 +38,6 @@ fn agent_of(user: &User) -> Option<AgentKey> {
     Some(AgentKey { tenant: TenantId(user.tenant?), seat: SeatId(user.seat?), removals: user.removals })
 }
 
-/// A count of removals that no seat reaches.
-const UNSEATED: u32 = u32::MAX;
 const TAKEN: Error = Error::BadLogin("another user or agent has this login");
 
 impl Administration {
@@ -98,7 +96,7 @@ impl Administration {
             return Ok(());
         }
         for user in [tenant, NODE].map(|home| self.stored_users(Some(home))).concat() {
-            let agent = user.agents().into_iter().find(|own| (own.tenant, own.seat) == (tenant, seat) && own.removals != UNSEATED);
+            let agent = user.agents().into_iter().find(|own| (own.tenant, own.seat) == (tenant, seat));
             let Some(agent) = agent else { continue };
             // A user is written after their agent, so the roster is read after the user.
             self.cells.catch_up(tenant).await?;
@@ -109,12 +107,16 @@ impl Administration {
             }
             let unseat = move |mut user: User| {
                 if agent_of(&user) == Some(agent) {
-                    user.removals = UNSEATED;
+                    // A user who is only an agent goes with the seat.
+                    let others: Vec<_> =
+                        user.roles().filter(|role| *role != Role::Agent).map(|role| role.word().to_owned()).collect();
+                    let (first, rest) = others.split_first()?;
+                    user = User { role: first.clone(), other_roles: rest.to_vec(), seat: None, ..user };
                 }
                 user.seats.retain(|own| *own != (tenant.0, seat.0, agent.removals));
-                user
+                Some(user)
             };
-            self.write_user(&user.login, user.tenant, move |now| Ok(now.map(unseat))).await?;
+            self.write_user(&user.login, user.tenant, move |now| Ok(now.and_then(unseat))).await?;
         }
         Ok(())
     }
