@@ -3,7 +3,7 @@
 pub use crate::stores::documents::{Relay, Written, read_document_as_leader, relay_writes, write_document_as_leader};
 pub use crate::stores::transfer::{Differing, Feed, Listing, Transfer};
 pub use crate::stores::webhooks::hooks_of;
-pub use crate::transfer::{Export, Residence, arrivals, follow_directory};
+pub use crate::transfer::{Export, Residence, arrivals, follow_directory, was_only_in_first_shard};
 
 use crate::ClusterConfig;
 use tidegate_cell::cell::{ENTRY_BYTES_MAX, Retain};

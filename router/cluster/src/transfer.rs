@@ -40,6 +40,14 @@ pub fn arrivals(cluster: &Cluster) -> BTreeMap<TenantId, Option<u32>> {
     atlas.travelled().into_iter().map(arrival).filter(|(_, number)| *number != Some(0)).collect()
 }
 
+/// Whether a tenant had been in shard 1 alone when it had made so many moves.
+pub fn was_only_in_first_shard(cluster: &Cluster, tenant: TenantId, moves: usize) -> bool {
+    let atlas = cluster.atlas();
+    let Some(route) = atlas.route(tenant) else { return atlas.shard() == ShardId::FIRST };
+    let mut cells = route.first().map(|first| first.from).into_iter().chain(route.iter().take(moves).map(|made| made.to));
+    cells.all(|cell| ShardId::of_cell(cell).0 == ShardId::FIRST)
+}
+
 /// Where one tenant is, according to this node's replicas.
 pub struct Residence<'a> {
     cluster: &'a Cluster,

@@ -47,6 +47,10 @@ pub trait EventSource: Send + Sync {
     fn is_withheld(&self, _: TenantId) -> bool {
         false
     }
+    /// Whether the tenant had been in no other shard than the first by this event.
+    fn is_of_first_shard(&self, _: &Event) -> Option<bool> {
+        Some(true)
+    }
 }
 
 /// Wakes a reader when there may be more events.
@@ -715,11 +719,18 @@ fn start(inner: &Arc<Inner>, hook: &Arc<Hook>, reading: &Reading, sends: &mut Jo
 async fn send(inner: &Inner, subscription: &Subscription, event: &Event, names: Arc<Names>) -> Answer {
     let body = inner.node.render(*event, names, subscription.include_bodies).await;
     // The tenant may have been deleted meanwhile. Removing its subscription ends this task.
-    while inner.node.is_withheld(subscription.tenant) {
+    let is_of_first_shard = loop {
+        if !inner.node.is_withheld(subscription.tenant)
+            && let Some(answer) = inner.node.is_of_first_shard(event)
+        {
+            break answer;
+        }
         tokio::time::sleep(AGAIN).await;
-    }
+    };
+    // Each shard numbers its own subscriptions and events. The first one's ids stay as they were before an upgrade.
+    let tenant = if is_of_first_shard { String::new() } else { format!("_t{}", subscription.tenant.0) };
     // Without a full stop, which joins the signed parts; the same for every attempt.
-    let id = format!("msg_{:x}_{}", subscription.id, event.no);
+    let id = format!("msg_{:x}_{}{tenant}", subscription.id, event.no);
     let message = Message { url: &subscription.url, id: &id, body, secrets: &subscription.secrets, now_ms: inner.now_ms() };
     inner.sender.send(message).await
 }

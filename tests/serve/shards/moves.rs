@@ -155,7 +155,36 @@ mod nightly {
     use super::*;
     use crate::serve::resources::post;
     use crate::serve::shards::stand::ADMIN;
+    use std::collections::BTreeSet;
     use std::time::Instant;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn webhook_ids_differ_between_shards_and_are_the_same_after_a_move() {
+        const MESSAGES: usize = 40;
+        let server = block_in_place(Postgres::new);
+        let stand = block_in_place(|| Stand::start(plan(&server, &[1, 1], 0)));
+        let mut seen = Vec::new();
+        let ids = async |receiver: &Receiver| receiver.until(MESSAGES).await.into_iter().map(|(id, _)| id).collect::<BTreeSet<_>>();
+        for tenant in [1, 2] {
+            let (receiver, url) = Receiver::open().await;
+            ok(&stand, "s1a", "POST", &format!("{tenant}/webhooks"), &json!({ "url": url, "types": ["message.from_customer"] }));
+            let mut page = stand.customer("s1a", tenant).await;
+            for _ in 0..MESSAGES {
+                soon("a message", page.send_text("hello")).await;
+            }
+            seen.push(ids(&receiver).await);
+        }
+        assert!(seen[0].is_disjoint(&seen[1]), "{seen:?}");
+        for (tenant, before) in [1, 2].into_iter().zip(seen) {
+            cluster(&stand, "s1a", &format!("move --tenant {tenant} --shard {}", 3 - tenant)).ends(0, &[]);
+            let ((receiver, url), path) = (Receiver::open().await, format!("/v1/tenants/{tenant}/webhooks/1"));
+            block_in_place(|| {
+                stand.until("the webhook", || stand.ask("s1a", "PATCH", &path, &json!({ "url": url })).status == 200)
+            });
+            ok(&stand, "s1a", "POST", &format!("{tenant}/webhooks/1/rewind"), &json!({ "after": "0" }));
+            assert_eq!(ids(&receiver).await, before);
+        }
+    }
 
     #[test]
     fn shards_with_sqlite_refuse_a_move_and_say_why() {

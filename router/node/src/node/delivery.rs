@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_cell::cell::chain;
 use tidegate_cluster::Reign;
-use tidegate_cluster::internal::{arrivals, hooks_of};
+use tidegate_cluster::internal::{arrivals, hooks_of, was_only_in_first_shard};
 use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
 use tidegate_store::events::{Body, Cursor, Event, EventNo, Names, Page, ReadEventsError, cloud_event};
@@ -115,6 +115,10 @@ impl EventSource for WeakNode {
 
     fn is_withheld(&self, tenant: TenantId) -> bool {
         self.upgrade().is_none_or(|node| node.live().is_withheld(tenant) || node.is_exported(tenant))
+    }
+
+    fn is_of_first_shard(&self, event: &Event) -> Option<bool> {
+        Some(self.upgrade()?.cluster().is_none_or(|cluster| was_only_in_first_shard(cluster, event.tenant, event.no.parted().0)))
     }
 }
 
