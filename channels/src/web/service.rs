@@ -72,6 +72,7 @@ pub struct WebService {
     sessions: Mutex<HashMap<Option<TenantId>, Bucket>>,
     /// The tenants that have a rate of their own. Locked after `sessions`.
     session_rates: Mutex<HashMap<TenantId, u32>>,
+    look_ups: Mutex<HashMap<TenantId, Bucket>>,
     sessions_limited: AtomicU64,
     staffing: Recent<bool>,
     closures: Recent<Option<Closure>>,
@@ -90,6 +91,7 @@ impl WebService {
             pending: Level::new(limits.connections.saturating_mul(limits.pending + 1)),
             sessions: Mutex::default(),
             session_rates: Mutex::default(),
+            look_ups: Mutex::default(),
             sessions_limited: AtomicU64::new(0),
             staffing: Recent::default(),
             closures: Recent::default(),
@@ -180,20 +182,28 @@ impl WebService {
         rates.extend(per_second.map(|rate| (tenant, rate)));
     }
 
-    /// Takes one opening of a session from the tenant's rate.
-    pub(super) fn take_session(&self, tenant: Option<TenantId>) -> Result<(), Problem> {
+    /// Takes one opening of a session from the tenant's rate. The error is the time until it has one.
+    pub(super) fn take_session(&self, tenant: Option<TenantId>) -> Result<(), Millis> {
         let now = self.shared.now();
         let bucket = || {
             let own = tenant.and_then(|tenant| self.session_rates.lock().get(&tenant).copied());
             let rate = own.unwrap_or(self.shared.config.web.sessions_per_second);
             Bucket::new(rate, rate, now)
         };
-        let taken = self.sessions.lock().entry(tenant).or_insert_with(bucket).take(now);
-        taken.map_err(|wait| {
-            // Spreads the retries over two seconds.
-            let refused = self.sessions_limited.fetch_add(1, Ordering::Relaxed);
-            Problem::rate(Millis(wait.0 + refused.wrapping_mul(1_237) % 2_000))
-        })
+        self.sessions.lock().entry(tenant).or_insert_with(bucket).take(now)
+    }
+
+    /// Whether a tenant that is beyond its rate may have one more customer checked for an open contact.
+    pub(super) fn take_look_up(&self, tenant: TenantId) -> bool {
+        let (now, rate) = (self.shared.now(), self.shared.config.web.sessions_per_second);
+        self.look_ups.lock().entry(tenant).or_insert_with(|| Bucket::new(rate, rate, now)).take(now).is_ok()
+    }
+
+    /// Counts a session that is refused for its tenant's rate.
+    pub(super) fn refuse_session(&self, wait: Millis) -> Problem {
+        // Spreads the retries over two seconds.
+        let refused = self.sessions_limited.fetch_add(1, Ordering::Relaxed);
+        Problem::rate(Millis(wait.0 + refused.wrapping_mul(1_237) % 2_000))
     }
 }
 

@@ -45,10 +45,19 @@ pub(super) async fn open(
     named: Result<(Cow<'_, str>, Object<'_>), Problem>,
 ) -> Result<Session, Problem> {
     let shared = &*web.shared;
-    web.take_session(named.as_ref().ok().and_then(|(name, _)| shared.inboxes.account(name)).map(|(tenant, _)| tenant))?;
+    let tenant = named.as_ref().ok().and_then(|(name, _)| shared.inboxes.account(name)).map(|(tenant, _)| tenant);
+    // Beyond the rate, only a customer with an open contact gets a session.
+    let beyond_rate = web.take_session(tenant).err();
+    if let Some(wait) = beyond_rate.filter(|_| tenant.is_none()) {
+        return Err(web.refuse_session(wait));
+    }
     let (name, mut object) = named?;
     let visitor = object.opt_text("visitor", SHORT_BYTES_MAX)?;
     let identity = object.opt_text("identity", crate::auth::TOKEN_BYTES_MAX)?;
+    let may_look_up = || (visitor.is_some() || identity.is_some()) && tenant.is_some_and(|tenant| web.take_look_up(tenant));
+    if let Some(wait) = beyond_rate.filter(|_| !may_look_up()) {
+        return Err(web.refuse_session(wait));
+    }
     let from_visitor = object.opt_text("from_visitor", SHORT_BYTES_MAX)?;
     let wanted = object.opt_text("conversation", SHORT_BYTES_MAX)?;
     let called = object.opt_text("name", SHORT_BYTES_MAX)?;
@@ -92,6 +101,11 @@ pub(super) async fn open(
         Choice::Own(usual)
     };
     let (Choice::Own(conversation) | Choice::Anonymous(conversation)) = choice;
+    if let Some(wait) = beyond_rate
+        && !web.sign_ins.is_open(shared, inbox.tenant, conversation).await.map_err(port)?
+    {
+        return Err(web.refuse_session(wait));
+    }
     shared.ingress.admit(inbox.tenant, inbox.account, conversation).map_err(Problem::busy)?;
     let mut grant = CustomerGrant { tenant: inbox.tenant, account: inbox.account, conversation, customer };
     if matches!(choice, Choice::Anonymous(_)) && !web.sign_ins.claim(shared, inbox, &visitor, &grant).await.map_err(port)? {
@@ -99,6 +113,7 @@ pub(super) async fn open(
     }
     // The conversation belongs to whoever signed in to it, so this browser starts again.
     if is_returning && web.sign_ins.is_superseded(shared, &grant).await.map_err(port)? {
+        beyond_rate.map_or(Ok(()), |wait| Err(web.refuse_session(wait)))?;
         visitor = anonymous(None)?;
         grant.conversation = ids::conversation(inbox.account, &visitor, false);
     }

@@ -112,6 +112,11 @@ impl SignIns {
         Ok(summary)
     }
 
+    /// Whether the conversation has an open contact.
+    pub(super) async fn is_open(&self, shared: &Shared, tenant: TenantId, conversation: ConversationId) -> Result<bool, PortError> {
+        Ok(self.summary(&*shared.ingress, tenant, conversation).await?.is_open)
+    }
+
     /// Whether the grant is an anonymous one for a conversation in which somebody has signed in.
     pub(super) async fn is_superseded(&self, shared: &Shared, grant: &CustomerGrant) -> Result<bool, PortError> {
         let has_sign_in = shared.inboxes.of(grant.tenant, grant.account).is_none_or(|live| live.has_sign_in);

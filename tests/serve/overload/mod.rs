@@ -272,6 +272,26 @@ fn one_tenants_session_rate_is_not_anothers() {
     assert_eq!(metric(&node.admin_request("GET", "/metrics", Site::ADMIN, "", "").text, "tidegate_web_sessions_limited_total"), 1);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_spent_session_rate_lets_in_only_customers_with_an_open_contact() {
+    let site = Site::new();
+    let node = site.start();
+    let quotas = json!({ "settings": { "web_sessions_per_second": 1 } }).to_string();
+    let new = NewVisitor { inbox: "shop".into(), ..NewVisitor::default() };
+    let mut page = soon("a page", WebClient::open(&node.base(), &new, None)).await;
+    soon("begin", page.begin(&Begin::default())).await;
+    assert!(
+        node.admin_request("PUT", "/v1/tenants/1/resources/quotas/default", Site::ADMIN, "application/json", &quotas).status < 300
+    );
+    let open = |visitor: &str| {
+        node.admin_request("POST", "/v1/web/sessions", "", "", &json!({ "inbox": "shop", "visitor": visitor }).to_string()).status
+    };
+    for _ in 0..5 {
+        assert!((0..100).any(|_| open(&"a".repeat(32)) == 429));
+        assert_eq!(open(page.visitor()), 201);
+    }
+}
+
 #[test]
 fn wrong_settings_are_named() {
     let site = Site::new();
