@@ -36,8 +36,8 @@ use tokio::sync::Semaphore;
 
 /// What precedes an operation's own path.
 const PREFIX: &str = "/v1/tenants/{tenant}/workforce/";
-/// The lowest priority: a plan can wait for a customer.
-const NICE: i32 = 19;
+/// A plan can wait for a customer. The lowest priority would starve the day's proposals on a busy node, where they are needed most.
+const NICE: i32 = 10;
 /// A tenant's handlers that run at once in each of its lanes. Others wait.
 const LANE_MAX: usize = 4;
 /// The handlers of all tenants that do not simulate.
