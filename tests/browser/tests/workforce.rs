@@ -243,7 +243,8 @@ async fn run_a_week(language: &'static str) {
     user.press("#day-propose").await;
     user.sees("#day-proposals article").await;
     user.inspect("day").await;
-    user.press("#day-proposals [data-action=review]").await;
+    // A supervisor may change shifts, but neither skills nor peak plans.
+    user.press("#day-proposals article:not([data-kind=skills], [data-kind=peak_plan]) [data-action=review]").await;
     user.press("#day-apply").await;
     user.sees("#day-applied [data-kind]").await;
     user.browser
