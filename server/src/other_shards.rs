@@ -16,7 +16,7 @@ use tokio::sync::Semaphore;
 /// Requests of other shards that a node works on at once.
 const REQUESTS_MAX: usize = 256;
 /// A node that has said nothing of itself for so long is down. A round of reports takes half of this while another node is.
-const SILENCE: Duration = Duration::from_secs(3);
+pub(crate) const SILENCE: Duration = Duration::from_secs(3);
 
 struct OtherShards {
     shards: Arc<Shards>,

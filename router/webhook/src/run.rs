@@ -674,6 +674,9 @@ async fn read(inner: &Inner, hook: &Hook, reading: &mut Reading) -> bool {
         if state.life != reading.life {
             continue;
         }
+        // The tenant's former shard is down.
+        let is_stalled =
+            page.more && page.events.is_empty() && page.gap.is_none() && cursor.position() == reading.cursor.position();
         reading.cursor = cursor;
         reading.has_more = page.more;
         let filter = state.filter;
@@ -687,6 +690,9 @@ async fn read(inner: &Inner, hook: &Hook, reading: &mut Reading) -> bool {
             state.dirty = true;
         }
         state.read = state.read.max(cursor.position());
+        if is_stalled {
+            return false;
+        }
     }
 }
 

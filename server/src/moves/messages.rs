@@ -1,9 +1,11 @@
 //! What data nodes ask each other about moves. A node that cannot answer now refuses, and is asked again.
 
 use super::{Moves, source::Profile};
+use crate::other_shards::SILENCE;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 use tidegate_model::internal::ShardId;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
@@ -14,6 +16,8 @@ use tidegate_router::internal::moves::{Export, Feed, Listing, ReadOtherShard, fo
 /// How long an answer may take. The source reads a whole file before it lends any of it.
 const PATIENCE: Millis = Millis(10_000);
 const FILE_PATIENCE: Millis = Millis(300_000);
+/// Between two attempts to read events from a shard that is down.
+const DOWN_PAUSE: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Question {
@@ -85,6 +89,12 @@ impl Moves {
         futures_util::future::join_all(nodes.into_iter().map(ask)).await;
     }
 
+    /// Whether a shard is still listed, but none of its nodes has lately said that it is ready.
+    fn is_down(&self, shard: ShardId) -> bool {
+        let is_up = |node: &NodeId| self.shards.report(*node).is_some_and(|(report, age)| report.ready && age < SILENCE);
+        self.shards.shard(shard).is_some_and(|shard| !shard.nodes.iter().any(is_up))
+    }
+
     async fn answer(&self, question: Question) -> Option<Vec<u8>> {
         match question {
             Question::Profile(tenant) => encode(&self.profile(tenant).await?),
@@ -120,13 +130,21 @@ impl Service for Answers {
     }
 }
 
-/// Lets streams and webhooks read on through the events that a tenant had in another shard.
+/// Lets streams and webhooks read on through the events that a tenant had in another shard. They wait while it is down.
 pub(super) fn event_reader(moves: Weak<Moves>) -> ReadOtherShard {
     Arc::new(move |cell: CellId, tenant: TenantId, after: EventNo, until: EventNo| -> BoxFuture<Option<(EventNo, Page)>> {
         let (moves, (shard, cell)) = (moves.upgrade(), ShardId::of_cell(cell));
         Box::pin(async move {
             let question = Question::Events(cell, tenant, after, until);
-            let (reached, events, gap): EventPage = moves?.ask(shard, &question).await?;
+            let moves = moves?;
+            let (reached, events, gap): EventPage = match moves.ask(shard, &question).await {
+                Some(page) => page,
+                None if moves.is_down(shard) => {
+                    tokio::time::sleep(DOWN_PAUSE).await;
+                    (after, Vec::new(), None)
+                }
+                None => return None,
+            };
             Some((reached, Page { events, gap: gap.map(|(from, oldest)| Gap { from, oldest }), more: true }))
         })
     })

@@ -186,6 +186,27 @@ mod nightly {
         }
     }
 
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_webhooks_backlog_waits_for_the_former_shard() {
+        let server = block_in_place(Postgres::new);
+        let mut stand = block_in_place(|| Stand::start(plan(&server, &[1, 1], 0)));
+        let ((receiver, url), path) = (Receiver::open().await, "/v1/tenants/2/webhooks/1");
+        ok(&stand, "s1a", "POST", "2/webhooks", &json!({ "url": url, "types": ["message.from_customer"], "paused": true }));
+        let mut page = stand.customer("s1a", 2).await;
+        soon("a message", page.send_text("before")).await;
+        cluster(&stand, "s1a", "move --tenant 2 --shard 1").ends(0, &[]);
+        soon("a message", page.send_text("after")).await;
+        block_in_place(|| {
+            stand.kill("s2a");
+            stand.until("the webhook", || stand.ask("s1a", "PATCH", path, &json!({ "paused": false })).status == 200);
+        });
+        // Longer than a reader waits for a shard that is up.
+        let early = tokio::time::timeout(std::time::Duration::from_secs(25), receiver.until(1)).await;
+        assert!(early.is_err(), "the earlier message was skipped: {early:?}");
+        block_in_place(|| stand.restart("s2a"));
+        receiver.until(2).await;
+    }
+
     #[test]
     fn shards_with_sqlite_refuse_a_move_and_say_why() {
         let stand = Stand::start(Plan::of(&[1, 1], 0));

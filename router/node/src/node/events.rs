@@ -200,12 +200,15 @@ impl NodeHandle {
 
     /// The oldest number that a reader of a tenant may go on from, if the node keeps events.
     pub fn oldest_event(&self, tenant: TenantId) -> Option<EventNo> {
-        let kept = |(moves, leg): (usize, Leg)| {
+        let legs = self.legs(tenant);
+        let kept = |(moves, leg): (usize, &Leg)| {
             let floor = self.beside(Some(Some(leg.cell).filter(|cell| !cell.is_none())?)).events()?.floor();
             let floor = if floor.seq <= leg.after { EventNo::START } else { floor };
-            leg.until.is_none_or(|until| floor.seq < until).then(|| floor.behind_moves(moves))
+            // While this stay is whole, the shards just before it are asked too. What they no longer have is a gap.
+            let abroad = legs[..moves].iter().rev().take_while(|earlier| floor == EventNo::START && earlier.cell.is_none()).count();
+            leg.until.is_none_or(|until| floor.seq < until).then(|| floor.behind_moves(moves - abroad))
         };
-        self.legs(tenant).into_iter().enumerate().find_map(kept).or_else(|| Some(self.events()?.floor()))
+        legs.iter().enumerate().find_map(kept).or_else(|| Some(self.events()?.floor()))
     }
 
     /// What wakes a reader of a tenant, if the node keeps events.
