@@ -194,7 +194,11 @@ fn predict(script: &Script, played: &Played, measured: [f64; 6]) -> Result<Vec<P
     let as_admitted = replicate(&played.setup(script)?, count);
     let as_written = replicate(&script.setup, (script.base().replications as usize).clamp(1, count));
     let row = |(at, metric): (usize, &'static str)| {
-        let mean = |all: &[[f64; 6]]| all.iter().map(|one| one[at]).sum::<f64>() / all.len() as f64;
+        // As in `simulate`, a share or a wait is that of all replications' contacts together.
+        let weight = |one: &[f64; 6]| if matches!(metric, "service_level" | "mean_wait_s") { one[0] } else { 1.0 };
+        let mean = |all: &[[f64; 6]]| {
+            all.iter().map(|one| one[at] * weight(one)).sum::<f64>() / all.iter().map(weight).sum::<f64>().max(1.0)
+        };
         let mut values: Vec<f64> = as_admitted.iter().map(|one| one[at]).collect();
         values.sort_by(f64::total_cmp);
         let (low, high, measured) = (values[count / 20], values[count - 1 - count / 20], measured[at]);
