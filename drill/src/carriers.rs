@@ -5,6 +5,7 @@
 
 use crate::api::{Attempt, BACK_OFF, RETRY_MAX, Setback};
 use crate::customer::{Customer, FOLLOW_UPS, Retries};
+use crate::outages::Outages;
 use crate::run::Stage;
 use crate::site::{APP_ID, DOMAIN};
 use crate::{Channel, Error, Script, Site};
@@ -12,6 +13,7 @@ use lettre::address::Envelope;
 use lettre::transport::smtp::client::AsyncSmtpConnection;
 use lettre::transport::smtp::extension::ClientId;
 use serde_json::{Value, json};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::auth::system_clock;
@@ -34,6 +36,7 @@ const T1: Duration = Duration::from_millis(500);
 pub struct Carriers {
     wechat: Arc<Standin>,
     phone: Option<Arc<Phone>>,
+    outages: Outages,
     _server: JoinSet<std::io::Result<()>>,
 }
 
@@ -62,7 +65,7 @@ impl Carriers {
         if script.plays(Channel::Voice) {
             phone = Some(Phone::start_at(site.phones).await.map_err(|error| taken(site.phones, error))?);
         }
-        Ok(Self { wechat, phone, _server: server })
+        Ok(Self { wechat, phone, outages: Outages::default(), _server: server })
     }
 }
 
@@ -87,6 +90,16 @@ impl Watched<'_> {
     async fn is_answered(&mut self) -> bool {
         let until = self.customer.gives_up(Instant::now());
         timeout_at(until, self.stage.wait_for(|stage| *stage >= Stage::Assigned)).await.is_ok()
+    }
+
+    /// Notes whether the node of a call that reached no agent has died since it was dialled.
+    async fn note_outage(&self, server: Option<SocketAddr>, dialled: Instant) {
+        let run = &self.customer.run;
+        if let Some(server) = server
+            && run.carriers.outages.was_down_since(server, dialled).await
+        {
+            run.note(&self.id, |entry| entry.is_cut = true);
+        }
     }
 
     async fn ended(&mut self) {
@@ -199,7 +212,8 @@ impl Customer {
             let turn = retries.turn;
             let (call_id, dialled) = (format!("{}t{turn}", self.name()), Instant::now());
             let mut watched = self.watch(Host::conversation(&account, &call_id));
-            let call = self.dial(turn, call_id).await;
+            let server = self.sip_server(turn).await;
+            let call = self.dial(server, call_id).await;
             // A node that died and restarted may have taken both the INVITE and its repetition.
             self.run.note(&watched.id, |entry| entry.is_in_doubt = dialled.elapsed() >= T1);
             watched.begins(call.is_ok(), 0);
@@ -207,6 +221,8 @@ impl Customer {
                 Ok(mut call) => {
                     self.count(true);
                     if !watched.is_answered().await {
+                        drop(call);
+                        watched.note_outage(server, dialled).await;
                         return false;
                     }
                     watched.ended().await;
@@ -217,6 +233,7 @@ impl Customer {
                 // The next try is another conversation, so the caller may give up even if this one began.
                 Err(setback) => setback.before_contact(),
             };
+            watched.note_outage(server, dialled).await;
             if !retries.wait(setback).await {
                 break;
             }
@@ -225,24 +242,27 @@ impl Customer {
         false
     }
 
-    async fn dial(&self, turn: usize, call_id: String) -> Attempt<Call> {
-        let (target, Some(phone)) = (&self.run.target, &self.run.carriers.phone) else { return Err(Setback::Lost) };
-        // As a carrier does, pass over nodes that are down: UDP would not say so for half a minute.
+    /// As a carrier does, it passes over nodes that are down: UDP would not say so for half a minute.
+    async fn sip_server(&self, turn: usize) -> Option<SocketAddr> {
+        let target = &self.run.target;
         for server in (turn..turn + target.nodes.len()).map(|turn| target.node(turn).sip) {
-            if !matches!(timeout(4 * T1, TcpStream::connect(server)).await, Ok(Ok(_))) {
-                continue;
+            if matches!(timeout(4 * T1, TcpStream::connect(server)).await, Ok(Ok(_))) {
+                self.run.carriers.outages.watch(server);
+                return Some(server);
             }
-            let mut call = match phone.dial(&self.visit.brief.word(), &target.site.number(self.demand), server, call_id).await {
-                Ok(call) => call,
-                Err(error) => return Err(Setback::Failed(error.to_string())),
-            };
-            return match (timeout(66 * T1, call.answered()).await, call.refusal()) {
-                (Ok(true), _) => Ok(call),
-                (_, Some(503)) => Err(Setback::Refused(BACK_OFF)),
-                (_, None | Some(408)) => Err(Setback::Lost),
-                (_, Some(status)) => Err(Setback::Failed(format!("SIP {status}"))),
-            };
         }
-        Err(Setback::Lost)
+        None
+    }
+
+    async fn dial(&self, server: Option<SocketAddr>, call_id: String) -> Attempt<Call> {
+        let (Some(server), Some(phone)) = (server, &self.run.carriers.phone) else { return Err(Setback::Lost) };
+        let dialled = phone.dial(&self.visit.brief.word(), &self.run.target.site.number(self.demand), server, call_id).await;
+        let mut call = dialled.map_err(|error| Setback::Failed(error.to_string()))?;
+        match (timeout(66 * T1, call.answered()).await, call.refusal()) {
+            (Ok(true), _) => Ok(call),
+            (_, Some(503)) => Err(Setback::Refused(BACK_OFF)),
+            (_, None | Some(408)) => Err(Setback::Lost),
+            (_, Some(status)) => Err(Setback::Failed(format!("SIP {status}"))),
+        }
     }
 }

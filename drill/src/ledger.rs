@@ -23,11 +23,13 @@ pub struct Entry {
     pub exits: Vec<String>,
     /// An attempt may have been taken without an acknowledgement, so the transcript must say.
     pub is_in_doubt: bool,
+    /// A call whose node the drill saw die before an agent took it.
+    pub is_cut: bool,
 }
 
 impl Entry {
     pub fn new(channel: Channel) -> Self {
-        Self { channel, contacts: 0, messages: 0, assigned: BTreeSet::new(), exits: Vec::new(), is_in_doubt: false }
+        Self { channel, contacts: 0, messages: 0, assigned: BTreeSet::new(), exits: Vec::new(), is_in_doubt: false, is_cut: false }
     }
 
     fn totals(&self) -> Totals {
@@ -124,8 +126,10 @@ pub struct Comparison {
     pub counter: u64,
     /// Contacts that began without an acknowledgement, and that the drill learned of from the transcript.
     pub unacknowledged: u64,
-    /// Contacts that were acknowledged, but that the node has no record of, or ended as `failed`.
+    /// Contacts that were acknowledged, but that the node has no record of, or ended as `failed` without being cut.
     pub lost: u64,
+    /// Calls that ended as `failed`, and whose node the drill saw die.
+    pub cut_calls: u64,
     /// Customers' messages that were acknowledged, but that the node has no record of.
     pub lost_messages: u64,
     /// Conversations that differ.
@@ -150,6 +154,9 @@ pub fn compare(own: &BTreeMap<String, Entry>, node: &NodeLedger, counter: u64, i
         let drill_exits = ours.map(|ours| ours.exits.clone()).unwrap_or_default();
         let node_exits: Vec<_> = theirs.records.iter().map(|record| record.exit.clone()).collect();
         let failed = node_exits.iter().filter(|exit| *exit == "failed").count() as u64;
+        let cut = u64::from(failed > 0 && ours.is_some_and(|ours| ours.is_cut));
+        let failed = failed - cut;
+        result.cut_calls += cut;
         result.lost += drill.contacts.saturating_sub(node.contacts) + failed;
         result.lost_messages += drill.messages.saturating_sub(node.messages);
         // A customer who was missed is shown an ordinary end.
@@ -215,6 +222,16 @@ mod tests {
             assert_eq!((result.lost, result.lost_messages), (u64::from(at == 0 || at == 7), u64::from(at == 2)), "fault {at}");
         }
         assert!(!compare(&own, &sound, 4, true).agree, "a contact that was counted and never ended");
+    }
+
+    #[test]
+    fn a_failed_call_is_lost_unless_the_drill_saw_its_node_die() {
+        for (is_cut, records, expected) in [(true, 1, (true, 0, 1)), (false, 1, (false, 1, 0)), (true, 0, (false, 1, 0))] {
+            let own = [("call".to_owned(), Entry { contacts: 1, is_cut, ..Entry::new(Channel::Voice) })].into();
+            let entry = NodeEntry { records: vec![record(Channel::Voice, "failed"); records], messages: 0 };
+            let result = compare(&own, &NodeLedger { conversations: [("call".to_owned(), entry)].into(), ended: 1 }, 1, true);
+            assert_eq!((result.agree, result.lost, result.cut_calls), expected);
+        }
     }
 
     #[test]

@@ -17,6 +17,7 @@ mod knee;
 mod ledger;
 mod limits;
 mod meter;
+mod outages;
 mod peak_plans;
 mod policy;
 mod report;

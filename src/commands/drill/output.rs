@@ -182,10 +182,11 @@ pub fn of_run(report: &Report, killed: Option<(usize, f64)>, lang: Lang) -> Show
             format!("主节点（节点 {node}）在第 {at_s:.1} 秒被强制终止。"),
         )
     }));
-    sentences.extend(ledger.exits.get("failed").map(|failed| {
+    sentences.extend((ledger.cut_calls > 0).then(|| {
+        let cut = ledger.cut_calls;
         say(
-            format!("The node ended {failed} contacts as failed, which counts as lost. Calls can end so when their node dies."),
-            format!("节点以 failed 结束了 {failed} 个会话，计为丢失。通话所在的节点宕机时可能出现这种情况。"),
+            format!("{cut} waiting calls were cut off when their node died, and are recorded as failed."),
+            format!("{cut} 通排队中的电话因所在节点宕机而中断，已记录为 failed。"),
         )
     }));
     sentences.extend((unacknowledged > 0).then(|| {
