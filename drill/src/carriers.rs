@@ -207,7 +207,7 @@ impl Customer {
     /// Whether an agent took the call. SIP has no id that makes a second call harmless, so each try is a conversation of its own.
     pub async fn call(&self) -> bool {
         let account = self.run.target.site.account(Channel::Voice, self.demand);
-        let mut retries = Retries::new(self, true);
+        let (mut retries, mut redirects) = (Retries::new(self, true), 0);
         loop {
             let turn = retries.turn;
             let (call_id, dialled) = (format!("{}t{turn}", self.name()), Instant::now());
@@ -216,9 +216,14 @@ impl Customer {
             let call = self.dial(server, call_id).await;
             // A node that died and restarted may have taken both the INVITE and its repetition.
             self.run.note(&watched.id, |entry| entry.is_in_doubt = dialled.elapsed() >= T1);
-            watched.begins(call.is_ok(), 0);
+            watched.begins(matches!(call, Ok(Some(_))), 0);
             let setback = match call {
-                Ok(mut call) => {
+                Ok(None) if redirects < self.run.target.nodes.len() => {
+                    (retries.turn, redirects) = (turn + 1, redirects + 1);
+                    continue;
+                }
+                Ok(None) => Setback::Failed("SIP 302: name the nodes of the tenant's shard".to_owned()),
+                Ok(Some(mut call)) => {
                     self.count(true);
                     if !watched.is_answered().await {
                         drop(call);
@@ -254,12 +259,14 @@ impl Customer {
         None
     }
 
-    async fn dial(&self, server: Option<SocketAddr>, call_id: String) -> Attempt<Call> {
+    /// No call if the node redirects it to the tenant's shard.
+    async fn dial(&self, server: Option<SocketAddr>, call_id: String) -> Attempt<Option<Call>> {
         let (Some(server), Some(phone)) = (server, &self.run.carriers.phone) else { return Err(Setback::Lost) };
         let dialled = phone.dial(&self.visit.brief.word(), &self.run.target.site.number(self.demand), server, call_id).await;
         let mut call = dialled.map_err(|error| Setback::Failed(error.to_string()))?;
         match (timeout(66 * T1, call.answered()).await, call.refusal()) {
-            (Ok(true), _) => Ok(call),
+            (Ok(true), _) => Ok(Some(call)),
+            (_, Some(302)) => Ok(None),
             (_, Some(503)) => Err(Setback::Refused(BACK_OFF)),
             (_, None | Some(408)) => Err(Setback::Lost),
             (_, Some(status)) => Err(Setback::Failed(format!("SIP {status}"))),
