@@ -234,6 +234,8 @@ async fn two_customers_are_merged_with_their_conversations_and_parted_again() {
 
     browser.press("#customer-merge").await;
     browser.keys("#merge-search", "w. z").await;
+    // The search begins after a pause and replaces the list, which would swallow a click on the old one.
+    browser.until("performance.getEntriesByType('resource').some(({ name }) => /=w[.](%20|[+])z/.test(name))").await;
     browser.press_when_ready(&format!("#merge-dialog [data-customer={duplicate}]")).await;
     for main in ["W. Zhang", "Wei Zhang"] {
         browser.press("#merge-swap").await;
