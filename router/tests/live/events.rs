@@ -296,17 +296,23 @@ async fn streams_have_a_limit_and_give_their_places_back() {
     within("a drain", node.drain()).await.expect("clean");
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_silent_stream_sends_its_place_every_fifteen_seconds() {
     let directory = tempfile::tempdir().expect("a directory");
     let (node, router) = start(directory.path()).await;
     let newest = node.events().expect("events").newest();
-    let mut silent = stream(&router, "/v1/tenants/1/events?types=contact.poisoned", None).await;
+    // A paused clock jumps to the next timeout while the node's threads work, unless a blocking task is running.
+    tokio::time::pause();
+    let (release, held) = std::sync::mpsc::channel::<()>();
+    tokio::task::spawn_blocking(move || held.recv());
     let before = tokio::time::Instant::now();
+    let mut silent = stream(&router, "/v1/tenants/1/events?types=contact.poisoned", None).await;
+    drop(release);
     let beat = silent.next().await.expect("a beat");
     assert!(beat.event.is_empty() && beat.data.is_null(), "{beat:?}");
     assert!(beat.id.parse::<EventNo>().expect("a place") >= newest);
     assert_eq!(before.elapsed().as_secs(), 15);
+    tokio::time::resume();
     node.events().expect("events").end_streams();
     assert_eq!(silent.next().await.expect("the end").event, "close");
     node.drain().await.expect("clean");

@@ -461,9 +461,10 @@ async fn a_drain_turns_readiness_off_at_once_and_loses_nothing() {
     );
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_body_that_never_ends_is_given_up() {
     let rig = rig().await;
+    tokio::time::pause();
     let stalled = futures_util::stream::pending::<Result<axum::body::Bytes, std::io::Error>>();
     let bearer = format!("Bearer {ADMIN}");
     let headers = [("authorization", bearer.as_str())];

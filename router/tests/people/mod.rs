@@ -269,7 +269,14 @@ async fn signatures_that_do_not_hold_are_refused() {
     assert!(rig.with(|_| {}).await.is_ok(), "the control");
 }
 
-#[tokio::test(start_paused = true)]
+/// The clock runs again afterwards, because a paused one would jump to a request's timeout while it waits for its socket.
+async fn skip(duration: std::time::Duration) {
+    tokio::time::pause();
+    tokio::time::advance(duration).await;
+    tokio::time::resume();
+}
+
+#[tokio::test]
 async fn keys_are_fetched_again_for_an_unknown_one_and_not_more_often_than_allowed() {
     let rig = Rig::new().await;
     let asked = || rig.said.lock().unwrap_or_else(PoisonError::into_inner).asked_keys.load(Ordering::Relaxed);
@@ -283,10 +290,10 @@ async fn keys_are_fetched_again_for_an_unknown_one_and_not_more_often_than_allow
     }
     assert_eq!(asked(), 1);
     rig.says(|said| said.keys = published(&[&key(FIRST, "first"), &key(SECOND, "second")]));
-    tokio::time::advance(tidegate_router::auth::KEYS_AGAIN).await;
+    skip(tidegate_router::auth::KEYS_AGAIN).await;
     assert!(rig.sign_in(with_second).await.is_ok(), "the provider has turned its keys");
     assert_eq!(asked(), 2);
-    tokio::time::advance(tidegate_router::auth::KEYS_KEPT).await;
+    skip(tidegate_router::auth::KEYS_KEPT).await;
     rig.says(|said| said.keys = published(&[&key(SECOND, "second")]));
     assert!(rig.with(|_| {}).await.is_err(), "a key that the provider has taken back");
 }
@@ -300,8 +307,7 @@ async fn a_state_is_good_once_and_not_for_ever() {
     assert_eq!(rig.provider.finish(&started.state, "c").await.map(drop), Err(OidcError::State), "used");
     assert_eq!(rig.provider.finish("", "c").await.map(drop), Err(OidcError::State));
     let late = rig.provider.start("/").await.expect("started");
-    tokio::time::pause();
-    tokio::time::advance(tidegate_router::auth::PENDING_KEPT).await;
+    skip(tidegate_router::auth::PENDING_KEPT).await;
     assert_eq!(rig.provider.finish(&late.state, "c").await.map(drop), Err(OidcError::State), "too late");
     for _ in 0..tidegate_router::auth::PENDING_MAX + 10 {
         drop(rig.provider.start("/").await);
