@@ -347,7 +347,12 @@ impl Journey {
     async fn merge_the_caller_and_the_writer(&self, callers_page: Value) {
         self.run("location.href = arguments[0]", vec![callers_page]).await;
         self.click("#customer-merge").await;
+        let watch = "new PerformanceObserver((list) => { window.hasSearched ||= list.getEntries().some(({ name }) => \
+                     decodeURIComponent(name).includes(`=${arguments[0]}`)) }).observe({ type: 'resource' })";
+        self.run(watch, vec![WEI.into()]).await;
         self.keys("#merge-search", WEI).await;
+        // The search begins after a pause and replaces the list, which would swallow a click on the old one.
+        self.until("window.hasSearched").await;
         self.sees("#merge-dialog [data-customer]", WEI).await;
         self.click("#merge-dialog [data-customer]").await;
         self.click("#merge-confirm").await;
