@@ -2,7 +2,7 @@
 
 import { effect, signal, untracked } from "@preact/signals";
 import { hrefOf, navigate } from "../lib/route";
-import { browserStore } from "../lib/storage";
+import { browserStore, isPracticeFrame } from "../lib/storage";
 import { toast } from "../ui/feedback";
 import { chooseList } from "./list/filters";
 import { unreadMentions } from "./list/mentions";
@@ -76,6 +76,8 @@ function notice(kind: Kind, chat?: Chat): void {
 }
 
 function announce(kind: Kind, chat?: Chat): void {
+  // A sound always means a real customer.
+  if (isPracticeFrame) return;
   sound(kind);
   if (document.hidden || !document.hasFocus()) notice(kind, chat);
 }

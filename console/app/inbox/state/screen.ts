@@ -12,6 +12,8 @@ import { chats, claimed, hasClaim, isRestored, ownChats } from "./store";
 export const selected = signal<Chat | null>(null);
 /** Whether the inbox is the section on screen. */
 export const isInboxShown = signal(false);
+/** Whether an exercise is on screen. The real desk then takes no keys. */
+export const isPractising = signal(false);
 /** The column that a phone shows. */
 export const phonePane = signal<"list" | "thread">("list");
 /** The name of the open dialog; there is one at a time. Whoever owns the name draws it. */

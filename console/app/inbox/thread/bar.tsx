@@ -2,6 +2,7 @@
 
 import { Coffee, Command, History, Keyboard, WifiOff } from "lucide-preact";
 import type { VNode } from "preact";
+import { isPracticeFrame } from "../../lib/storage";
 import { visibleName } from "../../lib/text";
 import { Avatar } from "../../ui/avatar";
 import { Button, IconButton } from "../../ui/button";
@@ -63,7 +64,7 @@ export function Bar({ isActive }: { isActive: boolean }): VNode {
   const isBusy = offers.value.length > 0 || !["live", "connecting"].includes(linkState.value);
   return (
     <div class="desk-bar" data-busy={isBusy ? "" : undefined}>
-      <Presence />
+      {isPracticeFrame ? <b class="desk-agent">{t("practice-desk")}</b> : <Presence />}
       <Middle />
       <div class="desk-tools">
         {isActive && <DialButton />}
@@ -73,7 +74,7 @@ export function Bar({ isActive }: { isActive: boolean }): VNode {
             <Button id="history" kind="quiet" class="icon" icon={History} title={`${t("history")} (Alt H)`} onClick={() => openHistory()}>
               <span class="unseen">{t("history")}</span>
             </Button>
-            <NotifyButton />
+            {!isPracticeFrame && <NotifyButton />}
             <IconButton id="help" icon={Keyboard} label={t("help")} title={`${t("help")} (F1)`} onClick={() => openDialog("help")} />
           </div>
         )}

@@ -4,7 +4,7 @@ import { isComposing } from "../../lib/text";
 import { toast } from "../../ui/feedback";
 import { accept, isOpening, wrapUp } from "../state/actions";
 import { possibleCommands } from "../state/commands";
-import { closeDialog, dialog, intent, isChoosing, isDetailsOpen, isInboxShown, openDialog, select, selected } from "../state/screen";
+import { closeDialog, dialog, intent, isChoosing, isDetailsOpen, isInboxShown, isPractising, openDialog, select, selected } from "../state/screen";
 import { dispositionsOf, offers, ownChats } from "../state/store";
 import { t } from "../state/text";
 import { OFFER_SETTLES_MS } from "./clicks";
@@ -82,7 +82,7 @@ export function meaning(event: KeyboardEvent): Meaning {
 }
 
 function onKeyDown(event: KeyboardEvent): void {
-  const action = isComposing(event) || event.defaultPrevented ? undefined : meaning(event);
+  const action = isPractising.peek() || isComposing(event) || event.defaultPrevented ? undefined : meaning(event);
   if (!action) return;
   event.preventDefault();
   action();
