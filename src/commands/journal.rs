@@ -115,7 +115,7 @@ fn kind(input: &Input<'_>) -> &'static str {
         Input::Inbound(inbound) => match inbound.act {
             InboundAct::Begin { .. } => "begin",
             InboundAct::RequestAgent { .. } => "request_agent",
-            InboundAct::Message { .. } | InboundAct::LateMessage { .. } => "message",
+            InboundAct::Message { .. } | InboundAct::LateMessage { .. } | InboundAct::Reply { .. } => "message",
             InboundAct::Prove { .. } => "prove",
             InboundAct::Disprove { .. } => "disprove",
             InboundAct::Undelivered { .. } => "undelivered",
@@ -148,7 +148,7 @@ fn kind(input: &Input<'_>) -> &'static str {
             SeatAct::End { .. } => "end",
             SeatAct::WrapUp { .. } => "wrap_up",
             SeatAct::Transfer { .. } => "transfer",
-            SeatAct::HandOver { .. } => "hand_over",
+            SeatAct::HandOver { .. } | SeatAct::HandOverAs { .. } => "hand_over",
             SeatAct::TimeOut { .. } => "time_out",
             SeatAct::LinkDown => "link_down",
             SeatAct::LinkUp => "link_up",
@@ -173,7 +173,9 @@ fn line(entry: &codec::Entry<'_>) -> serde_json::Value {
     match &entry.input {
         Input::Inbound(inbound) => {
             value["conversation"] = json!(format!("{:032x}", inbound.conversation.0));
-            if let InboundAct::Message { body } | InboundAct::LateMessage { body, .. } = inbound.act {
+            if let InboundAct::Message { body } | InboundAct::LateMessage { body, .. } | InboundAct::Reply { body, .. } =
+                inbound.act
+            {
                 // What was said, not what encrypting it adds.
                 let sealed = if body.first() == Some(&keys::MARK) { keys::OVERHEAD } else { 0 };
                 value["body_bytes"] = json!(body.len().saturating_sub(sealed));

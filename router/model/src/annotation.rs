@@ -1,7 +1,7 @@
-//! What is noted about a conversation beside its messages: who the customer says they are, and agents' tags.
+//! What is noted about a conversation beside its messages: who the customer is, agents' tags, and an AI agent's steps.
 //!
-//! An annotation is a transcript item whose body is plain lines of text, so it is encrypted, searched, expired and erased like a
-//! message. The newest of each kind counts. No value may hold a control character.
+//! An annotation is a transcript item whose body is text, so it is encrypted, searched, expired and erased like a message. The
+//! newest profile and the newest tags count. No value may hold a control character.
 
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -24,15 +24,44 @@ pub enum Annotation {
     Mail,
     /// An anonymous visitor has signed in. The body is the site's verified id of them. From here on the conversation is theirs alone.
     SignIn,
+    /// A step of a tool call, as a JSON object. See [`Self::has_summary`].
+    ToolCall,
+    /// A step of a guided form, as a JSON object.
+    Form,
+    /// What a customer's picture shows, as a JSON object.
+    Picture,
+    /// The next agent's message ends with a numbered list of choices. A JSON object, of which customers get only `options`, the labels.
+    Choices,
+    /// Who the channel has verified the customer to be: a JSON object with `channel`, `account` and `id`.
+    Verified,
 }
 
 impl Annotation {
     /// The place is the number in entries and indexes.
-    pub const ALL: &[Self] = &[Self::Profile, Self::Tags, Self::Mail, Self::SignIn];
+    pub const ALL: &[Self] = &[
+        Self::Profile,
+        Self::Tags,
+        Self::Mail,
+        Self::SignIn,
+        Self::ToolCall,
+        Self::Form,
+        Self::Picture,
+        Self::Choices,
+        Self::Verified,
+    ];
 
     /// The first version of the deciding code that takes this kind. Older nodes cannot read it, so check before logging one.
     pub const fn since(self) -> u32 {
-        if matches!(self, Self::Profile | Self::Tags) { ANNOTATIONS_SINCE } else { crate::internal::since::OUTCOMES }
+        match self {
+            Self::Profile | Self::Tags => ANNOTATIONS_SINCE,
+            Self::Mail | Self::SignIn => crate::internal::since::OUTCOMES,
+            Self::ToolCall | Self::Form | Self::Picture | Self::Choices | Self::Verified => crate::internal::since::AI_STEPS,
+        }
+    }
+
+    /// Whether its body may have a member `summary` with the texts `en` and `zh`. Staff read and search only those.
+    pub const fn has_summary(self) -> bool {
+        matches!(self, Self::ToolCall | Self::Form | Self::Picture)
     }
 }
 

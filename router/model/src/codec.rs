@@ -161,6 +161,7 @@ mod kind {
     pub const ANNOTATE: u8 = 82;
     pub const TASK: u8 = 83;
     pub const FAIL: u8 = 84;
+    pub const REPLY: u8 = 85;
     // Seats' acts go on here.
     pub const FORWARD_MAIL: u8 = 96;
     pub const SNOOZE: u8 = 97;
@@ -171,6 +172,7 @@ mod kind {
     pub const UNANSWERED: u8 = 102;
     pub const MERGE: u8 = 103;
     pub const SIGN_IN_WITHOUT_DESK: u8 = 104;
+    pub const HAND_OVER_AS: u8 = 105;
 }
 
 /// How an entry ranks in the proposer: agents' acts before customers', before effects and receipts.
@@ -220,6 +222,7 @@ pub fn holds_body(entry: &[u8]) -> bool {
         Some(
             &(kind::MESSAGE
                 | kind::LATE_MESSAGE
+                | kind::REPLY
                 | kind::FILE
                 | kind::ADDRESS
                 | kind::EXPLAIN
@@ -312,6 +315,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 InboundAct::Message { .. } => (kind::MESSAGE, 0),
                 InboundAct::Leave => (kind::LEAVE, 0),
                 InboundAct::Fail => (kind::FAIL, 0),
+                InboundAct::Reply { .. } => (kind::REPLY, 0),
                 InboundAct::Task(_) => (kind::TASK, 0),
                 InboundAct::File { late_s, .. } => (kind::FILE, late_s),
                 InboundAct::CallBack { .. } => (kind::CALL_BACK, 0),
@@ -363,7 +367,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                     w.u32(*first);
                     w.u32(*second);
                 }
-                InboundAct::Explain { of, body, .. } => {
+                InboundAct::Explain { of, body, .. } | InboundAct::Reply { to: of, body } => {
                     w.u32(*of);
                     w.out.extend_from_slice(body);
                 }
@@ -541,8 +545,8 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
     let id = r.u128()?;
     let argument = r.u64()?;
     let input = match kind {
-        kind::BEGIN..=kind::FLAG | kind::CALL..=kind::FAIL => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
-        kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL | kind::FORWARD_MAIL..=kind::SIGN_IN_WITHOUT_DESK => {
+        kind::BEGIN..=kind::FLAG | kind::CALL..=kind::REPLY => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
+        kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL | kind::FORWARD_MAIL..=kind::HAND_OVER_AS => {
             Input::Seat(seat::decode(&mut r, kind, key, id, argument)?)
         }
         kind::EFFECTS => Input::Effects(EffectResults { packed: r.rest() }),
@@ -653,6 +657,7 @@ fn inbound<'a>(r: &mut Reader<'a>, kind: u8, small: u16, key: u128, id: u128, ar
         }
         kind::LEAVE => InboundAct::Leave,
         kind::FAIL => InboundAct::Fail,
+        kind::REPLY => InboundAct::Reply { to: r.u32()?, body: r.rest() },
         kind::TASK => InboundAct::Task(r.task()?),
         other => return Err(CodecError::Kind(other)),
     };

@@ -14,7 +14,7 @@ use crate::ids::{
 use crate::limits::{Limits, REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
 use crate::mail::{Mail, Origin};
 use crate::name::{ClassName, Level, QueueName, ReasonName, SkillName, TagName};
-use crate::output::{About, Gravity, HandOver, Role};
+use crate::output::{About, Gravity, HandOver, HandOverReason, Role};
 use crate::provider::Undelivered;
 use crate::survey::Word;
 use crate::time::{Millis, Timestamp};
@@ -224,6 +224,13 @@ pub enum InboundAct<'a> {
     Task(crate::task::Task<'a>),
     /// The contact ends as failed, because a node has cut its call. From version 10 of the deciding code on.
     Fail,
+    /// As [`Self::Message`], in answer to one earlier message, as when the customer presses its button. From version 10 on.
+    Reply {
+        /// That message's number in the transcript.
+        to: u32,
+        /// UTF-8 text; never read by a decision.
+        body: &'a [u8],
+    },
 }
 
 /// Who has a contact when it begins.
@@ -446,6 +453,17 @@ pub enum SeatAct<'a> {
     /// As [`Self::SignIn`], for an agent who keeps no connection. They need no lease, and stay signed in over restarts, until
     /// they sign out or a desk reports its connection.
     SignInWithoutDesk,
+    /// As [`Self::HandOver`], with any reason and a priority class.
+    HandOverAs {
+        /// The claim.
+        claim: ClaimId,
+        /// Where people take over.
+        queue: QueueName,
+        /// The contact's class from now on. With none, or one that the policy lacks, it keeps its own.
+        class: ClassName,
+        /// Why.
+        why: HandOverReason,
+    },
 }
 
 /// The exits of [`SeatAct::Close`].

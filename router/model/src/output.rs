@@ -16,7 +16,7 @@ mod wake;
 pub use chain::{Chain, Swift, Words};
 pub use explained::About;
 pub use gravity::Gravity;
-pub use handover::HandOver;
+pub use handover::{HandOver, HandOverReason};
 pub use item::Item;
 pub use moved::Moved;
 pub use progress::{Progress, RequeueReason};

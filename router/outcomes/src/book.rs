@@ -15,7 +15,7 @@ use crate::tally::Tally;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use tidegate_core::payload;
 use tidegate_model::input::{Admin, Inbound, InboundAct, Input, SeatAct, SeatInput};
-use tidegate_model::output::{Effect, HandOver, Item, Life, Output, Progress, SeatNotice};
+use tidegate_model::output::{Effect, HandOver, HandOverReason, Item, Life, Output, Progress, SeatNotice};
 use tidegate_model::policy::{AI_SKILL, AgentProfile};
 use tidegate_model::record::{ContactRecord, Direction, Exit};
 use tidegate_model::survey::{Question, Word};
@@ -47,7 +47,7 @@ struct Thread {
     /// The deadline, if the thread is an order's own.
     due: Option<Timestamp>,
     /// Why a machine hands it on, until it does.
-    why: Option<HandOver>,
+    why: Option<HandOverReason>,
     /// What the customer was told about his contact.
     explained: Explained,
     /// How long who had the open contact, and whether a machine has it, since when.
@@ -246,14 +246,16 @@ impl Book {
                 let to_machine = thread.has.map_or(!thread.machine && !thread.person, |(machine, _)| machine);
                 thread.had.questions = thread.had.questions.saturating_add(u32::from(to_machine));
             }
-            Item::HandedOver { why } => self.threads.entry(conversation).or_default().why = Some(why),
+            Item::HandedOver { .. } | Item::HandedOverFor { .. } => {
+                self.threads.entry(conversation).or_default().why = item.hand_over_reason();
+            }
             Item::Pending { .. } => self.threads.entry(conversation).or_default().until(at),
             Item::Woken { .. } => self.threads.entry(conversation).or_default().waits = true,
             Item::Queued { .. } | Item::CallbackMissed { .. } => {
                 let thread = self.threads.entry(conversation).or_default();
                 // A bot has no seat: whoever leaves it for a queue has asked for that himself.
                 if self.asks == Some(conversation) && !thread.is_call {
-                    self.hand_overs.take(Some(HandOver::Asked));
+                    self.hand_overs.take(Some(HandOver::Asked.into()));
                 }
                 thread.waits = true;
                 thread.until(at);

@@ -5,7 +5,7 @@ use crate::judge::{Automation, DAY, JUDGEMENT, Known, Resolution, WEEK};
 use crate::metrics::Summary;
 use serde::{Serialize, Serializer};
 use tidegate_model::Timestamp;
-use tidegate_model::output::{About, HandOver};
+use tidegate_model::output::{About, HandOverReason};
 use tidegate_model::survey::{Question, Word};
 
 /// So many of so many.
@@ -202,21 +202,21 @@ impl Repeats {
 /// How often machines gave contacts to people, by the reason: a contact that came back to one may count twice.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct HandOvers {
-    reasons: [u64; HandOver::ALL.len()],
+    reasons: [u64; HandOverReason::ALL.len()],
     unsaid: u64,
 }
 
 impl HandOvers {
-    pub(crate) const fn take(&mut self, why: Option<HandOver>) {
+    pub(crate) const fn take(&mut self, why: Option<HandOverReason>) {
         match why {
-            Some(why) => self.reasons[why as usize] += 1,
+            Some(why) => self.reasons[why.code() as usize] += 1,
             None => self.unsaid += 1,
         }
     }
 
     /// The reasons that there were, by their short names; `unsaid` for transfers without one.
     pub fn iter(&self) -> impl Iterator<Item = (&'static str, u64)> {
-        let reasons = HandOver::ALL.into_iter().map(HandOver::slug).zip(self.reasons);
+        let reasons = HandOverReason::ALL.iter().map(|why| why.slug()).zip(self.reasons);
         reasons.chain([("unsaid", self.unsaid)]).filter(|(_, n)| *n > 0)
     }
 }

@@ -10,7 +10,7 @@ use crate::figures::{Containment, Share};
 use crate::judge::{DAY, Known, WEEK};
 use serde::Serialize;
 use std::collections::BTreeMap;
-use tidegate_model::output::HandOver;
+use tidegate_model::output::{HandOver, HandOverReason};
 use tidegate_model::record::Exit;
 use tidegate_model::{Millis, ReasonName, Timestamp};
 
@@ -129,8 +129,8 @@ impl Machines {
         };
         let mut work = Work {
             questions: had.questions.into(),
-            unsure: u64::from(had.why == Some(HandOver::Misses)),
-            over_budget: u64::from(had.why == Some(HandOver::Budget)),
+            unsure: u64::from(had.why == Some(HandOver::Misses.into())),
+            over_budget: u64::from(had.why == Some(HandOver::Budget.into())),
             ..Work::default()
         };
         work.containment.take(people.is_some(), contained, known);
@@ -168,7 +168,7 @@ pub(crate) struct Had {
     /// Messages of the customer that a machine had to answer.
     pub questions: u32,
     /// Why a machine handed the contact over, the last time that it did.
-    pub why: Option<HandOver>,
+    pub why: Option<HandOverReason>,
 }
 
 impl Had {

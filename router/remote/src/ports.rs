@@ -132,8 +132,8 @@ impl Inner {
 
 /// Whether an act can open a contact.
 const fn may_begin(act: &InboundAct<'_>) -> bool {
-    use InboundAct::{Begin, File, LateMessage, Message, RequestAgent};
-    matches!(act, Begin { .. } | RequestAgent { .. } | Message { .. } | LateMessage { .. } | File { .. })
+    use InboundAct::{Begin, File, LateMessage, Message, Reply, RequestAgent};
+    matches!(act, Begin { .. } | RequestAgent { .. } | Message { .. } | LateMessage { .. } | Reply { .. } | File { .. })
 }
 
 /// Starts a call, and gives a future of the value in the answer's variant.

@@ -18,7 +18,7 @@ use tidegate_model::input::{
 };
 use tidegate_model::limits::Limits;
 use tidegate_model::mail::{Mail, Origin};
-use tidegate_model::output::{About, Gravity, HandOver, Role};
+use tidegate_model::output::{About, Gravity, HandOver, HandOverReason, Role};
 use tidegate_model::provider::Undelivered;
 use tidegate_model::survey::{Question, Word};
 use tidegate_model::task::{PreferredAgents, Task, TaskAction};
@@ -170,6 +170,7 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
         A::Message { body: BODY },
         A::Leave,
         A::Fail,
+        A::Reply { to: 63, body: BODY },
         A::File { file: FILE, late_s: 42 },
         A::CallBack { after: Millis(43) },
         A::Address { address: BODY },
@@ -243,6 +244,7 @@ fn agent_actions() -> Vec<SeatAct<'static>> {
     );
     actions.extend(Role::ALL.map(|role| A::Invite { claim, seat, role }));
     actions.extend(HandOver::ALL.map(|why| A::HandOver { claim, queue, why }));
+    actions.extend(HandOverReason::ALL.iter().map(|&why| A::HandOverAs { claim, queue, class: ClassName(30), why }));
     actions
 }
 

@@ -28,8 +28,8 @@ use tidegate_model::ids::{ClaimId, ContactId, OfferId, SeatId, TenantId};
 use tidegate_model::input::{Closing, SeatAct, SeatInput, TransferTo};
 use tidegate_model::internal::since;
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX};
-use tidegate_model::name::{QueueName, ReasonName};
-use tidegate_model::output::{HandOver, Outcome, Parked, Presence, Refusal, Role};
+use tidegate_model::name::{ClassName, QueueName, ReasonName};
+use tidegate_model::output::{HandOverReason, Outcome, Parked, Presence, Refusal, Role};
 use tidegate_model::port::{Ingress as _, SeatPort as _};
 use utoipa::ToSchema;
 use utoipa::openapi::{RefOr, Schema};
@@ -396,8 +396,13 @@ fn read(fields: &Fields, clock: (Timestamp, i64)) -> Result<Act, Problem> {
         }
         Word::HandOver => {
             let queue = QueueName::of(&fields.text("queue", 1..=NAME_BYTES_MAX)?);
-            let why = fields.word("why", &HandOver::ALL.map(|why| (why.slug(), why)), None)?;
-            SeatAct::HandOver { claim: claim()?, queue, why }
+            let class =
+                if fields.has("class") { ClassName::of(&fields.text("class", 1..=NAME_BYTES_MAX)?) } else { ClassName::NONE };
+            let reasons: Vec<_> = HandOverReason::ALL.iter().map(|why| (why.slug(), *why)).collect();
+            match fields.word("why", &reasons, None)? {
+                HandOverReason::General(why) if class.is_none() => SeatAct::HandOver { claim: claim()?, queue, why },
+                why => SeatAct::HandOverAs { claim: claim()?, queue, class, why },
+            }
         }
         Word::TimeOut => SeatAct::TimeOut { claim: claim()? },
         Word::Snooze => SeatAct::Snooze { claim: claim()?, until: read_time(fields, ("for_ms", SNOOZE_MS), "until", clock)? },
@@ -462,7 +467,12 @@ pub(super) fn command_shape() -> RefOr<Schema> {
         act(&["end", "time_out", "callback_missed", "callback_declined"], vec![("claim", true, id())]),
         act(
             &["hand_over"],
-            vec![("claim", true, id()), ("queue", true, name()), ("why", true, shape::words(&HandOver::ALL.map(HandOver::slug)))],
+            vec![
+                ("claim", true, id()),
+                ("queue", true, name()),
+                ("class", false, name()),
+                ("why", true, shape::words(&HandOverReason::ALL.iter().map(|why| why.slug()).collect::<Vec<_>>())),
+            ],
         ),
         act(&["wrap_up"], vec![("claim", true, id()), ("code", true, name())]),
         act(&["transfer"], vec![("claim", true, id()), ("to", true, shape::one_of(to))]),
@@ -481,9 +491,12 @@ pub(super) fn command_shape() -> RefOr<Schema> {
 /// Refuses an act that older nodes could not read in the log, and an agent's `take` of a conversation that is not theirs.
 async fn check_assignment(api: &Api, tenant: TenantId, input: SeatInput<'_>, is_supervisor: bool) -> Result<(), Problem> {
     let (node, port) = (api.node(tenant), |error| Problem::of_port(&error));
-    let is_newer =
-        matches!(input.act, SeatAct::Snooze { .. } | SeatAct::Take { .. } | SeatAct::Close { .. } | SeatAct::Away { .. });
-    if is_newer && node.logic_version(tenant).await.map_err(port)? < since::ASYNC_QUEUES {
+    let needed = match input.act {
+        SeatAct::Snooze { .. } | SeatAct::Take { .. } | SeatAct::Close { .. } | SeatAct::Away { .. } => since::ASYNC_QUEUES,
+        SeatAct::HandOverAs { .. } => since::AI_STEPS,
+        _ => 0,
+    };
+    if needed > 0 && node.logic_version(tenant).await.map_err(port)? < needed {
         return Err(Problem::of("contradictory", "this command needs every node of the cluster to be upgraded"));
     }
     if let SeatAct::Take { conversation, .. } = input.act

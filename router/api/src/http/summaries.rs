@@ -65,7 +65,7 @@ impl Summary {
                     unanswered += 1;
                     (summary.preview, question) = (Preview::of(item, "customer", unanswered), Some((item, unanswered)));
                 }
-                Item::HandedOver { .. } => {
+                Item::HandedOver { .. } | Item::HandedOverFor { .. } => {
                     if let Some((asked, count)) = question {
                         (summary.preview, unanswered) = (Preview::of(asked, "customer", count), count);
                     }

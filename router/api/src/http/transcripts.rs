@@ -8,7 +8,7 @@ use super::request::Asked;
 use super::{Api, checks};
 use axum::Json;
 use axum::extract::Path;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use tidegate_history::History;
 use tidegate_http::Problem;
 use tidegate_model::annotation::{self, Annotation, Profile};
@@ -68,11 +68,11 @@ pub(super) struct TranscriptRow {
     /// With `joined` and `left`: `consult`, `conference`, `monitor`, `whisper` or `barge`.
     #[serde(skip_serializing_if = "Option::is_none")]
     role: Option<&'static str>,
-    /// With `undelivered`, `in_doubt` and `sent`: the number of the message. With `explained`: of the question.
+    /// With `undelivered`, `in_doubt` and `sent`: the number of the message. With `explained` and `in_reply_to`: of the question.
     #[serde(skip_serializing_if = "Option::is_none")]
     of: Option<u32>,
     /// With `undelivered`: `refused`, `reply_budget_spent`, `reply_window_closed`, `recipient`, `content` or `account`. With `handed_over`: `asked`, `marked`, `topic`, `faq`, `approval`, `returned`,
-    /// `mood`, `misses`, `long`, `failure` or `budget`. With `explained`: `machine`, `wait`, `hand_over` or `answer`.
+    /// `mood`, `misses`, `long`, `failure`, `budget`, `form`, `picture` or `tool`. With `explained`: `machine`, `wait`, `hand_over` or `answer`.
     /// With `woken`: `reply`, `third_party`, `bounce`, `snooze`, `signed_out` or `resumed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     why: Option<&'static str>,
@@ -120,6 +120,19 @@ pub(super) struct TranscriptRow {
     /// With `tags`: all that the conversation has from then on.
     #[serde(skip_serializing_if = "Option::is_none")]
     tags: Option<Vec<String>>,
+    /// With `tool_call`, `form` and `picture`, unless the step has nothing to tell staff.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    summary: Option<TranscriptSummary>,
+    /// With `choices`: the labels.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    options: Option<Vec<String>>,
+}
+
+/// What happened in a step, in English and Chinese.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub(super) struct TranscriptSummary {
+    en: String,
+    zh: String,
 }
 
 /// A file of a transcript.
@@ -219,6 +232,16 @@ pub(super) enum RowKind {
     FromThirdParty,
     /// The text of an e-mail that an agent sent to third parties only. Not for customers.
     ToThirdParty,
+    /// A step of a tool call; see `summary`. Not for customers.
+    ToolCall,
+    /// A step of a guided form; see `summary`. Not for customers.
+    Form,
+    /// What a customer's picture shows; see `summary`. Not for customers.
+    Picture,
+    /// The next `from_seat` message ends with these `options` as a numbered list.
+    Choices,
+    /// The next message answers the message `of`.
+    InReplyTo,
     /// An item type from a later release.
     Other,
 }
@@ -304,6 +327,12 @@ pub(super) fn transcript_rows<'a>(
     items.map(|item| TranscriptRow { expired: item.is_erased() && has_expired(item), ..transcript_row(item, names) }).collect()
 }
 
+/// One member of an annotation's JSON. The others stay private.
+fn member<T: serde::de::DeserializeOwned>(item: &TranscriptItem, name: &str) -> Option<T> {
+    let body: serde_json::Value = serde_json::from_slice(&item.body).ok()?;
+    T::deserialize(body.get(name)?).ok()
+}
+
 fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
     let text = || Some(String::from_utf8_lossy(&item.body).into_owned()).filter(|_| !item.is_erased());
     let seat = |seat: SeatId| Some(seat.0.to_string());
@@ -339,7 +368,10 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         profile: None,
         tags: None,
         task: None,
+        summary: None,
+        options: None,
     };
+    let step = |kind| TranscriptRow { summary: member(item, "summary"), ..row(kind) };
     let file = || {
         let row = |f: tidegate_model::file::FileRef<'_>| FileRow {
             file: f.hash.to_string(),
@@ -396,6 +428,13 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         Item::Annotated { kind: Annotation::Tags } => {
             TranscriptRow { tags: text().map(|text| annotation::tags(&text)), ..row(RowKind::Tags) }
         }
+        Item::Annotated { kind: Annotation::ToolCall } => step(RowKind::ToolCall),
+        Item::Annotated { kind: Annotation::Form } => step(RowKind::Form),
+        Item::Annotated { kind: Annotation::Picture } => step(RowKind::Picture),
+        Item::Annotated { kind: Annotation::Choices } => {
+            TranscriptRow { options: member(item, "options"), ..row(RowKind::Choices) }
+        }
+        Item::InReplyTo { n } => TranscriptRow { of: Some(n), ..row(RowKind::InReplyTo) },
         Item::TaskData { .. } => {
             TranscriptRow { task: text().and_then(|text| serde_json::from_str(&text).ok()), ..row(RowKind::Task) }
         }
@@ -421,6 +460,7 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         Item::OrderWarned { due } => TranscriptRow { due_ms: Some(due.0), ..row(RowKind::OrderWarned) },
         Item::OrderLate { due } => TranscriptRow { due_ms: Some(due.0), ..row(RowKind::OrderLate) },
         Item::HandedOver { why } => TranscriptRow { why: Some(why.slug()), ..row(RowKind::HandedOver) },
+        Item::HandedOverFor { why } => TranscriptRow { why: Some(why.slug()), ..row(RowKind::HandedOver) },
         Item::Flagged { rule, gravity, shows } => TranscriptRow {
             rule: names.text(rule.0),
             severity: Some(gravity.slug()),
@@ -442,6 +482,14 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_summary_of_a_step_is_shown() {
+        let body = r#"{"key":"private","summary":{"en":"Refunded","zh":"已退款"}}"#.as_bytes().into();
+        let item = TranscriptItem { n: 1, at: Timestamp(2), item: Item::Annotated { kind: Annotation::ToolCall }, body };
+        let row = serde_json::to_string(&transcript_row(&item, &Names::default())).expect("JSON");
+        assert_eq!(row, r#"{"n":1,"at_ms":2,"item":"tool_call","summary":{"en":"Refunded","zh":"已退款"}}"#);
+    }
 
     /// The items and the order of the desk's own test.
     #[test]

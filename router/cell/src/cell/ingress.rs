@@ -343,6 +343,7 @@ fn encode(tenant: TenantId, input: &Input<'_>) -> Result<Vec<u8>, PortError> {
             act:
                 InboundAct::Message { body }
                 | InboundAct::LateMessage { body, .. }
+                | InboundAct::Reply { body, .. }
                 | InboundAct::Explain { body, .. }
                 | InboundAct::Annotate { body, .. }
                 | InboundAct::Task(Task { body, .. })

@@ -408,6 +408,7 @@ pub fn body_of(entry: &[u8], is_file: bool) -> &[u8] {
                 act:
                     InboundAct::Message { body }
                     | InboundAct::LateMessage { body, .. }
+                    | InboundAct::Reply { body, .. }
                     | InboundAct::Explain { body, .. }
                     | InboundAct::Annotate { body, .. }
                     | InboundAct::Task(Task { body, .. })

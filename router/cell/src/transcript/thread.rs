@@ -12,7 +12,7 @@ use super::{Added, IndexError};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallEvent;
 use tidegate_model::identity::Evidence;
-use tidegate_model::output::{About, Gravity, HandOver, Item, Role, Wake};
+use tidegate_model::output::{About, Gravity, HandOverReason, Item, Role, Wake};
 use tidegate_model::provider::Undelivered;
 use tidegate_model::record::Exit;
 use tidegate_model::survey::{Questions, Word};
@@ -91,6 +91,7 @@ const MISSED: u8 = 49;
 const NOT_CONNECTED: u8 = 50;
 const ABANDONED_IN_MENU: u8 = 51;
 const MERGED: u8 = 52;
+const IN_REPLY_TO: u8 = 53;
 
 /// Exits by their number in the index; a refusal's reason follows.
 const EXITS: [Exit; 8] = [
@@ -224,6 +225,8 @@ impl Thread {
             Item::OrderLate { due } => self.tagged(ORDER_LATE, due.0),
             Item::Late { by } => self.tagged(LATE, by.0),
             Item::HandedOver { why } => self.tagged(HANDED_OVER, why as u64),
+            Item::HandedOverFor { why } => self.tagged(HANDED_OVER, u64::from(why.code())),
+            Item::InReplyTo { n } => self.tagged(IN_REPLY_TO, u64::from(n)),
             Item::Flagged { rule, gravity, shows: [first, second] } => {
                 self.named(FLAGGED, rule.0);
                 self.items.push(gravity as u8);
@@ -483,7 +486,8 @@ impl Walk<'_> {
             ORDER_WARNED => Item::OrderWarned { due: Timestamp(self.varint()?) },
             ORDER_LATE => Item::OrderLate { due: Timestamp(self.varint()?) },
             LATE => Item::Late { by: Millis(self.varint()?) },
-            HANDED_OVER => Item::HandedOver { why: *HandOver::ALL.get(usize::try_from(self.varint()?).ok()?)? },
+            HANDED_OVER => Item::handed_over(*HandOverReason::ALL.get(usize::try_from(self.varint()?).ok()?)?),
+            IN_REPLY_TO => Item::InReplyTo { n: u32::try_from(self.varint()?).ok()? },
             FLAGGED => {
                 let rule = ReasonName(self.word()?);
                 let gravity = *Gravity::ALL.get(usize::from(self.byte()?))?;
@@ -551,7 +555,7 @@ mod tests {
     use crate::transcript::Added;
     use proptest::prelude::*;
     use tidegate_model::identity::Evidence;
-    use tidegate_model::output::{About, Gravity, HandOver, Item, Role};
+    use tidegate_model::output::{About, Gravity, HandOverReason, Item, Role};
     use tidegate_model::provider::Undelivered;
     use tidegate_model::record::Exit;
     use tidegate_model::survey::{Question, Questions, Word};
@@ -574,7 +578,7 @@ mod tests {
                 .prop_map(|(why, at)| Item::Woken { why, since: Timestamp(at) }),
             proptest::sample::select(&[Exit::Missed, Exit::NotConnected(ReasonName(7)), Exit::AbandonedInMenu][..])
                 .prop_map(|exit| Item::Ended { exit }),
-            (0_usize..2).prop_map(|kind| Item::Annotated { kind: super::Annotation::ALL[kind] }),
+            proptest::sample::select(super::Annotation::ALL).prop_map(|kind| Item::Annotated { kind }),
             any::<u64>().prop_map(|s| Item::FileFromSeat { seat: SeatId(s) }),
             any::<u64>().prop_map(|s| Item::Assigned { seat: SeatId(s) }),
             Just(Item::Transferred),
@@ -608,7 +612,8 @@ mod tests {
                 Item::Flagged { rule: ReasonName(rule), gravity: Gravity::ALL[gravity], shows }
             }),
             (any::<u32>(), 0..About::ALL.len()).prop_map(|(of, about)| Item::Explained { of, about: About::ALL[about] }),
-            (0..HandOver::ALL.len()).prop_map(|why| Item::HandedOver { why: HandOver::ALL[why] }),
+            proptest::sample::select(HandOverReason::ALL).prop_map(Item::handed_over),
+            any::<u32>().prop_map(|n| Item::InReplyTo { n }),
             (0..Evidence::KNOWN.len(), any::<bool>()).prop_map(|(by, stands)| Item::Identity { by: Evidence::KNOWN[by], stands }),
             any::<u32>().prop_map(|reference| Item::TaskData { reference }),
             any::<u64>().prop_map(|r| Item::Ended { exit: Exit::Cancelled(ReasonName(r)) }),

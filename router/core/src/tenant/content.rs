@@ -28,7 +28,7 @@ pub(super) fn content_of(inbound: &Inbound<'_>) -> u32 {
         InboundAct::Begin { with: FirstOwner::Queue, request: r } => request(2, r),
         InboundAct::RequestAgent { request: r } => request(3, r),
         // However late it is when it comes again, it is the same message.
-        InboundAct::Message { body } | InboundAct::LateMessage { body, .. } => {
+        InboundAct::Message { body } | InboundAct::LateMessage { body, .. } | InboundAct::Reply { body, .. } => {
             chain.word(4);
             chain.bytes(body);
         }
@@ -194,6 +194,12 @@ pub(super) fn command_content(act: &SeatAct<'_>) -> u32 {
             chain.word(claim.0);
             chain.word(queue.0);
             chain.word(why as u64);
+        }
+        SeatAct::HandOverAs { claim, queue, class, why } => {
+            chain.word(33 | u64::from(why.code()) << 8);
+            chain.word(claim.0);
+            chain.word(queue.0);
+            chain.word(class.0);
         }
         SeatAct::SendMail { claim, mail } => {
             chain.word(24);

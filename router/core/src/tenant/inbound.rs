@@ -38,6 +38,8 @@ pub(super) struct Change {
     known_n: u32,
     /// How late what is said comes; zero for in its time.
     late: Millis,
+    /// The message that it answers.
+    reply_to: Option<u32>,
     /// The idle conversation that makes room for this one.
     evicts: Option<u32>,
     act: Act,
@@ -153,7 +155,8 @@ impl Tenant {
                 Owner::Nobody => Err(Refusal::NotOpen),
                 _ => Err(Refusal::AlreadyOpen),
             },
-            InboundAct::Message { .. } | InboundAct::LateMessage { .. } | InboundAct::File { .. } => {
+            InboundAct::Reply { .. } if self.version < since::AI_STEPS => Err(Refusal::Malformed),
+            InboundAct::Message { .. } | InboundAct::LateMessage { .. } | InboundAct::Reply { .. } | InboundAct::File { .. } => {
                 let file = matches!(inbound.act, InboundAct::File { .. });
                 let item = if file { Item::FileFromCustomer } else { Item::FromCustomer };
                 if owner == Owner::Nobody {
@@ -243,7 +246,8 @@ impl Tenant {
             InboundAct::File { late_s, .. } if self.version >= since::LATE_FILES => Millis(u64::from(late_s) * 1_000),
             _ => Millis(0),
         };
-        Delta::Inbound(Change { event, content, conversation, account, customer, known_n, late, evicts, act })
+        let reply_to = if let InboundAct::Reply { to, .. } = inbound.act { Some(to) } else { None };
+        Delta::Inbound(Change { event, content, conversation, account, customer, known_n, late, reply_to, evicts, act })
     }
 
     /// Reads a request by the active policy and checks that everything a wait may take is there.
@@ -345,7 +349,7 @@ impl Tenant {
             Act::Task(task) => self.commit_task(slot, task),
             Act::Open { opening, item } => {
                 self.commit_opening(slot, opening);
-                self.said(slot, item, change.late);
+                self.said(slot, item, change.late, change.reply_to);
                 self.customer_wrote(slot);
             }
             Act::Ask { asked } => match asked.refused {
@@ -353,7 +357,7 @@ impl Tenant {
                 None => self.enqueue_with_offer(slot, &asked, self.at, None),
             },
             Act::Say { item } => {
-                self.said(slot, item, change.late);
+                self.said(slot, item, change.late, change.reply_to);
                 self.customer_wrote(slot);
                 self.rearm(slot);
                 self.customer_speaks(slot);
@@ -413,7 +417,10 @@ impl Tenant {
         Outcome::Done { contact, n }
     }
 
-    fn said(&mut self, slot: u32, item: Item, late: Millis) {
+    fn said(&mut self, slot: u32, item: Item, late: Millis, reply_to: Option<u32>) {
+        if let Some(n) = reply_to {
+            self.item(slot, Item::InReplyTo { n });
+        }
         if late > Millis(0) {
             self.item(slot, Item::Late { by: late });
         }

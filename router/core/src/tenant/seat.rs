@@ -18,10 +18,10 @@ use tidegate_model::input::{SeatAct, SeatInput, TransferTo};
 use tidegate_model::internal::since;
 use tidegate_model::mail::Origin;
 use tidegate_model::output::{
-    HandOver, Item, LimitKind, Outcome, Output, Presence, Progress, Refusal, RequeueReason, Rescind, Role, SeatNotice,
+    HandOverReason, Item, LimitKind, Outcome, Output, Presence, Progress, Refusal, RequeueReason, Rescind, Role, SeatNotice,
 };
 use tidegate_model::record::{Direction, Exit, Face};
-use tidegate_model::{ClaimId, CommandId, ContactId, ConversationId, OfferId, ReasonName, SeatId, Timestamp};
+use tidegate_model::{ClaimId, ClassName, CommandId, ContactId, ConversationId, OfferId, ReasonName, SeatId, Timestamp};
 
 #[derive(Debug)]
 pub(super) struct Change {
@@ -50,8 +50,8 @@ enum Act {
     Send { engagement: u32, content: Content },
     End { engagement: u32 },
     WrapUp { engagement: u32, progress: Progress },
-    Transfer { engagement: u32, asked: Asked, why: Option<HandOver> },
-    TurnAway { engagement: u32, reason: ReasonName, why: Option<HandOver> },
+    Transfer { engagement: u32, asked: Asked, why: Option<HandOverReason> },
+    TurnAway { engagement: u32, reason: ReasonName, why: Option<HandOverReason> },
     TimeOut { engagement: u32 },
     LeavesAt(Timestamp),
     Chosen(Face, Choice),
@@ -184,9 +184,12 @@ impl Tenant {
                 let engagement = self.engagement_of(slot, claim.offer(), Stage::WrapUp).ok_or(Refusal::ClaimGone)?;
                 Act::WrapUp { engagement, progress: Progress::Disposition { seat: seat.id, claim, code } }
             }
-            SeatAct::Transfer { claim, to } => self.plan_handing_on(seat, self.own(slot, claim)?, to, None)?,
+            SeatAct::Transfer { claim, to } => self.plan_handing_on(seat, self.own(slot, claim)?, to, ClassName::NONE, None)?,
             SeatAct::HandOver { claim, queue, why } => {
-                self.plan_handing_on(seat, self.own(slot, claim)?, TransferTo::Queue(queue), Some(why))?
+                self.plan_handing_on(seat, self.own(slot, claim)?, TransferTo::Queue(queue), ClassName::NONE, Some(why.into()))?
+            }
+            SeatAct::HandOverAs { claim, queue, class, why } if self.version >= since::AI_STEPS => {
+                self.plan_handing_on(seat, self.own(slot, claim)?, TransferTo::Queue(queue), class, Some(why))?
             }
             SeatAct::TimeOut { claim } => Act::TimeOut { engagement: self.own(slot, claim)? },
             SeatAct::LeavesAt { at } => Act::LeavesAt(at),
@@ -241,14 +244,21 @@ impl Tenant {
 
     /// A person keeps a contact that the target queue refuses. An AI agent has given up on it, so the customer is turned away,
     /// as if they had asked for that queue themselves.
-    fn plan_handing_on(&self, seat: &Seat, engagement: u32, to: TransferTo, why: Option<HandOver>) -> Result<Act, Refusal> {
-        match self.plan_transfer(engagement, to) {
+    fn plan_handing_on(
+        &self,
+        seat: &Seat,
+        engagement: u32,
+        to: TransferTo,
+        class: ClassName,
+        why: Option<HandOverReason>,
+    ) -> Result<Act, Refusal> {
+        match self.plan_transfer(engagement, to, class) {
             Err(Refusal::Rule(reason)) if seat.is_ai() => Ok(Act::TurnAway { engagement, reason, why }),
             planned => planned.map(|asked| Act::Transfer { engagement, asked, why }),
         }
     }
 
-    fn plan_transfer(&self, engagement: u32, to: TransferTo) -> Result<Asked, Refusal> {
+    fn plan_transfer(&self, engagement: u32, to: TransferTo, class: ClassName) -> Result<Asked, Refusal> {
         let plan = self.plan.as_ref().ok_or(Refusal::NoPolicy)?;
         let conversation = self.engagements.get(engagement).and_then(|e| self.conversations.get(e.conversation));
         let c = conversation.ok_or(Refusal::ClaimGone)?;
@@ -273,7 +283,9 @@ impl Tenant {
             }
         };
         let extra = self.lane_sets.get(c.lane_set as usize).map_or_else(Default::default, |set| set.extra);
-        self.check_room(Asked { queue, class: c.class, weight: c.weight, extra, preferred, refused: None })
+        // A class may leave the policy while a form still names it. The customer must reach a person all the same.
+        let class = plan.class(class).unwrap_or(c.class);
+        self.check_room(Asked { queue, class, weight: c.weight, extra, preferred, refused: None })
     }
 
     pub(super) fn commit_seat(&mut self, change: Change) -> Outcome {
@@ -317,7 +329,7 @@ impl Tenant {
             Act::Transfer { engagement, asked, why } => contact = self.transfer(engagement, &asked, why),
             Act::TurnAway { engagement, reason, why } => {
                 if let Some((why, conversation)) = why.zip(self.engagements.get(engagement).map(|e| e.conversation)) {
-                    self.item(conversation, Item::HandedOver { why });
+                    self.item(conversation, Item::handed_over(why));
                 }
                 contact = self.end(engagement, Exit::Refused(reason));
             }
@@ -645,14 +657,19 @@ impl Tenant {
         }
     }
 
-    fn transfer(&mut self, slot: u32, asked: &Asked, why: Option<HandOver>) -> ContactId {
+    fn transfer(&mut self, slot: u32, asked: &Asked, why: Option<HandOverReason>) -> ContactId {
         let Some(engagement) = self.engagements.get(slot) else { return ContactId::NONE };
         let (contact, conversation) = (engagement.contact, engagement.conversation);
         let from = self.seats.get(engagement.seat).map(|s| s.id);
         if let Some(why) = why {
-            self.item(conversation, Item::HandedOver { why });
+            self.item(conversation, Item::handed_over(why));
         }
         self.item(conversation, Item::Transferred);
+        if let (Some(plan), Some(c)) = (&self.plan, self.conversations.get(conversation).filter(|c| c.class != asked.class)) {
+            let (queue, class) = (plan.queues[usize::from(asked.queue)].name, plan.classes[usize::from(asked.class)].name);
+            let progress = Progress::Updated { account: c.account, queue, class, skills: asked.extra };
+            self.report(conversation, progress);
+        }
         self.unassign(conversation);
         self.set_needs_agent(conversation, true);
         if why.is_some() || from.is_some_and(|from| self.is_ai(from)) {

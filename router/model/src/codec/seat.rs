@@ -3,8 +3,8 @@
 use super::{CodecError, Reader, Writer, kind, narrow};
 use crate::ids::{ClaimId, CommandId, ContactId, ConversationId, OfferId, SeatId, TenantId};
 use crate::input::{Closing, SeatAct, SeatInput, TransferTo};
-use crate::name::{QueueName, ReasonName};
-use crate::output::HandOver;
+use crate::name::{ClassName, QueueName, ReasonName};
+use crate::output::{HandOver, HandOverReason};
 use crate::time::Timestamp;
 
 #[inline]
@@ -37,6 +37,7 @@ pub(super) fn encode(w: &mut Writer<'_>, tenant: TenantId, s: &SeatInput<'_>) {
         SeatAct::Order { claim, .. } => (kind::ORDER, claim.0),
         SeatAct::TimeOut { claim } => (kind::TIME_OUT, claim.0),
         SeatAct::HandOver { claim, .. } => (kind::HAND_OVER, claim.0),
+        SeatAct::HandOverAs { claim, .. } => (kind::HAND_OVER_AS, claim.0),
         SeatAct::SendMail { claim, .. } => (kind::SEND_MAIL, claim.0),
         SeatAct::ForwardMail { claim, .. } => (kind::FORWARD_MAIL, claim.0),
         SeatAct::Snooze { claim, .. } => (kind::SNOOZE, claim.0),
@@ -69,6 +70,11 @@ pub(super) fn encode(w: &mut Writer<'_>, tenant: TenantId, s: &SeatInput<'_>) {
         SeatAct::HandOver { queue, why, .. } => {
             w.u64(queue.0);
             w.out.push(*why as u8);
+        }
+        SeatAct::HandOverAs { queue, class, why, .. } => {
+            w.u64(queue.0);
+            w.u64(class.0);
+            w.out.push(why.code());
         }
         SeatAct::Order { kind, urgent, note, .. } => {
             w.u64(kind.0);
@@ -137,6 +143,12 @@ pub(super) fn decode<'a>(r: &mut Reader<'a>, kind: u8, key: u128, id: u128, argu
             let offset = r.at;
             let why = HandOver::ALL.get(usize::from(r.u8()?)).copied().ok_or(CodecError::Field { offset })?;
             SeatAct::HandOver { claim, queue, why }
+        }
+        kind::HAND_OVER_AS => {
+            let (queue, class) = (QueueName(r.u64()?), ClassName(r.u64()?));
+            let offset = r.at;
+            let why = HandOverReason::ALL.get(usize::from(r.u8()?)).copied().ok_or(CodecError::Field { offset })?;
+            SeatAct::HandOverAs { claim, queue, class, why }
         }
         other => return Err(CodecError::Kind(other)),
     };

@@ -92,3 +92,6 @@ pub const FAILED_CALLS: u32 = 10;
 pub const GROWTH: u32 = 10;
 /// While the table of conversations is full, their timers are armed in stages, so that an evicted one soon leaves nothing behind.
 pub const STAGED_TIMERS: u32 = 10;
+/// Tool calls, forms, pictures, choices and verified ids are annotations. A hand-over may set a class, and a customer's message may
+/// name the one that it answers.
+pub const AI_STEPS: u32 = 10;

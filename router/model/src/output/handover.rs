@@ -64,3 +64,68 @@ impl HandOver {
         }
     }
 }
+
+/// Why a person has to go on. Unlike [`HandOver`], it may gain reasons.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum HandOverReason {
+    /// One that every version of the deciding code knows.
+    General(HandOver),
+    /// A guided form ends with a person.
+    Form,
+    /// The customer sent a picture or a file that the AI agent cannot read.
+    Picture,
+    /// A tool call failed, is in doubt, or needs a person.
+    Tool,
+}
+
+impl HandOverReason {
+    /// All of them, by [`Self::code`].
+    pub const ALL: &[Self] = &[
+        Self::General(HandOver::Asked),
+        Self::General(HandOver::Marked),
+        Self::General(HandOver::Topic),
+        Self::General(HandOver::Entry),
+        Self::General(HandOver::Approval),
+        Self::General(HandOver::Returned),
+        Self::General(HandOver::Mood),
+        Self::General(HandOver::Misses),
+        Self::General(HandOver::Long),
+        Self::General(HandOver::Failure),
+        Self::General(HandOver::Budget),
+        Self::Form,
+        Self::Picture,
+        Self::Tool,
+    ];
+
+    /// Its number in entries and indexes.
+    pub const fn code(self) -> u8 {
+        match self {
+            Self::General(why) => why as u8,
+            Self::Form => 11,
+            Self::Picture => 12,
+            Self::Tool => 13,
+        }
+    }
+
+    /// A short name for programs.
+    pub const fn slug(self) -> &'static str {
+        match self {
+            Self::General(why) => why.slug(),
+            Self::Form => "form",
+            Self::Picture => "picture",
+            Self::Tool => "tool",
+        }
+    }
+
+    /// Reads [`Self::slug`].
+    pub fn of_slug(slug: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|why| why.slug() == slug)
+    }
+}
+
+impl From<HandOver> for HandOverReason {
+    fn from(why: HandOver) -> Self {
+        Self::General(why)
+    }
+}

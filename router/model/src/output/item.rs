@@ -2,7 +2,7 @@
 //!
 //! Bodies are not here: the log has them. It refuses to know who may read what; the channels leave out what is not for customers.
 
-use super::{About, Gravity, HandOver, Role, Wake, Words};
+use super::{About, Gravity, HandOver, HandOverReason, Role, Wake, Words};
 use crate::call::CallEvent;
 use crate::identity::Evidence;
 use crate::ids::{ContactId, ConversationId, SeatId};
@@ -236,9 +236,36 @@ pub enum Item {
         /// Since when its customer has waited for an answer, which this contact now owes.
         unanswered_since: Option<Timestamp>,
     },
+    /// As [`Self::HandedOver`], for a reason that [`HandOver`] lacks. [`Self::hand_over_reason`] reads both.
+    HandedOverFor {
+        /// Why.
+        why: HandOverReason,
+    },
+    /// The customer's message that follows answers an earlier one, and no other.
+    InReplyTo {
+        /// Its number, as the customer's channel gave it.
+        n: u32,
+    },
 }
 
 impl Item {
+    /// The item of a hand-over.
+    pub const fn handed_over(why: HandOverReason) -> Self {
+        match why {
+            HandOverReason::General(why) => Self::HandedOver { why },
+            why => Self::HandedOverFor { why },
+        }
+    }
+
+    /// Reads [`Self::handed_over`].
+    pub const fn hand_over_reason(self) -> Option<HandOverReason> {
+        match self {
+            Self::HandedOver { why } => Some(HandOverReason::General(why)),
+            Self::HandedOverFor { why } => Some(why),
+            _ => None,
+        }
+    }
+
     /// Whether its entry holds a body: text, or what is said of a file.
     pub const fn has_body(self) -> bool {
         matches!(self, Self::FromCustomer | Self::FromSeat { .. } | Self::Whispered { .. } | Self::Explained { .. } | Self::Address)
@@ -350,6 +377,8 @@ impl Item {
                 chain.word(48);
                 chain.word(unanswered_since.unwrap_or(Timestamp::NEVER).0);
             }
+            Self::HandedOverFor { why } => chain.word(49 | u64::from(why.code()) << 8),
+            Self::InReplyTo { n } => chain.word(50 | u64::from(n) << 8),
             Self::FromThirdParty => chain.word(46),
             Self::ToThirdParty { seat } => {
                 chain.word(47);

@@ -38,6 +38,7 @@ fn reaches_out(act: &InboundAct<'_>) -> bool {
         | InboundAct::RequestAgent { .. }
         | InboundAct::Message { .. }
         | InboundAct::LateMessage { .. }
+        | InboundAct::Reply { .. }
         | InboundAct::File { .. } => true,
         InboundAct::Mail { origin, .. } => matches!(origin, Origin::Person | Origin::Program),
         InboundAct::Task(task) => matches!(task.action, TaskAction::Create { .. }),

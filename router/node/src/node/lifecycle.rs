@@ -68,6 +68,7 @@ impl NodeHandle {
                 | SeatAct::Close { .. }
                 | SeatAct::WrapUp { .. }
                 | SeatAct::HandOver { .. }
+                | SeatAct::HandOverAs { .. }
                 | SeatAct::CallbackMissed { .. }
                 | SeatAct::CallbackDeclined { .. }
         );

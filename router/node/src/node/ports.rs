@@ -318,7 +318,10 @@ fn check_inbound(inbound: &Inbound<'_>) -> Result<(), PortError> {
     named("conversation", inbound.conversation.is_none())?;
     named("event", inbound.event.is_none())?;
     match inbound.act {
-        InboundAct::Message { body } | InboundAct::LateMessage { body, .. } | InboundAct::Annotate { body, .. } => check_body(body),
+        InboundAct::Message { body }
+        | InboundAct::LateMessage { body, .. }
+        | InboundAct::Reply { body, .. }
+        | InboundAct::Annotate { body, .. } => check_body(body),
         InboundAct::File { file, .. } | InboundAct::Recording { file, .. } => check_file(&file),
         InboundAct::Task(task) if !task.body.is_empty() => check_body(task.body),
         InboundAct::Call(call) if !call.text.is_empty() => check_body(call.text),
@@ -345,7 +348,8 @@ fn check_seat(input: &SeatInput<'_>) -> Result<(), PortError> {
         SeatAct::TimeOut { claim }
         | SeatAct::Snooze { claim, .. }
         | SeatAct::Close { claim, .. }
-        | SeatAct::HandOver { claim, .. } => named("claim", claim.is_none()),
+        | SeatAct::HandOver { claim, .. }
+        | SeatAct::HandOverAs { claim, .. } => named("claim", claim.is_none()),
         SeatAct::Send { claim, body } => named("claim", claim.is_none()).and_then(|()| check_body(body)),
         SeatAct::SendMail { claim, mail } | SeatAct::ForwardMail { claim, mail } => {
             named("claim", claim.is_none()).and_then(|()| check_body(mail.text))

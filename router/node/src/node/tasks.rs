@@ -154,9 +154,10 @@ impl NodeHandle {
             data[field] = text.into();
         }
         let which = match event.fact {
-            Fact::ContactQueued { n, .. } | Fact::ContactTransferred { n, .. } | Fact::ContactHandedOver { n, .. } => {
-                Some(Which::AtItem(n))
-            }
+            Fact::ContactQueued { n, .. }
+            | Fact::ContactTransferred { n, .. }
+            | Fact::ContactHandedOver { n, .. }
+            | Fact::ContactHandedOverFor { n, .. } => Some(Which::AtItem(n)),
             Fact::ContactPending { n, .. } | Fact::ContactWoken { n, .. } => Some(Which::AtItem(n)),
             _ => data["contact"].as_str().and_then(|id| id.parse().ok()).map(|id| Which::Contact(ContactId(id))),
         };
