@@ -6,24 +6,31 @@ use axum::http::HeaderMap;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use tidegate_http::Problem;
-use tidegate_model::port::CustomerGrant;
+use tidegate_model::port::{CustomerGrant, TranscriptItem};
 use tidegate_model::{AccountId, ConversationId, SeatId, TenantId, Timestamp};
 
 pub use crate::channel::check::{Confinement, Uses};
 pub use crate::chat_mail::{ChatNote, Withheld};
 pub use crate::desk::service::DeskService;
 pub use crate::files::service::FileService;
+pub use crate::markdown::{Markup, render_markdown};
 pub use crate::node::{Node, OtherShards, ShardAnswer};
 pub use crate::provider_accounts::{ProviderAccounts, ProviderConfig};
 pub use crate::shared::Shared;
 pub use crate::shared::inboxes::brand::{Brand, Logo};
 pub use crate::shared::inboxes::{Inboxes, LiveInbox};
 pub use crate::shared::placement::{InboxCopy, NamesCopy, Placement, is_served_anywhere, with_tenant_epochs};
+pub use crate::verified::{VerifiedCustomer, verified_customer};
 pub use crate::web::agents::display_name;
 pub use crate::web::service::WebService;
 pub use crate::web::transcript_mail::{Callbacks, TRANSCRIPT_QUERY};
 pub use percent_encoding::percent_decode_str;
 pub use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
+
+/// The labels of a `Choices` annotation; none if it is erased.
+pub fn choice_labels(item: &TranscriptItem) -> Vec<String> {
+    crate::item::member(item, "options").unwrap_or_default()
+}
 
 /// Has the table hold these names of a tenant, in place of those that it declared before.
 pub fn declare_names(table: &crate::NameTable, tenant: TenantId, names: &[String]) {

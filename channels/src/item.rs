@@ -7,7 +7,7 @@
 use crate::attachment::FileFrame;
 use crate::chat_mail::ChatNote;
 use crate::names::NameTable;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::sync::Arc;
 use tidegate_model::annotation::{self, Annotation, Profile};
@@ -77,11 +77,28 @@ struct Frame<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     tags: Option<Vec<String>>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    summary: Option<Summary>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    options: Option<Vec<String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<Cow<'a, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     file: Option<FileFrame<'a>>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     erased: bool,
+}
+
+/// What happened in an AI agent's step.
+#[derive(Serialize, Deserialize)]
+struct Summary {
+    en: String,
+    zh: String,
+}
+
+/// One member of an annotation's JSON. The others stay private.
+pub(crate) fn member<T: serde::de::DeserializeOwned>(item: &TranscriptItem, name: &str) -> Option<T> {
+    let body: serde_json::Value = serde_json::from_slice(&item.body).ok()?;
+    T::deserialize(body.get(name)?).ok()
 }
 
 /// A conversation id as clients see it: 32 hexadecimal digits.
@@ -118,6 +135,8 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         profile: None,
         task: None,
         tags: None,
+        summary: None,
+        options: None,
         text: None,
         file: None,
         erased: item.is_erased(),
@@ -179,6 +198,8 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
             (frame.kind, frame.of, frame.why) = ("undelivered", Some(n), Some(why.slug()));
         }
         Item::HandedOver { why } if conversation.is_some() => (frame.kind, frame.why) = ("handed_over", Some(why.slug())),
+        Item::HandedOverFor { why } if conversation.is_some() => (frame.kind, frame.why) = ("handed_over", Some(why.slug())),
+        Item::InReplyTo { n } => (frame.kind, frame.of) = ("in_reply_to", Some(n)),
         Item::Late { by } if conversation.is_some() => (frame.kind, frame.late_ms) = ("late", Some(by.0)),
         Item::Identity { by, stands } if conversation.is_some() => {
             (frame.kind, frame.by) = (if stands { "linked" } else { "unlinked" }, Some(by.slug()));
@@ -215,6 +236,15 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
             Some(ChatNote::Stopped) => frame.kind = "email_stopped",
             _ => {}
         },
+        Item::Annotated { kind: Annotation::Choices } => (frame.kind, frame.options) = ("choices", member(item, "options")),
+        Item::Annotated { kind } if kind.has_summary() && conversation.is_some() => {
+            frame.kind = match kind {
+                Annotation::Form => "form",
+                Annotation::Picture => "picture",
+                _ => "tool_call",
+            };
+            frame.summary = member(item, "summary");
+        }
         Item::TaskData { .. } if conversation.is_some() => {
             (frame.kind, frame.task) = ("task", text().and_then(|text| serde_json::from_str(&text).ok()));
         }
@@ -317,6 +347,25 @@ mod tests {
             (ended(Exit::AbandonedInMenu), r#""ended","exit":"abandoned_in_menu"}"#, r#""ended","exit":"abandoned_with_bot"}"#),
         ] {
             let item = TranscriptItem { n: 1, at: Timestamp(5), item, body: Arc::from(&b"cost"[..]) };
+            for (conversation, expected) in [(Some(ConversationId(1)), desk), (None, customer)] {
+                let text = frame(TenantId(1), &item, conversation, &NameTable::default());
+                assert_eq!(text.split_once(r#""kind":"#).map(|(_, rest)| rest), Some(expected));
+            }
+        }
+    }
+
+    #[test]
+    fn of_an_ai_agents_steps_staff_get_the_summary_and_customers_only_the_choices() {
+        let body = br#"{"key":"private","options":["Yes"],"summary":{"en":"a","zh":"b"}}"#;
+        let (other, choices) = (r#""other"}"#, r#""choices","options":["Yes"]}"#);
+        for (kind, desk, customer) in [
+            (Annotation::ToolCall, r#""tool_call","summary":{"en":"a","zh":"b"}}"#, other),
+            (Annotation::Form, r#""form","summary":{"en":"a","zh":"b"}}"#, other),
+            (Annotation::Picture, r#""picture","summary":{"en":"a","zh":"b"}}"#, other),
+            (Annotation::Choices, choices, choices),
+            (Annotation::Verified, other, other),
+        ] {
+            let item = TranscriptItem { n: 1, at: Timestamp(5), item: Item::Annotated { kind }, body: Arc::from(&body[..]) };
             for (conversation, expected) in [(Some(ConversationId(1)), desk), (None, customer)] {
                 let text = frame(TenantId(1), &item, conversation, &NameTable::default());
                 assert_eq!(text.split_once(r#""kind":"#).map(|(_, rest)| rest), Some(expected));

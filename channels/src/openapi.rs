@@ -87,7 +87,8 @@ fn commands() -> Vec<Operation> {
         ("name", false, or_null(prose(1, FILE_NAME_BYTES_MAX))),
         ("media_type", false, or_null(prose(1, MEDIA_TYPE_BYTES_MAX))),
     ];
-    let message = one_of(vec![body(vec![("text", true, prose(1, TEXT_BYTES_MAX))]), body(file)]);
+    let reply_to = ("reply_to", false, or_null(integer(1, u64::from(u32::MAX))));
+    let message = one_of(vec![body(vec![("text", true, prose(1, TEXT_BYTES_MAX)), reply_to]), body(file)]);
     let call_back = body(vec![("after_ms", false, or_null(integer(0, CALL_BACK_MAX_MS)))]);
     let answer = |question: Question| {
         let value = integer(question.range().0.into(), question.range().1.into());

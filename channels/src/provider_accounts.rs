@@ -7,6 +7,7 @@ use crate::channel::{Egress, Host, LiveAccounts, Running, Status, Terms, TestSte
 use crate::gauges::Gauge;
 use crate::kit::receipts::Receipts;
 use crate::kit::{self, KitAccount, KitConfig, Sending};
+use crate::markdown::Markup;
 use crate::provider::replaceable::Replaceable;
 use crate::provider::{self, Account, BUSY_PAUSE, Handle, Outward, Peers, Ports, Provider};
 use crate::wechat::{self, Bells, Kefu, KefuConfig, Official, OfficialConfig};
@@ -52,6 +53,11 @@ impl ProviderConfig {
     /// An account that a profile describes.
     pub fn profile(config: KitConfig, egress: Egress) -> Self {
         Self { kind: Kind::Profile(config), egress }
+    }
+
+    fn markup(&self) -> Markup {
+        let Kind::Profile(config) = &self.kind else { return Markup::Plain };
+        config.machine.profile().sending().map_or(Markup::Plain, |sending| sending.markup)
     }
 
     /// The hosts that it calls. Those that a provider names later are not among them.
@@ -140,7 +146,7 @@ impl ProviderAccounts {
         }
         if let Some(served) = accounts.get_mut(&key).filter(|served| served.provider.account() == account) {
             if served.config != *config {
-                served.provider.replace(self.open(config, ports, &served.memory));
+                served.provider.replace(self.open(config, ports, &served.memory), config.markup());
                 served.config = config.clone();
             }
             return;
@@ -150,7 +156,12 @@ impl ProviderAccounts {
             self.retire(&renamed);
         }
         let memory = Memory::default();
-        let provider = Arc::new(Replaceable::new(self.open(config, ports, &memory), Arc::clone(&memory.peers)));
+        let provider = Arc::new(Replaceable::new(
+            self.open(config, ports, &memory),
+            config.markup(),
+            Arc::clone(&memory.peers),
+            Arc::clone(&self.host),
+        ));
         let outer: Arc<dyn Provider> = provider.clone();
         let mut known = self.host.providers.lock();
         known.retain(|provider| provider.strong_count() > 0);

@@ -20,7 +20,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::config::FRAME_BYTES_MAX;
 use tidegate_channels::ids;
-use tidegate_channels::internal::{ChatNote, current_customer, was_ai};
+use tidegate_channels::internal::{ChatNote, Markup, current_customer, render_markdown, was_ai};
 use tidegate_http::Problem;
 use tidegate_model::output::Item;
 use tidegate_model::port::{CustomerGrant, PortError, Undelivered};
@@ -188,10 +188,12 @@ impl Leader {
             if item.is_erased() || item.body.is_empty() {
                 continue;
             }
+            let is_ai =
+                matches!(item.item, Item::FromSeat { seat } if was_ai(&self.mailbox.host, chat.grant.tenant, seat, item.at));
             let author = match item.item {
                 Item::FromCustomer | Item::FileFromCustomer => you,
                 Item::Explained { .. } => ai,
-                Item::FromSeat { seat } if was_ai(&self.mailbox.host, chat.grant.tenant, seat, item.at) => ai,
+                _ if is_ai => ai,
                 Item::FromSeat { seat } | Item::FileFromSeat { seat } => match names.entry(seat) {
                     Entry::Occupied(known) => String::as_str(known.into_mut()),
                     Entry::Vacant(place) => place.insert(chat.agent_name(seat).await).as_str(),
@@ -200,6 +202,7 @@ impl Leader {
             };
             let at = mail_parser::DateTime::from_timestamp((item.at.0 / 1_000) as i64 + i64::from(offset_minutes) * 60);
             let text = item.file().map_or_else(|| String::from_utf8_lossy(&item.body), |file| format!("[{}]", file.name).into());
+            let text = if is_ai { render_markdown(&text, Markup::Plain) } else { text.into_owned() };
             // Indented, so that no message can pose as somebody else's.
             let text = text.replace(['\n', '\u{2028}', '\u{2029}'], "\n  ");
             let message =

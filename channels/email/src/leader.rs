@@ -18,6 +18,7 @@ use parking_lot::Mutex;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_channels::internal::{Markup, render_markdown};
 use tidegate_channels::provider::health::Operation;
 use tidegate_channels::provider::media::whole;
 use tidegate_model::mail::Origin;
@@ -355,6 +356,10 @@ impl Leader {
             (Some(FileRef { hash, name, media_type, .. }), Some(blobs)) => {
                 let bytes = whole(&**blobs, tenant, hash, u64::MAX).await.map_err(unreadable)?;
                 draft.attachments.push(Attachment { name: name.to_owned(), media_type: media_type.to_owned(), bytes });
+            }
+            _ if is_automatic && matches!(own.item, Item::FromSeat { .. }) => {
+                let text = String::from_utf8_lossy(&own.body).replace(['\r', '\0'], "");
+                (draft.text, draft.html) = (render_markdown(&text, Markup::Plain), Some(render_markdown(&text, Markup::Html)));
             }
             _ => draft.text = String::from_utf8_lossy(&own.body).into_owned(),
         }

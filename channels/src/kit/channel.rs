@@ -19,6 +19,7 @@ use crate::provider::{
     self, Account, Allowance, Answer, BUSY_PAUSE, Callback, Did, Health, Outbound, PATIENCE, Peers, Ports, Provider, Rate,
     Received, Said, text,
 };
+use crate::verified::VerifiedCustomer;
 use axum::body::Bytes;
 use axum::http::{StatusCode, header};
 use http_body_util::{BodyExt as _, Collected, Full, Limited};
@@ -128,6 +129,9 @@ impl Inner {
             // A provider's clock that runs ahead must not lengthen anything.
             let at_s = at_s.map_or(now_s, |at_s| at_s.min(now_s));
             self.peers.heard(thread, &Address::text(&customer, &kept), Did::Spoke, self.allowance(), at_s);
+            if let Some(id) = &entry.verified_id {
+                self.peers.verify(thread, &VerifiedCustomer::new(self.machine.profile().name(), &self.account.name, id));
+            }
         }
         match &mut said {
             Said::Media { key, .. } => {

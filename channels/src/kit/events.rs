@@ -17,6 +17,7 @@ pub(super) struct Entry {
     pub file_name: Option<String>,
     /// The error code of a delivery report.
     pub code: Option<String>,
+    pub verified_id: Option<String>,
 }
 
 /// What a callback holds.
@@ -82,6 +83,8 @@ impl Found {
         let conversation = if rule.conversation.is_empty() { customer.clone() } else { short(&rule.conversation)? };
         let is_group = !rule.group_when.is_empty() && holds(&rule.group_when, scope);
         let conversation = if is_group { format!("{conversation}/{customer}") } else { conversation };
+        // A whole group would read what is meant for one customer.
+        let verified_id = short(&rule.verified_id).filter(|_| !is_group);
         let at_s = rule.at.as_ref().and_then(|(at, in_ms)| {
             let at: u64 = at.text(scope)?.parse().ok()?;
             Some(if *in_ms { at / 1_000 } else { at })
@@ -117,7 +120,7 @@ impl Found {
             let id = if at == 0 { id.clone() } else { format!("{id}#{at}") };
             let (customer, conversation) = (customer.clone(), conversation.clone());
             let event = Event { id, customer, conversation, name: name.clone(), at_s, said, kept: kept.clone() };
-            self.entries.push(Entry { event, file_name, code: code.clone() });
+            self.entries.push(Entry { event, file_name, code: code.clone(), verified_id: verified_id.clone() });
         }
         Some(())
     }

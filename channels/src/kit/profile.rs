@@ -5,6 +5,7 @@
 
 use super::json::Path;
 use super::template::{Condition, Source, Template};
+use crate::markdown::Markup;
 use tidegate_model::port::Undelivered;
 
 /// See the module head.
@@ -185,6 +186,8 @@ pub(super) struct EventRule {
     pub conversation: Vec<Template>,
     /// When these hold, the conversation is a group's, and each member gets their own.
     pub group_when: Vec<Condition>,
+    /// An id of the sender that the provider has authenticated.
+    pub verified_id: Vec<Template>,
     /// When it was said, and whether that is in milliseconds.
     pub at: Option<(Template, bool)>,
     pub content: Content,
@@ -283,6 +286,7 @@ pub struct Sending {
     pub(super) per_second: u32,
     pub(super) burst: u32,
     pub(super) text_bytes_max: usize,
+    pub(crate) markup: Markup,
     /// Messages and seconds after a customer's last word; nothing where the provider sets no such limit, `u16::MAX` messages
     /// where the time alone counts.
     pub(super) replies: Option<(u16, u64)>,

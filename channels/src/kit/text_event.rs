@@ -19,6 +19,7 @@ pub(super) struct RawEvent {
     customer: Vec<Text>,
     conversation: Vec<Text>,
     group_when: Vec<Text>,
+    verified_id: Vec<Text>,
     name: Vec<Text>,
     at_s: Option<Text>,
     at_ms: Option<Text>,
@@ -70,6 +71,7 @@ pub(super) fn event(raw: &Spanned<RawEvent>, names: &Names<'_>, found: &mut Foun
     let mut field = |field: &str, texts: &[Text]| templates(&format!("event.{field}"), texts, names, found);
     let (id, customer, conversation) =
         (field("id", &raw.id), field("customer", &raw.customer), field("conversation", &raw.conversation));
+    let verified_id = field("verified_id", &raw.verified_id);
     let (code, receipt) = (field("code", &raw.code), field("receipt", &raw.receipt));
     let content = content("event", [&raw.name, &raw.text, &raw.media, &raw.file_name, &raw.instead], &raw.keep, names, found);
     let said_at = match (&raw.at_s, &raw.at_ms) {
@@ -88,6 +90,9 @@ pub(super) fn event(raw: &Spanned<RawEvent>, names: &Names<'_>, found: &mut Foun
             found.add(at, &format!("event.{field}"), problem, "take it from the callback, such as {json.message_id}");
         }
     }
+    if verified_id.iter().flatten().any(|template| !template.has(Source::is_told)) {
+        found.add(at, "event.verified_id", "is the same for every callback", "take it from the callback, such as {json.user_id}");
+    }
     if raw.text.is_empty() && raw.media.is_empty() && raw.part.is_empty() && act == Some(Act::Says) {
         found.add(at, "event.text", "neither text nor media is given", "add one, add a part, or set `act`");
     }
@@ -103,6 +108,7 @@ pub(super) fn event(raw: &Spanned<RawEvent>, names: &Names<'_>, found: &mut Foun
         customer: customer?,
         conversation: conversation?,
         group_when,
+        verified_id: verified_id?,
         at: said_at?,
         content: content?,
         parts: parts?,

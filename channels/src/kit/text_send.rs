@@ -4,6 +4,7 @@ use super::faults::Found;
 use super::profile::{BodyForm, CallForm, ErrorRule, JsonForm, Means, MediaStep, Route, Sending, TokenCall};
 use super::template::{Names, Place, Source, Template};
 use super::text::{LIST_MAX, Text, conditions, template, templates, whole};
+use crate::markdown::Markup;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use toml::{Spanned, Value};
@@ -24,6 +25,7 @@ pub(super) struct RawSend {
     per_second: Spanned<u32>,
     burst: Option<Spanned<u32>>,
     text_bytes: Spanned<usize>,
+    markup: Option<Text>,
     replies: Option<Spanned<u16>>,
     replies_within_s: Option<Spanned<u64>>,
     basic: Option<[Text; 2]>,
@@ -139,6 +141,8 @@ pub(super) fn sending<'n>(
     let here = names(Place::Send);
     let call = raw_call!(send, at, "send", false);
     let call = call_form(&call, &here, found);
+    let markups = [("plain", Markup::Plain), ("whatsapp", Markup::WhatsApp)];
+    let markup = send.markup.as_ref().map_or(Some(Markup::Plain), |text| found.one_of("send.markup", text, &markups));
     let promises = [("at-most-once", false), ("at-least-once", true)];
     let at_least_once = send.promise.as_ref().map_or(Some(false), |text| found.one_of("send.promise", text, &promises));
     let word = |name: &str| call.as_ref().is_some_and(|call| call.has(&Source::Word(name.to_owned())));
@@ -196,6 +200,7 @@ pub(super) fn sending<'n>(
         per_second,
         burst,
         text_bytes_max: *send.text_bytes.get_ref(),
+        markup: markup?,
         replies,
         taken,
         routes: whole(routes)?,

@@ -10,9 +10,11 @@
 
 use super::BUSY_PAUSE;
 use super::survey::Survey;
+use crate::verified::VerifiedCustomer;
 use parking_lot::Mutex;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use tidegate_model::output::Item;
 use tidegate_model::port::{Delivery, Ingress, PortError, Promise, PushAnswer, Replies, TranscriptItem, Undelivered};
 use tidegate_model::{ConversationId, Millis, Timestamp};
@@ -22,6 +24,8 @@ pub const PEERS_MAX: usize = 65_536;
 /// Transcript items read at once, and at most, when somebody is looked up.
 const PAGE: u32 = 64;
 const LOOK_BACK: u32 = 4_096;
+/// A verified id is logged again after this long, because retention removes the earlier item.
+const VERIFIED_FOR_S: u64 = 12 * 3_600;
 
 /// So many answers within so long of something that the customer did.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -75,6 +79,8 @@ struct Peer {
     spoke: Grant,
     came: Grant,
     survey: Survey,
+    /// The body of their `Verified` annotation, and the second from which it is to be logged.
+    verified: Option<(Arc<str>, u64)>,
 }
 
 impl Peer {
@@ -108,6 +114,8 @@ impl Table {
 #[derive(Default)]
 pub struct Peers {
     table: Mutex<Table>,
+    /// The tenant's log is known to take verified ids.
+    pub(super) logs_verified: AtomicBool,
 }
 
 impl Peers {
@@ -125,6 +133,7 @@ impl Peers {
             spoke: Grant::default(),
             came: Grant::default(),
             survey: Survey::default(),
+            verified: None,
         });
         if *peer.address != *address {
             (peer.address, peer.is_logged, peer.is_known) = (Arc::from(address), false, false);
@@ -149,6 +158,32 @@ impl Peers {
     /// Changes the customer of a conversation, if the table has one.
     fn change<T>(&self, conversation: ConversationId, change: impl FnOnce(&mut Peer) -> T) -> Option<T> {
         self.table.lock().peers.get_mut(&conversation).map(change)
+    }
+
+    /// The provider vouches for the id of a customer who was just heard.
+    pub(crate) fn verify(&self, conversation: ConversationId, customer: &VerifiedCustomer) {
+        let body = customer.body();
+        self.change(conversation, |peer| {
+            if peer.verified.as_ref().is_none_or(|(known, _)| **known != *body) {
+                peer.verified = Some((Arc::from(body), 0));
+            }
+        });
+    }
+
+    /// The body of a `Verified` annotation that is due.
+    pub(super) fn verified_due(&self, conversation: ConversationId, now_s: u64) -> Option<Arc<str>> {
+        let (body, due_s) = self.change(conversation, |peer| peer.verified.clone())??;
+        (due_s <= now_s).then_some(body)
+    }
+
+    pub(super) fn verified_logged(&self, conversation: ConversationId, body: &str, now_s: u64) {
+        self.change(conversation, |peer| {
+            if let Some((known, due_s)) = &mut peer.verified
+                && **known == *body
+            {
+                *due_s = now_s.saturating_add(VERIFIED_FOR_S);
+            }
+        });
     }
 
     /// The address of a conversation that the log may not have yet.
@@ -242,6 +277,7 @@ impl Peers {
             spoke,
             came: Grant::default(),
             survey: Survey::default(),
+            verified: None,
         };
         table.insert(delivery.conversation, peer);
         Ok(address)

@@ -5,9 +5,12 @@
 
 use super::media::CopyError;
 use super::{Account, Callback, Health, HealthReport, Intake, NoUnionId, Peers, Provider, Rate, Received};
+use crate::channel::Host;
+use crate::markdown::{Markup, render_markdown};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::ConversationId;
+use tidegate_model::output::Item;
 use tidegate_model::port::{BoxFuture, Delivery, FileFacts, Promise, PushAnswer};
 use tokio::sync::watch;
 
@@ -15,17 +18,19 @@ use tokio::sync::watch;
 pub(crate) struct Replaceable {
     account: Account,
     peers: Arc<Peers>,
-    current: watch::Sender<Arc<dyn Provider>>,
+    host: Arc<Host>,
+    /// With the markup in which AI agents' messages leave.
+    current: watch::Sender<(Arc<dyn Provider>, Markup)>,
 }
 
 impl Replaceable {
     /// `first` and each replacement must use `peers`.
-    pub(crate) fn new(first: Arc<dyn Provider>, peers: Arc<Peers>) -> Self {
-        Self { account: first.account().clone(), peers, current: watch::Sender::new(first) }
+    pub(crate) fn new(first: Arc<dyn Provider>, markup: Markup, peers: Arc<Peers>, host: Arc<Host>) -> Self {
+        Self { account: first.account().clone(), peers, host, current: watch::Sender::new((first, markup)) }
     }
 
-    pub(crate) fn replace(&self, next: Arc<dyn Provider>) {
-        self.current.send_replace(next);
+    pub(crate) fn replace(&self, next: Arc<dyn Provider>, markup: Markup) {
+        self.current.send_replace((next, markup));
     }
 
     /// The health of the present settings.
@@ -34,7 +39,7 @@ impl Replaceable {
     }
 
     fn current(&self) -> Arc<dyn Provider> {
-        Arc::clone(&self.current.borrow())
+        Arc::clone(&self.current.borrow().0)
     }
 }
 
@@ -79,8 +84,14 @@ impl Provider for Replaceable {
         self.current().rate()
     }
 
-    fn send(&self, delivery: Delivery) -> BoxFuture<PushAnswer> {
-        self.current().send(delivery)
+    fn send(&self, mut delivery: Delivery) -> BoxFuture<PushAnswer> {
+        let (provider, markup) = self.current.borrow().clone();
+        if matches!(delivery.item, Item::FromSeat { seat } if self.host.is_ai(delivery.tenant, seat))
+            && let Ok(text) = std::str::from_utf8(&delivery.body)
+        {
+            delivery.body = render_markdown(text, markup).into_bytes().into();
+        }
+        provider.send(delivery)
     }
 
     fn shows_typing(&self) -> bool {
@@ -95,7 +106,7 @@ impl Provider for Replaceable {
         let mut current = self.current.subscribe();
         Box::pin(async move {
             loop {
-                let own = current.borrow_and_update().run(intake.clone());
+                let own = current.borrow_and_update().0.run(intake.clone());
                 let changed = tokio::select! {
                     () = own => None,
                     changed = current.changed() => Some(changed),

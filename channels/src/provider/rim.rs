@@ -24,6 +24,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
+use tidegate_model::annotation::Annotation;
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::port::{Egress, FileFacts, PortError, Watch};
@@ -48,6 +49,7 @@ const LATE_COPY_TIME: Duration = Duration::from_secs(300);
 const ADDRESS_STEP: u32 = u32::MAX;
 const FILE_STEP: u32 = u32::MAX - 1;
 const IDENTITY_STEP: u32 = u32::MAX - 2;
+const VERIFIED_STEP: u32 = u32::MAX - 3;
 /// What a customer says waits no longer than this for the provider's word of who he is: known in time, he meets the agent whom he has
 /// on another channel.
 const IDENTITY_TIME: Duration = Duration::from_millis(500);
@@ -326,6 +328,9 @@ async fn take(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: Event, 
         }
         provider.peers().logged(event.conversation, &address);
     }
+    if event.said.is_there() && !log_verified(&shared.ports, &**provider, &event, until).await {
+        return false;
+    }
     if provider.tells_union_ids() && event.said.is_there() {
         identify(shared, provider, &event).await;
     }
@@ -380,6 +385,25 @@ async fn take(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: Event, 
         }
     }
     done
+}
+
+/// Logs the id that the provider vouches for, if that is due and every node can read it. False if the log did not take it.
+async fn log_verified(ports: &Ports, provider: &dyn Provider, event: &Event, until: Instant) -> bool {
+    let (account, peers, now_s) = (provider.account(), provider.peers(), (ports.clock)());
+    let Some(body) = peers.verified_due(event.conversation, now_s) else { return true };
+    if !peers.logs_verified.load(Ordering::Relaxed) {
+        let version = timeout(IDENTITY_TIME, ports.ingress.logic_version(account.tenant)).await;
+        if !matches!(version, Ok(Ok(version)) if version >= Annotation::Verified.since()) {
+            return true;
+        }
+        peers.logs_verified.store(true, Ordering::Relaxed);
+    }
+    let act = InboundAct::Annotate { kind: Annotation::Verified, body: body.as_bytes() };
+    let is_logged = submit(ports, account, event, following(event.event, VERIFIED_STEP), act, until).await;
+    if is_logged {
+        peers.verified_logged(event.conversation, &body, now_s);
+    }
+    is_logged
 }
 
 /// Asks the provider who a customer is whom this node has not heard before, and logs the proof; goes on beside when that takes long.

@@ -106,6 +106,13 @@ pub enum CustomerAct {
         /// What he says.
         word: Word,
     },
+    /// A message that answers one earlier message.
+    Reply {
+        /// That message's number.
+        to: u32,
+        /// Its own text.
+        text: String,
+    },
 }
 
 impl Submission {
@@ -121,6 +128,7 @@ impl Submission {
                 CustomerAct::Begin { with, request } => InboundAct::Begin { with: *with, request: *request },
                 CustomerAct::RequestAgent { request } => InboundAct::RequestAgent { request: *request },
                 CustomerAct::Message { text } => InboundAct::Message { body: text.as_bytes() },
+                CustomerAct::Reply { to, text } => InboundAct::Reply { to: *to, body: text.as_bytes() },
                 CustomerAct::File { .. } => InboundAct::File { file: found.as_ref(), late_s: 0 },
                 CustomerAct::Leave => InboundAct::Leave,
                 CustomerAct::CallBack { after } => InboundAct::CallBack { after: *after },
@@ -217,7 +225,14 @@ fn act(kind: Kind, object: &mut Object<'_>) -> Result<CustomerAct, Problem> {
         Kind::RequestAgent => CustomerAct::RequestAgent { request: request(object)? },
         Kind::Message => match attachment::named(object)? {
             Some(file) => CustomerAct::File { file },
-            None => CustomerAct::Message { text: object.text("text", TEXT_BYTES_MAX)?.into_owned() },
+            None => {
+                let text = object.text("text", TEXT_BYTES_MAX)?.into_owned();
+                match object.opt_number("reply_to", u64::from(u32::MAX))? {
+                    Some(0) => return Err(Problem::field("reply_to", "reply_to must be the n of a message, from 1")),
+                    Some(to) => CustomerAct::Reply { to: to as u32, text },
+                    None => CustomerAct::Message { text },
+                }
+            }
         },
         Kind::Leave => CustomerAct::Leave,
         Kind::CallBack => CustomerAct::CallBack { after: Millis(object.opt_number("after_ms", CALL_BACK_MAX_MS)?.unwrap_or(0)) },

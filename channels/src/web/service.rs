@@ -20,8 +20,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tidegate_model::hours::Closure;
+use tidegate_model::input::InboundAct;
+use tidegate_model::internal::since;
 use tidegate_model::output::Outcome;
-use tidegate_model::port::{BoxFuture, CustomerGrant, FileFacts, FileOwner, PortError, Uploader};
+use tidegate_model::port::{BoxFuture, CustomerGrant, FileFacts, FileOwner, Ingress, PortError, Uploader};
 use tidegate_model::{AccountId, Millis, QueueName, TenantId, Timestamp};
 use tokio::sync::OnceCell;
 
@@ -249,10 +251,15 @@ impl Running for Arc<WebService> {
 
 /// Hands a customer's act to the router, its file looked up first. One that may open a contact must pass admission control.
 pub(super) fn accept(shared: &Shared, grant: &CustomerGrant, submission: Submission) -> BoxFuture<Result<Outcome, PortError>> {
-    if matches!(submission.act, CustomerAct::Begin { .. } | CustomerAct::Message { .. } | CustomerAct::File { .. })
-        && let Err(retry_after) = shared.admitted.check(&*shared.ingress, grant, shared.now())
+    if matches!(
+        submission.act,
+        CustomerAct::Begin { .. } | CustomerAct::Message { .. } | CustomerAct::Reply { .. } | CustomerAct::File { .. }
+    ) && let Err(retry_after) = shared.admitted.check(&*shared.ingress, grant, shared.now())
     {
         return Box::pin(std::future::ready(Err(PortError::Busy { retry_after })));
+    }
+    if matches!(submission.act, CustomerAct::Reply { .. }) {
+        return Box::pin(accept_reply(Arc::clone(&shared.ingress), grant.clone(), submission));
     }
     let CustomerAct::File { file } = &submission.act else {
         return shared.ingress.accept(grant.tenant, submission.inbound(grant, &FileFacts::default()));
@@ -264,4 +271,16 @@ pub(super) fn accept(shared: &Shared, grant: &CustomerGrant, submission: Submiss
         let accepted = ingress.accept(grant.tenant, submission.inbound(&grant, &facts));
         accepted.await
     })
+}
+
+/// Until every node can read a reply, it is logged as an ordinary message.
+async fn accept_reply(ingress: Arc<dyn Ingress>, grant: CustomerGrant, submission: Submission) -> Result<Outcome, PortError> {
+    let (version, no_file) = (ingress.logic_version(grant.tenant).await?, FileFacts::default());
+    let mut inbound = submission.inbound(&grant, &no_file);
+    if let InboundAct::Reply { body, .. } = inbound.act
+        && version < since::AI_STEPS
+    {
+        inbound.act = InboundAct::Message { body };
+    }
+    ingress.accept(grant.tenant, inbound).await
 }

@@ -123,7 +123,11 @@ pub(super) async fn open(
     let token = shared.config.authority.mint_customer(&grant, life).map_err(Problem::auth)?;
     bump(&shared.counters.sessions_opened);
     if verified {
-        prove(shared, &grant, &visitor).await;
+        let ((), logged) =
+            tokio::join!(prove(shared, &grant, &visitor), web.sign_ins.log_verified(shared, inbox, &visitor, &grant));
+        if let Err(error) = logged {
+            tracing::info!(tenant = grant.tenant.0, ?error, "could not log a customer's verified id");
+        }
     }
     if let Some(called) = called {
         shared.ingress.introduce(grant.tenant, conversation, called.trim());

@@ -9,6 +9,7 @@ use crate::ids;
 use crate::item::conversation_text;
 use crate::problem::Problem;
 use crate::shared::Shared;
+use crate::verified::{VerifiedCustomer, verified_customer};
 use parking_lot::Mutex;
 use serde::Serialize;
 use std::collections::HashMap;
@@ -36,6 +37,8 @@ struct Summary {
     reply_n: u32,
     /// The body of its first sign-in.
     owner: Option<Arc<[u8]>>,
+    /// The number of the last item that has the verified id.
+    verified_n: u32,
 }
 
 /// Another conversation of a verified customer on the same inbox.
@@ -94,7 +97,11 @@ impl SignIns {
                     Item::Began { .. } => (summary.has_begun, summary.is_open) = (true, true),
                     Item::Ended { .. } => summary.is_open = false,
                     Item::FromSeat { .. } | Item::FileFromSeat { .. } => summary.reply_n = item.n,
-                    Item::Annotated { kind: Annotation::SignIn } => _ = summary.owner.get_or_insert_with(|| Arc::clone(&item.body)),
+                    Item::Annotated { kind: Annotation::SignIn } => {
+                        summary.owner.get_or_insert_with(|| Arc::clone(&item.body));
+                        summary.verified_n = item.n;
+                    }
+                    Item::Annotated { kind: Annotation::Verified } => summary.verified_n = item.n,
                     _ => {}
                 }
             }
@@ -216,6 +223,29 @@ impl SignIns {
         let own = self.own(shared, inbox, ids::customer(tenant, subject), Some(subject)).await?;
         let chosen = own.iter().find(|(conversation, _)| Some(*conversation) == wanted).or(own.first());
         Ok(Choice::Own(chosen.map_or(usual, |(conversation, _)| *conversation)))
+    }
+
+    /// Logs a verified session's id, unless the transcript has it. It may have expired or been erased since it was summarised.
+    pub(super) async fn log_verified(
+        &self,
+        shared: &Shared,
+        inbox: &Inbox,
+        subject: &str,
+        grant: &CustomerGrant,
+    ) -> Result<(), PortError> {
+        let (CustomerGrant { tenant, account, conversation, customer }, ingress) = (grant.clone(), &*shared.ingress);
+        let n = self.summary(ingress, tenant, conversation).await?.verified_n;
+        let is_logged = n > 0 && verified_customer(&ingress.transcript(tenant, conversation, n - 1, 1).await?).is_some();
+        if is_logged || ingress.logic_version(tenant).await? < Annotation::Verified.since() {
+            return Ok(());
+        }
+        let (body, now_s) = (VerifiedCustomer::web(&inbox.name, subject).body(), (shared.config.clock)());
+        let event = EventId(ids::derive(
+            "tidegate/web/verified/1",
+            &[&conversation.0.to_le_bytes(), &n.to_le_bytes(), &now_s.to_le_bytes()],
+        ));
+        let act = InboundAct::Annotate { kind: Annotation::Verified, body: body.as_bytes() };
+        ingress.accept(tenant, Inbound { account, conversation, event, customer, known_n: 0, act }).await.map(drop)
     }
 
     /// Logs the sign-in, and says whether the conversation is now this customer's. Of two at once, only the first is logged.

@@ -20,6 +20,7 @@ use crate::provider::{
     Account, Allowance, Answer, BUSY_PAUSE, Callback, Did, Event, Health, NoUnionId, Outbound, Peers, Ports, Provider, Rate,
     Received, Said, Secret, label, text,
 };
+use crate::verified::VerifiedCustomer;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use tidegate_http::Egress;
@@ -143,6 +144,10 @@ impl Inner {
         };
         if allowance.messages > 0 {
             self.peers.heard(thread, &push.from, did, allowance, push.at_s);
+            // The signature of an unencrypted push does not cover its sender.
+            if self.config.safe_only {
+                self.peers.verify(thread, &VerifiedCustomer::new("wechat", &self.config.account.name, &push.from));
+            }
         }
         let first = id_in(thread, &push.id);
         let at_s = push.at_s;

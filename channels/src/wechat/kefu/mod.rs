@@ -27,6 +27,7 @@ use crate::provider::{
     Account, Allowance, Answer, BUSY_PAUSE, Callback, Did, Event, Health, Intake, NoUnionId, Outbound, Peers, Ports, Provider,
     Rate, Received, Said, Secret,
 };
+use crate::verified::VerifiedCustomer;
 use page::{Item, Page, What};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -461,6 +462,7 @@ impl Puller {
                 peers.heard(thread, &item.from, Did::Came, Allowance { messages: 0, within_s: 0 }, item.at_s);
             } else {
                 peers.heard(thread, &item.from, Did::Spoke, config.answers, item.at_s);
+                peers.verify(thread, &VerifiedCustomer::new("wecom", &config.account.name, &item.from));
             }
         }
         let event = Event {

@@ -296,13 +296,15 @@ impl Call {
         }
     }
 
-    /// A bot gets every key. With our own AI agent, 0 asks for a person.
+    /// A bot gets every key. With our own AI agent, 0 asks for a person, and another digit picks a choice.
     pub(super) async fn key_for_agents(&mut self, key: char) -> Step {
         let Some(party) = self.parties.iter().find(|party| party.agent.has_accepted && party.agent.is_ai) else { return Ok(()) };
         self.tell_bot(party.leg, bot::Outgoing::Key(key));
         if let (Kind::Assistant(_), '0', agent) = (&party.kind, key, party.agent) {
             self.interrupt().await;
             self.hand_over(agent, None, HandOver::Asked).await?;
+        } else {
+            self.choose_by_key(key).await;
         }
         Ok(())
     }

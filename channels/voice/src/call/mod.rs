@@ -7,6 +7,7 @@
 mod agents;
 mod audio;
 mod caller;
+mod choices;
 mod commands;
 mod end;
 mod talk;
@@ -131,6 +132,7 @@ struct Call {
     legs: u32,
     audio: audio::State,
     talk: talk::State,
+    choices: choices::State,
     ticks: u32,
     is_over: bool,
     slot: Slot,
@@ -187,6 +189,7 @@ impl Actor for CallActor {
             legs: 0,
             audio: audio::State::default(),
             talk: talk::State::default(),
+            choices: choices::State::default(),
             ticks: 0,
             is_over: false,
             is_web,
@@ -335,8 +338,9 @@ impl Call {
 
     async fn read(&mut self, item: &TranscriptItem) -> Step {
         self.n = item.n;
+        self.choices.read(item);
         match item.item {
-            Item::FromSeat { seat } => self.speak(seat, &String::from_utf8_lossy(&item.body)),
+            Item::FromSeat { seat } => self.speak_message(seat, item.n, &String::from_utf8_lossy(&item.body)),
             Item::FromCustomer if self.is_web && self.view.is_waiting => self.owns_contact = false,
             Item::Ended { exit } => self.on_contact_ended(exit).await?,
             _ => {}

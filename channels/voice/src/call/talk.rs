@@ -45,13 +45,22 @@ impl Speaker {
         self.said < self.asked
     }
 
+    /// The number that the last thing to say has, or will have after the introduction.
+    pub(super) fn last_number(&self) -> u32 {
+        self.asked + u32::from(!self.is_introduced) + self.early.len() as u32
+    }
+
+    pub(super) const fn finished_number(&self) -> u32 {
+        self.said
+    }
+
     pub fn has_said(&mut self, mark: &str) {
         self.said = self.said.max(mark.parse().unwrap_or(0));
     }
 }
 
 impl Call {
-    fn assistant(&mut self) -> Option<(LegId, SeatId, &mut Speaker)> {
+    pub(super) fn assistant(&mut self) -> Option<(LegId, SeatId, &mut Speaker)> {
         self.parties.iter_mut().find_map(|party| {
             if let Kind::Assistant(speaker) = &mut party.kind { Some((party.leg, party.agent.seat, speaker)) } else { None }
         })
