@@ -10,8 +10,9 @@ import type { Item, Outgoing } from "../transcript/item";
 import { richText } from "../transcript/links";
 import { shared } from "../transcript/messages";
 import { Transcript } from "../transcript/transcript";
-import { fetchFile, sendAgain } from "./actions";
+import { fetchFile, sendAgain, sendMessage } from "./actions";
 import { agentName, authorOf } from "./agents";
+import { Choices, type Question, questionsOf } from "./choices";
 import { forCustomer, isReply } from "./contact";
 import { reasonText, t } from "./messages";
 import type { Command } from "./outbox";
@@ -37,7 +38,7 @@ function eventText(item: Item): string | undefined {
   return id && t.has(id) ? t(id) : undefined;
 }
 
-function entryOf(item: Item, lastMessage?: Item): Entry | undefined {
+function entryOf(item: Item, lastMessage?: Item, question?: Question): Entry | undefined {
   if (item.kind === "survey") return { type: "custom", item, node: <Survey item={item} /> };
   if (item.kind === "customer") {
     return { type: "message", item, text: item.text, author: shared("you"), isOutgoing: true, class: "own", status: item === lastMessage ? shared("sent") : undefined };
@@ -45,7 +46,9 @@ function entryOf(item: Item, lastMessage?: Item): Entry | undefined {
   if (isReply(item)) {
     const name = agentName(item);
     const avatar = name ? { name } : { icon: item.ai ? Bot : Headset };
-    return { type: "message", item, text: itemText(item), author: authorOf(item), isOutgoing: false, class: item.ai ? "ai" : "other", avatar };
+    const extra = question && <Choices question={question} onChoose={sendMessage} />;
+    const content = { text: question?.text ?? itemText(item), isMarkdown: item.ai, extra };
+    return { type: "message", item, ...content, author: authorOf(item), isOutgoing: false, class: item.ai ? "ai" : "other", avatar };
   }
   const text = eventText(item);
   return text ? { type: "event", item, text, tone: item.exit === "refused" ? "warn" : undefined } : undefined;
@@ -75,10 +78,12 @@ function Welcome({ isAlone }: { isAlone: boolean }): VNode {
 }
 
 export function Conversation(): VNode {
-  const outgoing = outbox.commands.value.filter((one) => one.path === "message" && !one.shown).map(outgoingOf);
+  const unshown = outbox.commands.value.filter((one) => one.path === "message" && !one.shown);
+  const outgoing = unshown.map(outgoingOf);
+  const questions = questionsOf(items.value, unshown.filter((one) => !one.failed).map((one) => one.body));
   const shown = forCustomer(items.value);
   const lastMessage = outgoing.length ? undefined : shown.findLast((item) => item.kind === "customer" || isReply(item) || item.kind === "ended");
-  const entries = shown.flatMap((item) => entryOf(item, lastMessage) ?? []);
+  const entries = shown.flatMap((item) => entryOf(item, lastMessage, questions.get(item.n)) ?? []);
   return (
     <Transcript
       label={t("log")}

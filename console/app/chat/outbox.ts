@@ -9,6 +9,8 @@ export type CommandType = "begin" | "request_agent" | "message" | "call_back" | 
 
 export interface Body {
   text?: string;
+  /** The number of the message whose button was pressed. */
+  reply_to?: number;
   file?: string;
   name?: string;
   queue?: string;
@@ -68,7 +70,7 @@ export class Outbox {
   /** Moves here what waits in another store and makes sense in any conversation. False if there was nothing. */
   takeFrom(store: Store): boolean {
     const other = new Outbox(store, this.items, this.conversation);
-    const waiting = other.stored().filter((one) => !one.failed && ["begin", "message"].includes(one.path));
+    const waiting = other.stored().filter((one) => !one.failed && !one.body.reply_to && ["begin", "message"].includes(one.path));
     for (const command of waiting) {
       this.save({ ...command, conversation: undefined });
       other.erase(command);

@@ -4,6 +4,7 @@ import { computed, effect, untracked } from "@preact/signals";
 import { language } from "../lib/language";
 import { itemText, visibleName } from "../lib/text";
 import type { Item } from "../transcript/item";
+import { withoutMarks } from "../transcript/markdown";
 import type { Preview } from "../widget/protocol";
 import { authorOf } from "./agents";
 import { brand } from "./brand";
@@ -41,7 +42,7 @@ async function ring(): Promise<void> {
 
 function previewOf(item?: Item): Preview | undefined {
   if (!item || item.erased) return undefined;
-  const letters = [...visibleName(item.file?.name ?? itemText(item))];
+  const letters = [...visibleName(item.file?.name ?? (item.ai ? withoutMarks(itemText(item)) : item.text))];
   const text = letters.slice(0, PREVIEW_LETTERS).join("") + (letters.length > PREVIEW_LETTERS ? "…" : "");
   return { id: `${item.at}.${item.n}`, author: authorOf(item), text, dismiss: t("preview-dismiss") };
 }

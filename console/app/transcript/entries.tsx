@@ -2,12 +2,14 @@
 
 import { CircleAlert, Lock, type LucideIcon } from "lucide-preact";
 import { type ComponentChildren, Fragment, type VNode } from "preact";
+import { useMemo } from "preact/hooks";
 import { date, dateTime, hourMinute, isoDay } from "../lib/dates";
 import { visible } from "../lib/text";
 import { Avatar } from "../ui/avatar";
 import { FileView } from "./file";
 import { type FetchFile, type Item, keyOf, type Outgoing } from "./item";
 import { richText } from "./links";
+import { markdown } from "./markdown";
 import { shared } from "./messages";
 import "./transcript.css";
 
@@ -24,6 +26,9 @@ export interface MessageEntry extends Base {
   isOutgoing: boolean;
   class: string;
   text?: string;
+  isMarkdown?: boolean;
+  /** Stands under the text. */
+  extra?: ComponentChildren;
   avatar?: { name?: string; icon?: LucideIcon };
   isNote?: boolean;
   /** What kind of message it is, such as "Internal note". */
@@ -86,6 +91,7 @@ export function firstUnread(entries: Entry[], after = Infinity): number {
 function Message({ entry, isGrouped, fetchFile, filesOnRequest }: Omit<EntriesProps, "entries"> & { entry: MessageEntry; isGrouped: boolean }): VNode {
   const { item, avatar, isNote } = entry;
   const { file } = item;
+  const text = useMemo(() => (entry.isMarkdown ? markdown(entry.text) : richText(entry.text)), [entry.isMarkdown, entry.text]);
   return (
     <li
       class={classes("transcript-message", entry.class, entry.isMatch && "match")}
@@ -101,8 +107,9 @@ function Message({ entry, isGrouped, fetchFile, filesOnRequest }: Omit<EntriesPr
           <Time at={item.at} />
         </span>
         {item.erased && <p class="transcript-bubble erased">{shared(item.expired ? "expired" : "erased")}</p>}
-        {!item.erased && (entry.text || !file) && <p class="transcript-bubble" title={isGrouped ? dateTime(item.at) : undefined}><bdi>{richText(entry.text)}</bdi></p>}
+        {!item.erased && (entry.text || !file) && <p class="transcript-bubble" title={isGrouped ? dateTime(item.at) : undefined}><bdi>{text}</bdi></p>}
         {!item.erased && file && <FileView key={file.file} file={file} load={() => fetchFile(file, item)} onRequest={filesOnRequest} />}
+        {entry.extra}
         {entry.status && <Status hasFailed={entry.hasFailed}>{entry.status}</Status>}
       </div>
     </li>

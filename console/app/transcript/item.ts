@@ -44,6 +44,10 @@ export interface Item {
   profile?: Profile;
   task?: { reference: string | null; attributes: Record<string, unknown> };
   tags?: string[];
+  /** What happened in an AI agent's step. */
+  summary?: { en: string; zh: string };
+  /** The labels of the choices with which the next agent's message ends. */
+  options?: string[];
   /** A review finding, and the numbers of the messages that are its evidence. */
   rule?: string;
   severity?: string;

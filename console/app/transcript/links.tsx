@@ -3,7 +3,7 @@
 // A link's text is the address as written, so it cannot claim to lead elsewhere. An address stays plain text if it has a user name
 // before its host, or a host that is not ASCII and so may imitate another.
 
-import type { ComponentChild } from "preact";
+import type { ComponentChild, ComponentChildren, VNode } from "preact";
 import { visible } from "../lib/text";
 
 /** Ends at a space, a quote, a marked invisible character, or CJK punctuation. */
@@ -24,13 +24,15 @@ function trimmed(found: string): string {
   }
 }
 
-function destination(address: string): string | undefined {
+export function destination(address: string): string | undefined {
   try {
     return PLAIN_HOST.test(address) ? new URL(address).href : undefined;
   } catch {
     return undefined;
   }
 }
+
+export const Link = (props: { href: string; title?: string; children: ComponentChildren }): VNode => <a {...props} target="_blank" rel="noopener noreferrer" dir="ltr" />;
 
 /** The text as `visible` shows it, with links. */
 export function richText(text?: string | null): ComponentChild[] {
@@ -41,7 +43,7 @@ export function richText(text?: string | null): ComponentChild[] {
     const address = found[0].length > ADDRESS_LENGTH_MAX ? "" : trimmed(found[0]);
     const href = destination(address);
     if (!href) continue;
-    children.push(shown.slice(done, found.index), <a href={href} target="_blank" rel="noopener noreferrer" dir="ltr">{address}</a>);
+    children.push(shown.slice(done, found.index), <Link href={href}>{address}</Link>);
     done = found.index + address.length;
   }
   return [...children, shown.slice(done)];

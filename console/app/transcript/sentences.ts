@@ -4,8 +4,8 @@ import en from "../../l10n/en/transcript-staff.ftl";
 import zh from "../../l10n/zh/transcript-staff.ftl";
 import { dateTime } from "../lib/dates";
 import { duration } from "../lib/format";
-import { messages } from "../lib/language";
-import { visibleName } from "../lib/text";
+import { language, messages } from "../lib/language";
+import { visible, visibleName } from "../lib/text";
 import type { Item } from "./item";
 import { shared } from "./messages";
 
@@ -73,6 +73,10 @@ export function eventText(item: Item, names: Names): string | undefined {
       return t(`item-${kind}`, { address: visibleName(item.text ?? t("erased")) });
     case "signed_in":
       return t("item-signed_in", { id: visibleName(item.text ?? t("erased")) });
+    case "tool_call":
+    case "form":
+    case "picture":
+      return item.summary && t(`step-${kind}`, { summary: visible(item.summary[language.value]) });
     case "tags":
       return item.tags && t("item-tags", { tags: visibleName(item.tags.join(", ")) || t("none") });
     case "late":

@@ -90,7 +90,9 @@ function entriesOf(props: StaffItemsProps): Entry[] {
     const isAi = kind === "ai" || item.ai;
     const isNote = kind === "whisper";
     const isHandover = isNote && (isAi || handovers.has(n));
-    const text = isHandover ? withoutReasonCode(item.text) : itemText(item);
+    // Items of the HTTP API name no conversation, and show only by its label that an AI agent wrote a message.
+    const isMarkdown = kind === "agent" && (isAi || (!item.conversation && itemText({ ...item, ai: true }) !== itemText(item)));
+    const text = isHandover ? withoutReasonCode(item.text) : itemText({ ...item, ai: item.ai || isMarkdown });
     if (isHandover && text === "") return undefined;
     const isOutgoing = !!seat || ["agent", "ai", "whisper"].includes(kind);
     const isThirdParty = item.isThirdParty || kind.endsWith("third_party");
@@ -105,11 +107,12 @@ function entriesOf(props: StaffItemsProps): Entry[] {
       type: "message",
       item,
       text,
+      isMarkdown,
       author,
       isOutgoing,
       isNote,
       class: isOutgoing ? "mine" : "theirs",
-      avatar: { name, icon: isAi ? Bot : isStranger ? Mail : undefined },
+      avatar: { name, icon: isAi || isMarkdown ? Bot : isStranger ? Mail : undefined },
       label: t.has(`label-${label}`) ? t(`label-${label}`) : undefined,
       flag: numbers.some((one) => evidence.has(one)) ? t("flagged") : undefined,
       isMatch: match !== undefined && numbers.includes(match),

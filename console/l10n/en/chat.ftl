@@ -100,6 +100,7 @@ form-lead = Tell us who you are, so that we can help you.
 form-save = Save
 file-remove = Remove { $name }
 file-drop = Drop files here
+choices = Choose an answer
 survey-thanks = Thank you for your feedback.
 preview-dismiss = Hide this message
 failure-too-large = It is too large.

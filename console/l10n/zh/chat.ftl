@@ -100,6 +100,7 @@ form-lead = 请留下您的信息，方便我们为您服务。
 form-save = 保存
 file-remove = 移除 { $name }
 file-drop = 将文件拖放到这里
+choices = 请选择
 survey-thanks = 感谢您的评价。
 preview-dismiss = 隐藏这条消息
 failure-too-large = 文件太大。
