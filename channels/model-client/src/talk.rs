@@ -135,20 +135,33 @@ pub async fn reply(
     told
 }
 
+/// Asks once which tool to use. Nothing is carried out and the model's words are dropped, so it never sees a result.
+pub(crate) async fn propose(client: &Client, prompt: &Prompt, toolbox: &Toolbox) -> Result<(Option<Act>, Usage), NoAnswer> {
+    let answer = client.ask(prompt, toolbox, None).await?;
+    let act = answer.uses.iter().find_map(|wanted| checked(client, toolbox, wanted).ok());
+    Ok((act, answer.usage))
+}
+
+/// Counts what it refuses.
+fn checked(client: &Client, toolbox: &Toolbox, wanted: &ToolUse) -> Result<Act, Refused> {
+    toolbox.check(wanted).inspect_err(|refused| {
+        client.count(match refused {
+            Refused::Unknown => "tool_unknown",
+            Refused::NotAnObject => "tool_not_an_object",
+            Refused::Misfit(_) => "tool_misfit",
+        });
+    })
+}
+
 enum Done {
     Used(ToolUse, String),
     Person(Reply),
 }
 
 async fn acted(client: &Client, toolbox: &Toolbox, hands: &dyn Hands, manner: &Manner, wanted: ToolUse) -> Result<Done, Silence> {
-    let act = match toolbox.check(&wanted) {
+    let act = match checked(client, toolbox, &wanted) {
         Ok(act) => act,
         Err(refused) => {
-            client.count(match refused.name() {
-                "unknown" => "tool_unknown",
-                "not_an_object" => "tool_not_an_object",
-                _ => "tool_misfit",
-            });
             // What it said is not repeated: some servers fail over arguments that are no JSON, and over names with strange letters.
             let name = if refused == Refused::Unknown { "unknown".to_owned() } else { wanted.name };
             let wanted = ToolUse { name, arguments: "{}".to_owned(), ..wanted };

@@ -1,0 +1,371 @@
+//! The routes of tools, with their part of the OpenAPI document: agents list and use tools, and supervisors decide on writes.
+
+use super::ledger::{Request, Response as FromLeader};
+use super::row::{Row, ToolCallAction as Action, ToolCallDecision, ToolCallReason};
+use super::step::Step;
+use super::text::ToolAmount;
+use super::{Call, Language, Started, ToolArgument, ToolCallState, ToolError, ToolText, Tools};
+use crate::system::{random_token, wall_ms};
+use axum::http::header::CONTENT_TYPE;
+use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use tidegate_http::Problem;
+use tidegate_http::operation::Operation;
+use tidegate_http::schema::{any_text, decimal, extensible, integer, object, or_null, pattern, words};
+use tidegate_model::port::TranscriptItem;
+use tidegate_model::{ConversationId, Millis, TenantId};
+use tidegate_router::auth::{Permission, Role};
+use tidegate_router::documents::Document;
+use tidegate_router::http::{Api, KEY_BYTES_MAX};
+use tidegate_router::internal::{MountedRequest, MountedRoute, mount};
+use utoipa::ToSchema;
+use utoipa::openapi::path::HttpMethod;
+use utoipa::openapi::tag::TagBuilder;
+use utoipa::openapi::{OpenApi, RefOr, Schema};
+
+const TAG: &str = "tools";
+const PAGE_MAX: usize = 50;
+const BODY_BYTES_MAX: usize = 16 << 10;
+
+#[derive(Clone, Copy)]
+enum Route {
+    Tools,
+    Use,
+    Calls,
+    Decide(Action),
+}
+
+/// Each with its path and its name in the audit log.
+const ROUTES: [(Route, &str, Option<&str>); 7] = [
+    (Route::Tools, "/v1/tenants/{tenant}/tools", None),
+    (Route::Use, "/v1/tenants/{tenant}/conversations/{conversation}/tools/{tool}", Some("tool.use")),
+    (Route::Calls, "/v1/tenants/{tenant}/tool-calls", None),
+    (Route::Decide(Action::Approve), "/v1/tenants/{tenant}/tool-calls/{call}/approve", Some("tool.approve")),
+    (Route::Decide(Action::Reject), "/v1/tenants/{tenant}/tool-calls/{call}/reject", Some("tool.reject")),
+    (Route::Decide(Action::SettleDone), "/v1/tenants/{tenant}/tool-calls/{call}/settle-done", Some("tool.settle_done")),
+    (Route::Decide(Action::SettleFailed), "/v1/tenants/{tenant}/tool-calls/{call}/settle-failed", Some("tool.settle_failed")),
+];
+
+/// A tenant's tools.
+#[derive(Serialize, ToSchema)]
+struct ToolList {
+    tools: Vec<ToolSummary>,
+}
+
+/// What an agent needs to know of a tool.
+#[derive(Serialize, ToSchema)]
+struct ToolSummary {
+    name: String,
+    title: ToolText,
+    /// Whether it changes something, so that the customer must confirm.
+    write: bool,
+    /// Whether it also serves customers who are not verified.
+    public: bool,
+    arguments: Vec<ToolArgument>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ToolUse {
+    #[serde(default)]
+    arguments: Map<String, Value>,
+    language: Option<Language>,
+}
+
+/// A read's result, or a write's proposal.
+#[derive(Serialize, ToSchema)]
+struct ToolResult {
+    /// The call's id.
+    call: String,
+    /// If so, `text` is the question that the customer has been sent. Otherwise it is a reply that the agent may send.
+    write: bool,
+    text: String,
+    /// The listed fields of the result or the quote.
+    fields: BTreeMap<String, String>,
+}
+
+/// A page of a tenant's writes.
+#[derive(Default, Serialize, ToSchema)]
+struct ToolCallList {
+    calls: Vec<ToolCall>,
+    /// How many wait for approval or are in doubt.
+    waiting: usize,
+    /// How many are kept.
+    total: usize,
+    /// Whether the tenant has a tool that writes, or has ever used one.
+    in_use: bool,
+}
+
+/// One write. Times are milliseconds since the Unix epoch.
+#[derive(Serialize, ToSchema)]
+struct ToolCall {
+    /// Its id, which is also its idempotency key.
+    call: String,
+    tool: String,
+    title: ToolText,
+    conversation: String,
+    contact: String,
+    state: ToolCallState,
+    reason: Option<ToolCallReason>,
+    amount: Option<ToolAmount>,
+    proposed_ms: u64,
+    expires_ms: Option<u64>,
+    decisions: Vec<ToolCallDecision>,
+    /// Null if the conversation is erased, has expired or cannot be read now.
+    proposal: Option<ToolProposal>,
+    /// Whether the conversation's text is gone for good.
+    erased: bool,
+}
+
+/// What the customer was asked to confirm.
+#[derive(Serialize, ToSchema)]
+struct ToolProposal {
+    /// The channel that verified the customer.
+    channel: String,
+    /// The customer's id there.
+    customer: String,
+    /// The agent who proposed it.
+    agent: Option<String>,
+    arguments: BTreeMap<String, String>,
+    /// The listed fields of the quote.
+    fields: BTreeMap<String, String>,
+}
+
+impl Route {
+    fn admits(self) -> fn(Role, bool) -> bool {
+        match self {
+            Self::Tools => |role, has_seat| has_seat || role.may(Permission::ReadPolicy),
+            Self::Use => |role, has_seat| has_seat && (role.may(Permission::ActAsOwnSeat) || role.may(Permission::ActAtAnySeat)),
+            Self::Calls => |role, _| role.may(Permission::ReadTranscripts),
+            Self::Decide(_) => |role, _| role.may(Permission::ActAtAnySeat),
+        }
+    }
+
+    fn described(self, operation: Operation) -> Operation {
+        match self {
+            Self::Tools => operation
+                .named(TAG, "listTools", "List the tools that agents can use")
+                .secured("platform_token", "Needs a seat, or the permission `read_policy`.".into())
+                .answers::<ToolList>(200, "The tools."),
+            Self::Use => operation
+                .named(TAG, "useTool", "Run a read, or ask the customer to confirm a write")
+                .says("A refusal has the member `reason`. It has `text` if there is a sentence for the customer.")
+                .secured("agent_token", "Needs the desk token or the session of the agent who holds the conversation.".into())
+                .json_body(
+                    "ToolUse",
+                    object(&[("arguments", false, extensible(&[])), ("language", false, or_null(words(&["en", "zh"])))]),
+                )
+                .problems(&["unknown-resource", "wrong-state", "limit-reached"])
+                .answers::<ToolResult>(200, "The result or the proposal."),
+            Self::Calls => operation
+                .named(TAG, "listToolCalls", "List writes, or those that wait for a supervisor")
+                .secured("platform_token", "Needs the permission `read_transcripts`.".into())
+                .query("view", words(&["all", "waiting"]), "`all`, the default, has the newest first; `waiting` the oldest.")
+                .query("offset", integer(0, Row::COUNT_MAX as u64), "How many to skip.")
+                .query("max", integer(0, PAGE_MAX as u64), "How many to return. The default is 50.")
+                .answers::<ToolCallList>(200, "The writes."),
+            Self::Decide(action) => {
+                let (id, summary) = match action {
+                    Action::Approve => ("approveToolCall", "Approve a write, which is then sent"),
+                    Action::Reject => ("rejectToolCall", "Reject a write that waits for approval"),
+                    Action::SettleDone => ("settleToolCallAsDone", "Record that a write in doubt was carried out"),
+                    Action::SettleFailed => ("settleToolCallAsFailed", "Record that a write in doubt was not carried out"),
+                };
+                operation
+                    .named(TAG, id, summary)
+                    .says("The customer is told the outcome. Repeating your own decision changes nothing.")
+                    .secured("platform_token", "Needs the permission `act_at_any_seat`.".into())
+                    .problems(&["unknown-item", "wrong-state"])
+                    .answers::<ToolCall>(200, "The write after the decision.")
+            }
+        }
+    }
+}
+
+/// Adds the routes to a document.
+pub(crate) fn describe(document: &mut OpenApi) {
+    fn parameter(name: &str) -> (RefOr<Schema>, &'static str) {
+        match name {
+            "tenant" => (pattern(decimal(u32::MAX.into())), "The tenant."),
+            "conversation" => (pattern("^[0-9a-fA-F]{1,32}$"), "The conversation id."),
+            "tool" => (any_text(), "The tool's name."),
+            _ => (any_text(), "The call's id."),
+        }
+    }
+    let says = "Calls to a tenant's own systems, and their approval. Tools are declared as resources of the kind `tool`.";
+    document.tags.get_or_insert_default().push(TagBuilder::new().name(TAG).description(Some(says)).build());
+    for (route, path, audit) in ROUTES {
+        let operation = if audit.is_some() {
+            Operation::new(HttpMethod::Post, path, (), parameter)
+                .header(
+                    "Idempotency-Key",
+                    pattern(format!("^[!-~]{{1,{KEY_BYTES_MAX}}}$")),
+                    "A retry with the same key is applied once.",
+                )
+                .problems(&["idempotency-conflict", "idempotency-under-way", "audit-failed"])
+        } else {
+            Operation::new(HttpMethod::Get, path, (), parameter)
+        };
+        route
+            .described(operation)
+            .problems(&["bad-parameter", "unknown-parameter", "too-large", "unauthorised", "forbidden", "no-such-route"])
+            .problems(&["unknown-tenant", "tenant-suspended", "tenant-deleted", "rate-limited", "busy", "timeout", "internal"])
+            .describe(document);
+    }
+}
+
+impl Tools {
+    /// Call it before the API's router is made.
+    pub(crate) fn mount(self: &Arc<Self>, api: &Api) {
+        let mounted = |(route, path, action): (Route, &'static str, Option<&'static str>)| {
+            let tools = Arc::clone(self);
+            MountedRoute {
+                method: if action.is_some() { "POST" } else { "GET" },
+                path,
+                admits: Some(route.admits()),
+                action,
+                body_bytes_max: BODY_BYTES_MAX,
+                handler: Box::new(move |request| Box::pin(Arc::clone(&tools).respond(route, request))),
+            }
+        };
+        mount(api, ROUTES.into_iter().map(mounted).collect());
+    }
+
+    async fn respond(self: Arc<Self>, route: Route, request: MountedRequest) -> Result<Response, Problem> {
+        let known: &[&str] = if matches!(route, Route::Calls) { &["view", "offset", "max"] } else { &[] };
+        if let Some((name, _)) = request.query.iter().find(|(name, _)| !known.contains(&name.as_str())) {
+            return Err(Problem::of("unknown-parameter", "this route has no such parameter; remove it").at(name.as_str()));
+        }
+        let body = match route {
+            Route::Tools => json!(self.summaries(request.tenant)),
+            Route::Use => json!(self.use_tool(&request).await?),
+            Route::Calls => json!(self.calls(&request).await?),
+            Route::Decide(action) => json!(self.decide(action, &request).await?),
+        };
+        Ok(([(CONTENT_TYPE, "application/json")], body.to_string()).into_response())
+    }
+
+    fn summaries(&self, tenant: TenantId) -> ToolList {
+        let tools = self.list(tenant).into_iter().map(|tool| tool.settings.clone()).map(|one| ToolSummary {
+            name: one.name,
+            title: one.title,
+            write: one.write.is_some(),
+            public: one.public,
+            arguments: one.argument,
+        });
+        ToolList { tools: tools.collect() }
+    }
+
+    async fn use_tool(self: &Arc<Self>, request: &MountedRequest) -> Result<ToolResult, Problem> {
+        let conversation = find(&request.parameters, "conversation").and_then(|id| u128::from_str_radix(id, 16).ok());
+        let conversation = conversation.ok_or_else(|| Problem::parameter("conversation", "must be 1 to 32 hexadecimal digits"))?;
+        let ToolUse { arguments, language } =
+            serde_json::from_slice(&request.body).map_err(|error| Problem::malformed(format!("Invalid request: {error}")))?;
+        let (seat, _) = request.caller.as_ref().and_then(|caller| caller.agent).unwrap_or_default();
+        let key = request.headers.get("idempotency-key").and_then(|key| key.to_str().ok()).map(str::to_owned);
+        let key = key.or_else(|| random_token().ok()).ok_or_else(|| Problem::internal("the system has no random numbers"))?;
+        let call = Call {
+            tenant: request.tenant,
+            conversation: ConversationId(conversation),
+            seat,
+            tool: find(&request.parameters, "tool").unwrap_or_default().to_owned(),
+            cause: json!(["desk", seat.0, key, arguments]).to_string(),
+            arguments,
+            language,
+        };
+        let Started { call, is_write, text, fields } = self.start(&call).await.map_err(|error| problem(&error))?;
+        Ok(ToolResult { call, write: is_write, text, fields })
+    }
+
+    async fn calls(self: &Arc<Self>, request: &MountedRequest) -> Result<ToolCallList, Problem> {
+        let number = |name: &str, default: usize, most: usize| {
+            let given = find(&request.query, name).map_or(Some(default), |text| text.parse().ok());
+            given.filter(|given| *given <= most).ok_or_else(|| Problem::parameter(name, format!("must be 0 to {most}")))
+        };
+        let is_waiting = match find(&request.query, "view") {
+            None | Some("all") => false,
+            Some("waiting") => true,
+            Some(_) => return Err(Problem::parameter("view", "must be all or waiting")),
+        };
+        let list =
+            Request::List { is_waiting, offset: number("offset", 0, Row::COUNT_MAX)?, max: number("max", PAGE_MAX, PAGE_MAX)? };
+        if !self.has_writes(request.tenant) {
+            return Ok(ToolCallList::default());
+        }
+        let Some(FromLeader::Listed { rows, waiting, total }) = self.at_leader(request.tenant, &list).await else {
+            return Err(Problem::of("busy", "there is no leader at present; try again").after(Millis(1_000)));
+        };
+        let mut calls = Vec::new();
+        for row in rows {
+            calls.push(self.shown(request.tenant, row).await);
+        }
+        Ok(ToolCallList { calls, waiting, total, in_use: true })
+    }
+
+    async fn decide(self: &Arc<Self>, action: Action, request: &MountedRequest) -> Result<ToolCall, Problem> {
+        let id = find(&request.parameters, "call").unwrap_or_default().to_owned();
+        let by = request.caller.as_ref().map(|caller| caller.name.clone()).unwrap_or_default();
+        let decision = ToolCallDecision { action, by: by.clone(), at_ms: wall_ms() };
+        let Some(FromLeader::Decided(row)) = self.at_leader(request.tenant, &Request::Decide { id, decision }).await else {
+            return Err(Problem::of("timeout", "the decision was not confirmed; repeat it"));
+        };
+        let row = row.ok_or_else(|| Problem::of("unknown-item", "the tenant has no tool call with this id"))?;
+        if !row.decisions.iter().any(|one| one.action == action && one.by == by) {
+            let (found, needed) = (json!(row.state), json!(action.states().0));
+            return Err(Problem::of("wrong-state", format!("the call is {found}, not {needed}; somebody else may have decided")));
+        }
+        Ok(self.shown(request.tenant, *row).await)
+    }
+
+    async fn shown(&self, tenant: TenantId, row: Row) -> ToolCall {
+        let transcript = self.transcript(tenant, row.conversation);
+        let items = transcript.page(row.proposal_n.saturating_sub(1), 1).await.unwrap_or_default();
+        let as_text = |(name, value): (String, Value)| (name, value.as_str().map_or_else(|| value.to_string(), str::to_owned));
+        let proposal = items.first().and_then(Step::of).filter(|step| step.call == row.id).and_then(|step| {
+            let (customer, arguments) = (step.customer?, step.arguments.into_iter().map(as_text).collect());
+            Some(ToolProposal { channel: customer.channel, customer: customer.id, agent: step.by, arguments, fields: step.fields })
+        });
+        ToolCall {
+            call: row.id,
+            tool: row.tool,
+            title: row.title,
+            conversation: transcript.id(),
+            contact: row.contact.0.to_string(),
+            state: row.state,
+            reason: row.reason,
+            amount: row.amount,
+            proposed_ms: row.proposed_ms,
+            expires_ms: row.expires_ms,
+            decisions: row.decisions,
+            proposal,
+            erased: items.first().is_some_and(TranscriptItem::is_erased),
+        }
+    }
+}
+
+fn find<'a>(pairs: &'a [(String, String)], name: &str) -> Option<&'a str> {
+    pairs.iter().find(|(own, _)| own == name).map(|(_, value)| value.as_str())
+}
+
+fn problem(error: &ToolError) -> Problem {
+    let of = |slug: &'static str, reason: &str| Problem::of(slug, error.to_string()).with("reason", reason.into());
+    let problem = match error {
+        ToolError::Unknown => of("unknown-resource", "unknown"),
+        ToolError::NotHeld => of("forbidden", "not_held"),
+        ToolError::Argument { name, .. } => of("bad-field", "argument").at(format!("/arguments/{name}")),
+        ToolError::NotVerified => of("wrong-state", "not_verified"),
+        ToolError::Refused(_) => of("wrong-state", "refused"),
+        ToolError::Duplicate => of("wrong-state", "duplicate"),
+        ToolError::QuestionOpen => of("wrong-state", "question_open"),
+        ToolError::TooMany => of("rate-limited", "too_many").after(Millis(10_000)),
+        ToolError::Full => of("limit-reached", "full"),
+        ToolError::Unavailable => of("busy", "unavailable").after(Millis(5_000)),
+    };
+    match error.sentence(Language::En).zip(error.sentence(Language::Zh)) {
+        Some((en, zh)) => problem.with("text", json!({ "en": en, "zh": zh })),
+        None => problem,
+    }
+}
