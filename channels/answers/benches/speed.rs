@@ -9,10 +9,12 @@
 mod texts;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Instant;
 use texts::{OUT_OF_SCOPE, Texts, banking77_slice, clinc150_slice, own, unseen};
 use tidegate_answers::answer::Answers;
 use tidegate_answers::faq::{ENTRIES_MAX, Entry, Faq, Format};
+use tidegate_answers::internal::{Document, Meanings, Passage, PassageIndex, Thresholds, Vector};
 use tidegate_answers::review::{Figures, Message, Reviewer, Side, Watch};
 use tidegate_answers::signals::Signals;
 
@@ -85,6 +87,37 @@ fn main() {
     let said: Vec<String> = said.lines().filter_map(|line| Some(line.split_once('|')?.1.to_owned())).collect();
     show("the signals of a message", &timed(&said, Signals::of));
     reviewed(&said);
+    retrieved(&said);
+}
+
+/// 10,000 full passages, each a random mix of the messages. So few words make long posting lists, which is the slow case.
+fn retrieved(said: &[String]) {
+    const PASSAGES: usize = 10_000;
+    let mut state = texts::SEED;
+    let mut random = move || {
+        state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+        (state >> 33) as usize
+    };
+    let mut passages = vec![Passage::default(); PASSAGES];
+    for (number, passage) in passages.iter_mut().enumerate() {
+        passage.heading = format!("item{number:05}x {number}");
+        while passage.text.len() < 900 {
+            passage.text.extend([said[random() % said.len()].as_str(), " "]);
+        }
+    }
+    let from = Instant::now();
+    let index = PassageIndex::new(vec![Arc::new(Document { passages, ..Document::default() })]);
+    println!("{:<44} indexed in {:.2} s", "10,000 passages", from.elapsed().as_secs_f64());
+    assert_eq!(index.search("item07321x 7321", None, 8)[0].passage().heading, "item07321x 7321");
+    let asked: Vec<String> = said.iter().step_by(20).cloned().collect();
+    show("retrieval by words", &timed(&asked, |text| index.search(text, None, 8)));
+    for dimensions in [384, 1_536] {
+        let mut vector = || Vector::new(&(0..dimensions).map(|_| (random() % 201) as f32 - 100.0).collect::<Vec<_>>());
+        let known: Arc<[Vector]> = (0..PASSAGES).map(|_| vector()).collect();
+        let meanings = Meanings { question: known[42].clone(), known, thresholds: Thresholds::default() };
+        assert_eq!(index.search("", Some(&meanings), 8)[0].passage().heading, "item00042x 42");
+        show(&format!("retrieval with {dimensions} dimensions"), &timed(&asked, |text| index.search(text, Some(&meanings), 8)));
+    }
 }
 
 /// Conversations of ten messages under the example rules.

@@ -19,6 +19,7 @@ use crate::classify::{Classifier, Confusion, LABELS_MAX};
 use crate::faq::{Entry, Faq};
 use crate::find::{Index, evidence};
 use crate::judge::{Judge, Targets};
+use crate::rank::{WordIndex, WordScores};
 use crate::subject::Subject;
 use crate::text::phrases::Phrases;
 use crate::text::plain;
@@ -46,6 +47,8 @@ pub struct Answers {
     alike: f32,
     /// Of each entry, worked out when it is first the answer.
     subjects: Vec<OnceLock<Subject>>,
+    /// Whole entries, where `index` has single phrasings. It orders the uncertain ones better.
+    word_index: OnceLock<WordIndex>,
 }
 
 /// An entry that may be meant.
@@ -80,14 +83,14 @@ impl<'a> Reply<'a> {
 
 /// Words that stand for others.
 #[derive(Clone, Debug)]
-struct Synonyms {
+pub(crate) struct Synonyms {
     phrases: Phrases,
     names: Vec<String>,
 }
 
 impl Synonyms {
     /// The file's groups, and ours below them.
-    fn new(own: &[Vec<String>]) -> Self {
+    pub(crate) fn new(own: &[Vec<String>]) -> Self {
         let common = SYNONYMS.lines().filter(|line| !line.starts_with('#') && !line.trim().is_empty());
         let common = common.map(|line| line.split('|').map(|word| word.trim().to_owned()).collect::<Vec<_>>());
         let groups: Vec<Vec<String>> = own.iter().cloned().chain(common).collect();
@@ -96,7 +99,7 @@ impl Synonyms {
         Self { phrases: Phrases::new(words).expect("a FAQ's synonyms are checked as it is read"), names }
     }
 
-    fn applied(&self, text: &str) -> String {
+    pub(crate) fn applied(&self, text: &str) -> String {
         let plain = plain(text);
         self.phrases.replaced(&plain, &self.names).unwrap_or(plain)
     }
@@ -136,7 +139,20 @@ impl Answers {
         });
         let alike = index.alike(&borrowed, TRIALS_MAX);
         let judge = tried(&index, alike, &strangers, targets);
-        Self { faq, words, index, model, judge, alike, subjects: vec![OnceLock::new(); entries] }
+        Self { faq, words, index, model, judge, alike, subjects: vec![OnceLock::new(); entries], word_index: OnceLock::new() }
+    }
+
+    pub(crate) fn faq(&self) -> &Faq {
+        &self.faq
+    }
+
+    pub(crate) fn word_index(&self) -> &WordIndex {
+        let texts = |entry: &Entry| entry.questions.iter().map(|question| self.words.applied(question)).collect::<Vec<_>>();
+        self.word_index.get_or_init(|| WordIndex::new(self.faq.entries().iter().map(texts)))
+    }
+
+    pub(crate) fn word_scores(&self, text: &str) -> WordScores {
+        self.word_index().scores(&self.words.applied(text))
     }
 
     /// What came of questions that a model had not learnt, where one is learnt: which entries were taken for which.

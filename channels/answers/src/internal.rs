@@ -1,5 +1,15 @@
 //! What the other crates of Tidegate need of this one. It may change in any release.
 
+pub use crate::faq::action::{Action, actions};
+pub use crate::matching::{CHOICES_MAX, EntryRef, Matches, entries, entry_texts, match_entries};
+pub use crate::passages::{Document, Excerpt, Passage, PassageIndex, Splitter};
+pub use crate::rank::{Meanings, Thresholds, Vector};
+
+/// Builds the index that [`match_entries`] would build at its first question.
+pub fn prepare_matching(answers: &crate::answer::Answers) {
+    answers.word_index();
+}
+
 /// [`Signals::wants_person`](crate::signals::Signals::wants_person) alone, without the cost of the other signals.
 pub fn wants_person(text: &str) -> bool {
     crate::signals::person::wanted(&crate::text::plain(text))

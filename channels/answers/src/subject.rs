@@ -4,6 +4,7 @@
 //! does a refund take?". A [`Subject`] compares only the content words: stems in English, characters in Chinese.
 
 use crate::answer::QUESTIONS_LEARNT_MIN;
+use crate::text::features::{Feature, of_pair, of_stem};
 use crate::text::is_han;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -84,6 +85,15 @@ impl Subject {
             && content(old).any(|word| !question.contains(&word))
             && !content(old).any(|word| new.contains(&word))
     }
+}
+
+/// The content words of a plain text; and its whole words, which in Chinese are pairs of content characters.
+pub(crate) fn content_features(plain: &str) -> (BTreeSet<Feature>, Vec<Feature>) {
+    let words = words(plain);
+    let pairs = words.windows(2).filter(|pair| pair.iter().all(|word| word.is_content && is_han(word.stem[0])));
+    let whole = content(&words).filter(|word| !is_han(word.stem[0])).map(|word| of_stem(&word.stem));
+    let whole = whole.chain(pairs.map(|pair| of_pair([pair[0].stem[0], pair[1].stem[0]]))).collect();
+    (content(&words).map(|word| of_stem(&word.stem)).collect(), whole)
 }
 
 fn content(words: &[Word]) -> impl Iterator<Item = Word> {

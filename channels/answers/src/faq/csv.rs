@@ -4,18 +4,20 @@
 //! `id`, whose answer need not be repeated. Rows are decoded one by one, which is sound in both encodings, so that a wrong byte costs
 //! its row. It refuses to judge entries; the module above does that for both formats.
 
-use super::{Draft, Entry, FaqError, Finding, decoded, is_chinese};
+use super::{Action, Draft, Entry, FaqError, Finding, decoded, is_chinese};
 use csv::{ByteRecord, ReaderBuilder};
 use std::collections::BTreeMap;
 
 /// What a column can be, and its names.
-const NAMES: [(Column, &[&str]); 6] = [
+const NAMES: [(Column, &[&str]); 8] = [
     (Column::Question, &["question", "questions", "ask", "问题", "标准问题", "标准问", "提问"]),
     (Column::Answer, &["answer", "reply", "答案", "回答", "回复", "答复"]),
     (Column::Also, &["also", "variants", "similar", "相似问题", "相似问", "相似问法", "扩展问"]),
     (Column::Id, &["id", "key", "编号", "序号"]),
     (Column::Intent, &["intent", "category", "topic", "意图", "分类", "类别"]),
     (Column::Person, &["person", "human", "人工", "转人工"]),
+    (Column::Tool, &["tool", "工具"]),
+    (Column::Form, &["form", "表单"]),
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -26,6 +28,8 @@ enum Column {
     Id,
     Intent,
     Person,
+    Tool,
+    Form,
 }
 
 pub(super) fn read(bytes: &[u8]) -> Result<Draft, FaqError> {
@@ -58,7 +62,7 @@ pub(super) fn read(bytes: &[u8]) -> Result<Draft, FaqError> {
             decoded(field, chinese).map(|text| text.trim().to_owned())
         };
         let texts = NAMES.map(|(column, _)| text(column));
-        let [Some(question), Some(answer), Some(also), Some(id), Some(intent), Some(person)] = texts else {
+        let [Some(question), Some(answer), Some(also), Some(id), Some(intent), Some(person), Some(tool), Some(form)] = texts else {
             draft.findings.push(Finding::Encoding { line, encoding });
             continue;
         };
@@ -68,10 +72,12 @@ pub(super) fn read(bytes: &[u8]) -> Result<Draft, FaqError> {
             // A blank row of a spreadsheet.
             continue;
         }
+        let action = Action::read(&tool, &form, line)?;
         if let Some(known) = named.get(&id).copied().filter(|_| !id.is_empty()) {
             let entry: &mut Entry = &mut draft.entries[known];
             if answer.is_empty() || answer == entry.answer {
                 entry.questions.extend(questions);
+                draft.actions.extend(action.map(|action| (known, action)));
                 continue;
             }
         } else if !id.is_empty() {
@@ -80,6 +86,7 @@ pub(super) fn read(bytes: &[u8]) -> Result<Draft, FaqError> {
         let person = matches!(person.to_lowercase().as_str(), "1" | "yes" | "true" | "y" | "是");
         let id = if id.is_empty() { format!("line-{line}") } else { id };
         let intent = Some(intent).filter(|intent| !intent.is_empty());
+        draft.actions.extend(action.map(|action| (draft.entries.len(), action)));
         draft.entries.push(Entry { id, questions, answer, intent, person, line });
         if draft.entries.len() > super::ENTRIES_MAX {
             return Err(FaqError::Large { what: "entries", found: draft.entries.len(), limit: super::ENTRIES_MAX });

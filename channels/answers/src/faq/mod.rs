@@ -11,10 +11,12 @@
 //! assert_eq!((faq.entries().len(), findings.len()), (1, 0));
 //! ```
 
+pub(crate) mod action;
 mod csv;
 mod toml;
 
 use crate::text::plain;
+use action::Action;
 use encoding_rs::{GB18030, UTF_8};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -192,6 +194,8 @@ pub struct Faq {
     entries: Vec<Entry>,
     synonyms: Vec<Vec<String>>,
     elsewhere: Vec<String>,
+    /// By the entry's place.
+    pub(crate) actions: BTreeMap<usize, Action>,
 }
 
 /// What a reader found in a file, before it is checked.
@@ -200,6 +204,7 @@ struct Draft {
     entries: Vec<Entry>,
     synonyms: Vec<Vec<String>>,
     elsewhere: Vec<String>,
+    actions: BTreeMap<usize, Action>,
     findings: Vec<Finding>,
 }
 
@@ -232,7 +237,7 @@ impl Faq {
     }
 
     fn checked(draft: Draft) -> Result<(Self, Vec<Finding>), FaqError> {
-        let Draft { mut entries, synonyms, elsewhere, mut findings } = draft;
+        let Draft { mut entries, synonyms, elsewhere, mut actions, mut findings } = draft;
         let questions = entries.iter().map(|entry| entry.questions.len()).sum();
         let words = synonyms.iter().map(Vec::len).sum();
         for (what, found, limit) in
@@ -242,18 +247,20 @@ impl Faq {
                 return Err(FaqError::Large { what, found, limit });
             }
         }
-        entries.retain_mut(|entry| {
+        for (at, entry) in entries.iter_mut().enumerate() {
             entry.questions.retain(|question| plain(question).chars().any(char::is_alphanumeric));
             let finding = match (entry.questions.is_empty(), entry.answer.trim().is_empty(), entry.answer.len()) {
                 (true, ..) => Finding::NoQuestion { line: entry.line },
-                (_, true, _) => Finding::NoAnswer { line: entry.line },
+                (_, true, _) if !actions.contains_key(&at) => Finding::NoAnswer { line: entry.line },
                 (.., bytes) if bytes > ANSWER_BYTES_MAX => Finding::LongAnswer { line: entry.line, bytes },
-                _ => return true,
+                _ => continue,
             };
             findings.push(finding);
-            false
-        });
+            entry.questions.clear();
+        }
         without_contradictions(&mut entries, &mut findings);
+        let kept = (0..entries.len()).filter(|at| !entries[*at].questions.is_empty());
+        let actions = kept.enumerate().filter_map(|(now, before)| Some((now, actions.remove(&before)?))).collect();
         entries.retain(|entry| !entry.questions.is_empty());
         let mut named: BTreeMap<String, usize> = BTreeMap::new();
         for (at, entry) in entries.iter_mut().enumerate() {
@@ -271,7 +278,7 @@ impl Faq {
         if entries.is_empty() {
             return Err(FaqError::Empty { findings });
         }
-        Ok((Self { entries, synonyms, elsewhere }, findings))
+        Ok((Self { entries, synonyms, elsewhere, actions }, findings))
     }
 
     /// The same FAQ, with further questions named that have no answer here.
@@ -286,14 +293,14 @@ impl Faq {
     /// # Errors
     /// [`FaqError`].
     pub fn with_entries(self, added: Vec<Entry>) -> Result<(Self, Vec<Finding>), FaqError> {
-        let Self { mut entries, synonyms, mut elsewhere } = self;
+        let Self { mut entries, synonyms, mut elsewhere, actions } = self;
         let taken: std::collections::BTreeSet<_> =
             added.iter().flat_map(|entry| &entry.questions).map(|text| plain(text)).collect();
         for questions in entries.iter_mut().map(|entry| &mut entry.questions).chain([&mut elsewhere]) {
             questions.retain(|question| !taken.contains(&plain(question)));
         }
         entries.extend(added);
-        Self::checked(Draft { entries, synonyms, elsewhere, findings: Vec::new() })
+        Self::checked(Draft { entries, synonyms, elsewhere, actions, findings: Vec::new() })
     }
 
     /// The entries, in the order of the file.

@@ -2,7 +2,7 @@
 //!
 //! Lines come from the positions that the parser keeps. It refuses to judge entries; the module above does that for both formats.
 
-use super::{Draft, Entry, FaqError, Finding};
+use super::{Action, Draft, Entry, FaqError, Finding};
 use crate::text::phrases;
 use serde::Deserialize;
 use toml::Spanned;
@@ -29,6 +29,10 @@ struct Row {
     intent: Option<String>,
     #[serde(default)]
     person: bool,
+    #[serde(default)]
+    tool: String,
+    #[serde(default)]
+    form: String,
 }
 
 pub(super) fn read(text: &str) -> Result<Draft, FaqError> {
@@ -52,7 +56,8 @@ pub(super) fn read(text: &str) -> Result<Draft, FaqError> {
     }
     for row in file.entry {
         let line = line_of(row.span().start);
-        let Row { id, questions, answer, intent, person } = row.into_inner();
+        let Row { id, questions, answer, intent, person, tool, form } = row.into_inner();
+        draft.actions.extend(Action::read(&tool, &form, line)?.map(|action| (draft.entries.len(), action)));
         draft.entries.push(Entry { id: id.unwrap_or_else(|| format!("line-{line}")), questions, answer, intent, person, line });
     }
     Ok(draft)

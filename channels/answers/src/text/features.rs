@@ -30,6 +30,16 @@ const TONE_CHARS_MAX: usize = 4;
 const SEED: u64 = 0xcbf2_9ce4_8422_2325;
 const PRIME: u64 = 0x0000_0100_0000_01b3;
 
+/// A content word, by its stem.
+pub(crate) fn of_stem(stem: &[char]) -> Feature {
+    piece(30, stem)
+}
+
+/// Two Chinese characters in a row, as [`each`] gives them.
+pub(crate) fn of_pair(pair: [char; 2]) -> Feature {
+    piece(2, &pair)
+}
+
 fn piece(kind: u8, parts: &[char]) -> Feature {
     let mut hash = (SEED ^ u64::from(kind)).wrapping_mul(PRIME);
     for part in parts {

@@ -7,6 +7,7 @@ mod containment;
 mod dialogue;
 mod faq;
 mod intents;
+mod matching;
 mod near;
 mod pairs;
 mod review;

@@ -1,0 +1,130 @@
+//! Matches a question with several FAQs: the entry that surely answers it, or the entries to choose from.
+
+use crate::answer::Answers;
+use crate::faq::{Action, Entry};
+use crate::rank::{Meanings, best};
+use crate::text::{is_han, plain};
+use std::sync::Arc;
+
+/// Choices that a customer is offered.
+pub const CHOICES_MAX: usize = 3;
+/// A choice has at least this share of the best one's score.
+const CHOICE_SHARE_MIN: f64 = 0.4;
+/// More phrasings hardly move an entry's mean vector.
+const EMBEDDED_PHRASINGS_MAX: usize = 16;
+
+/// An entry, with what its FAQ says about it besides.
+#[derive(Clone, Copy, Debug)]
+pub struct EntryRef<'a> {
+    /// The entry.
+    pub entry: &'a Entry,
+    /// The tool or form that it starts.
+    pub action: Option<&'a Action>,
+}
+
+/// What FAQs have for one question.
+#[derive(Debug, Default)]
+pub struct Matches<'a> {
+    /// The answer, if there is a confident one.
+    pub sure: Option<EntryRef<'a>>,
+    /// Whether embeddings could not change `sure`.
+    pub is_final: bool,
+    /// The entries that may be meant, best first. None for an unrelated text.
+    pub choices: Vec<EntryRef<'a>>,
+    /// The entries that have anything in common with it, best first.
+    pub nearest: Vec<EntryRef<'a>>,
+    /// With embeddings: the nearest entry's cosine, and its lead.
+    pub similarity: Option<(f64, f64)>,
+}
+
+struct Scored<'a> {
+    found: EntryRef<'a>,
+    score: f64,
+    cosine: Option<f64>,
+    is_related: bool,
+}
+
+impl<'a> EntryRef<'a> {
+    /// Its first question, which stands for it in a list.
+    pub fn title(&self) -> &'a str {
+        self.entry.questions.first().map_or("", String::as_str)
+    }
+
+    /// The FNV-1a hash of its title. Ids would not do: they repeat between FAQs, and the default one is a line number.
+    pub fn key(&self) -> u64 {
+        self.title().bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
+    }
+}
+
+/// Every entry, in order.
+pub fn entries(faqs: &[Arc<Answers>]) -> impl Iterator<Item = EntryRef<'_>> {
+    faqs.iter().flat_map(|answers| {
+        let faq = answers.faq();
+        faq.entries().iter().enumerate().map(move |(at, entry)| EntryRef { entry, action: faq.actions.get(&at) })
+    })
+}
+
+fn unanswered(faqs: &[Arc<Answers>]) -> impl Iterator<Item = &String> {
+    faqs.iter().flat_map(|answers| answers.faq().elsewhere())
+}
+
+/// The groups of texts whose mean vectors [`match_entries`] takes: each entry, then each question that is to stay unanswered.
+pub fn entry_texts(faqs: &[Arc<Answers>]) -> Vec<Vec<String>> {
+    let own = entries(faqs).map(|found| found.entry.questions.iter().take(EMBEDDED_PHRASINGS_MAX).cloned().collect::<Vec<_>>());
+    own.chain(unanswered(faqs).map(|question| vec![question.clone()])).collect()
+}
+
+/// Matches a question, and keeps `rows` of the nearest entries.
+pub fn match_entries<'a>(faqs: &'a [Arc<Answers>], text: &str, meanings: Option<&Meanings>, rows: usize) -> Matches<'a> {
+    let (ranked, asked) = (rank(faqs, text, meanings, rows.max(CHOICES_MAX)), plain(text));
+    let bare = |text: &str| text.trim_end_matches(['?', '.', '!']).to_owned();
+    let is_asked = |question: &String| bare(&plain(question)) == bare(&asked);
+    let replies = faqs.iter().map(|faq| (faq.ask(text), faq.held_out().is_some())).filter(|(reply, _)| reply.sure);
+    let reply = replies.max_by(|a, b| a.0.confidence().total_cmp(&b.0.confidence()));
+    let by_words = reply.as_ref().and_then(|(reply, _)| reply.answer());
+    let by_words = by_words.and_then(|entry| entries(faqs).find(|found| std::ptr::eq(found.entry, entry)));
+    let nearest: Vec<_> = ranked.iter().take(rows).map(|one| one.found).collect();
+    let exact = by_words.iter().chain(&nearest).find(|found| found.entry.questions.iter().any(is_asked)).copied();
+    // A classifier that was trained on many phrasings beats embeddings.
+    let is_final = exact.is_some() || reply.is_some_and(|(_, is_trained)| is_trained);
+    let mut matches = Matches { sure: exact.or(by_words), is_final, nearest, ..Matches::default() };
+    let Some(first) = ranked.first() else { return matches };
+    let mut is_excluded = !is_final && unanswered(faqs).any(is_asked);
+    if let Some((meanings, cosine)) = meanings.zip(first.cosine).filter(|_| !is_final) {
+        is_excluded |= (entries(faqs).count()..meanings.known.len()).any(|at| meanings.cosine(at) > Some(cosine));
+        // A translation has the same id, and is no rival.
+        let rival = ranked.iter().find(|other| other.found.entry.id != first.found.entry.id);
+        let lead = first.score - rival.map_or(0.0, |rival| rival.score);
+        let is_clear = cosine >= meanings.thresholds.answer_similarity && lead >= meanings.thresholds.answer_lead;
+        let is_agreed = by_words.is_some_and(|found| std::ptr::eq(found.entry, first.found.entry));
+        matches.sure = (is_agreed || (is_clear && !is_excluded)).then_some(first.found);
+        matches.similarity = Some((cosine, lead));
+    }
+    for one in ranked.iter().filter(|one| one.is_related && !is_excluded && one.score >= CHOICE_SHARE_MIN * first.score) {
+        if matches.choices.len() < CHOICES_MAX && matches.choices.iter().all(|known| known.title() != one.found.title()) {
+            matches.choices.push(one.found);
+        }
+    }
+    matches
+}
+
+fn rank<'a>(faqs: &'a [Arc<Answers>], text: &str, meanings: Option<&Meanings>, rows: usize) -> Vec<Scored<'a>> {
+    // A multilingual model cannot tell an entry from its translation, so entries in the question's script go first.
+    let is_chinese = text.contains(is_han);
+    let has_script = |entry: &Entry| entry.questions.iter().any(|question| question.contains(is_han) == is_chinese);
+    let any_has_script = meanings.is_some() && entries(faqs).any(|found| has_script(found.entry));
+    let by_words = faqs.iter().flat_map(|faq| {
+        let scores = faq.word_scores(text);
+        let is_on_topic = scores.known * 2 >= scores.asked;
+        scores.items.into_iter().map(move |words| (words, is_on_topic))
+    });
+    let scored = entries(faqs).zip(by_words).enumerate().map(|(at, (found, (words, is_on_topic)))| {
+        let cosine = meanings.filter(|_| !any_has_script || has_script(found.entry)).and_then(|meanings| meanings.cosine(at));
+        let is_related = match meanings.zip(cosine) {
+            Some((meanings, cosine)) => cosine >= meanings.thresholds.offer_similarity,
+            None => is_on_topic && words.shares_word,
+        };
+        Scored { found, score: words.with(cosine), cosine, is_related }
+    });
+    best(scored.filter(|one| one.score > 0.0), rows, |one| one.score)
+}
