@@ -44,13 +44,16 @@ pub mod schema;
 pub mod standin;
 pub mod talk;
 pub mod tools;
+mod vision;
 pub mod written;
 
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::client::embed::embed;
     use crate::client::{Client, Setup, SetupError};
     pub use crate::gate::limit::AdaptiveLimit;
+    pub use crate::vision::{PICTURE_BYTES_MAX, PictureError, describe};
 
     /// As [`Client::new`], and it connects only where `egress` allows.
     ///

@@ -52,7 +52,7 @@ impl Outward {
         if text.chars().count() > self.chars_max {
             return Err(Unfit::Long);
         }
-        if hosts(&text).any(|host| !self.knows(&host)) {
+        if hosts(&text).any(|host| !self.knows(&host)) || hides_link(&text) {
             return Err(Unfit::Link);
         }
         Ok(Written(text))
@@ -62,6 +62,13 @@ impl Outward {
         let below = |known: &String| host.strip_suffix(known.as_str()).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'));
         self.hosts.iter().any(below)
     }
+}
+
+/// Whether rendering the text as Markdown could make a link that [`hosts`] does not see.
+fn hides_link(text: &str) -> bool {
+    hosts(&text.replace(['\\', '*', '_', '`', '~'], "")).count() > hosts(text).count()
+        || ["&#", "&colon;", "&sol;", "&period;"].iter().any(|entity| text.contains(entity))
+        || text.split("](").skip(1).any(|target| !target.starts_with("https://") && !target.starts_with("http://"))
 }
 
 /// The hosts of everything in a text that a reader's program would take for a link.
@@ -98,6 +105,14 @@ mod tests {
     fn check(text: &str, expected: Result<&str, Unfit>) {
         let outward = Outward { chars_max: 60, hosts: vec!["shop.example".to_owned()] };
         assert_eq!(outward.check(text).map(|written| written.0), expected.map(str::to_owned), "{text}");
+    }
+
+    #[test]
+    fn markdown_hides_no_link() {
+        for text in ["[pay](//other.example)", "https:\\/\\/other.example", "https&#58;//other.example", "**www**.other.example"] {
+            check(text, Err(Unfit::Link));
+        }
+        check("**See** [help](https://shop.example/a_b)", Ok("**See** [help](https://shop.example/a_b)"));
     }
 
     #[test]

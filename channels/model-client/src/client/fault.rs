@@ -61,6 +61,9 @@ pub enum Fault {
     /// The provider holds the answer back.
     #[error("the provider's content filter blocked the answer")]
     Filtered,
+    /// The response is not what the protocol says.
+    #[error("the response is not in the expected format")]
+    Malformed,
 }
 
 impl Fault {
@@ -77,6 +80,7 @@ impl Fault {
             Self::Denied { .. } => "denied",
             Self::Refused { .. } => "refused",
             Self::Filtered => "filtered",
+            Self::Malformed => "malformed",
         }
     }
 

@@ -5,6 +5,7 @@
 //! first, and nobody waits for a pause that is longer than he has time. Whatever happens to a request, dropped futures included, its gate hears of it.
 //! It refuses to know what is asked, and no text, key or address stands in an error.
 
+pub(crate) mod embed;
 mod fault;
 mod request;
 mod setup;
@@ -99,6 +100,20 @@ impl Attempt<'_> {
         &self.client.peers[self.at].endpoint
     }
 
+    /// Sends the request, and returns the body of a successful response.
+    async fn send(&self) -> Result<Incoming, Fault> {
+        let answered = self.client.http.open(self.endpoint().request(&self.body)).await;
+        let (head, body) = answered
+            .map_err(|error| if matches!(error, http::Error::NotSent(_)) { Fault::NotReached } else { Fault::Cut })?
+            .into_parts();
+        if head.status.is_success() {
+            return Ok(body);
+        }
+        let (fault, reason) = refusal(head.status, &head.headers, body).await;
+        self.endpoint().refused(&self.body, Some(head.status.as_u16()), &reason);
+        Err(fault)
+    }
+
     /// What an answer's end says against it. An error inside the stream is reported like one in its place.
     fn fault_of(&self, end: &End) -> Option<Fault> {
         if let End::Refused { code, what } = end {
@@ -112,7 +127,10 @@ impl Attempt<'_> {
         self.went = fault.went();
         self.client.count(fault.name());
         // Where the provider gave a reason, that is logged already.
-        if matches!(fault, Fault::NotReached | Fault::Silent | Fault::Stalled | Fault::Cut | Fault::Endless | Fault::Filtered) {
+        if matches!(
+            fault,
+            Fault::NotReached | Fault::Silent | Fault::Stalled | Fault::Cut | Fault::Endless | Fault::Filtered | Fault::Malformed
+        ) {
             tracing::warn!(provider = self.endpoint().provider.name, %fault, "a language model request failed");
         }
         fault
@@ -203,12 +221,24 @@ impl Client {
     /// # Errors
     /// [`NoAnswer`].
     pub async fn ask(&self, prompt: &Prompt, toolbox: &Toolbox, draft: Option<&watch::Sender<String>>) -> Result<Answer, NoAnswer> {
-        self.count("asked");
         let messages = prompt.messages();
+        self.complete(&|endpoint| endpoint.body(&messages, toolbox), draft).await
+    }
+
+    pub(crate) async fn ask_about_picture(&self, messages: &serde_json::Value) -> Result<Answer, NoAnswer> {
+        self.complete(&|endpoint| endpoint.picture_body(messages), None).await
+    }
+
+    async fn complete(
+        &self,
+        body_for: &(dyn Fn(&Endpoint) -> Body + Sync),
+        draft: Option<&watch::Sender<String>>,
+    ) -> Result<Answer, NoAnswer> {
+        self.count("asked");
         let until = Instant::now() + self.phases.whole;
         // An endpoint learns each thing once, so this repeats at most twice per provider in the client's life.
         let answer = loop {
-            let asked: Vec<Body> = self.peers.iter().map(|peer| peer.endpoint.body(&messages, toolbox)).collect();
+            let asked: Vec<Body> = self.peers.iter().map(|peer| body_for(&peer.endpoint)).collect();
             let answer = timeout_at(until, self.tried(&asked, until, draft)).await.unwrap_or(Err(NoAnswer::Late));
             let has_learnt = self.peers.iter().zip(&asked).any(|(peer, body)| peer.endpoint.has_outdated(body));
             if !has_learnt || Instant::now() >= until || answer.as_ref().is_ok_and(|answer| !answer.is_short) {
@@ -340,15 +370,7 @@ impl Client {
     }
 
     async fn first_word(&self, attempt: &Attempt<'_>) -> Result<(Incoming, Reader), Fault> {
-        let answered = self.http.open(attempt.endpoint().request(&attempt.body)).await;
-        let (head, mut body) = answered
-            .map_err(|error| if matches!(error, http::Error::NotSent(_)) { Fault::NotReached } else { Fault::Cut })?
-            .into_parts();
-        if !head.status.is_success() {
-            let (fault, reason) = refusal(head.status, &head.headers, body).await;
-            attempt.endpoint().refused(&attempt.body, Some(head.status.as_u16()), &reason);
-            return Err(fault);
-        }
+        let mut body = attempt.send().await?;
         let mut reader = Reader::new(self.limits);
         while reader.heard() == 0 && reader.ending().is_none() {
             match body.frame().await {

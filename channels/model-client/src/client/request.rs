@@ -16,13 +16,16 @@ const OLD_LIMIT_FIELD: &str = "max_tokens";
 const NEW_LIMIT_FIELD: &str = "max_completion_tokens";
 /// Tokens added to the answer's limit for a model that reasons first.
 const REASONING_TOKENS: u64 = 8_192;
+/// What a picture is expected to cost. The budget learns if a provider counts more.
+const PICTURE_TOKENS: u64 = 4_000;
 /// A run of this many bytes that an error shares with the request counts as a quotation.
 const QUOTE_BYTES_MIN: usize = 16;
 
-/// One provider's chat completions endpoint.
+/// One provider's endpoints.
 pub(super) struct Endpoint {
     pub(super) provider: Provider,
     uri: Uri,
+    embeddings_uri: Uri,
     wants_new_field: AtomicBool,
     reasons: AtomicBool,
 }
@@ -34,6 +37,7 @@ pub(super) struct Body {
     pub(super) tokens: u64,
     limit: u64,
     has_old_field: bool,
+    is_embeddings: bool,
 }
 
 impl Endpoint {
@@ -41,16 +45,43 @@ impl Endpoint {
         // Azure's addresses end in a query, and its portal shows them with the path included.
         let (base, query) = provider.address.split_at(provider.address.find('?').unwrap_or(provider.address.len()));
         let base = base.trim_end_matches('/').trim_end_matches("/chat/completions");
-        let uri = format!("{base}/chat/completions{query}").parse::<Uri>().ok();
-        let uri = uri.filter(|uri| matches!(uri.scheme_str(), Some("http" | "https")) && uri.host().is_some());
-        let uri = uri.ok_or_else(|| SetupError::Address { name: provider.name.clone() })?;
-        Ok(Self { provider, uri, wants_new_field: AtomicBool::new(false), reasons: AtomicBool::new(false) })
+        let at = |base: &str, path: &str| {
+            let uri = format!("{base}{path}{query}").parse::<Uri>().ok();
+            let uri = uri.filter(|uri| matches!(uri.scheme_str(), Some("http" | "https")) && uri.host().is_some());
+            uri.ok_or_else(|| SetupError::Address { name: provider.name.clone() })
+        };
+        let (uri, embeddings_uri) = (at(base, "/chat/completions")?, at(&base.replace("/v1/embeddings", "/v1"), "/embeddings")?);
+        Ok(Self { provider, uri, embeddings_uri, wants_new_field: AtomicBool::new(false), reasons: AtomicBool::new(false) })
     }
 
     pub(super) fn body(&self, messages: &Value, toolbox: &Toolbox) -> Body {
-        let Provider { model, extra, .. } = &self.provider;
+        self.chat_body(messages, toolbox.offered())
+    }
+
+    /// Without tools, which many vision models refuse.
+    pub(super) fn picture_body(&self, messages: &Value) -> Body {
+        let body = self.chat_body(messages, &Value::Null);
+        Body { tokens: body.limit.saturating_add(PICTURE_TOKENS), ..body }
+    }
+
+    pub(super) fn embeddings_body(&self, texts: &[&str]) -> Body {
+        let bytes = self.with_extra(json!({"model": self.provider.model, "input": texts, "encoding_format": "float"}));
+        // Each text gets a token at either end.
+        let tokens = texts.iter().map(|text| text.len() as u64 + 2).sum();
+        Body { bytes, tokens, limit: 0, has_old_field: false, is_embeddings: true }
+    }
+
+    fn with_extra(&self, mut body: Value) -> Bytes {
+        if let Value::Object(fields) = &mut body {
+            fields.extend(self.provider.extra.clone());
+            fields.retain(|_, value| !value.is_null());
+        }
+        body.to_string().into()
+    }
+
+    fn chat_body(&self, messages: &Value, tools: &Value) -> Body {
         let mut body = json!({
-            "model": model, "messages": messages, "tools": toolbox.offered(),
+            "model": self.provider.model, "messages": messages, "tools": tools,
             "stream": true, "stream_options": {"include_usage": true},
         });
         let limit = self.limit();
@@ -58,22 +89,20 @@ impl Endpoint {
         if !self.extra_sets_limit() {
             body[if has_old_field { OLD_LIMIT_FIELD } else { NEW_LIMIT_FIELD }] = limit.into();
         }
-        if let Value::Object(fields) = &mut body {
-            fields.extend(extra.iter().map(|(name, value)| (name.clone(), value.clone())));
-            fields.retain(|_, value| !value.is_null());
-        }
-        let bytes = Bytes::from(body.to_string());
+        let bytes = self.with_extra(body);
         // A token is at least a byte, and a chat template adds less to a message than JSON does.
-        Body { tokens: (bytes.len() as u64).saturating_add(limit), bytes, limit, has_old_field }
+        Body { tokens: (bytes.len() as u64).saturating_add(limit), bytes, limit, has_old_field, is_embeddings: false }
     }
 
     pub(super) fn request(&self, body: &Body) -> Request<Full<Bytes>> {
         let mut request = Request::new(Full::new(body.bytes.clone()));
         *request.method_mut() = Method::POST;
-        *request.uri_mut() = self.uri.clone();
+        let (uri, accept) =
+            if body.is_embeddings { (&self.embeddings_uri, "application/json") } else { (&self.uri, "text/event-stream") };
+        *request.uri_mut() = uri.clone();
         let headers = request.headers_mut();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-        headers.insert(ACCEPT, HeaderValue::from_static("text/event-stream"));
+        headers.insert(ACCEPT, HeaderValue::from_static(accept));
         headers.insert(USER_AGENT, HeaderValue::from_static(concat!("tidegate/", env!("CARGO_PKG_VERSION"))));
         if let Some(key) = &self.provider.key {
             headers.insert(AUTHORIZATION, key.bearer.clone());

@@ -43,7 +43,9 @@ async fn a_draft_names_its_sources() {
     assert_eq!(suggest(&client, &[], &lines, &outward).await.map(|found| found.value), Ok(None));
     let seen = standin.seen();
     let system = seen[0]["messages"][0]["content"].as_str().expect("a text");
-    assert!(system.contains("[2] Does a return cost anything?\nNo.") && !system.contains("a car") && seen.len() == 5);
+    let data = seen[0]["messages"][1]["content"].as_str().expect("a text");
+    assert!(data.contains("<source id=\"2\">\nDoes a return cost anything?\nNo.\n</source>"), "{data}");
+    assert!(!system.contains("Does a return") && !system.contains("a car") && seen.len() == 5);
 }
 
 #[tokio::test(start_paused = true)]
