@@ -1,10 +1,11 @@
 //! `tidegate answers`: a FAQ before it goes live: what is wrong with its file, what it answers to a question, and what it would have done with
 //! yesterday's customers.
 //!
-//! Nothing is sent anywhere: it is the machine that answers offline. It refuses to know channels and nodes.
+//! Nothing is sent anywhere, unless `ask` is given an embedding model.
 
 use super::said::{Listener, Place, Said, listen};
 use super::{heard, print_json};
+use crate::cli::embeddings::Embeddings;
 use crate::cli::{Answers as Command, Faq as File};
 use crate::failure::Failure;
 use crate::say::Lang;
@@ -12,11 +13,16 @@ use serde_json::json;
 use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::path::Path;
+use std::sync::Arc;
+use tidegate_ai::Faqs;
+use tidegate_ai::internal::{Answer, Answerer, Answering, Audience, Finding as Outcome, Matching};
+use tidegate_ai::mind::Question;
 use tidegate_answers::answer::Answers;
 use tidegate_answers::classify::Totals;
 use tidegate_answers::containment::{Containment, End, Talk};
 use tidegate_answers::dialogue::{Dialogue, Patience, Turn};
 use tidegate_answers::faq::{Faq, Finding};
+use tidegate_answers::internal::{Action, Thresholds};
 use tidegate_answers::review::Side;
 use tidegate_answers::signals::{Language, Signals};
 use tidegate_model::{ConversationId, TenantId};
@@ -26,7 +32,7 @@ pub fn run(command: &Command, lang: Lang) -> Result<(), Failure> {
     match command {
         Command::Check(file) => check(file, lang),
         Command::Judged { dir } => super::judged::run(dir),
-        Command::Ask { file, question } => ask(file, &question.join(" "), lang),
+        Command::Ask { file, question, embeddings } => ask(file, &question.join(" "), embeddings, lang),
         Command::Try { file, log, tenant } => tried(file, log, tenant.map(TenantId), lang),
     }
 }
@@ -80,31 +86,77 @@ fn check(file: &File, lang: Lang) -> Result<(), Failure> {
 /// Pairs of entries that are told to resemble each other.
 const CONFUSED: usize = 5;
 
-fn ask(file: &File, question: &str, lang: Lang) -> Result<(), Failure> {
+/// What an AI agent would find. Unlike one, it fails where the embedding model does, so that a wrong address is noticed.
+async fn find(answers: Answers, question: &str, flags: &Embeddings) -> Result<Answer, Failure> {
+    let mut answerer = Answerer { faqs: Arc::new(Faqs::new([answers])), ..Answerer::default() };
+    if let Some(address) = &flags.embeddings {
+        let usual = Thresholds::default();
+        let settings = json!({
+            "address": address, "model": flags.embeddings_model.as_deref().unwrap_or("default"), "timeout_s": 30,
+            "key_file": flags.embeddings_key_file.as_deref().map(Path::to_string_lossy),
+            "answer_similarity": flags.answer_similarity.unwrap_or(usual.answer_similarity),
+            "answer_lead": flags.answer_lead.unwrap_or(usual.answer_lead),
+            "offer_similarity": flags.offer_similarity.unwrap_or(usual.offer_similarity),
+        });
+        answerer.embedder = Some(Arc::new(tidegate_server::internal::embedder(settings).map_err(Failure::Input)?));
+    }
+    let failed = |cause: String| Failure::check(format!("the embedding model failed: {cause}; check its address, name and key"));
+    answerer.prepare().await.map_err(|error| failed(error.to_string()))?;
+    let question = Question { text: question.to_owned(), before: Vec::new() };
+    let answer = answerer.answer(question, Audience::Customer).await.map_err(Failure::check)?;
+    if answer.matching == Matching::Fallback { Err(failed("it gave no vector for the question".to_owned())) } else { Ok(answer) }
+}
+
+fn ask(file: &File, question: &str, embeddings: &Embeddings, lang: Lang) -> Result<(), Failure> {
     let (faq, _) = read(file)?;
     let answers = Answers::new(faq);
     let (reply, signals) = (answers.ask(question), Signals::of(question));
+    let answer = super::runtime()?.block_on(find(answers.clone(), question, embeddings))?;
+    let (sure, choices) = match answer.finding {
+        Outcome::Entry(entry) => (Some(entry), Vec::new()),
+        Outcome::Choices(choices) => (None, choices),
+        _ => (None, Vec::new()),
+    };
+    let found = sure.as_ref().map(|entry| &entry.found);
+    let (tool, form) = match sure.as_ref().and_then(|entry| entry.action.as_ref()) {
+        Some(Action::Tool(name)) => (Some(name), None),
+        Some(Action::Form(name)) => (None, Some(name)),
+        None => (None, None),
+    };
     if file.json {
         let candidates = answers.suggest(question, 3);
         let candidates = candidates.iter().map(|near| json!({ "id": near.entry.id, "confidence": near.confidence }));
+        let choices: Vec<_> = choices.iter().map(|choice| json!({ "id": choice.found.source, "question": choice.title })).collect();
         let topics: Vec<&str> = signals.topics.iter().map(|topic| topic.name()).collect();
+        let (similarity, lead) = answer.similarity.unzip();
         return print_json(&json!({
-            "answer": reply.answer().map(|entry| &entry.answer), "id": reply.answer().map(|entry| &entry.id),
+            "answer": found.map(|found| &found.text), "id": found.map(|found| &found.source), "tool": tool, "form": form,
             "confidence": reply.confidence(), "nearest": candidates.collect::<Vec<_>>(),
+            "choices": choices, "similarity": similarity, "lead": lead,
             "signals": {
                 "language": format!("{:?}", signals.language).to_lowercase(), "wants_person": signals.wants_person,
                 "topics": topics, "mood": format!("{:?}", signals.mood).to_lowercase(),
             },
         }));
     }
-    let mut out = std::io::stdout().lock();
-    heard(match reply.answer() {
-        Some(entry) => writeln!(out, "{}", entry.answer),
-        None => writeln!(out, "{}", lang.say("(no confident answer: transfer to a human agent)", "（没有把握，转人工）")),
-    })?;
-    let confidence = 100.0 * reply.confidence();
+    let mut lines = vec![match found {
+        Some(found) => found.text.clone(),
+        None if choices.is_empty() => {
+            lang.say("(no confident answer: transfer to a human agent)", "（没有把握，转人工）").to_owned()
+        }
+        None => lang.say("(no confident answer: the customer chooses)", "（没有把握，请客户选择）").to_owned(),
+    }];
+    lines.extend(choices.iter().enumerate().map(|(at, choice)| format!("{}. {}", at + 1, choice.title)));
+    lines.extend(tool.map(|name| format!("{}{name}", lang.say("Tool: ", "工具："))));
+    lines.extend(form.map(|name| format!("{}{name}", lang.say("Form: ", "表单："))));
+    lines.retain(|line| !line.is_empty());
+    heard(writeln!(std::io::stdout(), "{}", lines.join("\n")))?;
     let nearest = reply.candidates.first().map_or("-", |near| near.entry.id.as_str());
-    heard(writeln!(std::io::stderr(), "{nearest}, {confidence:.0} %"))
+    heard(match (answer.similarity, lang) {
+        (Some((cosine, lead)), Lang::En) => writeln!(std::io::stderr(), "similarity {cosine:.2}, lead {lead:.2}"),
+        (Some((cosine, lead)), Lang::Zh) => writeln!(std::io::stderr(), "相似度 {cosine:.2}，领先 {lead:.2}"),
+        (None, _) => writeln!(std::io::stderr(), "{nearest}, {:.0} %", 100.0 * reply.confidence()),
+    })
 }
 
 /// The customers of a log before the machine.

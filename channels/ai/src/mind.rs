@@ -4,6 +4,7 @@
 //! seat goes on meanwhile, and a wish for a person is heard before the answer. Whether an answer may be said is not its matter: [`Modes`] says
 //! which intents the machine answers alone, which it only drafts, and which are people's.
 
+use crate::answering::FaqAnswer;
 use parking_lot::RwLock;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,7 +12,9 @@ use std::time::Duration;
 use tidegate_answers::answer::Answers;
 use tidegate_answers::dialogue::{Found, Mode};
 use tidegate_answers::faq::Entry;
+use tidegate_answers::internal::{match_entries, prepare_matching};
 use tidegate_model::port::BoxFuture;
+use tidegate_model_client::assist::SOURCES_MAX;
 
 /// Who said a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -97,26 +100,26 @@ pub struct Faqs(Vec<Arc<Answers>>);
 impl Faqs {
     /// FAQs that were learnt.
     pub fn new(faqs: impl IntoIterator<Item = Answers>) -> Self {
-        Self(faqs.into_iter().map(Arc::new).collect())
+        Self(faqs.into_iter().inspect(prepare_matching).map(Arc::new).collect())
+    }
+
+    pub(crate) fn all(&self) -> &[Arc<Answers>] {
+        &self.0
     }
 
     /// The surest answer of all of them.
     pub fn find(&self, text: &str) -> Option<Found> {
-        let replies = self.0.iter().map(|faq| faq.ask(text)).filter(|reply| reply.sure);
-        let best = replies.max_by(|a, b| a.confidence().total_cmp(&b.confidence()))?;
-        best.answer().map(Found::of)
+        match_entries(&self.0, text, None, SOURCES_MAX).sure.map(|entry| FaqAnswer::of(entry).into_found())
     }
 
     /// The entries that come nearest, best first, sure or not.
     pub fn near(&self, text: &str, entries_max: usize) -> Vec<&Entry> {
-        let mut near: Vec<_> = self.0.iter().flat_map(|faq| faq.ask(text).candidates).collect();
-        near.sort_by(|a, b| b.confidence.total_cmp(&a.confidence));
-        near.into_iter().take(entries_max).map(|candidate| candidate.entry).collect()
+        match_entries(&self.0, text, None, entries_max).nearest.into_iter().map(|near| near.entry).collect()
     }
 }
 
 impl Mind for Faqs {
-    /// Some tens of microseconds for a FAQ of a hundred entries; there is nothing to wait for.
+    /// Well under a millisecond for a FAQ of a hundred entries; there is nothing to wait for.
     fn ask(&self, question: Question) -> BoxFuture<Result<Reply, Fault>> {
         let found = self.find(&question.text);
         Box::pin(std::future::ready(Ok(Reply { found, tokens: 0 })))

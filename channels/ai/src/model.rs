@@ -4,13 +4,12 @@
 //! answer that names none of them is none. An answer is as much people's as the strictest of its sources, and a draft for an agent unless
 //! [`Worded::least`] says that the machine may speak alone. It refuses to know which model that is.
 
-use crate::mind::{Faqs, Fault, Line, Mind, Question, Reply, Speaker};
+use crate::answerer::{Answerer, Writer};
+use crate::mind::{Faqs, Fault, Line, Mind, Question, Reply};
 use std::sync::Arc;
 use tidegate_answers::dialogue::{Found, Mode};
-use tidegate_answers::faq::Entry;
 use tidegate_model::port::BoxFuture;
-use tidegate_model_client::assist::{Line as Spoken, SOURCES_MAX, Source, suggest, summary};
-use tidegate_model_client::client::{Client, NoAnswer};
+use tidegate_model_client::client::Client;
 use tidegate_model_client::written::Outward;
 
 /// See the module head.
@@ -30,22 +29,20 @@ impl Worded {
     pub fn new(faqs: Arc<Faqs>, client: Arc<Client>) -> Self {
         Self { faqs, client, outward: Outward::default(), least: Mode::Assisted }
     }
+
+    fn answerer(&self) -> Answerer {
+        let writer = Writer { client: Arc::clone(&self.client), outward: self.outward.clone(), least: self.least };
+        Answerer { faqs: Arc::clone(&self.faqs), writer: Some(writer), ..Answerer::default() }
+    }
 }
 
 impl Mind for Worded {
     fn ask(&self, question: Question) -> BoxFuture<Result<Reply, Fault>> {
-        let near: Vec<Entry> = self.faqs.near(&question.text, SOURCES_MAX).into_iter().cloned().collect();
-        let found = self.faqs.find(&question.text);
-        if found.is_some() || near.is_empty() {
-            return Box::pin(std::future::ready(Ok(Reply { found, tokens: 0 })));
-        }
-        let (client, outward, least) = (Arc::clone(&self.client), self.outward.clone(), self.least);
-        Box::pin(async move { worded(&client, &outward, least, &near, &question).await })
+        self.answerer().ask(question)
     }
 
-    /// A little longer than the client's own limit, so that the client's error is the one reported.
     fn timeout(&self) -> std::time::Duration {
-        self.client.timeout() + std::time::Duration::from_secs(5)
+        self.answerer().timeout()
     }
 
     fn sure(&self, text: &str) -> Option<Found> {
@@ -53,43 +50,8 @@ impl Mind for Worded {
     }
 
     fn summary(&self, lines: Vec<Line>) -> BoxFuture<Option<String>> {
-        let client = Arc::clone(&self.client);
-        Box::pin(async move {
-            let summed = summary(&client, &lines.iter().map(spoken).collect::<Vec<_>>()).await;
-            summed.ok()?.value.ok().map(|written| written.draft().to_owned())
-        })
+        self.answerer().summary(lines)
     }
-}
-
-fn spoken(line: &Line) -> Spoken<'_> {
-    match line.by {
-        Speaker::Customer => Spoken::Customer(&line.text),
-        Speaker::Agent => Spoken::House(&line.text),
-    }
-}
-
-async fn worded(client: &Client, outward: &Outward, least: Mode, near: &[Entry], question: &Question) -> Result<Reply, Fault> {
-    // Entries of two FAQs may have one name: the model's answer comes back with their places.
-    let places: Vec<String> = (0..near.len()).map(|place| place.to_string()).collect();
-    let sources = places.iter().zip(near).map(|(id, entry)| {
-        let title = entry.questions.first().map_or("", String::as_str);
-        Source { id, title, text: &entry.answer }
-    });
-    let sources: Vec<Source<'_>> = sources.collect();
-    let lines: Vec<Spoken<'_>> = question.before.iter().map(spoken).chain([Spoken::Customer(&question.text)]).collect();
-    let drafted = suggest(client, &sources, &lines, outward).await.map_err(|error| match error {
-        NoAnswer::Busy { again } => Fault::Busy(again),
-        NoAnswer::Late => Fault::Slow,
-        error => Fault::Failed(error.to_string()),
-    })?;
-    let found = drafted.value.map(|draft| {
-        let used: Vec<&Entry> = draft.sources.iter().filter_map(|place| near.get(place.parse::<usize>().ok()?)).collect();
-        let mode = used.iter().map(|entry| Found::of(entry).mode).fold(least, Mode::max);
-        let first = used.first().map(|entry| Found::of(entry));
-        let (source, intent) = first.map_or((None, None), |first| (first.source, first.intent));
-        Found { text: draft.text.draft().to_owned(), source, intent, mode }
-    });
-    Ok(Reply { found, tokens: u32::try_from(drafted.usage.total).unwrap_or(u32::MAX) })
 }
 
 #[cfg(test)]
@@ -98,6 +60,7 @@ mod tests {
     use std::time::Duration;
     use tidegate_answers::answer::Answers;
     use tidegate_answers::faq::{Faq, Format};
+    use tidegate_model_client::assist::SOURCES_MAX;
     use tidegate_model_client::client::{Provider, Setup};
     use tidegate_model_client::standin::{Play, Standin};
 

@@ -5,7 +5,7 @@
 use super::AiConfig;
 use super::beside::{Beside, Helper};
 use super::learning::{self, Pupil};
-use super::minds::Current;
+use super::minds::{Counts, Current};
 use super::seats::{Order, Seat};
 use crate::channels::Accounts;
 use crate::channels::web::Web;
@@ -13,14 +13,17 @@ use futures_util::FutureExt as _;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
-use tidegate_ai::{AiAgent, Learnt};
+use tidegate_ai::internal::Library;
+use tidegate_ai::{AiAgent, Learnt, Modes};
 use tidegate_channels::NameTable;
 use tidegate_channels::desk::Assistant;
 use tidegate_model::{ClassName, SeatId, TenantId};
 use tidegate_router::cluster::Reign;
 use tidegate_router::documents::{Document, Documents};
 use tidegate_router::http::FaqEntry;
+use tidegate_router::internal::knowledge::KnowledgeService;
 use tidegate_router::node::{Cells, NodeHandle};
 use tokio::sync::{Notify, watch};
 use tokio::task::{JoinHandle, JoinSet};
@@ -33,6 +36,7 @@ pub(crate) struct Agents {
     documents: Arc<Documents>,
     names: Arc<NameTable>,
     beside: Arc<Beside>,
+    counts: Arc<Counts>,
     /// Whether the live review answers questions about the contact itself.
     leaves_asides: bool,
     pupils: watch::Sender<Vec<Pupil>>,
@@ -42,6 +46,8 @@ pub(crate) struct Agents {
 #[derive(Default)]
 struct State {
     tenants: BTreeMap<TenantId, Vec<Agent>>,
+    /// Of the tenants that have documents.
+    libraries: BTreeMap<TenantId, Library>,
     /// None before the start and after the stop.
     cells: Option<Cells>,
     /// The cells that this node leads, by place, each with its tenants in order.
@@ -93,6 +99,7 @@ impl Agents {
             documents: Arc::clone(documents),
             names: Arc::clone(names),
             beside: Arc::new(Beside::new(data_dir)),
+            counts: Arc::default(),
             leaves_asides,
             pupils: watch::Sender::default(),
             state: Mutex::default(),
@@ -122,8 +129,25 @@ impl Agents {
         self.beside.clone()
     }
 
+    /// What tries questions and searches documents for the API.
+    pub(crate) fn knowledge(&self) -> Arc<dyn KnowledgeService> {
+        self.beside.clone()
+    }
+
+    fn export_metrics(&self, cells: &Cells) {
+        let export = |name: &'static str, help: &'static str, counter: fn(&Counts) -> &AtomicU64| {
+            let counts = Arc::clone(&self.counts);
+            cells.first().gauges().export(name, help, move || counter(&counts).load(Ordering::Relaxed));
+        };
+        export("tidegate_ai_lookups_total", "Questions looked up in FAQs and documents", |all| &all.questions);
+        export("tidegate_ai_lookup_choices_total", "Look-ups that found only entries to choose from", |all| &all.choices);
+        export("tidegate_ai_document_answers_total", "Answers and drafts that cite a document", |all| &all.from_documents);
+        export("tidegate_ai_embedding_fallbacks_total", "Look-ups that had to do without embeddings", |all| &all.fallbacks);
+    }
+
     /// Signs the seats in, once the node has caught up. `log` is where the node's log lies.
     pub(crate) fn start(self: &Arc<Self>, cells: &Cells, log: PathBuf, caught_up: &watch::Receiver<bool>) {
+        self.export_metrics(cells);
         let mut state = self.state.lock();
         state.cells = Some(cells.clone());
         state.background.spawn(learning::keep(self.pupils.subscribe(), cells.clone(), log));
@@ -146,11 +170,22 @@ impl Agents {
         }
     }
 
+    /// Makes these the tenant's documents from the next [`Self::set`] on.
+    pub(crate) fn set_documents(&self, tenant: TenantId, documents: &[Arc<tidegate_answers::internal::Document>]) {
+        let mut state = self.state.lock();
+        let before = state.libraries.remove(&tenant);
+        if !documents.is_empty() {
+            state.libraries.insert(tenant, before.unwrap_or_default().with(documents));
+        }
+    }
+
     /// Makes these the tenant's AI agents. `accounts` are the tenant's own. Never waits.
     pub(crate) fn set(&self, tenant: TenantId, configs: &[AiConfig], accounts: &Accounts) {
         let mut state = self.state.lock();
         let mut before = state.tenants.remove(&tenant).unwrap_or_default();
-        if before.is_empty() && configs.is_empty() {
+        let library = state.libraries.get(&tenant).cloned();
+        if before.is_empty() && configs.is_empty() && library.is_none() {
+            self.beside.set(tenant, Vec::new());
             return;
         }
         let old_seats: BTreeSet<_> = before.iter().flat_map(|agent| agent.config.seats()).collect();
@@ -159,7 +194,7 @@ impl Agents {
         let (added, mut now) = (self.documents.list(tenant).into(), Vec::new());
         for config in configs {
             let known = before.iter().position(|agent| agent.config.seat == config.seat).map(|at| before.swap_remove(at));
-            let mut agent = known.unwrap_or_else(|| Agent::new(config));
+            let mut agent = known.unwrap_or_else(|| Agent::new(config, &self.counts));
             let mut settings =
                 AiAgent { for_people: for_people.clone(), leaves_asides: self.leaves_asides, ..config.agent.clone() };
             settings.modes.learnt = agent.trust.clone();
@@ -168,7 +203,7 @@ impl Agents {
             if agent.config.trusted != config.trusted {
                 agent.trust.set(config.trusted.clone());
             }
-            agent.mind.set(&config.faqs, &added, config.model.as_ref());
+            agent.mind.set(config, &added, &library.clone().unwrap_or_default());
             let is_changed = agent.config != *config;
             agent.settings.send_if_modified(|known| {
                 let is_other = is_changed || *known != settings;
@@ -188,8 +223,14 @@ impl Agents {
         for (seat, run) in before.into_iter().flat_map(|agent| agent.runs).chain(given_up) {
             state.retiring.insert((tenant, seat), run.end(Order::Retire));
         }
-        let helper = |agent: &Agent| Helper { mind: agent.mind.clone(), modes: agent.settings.borrow().modes.clone() };
-        self.beside.set(tenant, now.iter().map(helper).collect());
+        let helper = |agent: &Agent| Helper {
+            name: Some(agent.config.profile.name.clone()),
+            mind: agent.mind.clone(),
+            modes: agent.settings.borrow().modes.clone(),
+        };
+        let documents_only = library.filter(|_| now.is_empty()).map(|library| Current::of_documents(library, &self.counts));
+        let documents_only = documents_only.map(|mind| Helper { name: None, mind, modes: Modes::default() });
+        self.beside.set(tenant, now.iter().map(helper).chain(documents_only).collect());
         self.pupils.send_if_modified(|pupils| {
             pupils.retain(|pupil| pupil.tenant != tenant);
             let others = pupils.len();
@@ -204,9 +245,9 @@ impl Agents {
 }
 
 impl Agent {
-    fn new(config: &AiConfig) -> Self {
+    fn new(config: &AiConfig, counts: &Arc<Counts>) -> Self {
         let (settings, trust) = (watch::Sender::new(config.agent.clone()), Learnt::new(config.trusted.clone()));
-        Self { config: config.clone(), mind: Current::default(), settings, trust, runs: BTreeMap::new() }
+        Self { config: config.clone(), mind: Current::new(counts), settings, trust, runs: BTreeMap::new() }
     }
 
     /// The runs of the seats that the agent no longer has.
@@ -282,7 +323,7 @@ async fn follow_entries(agents: Weak<Agents>, added: Arc<Added>) {
             let state = agents.state.lock();
             let Some(own) = state.tenants.get(&tenant) else { continue };
             let entries = agents.documents.list(tenant).into();
-            own.iter().for_each(|agent| agent.mind.set(&agent.config.faqs, &entries, agent.config.model.as_ref()));
+            own.iter().for_each(|agent| agent.mind.set(&agent.config, &entries, &agent.mind.library()));
         }
     }
 }

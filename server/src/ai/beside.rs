@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+use tidegate_ai::internal::{Answering, Audience, Finding};
 use tidegate_ai::mind::{BEFORE_MAX, Line, Question, Speaker};
 use tidegate_ai::{Mind, Modes};
 use tidegate_answers::dialogue::{Found, LABELS, Mode};
@@ -21,6 +22,8 @@ const DRAFT_WITHIN: Duration = Duration::from_secs(20);
 
 /// What answers for an AI agent, and what it may answer.
 pub(super) struct Helper {
+    /// None for the documents of a tenant without AI agents.
+    pub(super) name: Option<String>,
     pub(super) mind: Current,
     pub(super) modes: Modes,
 }
@@ -39,6 +42,10 @@ impl Beside {
         Self { tenants: RwLock::default(), dir: data_dir.join("drafts"), kept: OnceLock::new() }
     }
 
+    pub(super) fn helpers(&self, tenant: TenantId) -> Option<Arc<[Helper]>> {
+        self.tenants.read().get(&tenant).cloned()
+    }
+
     pub(super) fn set(&self, tenant: TenantId, helpers: Vec<Helper>) {
         if helpers.is_empty() {
             self.tenants.write().remove(&tenant);
@@ -52,7 +59,7 @@ impl Beside {
 
 impl Assistant for Beside {
     fn hint(&self, tenant: TenantId, question: &str, before: Vec<Said>) -> BoxFuture<Option<Hint>> {
-        let Some(minds) = self.tenants.read().get(&tenant).cloned() else { return Box::pin(std::future::ready(None)) };
+        let Some(minds) = self.helpers(tenant) else { return Box::pin(std::future::ready(None)) };
         let signals = Signals::of(question);
         let mood = match signals.mood {
             Mood::Angry => Some("angry"),
@@ -72,7 +79,7 @@ impl Assistant for Beside {
     }
 
     fn summary(&self, tenant: TenantId, said: Vec<Said>) -> BoxFuture<Option<String>> {
-        let Some(minds) = self.tenants.read().get(&tenant).cloned() else { return Box::pin(std::future::ready(None)) };
+        let Some(minds) = self.helpers(tenant) else { return Box::pin(std::future::ready(None)) };
         Box::pin(async move {
             let summed = async {
                 for Helper { mind, .. } in &*minds {
@@ -93,21 +100,24 @@ impl Assistant for Beside {
     }
 }
 
-/// What one of them is sure of, or else the first answer that one finds; what is people's alone is drafted by nobody.
+/// What one of them is sure of, or else the first answer that one finds, or else a passage; what is people's alone is drafted by nobody.
 async fn drafted(minds: &[Helper], question: Question) -> Option<Found> {
     let may = |found: &Found, modes: &Modes| modes.of(found) != Mode::Person;
-    for Helper { mind, modes } in minds {
+    for Helper { mind, modes, .. } in minds {
         if let Some(found) = mind.faqs().await.and_then(|faqs| faqs.find(&question.text)) {
             return may(&found, modes).then_some(found);
         }
     }
-    for Helper { mind, modes } in minds {
-        let found = mind.ask(question.clone()).await.ok().and_then(|reply| reply.found);
-        if let Some(found) = found.filter(|found| may(found, modes)) {
-            return Some(found);
+    let mut passage = None;
+    for Helper { mind, modes, .. } in minds {
+        let answer = mind.answer(question.clone(), Audience::Agent).await.unwrap_or_default();
+        let is_passage = matches!(answer.finding, Finding::Passage(..));
+        match answer.into_reply().found.filter(|found| may(found, modes)) {
+            Some(found) if !is_passage => return Some(found),
+            found => passage = passage.or(found),
         }
     }
-    None
+    passage
 }
 
 /// What was said, without the label that customers read.

@@ -1,20 +1,25 @@
-//! What an AI agent answers from: its FAQs, the entries that were added over the API, and its language model.
+//! What an AI agent answers from: its FAQs, the entries that were added over the API, its tenant's documents and its models.
 //!
 //! A learnt FAQ is large. A small one is therefore learnt at the first question, which takes milliseconds, and dropped when nobody
 //! asks. A large one is learnt in the background and kept; until then the one before it answers.
 
-use super::model::ModelConfig;
+use super::AiConfig;
+use super::model::{EmbeddingsConfig, ModelConfig};
 use parking_lot::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
+use tidegate_ai::internal::{Answer, Answerer, Answering, Audience, Embedder, FaqAnswer, Finding, Library, Matching, Writer};
 use tidegate_ai::mind::{Fault, Line, Question, Reply};
-use tidegate_ai::model::Worded;
 use tidegate_ai::{Faqs, Mind};
 use tidegate_answers::answer::Answers;
 use tidegate_answers::faq::{Entry, Faq};
 use tidegate_answers::text::is_han;
 use tidegate_model::port::BoxFuture;
-use tidegate_model_client::client::Client;
+use tidegate_model_client::assist::Costly;
+use tidegate_model_client::client::{Client, SetupError};
+use tidegate_model_client::internal::PictureError;
+use tidegate_model_client::written::Outward;
 use tidegate_router::http::FaqEntry;
 use tokio::sync::{Semaphore, watch};
 use tokio::time::{Instant, sleep_until};
@@ -23,9 +28,6 @@ use tokio::time::{Instant, sleep_until};
 const SMALL_MAX: usize = 1_000;
 /// Small ones are dropped after this long without a question.
 const KEPT_FOR: Duration = Duration::from_secs(300);
-/// How long an answer is waited for, besides the model's own time.
-const ANSWER_WITHIN: Duration = Duration::from_secs(20);
-const BEYOND_MODEL: Duration = Duration::from_secs(5);
 
 /// Large FAQs are learnt one at a time, so that they take one core at most.
 static LARGE: Semaphore = Semaphore::const_new(1);
@@ -108,17 +110,58 @@ fn merged(mut faqs: Vec<Faq>, entries: &[FaqEntry]) -> Vec<Faq> {
     faqs
 }
 
-/// A language model. Its client, which counts the budget, is made at the first question and outlasts changes of the FAQs.
-struct Model {
-    config: ModelConfig,
-    client: OnceLock<Option<Arc<Client>>>,
+/// What an AI agent with these settings would answer from, with clients and budgets of its own. It needs no node.
+pub async fn answerer(config: &AiConfig, added: &[FaqEntry], library: &Library) -> Option<Answerer> {
+    let mind = Current::default();
+    mind.set(config, &added.into(), library);
+    mind.ready().await;
+    mind.answerer().await
 }
 
-impl Model {
-    fn behind(&self, faqs: Arc<Faqs>) -> Option<Worded> {
-        let report = |error: &_| tracing::error!(%error, "an AI agent's language model cannot be used");
-        let client = self.client.get_or_init(|| self.config.client().inspect_err(report).ok().map(Arc::new));
-        Some(Worded { least: self.config.mode, ..Worded::new(faqs, client.clone()?) })
+/// A model. Its client, which counts the budget, is made at the first use and outlasts changes of the other settings.
+struct Model<C, T> {
+    config: C,
+    client: OnceLock<Option<Arc<T>>>,
+}
+
+impl<C: Clone + PartialEq, T> Model<C, T> {
+    fn replace(model: &mut Option<Self>, config: Option<&C>) {
+        if model.as_ref().map(|model| &model.config) != config {
+            *model = config.cloned().map(|config| Self { config, client: OnceLock::new() });
+        }
+    }
+
+    fn client(&self, make: impl FnOnce(&C) -> Result<T, SetupError>) -> Option<Arc<T>> {
+        let report = |error: &SetupError| tracing::error!(%error, "an AI agent's model cannot be used");
+        self.client.get_or_init(|| make(&self.config).inspect_err(report).ok().map(Arc::new)).clone()
+    }
+}
+
+/// All of a mind but its FAQs.
+#[derive(Default)]
+struct Parts {
+    library: Library,
+    writer: Option<Model<ModelConfig, Client>>,
+    embeddings: Option<Model<EmbeddingsConfig, Embedder>>,
+    vision: Option<Model<ModelConfig, Client>>,
+}
+
+/// The metrics of a node's minds.
+#[derive(Default)]
+pub(super) struct Counts {
+    pub(super) questions: AtomicU64,
+    pub(super) choices: AtomicU64,
+    pub(super) from_documents: AtomicU64,
+    pub(super) fallbacks: AtomicU64,
+}
+
+impl Counts {
+    fn add(&self, answer: &Answer) {
+        let count = |counter: &AtomicU64, is_so: bool| counter.fetch_add(is_so.into(), Ordering::Relaxed);
+        let is_cited = matches!(&answer.finding, Finding::Written(_, cited) if !cited.is_empty());
+        count(&self.from_documents, is_cited || matches!(answer.finding, Finding::Passage(..)));
+        count(&self.choices, matches!(answer.finding, Finding::Choices(_)));
+        count(&self.fallbacks, answer.matching == Matching::Fallback);
     }
 }
 
@@ -132,18 +175,48 @@ struct Shared {
     answering: watch::Sender<Option<Arc<Knowledge>>>,
     /// The latest version, and the task that learns it.
     latest: Mutex<Option<(Arc<Knowledge>, tokio::task::JoinSet<()>)>>,
-    model: Mutex<Option<Arc<Model>>>,
+    parts: Mutex<Parts>,
+    /// Embeds the latest version before a customer asks.
+    embedding: Mutex<tokio::task::JoinSet<()>>,
+    counts: Arc<Counts>,
 }
 
 impl Current {
+    pub(super) fn new(counts: &Arc<Counts>) -> Self {
+        Self(Arc::new(Shared { counts: Arc::clone(counts), ..Shared::default() }))
+    }
+
+    /// For a tenant that has documents and no AI agent.
+    pub(super) fn of_documents(library: Library, counts: &Arc<Counts>) -> Self {
+        let mind = Self::new(counts);
+        mind.0.parts.lock().library = library;
+        mind.set_faqs(&[], &Arc::default());
+        mind
+    }
+
     /// Replaces what has changed. Never waits.
-    pub(super) fn set(&self, faqs: &[Faq], added: &Arc<[FaqEntry]>, config: Option<&ModelConfig>) {
+    pub(super) fn set(&self, config: &AiConfig, added: &Arc<[FaqEntry]>, library: &Library) {
         {
-            let mut model = self.0.model.lock();
-            if model.as_ref().map(|model| &model.config) != config {
-                *model = config.cloned().map(|config| Arc::new(Model { config, client: OnceLock::new() }));
-            }
+            let mut parts = self.0.parts.lock();
+            parts.library = library.clone();
+            Model::replace(&mut parts.writer, config.model.as_ref());
+            Model::replace(&mut parts.embeddings, config.embeddings.as_ref());
+            Model::replace(&mut parts.vision, config.vision.as_ref());
         }
+        self.set_faqs(&config.faqs, added);
+        let (latest, mut embedding) =
+            (self.0.latest.lock().as_ref().map(|(latest, _)| Arc::clone(latest)), tokio::task::JoinSet::new());
+        if let Some(knowledge) = latest.filter(|_| config.embeddings.is_some()) {
+            let shared = Arc::downgrade(&self.0);
+            embedding.spawn(async move {
+                let answerer = knowledge.faqs().await.zip(shared.upgrade()).map(|(faqs, shared)| Self(shared).with(faqs));
+                let _logged_and_tried_again = answerer.unwrap_or_default().prepare().await;
+            });
+        }
+        *self.0.embedding.lock() = embedding;
+    }
+
+    fn set_faqs(&self, faqs: &[Faq], added: &Arc<[FaqEntry]>) {
         let mut latest = self.0.latest.lock();
         if latest.as_ref().is_some_and(|(known, _)| *known.faqs == *faqs && known.added == *added) {
             return;
@@ -179,33 +252,66 @@ impl Current {
         knowledge?.faqs().await
     }
 
-    fn model(&self) -> Option<Arc<Model>> {
-        self.0.model.lock().clone()
+    /// The present version of all its parts; none before it is ready. Its answers are not counted.
+    pub(super) async fn answerer(&self) -> Option<Answerer> {
+        Some(self.with(self.faqs().await?))
+    }
+
+    pub(super) fn library(&self) -> Library {
+        self.0.parts.lock().library.clone()
+    }
+
+    pub(super) fn has_embeddings(&self) -> bool {
+        self.0.parts.lock().embeddings.is_some()
+    }
+
+    fn with(&self, faqs: Arc<Faqs>) -> Answerer {
+        let parts = self.0.parts.lock();
+        let writer = parts.writer.as_ref().and_then(|model| {
+            Some(Writer { client: model.client(ModelConfig::client)?, outward: Outward::default(), least: model.config.mode })
+        });
+        let embedder = parts.embeddings.as_ref().and_then(|model| model.client(EmbeddingsConfig::embedder));
+        let vision = parts.vision.as_ref().and_then(|model| model.client(|config| config.client_named(&["vision"])));
+        Answerer { faqs, library: parts.library.clone(), embedder, writer, vision }
+    }
+}
+
+impl Answering for Current {
+    fn answer(&self, question: Question, audience: Audience) -> BoxFuture<Result<Answer, Fault>> {
+        let this = self.clone();
+        Box::pin(async move {
+            this.0.counts.questions.fetch_add(1, Ordering::Relaxed);
+            let answerer = this.answerer().await.ok_or_else(|| Fault::Failed("the FAQs are not learnt".into()))?;
+            answerer.answer(question, audience).await.inspect(|answer| this.0.counts.add(answer))
+        })
+    }
+
+    fn entry(&self, key: &str) -> BoxFuture<Option<FaqAnswer>> {
+        let (this, key) = (self.clone(), key.to_owned());
+        Box::pin(async move { this.answerer().await?.entry(&key).await })
+    }
+
+    fn sees_pictures(&self) -> bool {
+        self.0.parts.lock().vision.is_some()
+    }
+
+    fn describe(&self, picture: Vec<u8>, is_chinese: bool) -> BoxFuture<Result<Costly<String>, PictureError>> {
+        self.with(Arc::default()).describe(picture, is_chinese)
     }
 }
 
 impl Mind for Current {
     fn ask(&self, question: Question) -> BoxFuture<Result<Reply, Fault>> {
-        let this = self.clone();
-        Box::pin(async move {
-            let faqs = this.faqs().await.ok_or_else(|| Fault::Failed("the FAQs are not learnt".into()))?;
-            let answer = match this.model().and_then(|model| model.behind(Arc::clone(&faqs))) {
-                Some(worded) => worded.ask(question),
-                None => faqs.ask(question),
-            };
-            answer.await
-        })
+        let answer = self.answer(question, Audience::Customer);
+        Box::pin(async move { answer.await.map(Answer::into_reply) })
     }
 
     fn timeout(&self) -> Duration {
-        self.model().map_or(ANSWER_WITHIN, |model| model.config.timeout + BEYOND_MODEL)
+        self.with(Arc::default()).timeout()
     }
 
     fn summary(&self, lines: Vec<Line>) -> BoxFuture<Option<String>> {
-        match self.model().and_then(|model| model.behind(Arc::default())) {
-            Some(worded) => worded.summary(lines),
-            None => Box::pin(std::future::ready(None)),
-        }
+        self.with(Arc::default()).summary(lines)
     }
 }
 
@@ -230,11 +336,11 @@ mod tests {
     #[tokio::test]
     async fn a_small_faq_takes_memory_only_while_it_is_asked() {
         let mind = Current::default();
-        mind.set(&faq("Here.", 3), &Arc::default(), None);
+        mind.set_faqs(&faq("Here.", 3), &Arc::default());
         let knowledge = mind.0.answering.borrow().clone().expect("ready at once");
         assert!(knowledge.learnt.lock().await.is_none());
         let first = mind.faqs().await.expect("learnt");
-        mind.set(&faq("Here.", 3), &Arc::default(), None);
+        mind.set_faqs(&faq("Here.", 3), &Arc::default());
         assert!(Arc::ptr_eq(&first, &mind.faqs().await.expect("learnt")), "the same FAQ is not learnt again");
         drop_when_idle(Arc::downgrade(&knowledge), Duration::ZERO).await;
         assert_eq!(Arc::strong_count(&first), 1);
@@ -245,10 +351,10 @@ mod tests {
     async fn the_old_faq_answers_while_a_large_one_is_learnt_and_a_later_one_wins() {
         let (mind, none) = (Current::default(), Arc::default());
         let turn = LARGE.acquire().await.expect("never closed");
-        mind.set(&faq("small", 3), &none, None);
-        mind.set(&faq("overtaken", SMALL_MAX + 1), &none, None);
+        mind.set_faqs(&faq("small", 3), &none);
+        mind.set_faqs(&faq("overtaken", SMALL_MAX + 1), &none);
         tokio::task::yield_now().await;
-        mind.set(&faq("large", SMALL_MAX + 1), &none, None);
+        mind.set_faqs(&faq("large", SMALL_MAX + 1), &none);
         assert_eq!(answer_of(&mind).as_deref(), Some("small"));
         let mut answering = mind.0.answering.subscribe();
         drop(turn);

@@ -1,14 +1,16 @@
 //! A node's AI agents, which are created, changed and deleted while it runs.
 //!
 //! What an agent says is decided in `tidegate-ai`. Here `Agents` keeps the list, `seats` serves each agent where its cell is led,
-//! `minds` learns the FAQs, and `beside` drafts replies for people from the same FAQs.
+//! `minds` learns the FAQs, `documents` reads files, and `beside` drafts replies for people from both.
 
 mod agents;
 mod beside;
+pub(crate) mod documents;
 mod hand_over;
 pub mod judged;
+mod knowledge;
 pub mod learning;
-mod minds;
+pub(crate) mod minds;
 pub mod model;
 pub mod outcomes;
 mod probe;
@@ -20,7 +22,7 @@ pub(crate) use probe::test;
 pub(crate) use seats::hand_over_removed;
 
 use anyhow::{Context, anyhow};
-use model::ModelConfig;
+use model::{EmbeddingsConfig, ModelConfig};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use tidegate_ai::AiAgent;
@@ -48,6 +50,8 @@ pub struct AiConfig {
     pub faqs: Vec<Faq>,
     /// A language model for what the FAQs have no sure answer to.
     pub model: Option<ModelConfig>,
+    pub(crate) embeddings: Option<EmbeddingsConfig>,
+    pub(crate) vision: Option<ModelConfig>,
     /// Where trust stands that follows from outcomes, and what it says.
     pub trust: Option<PathBuf>,
     /// Whether the node writes that file itself.

@@ -3,7 +3,9 @@
 //! What it may say, and from what, is `tidegate_ai::model`'s.
 
 use std::time::Duration;
+use tidegate_ai::internal::Embedder;
 use tidegate_answers::dialogue::Mode;
+use tidegate_answers::internal::Thresholds;
 use tidegate_http::Egress;
 use tidegate_model_client::client::{Client, Key, Phases, Provider, Setup, SetupError};
 use tidegate_model_client::gate::PerMinute;
@@ -24,6 +26,13 @@ pub struct ModelConfig {
     /// For the first token of one request.
     pub first_token_timeout: Duration,
     pub(crate) egress: Egress,
+}
+
+/// An embedding model, as configured.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) struct EmbeddingsConfig {
+    pub(crate) model: ModelConfig,
+    pub(crate) thresholds: Thresholds,
 }
 
 /// Where a model is, and what its provider allows.
@@ -82,8 +91,18 @@ impl Endpoint {
 impl ModelConfig {
     /// A client of all its endpoints.
     pub(super) fn client(&self) -> Result<Client, SetupError> {
-        let providers = NAMES.iter().zip(&self.endpoints).map(|(name, endpoint)| endpoint.provider(name));
+        self.client_named(&NAMES)
+    }
+
+    pub(super) fn client_named(&self, names: &[&str]) -> Result<Client, SetupError> {
+        let providers = names.iter().zip(&self.endpoints).map(|(name, endpoint)| endpoint.provider(name));
         let phases = Phases { whole: self.timeout, first: self.first_token_timeout, ..Phases::default() };
         client_within(Setup { phases, ..Setup::new(providers.collect::<Result<_, _>>()?) }, self.egress.clone())
+    }
+}
+
+impl EmbeddingsConfig {
+    pub(crate) fn embedder(&self) -> Result<Embedder, SetupError> {
+        Ok(Embedder::new(self.model.client_named(&["embeddings"])?, self.thresholds))
     }
 }

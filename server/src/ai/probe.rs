@@ -8,13 +8,17 @@ use std::io::ErrorKind;
 use std::sync::Arc;
 use tidegate_channels::channel::TestStep;
 use tidegate_model_client::client::{Fault, NoAnswer};
+use tidegate_model_client::internal::{PictureError, describe, embed};
 use tidegate_model_client::prompt::{Instructions, Prompt};
 use tidegate_model_client::tools::Toolbox;
 use tokio::time::{Instant, timeout};
 
-/// The steps `faq`, and `model` and `second` where it has them.
+/// A black PNG of 64 by 64 pixels. Some models refuse a smaller one.
+const PICTURE: &[u8] = b"iVBORw0KGgoAAAANSUhEUgAAAEAAAABAAQAAAACCEkxzAAAAD0lEQVR42mNgGAWjgHwAAAJAAAHgTR1EAAAAAElFTkSuQmCC";
+
+/// The steps `faq`, and `model`, `second`, `embeddings` and `vision` where it has them.
 pub(crate) async fn test(config: AiConfig) -> Vec<TestStep> {
-    let AiConfig { faqs, model, .. } = config;
+    let AiConfig { faqs, model, embeddings, vision, .. } = config;
     let (files, entries) = (faqs.len(), faqs.iter().map(|faq| faq.entries().len()).sum::<usize>());
     let learn = async {
         let learnt = Knowledge::new(faqs.into(), Arc::default()).faqs().await;
@@ -27,8 +31,27 @@ pub(crate) async fn test(config: AiConfig) -> Vec<TestStep> {
             calls.push(step(name, model, endpoint));
         }
     }
-    let (learnt, called) = tokio::join!(learn, join_all(calls));
-    [learnt].into_iter().chain(called).collect()
+    let embedded = async { Some(TestStep::new("embeddings", call_embeddings(&embeddings?.model).await)) };
+    let seen = async { Some(TestStep::new("vision", call_vision(&vision?).await)) };
+    let (learnt, called, embedded, seen) = tokio::join!(learn, join_all(calls), embedded, seen);
+    [learnt].into_iter().chain(called).chain(embedded).chain(seen).collect()
+}
+
+async fn call_embeddings(model: &ModelConfig) -> Result<String, String> {
+    let (client, began) = (model.client_named(&["embeddings"]).map_err(|error| error.to_string())?, Instant::now());
+    match embed(&client, &["This is a connection test."], model.timeout).await {
+        Ok(vectors) => Ok(format!("the model gave {} dimensions in {} ms", vectors.concat().len(), began.elapsed().as_millis())),
+        Err(fault) => Err(explain(fault, model, &model.endpoints[0]).await),
+    }
+}
+
+async fn call_vision(model: &ModelConfig) -> Result<String, String> {
+    let (client, began) = (model.client_named(&["vision"]).map_err(|error| error.to_string())?, Instant::now());
+    match describe(&client, &data_encoding::BASE64.decode(PICTURE).unwrap_or_default(), false).await {
+        Ok(_) => Ok(format!("the model described a picture in {} ms", began.elapsed().as_millis())),
+        Err(PictureError::Model(fault)) => Err(explain(fault, model, &model.endpoints[0]).await),
+        Err(error) => Err(error.to_string()),
+    }
 }
 
 async fn step(name: &str, model: &ModelConfig, endpoint: &Endpoint) -> TestStep {
@@ -40,13 +63,16 @@ async fn call(model: &ModelConfig, endpoint: &Endpoint) -> Result<String, String
     let mut prompt = Prompt::new(Instructions::new("This is a connection test. Answer with the word OK."));
     prompt.customer("OK?");
     let began = Instant::now();
-    let fault = match client.ask(&prompt, &Toolbox::default(), None).await {
-        Ok(answer) if answer.text.trim().is_empty() => return Err("the model answered without any text; raise max_tokens".into()),
-        Ok(_) => return Ok(format!("the model answered in {} ms", began.elapsed().as_millis())),
-        Err(NoAnswer::Fault(Fault::NotReached)) => return Err(why_not_reached(model, endpoint).await),
-        Err(fault) => fault,
-    };
+    match client.ask(&prompt, &Toolbox::default(), None).await {
+        Ok(answer) if answer.text.trim().is_empty() => Err("the model answered without any text; raise max_tokens".into()),
+        Ok(_) => Ok(format!("the model answered in {} ms", began.elapsed().as_millis())),
+        Err(fault) => Err(explain(fault, model, endpoint).await),
+    }
+}
+
+async fn explain(fault: NoAnswer, model: &ModelConfig, endpoint: &Endpoint) -> String {
     let remedy = match &fault {
+        NoAnswer::Fault(Fault::NotReached) => return why_not_reached(model, endpoint).await,
         NoAnswer::Fault(Fault::Denied { code: 401 | 403 }) => "check the key",
         NoAnswer::Fault(Fault::Denied { code: 404 }) => "check the model's name, and the address, which usually ends in /v1",
         NoAnswer::Fault(Fault::Denied { .. }) => "check the balance of your account with the provider",
@@ -56,7 +82,7 @@ async fn call(model: &ModelConfig, endpoint: &Endpoint) -> Result<String, String
         NoAnswer::TooLarge => "raise tokens_per_minute, or lower max_tokens",
         _ => "check that the address is that of an OpenAI-compatible API, and try again",
     };
-    Err(format!("{fault}; {remedy}"))
+    format!("{fault}; {remedy}")
 }
 
 async fn why_not_reached(model: &ModelConfig, endpoint: &Endpoint) -> String {

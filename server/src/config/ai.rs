@@ -3,24 +3,29 @@
 //! A FAQ is read here, and learnt in `crate::ai`.
 
 use super::check::{Faults, cost_problem, skill_problems};
-use super::file::{Ai, Tenant};
+use super::file::{Ai, AiEmbeddings, AiVision, SecondModel, Tenant};
 use super::layers::Path as Field;
-use super::model::read_model;
+use super::model::{read_endpoint, read_model};
 use super::tenant_limits::{report, table_check};
+use crate::ai::model::{EmbeddingsConfig, ModelConfig};
 use crate::ai::trust::TrustFile;
 use crate::ai::{AiConfig, read_faq_from};
 use crate::suggest::unknown;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::time::Duration;
 use tidegate_ai::gate::GateLimits;
+use tidegate_ai::internal::Embedder;
 use tidegate_ai::{AiAgent, Modes};
 use tidegate_answers::dialogue::{Mode, Patience};
 use tidegate_answers::faq::Faq;
+use tidegate_answers::internal::Thresholds;
 use tidegate_channels::channel::{Channel, Check, Contents};
+use tidegate_channels::provider::Account;
 use tidegate_model::internal::pool;
 use tidegate_model::limits::NAME_BYTES_MAX;
-use tidegate_model::policy::{AI_SKILL, AgentProfile, Closed, Policy, Queue, Requirement};
-use tidegate_model::{Level, Millis, QueueName, SeatId};
+use tidegate_model::policy::{AI_SKILL, AccountProfile, AgentProfile, Closed, Delivery, Policy, Queue, Requirement};
+use tidegate_model::{AccountId, Level, Millis, QueueName, SeatId, TenantId};
 
 /// Contacts that one seat may have at once: the core's own limit.
 const SLOTS_MAX: u16 = 64;
@@ -29,6 +34,9 @@ const SEATS_MAX: u32 = 4_096;
 const SILENCE_MAX: u32 = 1_440;
 /// FAQ files of an agent that came over the API.
 const FAQS_MAX: usize = 16;
+/// Of an embedding or vision model. A smaller budget does not cover one batch of passages.
+const TOKENS_PER_MINUTE_MIN: u32 = 20_000;
+const TIMEOUT_S_MAX: u32 = 120;
 const SEAT_PROBLEM: &str = "must be 1 or more and differ from the tenant's other seats";
 
 /// The AI agents of a tenant in the file.
@@ -101,11 +109,65 @@ pub(crate) fn check(ai: &Ai, check: &mut Check<'_>) -> Option<AiConfig> {
         agent: agent(ai),
         faqs: read_faqs(ai, check),
         model: ai.model.as_ref().and_then(|model| read_model(model, check)),
+        embeddings: ai.embeddings.as_ref().and_then(|given| read_embeddings(given, check)),
+        vision: ai.vision.as_ref().and_then(|given| read_vision(given, check)),
         trust: ai.trust.as_ref().map(|file| check.base.join(file)),
         learns: ai.learns,
         trusted: read_trust(ai, check),
     };
     check.errors.is_empty().then_some(config)
+}
+
+/// An embedding model from the keys of `[tenant.ai.embeddings]`, without a configuration.
+///
+/// # Errors
+/// The first key that is wrong.
+pub fn embedder(settings: serde_json::Value) -> anyhow::Result<Embedder> {
+    let account = Account { tenant: TenantId(0), account: AccountId(0), name: String::new() };
+    let mut check = Check::new(account, AccountProfile::new("", Delivery::View), Path::new(""), None);
+    let config =
+        read_embeddings(&serde_json::from_value::<AiEmbeddings>(settings)?, &mut check).filter(|_| check.errors.is_empty());
+    let (key, problem) = check.errors.into_iter().next().unwrap_or_default();
+    Ok(config.ok_or_else(|| anyhow::anyhow!("{key}: {problem}"))?.embedder()?)
+}
+
+fn read_embeddings(given: &AiEmbeddings, check: &mut Check<'_>) -> Option<EmbeddingsConfig> {
+    let AiEmbeddings { answer_similarity, answer_lead, offer_similarity, .. } = *given;
+    for (key, value) in
+        [("answer_similarity", answer_similarity), ("answer_lead", answer_lead), ("offer_similarity", offer_similarity)]
+    {
+        if !(0.0..=1.0).contains(&value) {
+            check.error(&format!("embeddings.{key}"), format!("must be 0 to 1, found {value}"));
+        }
+    }
+    let AiEmbeddings { address, model, key_file, requests_per_minute, tokens_per_minute, extra, omit, .. } = given.clone();
+    if extra.keys().chain(&omit).any(|field| field == "input") {
+        check.error("embeddings", "Tidegate sets \"input\" itself; remove it from extra and omit");
+    }
+    let endpoint = SecondModel { address, model, key_file, requests_per_minute, tokens_per_minute, max_tokens: 1, extra, omit };
+    let model = read_single("embeddings", &endpoint, given.timeout_s, check)?;
+    Some(EmbeddingsConfig { model, thresholds: Thresholds { answer_similarity, answer_lead, offer_similarity } })
+}
+
+fn read_vision(given: &AiVision, check: &mut Check<'_>) -> Option<ModelConfig> {
+    let AiVision { address, model, key_file, requests_per_minute, tokens_per_minute, max_tokens, extra, omit, .. } = given.clone();
+    let endpoint = SecondModel { address, model, key_file, requests_per_minute, tokens_per_minute, max_tokens, extra, omit };
+    read_single("vision", &endpoint, given.timeout_s, check)
+}
+
+/// A model without a fallback.
+fn read_single(table: &str, given: &SecondModel, timeout_s: u32, check: &mut Check<'_>) -> Option<ModelConfig> {
+    if !(1..=TIMEOUT_S_MAX).contains(&timeout_s) {
+        check.error(&format!("{table}.timeout_s"), format!("must be 1 to {TIMEOUT_S_MAX} seconds, found {timeout_s}"));
+    }
+    if given.tokens_per_minute < TOKENS_PER_MINUTE_MIN {
+        let problem = format!("must be at least {TOKENS_PER_MINUTE_MIN}, found {}", given.tokens_per_minute);
+        check.error(&format!("{table}.tokens_per_minute"), problem);
+        return None;
+    }
+    let (endpoints, timeout) = (vec![read_endpoint(given, table, check)?], Duration::from_secs(timeout_s.into()));
+    // Only a request's own timeout counts towards the breaker, so it ends just before the whole one.
+    Some(ModelConfig { endpoints, mode: Mode::Alone, timeout, first_token_timeout: timeout * 19 / 20, egress: check.egress() })
 }
 
 fn profile(ai: &Ai) -> AgentProfile {
@@ -149,7 +211,7 @@ fn read_trust(ai: &Ai, check: &mut Check<'_>) -> BTreeMap<String, Mode> {
 }
 
 fn read_faqs(ai: &Ai, check: &mut Check<'_>) -> Vec<Faq> {
-    if ai.faq.is_empty() {
+    if ai.faq.is_empty() && ai.model.is_none() {
         let example = if check.is_confined() { "an entry of `files`" } else { "examples/faq/shop.en.toml" };
         check.error("faq", format!("is empty; name a FAQ, such as {example}"));
     }

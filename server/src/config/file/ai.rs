@@ -5,10 +5,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use tidegate_answers::internal::Thresholds;
 
 /// An AI agent: a seat that answers from FAQs and hands over to human agents (docs/guides/answers.md). It has the skill `ai`; the
 /// policy decides which contacts it gets.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Ai {
     /// Seat number, from 1; must differ from every agent's.
@@ -21,11 +22,16 @@ pub struct Ai {
     pub(crate) seats: Option<u32>,
     /// Name.
     pub name: String,
-    /// FAQ files, TOML or CSV; relative to this file. Use one per language, or as many as you need.
+    /// FAQ files, TOML or CSV; relative to this file. Use one per language, or as many as you need. With a
+    /// `model` the list may be empty, and the agent answers from documents alone.
     pub faq: Vec<PathBuf>,
     /// A language model for questions that the FAQs cannot answer confidently. Its replies must be grounded in the nearest FAQ
-    /// entries.
+    /// entries and passages of documents.
     pub model: Option<AiModel>,
+    /// An embedding model, which matches questions by their meaning. It gets the questions, the FAQs and the public documents.
+    pub(crate) embeddings: Option<AiEmbeddings>,
+    /// A vision model, which describes customers' pictures. Without one, a picture goes to a human agent.
+    pub(crate) vision: Option<AiVision>,
     /// The queue for hand-overs to human agents.
     pub people: String,
     /// Specialist hand-over queues, by topic (`account_security`, `regulator`, …) or intent.
@@ -133,6 +139,106 @@ pub struct SecondModel {
     /// Request fields to leave out, such as `stream_options` for an old server.
     #[serde(default)]
     pub omit: Vec<String>,
+}
+
+/// An embedding model at any endpoint compatible with OpenAI embeddings (docs/guides/models.md).
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct AiEmbeddings {
+    /// Base URL before /embeddings, such as <http://127.0.0.1:8090/v1>.
+    pub(crate) address: String,
+    /// Model name.
+    pub(crate) model: String,
+    /// A file whose first line is the API key; relative to this file. Omit it if the server needs none.
+    pub(crate) key_file: Option<PathBuf>,
+    /// The provider's limit of requests per minute, from 1.
+    #[serde(default = "embedding_requests")]
+    #[schemars(range(min = 1))]
+    pub(crate) requests_per_minute: u32,
+    /// The provider's limit of tokens per minute, from 20000.
+    #[serde(default = "embedding_tokens")]
+    #[schemars(range(min = 20_000))]
+    pub(crate) tokens_per_minute: u32,
+    /// Further fields of each request.
+    #[serde(default)]
+    pub(crate) extra: serde_json::Map<String, serde_json::Value>,
+    /// Request fields to leave out.
+    #[serde(default)]
+    pub(crate) omit: Vec<String>,
+    /// Seconds after which a question is matched by its words alone: 1 to 120.
+    #[serde(default = "embedding_timeout_s")]
+    #[schemars(range(min = 1, max = 120))]
+    pub(crate) timeout_s: u32,
+    /// The least cosine of an entry that is given as the answer: 0 to 1.
+    #[serde(default = "answer_similarity")]
+    #[schemars(range(min = 0, max = 1))]
+    pub(crate) answer_similarity: f64,
+    /// The least lead of that entry's score over the next one's: 0 to 1.
+    #[serde(default = "answer_lead")]
+    #[schemars(range(min = 0, max = 1))]
+    pub(crate) answer_lead: f64,
+    /// The least cosine of an entry that is offered as a choice, or a passage as a draft: 0 to 1.
+    #[serde(default = "offer_similarity")]
+    #[schemars(range(min = 0, max = 1))]
+    pub(crate) offer_similarity: f64,
+}
+
+/// A vision model at any endpoint compatible with OpenAI chat completions (docs/guides/models.md).
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct AiVision {
+    /// Base URL before /chat/completions.
+    pub(crate) address: String,
+    /// Model name.
+    pub(crate) model: String,
+    /// A file whose first line is the API key; relative to this file. Omit it if the server needs none.
+    pub(crate) key_file: Option<PathBuf>,
+    /// The provider's limit of requests per minute, from 1.
+    #[serde(default = "model_requests")]
+    #[schemars(range(min = 1))]
+    pub(crate) requests_per_minute: u32,
+    /// The provider's limit of tokens per minute, from 20000.
+    #[serde(default = "model_tokens")]
+    #[schemars(range(min = 20_000))]
+    pub(crate) tokens_per_minute: u32,
+    /// Further fields of each request.
+    #[serde(default)]
+    pub(crate) extra: serde_json::Map<String, serde_json::Value>,
+    /// Request fields to leave out.
+    #[serde(default)]
+    pub(crate) omit: Vec<String>,
+    /// Longest description, in tokens.
+    #[serde(default = "model_max_tokens")]
+    #[schemars(range(min = 1))]
+    pub(crate) max_tokens: u32,
+    /// Seconds to wait for a description, retries included: 1 to 120.
+    #[serde(default = "model_timeout_s")]
+    #[schemars(range(min = 1, max = 120))]
+    pub(crate) timeout_s: u32,
+}
+
+fn answer_similarity() -> f64 {
+    Thresholds::default().answer_similarity
+}
+
+fn answer_lead() -> f64 {
+    Thresholds::default().answer_lead
+}
+
+fn offer_similarity() -> f64 {
+    Thresholds::default().offer_similarity
+}
+
+const fn embedding_requests() -> u32 {
+    3_000
+}
+
+const fn embedding_tokens() -> u32 {
+    1_000_000
+}
+
+const fn embedding_timeout_s() -> u32 {
+    2
 }
 
 const fn model_max_tokens() -> u32 {

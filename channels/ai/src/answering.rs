@@ -1,0 +1,157 @@
+//! [`Answering`]: all that an AI agent can make of a question or a picture. [`Mind`] and its [`Reply`] are the released subset.
+
+use crate::library::InternalExcerpt;
+use crate::mind::{Fault, Line, Mind, Question, Reply};
+use std::future::ready;
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_answers::dialogue::{Found, Mode};
+use tidegate_answers::internal::{Action, EntryRef, Excerpt};
+use tidegate_model::port::BoxFuture;
+use tidegate_model_client::assist::Costly;
+use tidegate_model_client::internal::PictureError;
+
+/// Who reads the result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Audience {
+    /// Internal documents are not searched.
+    Customer,
+    /// Also gets passages as drafts, and [`Answer::internal`].
+    Agent,
+}
+
+/// A FAQ entry, as an answer or a choice.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FaqAnswer {
+    /// For [`Answering::entry`]: 16 hexadecimal digits, the same on every node for as long as the title is.
+    pub key: String,
+    /// Its first question.
+    pub title: String,
+    /// Its text may be empty if there is an action.
+    pub found: Found,
+    /// The tool or form that it starts.
+    pub action: Option<Action>,
+}
+
+/// What can be said to a question. It never draws on an internal document, whatever the audience.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub enum Finding {
+    /// An entry that surely answers it.
+    Entry(FaqAnswer),
+    /// A model's answer, and the passages that it cites. The text ends with their citations.
+    Written(Found, Vec<Excerpt>),
+    /// For agents only: a passage as a draft. The text ends with its citation.
+    Passage(Found, Excerpt),
+    /// One to three entries that may be meant, best first.
+    Choices(Vec<FaqAnswer>),
+    /// Nothing is related.
+    #[default]
+    Nothing,
+}
+
+/// How a question was compared.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Matching {
+    /// There is no embedding model, or none was needed.
+    #[default]
+    Words,
+    /// By embeddings and words.
+    Embeddings,
+    /// Wholly or partly by words alone, because embeddings were not there in time.
+    Fallback,
+}
+
+/// What came of a question.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Answer {
+    /// What can be said.
+    pub finding: Finding,
+    /// Related internal passages. Empty for a customer.
+    pub internal: Vec<InternalExcerpt>,
+    /// How it was compared.
+    pub matching: Matching,
+    /// With embeddings: the nearest entry's cosine and its lead, for whoever sets thresholds.
+    pub similarity: Option<(f64, f64)>,
+    /// What the language model counted.
+    pub tokens: u32,
+}
+
+/// What answers for an AI agent. The caller applies [`crate::Modes`].
+pub trait Answering: Mind {
+    /// Fails only if the language model does. Dropping the future takes the question back.
+    fn answer(&self, question: Question, audience: Audience) -> BoxFuture<Result<Answer, Fault>>;
+
+    /// The entry with this [`FaqAnswer::key`], unless it was removed or retitled.
+    fn entry(&self, _key: &str) -> BoxFuture<Option<FaqAnswer>> {
+        Box::pin(ready(None))
+    }
+
+    /// Whether it has a vision model.
+    fn sees_pictures(&self) -> bool {
+        false
+    }
+
+    /// Describes a picture within the vision model's own timeout. Treat the result as the customer's text.
+    fn describe(&self, _picture: Vec<u8>, _is_chinese: bool) -> BoxFuture<Result<Costly<String>, PictureError>> {
+        Box::pin(ready(Err(PictureError::NoModel)))
+    }
+}
+
+/// Any [`Mind`] as [`Answering`]. Its answers are [`Finding::Written`], without citations.
+pub struct PlainMind(pub Arc<dyn Mind>);
+
+impl FaqAnswer {
+    pub(crate) fn of(entry: EntryRef<'_>) -> Self {
+        let (key, title) = (format!("{:016x}", entry.key()), entry.title().to_owned());
+        Self { key, title, found: Found::of(entry.entry), action: entry.action.cloned() }
+    }
+
+    /// For a caller that cannot run tools and forms: such an entry is left to people.
+    pub(crate) fn into_found(self) -> Found {
+        if self.action.is_some() { Found { mode: Mode::Person, ..self.found } } else { self.found }
+    }
+}
+
+impl Answer {
+    /// Without choices and actions.
+    pub fn into_reply(self) -> Reply {
+        let found = match self.finding {
+            Finding::Entry(entry) => Some(entry.into_found()),
+            Finding::Written(found, _) | Finding::Passage(found, _) => Some(found),
+            Finding::Choices(_) | Finding::Nothing => None,
+        };
+        Reply { found, tokens: self.tokens }
+    }
+}
+
+impl Mind for PlainMind {
+    fn ask(&self, question: Question) -> BoxFuture<Result<Reply, Fault>> {
+        self.0.ask(question)
+    }
+
+    fn timeout(&self) -> Duration {
+        self.0.timeout()
+    }
+
+    fn sure(&self, text: &str) -> Option<Found> {
+        self.0.sure(text)
+    }
+
+    fn summary(&self, lines: Vec<Line>) -> BoxFuture<Option<String>> {
+        self.0.summary(lines)
+    }
+}
+
+impl Answering for PlainMind {
+    fn answer(&self, question: Question, _: Audience) -> BoxFuture<Result<Answer, Fault>> {
+        let reply = self.ask(question);
+        Box::pin(async move {
+            let Reply { found, tokens } = reply.await?;
+            Ok(Answer {
+                finding: found.map_or(Finding::Nothing, |found| Finding::Written(found, Vec::new())),
+                tokens,
+                ..Answer::default()
+            })
+        })
+    }
+}

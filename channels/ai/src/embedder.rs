@@ -1,0 +1,188 @@
+//! [`Embedder`]: the vectors of questions, FAQ entries and passages, from one embedding model.
+//!
+//! Entries and passages are embedded in the background, and after a change only the new texts are. Vectors are kept in memory only.
+
+use parking_lot::Mutex;
+use std::collections::HashMap;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+use tidegate_answers::internal::{Meanings, Thresholds, Vector};
+use tidegate_model_client::client::{Client, NoAnswer};
+use tidegate_model_client::internal::embed;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::task::coop::{consume_budget, unconstrained};
+use tokio::time::{Instant, sleep, timeout_at};
+
+/// Alibaba's DashScope takes no more texts in one request.
+const BATCH: usize = 10;
+const BATCH_WITHIN: Duration = Duration::from_secs(30);
+/// Stays within the 512 tokens of small models.
+const TEXT_BYTES_MAX: usize = 1_200;
+const QUESTIONS_KEPT: usize = 512;
+const PAUSE_MIN: Duration = Duration::from_secs(1);
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+
+/// What questions are compared with.
+pub(crate) trait Corpus: Send + Sync + 'static {
+    /// Each group of texts gets one vector.
+    fn texts(&self) -> Vec<Vec<String>>;
+}
+
+/// An embedding model with its caches. Use one for each AI agent: it keeps only the latest FAQs and documents.
+pub struct Embedder {
+    client: Arc<Client>,
+    thresholds: Thresholds,
+    questions: Cache,
+    pub(crate) entries: Slot,
+    pub(crate) passages: Slot,
+}
+
+/// Vectors by the hashes of their texts.
+#[derive(Default)]
+struct Cache {
+    hasher: RandomState,
+    vectors: Mutex<HashMap<u64, Vector>>,
+}
+
+/// The vectors of the latest version of a corpus.
+#[derive(Default)]
+pub(crate) struct Slot {
+    cache: Arc<Cache>,
+    job: Mutex<Option<Job>>,
+}
+
+struct Job {
+    corpus: Weak<dyn Corpus>,
+    progress: Progress,
+    _task: JoinSet<()>,
+}
+
+/// None until the first failure or the end.
+type State = Option<Result<Arc<[Vector]>, NoAnswer>>;
+
+/// Follows the embedding of one corpus.
+#[derive(Clone)]
+pub(crate) struct Progress {
+    state: watch::Receiver<State>,
+    /// Questions wait for a small corpus, but not all through a large one.
+    awaited_until: Instant,
+}
+
+impl Progress {
+    /// The vectors, or the latest failure. The work goes on after a failure.
+    pub(crate) async fn finished(mut self) -> Result<Arc<[Vector]>, NoAnswer> {
+        let state = self.state.wait_for(Option::is_some).await.ok().and_then(|state| state.clone());
+        state.unwrap_or(Err(NoAnswer::Late))
+    }
+
+    async fn if_soon(self) -> Option<Arc<[Vector]>> {
+        let until = self.awaited_until;
+        timeout_at(until, unconstrained(self.finished())).await.ok()?.ok()
+    }
+}
+
+impl Embedder {
+    /// A question waits for the model as long as the client's timeout.
+    pub fn new(client: Client, thresholds: Thresholds) -> Self {
+        Self {
+            client: Arc::new(client),
+            thresholds,
+            questions: Cache::default(),
+            entries: Slot::default(),
+            passages: Slot::default(),
+        }
+    }
+
+    /// The longest that it delays an answer.
+    pub fn timeout(&self) -> Duration {
+        self.client.timeout()
+    }
+
+    /// Starts to embed a corpus, unless the slot has it already.
+    pub(crate) fn follow(&self, slot: &Slot, corpus: Arc<dyn Corpus>) -> Progress {
+        let (mut job, wanted) = (slot.job.lock(), Arc::downgrade(&corpus));
+        if let Some(job) = job.as_ref().filter(|job| job.corpus.ptr_eq(&wanted)) {
+            return job.progress.clone();
+        }
+        let ((report, state), mut task) = (watch::channel(None), JoinSet::new());
+        task.spawn(embed_all(Arc::clone(&self.client), Arc::clone(&slot.cache), corpus, report));
+        let progress = Progress { state, awaited_until: Instant::now() + self.timeout() };
+        *job = Some(Job { corpus: wanted, progress: progress.clone(), _task: task });
+        progress
+    }
+
+    /// The question's vector beside those of each corpus. None where either is not there in time.
+    pub(crate) async fn meanings(&self, text: &str, [first, second]: [Progress; 2]) -> [Option<Meanings>; 2] {
+        let (question, first, second) = tokio::join!(self.question(cut(text)), first.if_soon(), second.if_soon());
+        [first, second].map(|known| Some(Meanings { question: question.clone()?, known: known?, thresholds: self.thresholds }))
+    }
+
+    async fn question(&self, text: &str) -> Option<Vector> {
+        let key = self.questions.hasher.hash_one(text);
+        let known = self.questions.vectors.lock().get(&key).cloned();
+        if known.is_some() {
+            return known;
+        }
+        let vector = Vector::new(embed(&self.client, &[text], self.timeout()).await.ok()?.first()?);
+        let mut vectors = self.questions.vectors.lock();
+        if vectors.len() >= QUESTIONS_KEPT {
+            vectors.clear();
+        }
+        vectors.insert(key, vector.clone());
+        Some(vector)
+    }
+}
+
+fn cut(text: &str) -> &str {
+    &text[..text.floor_char_boundary(TEXT_BYTES_MAX)]
+}
+
+async fn embed_all(client: Arc<Client>, cache: Arc<Cache>, corpus: Arc<dyn Corpus>, report: watch::Sender<State>) {
+    let Ok(groups) = tokio::task::spawn_blocking(move || corpus.texts()).await else { return };
+    let (mut used, mut missing) = (HashMap::new(), Vec::new());
+    for group in &groups {
+        for text in group {
+            let key = cache.hasher.hash_one(cut(text));
+            let known = cache.vectors.lock().get(&key).cloned();
+            match known {
+                Some(vector) => drop(used.insert(key, vector)),
+                None => missing.push(cut(text)),
+            }
+        }
+        consume_budget().await;
+    }
+    cache.vectors.lock().clone_from(&used);
+    for batch in missing.chunks(BATCH) {
+        let vectors = embed_batch(&client, batch, &report).await;
+        for (text, numbers) in batch.iter().zip(vectors) {
+            let (key, vector) = (cache.hasher.hash_one(*text), Vector::new(&numbers));
+            cache.vectors.lock().insert(key, vector.clone());
+            used.insert(key, vector);
+        }
+    }
+    let mut means = Vec::with_capacity(groups.len());
+    for group in &groups {
+        let own: Vec<_> = group.iter().filter_map(|text| used.get(&cache.hasher.hash_one(cut(text))).cloned()).collect();
+        means.push(Vector::mean(&own));
+        consume_budget().await;
+    }
+    report.send_replace(Some(Ok(means.into())));
+}
+
+/// Tries until it succeeds.
+async fn embed_batch(client: &Client, texts: &[&str], report: &watch::Sender<State>) -> Vec<Vec<f32>> {
+    let mut pause = PAUSE_MIN;
+    loop {
+        match embed(client, texts, BATCH_WITHIN).await {
+            Ok(vectors) => return vectors,
+            Err(NoAnswer::Busy { again }) => sleep(again.max(PAUSE_MIN)).await,
+            Err(error) => {
+                report.send_replace(Some(Err(error)));
+                sleep(pause).await;
+                pause = (pause * 2).min(PAUSE_MAX);
+            }
+        }
+    }
+}
