@@ -1,8 +1,9 @@
-// An AI agent: what it knows, where it answers and hands over, and its language model.
+// An AI agent: what it knows, where it answers and hands over, and its models.
 
 import { Bot } from "lucide-preact";
 import type { VNode } from "preact";
 import { may } from "../../../api/session";
+import { TryQuestion } from "../../../knowledge/try";
 import { hrefOf } from "../../../lib/route";
 import { visibleName } from "../../../lib/text";
 import { binder, CheckField, LinesField, plain, Section, TextField } from "../../form";
@@ -70,6 +71,18 @@ function Reach(): VNode {
   );
 }
 
+const baseAddress = (typed: string): string => plain(typed).replace(/\/(chat\/completions\/?)?(?=\?|$)/, "");
+
+const Endpoint = ({ at }: { at: string }): VNode => (
+  <>
+    <Setting at={`${at}/address`} label="model-address" required placeholder="https://api.example.com/v1" tidy={baseAddress} />
+    <Setting at={`${at}/model`} label="model-name" required tidy={plain} />
+    <Setting at={`${at}/key_file`} label="model-key" />
+  </>
+);
+
+const More = ({ resources }: { resources: Resource[] }): VNode | null => (resources.length > 0 ? <TryQuestion agents={resources.map(({ name }) => name)} /> : null);
+
 const Fields = (): VNode => (
   <>
     <Answers />
@@ -81,11 +94,15 @@ const Fields = (): VNode => (
     </Part>
     <Part id="ai-model">
       <Switched at="/model" label="model-use">
-        <Setting at="/model/address" label="model-address" required placeholder="https://api.example.com/v1" tidy={(typed) => plain(typed).replace(/\/(chat\/completions\/?)?(?=\?|$)/, "")} />
-        <Setting at="/model/model" label="model-name" required tidy={plain} />
-        <Setting at="/model/key_file" label="model-key" />
+        <Endpoint at="/model" />
         <Setting at="/model/mode" label="model-mode" />
       </Switched>
+    </Part>
+    <Part id="ai-embeddings">
+      <Switched at="/embeddings" label="embeddings-use"><Endpoint at="/embeddings" /></Switched>
+    </Part>
+    <Part id="ai-vision">
+      <Switched at="/vision" label="vision-use"><Endpoint at="/vision" /></Switched>
     </Part>
   </>
 );
@@ -120,4 +137,5 @@ export const aiAgents: Listing = {
     },
   },
   variants: [{ id: "ai", kind: "ai", icon: Bot, name: "Assistant", start }],
+  More,
 };
