@@ -1,5 +1,7 @@
 //! What a seat asks and tells the server that runs it.
 
+use crate::services::Services;
+use std::sync::Arc;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{ClassName, Millis, QueueName};
 
@@ -10,10 +12,15 @@ pub struct ClassRules {
     pub idle_limit: Option<Millis>,
     /// Its `people_only`.
     pub is_people_only: bool,
+    /// Whether every node can log choices, forms, tool calls and pictures.
+    pub logs_steps: bool,
 }
 
 /// The server's side of a seat.
 pub trait Hooks: Send + Sync {
+    /// Its tenant's forms, tools and files.
+    fn services(&self) -> Arc<dyn Services>;
+
     /// Asked once for each contact.
     fn class_rules(&self, class: ClassName) -> BoxFuture<ClassRules>;
 

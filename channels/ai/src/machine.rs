@@ -6,14 +6,17 @@
 //! to the queue that has the skill. Time is an argument.
 
 use crate::gate::{Gate, GateLimits, Shut};
+use crate::jobs::{Job, Output};
 use crate::mind::{Fault, Modes, Question, Reply};
-use crate::talk::{Deed, Talk, Wants};
+use crate::services::{Note, Services};
+use crate::talk::{Deed, Talk, Wants, fitting};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
 use tidegate_answers::dialogue::{Patience, Reason};
 use tidegate_model::allowance::TURN_WITHIN;
 use tidegate_model::input::SeatAct;
 use tidegate_model::limits::BODY_BYTES_MAX;
-use tidegate_model::output::{HandOver, Outcome, Presence, Refusal, SeatNotice};
+use tidegate_model::output::{HandOver, HandOverReason, Outcome, Presence, Refusal, SeatNotice};
 use tidegate_model::port::{PortError, SeatSnapshot, TranscriptItem};
 use tidegate_model::{ClaimId, ClassName, ConversationId, Millis, OfferId, QueueName, ReasonName, SeatId, Timestamp};
 
@@ -106,6 +109,15 @@ pub enum Act {
     Rest(ConversationId, Millis),
 }
 
+/// What the rim has to do with a server's [`Services`].
+#[derive(Debug)]
+pub(crate) enum Work {
+    /// Log it and tell [`Machine::logged`].
+    Log(Note),
+    /// Run it and tell [`Machine::finished`].
+    Job(u32, Job),
+}
+
 /// The seat.
 #[derive(Debug)]
 pub struct Machine {
@@ -116,6 +128,7 @@ pub struct Machine {
     /// Offers to take part in somebody else's contact.
     invited: BTreeSet<OfferId>,
     acts: VecDeque<Act>,
+    work: VecDeque<(ConversationId, Arc<dyn Services>, Work)>,
     /// What was told to the router last: nothing at the beginning.
     told: Option<Command>,
     /// Questions that wait for the gate.
@@ -136,6 +149,7 @@ impl Machine {
             talks: BTreeMap::new(),
             invited: BTreeSet::new(),
             acts: VecDeque::new(),
+            work: VecDeque::new(),
             told: None,
             waiting: VecDeque::new(),
             opens: None,
@@ -151,6 +165,43 @@ impl Machine {
     /// Whether the customer of a conversation has had no answer to any question.
     pub(crate) fn is_unanswered(&self, conversation: ConversationId) -> bool {
         self.talks.get(&conversation).is_some_and(Talk::is_unanswered)
+    }
+
+    pub(crate) fn set_services(&mut self, conversation: ConversationId, services: Option<Arc<dyn Services>>) {
+        if let Some(talk) = self.talks.get_mut(&conversation) {
+            talk.services = services;
+        }
+    }
+
+    pub(crate) fn services(&self, conversation: ConversationId) -> Option<Arc<dyn Services>> {
+        self.talks.get(&conversation)?.services.clone()
+    }
+
+    /// The class and the reason of a hand-over, where [`Command::HandOver`] cannot carry them.
+    pub(crate) fn hand_over_as(&self, conversation: ConversationId) -> Option<(ClassName, HandOverReason)> {
+        let route = self.talks.get(&conversation).filter(|talk| talk.services.is_some())?.route()?;
+        let is_plain = route.class.is_none() && matches!(route.why(), HandOverReason::General(_));
+        (!is_plain).then(|| (route.class.as_deref().map_or(ClassName::NONE, ClassName::of), route.why()))
+    }
+
+    /// Call it after [`Self::poll`].
+    pub(crate) fn poll_work(&mut self) -> Option<(ConversationId, Arc<dyn Services>, Work)> {
+        self.work.pop_front()
+    }
+
+    /// Tells apart the talks of a conversation that has left the seat and come back.
+    pub(crate) fn claim(&self, conversation: ConversationId) -> Option<ClaimId> {
+        self.talks.get(&conversation).map(|talk| talk.claim)
+    }
+
+    /// A note became item `n`, or was refused.
+    pub(crate) fn logged(&mut self, now: Timestamp, conversation: ConversationId, n: Option<u32>) {
+        let Some(talk) = self.talks.get_mut(&conversation) else { return };
+        match n {
+            Some(n) => talk.done(n),
+            None => talk.note_refused(),
+        }
+        self.rested(now, conversation);
     }
 
     /// The text of a disposition that it gave.
@@ -347,15 +398,25 @@ impl Machine {
 
     /// The mind answered, abstained or failed.
     pub fn answered(&mut self, now: Timestamp, conversation: ConversationId, number: u32, came: Result<Reply, Fault>) {
+        let output = self.count(now, came.map(|reply| (Output::of(reply.found), reply.tokens)));
+        self.finished(now, conversation, number, output);
+    }
+
+    /// Tells the gate what came of a question.
+    pub(crate) fn count(&mut self, now: Timestamp, came: Result<(Output, u32), Fault>) -> Output {
         match &came {
-            Ok(reply) => self.gate.answered(reply.tokens),
+            Ok((_, tokens)) => self.gate.answered(*tokens),
             Err(fault) => {
                 let opened = self.gate.failed(now);
                 tracing::warn!(seat = %self.seat, %fault, opened, "an AI agent could not get an answer");
             }
         }
+        came.map_or(Output::Failed, |(output, _)| output)
+    }
+
+    pub(crate) fn finished(&mut self, now: Timestamp, conversation: ConversationId, number: u32, output: Output) {
         if let Some(talk) = self.talks.get_mut(&conversation) {
-            talk.answered(number, came, &self.agent.modes);
+            talk.answered(number, output);
             self.go_on(now, conversation);
         }
     }
@@ -387,21 +448,26 @@ impl Machine {
     fn go_on(&mut self, now: Timestamp, conversation: ConversationId) {
         let Some(talk) = self.talks.get_mut(&conversation) else { return };
         let claim = talk.claim;
-        let wants = talk.next();
+        let wants = talk.next(&self.agent.modes);
         talk.busy |= matches!(wants, Wants::Page(_) | Wants::Mark | Wants::Deed(_));
+        let with_services = |work| talk.services.clone().map(|services| (conversation, services, work));
         match wants {
             Wants::Nothing => {}
             Wants::Page(after) => self.acts.push_back(Act::Page(conversation, after)),
             Wants::Mark => self.acts.push_back(Act::Class(conversation)),
             Wants::Question(number, question) => self.waiting.push_back((conversation, number, question, now)),
+            Wants::Job(number, job) => self.work.extend(with_services(Work::Job(number, job))),
             Wants::Deed(deed) => {
                 let command = match deed {
-                    Deed::Say(text) => Command::Say(claim, fitting(text)),
-                    Deed::Summary(text) => Command::Summary(claim, fitting(text)),
+                    Deed::Say(text) => Command::Say(claim, fitting(text, BODY_BYTES_MAX)),
+                    Deed::Summary(text) => Command::Summary(claim, fitting(text, BODY_BYTES_MAX)),
+                    Deed::Note(note) => return self.work.extend(with_services(Work::Log(note))),
                     Deed::End => Command::End(claim),
                     Deed::TimeOut => Command::TimeOut(claim),
-                    Deed::HandOver(why, skill) => {
-                        let queue = skill.and_then(|skill| self.agent.skilled.get(&skill).copied());
+                    Deed::HandOver(route) => {
+                        let why = if let HandOverReason::General(why) = route.why() { why } else { HandOver::Failure };
+                        let skilled = route.skill.and_then(|skill| self.agent.skilled.get(&skill).copied());
+                        let queue = route.queue.as_deref().map(QueueName::of).or(skilled);
                         Command::HandOver(claim, queue.unwrap_or(self.agent.people), why)
                     }
                 };
@@ -409,14 +475,4 @@ impl Machine {
             }
         }
     }
-}
-
-/// What a message may hold; the rest of a longer one is left out, and it shows.
-fn fitting(mut text: String) -> String {
-    const MORE: &str = " …";
-    if text.len() > BODY_BYTES_MAX {
-        text.truncate(text.floor_char_boundary(BODY_BYTES_MAX - MORE.len()));
-        text.push_str(MORE);
-    }
-    text
 }

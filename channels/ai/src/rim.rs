@@ -4,9 +4,11 @@
 //! under its id until the router has taken it. When the run ends the seat's link goes down and its contacts stay: the next run reads them and goes
 //! on. Whoever starts it gives the contacts back where no next run comes ([`give_back`]).
 
+use crate::answering::{Answering, PlainMind};
 use crate::hooks::{ClassRules, Hooks};
-use crate::machine::{Act, AiAgent, Command, Machine, PAGE};
-use crate::mind::{Fault, Mind, Reply};
+use crate::jobs::{self, Output};
+use crate::machine::{Act, AiAgent, Command, Machine, PAGE, Work};
+use crate::mind::{Fault, Mind};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use parking_lot::Mutex;
@@ -15,7 +17,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::input::{Closing, SeatAct, SeatInput};
 use tidegate_model::internal::since;
-use tidegate_model::output::{HandOver, Outcome, Presence, Refusal, SeatNotice};
+use tidegate_model::output::{HandOver, HandOverReason, Outcome, Presence, Refusal, SeatNotice};
 use tidegate_model::port::{BoxFuture, Ingress, PortError, SeatPort, SeatSink, TranscriptItem};
 use tidegate_model::{ClaimId, ClassName, CommandId, ConversationId, Millis, QueueName, SeatId, TenantId, Timestamp};
 use tokio::sync::{Notify, watch};
@@ -126,7 +128,9 @@ impl SeatSink for PostBox {
 enum Came {
     Command(Option<ConversationId>, Command, Result<Outcome, PortError>),
     Page(ConversationId, Result<Vec<TranscriptItem>, PortError>),
-    Answer(ConversationId, u32, Result<Reply, Fault>),
+    Answer(ConversationId, Option<ClaimId>, u32, Result<(Output, u32), Fault>),
+    Job(ConversationId, Option<ClaimId>, u32, Output),
+    Logged(ConversationId, Option<ClaimId>, Option<u32>),
     Class(ConversationId, Option<ClassName>, ClassRules),
     Rested(ConversationId),
 }
@@ -136,13 +140,13 @@ enum Came {
 /// # Errors
 /// [`AiError`]; a busy router is none, and neither is a mind that fails.
 pub async fn serve(ports: Ports, agent: AiAgent, mind: Arc<dyn Mind>, until: impl Future<Output = ()>) -> Result<(), AiError> {
-    run(ports, watch::channel(agent).1, mind, None, until).await
+    run(ports, watch::channel(agent).1, Arc::new(PlainMind(mind)), None, until).await
 }
 
 pub(crate) async fn run(
     ports: Ports,
     mut agent: watch::Receiver<AiAgent>,
-    mind: Arc<dyn Mind>,
+    mind: Arc<dyn Answering>,
     hooks: Option<Arc<dyn Hooks>>,
     until: impl Future<Output = ()>,
 ) -> Result<(), AiError> {
@@ -169,6 +173,7 @@ pub(crate) async fn run(
                 Act::Command(Some(conversation), Command::HandOver(claim, queue, why)) => {
                     let (first, people) = (number, agent.borrow().people);
                     number += FALLBACKS;
+                    let why = (why, machine.hand_over_as(conversation));
                     Box::pin(hand_over(ports.clone(), hooks.clone(), first, conversation, claim, [queue, people], why))
                 }
                 Act::Command(None, command @ Command::WrapUp(_, code)) => {
@@ -182,8 +187,17 @@ pub(crate) async fn run(
                         Came::Command(None, command, outcome)
                     })
                 }
-                act => begin(&ports, &mind, hooks.as_ref(), number, act),
+                act => begin(&ports, &machine, &mind, hooks.as_ref(), number, act),
             });
+        }
+        while let Some((conversation, services, work)) = machine.poll_work() {
+            let (claim, mind) = (machine.claim(conversation), Arc::clone(&mind));
+            on_its_way.push(Box::pin(async move {
+                match work {
+                    Work::Log(note) => Came::Logged(conversation, claim, services.log(conversation, note).await),
+                    Work::Job(number, job) => Came::Job(conversation, claim, number, job.run(mind, services, conversation).await),
+                }
+            }));
         }
         let deadline = machine.next_deadline(now()).map(|at| started + Duration::from_millis(at.0));
         tokio::select! {
@@ -199,8 +213,17 @@ pub(crate) async fn run(
                 Came::Command(None, ..) => {}
                 Came::Page(conversation, Ok(items)) => machine.page(now(), conversation, Ok(&items)),
                 Came::Page(conversation, Err(_)) => machine.page(now(), conversation, Err(PAUSE)),
-                Came::Answer(conversation, number, came) => machine.answered(now(), conversation, number, came),
+                Came::Answer(conversation, claim, number, came) => {
+                    let output = machine.count(now(), came);
+                    if machine.claim(conversation) == claim {
+                        machine.finished(now(), conversation, number, output);
+                    }
+                }
+                Came::Job(conversation, claim, ..) | Came::Logged(conversation, claim, _) if machine.claim(conversation) != claim => {}
+                Came::Job(conversation, _, number, output) => machine.finished(now(), conversation, number, output),
+                Came::Logged(conversation, _, n) => machine.logged(now(), conversation, n),
                 Came::Class(conversation, class, rules) => {
+                    machine.set_services(conversation, hooks.as_ref().filter(|_| rules.logs_steps).map(|hooks| hooks.services()));
                     machine.class_with_rules(now(), conversation, class, rules.idle_limit, rules.is_people_only);
                 }
                 Came::Rested(conversation) => machine.rested(now(), conversation),
@@ -235,7 +258,7 @@ async fn hand_over(
     conversation: ConversationId,
     claim: ClaimId,
     [queue, people]: [QueueName; 2],
-    why: HandOver,
+    (why, detail): (HandOver, Option<(ClassName, HandOverReason)>),
 ) -> Came {
     for (number, wanted) in (number..).zip([queue, people]) {
         let chosen = match &hooks {
@@ -243,7 +266,11 @@ async fn hand_over(
             None => Some(wanted),
         };
         let Some(chosen) = chosen else { break };
-        let outcome = ports.command(number, Command::HandOver(claim, chosen, why)).await;
+        let act = match detail {
+            Some((class, why)) => SeatAct::HandOverAs { claim, queue: chosen, class, why },
+            None => SeatAct::HandOver { claim, queue: chosen, why },
+        };
+        let outcome = ports.act(number, act).await;
         if !matches!(outcome, Ok(Outcome::Refused(Refusal::UnknownQueue))) {
             return Came::Command(Some(conversation), Command::HandOver(claim, queue, why), outcome);
         }
@@ -259,7 +286,14 @@ async fn end_unanswered(ports: Ports, number: u64, conversation: ConversationId,
     Came::Command(Some(conversation), Command::TimeOut(claim), ports.act(number, act).await)
 }
 
-fn begin(ports: &Ports, mind: &Arc<dyn Mind>, hooks: Option<&Arc<dyn Hooks>>, number: u64, act: Act) -> BoxFuture<Came> {
+fn begin(
+    ports: &Ports,
+    machine: &Machine,
+    mind: &Arc<dyn Answering>,
+    hooks: Option<&Arc<dyn Hooks>>,
+    number: u64,
+    act: Act,
+) -> BoxFuture<Came> {
     match act {
         Act::Command(conversation, command) => {
             let taken = ports.command(number, command.clone());
@@ -278,11 +312,9 @@ fn begin(ports: &Ports, mind: &Arc<dyn Mind>, hooks: Option<&Arc<dyn Hooks>>, nu
             })
         }
         Act::Ask(conversation, question_number, question) => {
-            let (answer, limit) = (mind.ask(question), mind.timeout());
-            Box::pin(async move {
-                let came = timeout(limit, answer).await.unwrap_or(Err(Fault::Slow));
-                Came::Answer(conversation, question_number, came)
-            })
+            let (claim, answer) =
+                (machine.claim(conversation), jobs::ask(Arc::clone(mind), machine.services(conversation), question));
+            Box::pin(async move { Came::Answer(conversation, claim, question_number, answer.await) })
         }
         Act::Rest(conversation, span) => Box::pin(async move {
             sleep(Duration::from_millis(span.0)).await;

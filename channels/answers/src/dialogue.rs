@@ -155,16 +155,16 @@ pub enum Turn {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Dialogue {
     patience: Patience,
-    misses: u8,
-    turns: u8,
+    pub(crate) misses: u8,
+    pub(crate) turns: u8,
     returns: u8,
-    over: bool,
+    pub(crate) over: bool,
     marked: bool,
-    chinese: bool,
+    pub(crate) chinese: bool,
     /// The intent of the entry that was asked for last.
     intent: Option<String>,
     /// What the talk was about, as far as that became clear.
-    about: Option<String>,
+    pub(crate) about: Option<String>,
     /// The latest questions and the entries that answered them.
     story: Vec<(String, Option<String>)>,
 }
@@ -322,7 +322,7 @@ impl Dialogue {
             let text = self.words("What can I do for you?", "请问有什么可以帮您？");
             return self.unless_long(text, None);
         }
-        self.misses += 1;
+        self.misses = self.misses.saturating_add(1);
         if Signals::of(text).mood == Mood::Unhappy {
             return self.hand_over(Reason::Mood);
         }

@@ -6,16 +6,18 @@
 use super::AiConfig;
 use super::hand_over;
 use super::minds::Current;
+use super::services::{NodeServices, SeatServices};
 use crate::system::random;
 use futures_util::StreamExt as _;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_ai::internal::{ClassRules, Hooks, hand_over_all, serve_within};
+use tidegate_ai::internal::{ClassRules, Hooks, Services, hand_over_all, serve_within};
 use tidegate_ai::rim::give_back;
 use tidegate_ai::{AiAgent, AiError, Ports};
 use tidegate_core::tenant::NAMES_SINCE;
 use tidegate_model::input::{Admin, Input};
+use tidegate_model::internal::since;
 use tidegate_model::name::symbol;
 use tidegate_model::port::{BoxFuture, Ingress as _, PortError};
 use tidegate_model::{ClassName, QueueName, SeatId, TenantId};
@@ -51,22 +53,33 @@ pub(super) struct Seat {
     pub(super) seat: SeatId,
     pub(super) settings: watch::Receiver<AiAgent>,
     pub(super) mind: Current,
+    /// None until the tools are in force.
+    pub(super) services: watch::Receiver<Option<NodeServices>>,
 }
 
 struct SeatHooks {
     cells: Cells,
     tenant: TenantId,
     seat: SeatId,
+    services: Arc<dyn Services>,
     signed_out: Notify,
 }
 
 impl Hooks for SeatHooks {
+    fn services(&self) -> Arc<dyn Services> {
+        Arc::clone(&self.services)
+    }
+
     fn class_rules(&self, name: ClassName) -> BoxFuture<ClassRules> {
         let rules = self.cells.of(self.tenant).query(self.tenant, move |machine| {
             let policy = machine.base_policy()?;
             let class = policy.classes.iter().find(|class| ClassName::of(&class.name) == name);
             let idle_limit = Some(class.and_then(|class| class.idle_close_after).unwrap_or(policy.idle_close_after));
-            Some(ClassRules { idle_limit, is_people_only: class.is_some_and(|class| class.people_only) })
+            Some(ClassRules {
+                idle_limit,
+                is_people_only: class.is_some_and(|class| class.people_only),
+                logs_steps: machine.version() >= since::AI_STEPS,
+            })
         });
         Box::pin(async move { rules.await.ok().flatten().unwrap_or_default() })
     }
@@ -175,6 +188,7 @@ impl Seat {
 
     async fn usable(&self) -> u32 {
         self.mind.ready().await;
+        let _or_stopping = self.services.clone().wait_for(Option::is_some).await.is_ok();
         let mut pause = LOOK_MIN;
         loop {
             if let Some(generation) = self.place().generation().await {
@@ -193,7 +207,10 @@ impl Seat {
                 () = ordered_away(orders.clone()) => return,
                 generation = self.usable() => generation,
             };
-            let hooks = Arc::new(SeatHooks { cells: self.cells.clone(), tenant: self.tenant, seat, signed_out: Notify::new() });
+            let Some(node) = self.services.borrow().clone() else { return };
+            let services = Arc::new(SeatServices { node, tenant: self.tenant, seat, mind: self.mind.clone() });
+            let hooks =
+                Arc::new(SeatHooks { cells: self.cells.clone(), tenant: self.tenant, seat, services, signed_out: Notify::new() });
             // A task of its own for its panics, which ends with this one.
             let mut run = JoinSet::new();
             let (mind, until) = (Arc::new(self.mind.clone()), ordered_away(orders.clone()));

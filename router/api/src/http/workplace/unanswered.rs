@@ -81,13 +81,20 @@ async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Unanswere
 /// The customer's last message before each reply that has no answer, and before a handoff for that reason.
 fn collect(found: &Found, replies: &[&str], questions: &mut Questions) {
     let mut last: Option<&TranscriptItem> = None;
+    // The list of the last reply's choices. Picking "None of these" asks no question.
+    let mut choices = String::new();
     for item in &found.items {
+        let text = String::from_utf8_lossy(&item.body);
         let is_miss = match item.item {
             Item::FromCustomer => {
-                last = Some(item).filter(|item| !item.is_erased());
+                last = Some(item).filter(|item| !item.is_erased() && !choices.contains(&text.trim().to_lowercase()));
                 false
             }
-            Item::FromSeat { .. } => replies.iter().any(|reply| item.body.ends_with(reply.as_bytes())),
+            Item::FromSeat { .. } => {
+                let rest = replies.iter().find_map(|reply| text.split_once(*reply)).map(|(_, rest)| rest);
+                choices = rest.unwrap_or_default().to_lowercase();
+                rest.is_some()
+            }
             other => other == Item::HandedOver { why: HandOver::Misses },
         };
         if let Some(question) = last.take_if(|_| is_miss) {

@@ -2,23 +2,44 @@
 //!
 //! Each message of the customer is answered by one message, the greeting included, so the transcript itself says what is open: a message of the
 //! seat's own closes the oldest one that was. After a restart everything is read again and only the rest is done; a hand-over whose summary
-//! stands there is finished. Only one thing is on its way at a time. It refuses to know ports and clocks.
+//! stands there is finished. Only one thing is on its way at a time. Forms and tools also log their `progress`.
 
+mod forms;
+mod progress;
+mod tools;
+mod turns;
+
+use crate::choices::{Choices, Chosen, OpenChoices};
 use crate::explain::{Has, asked};
+use crate::jobs::{Job, Output};
 use crate::letter;
 use crate::machine::AiAgent;
-use crate::mind::{BEFORE_MAX, Fault, Line, Modes, Question, Reply, Speaker};
-use std::collections::VecDeque;
+use crate::mind::{BEFORE_MAX, Line, Modes, Question, Speaker};
+use crate::services::{Note, Services};
+use progress::{Checkpoint, Progress, Route};
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
 use tidegate_answers::dialogue::{Dialogue, LABELS, NOT_SURE, Patience, Reason, Turn, handed_over};
+use tidegate_answers::internal::Steering;
+use tidegate_answers::internal::form::{Event, State};
 use tidegate_answers::signals::{Language, Signals};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallEvent;
-use tidegate_model::output::{HandOver, Item, Wake};
+use tidegate_model::file::FileHash;
+use tidegate_model::limits::BODY_BYTES_MAX;
+use tidegate_model::output::{HandOverReason, Item, Wake};
 use tidegate_model::port::TranscriptItem;
-use tidegate_model::{ClaimId, Millis, SeatId, Timestamp};
+use tidegate_model::{ClaimId, Millis, QueueName, SeatId, Timestamp};
 
 /// How long before its idle limit an unanswered chat is ended.
 const IDLE_MARGIN: Millis = Millis(5_000);
+
+/// How long the answer to a form's or a tool's question is awaited by e-mail.
+const MAIL_SILENCE: Millis = Millis(86_400_000);
+
+/// What channels write in place of a file that they could not fetch, and of an e-mail that has only attachments.
+const FILE_PLACEHOLDERS: [&str; 3] = ["[图片 image]", "[文件 file]", "[视频 video]"];
+const ATTACHMENT: &str = "[附件 attachment]";
 
 /// Begins the lines at the end of a provider's message that repeat an earlier one.
 const QUOTE: &str = "\n[引用 quote] ";
@@ -61,6 +82,40 @@ impl Visitor {
     }
 }
 
+/// A customer's message that has no reply yet.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Message {
+    n: u32,
+    /// The customer's own words, or a picture's description.
+    text: String,
+    content: Content,
+    chosen: Option<Chosen>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Content {
+    Text,
+    /// A text that the server may take as the answer to a write's question.
+    MayConfirm,
+    /// Not described yet.
+    Picture(FileHash),
+    Description,
+    /// One that the AI agent cannot read.
+    File,
+}
+
+impl Message {
+    /// Whether its words are a button's, and so say nothing of the customer's mood or wishes.
+    const fn is_label(&self) -> bool {
+        matches!(self.chosen, Some(Chosen::Exactly(..) | Chosen::Stale))
+    }
+
+    /// The label that it picks, or else its text.
+    fn answer(&self) -> &str {
+        if let Some(Chosen::Exactly(choices, at)) = &self.chosen { &choices.options[*at] } else { &self.text }
+    }
+}
+
 /// Something that the seat has decided to do in a conversation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Deed {
@@ -68,8 +123,10 @@ pub(crate) enum Deed {
     Say(String),
     /// The next agent reads it.
     Summary(String),
-    /// Somebody with the skill goes on; none for whoever is there.
-    HandOver(HandOver, Option<String>),
+    /// An annotation is logged.
+    Note(Note),
+    /// A person goes on.
+    HandOver(Route),
     /// The customer has what he came for.
     End,
     /// He writes no more, and nobody knows whether he has it.
@@ -87,6 +144,8 @@ pub(crate) enum Wants {
     Deed(Deed),
     /// Leave to ask this question, under this number.
     Question(u32, Question),
+    /// This job done, under this number.
+    Job(u32, Job),
     /// Nothing until something comes in.
     Nothing,
 }
@@ -97,7 +156,7 @@ enum Asked {
     No,
     /// Under this number.
     Waits(u32),
-    Came(Result<Reply, Fault>),
+    Came(Output),
 }
 
 /// One conversation.
@@ -143,8 +202,28 @@ pub(crate) struct Talk {
     has_missed: bool,
     has_helped: bool,
     /// Messages without an answer.
-    heard: VecDeque<String>,
-    lines: VecDeque<Line>,
+    heard: VecDeque<Message>,
+    /// Each with the number of its item.
+    lines: VecDeque<(u32, Line)>,
+    /// None without a server, and until every node can log annotations.
+    pub services: Option<Arc<dyn Services>>,
+    choices: OpenChoices,
+    progress: Progress,
+    keeps_progress: bool,
+    /// Logged by an earlier run, and not yet followed by its message.
+    staged: Option<Checkpoint>,
+    /// Goes before the next message: the answer of an entry that starts something, or a hint.
+    preface: Option<String>,
+    queue: Option<QueueName>,
+    forms_run: BTreeSet<String>,
+    /// An agent's request for a form, with its number and time, until the next assignment makes it due.
+    form_request: Option<(String, u32, Timestamp)>,
+    form_due: Option<String>,
+    has_tool_calls: bool,
+    /// The annotations that say who the customer is.
+    identity: Vec<TranscriptItem>,
+    /// The log's time at the newest item.
+    written_at: Timestamp,
     deeds: VecDeque<Deed>,
     asked: Asked,
     questions: u32,
@@ -187,6 +266,19 @@ impl Talk {
             has_helped: false,
             heard: VecDeque::new(),
             lines: VecDeque::new(),
+            services: None,
+            choices: OpenChoices::default(),
+            progress: Progress::default(),
+            keeps_progress: false,
+            staged: None,
+            preface: None,
+            queue: None,
+            forms_run: BTreeSet::new(),
+            form_request: None,
+            form_due: None,
+            has_tool_calls: false,
+            identity: Vec::new(),
+            written_at: Timestamp(0),
             deeds: VecDeque::new(),
             asked: Asked::No,
             questions: 0,
@@ -214,7 +306,8 @@ impl Talk {
 
     /// When the customer has been silent for too long. An unanswered chat must end before the router takes it for an answered one.
     pub(crate) fn silent_at(&self, silence: Millis) -> Timestamp {
-        let limit = self.idle_limit.filter(|_| self.is_unanswered() || self.is_answer_unseen());
+        let silence = if self.is_guiding() && self.mail_is_automatic.is_some() { silence.max(MAIL_SILENCE) } else { silence };
+        let limit = self.idle_limit.filter(|_| self.progress.form.is_some() || self.is_unanswered() || self.is_answer_unseen());
         self.heard_at + limit.map_or(silence, |limit| silence.min(Millis(limit.0 - (limit.0 / 2).min(IDLE_MARGIN.0))))
     }
 
@@ -237,22 +330,27 @@ impl Talk {
 
     fn take(&mut self, item: &TranscriptItem) {
         let text = || String::from_utf8_lossy(&item.body).into_owned();
+        self.written_at = item.at;
+        if item.item != Item::FromCustomer {
+            self.choices.read(item);
+        }
         match item.item {
             Item::Began { .. } => {
                 (self.dialogue, self.greeting, self.is_back, self.awaits_call) = (None, None, false, false);
                 (self.awaits_person, self.has_missed, self.has_helped) = (false, false, false);
-                self.answer = 0;
+                (self.answer, self.keeps_progress, self.has_tool_calls, self.form_request) = (0, false, false, None);
+                self.forms_run.clear();
                 self.lost();
                 self.heard.clear();
                 self.lines.clear();
             }
             Item::Assigned { seat } => {
-                self.mine = seat == self.seat;
-                if self.mine && self.dialogue.as_ref().is_some_and(Dialogue::is_over) {
+                (self.mine, self.staged) = (seat == self.seat, None);
+                if !self.take_form_request(item.at) && self.mine && self.dialogue.as_ref().is_some_and(Dialogue::is_over) {
                     self.given_back();
                 }
             }
-            Item::Annotated { kind: Annotation::Mail } => self.visitor.note(&text()),
+            Item::Annotated { kind } => self.read_annotation(kind, item),
             Item::FromThirdParty => self.awaits_person = true,
             Item::Woken { why, .. } => self.awaits_person = !matches!(why, Wake::Reply | Wake::SignedOut),
             Item::Transferred => {
@@ -271,37 +369,60 @@ impl Talk {
             Item::Call { event: CallEvent::Ended, .. } => self.is_on_call = false,
             Item::Recording { is_voicemail: true } => self.awaits_call = true,
             Item::CallbackAsked { .. } => self.awaits_call = self.has_called,
+            Item::Queued { queue } => self.queue = Some(queue),
+            Item::Explained { .. } => self.has_helped |= self.has_tool_calls,
             Item::FromCustomer => {
-                self.line(Speaker::Customer, text());
-                if !self.leaves_asides || asked(&text(), Has::Machine).is_none() {
-                    self.heard.push_back(self.own_words(&text()));
+                let (whole, text) = (text(), self.own_words(&text()));
+                let content = match whole.lines().last() {
+                    Some(last) if FILE_PLACEHOLDERS.contains(&whole.as_str()) || last.starts_with(ATTACHMENT) => Content::File,
+                    _ if self.has_tool_calls => Content::MayConfirm,
+                    _ => Content::Text,
+                };
+                let chosen = self.choices.read(&TranscriptItem { body: text.as_bytes().into(), ..*item });
+                if !self.leaves_asides || matches!(chosen, Some(Chosen::Exactly(..))) || asked(&whole, Has::Machine).is_none() {
+                    self.heard.push_back(Message { n: item.n, text, content, chosen });
                 }
+                self.line(item.n, Speaker::Customer, whole);
             }
-            Item::FromSeat { seat } => {
-                let said = text();
-                self.answer = if seat == self.seat { item.n } else { 0 };
-                // The label is for customers.
-                let bare = LABELS.iter().find_map(|label| said.strip_prefix(label)).unwrap_or(&said);
-                self.line(Speaker::Agent, bare.to_owned());
-                // Only its first sentence: the rest differs on a call.
-                let is_miss = NOT_SURE.iter().filter_map(|text| text.split(['.', '。']).next()).any(|start| said.contains(start));
-                *(if is_miss && seat == self.seat { &mut self.has_missed } else { &mut self.has_helped }) = true;
-                if seat != self.seat {
-                    self.heard.clear();
-                } else if item.n > self.own {
-                    // Of an earlier run.
-                    self.recall();
-                    (self.greeting, self.is_back) = (None, false);
-                }
+            Item::FileFromCustomer => {
+                let picture = item.file().filter(|file| file.media_type.starts_with("image/"));
+                let content = picture.map_or(Content::File, |file| Content::Picture(file.hash));
+                self.heard.push_back(Message { n: item.n, text: String::new(), content, chosen: None });
             }
+            Item::FromSeat { seat } => self.take_reply(item.n, seat, &text()),
             Item::Whispered { seat } if seat == self.seat && item.n > self.own => {
                 self.deeds.clear();
                 let summary = text();
                 let (reason, skill) = handed_over(&summary);
-                self.handing = self.mine.then(|| Deed::HandOver(counted(reason), skill.map(str::to_owned)));
+                self.handing = self.mine.then(|| Deed::HandOver(Route::new(reason, skill.map(str::to_owned))));
             }
             _ => {}
         }
+    }
+
+    fn take_reply(&mut self, n: u32, seat: SeatId, text: &str) {
+        let is_own = seat == self.seat;
+        self.answer = if is_own { n } else { 0 };
+        // The label is for customers.
+        self.line(n, Speaker::Agent, without_label(text).to_owned());
+        // Only its first sentence: the rest differs on a call, and with choices.
+        let is_miss = NOT_SURE.iter().filter_map(|text| text.split(['.', '。']).next()).any(|start| text.contains(start));
+        *(if is_miss && is_own { &mut self.has_missed } else { &mut self.has_helped }) = true;
+        match self.staged.take() {
+            _ if is_own && n <= self.own => return,
+            Some(checkpoint) => self.restore(checkpoint),
+            None if is_own => {
+                // Of an earlier run.
+                self.recall();
+                (self.greeting, self.is_back) = (None, false);
+            }
+            None => {
+                // A colleague has answered, so what is still on its way is about nothing.
+                self.heard.clear();
+                (self.progress, self.asked, self.preface) = (Progress::default(), Asked::No, None);
+            }
+        }
+        self.dialogue.iter_mut().for_each(|dialogue| dialogue.recall_reply(is_miss));
     }
 
     /// A message without what it quotes; a letter without its courtesies, unless those are all that a new customer has written.
@@ -312,19 +433,27 @@ impl Talk {
     }
 
     fn has_answered(&self) -> bool {
-        self.lines.iter().any(|line| line.by == Speaker::Agent)
+        self.lines.iter().any(|(_, line)| line.by == Speaker::Agent)
     }
 
-    fn line(&mut self, by: Speaker, text: String) {
-        self.lines.push_back(Line { by, text });
+    fn line(&mut self, n: u32, by: Speaker, text: String) {
+        self.lines.push_back((n, Line { by, text }));
         if self.lines.len() > BEFORE_MAX + 1 {
             self.lines.pop_front();
         }
     }
 
+    /// Closes the oldest open message, and returns its text.
+    fn pop(&mut self) -> String {
+        let Some(message) = self.heard.pop_front() else { return String::new() };
+        self.progress.handled = message.n;
+        message.answer().to_owned()
+    }
+
     /// The oldest open message was answered, or is passed over: the talk remembers it.
     fn recall(&mut self) {
-        if let Some(text) = self.heard.pop_front() {
+        if !self.heard.is_empty() {
+            let text = self.pop();
             self.begun(&text).recall(&text);
         }
     }
@@ -357,16 +486,26 @@ impl Talk {
     }
 
     /// What comes next; the caller does it and says how it went.
-    pub(crate) fn next(&mut self) -> Wants {
+    pub(crate) fn next(&mut self, modes: &Modes) -> Wants {
+        loop {
+            if let Some(wants) = self.step(modes) {
+                return wants;
+            }
+        }
+    }
+
+    /// None if something has changed, and it must look again.
+    fn step(&mut self, modes: &Modes) -> Option<Wants> {
         if self.busy {
-            return Wants::Nothing;
+            return Some(Wants::Nothing);
         }
         if self.more || self.known > self.n {
-            return Wants::Page(self.n);
+            return Some(Wants::Page(self.n));
         }
         if !self.mine {
-            return Wants::Nothing;
+            return Some(Wants::Nothing);
         }
+        let Some(is_marked) = self.marked else { return Some(Wants::Mark) };
         if let Some(deed) = self.handing.clone().filter(|_| self.deeds.is_empty()) {
             self.deeds.push_back(deed);
         }
@@ -375,107 +514,42 @@ impl Talk {
             self.deeds.clear();
         }
         if let Some(deed) = self.deeds.front() {
-            return Wants::Deed(deed.clone());
+            return Some(Wants::Deed(deed.clone()));
         }
-        match self.marked {
-            None => return Wants::Mark,
-            Some(true) if self.dialogue.is_none() => return self.pass_on(),
-            Some(_) if self.awaits_call || self.awaits_person => return self.pass_on(),
-            Some(_) if self.visitor.is_away && !self.is_on_call => return self.pass_on(),
-            // A bounce begins a contact in which nobody has written.
-            Some(_) if self.mail_is_automatic.is_some() && self.lines.is_empty() => return self.pass_on(),
-            // Two programs must not answer each other.
-            Some(_) if self.mail_is_automatic == Some(true) && !self.heard.is_empty() => {
-                let handed_over = self.pass_on();
-                self.heard.clear();
-                return handed_over;
+        let is_away = self.visitor.is_away && !self.is_on_call;
+        // A bounce begins a contact in which nobody has written.
+        let is_bounce = self.mail_is_automatic.is_some() && self.lines.is_empty();
+        if is_marked && self.dialogue.is_none() || self.awaits_call || self.awaits_person || is_away || is_bounce {
+            if self.progress.form.is_none() {
+                return self.pass_on();
             }
-            Some(_) => {}
+            // The answers so far still set the queue and the priority.
+            self.resume_form(Event::Silence);
+            return None;
         }
-        // A wish for a person overtakes whatever was asked before it.
-        if let Some(at) = self.heard.iter().position(|text| Signals::of(text).wants_person) {
-            (self.asked, self.tries_subject) = (Asked::No, false);
-            (0..at).for_each(|_| self.recall());
+        // Two programs must not answer each other.
+        if self.mail_is_automatic == Some(true) && !self.heard.is_empty() {
+            let handed_over = self.pass_on();
+            self.heard.clear();
+            return handed_over;
         }
-        if let Asked::Came(_) = &self.asked {
-            return self.reply();
-        }
-        let Some(text) = self.heard.front().cloned() else {
-            return match self.greeting.take_if(|_| self.is_back) {
-                Some(greeting) => {
-                    self.is_back = false;
-                    self.say(greeting);
-                    self.next()
-                }
-                None => Wants::Nothing,
-            };
-        };
-        if let Asked::Waits(_) = self.asked {
-            return Wants::Nothing;
-        }
-        let is_letter = self.mail_is_automatic.is_some();
-        if is_letter && text.is_empty() {
-            // Thanks for an answer.
-            self.heard.pop_front();
-            self.deeds.push_back(Deed::End);
-            return self.next();
-        }
-        match if self.tries_subject { None } else { self.begun(&text).listen(&text) } {
-            Some(turn) => {
-                self.heard.pop_front();
-                self.turn(turn);
-                self.next()
-            }
-            None if is_letter && letter::has_several_matters(&text) => {
-                let turn = self.begun(&text).give_up(Reason::Misses);
-                self.heard.pop_front();
-                self.turn(turn);
-                self.next()
-            }
-            None => {
-                self.questions += 1;
-                self.asked = Asked::Waits(self.questions);
-                let before = self.lines.len().saturating_sub(self.heard.len());
-                let text = letter::without_subject(&text).filter(|_| is_letter && !self.tries_subject).unwrap_or(&text).to_owned();
-                Wants::Question(self.questions, Question { text, before: self.lines.iter().take(before).cloned().collect() })
-            }
-        }
+        self.advance(modes)
     }
 
     /// Whoever is marked for people hears no word of a machine.
-    fn pass_on(&mut self) -> Wants {
-        let language = self.heard.front().map_or(Language::Unknown, |text| Signals::of(text).language);
+    fn pass_on(&mut self) -> Option<Wants> {
+        let language = self.heard.front().map_or(Language::Unknown, |message| Signals::of(&message.text).language);
         let (dialogue, turn) = Dialogue::begin(self.patience, language, true);
         self.dialogue = Some(dialogue);
         if let Turn::HandOver { reason, skill, summary, .. } = turn {
             self.turn(Turn::HandOver { reason, skill, text: String::new(), summary });
         }
-        self.next()
+        self.deeds.front().cloned().map(Wants::Deed)
     }
 
     /// Whether the customer is marked for people.
     pub(crate) fn mark(&mut self, marked: bool) {
         self.marked = Some(marked);
-    }
-
-    fn reply(&mut self) -> Wants {
-        let Asked::Came(came) = std::mem::take(&mut self.asked) else { return Wants::Nothing };
-        let is_missed_letter = self.mail_is_automatic.is_some() && came.as_ref().is_ok_and(|reply| reply.found.is_none());
-        let has_subject = self.heard.front().is_some_and(|text| letter::without_subject(text).is_some());
-        self.tries_subject = is_missed_letter && has_subject && !self.tries_subject;
-        if self.tries_subject {
-            return self.next();
-        }
-        let Some(text) = self.heard.pop_front() else { return self.next() };
-        let dialogue = self.begun(&text);
-        let turn = match came {
-            // Nobody rephrases a letter.
-            _ if is_missed_letter => dialogue.give_up(Reason::Misses),
-            Ok(reply) => dialogue.reply(&text, reply.found),
-            Err(_) => dialogue.give_up(Reason::Failure),
-        };
-        self.turn(turn);
-        self.next()
     }
 
     /// Whether this question's answer is still wanted.
@@ -484,62 +558,92 @@ impl Talk {
     }
 
     /// What came of a question; one that nobody waits for any more is passed over.
-    pub(crate) fn answered(&mut self, number: u32, came: Result<Reply, Fault>, modes: &Modes) {
+    pub(crate) fn answered(&mut self, number: u32, output: Output) {
         if self.waits_for(number) {
-            let judged = came.map(|mut reply| {
-                if let Some(found) = &mut reply.found {
-                    found.mode = modes.of(found);
-                }
-                reply
-            });
-            self.asked = Asked::Came(judged);
+            self.asked = Asked::Came(output);
         }
     }
 
     /// The question may not be asked, and will not be soon.
     pub(crate) fn give_up(&mut self, number: u32, reason: Reason) {
-        if self.waits_for(number)
-            && let Some(text) = self.heard.pop_front()
-        {
+        if self.waits_for(number) {
             self.asked = Asked::No;
+            let text = self.pop();
             let turn = self.begun(&text).give_up(reason);
             self.turn(turn);
         }
     }
 
+    /// Hands over for a reason that says nothing of the last answer.
+    fn hand_over(&mut self, why: HandOverReason) {
+        (self.progress.form, self.progress.call, self.preface) = (None, None, None);
+        let turn = self.begun("").give_up(Reason::Failure);
+        let mut route = Route::new(why.slug(), None);
+        if let Turn::HandOver { reason, skill, text, summary } = turn {
+            self.deeds.push_back(Deed::Summary(summary.replacen(reason.name(), why.slug(), 1)));
+            self.say(text, None);
+            route.skill = skill;
+        }
+        self.deeds.push_back(Deed::HandOver(route));
+    }
+
+    /// The hand-over that is on its way.
+    pub(crate) fn route(&self) -> Option<&Route> {
+        if let Some(Deed::HandOver(route)) = self.deeds.front() { Some(route) } else { None }
+    }
+
+    fn is_chinese(&self) -> bool {
+        self.progress.form.as_ref().map_or_else(|| self.dialogue.as_ref().is_some_and(Steering::is_chinese), State::is_chinese)
+    }
+
+    fn pick(&self, english_and_chinese: [&'static str; 2]) -> &'static str {
+        english_and_chinese[usize::from(self.is_chinese())]
+    }
+
+    fn label(&self) -> &'static str {
+        self.pick(LABELS)
+    }
+
+    /// Says a text behind the label or the greeting, and the preface.
+    fn tell(&mut self, text: &str, choices: Option<Choices>) {
+        // On a call, the line has introduced the AI agent already.
+        let greeting = self.greeting.take().filter(|_| !self.is_on_call);
+        let opening = greeting.map_or_else(|| self.label().to_owned(), |greeting| greeting + "\n");
+        let preface = self.preface.take().map(|preface| preface + "\n").unwrap_or_default();
+        self.say(format!("{opening}{preface}{text}"), choices);
+    }
+
     /// A caller cannot type, and an e-mail is no chat.
-    fn say(&mut self, mut text: String) {
+    fn say(&mut self, mut text: String, choices: Option<Choices>) {
         if self.is_on_call {
             text = text.replace("type \"agent\"", "say \"agent\"").replace("输入“人工”", "说“人工”");
         } else if self.mail_is_automatic.is_some() {
             text = MAIL_WORDS.iter().fold(text, |text, (chat, mail)| text.replace(chat, mail));
+        }
+        self.is_back = false;
+        self.checkpoint(false);
+        if let Some(choices) = choices.filter(|choices| !choices.options.is_empty()) {
+            let list = choices.list();
+            text = fitting(text, BODY_BYTES_MAX.saturating_sub(list.len())) + &list;
+            self.deeds.push_back(Deed::Note(self.note(Annotation::Choices, choices.body())));
         }
         self.deeds.push_back(Deed::Say(text));
     }
 
     fn turn(&mut self, turn: Turn) {
         match turn {
-            Turn::Say { text, .. } => {
-                // On a call, the line has introduced the AI agent already.
-                let text = match self.greeting.take().filter(|_| !self.is_on_call) {
-                    // One message has one label.
-                    Some(greeting) => {
-                        let bare = LABELS.iter().find_map(|label| text.strip_prefix(label)).unwrap_or(&text);
-                        format!("{greeting}\n{bare}")
-                    }
-                    None => text,
-                };
-                self.is_back = false;
-                self.say(text);
-            }
+            Turn::Say { text, .. } => self.tell(without_label(&text), None),
             Turn::HandOver { reason, skill, text, summary } => {
                 self.deeds.push_back(Deed::Summary(summary));
                 if !text.is_empty() {
-                    self.say(text);
+                    self.say(text, None);
                 }
-                self.deeds.push_back(Deed::HandOver(counted(reason.name()), skill));
+                self.deeds.push_back(Deed::HandOver(Route::new(reason.name(), skill)));
             }
-            Turn::End { text } => self.deeds.extend([Deed::Say(text), Deed::End]),
+            Turn::End { text } => {
+                self.say(text, None);
+                self.deeds.push_back(Deed::End);
+            }
             Turn::Silent => {}
         }
     }
@@ -552,7 +656,10 @@ impl Talk {
 
     /// The customer has been silent for long: the contact ends, unless something is open or a person can still reach them.
     pub(crate) fn time_out(&mut self) {
-        if self.mine && self.heard.is_empty() && self.deeds.is_empty() && self.handing.is_none() {
+        if self.mine && self.heard.is_empty() && self.deeds.is_empty() && self.handing.is_none() && self.asked == Asked::No {
+            if self.progress.form.is_some() {
+                return self.resume_form(Event::Silence);
+            }
             if self.is_answer_unseen() {
                 self.awaits_person = true;
                 return;
@@ -566,18 +673,29 @@ impl Talk {
     pub(crate) fn lost(&mut self) {
         self.deeds.clear();
         (self.mine, self.handing, self.tries_subject) = (false, None, false);
+        (self.progress, self.staged, self.form_due, self.asked) = (Progress::default(), None, None, Asked::No);
     }
 }
 
-/// A [`Reason`] by its name, as everybody counts it: topics are told apart by the skill.
-fn counted(reason: &str) -> HandOver {
-    HandOver::ALL.into_iter().find(|why| why.slug() == reason).unwrap_or(HandOver::Topic)
+fn without_label(text: &str) -> &str {
+    LABELS.iter().find_map(|label| text.strip_prefix(label)).unwrap_or(text)
+}
+
+/// The text within so many bytes. It shows where something is left out.
+pub(crate) fn fitting(mut text: String, bytes_max: usize) -> String {
+    const MORE: &str = " …";
+    if text.len() > bytes_max {
+        text.truncate(text.floor_char_boundary(bytes_max.saturating_sub(MORE.len())));
+        text.push_str(MORE);
+    }
+    text
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use tidegate_answers::signals::Topic;
+    use tidegate_model::output::HandOver;
 
     /// A name that one side changed alone would be counted as a topic.
     #[test]
@@ -596,7 +714,7 @@ mod tests {
         ];
         let topics = Topic::ALL.map(|topic| (Reason::Topic(topic), HandOver::Topic));
         for (reason, expected) in plain.into_iter().chain(topics) {
-            assert_eq!(counted(reason.name()), expected, "{reason:?}");
+            assert_eq!(Route::new(reason.name(), None).why(), HandOverReason::General(expected), "{reason:?}");
         }
     }
 }

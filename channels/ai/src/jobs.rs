@@ -1,0 +1,131 @@
+//! What a conversation waits for: an answer, a chosen entry, a picture's description or a tool. Each has a time limit.
+
+use crate::answering::{Answering, Audience, FaqAnswer, Finding};
+use crate::mind::{Fault, Question, Speaker};
+use crate::services::{Services, ToolOutcome, ToolRequest};
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_answers::dialogue::Found;
+use tidegate_answers::internal::{Action, entries, match_entries};
+use tidegate_model::ConversationId;
+use tidegate_model::file::FileHash;
+use tidegate_model_client::assist::SOURCES_MAX;
+use tidegate_model_client::internal::propose;
+use tidegate_model_client::prompt::{Instructions, Prompt};
+use tidegate_model_client::tools::{Act, HANDOFF};
+use tokio::time::timeout;
+
+/// Tools and models have shorter limits of their own.
+const JOB_MAX: Duration = Duration::from_secs(120);
+const PROPOSING: &str = "Decide whether the customer's last message asks for what one of the tools does. If so, call that tool, with \
+                         only the arguments that the customer has given. Otherwise call no tool, and reply with the word none.";
+
+/// Work that does not pass the gate for questions.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Job {
+    /// The entry with this key.
+    Entry(String),
+    /// The entry that starts a form or a tool for a message about health. The text goes to no model.
+    Action(String),
+    Describe {
+        file: FileHash,
+        is_chinese: bool,
+    },
+    Tool {
+        request: ToolRequest,
+        is_chinese: bool,
+    },
+    /// Whether this message answers a tool's question.
+    Confirmation(u32),
+}
+
+/// The result of a question or a job.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Output {
+    Answer(Found, Option<Action>),
+    /// No sure answer, and the entries that may be meant.
+    Unsure(Vec<FaqAnswer>),
+    /// A model's proposal, and everything whose mode applies to it.
+    Proposal(Act, Vec<Found>),
+    Action(Option<FaqAnswer>),
+    Description(Option<String>),
+    Tool(ToolOutcome),
+    Confirmation(Option<ToolOutcome>),
+    Failed,
+}
+
+impl Output {
+    pub(crate) fn of(found: Option<Found>) -> Self {
+        found.map_or(Self::Unsure(Vec::new()), |found| Self::Answer(found, None))
+    }
+}
+
+/// Answers a customer's question. Also returns its tokens.
+pub(crate) async fn ask(
+    mind: Arc<dyn Answering>,
+    services: Option<Arc<dyn Services>>,
+    question: Question,
+) -> Result<(Output, u32), Fault> {
+    let answer = timeout(mind.timeout(), mind.answer(question.clone(), Audience::Customer)).await.map_err(|_| Fault::Slow)??;
+    let output = match answer.finding {
+        Finding::Entry(entry) => return Ok((Output::Answer(entry.found, entry.action), answer.tokens)),
+        Finding::Written(found, _) | Finding::Passage(found, _) => Output::of(Some(found)),
+        Finding::Choices(entries) => Output::Unsure(entries),
+        Finding::Nothing => Output::of(None),
+    };
+    let Some(services) = services else { return Ok((output, answer.tokens)) };
+    let (proposed, tokens) = timeout(mind.timeout(), proposal(services, question)).await.map_err(|_| Fault::Slow)??;
+    Ok((proposed.unwrap_or(output), answer.tokens.saturating_add(tokens)))
+}
+
+/// This request holds no document, and the model's words are dropped.
+async fn proposal(services: Arc<dyn Services>, question: Question) -> Result<(Option<Output>, u32), Fault> {
+    let answerer = services.answerer().await.unwrap_or_default();
+    let Some((writer, toolbox)) = answerer.writer.as_ref().and_then(|writer| Some((writer, services.toolbox()?))) else {
+        return Ok((None, 0));
+    };
+    let mut prompt = Prompt::new(Instructions::new(PROPOSING));
+    for line in &question.before {
+        match line.by {
+            Speaker::Customer => prompt.customer(&line.text),
+            Speaker::Agent => prompt.house(&line.text),
+        }
+    }
+    prompt.customer(&question.text);
+    let (act, usage) = propose(&writer.client, &prompt, &toolbox).await.map_err(|error| Fault::Failed(error.to_string()))?;
+    let output = act.filter(|act| act.name != HANDOFF).map(|act| {
+        // Rewording a question must not get round the mode of the entry that starts the same tool.
+        let action = Action::Tool(act.name.clone());
+        let starters = entries(answerer.faqs.all()).filter(|one| one.action == Some(&action)).map(|one| Found::of(one.entry));
+        let own = Found { text: String::new(), source: Some(act.name.clone()), intent: None, mode: writer.least };
+        Output::Proposal(act, starters.chain([own]).collect())
+    });
+    Ok((output, u32::try_from(usage.total).unwrap_or(u32::MAX)))
+}
+
+impl Job {
+    pub(crate) async fn run(self, mind: Arc<dyn Answering>, services: Arc<dyn Services>, conversation: ConversationId) -> Output {
+        let work = async move {
+            match self {
+                Self::Entry(key) => {
+                    mind.entry(&key).await.map_or(Output::of(None), |entry| Output::Answer(entry.found, entry.action))
+                }
+                Self::Action(text) => {
+                    let faqs = services.answerer().await.unwrap_or_default().faqs;
+                    let sure = match_entries(faqs.all(), &text, None, SOURCES_MAX).sure;
+                    Output::Action(sure.filter(|entry| entry.action.is_some()).map(FaqAnswer::of))
+                }
+                Self::Describe { .. } if !mind.sees_pictures() => Output::Description(None),
+                Self::Describe { file, is_chinese } => {
+                    let Some(picture) = services.picture(file).await else { return Output::Description(None) };
+                    let described = mind.describe(picture, is_chinese).await;
+                    let described = described.inspect_err(|error| tracing::warn!(%error, "a customer's picture was not described"));
+                    Output::Description(described.ok().map(|description| description.value))
+                }
+                Self::Tool { request, is_chinese } => Output::Tool(services.start_tool(conversation, request, is_chinese).await),
+                Self::Confirmation(n) => Output::Confirmation(services.confirmation(conversation, n).await),
+            }
+        };
+        timeout(JOB_MAX, work).await.unwrap_or(Output::Failed)
+    }
+}

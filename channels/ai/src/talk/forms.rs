@@ -1,0 +1,115 @@
+//! Starts forms in a conversation, and turns their steps into messages, tool calls and hand-overs.
+
+use super::progress::{Call, Route};
+use super::{Content, Deed, Message, Talk};
+use crate::choices::{Choices, Chosen, escape_markdown};
+use crate::mind::Speaker;
+use crate::services::{Note, ToolRequest};
+use serde_json::{Value, json};
+use std::sync::Arc;
+use tidegate_answers::dialogue::Reason;
+use tidegate_answers::internal::Steering;
+use tidegate_answers::internal::form::{Context, Ending, Event, Form, Forms, Outcome, State, Step};
+use tidegate_model::annotation::Annotation;
+use tidegate_model::output::{HandOver, HandOverReason};
+use tidegate_model::{Millis, Timestamp};
+
+/// After this, an agent's request counts as one whose transfer failed.
+const REQUEST_LASTS: Millis = Millis(60_000);
+
+impl Talk {
+    pub(super) fn forms(&self) -> Arc<Forms> {
+        self.services.as_ref().map(|services| services.forms()).unwrap_or_default()
+    }
+
+    fn context(&self) -> Context {
+        let has_files = !self.is_on_call && self.mail_is_automatic.is_none();
+        Context { now_ms: self.written_at.0, is_spoken: self.is_on_call, has_files }
+    }
+
+    /// The form of the contact's queue, once in a contact.
+    pub(super) fn queue_form(&self) -> Option<Arc<Form>> {
+        self.forms().for_queue(self.queue?).filter(|form| !self.forms_run.contains(form.name())).cloned()
+    }
+
+    /// At an assignment: returns whether an agent has sent the contact here for a form.
+    pub(super) fn take_form_request(&mut self, now: Timestamp) -> bool {
+        let request = self.form_request.take().filter(|(_, _, at)| self.mine && now <= *at + REQUEST_LASTS);
+        let Some((name, n, _)) = request else { return false };
+        self.heard.retain(|message| message.n > n);
+        let last = self.lines.iter().rfind(|(_, line)| line.by == Speaker::Customer).map(|(_, line)| line.text.clone());
+        self.begun(&last.unwrap_or_default()).reopen();
+        (self.form_due, self.progress.handled) = (Some(name), n);
+        true
+    }
+
+    pub(super) fn start_form(&mut self, name: &str, opening: &str) {
+        let Some(form) = self.forms().get(name).cloned() else {
+            tracing::warn!(form = name, "an AI agent cannot start a form that its tenant does not have");
+            return self.hand_over(HandOver::Failure.into());
+        };
+        self.begun(opening);
+        self.forms_run.insert(name.to_owned());
+        // The form has an introduction of its own.
+        (self.keeps_progress, self.greeting, self.progress.ended) = (true, None, None);
+        let (state, step) = form.start(opening, self.is_chinese(), self.context());
+        self.take_step(state, step);
+    }
+
+    pub(super) fn answer_form(&mut self, message: &Message) {
+        self.resume_form(match (&message.content, &message.chosen) {
+            (Content::File | Content::Picture(_), _) => Event::UnreadFile,
+            // A description answers no question.
+            (Content::Description, _) => Event::File(""),
+            (_, Some(Chosen::Stale)) => Event::Message("repeat"),
+            (_, Some(_)) if self.progress.form.as_ref().is_some_and(State::awaits_tool) => Event::ToolDeclined,
+            _ => Event::Message(message.answer()),
+        });
+    }
+
+    pub(super) fn resume_form(&mut self, event: Event<'_>) {
+        let (Some(mut state), forms) = (self.progress.form.take(), self.forms()) else { return };
+        let step = forms.resume(&mut state, event, self.context());
+        self.take_step(state, step);
+    }
+
+    /// Gives an urgent message to the running form. Another form's danger phrase counts too.
+    pub(super) fn interrupt_form(&mut self, text: &str) {
+        let (Some(mut state), forms) = (self.progress.form.take(), self.forms()) else { return };
+        let step = forms.resume(&mut state, Event::Message(text), self.context());
+        let is_alarmed = matches!(step, Step::End(Outcome { ending: Ending::Danger | Ending::SelfHarm, .. }));
+        match forms.alarmed_by(text).filter(|_| !is_alarmed) {
+            Some(other) => self.start_form(other.name(), text),
+            None => self.take_step(state, step),
+        }
+    }
+
+    fn take_step(&mut self, state: State, step: Step) {
+        let name = state.form().to_owned();
+        (self.progress.form, self.progress.call) = (Some(state), None);
+        match step {
+            Step::Ask(prompt) => self.tell(&escape_markdown(&prompt.lead), Some(Choices::new(prompt.choices, Value::Null))),
+            Step::CallTool { name, arguments } => {
+                let request = ToolRequest { tool: name, arguments, cause: self.progress.handled };
+                self.progress.call = Some(Call { request, awaits: None, has_missed: false });
+            }
+            Step::Wait => self.checkpoint(true),
+            Step::End(outcome) => self.end_form(name, outcome),
+        }
+    }
+
+    fn end_form(&mut self, name: String, Outcome { ending, hands_over, queue, class, say, summary, .. }: Outcome) {
+        let note = self.note(Annotation::Form, json!({ "form": name, "ending": ending, "summary": summary }).to_string());
+        self.deeds.push_back(Deed::Note(Note { occasion: self.progress.handled, ending: Some(ending), ..note }));
+        let text = format!("{}{}", self.label(), escape_markdown(&say));
+        (self.progress.form, self.progress.ended, self.preface) = (None, Some(name), None);
+        if hands_over {
+            // This leaves no disposition: a form that is meant to end with a person must not lower the AI agent's trust.
+            self.begun("").give_up(Reason::Failure);
+            let why = if ending == Ending::Person { HandOver::Asked.into() } else { HandOverReason::Form };
+            self.progress.route = Some(Route { queue, class, ..Route::new(why.slug(), None) });
+        }
+        self.say(text, None);
+        self.deeds.extend(self.progress.route.clone().map(Deed::HandOver));
+    }
+}

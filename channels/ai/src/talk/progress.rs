@@ -1,0 +1,142 @@
+//! [`Progress`]: how far a form or a tool's questions have come. It is logged before each message, and counts once that is sent.
+
+use super::{Content, Deed, Talk};
+use crate::services::{Note, ToolRequest};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use tidegate_answers::internal::Steering;
+use tidegate_answers::internal::form::State;
+use tidegate_model::annotation::Annotation;
+use tidegate_model::limits::BODY_BYTES_MAX;
+use tidegate_model::output::{HandOver, HandOverReason};
+use tidegate_model::port::TranscriptItem;
+
+/// It is stored, so a new field needs a default.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Progress {
+    /// The customer's messages up to this number need no further reply.
+    pub handled: u32,
+    pub form: Option<State>,
+    pub call: Option<Call>,
+    /// Tool calls that were refused in a row.
+    pub refusals: u8,
+    /// The form that ended last.
+    pub ended: Option<String>,
+    /// The hand-over that follows the message.
+    pub route: Option<Route>,
+}
+
+/// A tool call that has not been made yet.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Call {
+    pub request: ToolRequest,
+    /// The argument that the customer was asked for; none once all are there.
+    pub awaits: Option<String>,
+    pub has_missed: bool,
+}
+
+/// Why and where a contact is handed over.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Route {
+    /// The name of a reason or a topic.
+    pub reason: String,
+    pub skill: Option<String>,
+    pub queue: Option<String>,
+    pub class: Option<String>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Checkpoint {
+    progress: Progress,
+    /// No message follows, so it counts at once.
+    is_silent: bool,
+    about: Option<String>,
+}
+
+impl Route {
+    pub(super) fn new(reason: &str, skill: Option<String>) -> Self {
+        Self { reason: reason.to_owned(), skill, ..Self::default() }
+    }
+
+    /// Topics are counted together, and told apart by the skill.
+    pub(crate) fn why(&self) -> HandOverReason {
+        HandOverReason::of_slug(&self.reason).unwrap_or(HandOver::Topic.into())
+    }
+}
+
+impl Talk {
+    pub(super) fn note(&self, kind: Annotation, body: String) -> Note {
+        Note { kind, body, occasion: self.n.max(self.own), based_on: self.answer, ending: None }
+    }
+
+    /// Conversations that never had a form or a tool need none.
+    pub(super) fn checkpoint(&mut self, is_silent: bool) {
+        if self.keeps_progress && self.services.is_some() {
+            let body =
+                |about: Option<&str>| json!({ "progress": self.progress, "is_silent": is_silent, "about": about }).to_string();
+            let body = Some(body(self.about())).filter(|body| body.len() <= BODY_BYTES_MAX).unwrap_or_else(|| body(None));
+            self.deeds.push_back(Deed::Note(self.note(Annotation::Form, body)));
+        }
+    }
+
+    pub(super) fn read_annotation(&mut self, kind: Annotation, item: &TranscriptItem) {
+        let body = || serde_json::from_slice::<Value>(&item.body).unwrap_or_default();
+        match kind {
+            Annotation::Mail => self.visitor.note(&String::from_utf8_lossy(&item.body)),
+            Annotation::SignIn | Annotation::Verified => self.identity.push(item.clone()),
+            Annotation::ToolCall => self.has_tool_calls = true,
+            Annotation::Picture if item.n > self.own => {
+                let body = body();
+                if let Some((n, text)) = body["of"].as_u64().zip(body["summary"]["en"].as_str()) {
+                    self.set_description(n, text);
+                }
+            }
+            Annotation::Form if item.n > self.own => {
+                let body = body();
+                if let Some(name) = body["start"].as_str() {
+                    self.form_request = Some((name.to_owned(), item.n, item.at));
+                } else if let Ok(checkpoint) = serde_json::from_value::<Checkpoint>(body) {
+                    (self.keeps_progress, self.staged) = (true, None);
+                    if checkpoint.is_silent { self.restore(checkpoint) } else { self.staged = Some(checkpoint) }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn set_description(&mut self, n: u64, text: &str) {
+        if let Some(message) = self.heard.iter_mut().find(|message| u64::from(message.n) == n) {
+            (message.text, message.content) = (text.to_owned(), Content::Description);
+            let n = message.n;
+            self.line(n, crate::mind::Speaker::Customer, text.to_owned());
+        }
+    }
+
+    /// Takes over a turn of an earlier run, or of another seat.
+    pub(super) fn restore(&mut self, Checkpoint { progress, about, .. }: Checkpoint) {
+        while self.heard.front().is_some_and(|message| message.n <= progress.handled) {
+            if self.is_guiding() { drop(self.pop()) } else { self.recall() }
+        }
+        self.begun("").recall_topic(about);
+        self.forms_run.extend(progress.form.iter().map(|state| state.form().to_owned()).chain(progress.ended.clone()));
+        self.handing = progress.route.clone().map(Deed::HandOver).or(self.handing.take());
+        (self.progress, self.form_due, self.greeting, self.is_back) = (progress, None, None, false);
+    }
+
+    /// Whether the customer's next message answers a question of a form or a tool.
+    pub(super) const fn is_guiding(&self) -> bool {
+        self.progress.form.is_some() || self.progress.call.is_some()
+    }
+
+    /// A note was refused. A hand-over goes on without it; anything else could not be rebuilt.
+    pub(crate) fn note_refused(&mut self) {
+        self.keeps_progress = false;
+        if self.deeds.iter().any(|deed| matches!(deed, Deed::HandOver(_))) {
+            self.deeds.retain(|deed| !matches!(deed, Deed::Note(_)));
+        } else {
+            self.deeds.clear();
+            self.hand_over(HandOver::Failure.into());
+        }
+    }
+}

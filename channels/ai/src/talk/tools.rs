@@ -1,0 +1,116 @@
+//! Asks for a tool's arguments, and goes on after its outcome. The server asks for a write's confirmation and reads the answer.
+
+use super::progress::Call;
+use super::{Content, Message, Talk};
+use crate::choices::{Choices, Chosen, escape_markdown};
+use crate::services::{ToolInfo, ToolOutcome, ToolRequest};
+use serde_json::{Map, Value};
+use tidegate_answers::internal::form::{Event, State};
+use tidegate_model::output::HandOverReason;
+
+const REFUSALS_MAX: u8 = 2;
+const CANCEL: [&str; 6] = ["cancel", "stop", "never mind", "取消", "算了", "退出"];
+const ANYTHING_ELSE: [&str; 2] = ["Is there anything else I can do for you?", "请问还有什么可以帮您？"];
+const NOT_UNDERSTOOD: [&str; 2] =
+    ["Sorry, I did not understand. You can also reply \"cancel\".", "抱歉，我没有理解。您也可以回复“取消”。"];
+const SIGN_IN: [&str; 2] = [
+    "Please sign in first, so that we know it is you. Or type \"agent\" to talk to a person.",
+    "请先登录，以便我们确认您的身份；或输入“人工”转人工。",
+];
+
+impl Talk {
+    fn tool(&self, name: &str) -> Option<ToolInfo> {
+        self.services.as_ref()?.tool(name, self.is_chinese())
+    }
+
+    /// `proposed` are a model's arguments. They are checked like a customer's answers.
+    pub(super) fn start_tool(&mut self, name: String, proposed: &Map<String, Value>, opening: &str) {
+        let Some(tool) = self.tool(&name) else {
+            tracing::warn!(tool = %name, "an AI agent cannot use a tool that its tenant does not have");
+            return self.hand_over(HandOverReason::Tool);
+        };
+        self.keeps_progress = true;
+        if !tool.is_public && !self.services.as_ref().is_some_and(|services| services.is_verified(&self.identity)) {
+            let can_sign_in = !self.is_on_call && self.mail_is_automatic.is_none();
+            return if can_sign_in { self.refuse(self.pick(SIGN_IN)) } else { self.hand_over(HandOverReason::Tool) };
+        }
+        let has_one_code = tool.arguments.iter().filter(|one| one.is_code).count() == 1;
+        let known = tool.arguments.iter().filter_map(|one| {
+            let value = match proposed.get(&one.name) {
+                Some(Value::String(text)) => (one.read)(text),
+                Some(value @ (Value::Number(_) | Value::Bool(_))) => (one.read)(&value.to_string()),
+                _ => (one.read)(opening).filter(|_| one.is_code && has_one_code),
+            };
+            Some((one.name.clone(), value?))
+        });
+        let request = ToolRequest { tool: name, arguments: known.collect(), cause: self.progress.handled };
+        self.collect(&tool, request, false);
+    }
+
+    /// Asks for the next argument, or leaves the call ready to be made.
+    fn collect(&mut self, tool: &ToolInfo, request: ToolRequest, has_missed: bool) {
+        let missing = tool.arguments.iter().find(|one| !request.arguments.contains_key(&one.name));
+        self.progress.call = Some(Call { request, awaits: missing.map(|one| one.name.clone()), has_missed });
+        match missing {
+            Some(one) => self.tell(&escape_markdown(&one.question), Some(Choices::new(&one.options, Value::Null))),
+            // Nothing may be said between a write's question and its answer.
+            None if tool.is_write && (self.preface.is_some() || self.greeting.is_some()) => {
+                self.tell(self.pick(["One moment, please.", "请稍候。"]), None);
+            }
+            None if tool.is_write => self.checkpoint(true),
+            None => {}
+        }
+    }
+
+    /// Leaves the message open if it changes the subject.
+    pub(super) fn answer_argument(&mut self, Call { mut request, awaits, has_missed }: Call, message: &Message) {
+        let Some(tool) = self.tool(&request.tool) else { return self.hand_over(HandOverReason::Tool) };
+        let asked = tool.arguments.iter().find(|one| Some(&one.name) == awaits.as_ref());
+        let is_answer = message.content != Content::Description && message.chosen != Some(Chosen::Stale);
+        let may_read = |is_code: bool| is_answer || is_code && message.content == Content::Description;
+        let value =
+            asked.filter(|one| may_read(one.is_code)).and_then(|one| Some((one.name.clone(), (one.read)(message.answer())?)));
+        if value.is_none() && is_answer && message.text.contains(['?', '？']) {
+            return;
+        }
+        self.pop();
+        let bare = message.text.trim_matches(|sign: char| !sign.is_alphanumeric()).to_lowercase();
+        if is_answer && !message.is_label() && CANCEL.contains(&bare.as_str()) {
+            return self.tell(self.pick(ANYTHING_ELSE), None);
+        }
+        let is_miss = value.is_none() && message.chosen != Some(Chosen::Stale);
+        if is_miss && has_missed {
+            return self.hand_over(HandOverReason::Tool);
+        }
+        self.preface = is_miss.then(|| self.pick(NOT_UNDERSTOOD).to_owned());
+        request.arguments.extend(value);
+        self.collect(&tool, request, is_miss);
+    }
+
+    pub(super) fn after_tool(&mut self, outcome: ToolOutcome) {
+        (self.keeps_progress, self.progress.call) = (true, None);
+        let is_in_form = self.progress.form.as_ref().is_some_and(State::awaits_tool);
+        match outcome {
+            ToolOutcome::Proposed => self.checkpoint(true),
+            ToolOutcome::Done(_, fields) if is_in_form => self.resume_form(Event::ToolResult(&fields)),
+            ToolOutcome::Declined if is_in_form => self.resume_form(Event::ToolDeclined),
+            _ if is_in_form => self.resume_form(Event::ToolFailed),
+            ToolOutcome::Done(reply, _) => {
+                self.progress.refusals = 0;
+                self.tell(&escape_markdown(reply.as_deref().unwrap_or(self.pick(ANYTHING_ELSE))), None);
+            }
+            ToolOutcome::AwaitingApproval | ToolOutcome::Declined => self.tell(self.pick(ANYTHING_ELSE), None),
+            ToolOutcome::Refused(sentence) => self.refuse(&sentence),
+            ToolOutcome::Failed => self.hand_over(HandOverReason::Tool),
+        }
+    }
+
+    fn refuse(&mut self, sentence: &str) {
+        (self.preface, self.progress.refusals) = (None, self.progress.refusals.saturating_add(1));
+        if self.progress.refusals >= REFUSALS_MAX {
+            self.hand_over(HandOverReason::Tool);
+        } else {
+            self.tell(&escape_markdown(sentence), None);
+        }
+    }
+}

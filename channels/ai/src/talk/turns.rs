@@ -1,0 +1,248 @@
+//! Decides what to do with the customer's oldest open message, and with the result of a question or a job.
+//!
+//! The order is: danger and a wish for a person, a write's confirmation, the open question, a form's start, a look-up.
+
+use super::{Asked, Content, Deed, Message, Talk, Wants};
+use crate::answering::FaqAnswer;
+use crate::choices::{Choices, Chosen};
+use crate::jobs::{Job, Output};
+use crate::letter;
+use crate::mind::{Modes, Question, Speaker};
+use crate::services::Note;
+use serde_json::{Map, Value, json};
+use tidegate_answers::dialogue::{Found, Mode, NOT_SURE, Reason, Turn};
+use tidegate_answers::internal::form::Event;
+use tidegate_answers::internal::{Action, DID_YOU_MEAN};
+use tidegate_answers::signals::{Mood, Signals, Topic};
+use tidegate_model::annotation::Annotation;
+use tidegate_model::output::{HandOver, HandOverReason};
+
+const LABEL_CHARS_MAX: usize = 200;
+const NONE_OF_THESE: [&str; 2] = ["None of these", "都不是"];
+const CLOSED: [&str; 2] = ["That question is no longer open. What can I do for you?", "该问题已结束。请问有什么可以帮您？"];
+
+impl Talk {
+    /// One step. None if it has changed something, and the caller must look again.
+    pub(super) fn advance(&mut self, modes: &Modes) -> Option<Wants> {
+        if let Some(name) = self.form_due.take() {
+            self.start_form(&name, "");
+        } else if let Some(at) = self.heard.iter().position(|message| self.is_urgent(message)) {
+            self.interrupt(at);
+        } else if let Asked::Waits(_) = self.asked {
+            return Some(Wants::Nothing);
+        } else if let Asked::Came(output) = std::mem::take(&mut self.asked) {
+            self.take_output(output, modes);
+        } else if let Some(call) = self.progress.call.as_ref().filter(|call| call.awaits.is_none()) {
+            let job = Job::Tool { request: call.request.clone(), is_chinese: self.is_chinese() };
+            return Some(Wants::Job(self.wait(), job));
+        } else if let Some(message) = self.heard.front().cloned() {
+            return self.take_message(&message, modes);
+        } else if let Some(form) = self.queue_form().filter(|_| !self.lines.is_empty() && !self.is_guiding() && self.answer == 0) {
+            self.offer_form(form.name(), "", modes);
+        } else if let Some(greeting) = self.greeting.take_if(|_| self.is_back) {
+            self.say(greeting, None);
+        } else {
+            return Some(Wants::Nothing);
+        }
+        None
+    }
+
+    fn wait(&mut self) -> u32 {
+        self.questions += 1;
+        self.asked = Asked::Waits(self.questions);
+        self.questions
+    }
+
+    /// Whether it overtakes whatever was asked before it.
+    fn is_urgent(&self, message: &Message) -> bool {
+        let signals = Signals::of(&message.text);
+        let is_danger = signals.topics.iter().any(|topic| matches!(topic, Topic::Danger | Topic::SelfHarm));
+        // A form first takes the answers before a wish for a person, because they set the priority.
+        let can_wait = self.progress.form.is_some() && self.asked == Asked::No && self.heard.front() != Some(message);
+        !message.is_label() && (signals.wants_person && !can_wait || is_danger || self.forms().alarmed_by(&message.text).is_some())
+    }
+
+    fn interrupt(&mut self, at: usize) {
+        (self.asked, self.tries_subject, self.progress.call, self.preface) = (Asked::No, false, None, None);
+        (0..at).for_each(|_| self.recall());
+        let text = self.pop();
+        if self.progress.form.is_some() {
+            self.interrupt_form(&text);
+        } else if let Some(form) = self.forms().alarmed_by(&text).cloned().or_else(|| self.queue_form()) {
+            self.start_form(form.name(), &text);
+        } else if let Some(turn) = self.begun(&text).listen(&text) {
+            self.turn(turn);
+        }
+    }
+
+    fn take_message(&mut self, message: &Message, modes: &Modes) -> Option<Wants> {
+        let has_services = self.services.is_some();
+        match message.content {
+            Content::Picture(file) if has_services => {
+                return Some(Wants::Job(self.wait(), Job::Describe { file, is_chinese: self.is_chinese() }));
+            }
+            Content::MayConfirm if has_services => return Some(Wants::Job(self.wait(), Job::Confirmation(message.n))),
+            _ if self.progress.form.is_some() => {
+                self.pop();
+                self.answer_form(message);
+            }
+            Content::Picture(_) | Content::File => {
+                self.pop();
+                self.hand_over(HandOverReason::Picture);
+            }
+            _ => return self.take_text(message, modes),
+        }
+        None
+    }
+
+    fn take_text(&mut self, message: &Message, modes: &Modes) -> Option<Wants> {
+        let (text, signals) = (message.text.as_str(), Signals::of(&message.text));
+        let is_calm =
+            message.is_label() || signals.mood != Mood::Angry && signals.topics.iter().all(|topic| topic == Topic::Health);
+        if let Some(call) = self.progress.call.take().filter(|_| is_calm) {
+            self.answer_argument(call, message);
+            return None;
+        }
+        match &message.chosen {
+            Some(Chosen::Stale) => {
+                self.recall();
+                self.tell(self.pick(CLOSED), None);
+                return None;
+            }
+            Some(Chosen::Exactly(choices, at) | Chosen::Probably(choices, at))
+                if is_calm && self.services.is_some() && choices.context["entries"].is_array() =>
+            {
+                self.begun(text).recall(&choices.options[*at]);
+                if let Some(key) = choices.context["entries"][*at].as_str() {
+                    return Some(Wants::Job(self.wait(), Job::Entry(key.to_owned())));
+                }
+                self.unsure(&[]);
+                return None;
+            }
+            _ => {}
+        }
+        let has_several_matters = self.mail_is_automatic.is_some() && letter::has_several_matters(text);
+        let may_start = is_calm && !has_several_matters;
+        if let Some(form) = self.queue_form().or_else(|| self.forms().started_by(text).filter(|_| may_start).cloned()) {
+            self.recall();
+            self.offer_form(form.name(), text, modes);
+            return None;
+        }
+        if may_start && self.services.is_some() && signals.topics.iter().next().is_some() {
+            return Some(Wants::Job(self.wait(), Job::Action(text.to_owned())));
+        }
+        self.look_up(message, has_several_matters)
+    }
+
+    fn look_up(&mut self, message: &Message, has_several_matters: bool) -> Option<Wants> {
+        let (text, is_letter) = (message.text.as_str(), self.mail_is_automatic.is_some());
+        if is_letter && text.is_empty() {
+            // Thanks for an answer.
+            self.pop();
+            self.deeds.push_back(Deed::End);
+            return None;
+        }
+        let turn = if self.tries_subject { None } else { self.begun(text).listen(text) };
+        if let Some(turn) = turn.or_else(|| has_several_matters.then(|| self.begun(text).give_up(Reason::Misses))) {
+            self.pop();
+            self.turn(turn);
+            return None;
+        }
+        let before = self.lines.iter().filter(|(n, line)| *n < message.n || line.by == Speaker::Agent);
+        let before = before.map(|(_, line)| line.clone()).collect();
+        let text = letter::without_subject(text).filter(|_| is_letter && !self.tries_subject).unwrap_or(text).to_owned();
+        Some(Wants::Question(self.wait(), Question { text, before }))
+    }
+
+    fn take_output(&mut self, output: Output, modes: &Modes) {
+        let has_subject = self.heard.front().is_some_and(|message| letter::without_subject(&message.text).is_some());
+        let is_missed_letter = self.mail_is_automatic.is_some() && matches!(output, Output::Unsure(_));
+        self.tries_subject = is_missed_letter && has_subject && !self.tries_subject;
+        match output {
+            Output::Tool(outcome) => self.after_tool(outcome),
+            Output::Failed if self.progress.form.is_some() && self.progress.call.is_some() => self.resume_form(Event::ToolFailed),
+            Output::Failed => {
+                self.pop();
+                self.hand_over(HandOver::Failure.into());
+            }
+            _ if self.tries_subject || self.heard.is_empty() => {}
+            // Nobody rephrases a letter.
+            Output::Unsure(_) if is_missed_letter => {
+                self.pop();
+                self.hand_over(HandOver::Misses.into());
+            }
+            Output::Unsure(entries) => self.unsure(&entries),
+            Output::Answer(found, action) => {
+                let text = self.pop();
+                self.act(&text, found, action, &Map::new(), modes);
+            }
+            Output::Proposal(act, all) => {
+                let text = self.pop();
+                if let Some(strictest) = all.into_iter().max_by_key(|found| modes.of(found)) {
+                    self.act(
+                        &text,
+                        Found { text: String::new(), ..strictest },
+                        Some(Action::Tool(act.name)),
+                        &act.arguments,
+                        modes,
+                    );
+                }
+            }
+            Output::Action(entry) => {
+                let text = self.pop();
+                if let Some(entry) = entry {
+                    self.begun(&text).recall(&text);
+                    self.act(&text, entry.found, entry.action, &Map::new(), modes);
+                } else if let Some(turn) = self.begun(&text).listen(&text) {
+                    self.turn(turn);
+                }
+            }
+            Output::Description(None) => self.heard[0].content = Content::File,
+            Output::Description(Some(text)) => {
+                let n = self.heard[0].n;
+                let note = self.note(Annotation::Picture, json!({ "of": n, "summary": { "en": text, "zh": text } }).to_string());
+                self.deeds.push_back(Deed::Note(Note { based_on: n, ..note }));
+                self.set_description(n.into(), &text);
+            }
+            Output::Confirmation(None) => self.heard[0].content = Content::Text,
+            Output::Confirmation(Some(outcome)) => {
+                self.pop();
+                self.after_tool(outcome);
+            }
+        }
+    }
+
+    /// A form that no entry starts has the mode of its own name.
+    fn offer_form(&mut self, name: &str, opening: &str, modes: &Modes) {
+        self.forms_run.insert(name.to_owned());
+        let found = Found { text: String::new(), source: Some(name.to_owned()), intent: None, mode: Mode::Alone };
+        self.act(opening, found, Some(Action::Form(name.to_owned())), &Map::new(), modes);
+    }
+
+    /// Says an answer or starts its action, if its mode allows.
+    fn act(&mut self, text: &str, found: Found, action: Option<Action>, arguments: &Map<String, Value>, modes: &Modes) {
+        let mode = if action.is_some() && self.services.is_none() { Mode::Person } else { modes.of(&found) };
+        let preface = Some(found.text.clone()).filter(|text| !text.is_empty());
+        let turn = self.begun(text).reply(text, Some(Found { mode, ..found }));
+        let Some(action) = action.filter(|_| matches!(turn, Turn::Say { .. })) else { return self.turn(turn) };
+        self.preface = preface;
+        match action {
+            Action::Form(name) => self.start_form(&name, text),
+            Action::Tool(name) => self.start_tool(name, arguments, text),
+        }
+    }
+
+    /// Counts a miss, and offers the entries in place of asking for other words.
+    fn unsure(&mut self, entries: &[FaqAnswer]) {
+        let text = self.pop();
+        let turn = self.begun(&text).reply(&text, None);
+        let asks_again = matches!(&turn, Turn::Say { text, .. } if text.ends_with(self.pick(NOT_SURE)));
+        if entries.is_empty() || !asks_again || self.services.is_none() {
+            return self.turn(turn);
+        }
+        let titles = entries.iter().map(|entry| entry.title.chars().take(LABEL_CHARS_MAX).collect::<String>());
+        let keys: Vec<_> = entries.iter().map(|entry| &entry.key).collect();
+        let choices = Choices::new(titles.chain([self.pick(NONE_OF_THESE).to_owned()]), json!({ "entries": keys }));
+        self.tell(self.pick(DID_YOU_MEAN), Some(choices));
+    }
+}

@@ -1,0 +1,43 @@
+//! [`Steering`]: what an AI agent's seat needs of a [`Dialogue`] to run forms and tools beside it, and to rebuild it.
+
+use crate::dialogue::{Dialogue, NOT_SURE};
+
+/// What stands before the entries to choose from, in English and Chinese.
+pub const DID_YOU_MEAN: [&str; 2] =
+    ["I am not sure about that. Did you mean one of these?", "这个问题我没有把握。您想问的是哪一个？"];
+
+/// The words by which unanswered questions are found in the history.
+pub const NO_ANSWER: [&str; 4] = [NOT_SURE[0], NOT_SURE[1], DID_YOU_MEAN[0], DID_YOU_MEAN[1]];
+
+/// The unpublished methods of a [`Dialogue`].
+pub trait Steering {
+    /// Whether the customer is answered in Chinese.
+    fn is_chinese(&self) -> bool;
+
+    /// Goes on after a hand-over, without counting as a return.
+    fn reopen(&mut self);
+
+    /// Counts a reply from before a restart.
+    fn recall_reply(&mut self, is_miss: bool);
+
+    /// Restores [`Dialogue::about`].
+    fn recall_topic(&mut self, about: Option<String>);
+}
+
+impl Steering for Dialogue {
+    fn is_chinese(&self) -> bool {
+        self.chinese
+    }
+
+    fn reopen(&mut self) {
+        (self.over, self.misses, self.turns) = (false, 0, 0);
+    }
+
+    fn recall_reply(&mut self, is_miss: bool) {
+        self.misses = if is_miss { self.misses.saturating_add(1) } else { 0 };
+    }
+
+    fn recall_topic(&mut self, about: Option<String>) {
+        self.about = about;
+    }
+}
