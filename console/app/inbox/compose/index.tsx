@@ -6,6 +6,7 @@ import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { charactersLeft } from "../../lib/text";
 import { Button, IconButton } from "../../ui/button";
+import { useCards } from "../cards";
 import { sending } from "../mail/drafts";
 import { ReplyEnvelope, ReplyExtras, ReplyModes } from "../mail/envelope";
 import { isMailThread } from "../mail/thread";
@@ -54,6 +55,7 @@ export function Composer({ chat }: { chat: Chat }): VNode {
   const hasEnvelope = isMail && reader === "customer";
   const isListOpen = dialog.value === QUICK_REPLIES;
   const mentions = useMentions(reader === "colleagues");
+  const cards = useCards(chat);
   function attach(files: File[]): void {
     addFiles(chat, files);
     fieldElement()?.focus();
@@ -81,6 +83,7 @@ export function Composer({ chat }: { chat: Chat }): VNode {
   return (
     <div class="composer">
       <Suggestion chat={chat} />
+      {cards.row}
       <form ref={form} class="compose" data-to={reader} data-mail={isMail || undefined} onSubmit={(event) => event.preventDefault()}>
         {isListOpen && <QuickReplies chat={chat} />}
         {mentions.list}
@@ -107,6 +110,7 @@ export function Composer({ chat }: { chat: Chat }): VNode {
           {reader === "colleagues" && <IconButton small id="mention" icon={AtSign} label={t("mention")} onClick={beginMention} />}
           <IconButton small id="canned" icon={Zap} label={t("canned")} title={`${t("canned")} (/)`} disabled={!isServed} aria-haspopup="dialog" aria-expanded={isListOpen}
             onClick={() => (isListOpen ? closeDialog() : openDialog(QUICK_REPLIES))} />
+          {cards.button}
           <span class="grow" />
           <Room chat={chat} />
           {isServed && <small class="compose-keys">{isMail ? <kbd>Ctrl Enter</kbd> : t("send-keys")}</small>}

@@ -1,0 +1,33 @@
+# The desk's cards, and the dialog of tools and forms.
+
+cards = Suggested actions
+cards-none = No suggested actions
+cards-failed = Suggested actions are unavailable
+actions = Tools and forms
+do-reply = Reply: { $title }
+do-form = Form: { $title }
+do-tool = Tool: { $title }
+do-transfer = Transfer: { $title }
+why-faq = The customer asked this
+why-similar = The customer may mean this
+why-intent = Intent: { $value }
+why-phrase = The customer said “{ $value }”
+why-attribute = Profile: { $value }
+why-queue = Queue: { $value }
+alert-pleased = The customer is pleased
+lead-tool = You see the result first. Nothing is sent to { $name }.
+lead-write = Nothing changes until { $name } confirms. A supervisor may have to approve it too.
+lead-form = An AI agent takes over and asks { $name } the questions.
+lead-transfer = { $name } leaves your desk and waits in this queue.
+run-tool = Look up
+run-write = Ask the customer to confirm
+run-form = Start the form
+run-transfer = Transfer
+answer-yes = Yes
+answer-no = No
+result-asked = The customer has been asked. Wait for the answer before you write again.
+result-insert = Add to my reply
+refusal-not_held = You no longer hold this conversation.
+refusal-not_verified = This tool needs a customer who has signed in.
+refusal-question_open = The customer has not answered the last confirmation yet.
+refusal-no_ai_agent = No AI agent can take this customer now. The conversation stays with you.

@@ -1,0 +1,33 @@
+# The desk's cards, and the dialog of tools and forms.
+
+cards = 推荐操作
+cards-none = 暂无推荐操作
+cards-failed = 暂时无法获取推荐操作
+actions = 工具和表单
+do-reply = 回复：{ $title }
+do-form = 表单：{ $title }
+do-tool = 工具：{ $title }
+do-transfer = 转接：{ $title }
+why-faq = 客户问到了这个问题
+why-similar = 客户可能想问这个问题
+why-intent = 意图：{ $value }
+why-phrase = 客户提到“{ $value }”
+why-attribute = 客户资料：{ $value }
+why-queue = 技能组：{ $value }
+alert-pleased = 客户很满意
+lead-tool = 结果先显示给您，不会发给{ $name }。
+lead-write = { $name }确认后才会执行，可能还需要主管审批。
+lead-form = AI 坐席将接手，并向{ $name }逐一提问。
+lead-transfer = { $name }将转到该技能组排队。
+run-tool = 查询
+run-write = 请客户确认
+run-form = 开始填写
+run-transfer = 转接
+answer-yes = 是
+answer-no = 否
+result-asked = 已向客户发出确认，请等客户答复后再发消息。
+result-insert = 插入回复
+refusal-not_held = 您已不再接待此会话。
+refusal-not_verified = 客户登录后才能使用此工具。
+refusal-question_open = 客户尚未答复上一个确认。
+refusal-no_ai_agent = 目前没有 AI 坐席能接待这位客户，会话仍由您接待。
