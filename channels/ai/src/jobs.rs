@@ -17,6 +17,8 @@ use tokio::time::timeout;
 
 /// Tools and models have shorter limits of their own.
 const JOB_MAX: Duration = Duration::from_secs(120);
+/// A provider's transcription of a voice message is a message of its own.
+const TRANSCRIPTION_WITHIN: Duration = Duration::from_secs(3);
 const PROPOSING: &str = "Decide whether the customer's last message asks for what one of the tools does. If so, call that tool, with \
                          only the arguments that the customer has given. Otherwise call no tool, and reply with the word none.";
 
@@ -35,12 +37,13 @@ pub(crate) enum Job {
         request: ToolRequest,
         is_chinese: bool,
     },
+    AwaitTranscription,
     /// Whether this message answers a tool's question.
     Confirmation(u32),
 }
 
 /// The result of a question or a job.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Output {
     Answer(Found, Option<Action>),
     /// No sure answer, and the entries that may be meant.
@@ -114,6 +117,10 @@ impl Job {
                     let faqs = services.answerer().await.unwrap_or_default().faqs;
                     let sure = match_entries(faqs.all(), &text, None, SOURCES_MAX).sure;
                     Output::Action(sure.filter(|entry| entry.action.is_some()).map(FaqAnswer::of))
+                }
+                Self::AwaitTranscription => {
+                    tokio::time::sleep(TRANSCRIPTION_WITHIN).await;
+                    Output::Description(None)
                 }
                 Self::Describe { .. } if !mind.sees_pictures() => Output::Description(None),
                 Self::Describe { file, is_chinese } => {

@@ -100,6 +100,8 @@ enum Content {
     /// Not described yet.
     Picture(FileHash),
     Description,
+    /// Its transcription may follow, and then replaces it.
+    Voice,
     /// One that the AI agent cannot read.
     File,
 }
@@ -150,7 +152,7 @@ pub(crate) enum Wants {
     Nothing,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 enum Asked {
     #[default]
     No,
@@ -378,6 +380,13 @@ impl Talk {
                     _ if self.has_tool_calls => Content::MayConfirm,
                     _ => Content::Text,
                 };
+                if self.heard.back().is_some_and(|last| last.content == Content::Voice) {
+                    self.heard.pop_back();
+                    // A tool call that is dropped here is made again, and gives its recorded result.
+                    if self.heard.is_empty() {
+                        self.asked = Asked::No;
+                    }
+                }
                 let chosen = self.choices.read(&TranscriptItem { body: text.as_bytes().into(), ..*item });
                 if !self.leaves_asides || matches!(chosen, Some(Chosen::Exactly(..))) || asked(&whole, Has::Machine).is_none() {
                     self.heard.push_back(Message { n: item.n, text, content, chosen });
@@ -385,8 +394,11 @@ impl Talk {
                 self.line(item.n, Speaker::Customer, whole);
             }
             Item::FileFromCustomer => {
-                let picture = item.file().filter(|file| file.media_type.starts_with("image/"));
-                let content = picture.map_or(Content::File, |file| Content::Picture(file.hash));
+                let content = match item.file() {
+                    Some(file) if file.media_type.starts_with("image/") => Content::Picture(file.hash),
+                    Some(file) if file.media_type.starts_with("audio/") => Content::Voice,
+                    _ => Content::File,
+                };
                 self.heard.push_back(Message { n: item.n, text: String::new(), content, chosen: None });
             }
             Item::FromSeat { seat } => self.take_reply(item.n, seat, &text()),

@@ -81,12 +81,13 @@ impl Talk {
             Content::Picture(file) if has_services => {
                 return Some(Wants::Job(self.wait(), Job::Describe { file, is_chinese: self.is_chinese() }));
             }
+            Content::Voice if has_services => return Some(Wants::Job(self.wait(), Job::AwaitTranscription)),
             Content::MayConfirm if has_services => return Some(Wants::Job(self.wait(), Job::Confirmation(message.n))),
             _ if self.progress.form.is_some() => {
                 self.pop();
                 self.answer_form(message);
             }
-            Content::Picture(_) | Content::File => {
+            Content::Picture(_) | Content::Voice | Content::File => {
                 self.pop();
                 self.hand_over(HandOverReason::Picture);
             }
