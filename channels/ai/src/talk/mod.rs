@@ -396,7 +396,7 @@ impl Talk {
             Item::FileFromCustomer => {
                 let content = match item.file() {
                     Some(file) if file.media_type.starts_with("image/") => Content::Picture(file.hash),
-                    Some(file) if file.media_type.starts_with("audio/") => Content::Voice,
+                    Some(file) if file.media_type.starts_with("audio/") || file.name.ends_with(".amr") => Content::Voice,
                     _ => Content::File,
                 };
                 self.heard.push_back(Message { n: item.n, text: String::new(), content, chosen: None });
