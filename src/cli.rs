@@ -2,8 +2,10 @@
 //!
 //! The list of commands is in `commands::root`, so that nothing here depends on a command.
 
+mod answers_compare;
 pub mod calibrate;
 mod cluster;
+pub(crate) mod embeddings;
 mod history;
 pub mod intervals;
 pub mod mapping;
@@ -12,6 +14,7 @@ pub mod reading;
 mod tune;
 pub mod values;
 
+pub use answers_compare::AnswersCompare;
 pub use calibrate::Calibrate;
 pub(crate) use cluster::ClusterInit;
 pub use cluster::{Asked, Cluster, Listed, Waits};
@@ -387,6 +390,9 @@ pub enum Answers {
         /// The question.
         #[arg(required = true)]
         question: Vec<String>,
+        /// An embedding model.
+        #[command(flatten)]
+        embeddings: embeddings::Embeddings,
     },
     /// Test the FAQ on a stopped node's conversations: how many it would hand over, when and why.
     Try {
@@ -400,6 +406,8 @@ pub enum Answers {
         #[arg(long)]
         tenant: Option<u32>,
     },
+    /// Compare two FAQs or configurations on past messages: the answers gained, lost and changed.
+    Compare(Box<AnswersCompare>),
     /// Export agents' verdicts on AI drafts from a stopped node as JSON Lines: question, draft, verdict and sent text.
     Judged {
         /// The node's data directory.

@@ -13,8 +13,8 @@ use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
 const VARIABLE: &str = "TIDEGATE_LOG";
 /// The engine of the log warns of each heartbeat that a dead node misses, twenty times a second for each cell; the transport says it once.
 const DEFAULT: &str = "warn,openraft=error";
-/// Libraries that log callers' numbers and every stray packet. They are silent unless a directive names them.
-const QUIET: [&str; 2] = ["rsipstack", "str0m"];
+/// Libraries that log callers' numbers, tools' results and every stray packet. They are silent unless a directive names them.
+const QUIET: [&str; 3] = ["rmcp", "rsipstack", "str0m"];
 /// Modules whose older names still work in directives.
 const TARGETS: [(&str, &str); 4] =
     [("r::live", "r::actors"), ("::standing", "::queue_position"), ("::floor", "::server"), ("::hearing", "::live_review")];

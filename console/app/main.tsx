@@ -9,7 +9,9 @@ import { Workforce } from "./shell/workforce";
 import SignIn from "./sign-in";
 import Start from "./start";
 import Wall from "./wall";
+// After the shell, so that the order of the style sheets is the workplace's.
+import PracticeFrame from "./inbox/practice/frame";
 
 const root = document.getElementById("page");
-const View = { start: Start, "sign-in": SignIn, wall: Wall, planner: Workforce }[root?.dataset.page ?? ""] ?? Workplace;
+const View = { start: Start, "sign-in": SignIn, wall: Wall, practice: PracticeFrame, planner: Workforce }[root?.dataset.page ?? ""] ?? Workplace;
 if (root) loadLanguage().then(() => render(<View />, root));

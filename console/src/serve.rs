@@ -19,8 +19,13 @@ use std::sync::{Arc, LazyLock};
 
 macro_rules! csp {
     ($frames:literal) => {
+        csp!("connect-src 'self'", $frames)
+    };
+    ($reach:literal, $frames:literal) => {
         concat!(
-            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; connect-src 'self'; base-uri 'none'; ",
+            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; ",
+            $reach,
+            "; base-uri 'none'; ",
             "media-src blob:; form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'; frame-ancestors ",
             $frames
         )
@@ -31,12 +36,17 @@ macro_rules! csp {
 pub const CSP_PAGE: &str = csp!("'none'");
 /// As [`CSP_PAGE`], but pages of the same origin may frame it: the customer's page stands beside a shop's.
 pub const CSP_CHAT: &str = csp!("'self'");
+/// The workplace frames the practice page.
+const CSP_WORKPLACE: &str = csp!("connect-src 'self'; frame-src 'self'", "'none'");
+/// The browser keeps the practice page's inbox from reaching any node.
+const CSP_PRACTICE: &str = csp!("connect-src 'none'", "'self'");
 
 /// Where pages stand.
 const PAGES: &[(&str, &str)] = &[
     ("/", "start.html"),
     ("/chat/", "chat.html"),
     ("/desk/", "desk.html"),
+    ("/practice/", "practice.html"),
     ("/wall/", "wall.html"),
     ("/sign-in/", "sign-in.html"),
     ("/console/", "console.html"),
@@ -88,7 +98,12 @@ impl Ready {
         headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
         let readers = if self.file.name == WIDGET { "cross-origin" } else { "same-origin" };
         headers.insert("cross-origin-resource-policy", HeaderValue::from_static(readers));
-        let policy = if self.file.name == "chat.html" { CSP_CHAT } else { CSP_PAGE };
+        let policy = match self.file.name {
+            "chat.html" => CSP_CHAT,
+            "console.html" | "desk.html" => CSP_WORKPLACE,
+            "practice.html" => CSP_PRACTICE,
+            _ => CSP_PAGE,
+        };
         headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(policy));
         if self.file.kind == Kind::Page {
             headers.insert("cross-origin-opener-policy", HeaderValue::from_static("same-origin"));

@@ -64,6 +64,7 @@ pub const FILES: &[File] = files! {
     Page "chat.html";
     Page "console.html";
     Page "desk.html";
+    Page "practice.html";
     Page "sign-in.html";
     Page "start.html";
     Page "wall.html";

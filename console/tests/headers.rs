@@ -52,14 +52,15 @@ async fn every_file_has_its_headers() {
         for rule in [
             "default-src 'none'",
             "script-src 'self'",
-            "connect-src 'self'",
+            if file.name == "practice.html" { "connect-src 'none'" } else { "connect-src 'self'" },
             "base-uri 'none'",
             "require-trusted-types-for 'script'",
         ] {
             assert!(policy.contains(rule), "{}: {rule} is not in {policy}", file.name);
         }
         assert!(!policy.contains("unsafe") && !policy.contains("http") && !policy.contains('*'), "{policy}");
-        let framed = if file.name == "chat.html" { "frame-ancestors 'self'" } else { "frame-ancestors 'none'" };
+        let is_framed = matches!(file.name, "chat.html" | "practice.html");
+        let framed = if is_framed { "frame-ancestors 'self'" } else { "frame-ancestors 'none'" };
         assert!(policy.ends_with(framed), "{}: {policy}", file.name);
         assert_eq!(header(&answer, "content-encoding"), "");
         assert_eq!(bytes(answer).await, file.served());

@@ -57,6 +57,7 @@ pub mod config;
 pub mod data_dir;
 mod deletion;
 mod edge;
+mod forms;
 mod forwarding;
 mod history;
 mod limits;
@@ -78,6 +79,8 @@ mod shards;
 pub mod suggest;
 #[doc(hidden)]
 pub mod system;
+mod tools;
+mod training;
 mod workforce;
 
 pub use server::{Builder, Error, ReloadError, Server};
@@ -87,10 +90,18 @@ pub use tidegate_channels::provider::Account;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::ai::minds::answerer;
+    pub use crate::ai::replay::{Case, CaseReader, Comparison, Setup, decode_text};
     pub use crate::bucket::BackupBucket;
+    pub use crate::config::ai::embedder;
 
     pub use crate::edge::Edge;
     pub use crate::planner::Planner;
+
+    /// The documents that a configuration gives a tenant.
+    pub fn library_of(checked: &crate::config::Checked, tenant: tidegate_model::TenantId) -> tidegate_ai::internal::Library {
+        checked.knowledge.get(&tenant).map(|documents| tidegate_ai::internal::Library::new(documents)).unwrap_or_default()
+    }
 
     /// The shard of a cluster's data node.
     pub fn shard_of(checked: &crate::config::Checked) -> Option<tidegate_model::internal::ShardId> {

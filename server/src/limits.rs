@@ -64,6 +64,7 @@ impl Limits {
 impl Follower for Limits {
     fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
         if let Some(ai) = self.ai.upgrade() {
+            ai.set_documents(tenant, &now.documents);
             ai.set(tenant, &now.ai, &now.accounts);
         }
         self.set_quotas(tenant, now);

@@ -1,7 +1,7 @@
 //! `tidegate answers`: a FAQ before it goes live: what is wrong with its file, what it answers to a question, and what it would have done with
 //! yesterday's customers.
 //!
-//! Nothing is sent anywhere, unless `ask` is given an embedding model.
+//! Nothing is sent anywhere, unless `ask` is given an embedding model or `compare` is allowed to use models.
 
 use super::said::{Listener, Place, Said, listen};
 use super::{heard, print_json};
@@ -31,6 +31,7 @@ use tidegate_server::ai::read_faq;
 pub fn run(command: &Command, lang: Lang) -> Result<(), Failure> {
     match command {
         Command::Check(file) => check(file, lang),
+        Command::Compare(args) => super::answers_compare::run(args, lang),
         Command::Judged { dir } => super::judged::run(dir),
         Command::Ask { file, question, embeddings } => ask(file, &question.join(" "), embeddings, lang),
         Command::Try { file, log, tenant } => tried(file, log, tenant.map(TenantId), lang),

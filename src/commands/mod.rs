@@ -1,6 +1,7 @@
 //! One module a command.
 
 mod answers;
+mod answers_compare;
 mod api;
 mod audit;
 pub mod backtest;
@@ -19,6 +20,7 @@ pub mod erlang;
 pub mod example;
 mod explain;
 pub mod forecast;
+mod forms;
 mod help;
 mod history;
 mod init;
@@ -101,6 +103,7 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
         Command::Review(args) => review::run(&args, lang),
         Command::Outcomes(args) => outcomes::run(&args, &environment, lang),
         Command::Answers(command) => answers::run(&command, lang),
+        Command::Forms(command) => forms::run(&command, lang),
         Command::Journal(command) => journal::run(&command, lang),
         Command::Audit(command) => audit::run(&command, lang),
         Command::Cluster(command) => cluster::run(&command, &environment, lang),

@@ -83,6 +83,9 @@ pub(crate) enum Command {
     /// Check and test the FAQ that an AI agent answers from.
     #[command(subcommand)]
     Answers(Answers),
+    /// Check the guided forms that an AI agent asks.
+    #[command(subcommand)]
+    Forms(super::forms::Forms),
     /// Fit arrival rates, handle times and patience to your contact records.
     Calibrate(Calibrate),
     /// Forecast contact volume by interval from history.

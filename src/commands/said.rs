@@ -41,6 +41,9 @@ pub(super) enum Said<'a> {
 /// Whoever listens.
 pub(super) trait Listener {
     fn hear(&mut self, place: Place, said: Said<'_>);
+
+    /// Each item of a log's transcripts, with the text of its entry.
+    fn item(&mut self, _place: Place, _number: u32, _item: &Item, _text: Option<&str>) {}
 }
 
 /// What could not be heard.
@@ -116,6 +119,7 @@ impl Reader<'_> {
     }
 
     fn item(&mut self, place: Place, number: u32, seq: Seq, item: &Item) {
+        self.listener.item(place, number, item, self.bodies.get(&seq).map(String::as_str));
         let side = match heard(item, |seat| self.machines.contains(&(place.tenant, seat))) {
             Some(Heard::Message(side)) => side,
             Some(Heard::AgentCame) => return self.listener.hear(place, Said::AgentCame),
@@ -141,7 +145,11 @@ impl Witness for Reader<'_> {
                 return;
             }
             Input::Inbound(Inbound {
-                act: InboundAct::Message { body } | InboundAct::LateMessage { body, .. } | InboundAct::Explain { body, .. },
+                act:
+                    InboundAct::Message { body }
+                    | InboundAct::LateMessage { body, .. }
+                    | InboundAct::Reply { body, .. }
+                    | InboundAct::Explain { body, .. },
                 ..
             }) => body,
             Input::Seat(SeatInput { act: SeatAct::Send { body, .. }, .. }) => body,

@@ -44,6 +44,12 @@
 mod access;
 mod admin;
 mod ai;
+mod ai_channels;
+mod ai_forms;
+mod ai_knowledge;
+mod ai_replay;
+mod ai_tools;
+mod ai_trainee;
 mod alerts;
 mod answers;
 mod backup;

@@ -12,7 +12,7 @@ use tidegate_channels::{Key, KeyRing};
 
 const SECRET: &str = "a secret of the site, 32 bytes or more";
 
-fn site() -> Site {
+pub(super) fn site() -> Site {
     let site = Site::new();
     site.edit("tidegate.toml", "# identity_key_files", "identity_key_files");
     std::fs::write(site.path("site.key"), SECRET).expect("written");
@@ -28,7 +28,7 @@ fn anonymous(node: &Node, visitor: &Value) -> Value {
     ok(node, "", "POST", "web/sessions", json!({ "inbox": "shop", "visitor": visitor }))
 }
 
-fn signed_in(node: &Node, user: &str, visitor: &Value) -> Value {
+pub(super) fn signed_in(node: &Node, user: &str, visitor: &Value) -> Value {
     ok(node, "", "POST", "web/sessions", json!({ "inbox": "shop", "identity": identity(user), "from_visitor": visitor }))
 }
 
@@ -83,9 +83,10 @@ async fn a_visitor_who_signs_in_keeps_the_chat_and_nobody_else_gets_it() {
     let node = site.start();
     let (signed_out, other) = (anonymous(&node, visitor), signed_in(&node, "ben", visitor));
     assert!(signed_out["visitor"] != *visitor && other["kept"] == false, "{signed_out} {other}");
-    for session in [signed_out, other] {
-        assert_eq!(get(&node, &text(&session["token"]), "web/transcript")["items"], json!([]));
-    }
+    let [anonymous_items, bens] =
+        [signed_out, other].map(|session| get(&node, &text(&session["token"]), "web/transcript")["items"].take());
+    assert_eq!(anonymous_items, json!([]));
+    assert_eq!(bens, json!([{ "type": "item", "n": 1, "at": bens[0]["at"], "kind": "other" }]), "only his own verified id");
     assert_eq!(signed_in(&node, "anna", &Value::Null)["conversation"], *conversation);
     let transcript = format!("~/conversations/{}/transcript", text(conversation));
     let rows = get(&node, Site::ADMIN, &transcript);

@@ -8,3 +8,4 @@ pub mod postgres;
 pub mod run;
 pub mod seaweed;
 pub mod sip;
+pub mod tool_shop;

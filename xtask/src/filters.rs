@@ -21,6 +21,7 @@ pub const FUZZ: &str = "package(tidegate-fuzz)";
 pub const UPGRADE: &str = "package(tidegate) & test(/^serve::(cluster::rolling|shards::upgrade)::nightly::/)";
 pub const STALE_LEADER: &str = "package(tidegate) & test(/^serve::cluster::stale::/)";
 pub const PRODUCT: &str = "package(tidegate) & test(/^product::nightly::/)";
+pub const EMBEDDINGS: &str = "package(tidegate) & test(/^serve::ai_knowledge::nightly::/)";
 pub const SPEECH: &str = "package(tidegate) & test(/^voice::speech::nightly::/)";
 pub const MODEL_SERVER: &str = "package(tidegate-model-client) & test(/^real::/)";
 /// The long simulations, which `--quick` leaves out.
@@ -40,7 +41,7 @@ pub fn in_process() -> String {
 /// The tests of the space-separated `crates`, except those that need the set-up of another part.
 pub fn of_crates(crates: &str) -> String {
     let package = |name| if name == "tidegate" { "package(tidegate)".to_owned() } else { format!("package(tidegate-{name})") };
-    format!("{} - {}", any(crates.split(' ').map(package)), any([UPGRADE, PRODUCT, SPEECH, MODEL_SERVER]))
+    format!("{} - {}", any(crates.split(' ').map(package)), any([UPGRADE, PRODUCT, EMBEDDINGS, SPEECH, MODEL_SERVER]))
 }
 
 /// The names of the tests that none of `parts` runs.

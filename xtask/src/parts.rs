@@ -150,6 +150,7 @@ pub const PARTS: &[Part] = &[
 
     long("release", 25, "tidegate server", "the release binary plays the day and the week", Check(checks::release)),
     long("upgrade", 2, "tidegate server node cluster replica wire store cell journal core model", "a rolling upgrade from each released commit under load", Nextest(|| UPGRADE.into(), releases::upgrade)),
+    long("embeddings", 3, "answers ai model-client", "FAQ accuracy at three phrasings an entry, with two real embedding models", Nextest(|| filters::EMBEDDINGS.into(), suites::embeddings)),
     long("speech", 5, "voice media", "a spoken call with piper and whisper-tiny", Nextest(|| SPEECH.into(), suites::speech)),
     long("product", 45, "tidegate server node api history people channels email core", "random users on the whole product: 200 weeks and one year", Nextest(|| PRODUCT.into(), |mut nextest| nextest.run())),
     long("repeat", 60, "tidegate server browser harness", "the parts nodes, cluster and browser five times in a row", Work::Tests(suites::repeat)),

@@ -22,6 +22,7 @@ const PEERS: &[(&str, Install)] = &[
     ("TIDEGATE_WEBHOOK_SDKS", provider_sdks),
     ("TIDEGATE_WECHATPY", provider_sdks),
     ("TIDEGATE_WECOM_CRYPTO", || npm("wecom-crypto", "@wecom/crypto@1.0.1")),
+    ("TIDEGATE_MCP", || Ok(venv("mcp", "mcp==2.4.1")?.join("python"))),
     ("TIDEGATE_AXE", || npm("axe-core", "axe-core@4.14.1")),
     ("TIDEGATE_GECKODRIVER", || tools::rust_program("geckodriver", "0.36.0")),
     ("TIDEGATE_PYTHON_GENERATOR", || {

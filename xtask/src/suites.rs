@@ -116,6 +116,12 @@ pub fn stale_leader(mut nextest: Command) -> Result<()> {
     nextest.env_remove("TIDEGATE_NIGHTLY").env("TIDEGATE_ROUNDS", "200").run()
 }
 
+/// The embedding server downloads its models on its first run.
+pub fn embeddings(mut nextest: Command) -> Result<()> {
+    let python = tools::venv("embeddings", "huggingface_hub==2.8.0 numpy safetensors==0.8.0 tokenizers==1.0.1")?.join("python");
+    nextest.env("TIDEGATE_EMBEDDINGS_PYTHON", python).run()
+}
+
 /// The speech server downloads its models on its first run.
 pub fn speech(mut nextest: Command) -> Result<()> {
     system::require("curl")?;

@@ -109,6 +109,12 @@ impl OpenChoices {
                 let listed = self.announced.take().filter(|choices| item.body.ends_with(choices.list().as_bytes()));
                 self.open = listed.map(|choices| (item.n, choices));
             }
+            // A tool's question, whose answer the node reads itself.
+            Item::Explained { .. }
+                if self.announced.as_ref().is_some_and(|choices| item.body.ends_with(choices.list().as_bytes())) =>
+            {
+                self.open = self.announced.take().map(|choices| (item.n, choices));
+            }
             Item::InReplyTo { n } => self.reply_to = Some(n),
             Item::FromCustomer => {
                 return match (self.open.take(), self.reply_to.take()) {

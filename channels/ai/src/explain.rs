@@ -8,7 +8,7 @@
 use tidegate_answers::dialogue::LABELS;
 use tidegate_answers::internal::wants_person;
 use tidegate_answers::signals::{Aside, Language, Mood, Signals, Topics};
-use tidegate_model::output::{About, HandOver, Item};
+use tidegate_model::output::{About, HandOver, HandOverReason, Item};
 use tidegate_model::port::{Standing, TranscriptItem};
 use tidegate_model::{Millis, SeatId};
 
@@ -142,7 +142,7 @@ impl Contact<'_> {
         for item in self.items {
             match item.item {
                 Item::Began { .. } => (passed, why) = (None, None),
-                Item::HandedOver { why: reason } => why = Some(reason),
+                Item::HandedOver { .. } | Item::HandedOverFor { .. } => why = item.item.hand_over_reason(),
                 Item::Transferred => passed = Some(why.take()),
                 _ => {}
             }
@@ -153,7 +153,7 @@ impl Contact<'_> {
         let Some(why) = passed else {
             return words.of("An agent transferred you to a colleague.", "坐席把您的会话转给了同事。").to_owned();
         };
-        let because = match why {
+        let general = |why: HandOver| match why {
             HandOver::Asked => words.of("you asked for one", "您要求人工服务"),
             HandOver::Marked => words.of("you are always served by a person", "您由人工直接服务"),
             HandOver::Topic => words.of("our staff handle this topic", "您提到的事情须由人工处理"),
@@ -165,6 +165,12 @@ impl Contact<'_> {
             HandOver::Long => words.of("the assistant had not solved this after several replies", "您与智能助手的对话已较长"),
             HandOver::Failure => words.of("the assistant is unavailable", "智能助手暂时无法工作"),
             HandOver::Budget => words.of("the assistant is busy", "智能助手目前提问过多"),
+        };
+        let because = match why {
+            HandOverReason::General(why) => general(why),
+            HandOverReason::Form => words.of("our staff follow up on your answers", "您填写的信息须由人工跟进"),
+            HandOverReason::Picture => words.of("a person needs to look at what you sent", "您发送的内容须由人工查看"),
+            _ => words.of("a person needs to complete your request", "您的请求须由人工办理"),
         };
         if words.chinese {
             format!("已为您转人工，因为{because}。")

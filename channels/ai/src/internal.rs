@@ -9,7 +9,13 @@ use tidegate_model::QueueName;
 use tidegate_model::port::PortError;
 use tokio::sync::watch;
 
+pub use crate::answerer::{Answerer, Writer};
+pub use crate::answering::{Answer, Answering, Audience, FaqAnswer, Finding, Matching, PlainMind};
+pub use crate::choices::{Choices, Chosen, OpenChoices, escape_markdown};
+pub use crate::embedder::Embedder;
 pub use crate::hooks::{ClassRules, Hooks};
+pub use crate::letter::{essence, has_several_matters, without_subject};
+pub use crate::library::{InternalExcerpt, Library};
 
 /// Like [`rim::serve`], for an agent whose settings change while it serves.
 ///

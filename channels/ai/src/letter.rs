@@ -102,7 +102,7 @@ const SENTENCE_ENDS: [char; 6] = ['?', '？', '.', '。', '!', '！'];
 const QUESTION_MARKS: [char; 2] = ['?', '？'];
 
 /// What is left of the text; empty if it only says hello and thanks. Paragraphs stay apart.
-pub(crate) fn essence(text: &str) -> String {
+pub fn essence(text: &str) -> String {
     let lines: Vec<&str> = text.lines().map(str::trim).collect();
     let ends_at = |at: &usize| {
         let rest = lines[at + 1..].iter().filter(|line| !line.is_empty());
@@ -118,7 +118,7 @@ pub(crate) fn essence(text: &str) -> String {
 }
 
 /// The essence of a letter without its first line, if that may be a subject that only names the matter.
-pub(crate) fn without_subject(essence: &str) -> Option<&str> {
+pub fn without_subject(essence: &str) -> Option<&str> {
     let (first, rest) = essence.split_once("\n\n").filter(|(first, _)| !first.contains('\n'))?;
     let words = first.split_whitespace().count().max(first.chars().filter(|sign| !sign.is_ascii()).count().div_ceil(2));
     (words <= SUBJECT_WORDS_MAX || rest.contains(first)).then_some(rest)
@@ -126,7 +126,7 @@ pub(crate) fn without_subject(essence: &str) -> Option<&str> {
 
 /// Whether the essence of a letter says more than one thing, so that one answer may leave something undone. A remark beside a
 /// question counts: nothing here can tell "I ordered on Monday" from "You charged me twice".
-pub(crate) fn has_several_matters(essence: &str) -> bool {
+pub fn has_several_matters(essence: &str) -> bool {
     let lower = essence.to_lowercase();
     let is_label = |(subject, text): &(&str, &str)| !subject.contains('\n') && only_names_the_matter(subject, text);
     let text = lower.split_once("\n\n").filter(is_label).map_or(&*lower, |(_, text)| text);

@@ -15,12 +15,17 @@
 //! queue is, and every crate of the house but the model, the answers and the client of language models.
 #![forbid(unsafe_code)]
 
+mod answerer;
+mod answering;
+mod choices;
+mod embedder;
 pub mod explain;
 pub mod gate;
 mod hooks;
 #[doc(hidden)]
 pub mod internal;
 mod letter;
+mod library;
 pub mod machine;
 pub mod mind;
 pub mod model;

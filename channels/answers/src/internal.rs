@@ -1,5 +1,7 @@
 //! What the other crates of Tidegate need of this one. It may change in any release.
 
+pub use crate::review::coaching::{Coaching, coaching};
+
 pub use crate::faq::action::{Action, actions};
 pub use crate::matching::{CHOICES_MAX, EntryRef, Matches, entries, entry_texts, match_entries};
 pub use crate::passages::{Document, Excerpt, Passage, PassageIndex, Splitter};
@@ -13,4 +15,10 @@ pub fn prepare_matching(answers: &crate::answer::Answers) {
 /// [`Signals::wants_person`](crate::signals::Signals::wants_person) alone, without the cost of the other signals.
 pub fn wants_person(text: &str) -> bool {
     crate::signals::person::wanted(&crate::text::plain(text))
+}
+
+/// Guided forms, and their readers of answers.
+pub mod form {
+    pub use crate::form::{Context, Coverage, Ending, Event, FILE_BYTES_MAX, Finding, Form, Forms, Outcome, Prompt, State, Step};
+    pub use crate::form::{Summary, Text, read_choice, read_yes_no};
 }

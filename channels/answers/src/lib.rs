@@ -21,6 +21,7 @@ pub mod containment;
 pub mod dialogue;
 pub mod faq;
 pub mod find;
+mod form;
 #[doc(hidden)]
 pub mod internal;
 pub mod judge;

@@ -55,6 +55,18 @@ pub mod internal {
     pub use crate::gate::limit::AdaptiveLimit;
     pub use crate::vision::{PICTURE_BYTES_MAX, PictureError, describe};
 
+    /// Asks once which tool to use, and carries nothing out. The act may be [`crate::tools::HANDOFF`].
+    ///
+    /// # Errors
+    /// No model answered.
+    pub async fn propose(
+        client: &Client,
+        prompt: &crate::prompt::Prompt,
+        toolbox: &crate::tools::Toolbox,
+    ) -> Result<(Option<crate::tools::Act>, crate::answer::Usage), crate::client::NoAnswer> {
+        crate::talk::propose(client, prompt, toolbox).await
+    }
+
     /// As [`Client::new`], and it connects only where `egress` allows.
     ///
     /// # Errors

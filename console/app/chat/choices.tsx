@@ -29,7 +29,7 @@ export function questionsOf(items: Item[], waiting: Body[]): Map<number, Questio
     if (kind === "choices") options = item.options;
     else if (kind === "customer") close(item.text);
     else if (kind === "in_reply_to" && item.of !== last?.n) close();
-    else if (["agent", "transferred", "ended"].includes(kind)) {
+    else if (["agent", "transferred", "ended"].includes(kind) || (kind === "ai" && options)) {
       close();
       const text = itemText(item);
       const at = text.lastIndexOf("\n1. ");

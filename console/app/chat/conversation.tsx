@@ -47,7 +47,7 @@ function entryOf(item: Item, lastMessage?: Item, question?: Question): Entry | u
     const name = agentName(item);
     const avatar = name ? { name } : { icon: item.ai ? Bot : Headset };
     const extra = question && <Choices question={question} onChoose={sendMessage} />;
-    const content = { text: question?.text ?? itemText(item), isMarkdown: item.ai, extra };
+    const content = { text: question?.text ?? itemText(item), isMarkdown: item.ai && item.kind === "agent", extra };
     return { type: "message", item, ...content, author: authorOf(item), isOutgoing: false, class: item.ai ? "ai" : "other", avatar };
   }
   const text = eventText(item);

@@ -37,8 +37,16 @@ function over(storage: () => Storage): Store {
   };
 }
 
-export const browserStore = over(() => localStorage);
-export const tabStore = over(() => sessionStorage);
+/** Whether this is the frame in which an agent practises. */
+export const isPracticeFrame = globalThis.document?.getElementById("page")?.dataset.page === "practice";
+
+/** Keeps the practice frame away from the real desk's tokens, drafts and outbox. */
+function forbidden(): Storage {
+  throw new Error("The practice frame has no storage");
+}
+
+export const browserStore = over(isPracticeFrame ? forbidden : () => localStorage);
+export const tabStore = over(isPracticeFrame ? forbidden : () => sessionStorage);
 
 /** Whether what a tab stores outlasts its page. */
 export function hasStorage(): boolean {

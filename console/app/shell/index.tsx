@@ -6,6 +6,8 @@ import type { FunctionComponent, VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { ApiError, base } from "../api/client";
 import { deskGrant, deskStatus, tenant, wantsSignOut } from "../api/session";
+import Approvals from "../approvals";
+import { approvalsWaiting, followApprovals } from "../approvals/waiting";
 import Conversations from "../conversations";
 import Customers from "../customers";
 import Inbox from "../inbox";
@@ -15,6 +17,7 @@ import Live from "../live";
 import Peak from "../peak";
 import Reports from "../reports";
 import Settings from "../settings";
+import Training from "../training";
 import { Button } from "../ui/button";
 import { Empty, Loading, Problem, Toasts } from "../ui/feedback";
 import { failure, hasInbox, inboxElsewhere, isSwitchPending, me, openInbox, stage, startAccess } from "./access";
@@ -30,7 +33,7 @@ import { Workforce } from "./workforce";
 import "./shell.css";
 
 const VIEWS: Record<string, FunctionComponent> = {
-  live: Live, peak: Peak, reports: Reports, workforce: Workforce, conversations: Conversations, customers: Customers, settings: Settings,
+  live: Live, approvals: Approvals, peak: Peak, reports: Reports, workforce: Workforce, training: Training, conversations: Conversations, customers: Customers, settings: Settings,
 };
 
 // Computed, so that a renewed token or a new message does not redraw the section.
@@ -111,11 +114,13 @@ function BadLink(): VNode {
 export default function Workplace(): VNode {
   useLayoutEffect(() => {
     followTenants();
+    followApprovals();
     startAccess();
   }, []);
   useSignalEffect(() => {
     const parts = [section.value && t(`section-${section.value.name}`), tenantLabel.value, t("product")];
-    document.title = (waiting.value ? `(${waiting.value}) ` : "") + parts.filter(Boolean).join(" · ");
+    const count = waiting.value + approvalsWaiting.value;
+    document.title = (count ? `(${count}) ` : "") + parts.filter(Boolean).join(" · ");
   });
   if (stage.value === "bad-link") return <BadLink />;
   if (!isSignedIn.value) {

@@ -4,6 +4,7 @@ import { computed } from "@preact/signals";
 import { Languages, LogOut, Tv } from "lucide-preact";
 import type { VNode } from "preact";
 import { deskGrant, deskStatus, may } from "../api/session";
+import { approvalsWaiting } from "../approvals/waiting";
 import { toggleLanguage } from "../lib/language";
 import { hrefOf } from "../lib/route";
 import { IconButton } from "../ui/button";
@@ -13,6 +14,8 @@ import { allowedSections, section } from "./sections";
 import { TenantPicker } from "./tenants";
 
 export const waiting = computed(() => (deskGrant.value && deskStatus.value.waiting) || 0);
+
+const Count = ({ n }: { n: number }): VNode | null => (n > 0 ? <span class="rail-count">{n > 99 ? "99+" : n}</span> : null);
 
 function skipToContent(): void {
   const main = document.querySelector<HTMLElement>(".shell-section") ?? document.querySelector("main");
@@ -30,7 +33,8 @@ export function Rail(): VNode {
           <a key={one.name} href={hrefOf([one.name])} data-section={one.name} aria-current={one === section.value ? "page" : undefined}>
             <span class="rail-icon"><one.icon size={20} aria-hidden /></span>
             <span class="rail-label">{t(`section-${one.name}`)}</span>
-            {one.name === "inbox" && waiting.value > 0 && <span class="rail-count">{waiting.value > 99 ? "99+" : waiting.value}</span>}
+            {one.name === "inbox" && <Count n={waiting.value} />}
+            {one.name === "approvals" && <Count n={approvalsWaiting.value} />}
           </a>
         ))}
       </div>

@@ -1,8 +1,9 @@
 // The sections of the workplace, who may open each, and which one is on screen.
 
 import { computed } from "@preact/signals";
-import { Activity, CalendarClock, ChartColumn, Inbox, type LucideIcon, MessagesSquare, Settings, Users, Waves } from "lucide-preact";
+import { Activity, BadgeCheck, CalendarClock, ChartColumn, GraduationCap, Inbox, type LucideIcon, MessagesSquare, Settings, Users, Waves } from "lucide-preact";
 import { may, staffGrant } from "../api/session";
+import { hasApprovals } from "../approvals/waiting";
 import { route } from "../lib/route";
 import { hasInbox, page } from "./access";
 
@@ -13,13 +14,16 @@ export interface Section {
 }
 
 const PLANNING_ROLES = ["operator", "planner", "supervisor", "admin"];
+const isAtApprovals = computed(() => route.value.section === "approvals");
 
 const SECTIONS: Section[] = [
   { name: "inbox", icon: Inbox, isAllowed: () => hasInbox.value || (!!staffGrant.value?.me.login && may("write_roster")) },
   { name: "live", icon: Activity, isAllowed: () => may("read_floor") },
+  { name: "approvals", icon: BadgeCheck, isAllowed: () => may("act_at_any_seat") && (hasApprovals.value || isAtApprovals.value) },
   { name: "peak", icon: Waves, isAllowed: () => may("simulate") },
   { name: "reports", icon: ChartColumn, isAllowed: () => may("read_figures") },
   { name: "workforce", icon: CalendarClock, isAllowed: () => hasInbox.value || PLANNING_ROLES.includes(staffGrant.value?.me.role ?? "") },
+  { name: "training", icon: GraduationCap, isAllowed: () => hasInbox.value || may("act_at_any_seat") },
   { name: "conversations", icon: MessagesSquare, isAllowed: () => may("read_transcripts") },
   { name: "customers", icon: Users, isAllowed: () => may("read_transcripts") },
   { name: "settings", icon: Settings, isAllowed: () => may("read_policy") },

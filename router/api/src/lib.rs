@@ -43,8 +43,36 @@ pub mod internal {
         };
     }
 
+    /// What the server implements for trainee mode.
+    pub mod training {
+        pub use crate::http::training::attempt::{
+            Attempt, PracticeCheck, PracticeCheckKind, PracticeLine, PracticeScore, PracticeState, TURNS_MAX,
+        };
+        pub use crate::http::training::exercise::{Exercise, ExerciseFact, ExerciseReaction, PASS_MARK};
+        pub use crate::http::training::{Coach, attach};
+    }
+
+    /// What the server implements for the routes that try questions and search documents.
+    pub mod knowledge {
+        pub use crate::http::knowledge::{KnowledgeAnswer, KnowledgePassage, KnowledgeQuestion, KnowledgeSearch};
+        pub use crate::http::knowledge::{KnowledgeService, attach};
+    }
+
+    /// The jobs and results of replaying past messages on an AI agent.
+    pub mod ai_replay {
+        pub use crate::http::ai_replay::{
+            ReplayAnswer, ReplayChange, ReplayJob, ReplayOutcome, ReplayProgress, ReplayRow, ReplayTotals,
+        };
+    }
+
     /// What the server implements for the routes of resources.
     pub mod resources {
+        /// The same for the routes of guided forms.
+        pub mod forms {
+            pub use crate::http::forms::{FormDefinition, FormEvent, FormFinding, FormOutcome, FormPreview};
+            pub use crate::http::forms::{FormService, FormStep, FormToolCall, PreviewRequest};
+        }
+
         pub use crate::http::resources::{
             Draft, Export, Kind, Resource, ResourceService, StoredFile, Target, TestResult, attach, store_document,
         };

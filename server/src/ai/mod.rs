@@ -14,6 +14,7 @@ pub(crate) mod minds;
 pub mod model;
 pub mod outcomes;
 mod probe;
+pub(crate) mod replay;
 mod seats;
 pub mod trust;
 

@@ -14,6 +14,7 @@ use super::group::{Failures, Group, register};
 use super::web::Web;
 use super::{Accounts, Configured, Kind, Registry, Sockets};
 use crate::data_dir;
+use crate::tools::{self, Tools};
 use crate::workforce::{self, Workforce};
 use anyhow::Context;
 use axum::Router;
@@ -78,6 +79,7 @@ struct Shared {
     /// Held while channels start or change; false after the drain has begun.
     is_open: tokio::sync::Mutex<bool>,
     committer: OnceLock<Committer>,
+    tools: OnceLock<Weak<Tools>>,
     workforce: OnceLock<Weak<Workforce>>,
 }
 
@@ -155,7 +157,8 @@ impl Channels {
             local.add(Arc::clone(kind), true, &accounts).await?;
         }
         let (wanted, committer, workforce) = Default::default();
-        let shared = Arc::new(Shared { local, kinds, host, wanted, is_open: true.into(), committer, workforce });
+        let shared =
+            Arc::new(Shared { local, kinds, host, wanted, tools: OnceLock::new(), is_open: true.into(), committer, workforce });
         let mut tenants = BTreeMap::<_, Accounts>::new();
         accounts.0.into_iter().for_each(|one| tenants.entry(one.account.tenant).or_default().0.push(one));
         tenants.iter().for_each(|(tenant, accounts)| shared.want(*tenant, accounts));
@@ -206,6 +209,11 @@ impl Channels {
     /// Answers the changes of resources that other nodes forward to this one.
     pub(crate) fn commit_with(&self, commit: impl Fn(Vec<u8>) -> BoxFuture<Option<Vec<u8>>> + Send + Sync + 'static) {
         self.shared.committer.get_or_init(|| Box::new(commit));
+    }
+
+    /// Answers the requests about tools' writes that other nodes forward to this one.
+    pub(crate) fn call_tools_with(&self, tools: &Arc<Tools>) {
+        self.shared.tools.get_or_init(|| Arc::downgrade(tools));
     }
 
     /// Answers the workforce requests that other nodes forward to this one.
@@ -392,6 +400,9 @@ impl Cell {
         if passed.line.0 == ACCOUNT_MAIL {
             let sent = self.send_account_mail(&passed)?.await;
             return Some(Passed { body: serde_json::to_vec(&sent).ok()?, ..Passed::default() });
+        }
+        if passed.line.0 == tools::PASSED {
+            return self.shared.tools.get()?.upgrade()?.answer(passed).await;
         }
         if passed.line.0 == workforce::PASSED {
             return self.shared.workforce.get()?.upgrade()?.answer(passed).await;

@@ -65,6 +65,7 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
     let mut document = tidegate_channels::openapi();
     tidegate_email::describe(&mut document);
     tidegate_voice::describe(&mut document);
+    crate::tools::describe(&mut document);
     crate::workforce::describe(&mut document);
     document
 }

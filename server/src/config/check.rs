@@ -16,6 +16,7 @@ use anyhow::{Context, anyhow};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
+use tidegate_answers::internal::form::Forms;
 use tidegate_answers::review::Reviewer;
 use tidegate_channels::channel::Check;
 use tidegate_core::policy;
@@ -94,8 +95,14 @@ pub struct Checked {
     pub ai: Vec<AiConfig>,
     /// Rules by which conversations are reviewed while they run, by tenant.
     pub reviews: BTreeMap<TenantId, String>,
+    /// Documents that AI agents answer from, by tenant.
+    pub knowledge: BTreeMap<TenantId, Vec<std::sync::Arc<tidegate_answers::internal::Document>>>,
+    /// Guided forms, by tenant.
+    pub(crate) forms: BTreeMap<TenantId, Forms>,
     /// What resources from the API may reach and share.
     pub(crate) bounds: super::Bounds,
+    /// The tools that it declares.
+    pub(crate) tools: crate::tools::FileTools,
     /// The tenants as the file has them.
     pub(crate) tables: Vec<Tenant>,
     /// The items that it declares for each tenant.
@@ -182,6 +189,8 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
     let mut tenants = Vec::new();
     let mut accounts = Accounts::default();
     let mut ai = Vec::new();
+    let mut knowledge = BTreeMap::new();
+    let mut forms = BTreeMap::new();
     let mut reviews = BTreeMap::new();
     let mut ids = BTreeSet::new();
     let mut people = BTreeMap::new();
@@ -201,6 +210,8 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         if let Some(policy) = read.as_ref().and_then(|read| read.policy.as_ref()) {
             faults.explain_unknown_names(known, id, &policy.file);
         }
+        knowledge.insert(id, super::document::read_documents(base, tenant, &at, faults));
+        forms.insert(id, super::forms::read_forms(base, tenant, &at, read.as_ref(), faults));
         tenants.extend(read);
     }
     let oidc = super::people::read_oidc(base, &file, faults);
@@ -214,6 +225,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
     }
     Checked {
         sign_in: super::sign_in::read_sign_in(file.sign_in, faults),
+        tools: super::tools::read_tools(base, &file.tenant, faults),
         history: super::history::read_history(base, &file, faults),
         storage: super::storage::read_storage(base, file.storage.as_ref(), faults),
         admission: super::admission::read_admission(&file, &accounts, faults),
@@ -245,6 +257,8 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         oidc,
         traces,
         ai,
+        knowledge,
+        forms,
         reviews,
         cluster,
     }

@@ -505,6 +505,18 @@ pub struct Tenant {
     /// Accounts without a channel, such as those of tasks; and other routing for the account of a channel.
     #[serde(default)]
     pub(crate) account: Vec<AccountRouting>,
+    /// Exercises of trainee mode, beside the built-in ones.
+    #[serde(default)]
+    pub(crate) exercise: Vec<crate::training::ExerciseSettings>,
+    /// Calls to its own systems, for agents and AI agents.
+    #[serde(default)]
+    pub(crate) tool: Vec<crate::tools::ToolSettings>,
+    /// Documents that its AI agents answer from and its agents search.
+    #[serde(default)]
+    pub(crate) document: Vec<super::document::DocumentSettings>,
+    /// Guided forms, which its AI agents ask.
+    #[serde(default)]
+    pub(crate) form: Vec<super::forms::FormSettings>,
     /// Canned replies.
     #[serde(default)]
     pub(crate) canned_reply: Vec<CannedReply>,

@@ -50,7 +50,7 @@ pub(super) fn read_model(model: &AiModel, check: &mut Check<'_>) -> Option<Model
     Some(ModelConfig { endpoints, mode: mode.into(), timeout, first_token_timeout, egress: check.egress() })
 }
 
-fn read_endpoint(model: &SecondModel, table: &str, check: &mut Check<'_>) -> Option<Endpoint> {
+pub(super) fn read_endpoint(model: &SecondModel, table: &str, check: &mut Check<'_>) -> Option<Endpoint> {
     let mut wrong = |key: &str, problem: String| check.error(&format!("{table}.{key}"), problem);
     for (key, value, least) in [
         ("requests_per_minute", model.requests_per_minute, 1),

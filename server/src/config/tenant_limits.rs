@@ -44,6 +44,9 @@ pub(crate) struct Quotas {
     /// MiB of files in those resources, such as FAQs and prompts. The default is 32.
     #[schemars(range(max = 1_024))]
     pub(crate) resource_files_mib: Option<u32>,
+    /// Writes of its tools that are remembered. Every node keeps them in memory. The default is 10000.
+    #[schemars(range(min = 1, max = 100_000))]
+    pub(crate) tool_writes_max: Option<u32>,
 }
 
 /// Rules for the live quality review.
@@ -120,6 +123,7 @@ pub(crate) fn check_quotas(given: &Quotas, check: &mut Check<'_>) -> Option<Quot
         ("files_mib", given.files_mib, 1, 1 << 30),
         ("web_sessions_per_second", given.web_sessions_per_second, 1, 1_000_000),
         ("audit_days", given.audit_days, 1, DAYS_MAX),
+        ("tool_writes_max", given.tool_writes_max, 1, 100_000),
         ("resources_max", given.resources_max, 0, 20_000),
         ("resource_files_mib", given.resource_files_mib, 0, 1_024),
     ] {

@@ -89,9 +89,15 @@ pub(super) fn read_items(tenant: &Tenant, at: &Field, faults: &mut Faults<'_>) -
         let (body, table) = (json!({ "questions": questions, "answer": answer }), format!("faq_entry \"{id}\""));
         given.push((Item::Faq(id.clone()), body, at.then("faq_entry").at(index), table));
     }
+    let mut unplayable = BTreeMap::new();
+    for (index, table) in tenant.exercise.iter().enumerate() {
+        let (item, exercise) = (Item::Exercise(table.id.clone()), table.clone().into_exercise());
+        unplayable.extend(crate::training::check(&exercise).err().map(|problem| (item.clone(), problem)));
+        given.push((item, json!(exercise), at.then("exercise").at(index), format!("exercise \"{}\"", table.id)));
+    }
     let mut items = BTreeMap::new();
     for (item, value, at, table) in given {
-        if let Err(problem) = item.check(&value) {
+        if let Err(problem) = item.check(&value).and_then(|()| unplayable.remove(&item).map_or(Ok(()), Err)) {
             let problem = problem.body();
             let pointer = problem["field"].as_str().and_then(|field| field.strip_prefix('/'));
             let own = if matches!(item, Item::Attributes(_)) { "attributes" } else { "id" };
@@ -99,7 +105,7 @@ pub(super) fn read_items(tenant: &Tenant, at: &Field, faults: &mut Faults<'_>) -
             faults.add(&at.then(key), &format!("{table}.{key}"), problem["detail"].as_str().unwrap_or_default());
         }
         // A seat that stands twice is reported with its agent.
-        let has_id = matches!(item, Item::Reply(_) | Item::Faq(_));
+        let has_id = matches!(item, Item::Exercise(_) | Item::Reply(_) | Item::Faq(_));
         if items.insert(item, value).is_some() && has_id {
             faults.add(&at.then("id"), &format!("{table}.id"), "must be unique within the tenant");
         }

@@ -178,7 +178,7 @@ impl Follower for Source {
             accounts,
             admission: crate::limits::admission_share(now),
             sessions_per_second: now.quotas.as_ref().and_then(|quotas| quotas.web_sessions_per_second),
-            has_assistant: !now.ai.is_empty(),
+            has_assistant: !now.ai.is_empty() || !now.documents.is_empty(),
             ..Settings::default()
         });
         // A tenant that has left takes its secrets along.

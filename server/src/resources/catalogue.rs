@@ -15,6 +15,8 @@ use parking_lot::{Mutex, RwLock};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use tidegate_answers::internal::Document;
+use tidegate_answers::internal::form::Forms;
 use tidegate_channels::internal::Confinement;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_router::documents::Documents;
@@ -87,6 +89,11 @@ impl Config {
                 let own = one.claims.iter().map(|(key, sort, value)| claim(key, sort, value.clone()));
                 own.chain([number("account", one.account.account.0.into())]).collect()
             }
+            Self::Form(form) => form
+                .start_in()
+                .iter()
+                .map(|queue| claim("file", "start of queue", format!("{queue} of tenant {}", tenant.0)))
+                .collect(),
             Self::Ai(ai) => ai.seats().map(|seat| number("seat", seat.0)).collect(),
             _ => Vec::new(),
         }
@@ -161,6 +168,9 @@ impl Claim {
 impl Declared {
     pub(crate) fn of(checked: &Checked) -> Self {
         Self::new(&checked.accounts, &checked.ai, &checked.reviews, &checked.tables, checked.bounds.clone())
+            .with_tools(&checked.tools)
+            .with_documents(&checked.knowledge, &checked.tables)
+            .with_forms(&checked.forms, &checked.tables)
     }
 
     /// `tenants` are the file's tables, if there is a file.
@@ -197,6 +207,35 @@ impl Declared {
             }
         }
         Self { tenants: all, bounds }
+    }
+
+    pub(crate) fn with_tools(mut self, tools: &crate::tools::FileTools) -> Self {
+        for (tenant, tool) in tools {
+            let entry = Entry::declared("tool", &tool.settings.name, json!(tool.settings), Config::Tool(Arc::clone(tool)));
+            self.tenants.entry(*tenant).or_default().push(entry);
+        }
+        self
+    }
+
+    /// A tenant's `documents` are in the order of its tables.
+    pub(crate) fn with_documents(mut self, documents: &BTreeMap<TenantId, Vec<Arc<Document>>>, tenants: &[file::Tenant]) -> Self {
+        for tenant in tenants {
+            let id = TenantId(tenant.id);
+            for (table, document) in tenant.document.iter().zip(documents.get(&id).into_iter().flatten().cloned()) {
+                let entry = Entry::declared("document", &table.name, json!(table), Config::Document(document));
+                self.tenants.entry(id).or_default().push(entry);
+            }
+        }
+        self
+    }
+
+    pub(crate) fn with_forms(mut self, forms: &BTreeMap<TenantId, Forms>, tenants: &[file::Tenant]) -> Self {
+        for (tenant, table) in tenants.iter().flat_map(|tenant| tenant.form.iter().map(move |table| (TenantId(tenant.id), table))) {
+            let form = forms.get(&tenant).and_then(|forms| forms.get(&table.name)).cloned();
+            let entry = form.map(|form| Entry::declared("form", &table.name, json!(table), Config::Form(form)));
+            self.tenants.entry(tenant).or_default().extend(entry);
+        }
+        self
     }
 
     fn claims(&self) -> Claims {
@@ -415,6 +454,9 @@ pub(super) fn in_force(entries: &[Entry]) -> InForce {
         match config {
             Config::Account(account) => now.accounts.0.push(account),
             Config::Ai(ai) => now.ai.push(Arc::unwrap_or_clone(ai)),
+            Config::Tool(tool) => now.tools.push(tool),
+            Config::Document(document) => now.documents.push(document),
+            Config::Form(form) => now.forms.push(form),
             Config::Retention(retention) => now.retention = Some(retention),
             Config::Quotas(quotas) => now.quotas = Some(quotas),
             Config::Review(rules) => now.review = Some(rules),

@@ -40,7 +40,7 @@ const SEATS_FROM: u64 = 1_000_000;
 const RESOURCES_MAX: u32 = 200;
 /// The most that any quota allows, if an AI agent counts once for all its seats.
 const SEPARATE_RESOURCES_MAX: usize = 1_000;
-const FILES_MIB: u32 = 32;
+pub(super) const FILES_MIB: u32 = 32;
 /// How long a deleted AI agent has to hand over its contacts.
 const HAND_OVER_MS: u64 = 10_000;
 /// A piece that nothing names after this long was left by a change that broke off.
@@ -240,6 +240,7 @@ impl Resources {
             || Problem::of("contradictory", "the leader refuses these settings; [resources] must be the same on every node");
         let config = found.config.ok_or_else(differs)?;
         self.check_claims(tenant, &next.key(), &config, has_number)?;
+        self.check_document_text(tenant, &config)?;
         self.check_names(&config)?;
         Ok((config, found.profile))
     }
@@ -309,7 +310,7 @@ impl Resources {
         let entries = self.catalogue.entries(tenant);
         let quotas = in_force(&entries).quotas;
         let stored: Vec<_> = entries.iter().filter_map(|entry| entry.stored.as_deref()).collect();
-        let is_counted = |one: &Stored| self.catalogue.kind(&one.kind).is_none_or(|kind| kind.number_key().is_some());
+        let is_counted = |one: &Stored| self.catalogue.kind(&one.kind).is_none_or(|kind| !kind.is_single());
         let before = stored.iter().find(|one| one.key() == next.key());
         let most = quotas.as_ref().and_then(|quotas| quotas.resources_max).unwrap_or(RESOURCES_MAX);
         // By its kind, because a new AI agent has no seat number yet.

@@ -12,6 +12,7 @@ use tidegate_router::internal::resources::Resource;
 impl Resources {
     /// Adds errors and warnings to a tenant's resources. None if the tenant cannot be read now.
     pub(super) async fn report_drift(&self, tenant: TenantId, resources: &mut [Resource]) {
+        self.check_forms(tenant, resources).await;
         self.check_queues_of_accounts(tenant, resources).await;
         for resource in resources.iter_mut().filter(|resource| resource.kind == "ai") {
             self.check_ai_agent(tenant, resource).await;

@@ -210,6 +210,7 @@ impl Resources {
                     continue;
                 }
                 Declared::Attributes(_) => continue,
+                Declared::Exercise(id) => ("exercise", id),
                 Declared::Reply(id) => ("canned_reply", id),
                 Declared::Faq(id) => ("faq_entry", id),
             };
@@ -241,7 +242,11 @@ impl Resources {
             let unreadable = |error| Problem::of("contradictory", format!("{}: {error}", entry.key()));
             let confinement = self.catalogue.contents(tenant, stored).map_err(unreadable)?;
             let uses = kind.check(&stored.settings, Surroundings { tenant, confinement: &confinement, tenant_now: None }).uses;
-            let number = kind.number_key().map(|key| format!("-{}", stored.settings[key])).unwrap_or_default();
+            let number = match kind.number_key() {
+                Some(key) => format!("-{}", stored.settings[key]),
+                None if kind.is_single() => String::new(),
+                None => format!("-{}", stored.name.replace(['/', '\\'], "_")),
+            };
             let mut moved = Vec::new();
             for (top, used) in [("secrets", &uses.secrets), ("files", &uses.files)] {
                 let directory = format!("tenant-{}/{top}/{}{number}", tenant.0, entry.kind);
@@ -271,7 +276,7 @@ impl Resources {
 /// Whether a table of the file names other files. An export never reads the node's files.
 fn names_files(settings: &Value) -> bool {
     let is_path = |key: &str| {
-        key.ends_with("_file") || key.ends_with("_files") || ["faq", "prompt", "prompts", "rules", "trust"].contains(&key)
+        key.ends_with("_file") || key.ends_with("_files") || ["faq", "file", "prompt", "prompts", "rules", "trust"].contains(&key)
     };
     let is_own_profile = settings["profile"].as_str().is_some_and(|profile| Path::new(profile).extension().is_some());
     match settings {

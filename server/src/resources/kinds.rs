@@ -6,11 +6,13 @@ use crate::ai::AiConfig;
 use crate::channels::{Accounts, Common, Configured, Kind, Registry, Table, from_json};
 use crate::config::file::Ai;
 use crate::config::{self, Quotas, RetentionSettings, ReviewSettings};
+use crate::tools::{Tool, ToolSettings};
 use schemars::{Schema, schema_for};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;
+use tidegate_answers::internal::form::Form;
 use tidegate_channels::channel::Check;
 use tidegate_channels::internal::{self, Confinement, Uses};
 use tidegate_channels::provider::Account;
@@ -24,6 +26,9 @@ pub(super) const DEFAULT: &str = "default";
 pub(super) enum ResourceKind {
     Account(Arc<dyn Kind>),
     Ai,
+    Tool,
+    Document,
+    Form,
     Retention,
     Quotas,
     Review,
@@ -34,6 +39,9 @@ pub(super) enum ResourceKind {
 pub(super) enum Config {
     Account(Configured),
     Ai(Arc<AiConfig>),
+    Tool(Arc<Tool>),
+    Document(Arc<tidegate_answers::internal::Document>),
+    Form(Arc<Form>),
     Retention(RetentionSettings),
     Quotas(Quotas),
     Review(String),
@@ -61,26 +69,40 @@ pub(super) struct Surroundings<'a> {
 
 impl ResourceKind {
     pub(super) fn all(registry: &Registry) -> Vec<Self> {
-        registry.0.iter().cloned().map(Self::Account).chain([Self::Ai, Self::Retention, Self::Quotas, Self::Review]).collect()
+        registry
+            .0
+            .iter()
+            .cloned()
+            .map(Self::Account)
+            .chain([Self::Ai, Self::Tool, Self::Document, Self::Form, Self::Retention, Self::Quotas, Self::Review])
+            .collect()
     }
 
     pub(super) fn name(&self) -> &'static str {
         match self {
             Self::Account(channel) => channel.section(),
             Self::Ai => "ai",
+            Self::Tool => "tool",
+            Self::Document => "document",
+            Self::Form => "form",
             Self::Retention => "retention",
             Self::Quotas => "quotas",
             Self::Review => "review",
         }
     }
 
-    /// The key of its number in the tenant's roster; none if a tenant has it once.
+    /// The key of its number in the tenant's roster, if it has one.
     pub(super) fn number_key(&self) -> Option<&'static str> {
         match self {
             Self::Account(_) => Some("account"),
             Self::Ai => Some("seat"),
             _ => None,
         }
+    }
+
+    /// Whether a tenant has it once, under the name [`DEFAULT`].
+    pub(super) fn is_single(&self) -> bool {
+        matches!(self, Self::Retention | Self::Quotas | Self::Review)
     }
 
     /// Whether only the node's administrator may write it.
@@ -95,6 +117,9 @@ impl ResourceKind {
         match self {
             Self::Account(channel) => channel.table_schema(),
             Self::Ai => schema_for!(Ai),
+            Self::Tool => schema_for!(ToolSettings),
+            Self::Document => schema_for!(config::document::DocumentSettings),
+            Self::Form => schema_for!(config::forms::FormSettings),
             Self::Retention => schema_for!(RetentionSettings),
             Self::Quotas => schema_for!(Quotas),
             Self::Review => schema_for!(ReviewSettings),
@@ -106,6 +131,9 @@ impl ResourceKind {
         let found = match self {
             Self::Account(channel) => account(channel, settings, around),
             Self::Ai => other(settings, around, |ai: &Ai, check| config::ai::check(ai, check).map(Arc::new).map(Config::Ai)),
+            Self::Tool => other(settings, around, |given, check| Tool::check(given, check).map(Config::Tool)),
+            Self::Document => other(settings, around, |given, check| config::document::check(given, check).map(Config::Document)),
+            Self::Form => other(settings, around, |given, check| config::forms::check(given, check).map(Config::Form)),
             Self::Retention => other(settings, around, |given, check| config::check_retention(given, check).map(Config::Retention)),
             Self::Quotas => other(settings, around, |given, check| config::check_quotas(given, check).map(Config::Quotas)),
             Self::Review => other(settings, around, |given, check| config::check_review(given, check).map(Config::Review)),

@@ -8,13 +8,16 @@
 //! [`Resources`] watches the documents on every node, and brings each tenant that changed into force. `kinds` checks settings, and
 //! `stored` is their durable form.
 
+mod ai_replay;
 mod catalogue;
 mod closing;
 mod commit;
 mod directory;
+mod documents;
 mod drift;
 mod export;
 mod first;
+mod forms;
 mod kinds;
 mod oauth;
 mod pools;
@@ -39,6 +42,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use stored::{Numbers, Piece, Place, Stored};
+use tidegate_answers::internal::form::Form;
 use tidegate_channels::channel::{Channel, Host};
 use tidegate_channels::provider::Account;
 use tidegate_email::internal::ChatInboxes;
@@ -60,6 +64,9 @@ const LOOK: Duration = Duration::from_millis(20);
 pub(crate) struct InForce {
     pub(crate) accounts: Accounts,
     pub(crate) ai: Vec<AiConfig>,
+    pub(crate) tools: Vec<Arc<crate::tools::Tool>>,
+    pub(crate) documents: Vec<Arc<tidegate_answers::internal::Document>>,
+    pub(crate) forms: Vec<Arc<Form>>,
     pub(crate) retention: Option<RetentionSettings>,
     pub(crate) quotas: Option<Quotas>,
     pub(crate) review: Option<String>,
@@ -75,6 +82,12 @@ pub(crate) trait Follower: Send + Sync {
 impl Follower for Sockets {
     fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
         Box::pin(async move { self.serve(tenant, &now.accounts) })
+    }
+}
+
+impl Follower for crate::tools::Tools {
+    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
+        Box::pin(async move { self.set(tenant, &now.tools, now.quotas.as_ref().and_then(|quotas| quotas.tool_writes_max)) })
     }
 }
 
@@ -221,6 +234,9 @@ impl Resources {
                 matches!(self.catalogue.kind(old.section), Some(kinds::ResourceKind::Account(kind)) if kind.is_same(old, new))
             }
             (Config::Ai(old), Config::Ai(new)) => old == new,
+            (Config::Tool(old), Config::Tool(new)) => old == new,
+            (Config::Document(old), Config::Document(new)) => old == new,
+            (Config::Form(old), Config::Form(new)) => old == new,
             (Config::Retention(old), Config::Retention(new)) => old == new,
             (Config::Quotas(old), Config::Quotas(new)) => old == new,
             (Config::Review(old), Config::Review(new)) => old == new,

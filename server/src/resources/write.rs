@@ -19,6 +19,7 @@ use tidegate_channels::internal::Confinement;
 use tidegate_http::Problem;
 use tidegate_model::{Millis, TenantId};
 use tidegate_router::http::ConfiguredAccount;
+use tidegate_router::internal::ai_replay::ReplayJob;
 use tidegate_router::internal::resources::{
     Draft, Export, Kind, Resource, ResourceService, StoredFile, Target, TestResult, store_document,
 };
@@ -170,7 +171,7 @@ impl Resources {
         if self.entry(target).is_some_and(|entry| entry.stored.is_none()) {
             return Err(Problem::of("declared-in-file", "the configuration file declares it; change it there and reload"));
         }
-        if kind.number_key().is_none() && target.name != DEFAULT {
+        if kind.is_single() && target.name != DEFAULT {
             return Err(Problem::parameter("name", format!("a tenant has one {}, named {DEFAULT}", target.kind)));
         }
         Ok(kind)
@@ -195,11 +196,14 @@ impl Resources {
         if settings.to_string().len() > SETTINGS_BYTES_MAX {
             return Err(Problem::of("too-large", format!("settings may have {SETTINGS_BYTES_MAX} bytes")).at("/settings"));
         }
-        let Some(key) = kind.number_key() else { return Ok(settings) };
+        if kind.is_single() {
+            return Ok(settings);
+        }
         if settings.get("name").is_some_and(|name| *name != target.name) {
             return Err(invalid_at("/settings/name", "differs from the name in the path; leave it out"));
         }
         settings["name"] = target.name.as_str().into();
+        let Some(key) = kind.number_key() else { return Ok(settings) };
         match (before.map(|before| &before.settings[key]), settings.get(key)) {
             (Some(old), Some(new)) if old != new => return Err(invalid_at(&pointer(key), "cannot change; leave it out")),
             (Some(old), _) => settings[key] = old.clone(),
@@ -272,6 +276,16 @@ impl Resources {
             self.catalogue.vault.put_secrets(tenant, &mut next, &confinement.secrets).map_err(failed)?;
         }
         Ok(Prepared { next, confinement, has_new_files, found })
+    }
+
+    /// What a PUT of the draft would bring into force.
+    pub(super) async fn checked_draft(
+        &self,
+        kind: &ResourceKind,
+        target: &Target,
+        draft: &Draft,
+    ) -> Result<Option<Config>, Problem> {
+        Ok(self.prepare(kind, target, draft, self.stored(target).as_ref()).await?.found.config)
     }
 
     async fn put(&self, target: &Target, draft: &Draft, condition: IfActive) -> Result<(bool, Resource), Problem> {
@@ -391,6 +405,7 @@ impl Resources {
         let steps = async {
             match (kind, config) {
                 (ResourceKind::Account(channel), Some(Config::Account(account))) => channel.test(&account, self.host.clone()).await,
+                (_, Some(Config::Tool(tool))) => crate::tools::test(&tool).await,
                 (_, Some(Config::Ai(ai))) => crate::ai::test(Arc::unwrap_or_clone(ai)).await,
                 _ => Vec::new(),
             }
@@ -408,10 +423,10 @@ fn contended() -> Problem {
 }
 
 /// One of a tenant's [`TESTS_MAX`].
-struct Testing<'a>(&'a Resources, TenantId);
+pub(super) struct Testing<'a>(&'a Resources, TenantId);
 
 impl<'a> Testing<'a> {
-    fn begin(resources: &'a Resources, tenant: TenantId) -> Result<Self, Problem> {
+    pub(super) fn begin(resources: &'a Resources, tenant: TenantId) -> Result<Self, Problem> {
         let mut testing = resources.testing.lock();
         let count = testing.entry(tenant).or_default();
         if *count == TESTS_MAX {
@@ -434,7 +449,7 @@ impl ResourceService for Resources {
     fn kinds(&self) -> Vec<Kind> {
         let describe = |kind: &ResourceKind| Kind {
             kind: kind.name(),
-            single: kind.number_key().is_none(),
+            single: kind.is_single(),
             operator_only: kind.is_for_operator(),
             schema: kind.schema().as_object().cloned().unwrap_or_default(),
         };
@@ -472,8 +487,16 @@ impl ResourceService for Resources {
         Box::pin(async move { self.try_out(target, &draft).await })
     }
 
+    fn replay<'a>(&'a self, target: &'a Target, draft: Draft, job: ReplayJob) -> BoxFuture<'a, Result<(), Problem>> {
+        Box::pin(self.start_replay(target, draft, job))
+    }
+
     fn files<'a>(&'a self, target: &'a Target, name: Option<String>) -> BoxFuture<'a, Result<Vec<StoredFile>, Problem>> {
         Box::pin(self.read_files(target, name))
+    }
+
+    fn forms(&self) -> &dyn tidegate_router::internal::resources::forms::FormService {
+        self
     }
 
     fn export(&self, tenant: TenantId, is_operator: bool) -> BoxFuture<'_, Result<Export, Problem>> {

@@ -34,6 +34,7 @@ use crate::names::Names;
 use crate::resources::{Catalogue, Closer, Declared, Follower, MailSignIns, Resources, Surrounding};
 use crate::shards::{Directory, Shards};
 use crate::system::{random, wall_ms};
+use crate::tools::{FileTools, Tools};
 use crate::workforce::Workforce;
 use anyhow::Context;
 use apply::FromFile;
@@ -43,6 +44,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 use tidegate_answers::dialogue::NOT_SURE;
+use tidegate_answers::internal::form::Forms;
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::channel::Host;
 use tidegate_channels::provider::Ports;
@@ -88,6 +90,10 @@ pub struct Parts {
     pub sockets: (WebSettings, DeskSettings),
     /// AI agents.
     pub ai: Vec<AiConfig>,
+    /// Documents that AI agents answer from, by tenant.
+    pub knowledge: BTreeMap<TenantId, Vec<Arc<tidegate_answers::internal::Document>>>,
+    /// Guided forms, by tenant.
+    pub forms: BTreeMap<TenantId, Forms>,
     /// Rules by which conversations are reviewed while they run, by tenant.
     pub reviews: BTreeMap<TenantId, String>,
     /// Files.
@@ -113,8 +119,8 @@ pub struct Parts {
     pub file: Option<FromFile>,
 }
 
-/// The tenants as a configuration has them, what resources from the API may reach and share, and the bucket for files.
-type FileTables = (Vec<crate::config::file::Tenant>, crate::config::Bounds, Option<crate::config::Storage>);
+/// The tools and tenants as a configuration has them, what resources from the API may reach and share, and the bucket for files.
+type FileTables = (FileTools, Vec<crate::config::file::Tenant>, crate::config::Bounds, Option<crate::config::Storage>);
 
 /// A running server.
 pub struct Server {
@@ -134,6 +140,7 @@ pub struct Server {
     sockets: Arc<tidegate_channels::Handle>,
     channels: Arc<Channels>,
     resources: Arc<Resources>,
+    tools: Arc<Tools>,
     closer: Arc<Closer>,
     ai: Arc<Agents>,
     reviews: Vec<LiveReview>,
@@ -166,7 +173,7 @@ impl Server {
         Box::pin(Self::assemble_inner(parts, dir, tables))
     }
 
-    async fn assemble_inner(parts: Parts, dir: &Path, (tables, bounds, storage): FileTables) -> anyhow::Result<Self> {
+    async fn assemble_inner(parts: Parts, dir: &Path, (tools, tables, bounds, storage): FileTables) -> anyhow::Result<Self> {
         let Parts { listen, cells, cluster, ai, reviews, secret, file, .. } = parts;
         let mut followers: Vec<Arc<dyn Follower>> = Vec::new();
         let configured: Vec<TenantConfig> = cells.iter().flat_map(|cell| cell.tenants().to_vec()).collect();
@@ -178,9 +185,13 @@ impl Server {
         let documents = Arc::new(Documents::open(&path, wall_ms).with_context(|| format!("{} cannot be read", path.display()))?);
         let directory = cluster.as_ref().map(|membership| Directory::open(membership, &documents, dir)).transpose()?;
         let epoch = crate::backup::token_epoch(dir, &documents)?;
-        let declared = Declared::new(&parts.accounts, &ai, &reviews, &tables, bounds);
+        let declared = Declared::new(&parts.accounts, &ai, &reviews, &tables, bounds).with_tools(&tools);
+        let declared = declared.with_documents(&parts.knowledge, &tables);
+        let declared = declared.with_forms(&parts.forms, &tables);
         // Before any listener opens: a mail server or a carrier that is refused does not try again.
         let catalogue = Catalogue::open(&parts.registry, Arc::clone(&documents), &secret, declared, directory.clone());
+        let forms = catalogue.live_forms();
+        followers.push(forms.clone());
         let (accounts, machines) = (catalogue.accounts(), catalogue.ai_seats());
         let ai = provision::local_ai(ai, directory.as_deref());
         let ai = Agents::new(&ai, &accounts, &documents, &names, dir, cells.iter().all(NodeBuilder::has_events)).await;
@@ -285,6 +296,7 @@ impl Server {
         let rules = tokio::sync::watch::Sender::new(reviews.into_iter().map(|(tenant, rules)| (tenant, rules.into())).collect());
         let hear = |cell| LiveReview::start(cell, rules.subscribe(), Arc::clone(&ai_names), channels.senders());
         let reviews = cells.all().iter().filter_map(hear).collect();
+        forms.export_metrics(&cells);
         let drain_wanted = Arc::new(Notify::new());
         let (tokens, audit) = guard;
         let mut guard = Security::new(tokens, audit.clone(), authority.clone());
@@ -303,6 +315,10 @@ impl Server {
         let api = http::Api::beside(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others).guarded(guard);
         let placed = directory.clone();
         let keeps = move |tenant| placed.as_ref().is_none_or(|directory| directory.keeps_documents_of(tenant));
+        let tools = Tools::new(&cells, &workplace.documents, &secret, keeps.clone());
+        tools.mount(&api);
+        channels.call_tools_with(&tools);
+        followers.push(tools.clone());
         let workforce = Workforce::new(&cells, history.history.clone(), &workplace.documents, Box::new(keeps));
         workforce.mount(&api);
         channels.plan_with(&workforce);
@@ -310,7 +326,9 @@ impl Server {
         let api = api.forecasting(crate::look_ahead::forecaster(history.history.clone(), workforce));
         api.attach_history(history.history.clone());
         let documents = Arc::clone(&workplace.documents);
+        tidegate_router::internal::knowledge::attach(&api, ai.knowledge());
         api.attach_workplace(workplace);
+        followers.push(crate::training::Trainer::start(&api)?);
         if let Some(shards) = &shards {
             crate::other_shards::attach(&api, shards, cells.first().gauges());
             let stores = (&history.history, storage.as_ref().map(crate::bucket::Settings::address));
@@ -350,6 +368,7 @@ impl Server {
         }
         ai.start(&cells, log_dir, &caught_up);
         resources.start(followers).await;
+        clocks.spawn(Arc::clone(&tools).run(caught_up.clone()));
         clocks.spawn(Arc::clone(&resources).follow_directory());
         let closer = Closer::open(&resources, wire.as_ref().map(|link| link.carrier.clone() as _), dir);
         if applier.is_some() {
@@ -407,6 +426,7 @@ impl Server {
             sockets,
             channels,
             resources,
+            tools,
             closer,
             ai,
             reviews,
@@ -472,6 +492,7 @@ impl Server {
 
     async fn drain_inner(mut self) -> Result<(), Error> {
         self.finish_calls().await;
+        self.tools.finish().await;
         self.resources.stop().await;
         self.clocks.shutdown().await;
         self.ai.stop().await;

@@ -5,7 +5,7 @@ use serde::{Deserialize, Deserializer};
 use std::collections::BTreeMap;
 use tidegate_history::internal::ALL_OUTCOMES;
 use tidegate_model::name::{symbol, written_symbol};
-use tidegate_model::output::{About, HandOver, Item, Progress};
+use tidegate_model::output::{About, HandOverReason, Item, Progress};
 use tidegate_model::record::{ContactRecord, Direction, Exit};
 use tidegate_model::survey::Questions;
 use tidegate_model::{AccountId, ClassName, ContactId, ConversationId, CustomerId, QueueName, ReasonName, SeatId, Timestamp};
@@ -147,7 +147,7 @@ impl Row {
             "assigned" => Item::Assigned { seat: seat()? },
             "pending" => Item::Pending { seat: seat()?, until: None },
             "transferred" => Item::Transferred,
-            "handed_over" => Item::HandedOver { why: HandOver::ALL.into_iter().find(|known| Some(known.slug()) == why)? },
+            "handed_over" => Item::handed_over(HandOverReason::of_slug(why?)?),
             "explained" => Item::Explained { of: self.of?, about: About::ALL.into_iter().find(|known| Some(known.slug()) == why)? },
             "callback_missed" => Item::CallbackMissed { due: Timestamp(self.due_ms?) },
             "surveyed" => Item::Surveyed { contact: self.contact()?, questions: Questions::NONE },

@@ -433,9 +433,9 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
     let roles = [
         ("viewer", "live reports settings", ""),
         ("planner", "live peak reports workforce settings", ""),
-        ("supervisor", "live peak reports workforce conversations customers settings", "watch act"),
-        ("operator", "live peak reports workforce conversations customers settings", "watch act switch"),
-        ("agent", "inbox workforce", ""),
+        ("supervisor", "live peak reports workforce training conversations customers settings", "watch act"),
+        ("operator", "live peak reports workforce training conversations customers settings", "watch act switch"),
+        ("agent", "inbox workforce training", ""),
     ];
     for (role, allowed, expected) in roles {
         // A desk that answers no pings is signed out after a while.

@@ -59,7 +59,7 @@ window.fetch = async (...request) => {
     const [body, path] = [await response.clone().text(), new URL(response.url).pathname];
     const isExpected = state?.refusals.some((type) => body.includes(`"/problems/${type}"`));
     if (NOT_UNDERSTOOD.includes(response.status) && !isExpected) note(`${response.status} ${method} ${path} ${body}`);
-    if (state && method !== "GET" && !/\/(edit|validate|test)$/.test(path) && state.saved[view] !== true) state.saved[view] = response.ok || body;
+    if (state && method !== "GET" && !/\/(edit|validate|form-preview|test)$/.test(path) && state.saved[view] !== true) state.saved[view] = response.ok || body;
     if (response.ok && method === "POST" && /\/desk\/lines\/.+\/calls$/.test(path)) {
       const { conversation } = JSON.parse(body);
       awaitCall(`call ${conversation}`, () => document.querySelector(`.thread[data-conversation="${conversation}"] .call`));
@@ -262,7 +262,8 @@ async function attach(field) {
   const canvas = new OffscreenCanvas(8, 8);
   canvas.getContext("2d").fillRect(0, 0, 8, 8);
   const files = new DataTransfer();
-  files.items.add(new File([await canvas.convertToBlob()], "tea.png", { type: "image/png" }));
+  if (field.accept.startsWith(".md,")) files.items.add(new File(["Brew tea for two minutes."], "tea.md"));
+  else files.items.add(new File([await canvas.convertToBlob()], "tea.png", { type: "image/png" }));
   field.files = files.files;
   tell(field);
 }

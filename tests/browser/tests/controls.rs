@@ -11,11 +11,11 @@ use serde_json::{Value, json};
 use shop::Shop;
 use tidegate_channels::client::http::send;
 
-/// The sections of the workplace. Each has a test here.
-const SECTIONS: [&str; 8] = ["inbox", "live", "peak", "reports", "workforce", "conversations", "customers", "settings"];
+/// The sections of the workplace. Each has a test here, or in `training.rs`.
+const SECTIONS: [&str; 9] = ["inbox", "live", "peak", "reports", "workforce", "training", "conversations", "customers", "settings"];
 /// The pages of Settings for two of its three tests. The third takes all others.
 const ACCOUNT_PAGES: [&str; 2] = ["email", "messaging"];
-const RESOURCE_PAGES: [&str; 6] = ["widget", "voice", "ai", "review", "retention", "quotas"];
+const RESOURCE_PAGES: [&str; 8] = ["forms", "tools", "widget", "voice", "ai", "review", "retention", "quotas"];
 
 /// A pattern for the keys that only the long tier presses: fields that are generated from a schema, providers whose forms are
 /// like another's, and commands that repeat a button.

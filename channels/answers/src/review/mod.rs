@@ -14,6 +14,7 @@
 //! assert_eq!((found[0].rule, found[0].evidence.as_slice()), (0, &[1][..]));
 //! ```
 
+pub(crate) mod coaching;
 mod figures;
 pub mod rules;
 

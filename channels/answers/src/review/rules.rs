@@ -12,6 +12,7 @@
 //! | `before = B`, `require = P` | B is said and P was not said before it |
 //! | `silence = "2min"`, with `by` | that side leaves the other waiting longer |
 //!
+//! `about` says what a rule is for, and `better` is a sentence that trainee mode suggests.
 //! Lists under `[phrases]` are used by name, as `"@greeting"`. Compiling refuses what could never be broken, by rule and field.
 
 use super::{Reviewer, Side};
@@ -59,6 +60,7 @@ pub struct Rule {
     /// How bad it is when broken.
     pub severity: Severity,
     pub(super) kind: Kind,
+    pub(super) better: String,
 }
 
 /// What a rule asks; numbers are places of patterns.
@@ -157,6 +159,8 @@ struct Row {
     #[serde(default)]
     about: String,
     severity: Severity,
+    #[serde(default)]
+    better: String,
     after: Option<Said>,
     before: Option<Said>,
     require: Option<Said>,
@@ -220,7 +224,7 @@ pub(super) fn read(text: &str) -> Result<Reviewer, RuleError> {
             return Err(wrong("every rule needs a unique name".to_owned()));
         }
         let kind = compiler.kind(&row).map_err(wrong)?;
-        rules.push(Rule { name: row.name, about: row.about, severity: row.severity, kind });
+        rules.push(Rule { name: row.name, about: row.about, severity: row.severity, kind, better: row.better });
     }
     let words = compiler.phrases.iter().map(|(pattern, phrase)| (*pattern, phrase.as_str()));
     let phrases = Phrases::new(words)?;

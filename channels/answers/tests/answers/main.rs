@@ -6,6 +6,7 @@
 mod containment;
 mod dialogue;
 mod faq;
+mod forms;
 mod intents;
 mod matching;
 mod near;

@@ -16,6 +16,7 @@ import type { Chat } from "../state/chat";
 import { agentName } from "../state/people";
 import { closeDialog } from "../state/screen";
 import { about, hasClaim, knownName, nameOf, profileOf, queueName } from "../state/store";
+import { Documents } from "./documents";
 import { Earlier } from "./earlier";
 import { MergeCustomer } from "./merge";
 import { t } from "./messages";
@@ -115,6 +116,7 @@ export function CustomerPanel({ chat }: { chat: Chat }): VNode {
       {known?.customer && <Record customer={known.customer} />}
       <Profile chat={chat} />
       <Task chat={chat} />
+      <Documents chat={chat} />
       <Tags chat={chat} isEditable={hasClaim(chat) || isKeptByMe(chat)} />
       <Details chat={chat} />
       <Earlier chat={chat} known={known} />

@@ -2,15 +2,18 @@
 
 import { Activity, Archive, Gauge, type LucideIcon, ShieldCheck } from "lucide-preact";
 import type { SettingsPage } from "../form";
+import { guidedForms } from "../forms/listing";
 import type { Kind } from "./context";
 import { ResourcePage } from "./editor";
 import { ChannelHealth } from "./health";
 import { aiAgents } from "./kinds/ai";
+import { documents } from "./kinds/documents";
 import { mailboxes } from "./kinds/email";
 import { inboxes } from "./kinds/inbox";
 import { quotas, retention } from "./kinds/limits";
 import { providers } from "./kinds/providers";
 import { review } from "./kinds/review";
+import { tools } from "./kinds/tool";
 import { lines } from "./kinds/voice";
 import { type Listing, listView } from "./list";
 import { t } from "./messages";
@@ -30,6 +33,9 @@ export const pages: SettingsPage[] = [
   listed(lines, "channels"),
   { id: "channels", group: "channels", icon: Activity, label: () => t("page-channels"), view: ChannelHealth, read: "read_floor" },
   listed(aiAgents, "automation"),
+  listed(tools, "automation"),
+  listed(documents, "automation"),
+  listed(guidedForms, "automation"),
   single("review", review, "data", ShieldCheck),
   single("retention", retention, "data", Archive),
   single("quotas", quotas, "data", Gauge),

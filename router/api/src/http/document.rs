@@ -70,6 +70,7 @@ pub fn openapi(others: Option<OpenApi>) -> OpenApi {
         ("seats", "Agent presence and commands"),
         ("queues", "Waiting contacts and available agents"),
         ("history", "Reports and search"),
+        ("training", "Trainee mode: exercises, attempts and results"),
         ("library", "Canned replies and FAQ entries"),
         ("policies", "Routing policy"),
         ("accounts", "Channel accounts"),

@@ -81,6 +81,10 @@ pub use what_if::{Forecaster, WhatIf, WhatIfError};
 #[doc(hidden)]
 pub use workplace::{ConfiguredAccount, FaqEntry, Workplace};
 
+pub(crate) use workplace::ai_replay;
+pub(crate) use workplace::forms;
+pub(crate) use workplace::knowledge;
+pub(crate) use workplace::training;
 pub(crate) use workplace::{declared, resources};
 
 use arc_swap::ArcSwap;
@@ -121,12 +125,15 @@ struct Inner {
     security: OnceLock<Arc<audit::Security>>,
     look_ahead: OnceLock<what_if::LookAhead>,
     mail_sign_in: OnceLock<Arc<dyn mail_sign_in::MailSignIn>>,
-    mounted: OnceLock<Vec<Arc<mounted::MountedRoute>>>,
+    knowledge: OnceLock<Arc<dyn knowledge::KnowledgeService>>,
+    mounted: parking_lot::Mutex<Vec<Arc<mounted::MountedRoute>>>,
     moves: OnceLock<Arc<dyn moves::TenantMoves>>,
     drills: OnceLock<Vec<TenantId>>,
     /// Those whose quotas allow drills now.
     drills_allowed: Mutex<std::collections::BTreeSet<TenantId>>,
     history: OnceLock<history::Attached>,
+    training: OnceLock<training::Training>,
+    ai_replays: OnceLock<ai_replay::Turns>,
     workplace: OnceLock<Workplace>,
     resources: OnceLock<std::sync::Weak<dyn resources::ResourceService>>,
     people: Administration,
@@ -160,11 +167,14 @@ impl Api {
             security: OnceLock::new(),
             look_ahead: OnceLock::new(),
             mail_sign_in: OnceLock::new(),
-            mounted: OnceLock::new(),
+            knowledge: OnceLock::new(),
+            mounted: parking_lot::Mutex::default(),
             moves: OnceLock::new(),
             drills: OnceLock::new(),
             drills_allowed: Mutex::default(),
             history: OnceLock::new(),
+            training: OnceLock::new(),
+            ai_replays: OnceLock::new(),
             workplace: OnceLock::new(),
             resources: OnceLock::new(),
             references: Mutex::default(),

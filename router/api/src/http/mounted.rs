@@ -1,4 +1,4 @@
-//! Routes of a tenant whose handlers live in the server, because they need the simulator.
+//! Routes of a tenant whose handlers live in the server, such as those of workforce management and tools.
 //!
 //! This module gives them what every other route has: authentication, rates, the audit log, limits on bodies and idempotency keys.
 //! The server describes them in the OpenAPI document itself.
@@ -72,13 +72,13 @@ struct Admitted(TenantId, Option<MountedCaller>);
 type Mounted = State<(Api, Arc<MountedRoute>)>;
 type Parameters = Path<Vec<(String, String)>>;
 
-/// Has every router that is made from now on serve these routes. Only the first call counts.
+/// Has every router that is made from now on serve these routes too.
 pub fn mount(api: &Api, routes: Vec<MountedRoute>) {
-    api.inner.mounted.get_or_init(|| routes.into_iter().map(Arc::new).collect());
+    api.inner.mounted.lock().extend(routes.into_iter().map(Arc::new));
 }
 
 pub(super) fn add_to(mut router: Router<Api>, api: &Api) -> Router<Api> {
-    for route in api.inner.mounted.get().into_iter().flatten() {
+    for route in api.inner.mounted.lock().iter() {
         let filter = route.method.parse::<Method>().ok().and_then(|method| MethodFilter::try_from(method).ok());
         let Some(filter) = filter else { continue };
         let state = (api.clone(), Arc::clone(route));

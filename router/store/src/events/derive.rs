@@ -70,6 +70,7 @@ impl Deriver {
                     Item::Flagged { rule, gravity, shows } => Fact::ConversationFlagged { conversation, n, rule, gravity, shows },
                     Item::Explained { of, about } => Fact::ContactExplained { conversation, n, of, about },
                     Item::HandedOver { why } => Fact::ContactHandedOver { conversation, n, why },
+                    Item::HandedOverFor { why } => Fact::ContactHandedOverFor { conversation, n, why },
                     Item::Pending { seat, until } => Fact::ContactPending { conversation, n, seat, until },
                     Item::Woken { why, since } => Fact::ContactWoken { conversation, n, why, since },
                     // The seat's notice and the contact's record say more.

@@ -7,7 +7,7 @@
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
-use tidegate_model::output::{About, Gravity, HandOver, Presence, RequeueReason, Rescind, Wake};
+use tidegate_model::output::{About, Gravity, HandOver, HandOverReason, Presence, RequeueReason, Rescind, Wake};
 use tidegate_model::record::{ContactRecord, DecisionRecord, Direction};
 use tidegate_model::{
     AccountId, ClaimId, ClassName, ContactId, ConversationId, Millis, OfferId, QueueName, ReasonName, SeatId, Seq, TenantId,
@@ -409,6 +409,16 @@ pub enum Fact {
         /// For how long nothing was decided.
         gap: Millis,
     },
+    /// As [`Self::ContactHandedOver`], for a reason that [`HandOver`] lacks. It is the same type of event.
+    #[non_exhaustive]
+    ContactHandedOverFor {
+        /// In which conversation.
+        conversation: ConversationId,
+        /// Transcript number.
+        n: u32,
+        /// Why.
+        why: HandOverReason,
+    },
 }
 
 /// Every type of event, by name, in the order of [`Fact`].
@@ -473,7 +483,7 @@ impl Fact {
             Self::ContactPoisoned { .. } => 15,
             Self::Decision(_) => 16,
             Self::Ping => 17,
-            Self::ContactHandedOver { .. } => 18,
+            Self::ContactHandedOver { .. } | Self::ContactHandedOverFor { .. } => 18,
             Self::ContactExplained { .. } => 19,
             Self::ConversationFlagged { .. } => 20,
             Self::ContactEscalated { .. } => 21,
@@ -502,6 +512,7 @@ impl Fact {
             | Self::ContactAssigned { conversation, .. }
             | Self::ContactTransferred { conversation, .. }
             | Self::ContactHandedOver { conversation, .. }
+            | Self::ContactHandedOverFor { conversation, .. }
             | Self::ContactExplained { conversation, .. }
             | Self::ConversationFlagged { conversation, .. }
             | Self::MessageFromCustomer { conversation, .. }

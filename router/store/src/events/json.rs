@@ -113,6 +113,7 @@ fn data(event: &Event, names: &Names, body: &Body) -> Value {
             "n": n, "rule": names.of(rule.0), "severity": gravity.slug(), "messages": shown(shows),
         }),
         Fact::ContactExplained { n, of, about, .. } => json!({ "n": n, "of": of, "about": about.slug() }),
+        Fact::ContactHandedOverFor { n, why, .. } => json!({ "n": n, "why": why.slug() }),
         Fact::ContactHandedOver { n, why, .. } => json!({ "n": n, "why": why.slug() }),
         Fact::ContactEnded(record) => ended(&record, names),
         Fact::MessageFromCustomer { n, .. } => message(n, body),

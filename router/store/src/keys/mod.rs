@@ -492,6 +492,7 @@ impl Keys {
                 let words = match act {
                     InboundAct::Message { body }
                     | InboundAct::LateMessage { body, .. }
+                    | InboundAct::Reply { body, .. }
                     | InboundAct::Explain { body, .. }
                     | InboundAct::Annotate { body, .. }
                     | InboundAct::Address { address: body } => Words::Text(body),

@@ -46,7 +46,7 @@ fn too_long() -> String {
     format!("the file has more than {} MiB of text; split it", TEXT_BYTES_MAX >> 20)
 }
 
-fn decode(bytes: &[u8], declared: Option<&'static Encoding>) -> Result<String, String> {
+pub(super) fn decode(bytes: &[u8], declared: Option<&'static Encoding>) -> Result<String, String> {
     if bytes.len() > TEXT_BYTES_MAX {
         return Err(too_long());
     }

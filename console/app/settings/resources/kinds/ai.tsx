@@ -18,6 +18,7 @@ import type { Listing } from "../list";
 import { t } from "../messages";
 import { Setting } from "../setting";
 import { addAiQueue, aiQueuesOf, restoreDefaultQueue } from "./ai-queue";
+import { AiReplay } from "./ai-replay";
 
 /** The FAQ that is written in this form. Uploaded ones are kept as they are. */
 const OWN_FAQ = "answers.toml";
@@ -104,6 +105,7 @@ const Fields = (): VNode => (
     <Part id="ai-vision">
       <Switched at="/vision" label="vision-use"><Endpoint at="/vision" /></Switched>
     </Part>
+    <AiReplay />
   </>
 );
 

@@ -29,6 +29,7 @@ function Quotas(): VNode {
       <Part id="quotas-storage">
         <Setting at="/files_mib" label="quotas-files" placeholder={t("default")} />
         <Setting at="/resource_files_mib" label="quotas-resource-files" placeholder="32" />
+        <Setting at="/tool_writes_max" label="tool-writes-max" placeholder="10000" />
         <Setting at="/resources_max" label="quotas-resources" placeholder="200" />
         <Setting at="/audit_days" label="quotas-audit" placeholder={t("for-ever")} />
       </Part>

@@ -3,6 +3,7 @@
 //! An item is JSON here, and null where it does not exist. The rules of the API's own routes check it.
 
 use super::library::{CannedReply, FaqEntry, id_of, read_entry, read_reply};
+use super::training::exercise::StoredExercise;
 use crate::http::errors::to_problem;
 use crate::http::json::Fields;
 use crate::http::{Api, roster, webhooks};
@@ -24,6 +25,8 @@ pub enum Item {
     Attributes(SeatId),
     /// A canned reply, by id: the body of its PUT.
     Reply(String),
+    /// An exercise of trainee mode, by id: the body of its PUT.
+    Exercise(String),
     /// A FAQ entry, by id: the body of its PUT.
     Faq(String),
 }
@@ -33,6 +36,7 @@ enum Checked {
     Name(Option<String>),
     Attributes(SeatId, Map<String, Value>),
     Reply(String, Option<CannedReply>),
+    Exercise(String, Option<Box<StoredExercise>>),
     Faq(String, Option<FaqEntry>),
 }
 
@@ -41,6 +45,7 @@ impl fmt::Display for Item {
         match self {
             Self::Name => f.write_str("the name"),
             Self::Attributes(seat) => write!(f, "the table of attributes of seat {}", seat.0),
+            Self::Exercise(id) => write!(f, "the exercise {id}"),
             Self::Reply(id) => write!(f, "the canned reply {id}"),
             Self::Faq(id) => write!(f, "the FAQ entry {id}"),
         }
@@ -53,6 +58,7 @@ impl Item {
         match self {
             Self::Name => "name".to_owned(),
             Self::Attributes(seat) => format!("attributes/{}", seat.0),
+            Self::Exercise(id) => format!("exercise/{id}"),
             Self::Reply(id) => format!("reply/{id}"),
             Self::Faq(id) => format!("faq/{id}"),
         }
@@ -63,6 +69,7 @@ impl Item {
         match key.split_once('/') {
             None if key == "name" => Some(Self::Name),
             Some(("attributes", seat)) => seat.parse().ok().map(|seat| Self::Attributes(SeatId(seat))),
+            Some(("exercise", id)) => Some(Self::Exercise(id.to_owned())),
             Some(("reply", id)) => Some(Self::Reply(id.to_owned())),
             Some(("faq", id)) => Some(Self::Faq(id.to_owned())),
             _ => None,
@@ -86,6 +93,10 @@ impl Item {
                     |attributes: &Value| roster::read_attributes(fields(&json!({ "attributes": attributes }))?.any("attributes")?);
                 Checked::Attributes(*seat, given.map(read).transpose()?.unwrap_or_default())
             }
+            Self::Exercise(id) => {
+                let own = given.map(|body| StoredExercise::read(id_of(id.clone())?, &fields(body)?));
+                Checked::Exercise(id.clone(), own.transpose()?.map(Box::new))
+            }
             Self::Reply(id) => {
                 Checked::Reply(id.clone(), given.map(|body| read_reply(id_of(id.clone())?, &fields(body)?)).transpose()?)
             }
@@ -104,6 +115,7 @@ impl Item {
                 let (access, _) = api.seat_access(tenant, seat).await?;
                 people.write_agent_attributes(AgentKey { tenant, seat, removals: access.removals }, attributes).await
             }
+            Checked::Exercise(id, own) => people.write_document(tenant, &id, |_| Ok(own.map(|own| *own))).await,
             Checked::Reply(id, reply) => people.write_document(tenant, &id, |_| Ok(reply)).await,
             Checked::Faq(id, entry) => people.write_document(tenant, &id, |_| Ok(entry)).await,
         };
@@ -128,6 +140,7 @@ pub async fn read_all(api: &Api, tenant: TenantId) -> Result<(BTreeMap<Item, Val
     for FaqEntry { id, questions, answer } in documents.list::<FaqEntry>(tenant) {
         items.insert(Item::Faq(id), json!({ "questions": questions, "answer": answer }));
     }
+    items.extend(documents.list::<StoredExercise>(tenant).into_iter().map(|own| (Item::Exercise(own.id), json!(own.exercise))));
     let logins = people.logins();
     Ok((items, agents.iter().filter_map(|agent| Some((agent.seat, logins.get(agent)?.first()?.clone()))).collect()))
 }

@@ -3,10 +3,13 @@
 //!
 //! A server gives the API a [`Workplace`]; without one the routes that need it answer 404. This file has what they share.
 
+pub(crate) mod ai_replay;
 pub(super) mod capacity;
 pub(crate) mod declared;
 mod desk;
 mod files;
+pub(crate) mod forms;
+pub(crate) mod knowledge;
 mod library;
 mod live;
 mod mentions;
@@ -17,6 +20,7 @@ mod queues;
 pub(crate) mod resources;
 mod sessions;
 mod tenants;
+pub(crate) mod training;
 mod unanswered;
 mod users;
 mod versions;
@@ -76,12 +80,16 @@ pub(super) fn operations() -> Vec<Op> {
         desk::operations(),
         mentions::operations(),
         live::operations(),
+        knowledge::operations(),
         library::operations(),
         versions::operations(),
         queues::operations(),
         policy_parts::operations(),
+        vec![ai_replay::operation()],
         resources::operations(),
+        forms::operations(),
         tenants::operations(),
+        training::operations(),
         vec![sessions::operation(), files::operation(), policy_edit::operation(), unanswered::operation()],
     ];
     all.into_iter().flatten().map(|op| op.problems(&["no-such-route", "unknown-parameter", "busy", "closed", "internal"])).collect()

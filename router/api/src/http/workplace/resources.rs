@@ -3,6 +3,7 @@
 //! The API knows no kind of resource. The server's [`ResourceService`] lists the kinds with their schemas and does the work.
 
 use super::ConfiguredAccount;
+use super::ai_replay::ReplayJob;
 use crate::http::errors::to_problem;
 use crate::http::idempotency::Answer;
 use crate::http::op::{Declare, Op, delete, get, post, put};
@@ -30,7 +31,7 @@ use utoipa::openapi::schema::ObjectBuilder;
 use utoipa::openapi::{RefOr, Schema};
 
 /// Room for a resource's 8 MiB of files in base64.
-const BODY_BYTES_MAX: usize = 12 << 20;
+pub(super) const BODY_BYTES_MAX: usize = 12 << 20;
 const DEPTH_MAX: usize = 12;
 const VALUES_MAX: usize = 16_384;
 const ENTRY_NAME_BYTES_MAX: usize = 100;
@@ -57,8 +58,12 @@ pub trait ResourceService: Send + Sync {
     fn remove<'a>(&'a self, target: &'a Target, condition: IfActive) -> BoxFuture<'a, Result<Resource, Problem>>;
     /// Tries a draft without saving it.
     fn test<'a>(&'a self, target: &'a Target, draft: Draft) -> BoxFuture<'a, Result<TestResult, Problem>>;
+    /// Starts to compare an AI agent with a draft of it.
+    fn replay<'a>(&'a self, target: &'a Target, draft: Draft, job: ReplayJob) -> BoxFuture<'a, Result<(), Problem>>;
     /// The files of one, or only the one with this name.
     fn files<'a>(&'a self, target: &'a Target, name: Option<String>) -> BoxFuture<'a, Result<Vec<StoredFile>, Problem>>;
+    /// What serves the routes of guided forms.
+    fn forms(&self) -> &dyn super::forms::FormService;
     /// The tenant as configuration files.
     fn export(&self, tenant: TenantId, is_operator: bool) -> BoxFuture<'_, Result<Export, Problem>>;
 }
@@ -278,7 +283,7 @@ impl Api {
     }
 }
 
-fn draft_schema() -> RefOr<Schema> {
+pub(super) fn draft_schema() -> RefOr<Schema> {
     let entries =
         |value: RefOr<Schema>| -> RefOr<Schema> { ObjectBuilder::new().additional_properties(Some(shape::or_null(value))).into() };
     let file = shape::object(&[("text", false, shape::any_text()), ("base64", false, shape::any_text())]);
@@ -365,7 +370,7 @@ pub(super) fn operations() -> Vec<Op> {
 
 type Named = Path<(String, String, String)>;
 
-fn target(grant: &AdminGrant, tenant: TenantId, kind: String, name: String) -> Result<Target, Problem> {
+pub(super) fn target(grant: &AdminGrant, tenant: TenantId, kind: String, name: String) -> Result<Target, Problem> {
     if name.len() > NAME_BYTES_MAX || name.chars().any(char::is_control) || name.trim() != name {
         let expected = format!("expected 1 to {NAME_BYTES_MAX} bytes without control characters or outer spaces");
         return Err(Problem::parameter("name", expected));
@@ -375,12 +380,20 @@ fn target(grant: &AdminGrant, tenant: TenantId, kind: String, name: String) -> R
 
 /// No message quotes a value or an entry's name: either may be a secret in the wrong place.
 fn read_draft(body: &[u8]) -> Result<Draft, Problem> {
+    draft_of(read_object(body)?)
+}
+
+pub(super) fn read_object(body: &[u8]) -> Result<Map<String, Value>, Problem> {
     let read = Strict::read(body, DEPTH_MAX, VALUES_MAX).map_err(|error| match error {
         json::Error::TooDeep(_) => Problem::of("too-deep", format!("nested deeper than {DEPTH_MAX}")),
         json::Error::TooMany(_) => Problem::of("too-many-values", format!("more than {VALUES_MAX} values")),
         json::Error::Invalid(error) => Problem::malformed(error.to_string()),
     });
     let Value::Object(fields) = read?.into() else { return Err(Problem::field("", "expected an object")) };
+    Ok(fields)
+}
+
+pub(super) fn draft_of(fields: Map<String, Value>) -> Result<Draft, Problem> {
     let mut draft = Draft::default();
     for (field, value) in fields {
         match (field.as_str(), value) {
