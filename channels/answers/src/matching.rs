@@ -1,7 +1,8 @@
 //! Matches a question with several FAQs: the entry that surely answers it, or the entries to choose from.
 
 use crate::answer::Answers;
-use crate::faq::{Action, Entry};
+use crate::faq::Entry;
+use crate::faq::action::Action;
 use crate::rank::{Meanings, best};
 use crate::text::{is_han, plain};
 use std::sync::Arc;

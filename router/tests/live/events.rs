@@ -303,7 +303,7 @@ async fn a_silent_stream_sends_its_place_every_fifteen_seconds() {
     let newest = node.events().expect("events").newest();
     // A paused clock jumps to the next timeout while the node's threads work, unless a blocking task is running.
     tokio::time::pause();
-    let (release, held) = std::sync::mpsc::channel::<()>();
+    let (release, held) = std::sync::mpsc::sync_channel::<()>(0);
     tokio::task::spawn_blocking(move || held.recv());
     let before = tokio::time::Instant::now();
     let mut silent = stream(&router, "/v1/tenants/1/events?types=contact.poisoned", None).await;
