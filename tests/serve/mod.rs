@@ -44,7 +44,9 @@
 mod access;
 mod admin;
 mod ai;
+mod ai_cards;
 mod ai_channels;
+mod ai_dialogue;
 mod ai_forms;
 mod ai_knowledge;
 mod ai_replay;

@@ -1,7 +1,6 @@
 //! Shared with other Tidegate crates only; not covered by the compatibility promise.
 
 use crate::machine::AiAgent;
-use crate::mind::Mind;
 use crate::overseer::Overseer;
 use crate::rim::{self, AiError, Ports};
 use std::sync::Arc;
@@ -16,6 +15,7 @@ pub use crate::embedder::Embedder;
 pub use crate::hooks::{ClassRules, Hooks};
 pub use crate::letter::{essence, has_several_matters, without_subject};
 pub use crate::library::{InternalExcerpt, Library};
+pub use crate::services::{ArgumentInfo, Note, Services, ToolInfo, ToolOutcome, ToolRequest};
 
 /// Like [`rim::serve`], for an agent whose settings change while it serves.
 ///
@@ -24,7 +24,7 @@ pub use crate::library::{InternalExcerpt, Library};
 pub async fn serve_within(
     ports: Ports,
     agent: watch::Receiver<AiAgent>,
-    mind: Arc<dyn Mind>,
+    mind: Arc<dyn Answering>,
     hooks: Arc<dyn Hooks>,
     until: impl Future<Output = ()>,
 ) -> Result<(), AiError> {
@@ -42,4 +42,9 @@ pub async fn hand_over_all(ports: &Ports, people: QueueName) -> Result<(), PortE
 /// Whether anything can become overdue without a further message.
 pub fn has_deadlines(overseer: &Overseer) -> bool {
     overseer.has_deadlines()
+}
+
+/// The entries of all of an agent's FAQs.
+pub fn faq_entries(faqs: &crate::Faqs) -> impl Iterator<Item = tidegate_answers::internal::EntryRef<'_>> {
+    tidegate_answers::internal::entries(faqs.all())
 }

@@ -24,6 +24,7 @@ pub mod gate;
 mod hooks;
 #[doc(hidden)]
 pub mod internal;
+mod jobs;
 mod letter;
 mod library;
 pub mod machine;
@@ -31,6 +32,7 @@ pub mod mind;
 pub mod model;
 pub mod overseer;
 pub mod rim;
+mod services;
 mod talk;
 
 pub use machine::AiAgent;

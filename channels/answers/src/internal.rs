@@ -6,6 +6,7 @@ pub use crate::faq::action::{Action, actions};
 pub use crate::matching::{CHOICES_MAX, EntryRef, Matches, entries, entry_texts, match_entries};
 pub use crate::passages::{Document, Excerpt, Passage, PassageIndex, Splitter};
 pub use crate::rank::{Meanings, Thresholds, Vector};
+pub use crate::steering::{DID_YOU_MEAN, NO_ANSWER, Steering};
 
 /// Builds the index that [`match_entries`] would build at its first question.
 pub fn prepare_matching(answers: &crate::answer::Answers) {

@@ -31,5 +31,6 @@ mod passages;
 mod rank;
 pub mod review;
 pub mod signals;
+mod steering;
 mod subject;
 pub mod text;

@@ -7,6 +7,7 @@ use super::beside::{Beside, Helper};
 use super::learning::{self, Pupil};
 use super::minds::{Counts, Current};
 use super::seats::{Order, Seat};
+use super::services::NodeServices;
 use crate::channels::Accounts;
 use crate::channels::web::Web;
 use futures_util::FutureExt as _;
@@ -35,7 +36,7 @@ type Term = Option<(usize, Reign)>;
 pub(crate) struct Agents {
     documents: Arc<Documents>,
     names: Arc<NameTable>,
-    beside: Arc<Beside>,
+    pub(super) beside: Arc<Beside>,
     counts: Arc<Counts>,
     /// Whether the live review answers questions about the contact itself.
     leaves_asides: bool,
@@ -54,6 +55,7 @@ struct State {
     led: BTreeMap<usize, (Reign, Vec<TenantId>)>,
     /// The tasks of deleted seats, which hand over their contacts.
     retiring: BTreeMap<(TenantId, SeatId), JoinHandle<()>>,
+    services: watch::Sender<Option<NodeServices>>,
     background: JoinSet<()>,
 }
 
@@ -155,6 +157,15 @@ impl Agents {
             state.background.spawn(follow_leadership(Arc::downgrade(self), place, node.clone(), caught_up.clone()));
         }
         state.place_all();
+    }
+
+    /// Lets the seats serve. Call it once the tools are in force, or a conversation that resumes would miss its tool.
+    pub(crate) fn provide(&self, services: NodeServices) {
+        self.state.lock().services.send_replace(Some(services));
+    }
+
+    pub(super) fn seats(&self, tenant: TenantId) -> Vec<SeatId> {
+        self.state.lock().tenants.get(&tenant).into_iter().flatten().flat_map(|agent| agent.config.seats()).collect()
     }
 
     /// The seats take no more; their contacts wait for the next start.
@@ -282,7 +293,8 @@ impl State {
                 let Some(term) = wanted else { continue };
                 let (settings, mind) = (agent.settings.subscribe(), agent.mind.clone());
                 let (orders, ordered) = watch::channel(Order::Serve);
-                let serve = Seat { cells: cells.clone(), tenant, seat, settings, mind }.serve(ordered);
+                let serve =
+                    Seat { cells: cells.clone(), tenant, seat, settings, mind, services: self.services.subscribe() }.serve(ordered);
                 // An earlier agent on this seat must have signed out first.
                 let earlier = futures_util::future::OptionFuture::from(self.retiring.remove(&(tenant, seat)));
                 agent.runs.insert(seat, Run { term, orders, task: tokio::spawn(earlier.then(move |_| serve)) });

@@ -5,6 +5,7 @@
 
 mod agents;
 mod beside;
+pub(crate) mod cards;
 pub(crate) mod documents;
 mod hand_over;
 pub mod judged;
@@ -16,11 +17,14 @@ pub mod outcomes;
 mod probe;
 pub(crate) mod replay;
 mod seats;
+mod services;
+pub(crate) mod start_form;
 pub mod trust;
 
 pub(crate) use agents::Agents;
 pub(crate) use probe::test;
 pub(crate) use seats::hand_over_removed;
+pub(crate) use services::NodeServices;
 
 use anyhow::{Context, anyhow};
 use model::{EmbeddingsConfig, ModelConfig};

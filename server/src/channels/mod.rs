@@ -66,6 +66,8 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
     tidegate_email::describe(&mut document);
     tidegate_voice::describe(&mut document);
     crate::tools::describe(&mut document);
+    crate::ai::start_form::describe(&mut document);
+    crate::ai::cards::describe(&mut document);
     crate::workforce::describe(&mut document);
     document
 }

@@ -212,6 +212,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         }
         knowledge.insert(id, super::document::read_documents(base, tenant, &at, faults));
         forms.insert(id, super::forms::read_forms(base, tenant, &at, read.as_ref(), faults));
+        super::cards::check_cards(base, tenant, &at, read.as_ref(), faults);
         tenants.extend(read);
     }
     let oidc = super::people::read_oidc(base, &file, faults);

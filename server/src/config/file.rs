@@ -517,6 +517,9 @@ pub struct Tenant {
     /// Guided forms, which its AI agents ask.
     #[serde(default)]
     pub(crate) form: Vec<super::forms::FormSettings>,
+    /// Rules for the cards that its desks suggest.
+    #[serde(default)]
+    pub(crate) card: Vec<crate::ai::cards::CardSettings>,
     /// Canned replies.
     #[serde(default)]
     pub(crate) canned_reply: Vec<CannedReply>,

@@ -9,6 +9,7 @@
 
 mod admission;
 pub(crate) mod ai;
+mod cards;
 mod change;
 mod check;
 mod cluster;

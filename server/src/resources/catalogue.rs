@@ -170,6 +170,7 @@ impl Declared {
         Self::new(&checked.accounts, &checked.ai, &checked.reviews, &checked.tables, checked.bounds.clone())
             .with_tools(&checked.tools)
             .with_documents(&checked.knowledge, &checked.tables)
+            .with_cards(&checked.tables)
             .with_forms(&checked.forms, &checked.tables)
     }
 
@@ -233,6 +234,15 @@ impl Declared {
         for (tenant, table) in tenants.iter().flat_map(|tenant| tenant.form.iter().map(move |table| (TenantId(tenant.id), table))) {
             let form = forms.get(&tenant).and_then(|forms| forms.get(&table.name)).cloned();
             let entry = form.map(|form| Entry::declared("form", &table.name, json!(table), Config::Form(form)));
+            self.tenants.entry(tenant).or_default().extend(entry);
+        }
+        self
+    }
+
+    pub(crate) fn with_cards(mut self, tenants: &[file::Tenant]) -> Self {
+        for (tenant, table) in tenants.iter().flat_map(|tenant| tenant.card.iter().map(move |table| (TenantId(tenant.id), table))) {
+            let rule = crate::ai::cards::Rule::new(table).ok();
+            let entry = rule.map(|rule| Entry::declared("card", &table.name, json!(table), Config::Card(rule)));
             self.tenants.entry(tenant).or_default().extend(entry);
         }
         self
@@ -457,6 +467,7 @@ pub(super) fn in_force(entries: &[Entry]) -> InForce {
             Config::Tool(tool) => now.tools.push(tool),
             Config::Document(document) => now.documents.push(document),
             Config::Form(form) => now.forms.push(form),
+            Config::Card(rule) => now.cards.push(rule),
             Config::Retention(retention) => now.retention = Some(retention),
             Config::Quotas(quotas) => now.quotas = Some(quotas),
             Config::Review(rules) => now.review = Some(rules),

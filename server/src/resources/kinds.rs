@@ -3,6 +3,7 @@
 //! Every registered channel is a kind. The others are AI agents and the three settings that a tenant has once.
 
 use crate::ai::AiConfig;
+use crate::ai::cards::{CardSettings, Rule};
 use crate::channels::{Accounts, Common, Configured, Kind, Registry, Table, from_json};
 use crate::config::file::Ai;
 use crate::config::{self, Quotas, RetentionSettings, ReviewSettings};
@@ -29,6 +30,7 @@ pub(super) enum ResourceKind {
     Tool,
     Document,
     Form,
+    Card,
     Retention,
     Quotas,
     Review,
@@ -42,6 +44,7 @@ pub(super) enum Config {
     Tool(Arc<Tool>),
     Document(Arc<tidegate_answers::internal::Document>),
     Form(Arc<Form>),
+    Card(Arc<Rule>),
     Retention(RetentionSettings),
     Quotas(Quotas),
     Review(String),
@@ -74,7 +77,7 @@ impl ResourceKind {
             .iter()
             .cloned()
             .map(Self::Account)
-            .chain([Self::Ai, Self::Tool, Self::Document, Self::Form, Self::Retention, Self::Quotas, Self::Review])
+            .chain([Self::Ai, Self::Tool, Self::Document, Self::Form, Self::Card, Self::Retention, Self::Quotas, Self::Review])
             .collect()
     }
 
@@ -85,6 +88,7 @@ impl ResourceKind {
             Self::Tool => "tool",
             Self::Document => "document",
             Self::Form => "form",
+            Self::Card => "card",
             Self::Retention => "retention",
             Self::Quotas => "quotas",
             Self::Review => "review",
@@ -120,6 +124,7 @@ impl ResourceKind {
             Self::Tool => schema_for!(ToolSettings),
             Self::Document => schema_for!(config::document::DocumentSettings),
             Self::Form => schema_for!(config::forms::FormSettings),
+            Self::Card => schema_for!(CardSettings),
             Self::Retention => schema_for!(RetentionSettings),
             Self::Quotas => schema_for!(Quotas),
             Self::Review => schema_for!(ReviewSettings),
@@ -134,6 +139,7 @@ impl ResourceKind {
             Self::Tool => other(settings, around, |given, check| Tool::check(given, check).map(Config::Tool)),
             Self::Document => other(settings, around, |given, check| config::document::check(given, check).map(Config::Document)),
             Self::Form => other(settings, around, |given, check| config::forms::check(given, check).map(Config::Form)),
+            Self::Card => other(settings, around, |given, check| Rule::check(given, check).map(Config::Card)),
             Self::Retention => other(settings, around, |given, check| config::check_retention(given, check).map(Config::Retention)),
             Self::Quotas => other(settings, around, |given, check| config::check_quotas(given, check).map(Config::Quotas)),
             Self::Review => other(settings, around, |given, check| config::check_review(given, check).map(Config::Review)),

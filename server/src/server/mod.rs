@@ -43,7 +43,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
-use tidegate_answers::dialogue::NOT_SURE;
+use tidegate_answers::internal::NO_ANSWER;
 use tidegate_answers::internal::form::Forms;
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::channel::Host;
@@ -187,7 +187,7 @@ impl Server {
         let epoch = crate::backup::token_epoch(dir, &documents)?;
         let declared = Declared::new(&parts.accounts, &ai, &reviews, &tables, bounds).with_tools(&tools);
         let declared = declared.with_documents(&parts.knowledge, &tables);
-        let declared = declared.with_forms(&parts.forms, &tables);
+        let declared = declared.with_cards(&tables).with_forms(&parts.forms, &tables);
         // Before any listener opens: a mail server or a carrier that is refused does not try again.
         let catalogue = Catalogue::open(&parts.registry, Arc::clone(&documents), &secret, declared, directory.clone());
         let forms = catalogue.live_forms();
@@ -226,7 +226,7 @@ impl Server {
             documents,
             authenticator: authority.clone(),
             blobs: blobs.clone(),
-            no_answer: &NOT_SURE,
+            no_answer: &NO_ANSWER,
             sign_in: parts.sign_in,
             totp_key: data_dir::secret::users_key(&secret),
         };
@@ -319,6 +319,10 @@ impl Server {
         tools.mount(&api);
         channels.call_tools_with(&tools);
         followers.push(tools.clone());
+        let cards = crate::ai::cards::Cards::new(&cells, &workplace.documents, &ai, &tools, &forms, keeps.clone());
+        cards.mount(&api);
+        followers.push(cards.clone());
+        clocks.spawn(cards.run());
         let workforce = Workforce::new(&cells, history.history.clone(), &workplace.documents, Box::new(keeps));
         workforce.mount(&api);
         channels.plan_with(&workforce);
@@ -327,6 +331,13 @@ impl Server {
         api.attach_history(history.history.clone());
         let documents = Arc::clone(&workplace.documents);
         tidegate_router::internal::knowledge::attach(&api, ai.knowledge());
+        let services = crate::ai::NodeServices {
+            cells: cells.clone(),
+            forms: forms.clone(),
+            tools: tools.clone(),
+            blobs: workplace.blobs.clone(),
+        };
+        crate::ai::start_form::mount(&api, &ai, services.clone());
         api.attach_workplace(workplace);
         followers.push(crate::training::Trainer::start(&api)?);
         if let Some(shards) = &shards {
@@ -368,6 +379,7 @@ impl Server {
         }
         ai.start(&cells, log_dir, &caught_up);
         resources.start(followers).await;
+        ai.provide(services);
         clocks.spawn(Arc::clone(&tools).run(caught_up.clone()));
         clocks.spawn(Arc::clone(&resources).follow_directory());
         let closer = Closer::open(&resources, wire.as_ref().map(|link| link.carrier.clone() as _), dir);

@@ -22,7 +22,7 @@ mod text;
 mod tool;
 mod transcript;
 
-pub(crate) use argument::ToolArgument;
+pub(crate) use argument::{ToolArgument, ToolArgumentType};
 pub(crate) use back_end::test;
 pub(crate) use calls::{Call, Started, ToolError};
 pub(crate) use ledger::PASSED;

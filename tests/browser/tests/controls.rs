@@ -15,7 +15,7 @@ use tidegate_channels::client::http::send;
 const SECTIONS: [&str; 9] = ["inbox", "live", "peak", "reports", "workforce", "training", "conversations", "customers", "settings"];
 /// The pages of Settings for two of its three tests. The third takes all others.
 const ACCOUNT_PAGES: [&str; 2] = ["email", "messaging"];
-const RESOURCE_PAGES: [&str; 8] = ["forms", "tools", "widget", "voice", "ai", "review", "retention", "quotas"];
+const RESOURCE_PAGES: [&str; 9] = ["cards", "forms", "tools", "widget", "voice", "ai", "review", "retention", "quotas"];
 
 /// A pattern for the keys that only the long tier presses: fields that are generated from a schema, providers whose forms are
 /// like another's, and commands that repeat a button.

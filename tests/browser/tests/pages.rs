@@ -10,6 +10,8 @@ use tidegate_browser::{Browser, Cutter, Node, Way};
 use tidegate_channels::client::DeskClient;
 
 mod ai_replay;
+mod cards;
+mod choices;
 mod clocks;
 mod console;
 mod controls;

@@ -53,6 +53,8 @@ impl Form {
         match event {
             Event::Message(text) => turn.hear(text, false),
             Event::File(text) => turn.hear(text, true),
+            Event::UnreadFile if turn.expects_files() => turn.hear("", true),
+            Event::UnreadFile => turn.interrupt(Ending::File, ""),
             Event::Silence => turn.interrupt(Ending::Silence, ""),
             _ if !awaits_tool => Step::Wait,
             Event::ToolResult(fields) => turn.take_result(fields),
@@ -89,6 +91,11 @@ impl<'a> Turn<'a> {
     fn open_question(&self) -> Option<&'a Question> {
         let Awaits::Answer { question, fingerprint } = &self.state.awaits else { return None };
         self.form.definition.question(question).filter(|now| now.fingerprint() == *fingerprint)
+    }
+
+    fn expects_files(&self) -> bool {
+        self.open_question().is_some_and(|question| question.kind == Kind::File)
+            || self.state.answers.values().any(|answer| answer.1 == Value::File)
     }
 
     fn interruption(&self, text: &str, question: Option<&Question>) -> Option<Ending> {

@@ -43,6 +43,8 @@ pub enum Event<'a> {
     Message(&'a str),
     /// A file from the customer, with the words that came with it.
     File(&'a str),
+    /// A file that the AI agent cannot read. It ends the form, unless that has asked for one.
+    UnreadFile,
     /// The customer has been silent for too long.
     Silence,
     /// The fields of the tool's result.
@@ -96,6 +98,8 @@ pub enum Ending {
     Person,
     /// Two answers in a row could not be read.
     Unreadable,
+    /// The customer sent a file that a person must look at.
+    File,
     /// The customer stopped answering.
     Silence,
     /// The customer sent too many messages.
@@ -169,6 +173,7 @@ impl Ending {
             Self::SelfHarm => "self_harm",
             Self::Person => "person",
             Self::Unreadable => "unreadable",
+            Self::File => "file",
             Self::Silence => "silence",
             Self::TooLong => "too_long",
             Self::ToolFailed => "tool_failed",

@@ -184,6 +184,7 @@ fn table(title: &str, ending: Ending, mut rows: Vec<(String, String)>, last_mess
         Ending::SelfHarm => ("POSSIBLE SELF-HARM", "可能有自伤风险"),
         Ending::Person => ("unfinished, asked for a person", "未完成，客户要求转人工"),
         Ending::Unreadable => ("unfinished, two answers were not understood", "未完成，连续两次无法理解回答"),
+        Ending::File => ("unfinished, the customer sent a file", "未完成，客户发送了文件"),
         Ending::Silence => ("unfinished, the customer stopped answering", "未完成，客户不再回复"),
         Ending::TooLong => ("unfinished, too many messages", "未完成，消息过多"),
         Ending::ToolFailed => ("the tool gave no result", "工具未返回结果"),

@@ -8,6 +8,7 @@ import { ResourcePage } from "./editor";
 import { ChannelHealth } from "./health";
 import { aiAgents } from "./kinds/ai";
 import { documents } from "./kinds/documents";
+import { cards } from "./kinds/card";
 import { mailboxes } from "./kinds/email";
 import { inboxes } from "./kinds/inbox";
 import { quotas, retention } from "./kinds/limits";
@@ -36,6 +37,7 @@ export const pages: SettingsPage[] = [
   listed(tools, "automation"),
   listed(documents, "automation"),
   listed(guidedForms, "automation"),
+  listed(cards, "automation"),
   single("review", review, "data", ShieldCheck),
   single("retention", retention, "data", Archive),
   single("quotas", quotas, "data", Gauge),
