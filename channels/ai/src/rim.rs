@@ -21,7 +21,7 @@ use tidegate_model::output::{HandOver, HandOverReason, Outcome, Presence, Refusa
 use tidegate_model::port::{BoxFuture, Ingress, PortError, SeatPort, SeatSink, TranscriptItem};
 use tidegate_model::{ClaimId, ClassName, CommandId, ConversationId, Millis, QueueName, SeatId, TenantId, Timestamp};
 use tokio::sync::{Notify, watch};
-use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio::time::{Instant, sleep, sleep_until};
 
 /// Notices and wakes that wait for the seat at most; past it the seat is read anew.
 const MAIL_MAX: usize = 1_024;
