@@ -16,6 +16,7 @@ mod documents;
 mod features;
 mod fuzzing;
 mod manifests;
+mod metrics;
 mod minimum_rust;
 mod modules;
 mod packages;
