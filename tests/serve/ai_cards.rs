@@ -58,6 +58,7 @@ async fn cards_suit_the_conversation_and_are_ordered_by_a_record_that_survives_a
     for (name, text) in [("tidegate.toml", config.as_str()), ("faq.toml", FAQ), ("form.toml", FORM)] {
         fs::write(site.path(name), text).expect("written");
     }
+    site.edit("policy.toml", "\"english\"]", "\"english\", \"ai\"]");
     for _ in 0..2 {
         site.edit("policy.toml", "name = \"anyone\"", "name = 'people'\nwho = 'not ai'");
     }
