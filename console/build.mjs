@@ -4,7 +4,7 @@ import { build } from "esbuild";
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { cp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { basename, join, relative } from "node:path";
+import { basename, relative } from "node:path";
 import process from "node:process";
 import { fileURLToPath, URL } from "node:url";
 
@@ -63,46 +63,75 @@ const options = {
   write: false,
 };
 
+/** Icons and texts hold no state, so each bundle may have its own copy. */
+const isStateless = (/** @type {string} */ path) => /node_modules\/lucide-preact\/|\.(ftl|css)$/.test(path);
+
 /**
- * Bundles `app/workforce` as a function of the modules that it borrows from the workplace, so that a page has one Preact, one
- * language and one session. Returns the plugin that gives `app/shell/workforce.tsx` those modules and the function's version.
+ * Provides the module `link:<name>`.
+ * @returns {import("esbuild").Plugin}
  */
-async function buildWorkforce() {
+const link = (/** @type {string} */ name, /** @type {string} */ contents) => ({
+  name: "link",
+  setup(bundler) {
+    bundler.onResolve({ filter: new RegExp(`^link:${name}$`) }, () => ({ path: "link", namespace: name }));
+    bundler.onLoad({ filter: /./, namespace: name }, () => ({ contents, resolveDir: here }));
+  },
+});
+
+/**
+ * Bundles `app/<name>` as a function of the modules that it borrows from the workplace, so that a page has one Preact, one
+ * language and one session. `lend` is the plugin that gives the shell those modules and the function's version.
+ */
+async function buildSection(/** @type {string} */ name, /** @type {(path: string) => boolean} */ isBorrowed, loader = {}) {
   const borrowed = new Set();
   /** @type {import("esbuild").Plugin} */
   const borrow = {
     name: "borrow",
     setup(bundler) {
-      function outside(/** @type {string} */ path) {
-        borrowed.add(path);
-        return { path, namespace: "borrowed" };
-      }
-      bundler.onResolve({ filter: /^(preact($|\/)|@preact\/)/ }, ({ path }) => outside(path));
-      bundler.onResolve({ filter: /^\.\.\// }, ({ path, resolveDir }) => {
-        const target = relative(here, join(resolveDir, path)).replaceAll("\\", "/");
-        return /^app\/(?!workforce)[^.]+$/.test(target) ? outside(`./${target}`) : undefined;
+      bundler.onResolve({ filter: /./ }, async ({ path, kind, resolveDir, pluginData }) => {
+        // `resolve` calls this again. The thousands of icons need no second look.
+        if (pluginData || (path.startsWith(".") && resolveDir.includes("lucide-preact"))) return undefined;
+        const found = await bundler.resolve(path, { kind, resolveDir, pluginData: true });
+        const target = relative(here, found.path).replaceAll("\\", "/");
+        if (!found.path || isStateless(target) || !isBorrowed(target)) return undefined;
+        const key = path.startsWith(".") ? `./${target.replace(/(\/index)?\.tsx?$/, "")}` : path;
+        borrowed.add(key);
+        return { path: key, namespace: "borrowed" };
       });
       bundler.onLoad({ filter: /./, namespace: "borrowed" }, ({ path }) => ({ contents: `module.exports = tidegateModules[${JSON.stringify(path)}];` }));
     },
   };
-  const entryPoints = { workforce: "app/workforce/index.tsx" };
-  const { metafile, outputFiles } = await build({ ...options, entryPoints, globalName: "pages", plugins: [borrow, trim] });
+  const entryPoints = { [name]: `app/${name}/index.tsx` };
+  const { metafile, outputFiles } = await build({ ...options, entryPoints, loader, globalName: "pages", plugins: [borrow, chinese, trim] });
   const script = outputFiles.find(({ path }) => path.endsWith(".js"));
   const version = hash(script.text);
-  script.contents = Buffer.from(`globalThis.tidegateWorkforce={"${version}":tidegateModules=>{${script.text}return pages.default}};\n`);
+  script.contents = Buffer.from(`(globalThis.tidegateSections??={})["${version}"]=tidegateModules=>{${script.text}return pages.default};\n`);
 
   const paths = [...borrowed].sort().map((path) => JSON.stringify(path));
-  const contents = `${paths.map((path, at) => `import * as m${at} from ${path};`).join("")}
-    export const version = "${version}", modules = {${paths.map((path, at) => `${path}: m${at}`)}};`;
-  /** @type {import("esbuild").Plugin} */
-  const lend = {
-    name: "lend",
-    setup(bundler) {
-      bundler.onResolve({ filter: /^workforce:/ }, ({ path }) => ({ path, namespace: "workforce" }));
-      bundler.onLoad({ filter: /./, namespace: "workforce" }, () => ({ contents, resolveDir: here }));
-    },
-  };
+  const lend = link(name, `${paths.map((path, at) => `import * as m${at} from ${path};`).join("")}
+    export const version = "${version}", modules = {${paths.map((path, at) => `${path}: m${at}`)}};`);
   return { lend, files: outputFiles, inputs: Object.keys(metafile.inputs) };
+}
+
+/**
+ * Bundles the workplace with Settings in it, for two results: the modules that it needs without Settings, and its style sheet.
+ * The rules of Settings lie between those of other sections, so a sheet of their own would change the cascade.
+ */
+async function surveyWorkplace(/** @type {import("esbuild").Plugin} */ workforce) {
+  const settings = link("settings", `export { default as modules } from "./app/settings"; export const version = "";`);
+  const { metafile, outputFiles } = await build({ ...options, entryPoints: { app: "app/main.tsx" }, plugins: [workforce, settings, chinese, trim] });
+  const needed = new Set(["app/main.tsx"]);
+  for (const path of needed) {
+    if (path !== "settings:link") for (const one of metafile.inputs[path]?.imports ?? []) needed.add(one.path);
+  }
+  return { needed, style: outputFiles.find(({ path }) => path.endsWith(".css")) };
+}
+
+/** Fails if two scripts of one page hold the same module, because each copy would have its own state. */
+function checkDisjoint(/** @type {string[][]} */ ...scripts) {
+  const paths = scripts.flat().filter((path) => !isStateless(path) && !path.startsWith("borrowed:"));
+  const twice = paths.filter((path, at) => paths.indexOf(path) !== at);
+  if (twice.length) throw new Error(`Two bundles hold ${twice.join(", ")}: borrow it from the workplace`);
 }
 
 /** The licences of the libraries in the bundles, which must travel with them. */
@@ -122,22 +151,26 @@ async function licences(/** @type {string[]} */ inputs) {
 /** Names each file that a page links to by its entity tag, under which the node lets browsers keep it. */
 async function linkVersions(/** @type {string} */ page) {
   let html = await readFile(`${here}dist/${page}`, "utf8");
-  for (const [link, name] of html.matchAll(/console\/([\w.]+)"/g)) {
+  for (const [address, name] of html.matchAll(/console\/([\w.]+)"/g)) {
     const tag = hash(await readFile(`${here}dist/${name}`));
-    html = html.replace(link, `console/${name}?v=${tag}"`);
+    html = html.replace(address, `console/${name}?v=${tag}"`);
   }
   await writeFile(`${here}dist/${page}`, html);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const { lend, files, inputs } = await buildWorkforce();
+  const workforce = await buildSection("workforce", (path) => /^app\/(?!workforce\/)|node_modules\/@?preact\//.test(path));
+  const { needed, style } = await surveyWorkplace(workforce.lend);
+  const settings = await buildSection("settings", (path) => needed.has(path), { ".css": "empty" });
   const entryPoints = { app: "app/main.tsx", zh: "chinese:files", chat: "app/chat/main.tsx", widget: "app/widget/main.ts" };
-  const { metafile, outputFiles } = await build({ ...options, entryPoints, plugins: [lend, chinese, trim] });
+  const { metafile, outputFiles } = await build({ ...options, entryPoints, plugins: [workforce.lend, settings.lend, chinese, trim] });
+  checkDisjoint(Object.keys(metafile.outputs["dist/app.js"].inputs), workforce.inputs, settings.inputs);
   const missing = Object.keys(metafile.outputs["dist/chat.js"].inputs).filter(isMoved);
   if (missing.length) throw new Error(`The chat needs ${missing}: add it to CHAT_FILES`);
   await rm(`${here}dist`, { recursive: true, force: true });
   await cp(`${here}static`, `${here}dist`, { recursive: true });
-  for (const { path, contents } of [...files, ...outputFiles]) await writeFile(path, contents);
+  const files = [...workforce.files, ...settings.files, ...outputFiles.filter(({ path }) => path !== style.path), style];
+  for (const { path, contents } of files) await writeFile(path, contents);
   await linkVersions("chat.html");
-  await writeFile(`${here}dist/licences.txt`, await licences([...inputs, ...Object.keys(metafile.inputs)]));
+  await writeFile(`${here}dist/licences.txt`, await licences([...workforce.inputs, ...settings.inputs, ...Object.keys(metafile.inputs)]));
 }

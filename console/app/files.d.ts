@@ -3,8 +3,8 @@ declare module "*.ftl" {
   export default text;
 }
 declare module "*.css";
-/** Made by `build.mjs`: the modules that `workforce.js` borrows, and its version. */
-declare module "workforce:link" {
+/** Made by `build.mjs`: the modules that a section loaded on demand borrows, and its version. */
+declare module "link:*" {
   export const modules: object;
   export const version: string;
 }

@@ -70,6 +70,7 @@ pub const FILES: &[File] = files! {
     Page "wall.html";
     Module "app.js";
     Module "zh.js";
+    Module "settings.js";
     Module "workforce.js";
     Module "chat.js";
     Module "widget.js";

@@ -16,7 +16,7 @@ import { hrefOf, navigate, route } from "../lib/route";
 import Live from "../live";
 import Peak from "../peak";
 import Reports from "../reports";
-import Settings from "../settings";
+import { Settings } from "./settings";
 import Training from "../training";
 import { Button } from "../ui/button";
 import { Empty, Loading, Problem, Toasts } from "../ui/feedback";

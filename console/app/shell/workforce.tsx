@@ -1,47 +1,6 @@
-// Loads the workforce pages, which are a bundle of their own, when they are first opened.
+// The workforce pages, loaded on demand.
 
-import { CloudOff } from "lucide-preact";
-import type { FunctionComponent, VNode } from "preact";
-import { modules, version } from "workforce:link";
-import { base } from "../api/client";
-import { useLoad } from "../lib/hooks";
-import { Button } from "../ui/button";
-import { Empty, Loading } from "../ui/feedback";
-import { t } from "./messages";
+import * as link from "link:workforce";
+import { onDemand } from "./on-demand";
 
-const script = globalThis as { tidegateWorkforce?: Record<string, (modules: object) => FunctionComponent> };
-let pages: FunctionComponent | undefined;
-let failedLoads = 0;
-
-/** Null if the node serves another release's pages, which must not run with this one's modules. */
-async function load(): Promise<FunctionComponent | null> {
-  if (pages) return pages;
-  // Browsers remember an address that has failed.
-  const address = (type: string): string => `${base}console/workforce.${type}${failedLoads ? `?retry=${failedLoads}` : ""}`;
-  const style = Object.assign(document.createElement("link"), { rel: "stylesheet", href: address("css") });
-  const styled = new Promise((onload, onerror) => document.head.append(Object.assign(style, { onload, onerror })));
-  try {
-    await Promise.all([styled, import(/* @vite-ignore */ address("js"))]);
-  } catch (error) {
-    failedLoads += 1;
-    style.remove();
-    throw error;
-  }
-  pages ??= script.tidegateWorkforce?.[version]?.(modules);
-  if (!pages) style.remove();
-  return pages ?? null;
-}
-
-export function Workforce(): VNode {
-  const { data, error, reload } = useLoad(load, []);
-  const Pages = pages;
-  if (Pages) return <Pages />;
-  if (!error && data !== null) return <div class="shell-middle"><Loading /></div>;
-  return (
-    <div class="shell-middle" id="not-loaded" role="alert">
-      <Empty icon={CloudOff} title={t(error ? "not-loaded" : "updated")}>
-        <Button kind="primary" onClick={error ? reload : () => location.reload()}>{t(error ? "retry" : "reload")}</Button>
-      </Empty>
-    </div>
-  );
-}
+export const Workforce = onDemand("workforce", link, { hasStyle: true });

@@ -75,7 +75,7 @@ export function ActionDialog({ chat, offered, first, onDone }: { chat: Chat; off
       <Field key={name} label={local(question)}>
         {options.length > 0
           ? <select required {...bind(name)}><option value="" />{options.map(([value, label]) => <option key={value} value={value}>{label}</option>)}</select>
-          : <input required autocomplete="off" type={type === "date" ? "date" : "text"} {...bind(name)} />}
+          : <input required autocomplete="off" {...(type === "date" ? { type: "date" } : { type: "text" })} {...bind(name)} />}
       </Field>
     );
   }
