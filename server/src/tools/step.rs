@@ -205,6 +205,8 @@ mod tests {
         assert_eq!(answer_to(&[question, (Item::FromThirdParty, "yes")]), None);
         assert_eq!(answer_to(&[question, (Item::FileFromCustomer, "yes")]), Some(Answer::Other));
         assert_eq!(answer_to(&[question, agent, customer("yes")]), Some(Answer::Other));
+        let stranger = (Item::Annotated { kind: Annotation::Verified }, r#"{"channel":"sms","account":"shop","id":"ben"}"#);
+        assert_eq!(answer_to(&[question, stranger, customer("yes")]), Some(Answer::Over));
         assert_eq!(answer_to(&[question, agent, customer("Confirm")]), Some(Answer::Yes(4)));
         assert_eq!(answer_to(&[question, agent, agent, agent, customer("Confirm")]), Some(Answer::Over));
     }

@@ -59,6 +59,12 @@ async fn a_signed_in_customer_gets_an_order_and_refunds_from_the_mcp_shop() {
     wei.asks(&node, "yes", "We have refunded 25.00 USD").await;
     wei.hears(&node, "anything else").await;
 
+    wei.asks(&node, "I want a refund", "Which order").await;
+    wei.asks(&node, "W1001", "for order W1001?").await;
+    wei.asks(&node, "Where is my order?", "you did not confirm").await;
+    wei.hears(&node, "order number").await;
+    wei.asks(&node, "W1001", "was shipped").await;
+
     wei.asks(&node, "I would like to make a claim", "Which order is it about?").await;
     wei.asks(&node, "W1000", "Refund 90.00 USD").await;
     wei.asks(&node, "1", "We have refunded 90.00 USD").await;

@@ -709,6 +709,40 @@ mod tests {
     use tidegate_answers::signals::Topic;
     use tidegate_model::output::HandOver;
 
+    #[test]
+    fn an_earlier_message_waits_until_a_writes_question_has_ended() {
+        let agent = AiAgent {
+            people: QueueName::of("people"),
+            skilled: std::collections::BTreeMap::new(),
+            modes: Modes::default(),
+            patience: Patience::default(),
+            for_people: BTreeSet::new(),
+            silence: Millis(60_000),
+            leaves_asides: false,
+            limits: crate::gate::GateLimits::default(),
+        };
+        let item = |n, item, body: &str| TranscriptItem { n, at: Timestamp(0), item, body: body.as_bytes().into() };
+        let step = Item::Annotated { kind: Annotation::ToolCall };
+        let asked = [
+            item(1, Item::Assigned { seat: SeatId(9) }, ""),
+            item(2, Item::FromCustomer, "When do you open?"),
+            item(3, step, r#"{"call":"a","state":"proposed"}"#),
+            item(4, Item::Explained { of: 3, about: tidegate_model::output::About::Answer }, "Refund?"),
+            item(5, step, r#"{"call":"b","state":"approved"}"#),
+        ];
+        for end in [Some(item(6, Item::FromCustomer, "yes")), Some(item(6, step, r#"{"call":"a","state":"expired"}"#)), None] {
+            let mut talk = Talk::new(ClaimId(1), SeatId(9), &agent, Timestamp(0));
+            talk.mark(false);
+            talk.read(&asked, 64);
+            assert_eq!(talk.next(&agent.modes), Wants::Nothing);
+            match end {
+                Some(end) => _ = talk.read(&[end], 64),
+                None => talk.time_out(),
+            }
+            assert!(matches!(talk.next(&agent.modes), Wants::Question(_, question) if question.text == "When do you open?"));
+        }
+    }
+
     /// A name that one side changed alone would be counted as a topic.
     #[test]
     fn every_reason_is_counted_by_its_own_name() {
