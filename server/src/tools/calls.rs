@@ -136,6 +136,7 @@ impl Tools {
     }
 
     /// The write that the customer's message `n` confirms or declines. Such a message needs no other reply.
+    /// For any other message it first waits until the customer has been told how the last question ended.
     pub(crate) async fn answered_by(
         &self,
         tenant: TenantId,
@@ -148,7 +149,12 @@ impl Tools {
         let items = self.transcript(tenant, conversation).read(0).await?;
         let is_answered =
             |(at, step): &(u32, Step)| matches!(answer(&items, *at, step), Some(Answer::Yes(by) | Answer::No(by)) if by == n);
-        Ok(steps(&items).rfind(is_answered).map(|(_, step)| step.call))
+        let answered = steps(&items).rfind(is_answered).map(|(_, step)| step.call);
+        let ended = steps(&items).rfind(|(at, step)| answer(&items, *at, step).is_some());
+        if let Some((at, step)) = ended.filter(|_| answered.is_none()) {
+            self.outcome(tenant, conversation, (step.call.as_str(), at), QUESTION_WITHIN).await;
+        }
+        Ok(answered)
     }
 
     /// Waits for the first state after message `n` that the customer has been told of: an end, or a wait for a person.

@@ -4,7 +4,7 @@ use super::row::{ToolCallReason as Reason, ToolCallState as State};
 use super::text::{Language, ToolText, Values, bare, yes_or_no};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-use tidegate_channels::internal::{ChatNote, VerifiedCustomer};
+use tidegate_channels::internal::{ChatNote, VerifiedCustomer, verified_customer};
 use tidegate_model::Millis;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::Item;
@@ -138,9 +138,17 @@ pub(super) fn answer(items: &[TranscriptItem], proposal_n: u32, proposal: &Step)
             {
                 return Some(Answer::Over);
             }
+            // Somebody else has joined the conversation.
+            Item::Annotated { .. }
+                if verified_customer(std::slice::from_ref(item))
+                    .is_some_and(|new| proposal.customer.as_ref().is_none_or(|own| own.id != new.id)) =>
+            {
+                return Some(Answer::Over);
+            }
             // The button of an earlier question has the same label.
             Item::InReplyTo { n } if n != question.n => return Some(Answer::Other),
             Item::InReplyTo { .. } => is_interrupted = false,
+            Item::PeakOffer { .. } => is_interrupted = true,
             Item::Late { .. } => is_late = true,
             // It was written before something that stands above it.
             Item::FromCustomer | Item::FileFromCustomer if is_late => is_late = false,

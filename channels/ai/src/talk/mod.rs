@@ -222,6 +222,7 @@ pub(crate) struct Talk {
     form_request: Option<(String, u32, Timestamp)>,
     form_due: Option<String>,
     has_tool_calls: bool,
+    proposal: Option<tools::Proposal>,
     /// The annotations that say who the customer is.
     identity: Vec<TranscriptItem>,
     /// The log's time at the newest item.
@@ -279,6 +280,7 @@ impl Talk {
             form_request: None,
             form_due: None,
             has_tool_calls: false,
+            proposal: None,
             identity: Vec::new(),
             written_at: Timestamp(0),
             deeds: VecDeque::new(),
@@ -333,6 +335,7 @@ impl Talk {
     fn take(&mut self, item: &TranscriptItem) {
         let text = || String::from_utf8_lossy(&item.body).into_owned();
         self.written_at = item.at;
+        self.follow_proposal(item);
         if item.item != Item::FromCustomer {
             self.choices.read(item);
         }
@@ -668,6 +671,8 @@ impl Talk {
 
     /// The customer has been silent for long: the contact ends, unless something is open or a person can still reach them.
     pub(crate) fn time_out(&mut self) {
+        // After an erasure no step ends the question, and messages must not wait behind it for ever.
+        self.proposal = None;
         if self.mine && self.heard.is_empty() && self.deeds.is_empty() && self.handing.is_none() && self.asked == Asked::No {
             if self.progress.form.is_some() {
                 return self.resume_form(Event::Silence);

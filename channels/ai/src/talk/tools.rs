@@ -6,7 +6,9 @@ use crate::choices::{Choices, Chosen, escape_markdown};
 use crate::services::{ToolInfo, ToolOutcome, ToolRequest};
 use serde_json::{Map, Value};
 use tidegate_answers::internal::form::{Event, State};
-use tidegate_model::output::HandOverReason;
+use tidegate_model::annotation::Annotation;
+use tidegate_model::output::{HandOverReason, Item};
+use tidegate_model::port::TranscriptItem;
 
 const REFUSALS_MAX: u8 = 2;
 const CANCEL: [&str; 6] = ["cancel", "stop", "never mind", "取消", "算了", "退出"];
@@ -18,7 +20,56 @@ const SIGN_IN: [&str; 2] = [
     "请先登录，以便我们确认您的身份；或输入“人工”转人工。",
 ];
 
+/// A write that the customer has neither confirmed nor declined.
+#[derive(Debug)]
+pub(super) struct Proposal {
+    call: Value,
+    step_n: u32,
+    is_asked: bool,
+    /// The customer's next message was written earlier, so it is no answer.
+    is_next_late: bool,
+}
+
 impl Talk {
+    /// While this holds, earlier messages wait: after a reply to one, a "yes" would be ambiguous.
+    pub(super) fn awaits_confirmation(&self) -> bool {
+        self.proposal.as_ref().is_some_and(|proposal| proposal.is_asked)
+    }
+
+    /// Takes each item of the transcript, in order.
+    pub(super) fn follow_proposal(&mut self, item: &TranscriptItem) {
+        if matches!(item.item, Item::Annotated { kind: Annotation::ToolCall }) {
+            let step = serde_json::from_slice::<Value>(&item.body).unwrap_or_default();
+            if step["state"] == "proposed" {
+                self.proposal = Some(Proposal { call: step["call"].clone(), step_n: item.n, is_asked: false, is_next_late: false });
+            } else {
+                self.proposal = self.proposal.take().filter(|proposal| proposal.call != step["call"]);
+            }
+        }
+        let Some(proposal) = &mut self.proposal else { return };
+        match item.item {
+            Item::Explained { of, .. } if of == proposal.step_n => {
+                proposal.is_asked = true;
+                // The server then lets their replies wait for the write's outcome.
+                for message in self.heard.iter_mut().filter(|message| message.content == Content::Text) {
+                    message.content = Content::MayConfirm;
+                }
+            }
+            Item::Late { .. } => proposal.is_next_late = true,
+            Item::FromCustomer | Item::FileFromCustomer if proposal.is_next_late || !proposal.is_asked => {
+                proposal.is_next_late = false
+            }
+            Item::FromCustomer | Item::FileFromCustomer | Item::Ended { .. } => self.proposal = None,
+            _ => {}
+        }
+    }
+
+    /// A message that waited may have led to another question meanwhile, which stays open.
+    pub(super) fn after_confirmation(&mut self, outcome: ToolOutcome) {
+        let has_moved_on = self.is_guiding() && !self.progress.form.as_ref().is_some_and(State::awaits_tool);
+        if has_moved_on && outcome != ToolOutcome::Failed { self.checkpoint(true) } else { self.after_tool(outcome) }
+    }
+
     fn tool(&self, name: &str) -> Option<ToolInfo> {
         self.services.as_ref()?.tool(name, self.is_chinese())
     }
@@ -91,7 +142,11 @@ impl Talk {
         (self.keeps_progress, self.progress.call) = (true, None);
         let is_in_form = self.progress.form.as_ref().is_some_and(State::awaits_tool);
         match outcome {
-            ToolOutcome::Proposed => self.checkpoint(true),
+            ToolOutcome::Proposed => {
+                // The question must be read before the next message is taken.
+                self.more = true;
+                self.checkpoint(true);
+            }
             ToolOutcome::Done(_, fields) if is_in_form => self.resume_form(Event::ToolResult(&fields)),
             ToolOutcome::Declined if is_in_form => self.resume_form(Event::ToolDeclined),
             _ if is_in_form => self.resume_form(Event::ToolFailed),

@@ -35,6 +35,8 @@ impl Talk {
         } else if let Some(call) = self.progress.call.as_ref().filter(|call| call.awaits.is_none()) {
             let job = Job::Tool { request: call.request.clone(), is_chinese: self.is_chinese() };
             return Some(Wants::Job(self.wait(), job));
+        } else if self.awaits_confirmation() {
+            return Some(Wants::Nothing);
         } else if let Some(message) = self.heard.front().cloned() {
             return self.take_message(&message, modes);
         } else if let Some(form) = self.queue_form().filter(|_| !self.lines.is_empty() && !self.is_guiding() && self.answer == 0) {
@@ -208,7 +210,7 @@ impl Talk {
             Output::Confirmation(None) => self.heard[0].content = Content::Text,
             Output::Confirmation(Some(outcome)) => {
                 self.pop();
-                self.after_tool(outcome);
+                self.after_confirmation(outcome);
             }
         }
     }
