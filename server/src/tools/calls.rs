@@ -5,7 +5,7 @@ use super::ledger::{Request, Response};
 use super::row::{Row, ToolCallReason as Reason, ToolCallState as State};
 use super::settings::ToolWrite;
 use super::step::{Answer, Step, answer, is_mailed, message_of, steps};
-use super::text::{Language, ToolAmount, Values, bare, fill};
+use super::text::{Language, ToolAmount, Values, comparable, fill};
 use super::tool::{Tool, member};
 use super::transcript::Transcript;
 use super::{Tools, count, digest};
@@ -320,7 +320,7 @@ impl Admitted {
             .once_per
             .as_ref()
             .map(|name| values(Language::En).remove(name).ok_or_else(|| unusable("lacks the field `once_per`")));
-        let target = target.transpose()?.as_deref().map(bare);
+        let target = target.transpose()?.as_deref().map(comparable);
         let customer = step.customer.as_ref().map(|customer| [&customer.channel, &customer.id]);
         Ok(Row {
             id: step.call.clone(),

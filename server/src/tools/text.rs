@@ -99,6 +99,11 @@ pub(super) fn bare(text: &str) -> String {
     one_line(&narrow(text).to_lowercase().replace(',', " ")).trim_end_matches(['.', '!', '。', '~', ' ']).to_owned()
 }
 
+/// Only the letters and digits, in one case and width. A back end may take all such spellings for the same thing.
+pub(super) fn comparable(text: &str) -> String {
+    narrow(text).to_lowercase().to_uppercase().chars().filter(|c| c.is_alphanumeric()).collect()
+}
+
 /// Whether a whole message says yes or no. "OK" and "好的" only acknowledge, so they are neither.
 pub(super) fn yes_or_no(text: &str) -> Option<bool> {
     const YES: [&str; 14] = [
@@ -132,6 +137,14 @@ mod tests {
         let values = Values::from([("a".into(), "{b}".into()), ("b".into(), "2".into())]);
         assert_eq!(fill("{a} and {b}.", &values).as_deref(), Some("{b} and 2."));
         assert_eq!(fill("{c}", &values), None);
+    }
+
+    #[test]
+    fn spellings_of_one_order_compare_equal() {
+        for text in ["a1001", "A-1001", "#A_10 01.", "Ａ－１００１", "A\u{200b}1001", "A–1001"] {
+            assert_eq!(comparable(text), "A1001", "{text}");
+        }
+        assert_ne!(comparable("京1001"), comparable("沪1001"));
     }
 
     #[test]
