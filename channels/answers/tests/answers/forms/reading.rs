@@ -92,6 +92,22 @@ fn numbers() {
 }
 
 #[test]
+fn stray_numbers_and_doubtful_answers_are_asked_for_again() {
+    let stray = "unbearable for 2 days|疼得一夜没睡|under one|不到一岁|took 2 pills|since 3 am|the worst one|more than 5|5+|<1|5以上|\
+        2 to 3 days|3, maybe more|3 yesterday, now 9|第二次|十分痛|3 out of 5|3 months pregnant|3\nor more";
+    let score = "it's about an 8|8 for 2 days|8, it is awful|大概八分吧|I'd say 8/10";
+    assert_reads("type = 'number', max = 10", &[(UNREAD, stray), (UNREAD, "2 days|5分钟"), ("8", score)]);
+    let age = "she is 8 years old|my son is eight|孩子今年八岁了|8-year-old";
+    assert_reads("type = 'number', unit = 'years'", &[(UNREAD, stray), (UNREAD, "for 2 days|2 days ago|6m|8 kg"), ("8", age)]);
+    assert_reads("type = 'number', unit = 'days'", &[("2", "for 2 days|两天了|2 days ago"), (UNREAD, "twice a day")]);
+    let vague = "before yesterday|over a week ago|不到三天|twice a day|he is 3 months old|the first time|it may be 2|not 7 March";
+    assert_reads("type = 'date', dates = 'past'", &[(UNREAD, vague)]);
+    assert_reads("type = 'yes_no'", &[(UNREAD, "no he is feverish|no\nbut I am very hot|no\nnot sure|没有，可能吧")]);
+    let choice = "type = 'choice', choices = [{ id = 'a', label = 'Broken' }, { id = 'b', label = 'Late' }]";
+    assert_reads(choice, &[(UNREAD, "not sure if it is broken|I don't think it is broken")]);
+}
+
+#[test]
 fn dates() {
     assert_reads(
         "type = 'date', dates = 'past'",

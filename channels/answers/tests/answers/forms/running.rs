@@ -70,6 +70,26 @@ fn an_unfinished_form_keeps_the_priority_that_its_answers_have_earned() {
 }
 
 #[test]
+fn only_a_plain_denial_suppresses_a_danger_phrase() {
+    let forms: Forms = [Arc::new(form(TRIAGE))].into_iter().collect();
+    let doubts = "从来没有胸痛得这么厉害|以前没有胸痛|不是没有胸痛|好像没有胸痛|不 胸痛|没有胸痛，现在有了|no chest pain until today|\
+        I didn't have chest pain this bad|not sure if it's not chest pain|no chest pain?|I can't walk without chest pain";
+    for message in doubts.split('|') {
+        assert!(forms.alarmed_by(message).is_some(), "{message}");
+    }
+    for message in "a fever but no chest pain at all|no chest pain, just a cough|发烧，没有胸痛的症状".split('|') {
+        assert!(forms.alarmed_by(message).is_none(), "{message}");
+    }
+}
+
+#[test]
+fn a_deleted_form_keeps_the_priority_that_its_answers_have_earned() {
+    let (mut state, _) = talk(&form(RETURN), CHAT, &["A1001", "broken"]);
+    let ended = outcome(Forms::default().resume(&mut state, Event::Message("today"), CHAT));
+    assert_eq!(route(&ended), (Ending::Changed, "returns", "urgent"));
+}
+
+#[test]
 fn a_return_counts_days_and_asks_for_a_photo_only_where_one_can_be_sent() {
     let (form, call) = (form(RETURN), Context { is_spoken: true, has_files: false, ..CHAT });
     for (received, queue) in [("30 days ago", "returns"), ("31 days ago", "people")] {
