@@ -107,7 +107,7 @@ impl Forms {
     /// A form with one of its danger phrases in the message. Starting it with that message hands over at once.
     pub fn alarmed_by(&self, message: &str) -> Option<&Arc<Form>> {
         let parts = read::parts(message);
-        self.iter().find(|form| read::longest_stated(&form.danger, &parts).is_some())
+        self.iter().find(|form| read::has_danger(&form.danger, &parts))
     }
 
     /// The form that a message starts: by a danger phrase, or else by the longest trigger.

@@ -30,7 +30,16 @@ impl Form {
     /// Begins the form. `opening` is the customer's message, if any; `is_chinese` counts unless it shows a language.
     pub fn start(&self, opening: &str, is_chinese: bool, context: Context) -> (State, Step) {
         let (form, answers) = (self.name.clone(), BTreeMap::new());
-        let mut state = State { form, is_chinese, answers, awaits: Awaits::Nothing, misses: 0, messages: 0 };
+        let mut state = State {
+            form,
+            is_chinese,
+            answers,
+            awaits: Awaits::Nothing,
+            misses: 0,
+            messages: 0,
+            route: (None, None),
+            takes_digits: false,
+        };
         let mut turn = Turn::new(self, &mut state, context);
         turn.follow_language(opening, 1);
         let step = match turn.interruption(opening, None) {
@@ -102,7 +111,7 @@ impl<'a> Turn<'a> {
         let parts = read::parts(text);
         let is_choice = question.is_some_and(|question| read::is_choice_name(question, text));
         alarming_topic(&parts)
-            .or_else(|| read::longest_stated(&self.form.danger, &parts).map(|_| Ending::Danger))
+            .or_else(|| read::has_danger(&self.form.danger, &parts).then_some(Ending::Danger))
             .or_else(|| (!is_choice && person::wanted(&plain(text))).then_some(Ending::Person))
     }
 
@@ -216,7 +225,12 @@ impl<'a> Turn<'a> {
         if self.facts.early_rule(&form.definition.rules).is_some() {
             return self.decide();
         }
+        self.state.route = match self.rule_so_far().map(|at| &form.definition.rules[at]) {
+            Some(rule) => (rule.queue.clone(), rule.class.clone()),
+            None => (form.definition.unfinished.queue.clone(), form.definition.unfinished.class.clone()),
+        };
         if let Some(question) = next {
+            self.state.takes_digits = matches!(question.kind, Kind::Number | Kind::Reference);
             self.state.awaits = Awaits::Answer { question: question.id.clone(), fingerprint: question.fingerprint() };
             return Step::Ask(self.wording().prompt(preface, question));
         }
@@ -271,10 +285,14 @@ impl<'a> Turn<'a> {
     /// Ends the form early. A rule that the answers so far meet still sets the queue and the class.
     fn interrupt(&mut self, ending: Ending, last_message: &str) -> Step {
         self.gather();
+        let rule = self.rule_so_far();
+        self.end(ending, rule.filter(|_| !matches!(ending, Ending::Danger | Ending::SelfHarm | Ending::Cancelled)), last_message)
+    }
+
+    fn rule_so_far(&self) -> Option<usize> {
         let applies = |rule: &Rule| !rule.self_service && !rule.when.is_empty() && self.facts.meet(&rule.when);
         let rules = &self.form.definition.rules;
-        let rule = rules.iter().position(|rule| rule.at_once && applies(rule)).or_else(|| rules.iter().position(applies));
-        self.end(ending, rule.filter(|_| !matches!(ending, Ending::Danger | Ending::SelfHarm | Ending::Cancelled)), last_message)
+        rules.iter().position(|rule| rule.at_once && applies(rule)).or_else(|| rules.iter().position(applies))
     }
 
     fn end(&mut self, ending: Ending, rule_at: Option<usize>, last_message: &str) -> Step {
@@ -316,7 +334,5 @@ pub(super) fn without_form(state: &mut State, event: Event<'_>) -> Step {
     }
     let text = if let Event::Message(text) | Event::File(text) = event { text } else { "" };
     let ending = alarming_topic(&read::parts(text)).unwrap_or(Ending::Changed);
-    let [en, zh] = [false, true].map(|is_chinese| wording::summary_by_ids(state, ending, text, is_chinese));
-    let say = wording::standard_last_message(ending, state.is_chinese).to_owned();
-    Step::End(Outcome { ending, rule: None, hands_over: true, queue: None, class: None, say, summary: Summary { en, zh } })
+    Step::End(state.unfinished(ending, text))
 }

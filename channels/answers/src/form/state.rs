@@ -1,6 +1,7 @@
 //! What goes into a running form and comes out of it, and the state that its caller stores in between.
 
 use super::condition::Value;
+use super::wording;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -15,6 +16,11 @@ pub struct State {
     /// Unreadable answers in a row.
     pub(super) misses: u8,
     pub(super) messages: u8,
+    /// The queue and the class that the answers so far justify, for a hand-over without the form.
+    #[serde(default)]
+    pub(super) route: (Option<String>, Option<String>),
+    #[serde(default)]
+    pub(super) takes_digits: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -156,6 +162,19 @@ impl State {
     /// Whether [`Step::CallTool`] was given, and its result is still due.
     pub fn awaits_tool(&self) -> bool {
         matches!(self.awaits, Awaits::Tool(_))
+    }
+
+    /// Whether the open question asks for a number or a reference, which a caller can key in.
+    pub fn awaits_digits(&self) -> bool {
+        self.takes_digits && matches!(self.awaits, Awaits::Answer { .. })
+    }
+
+    /// The hand-over for a caller that does not have the form. Its summary names the questions by their ids.
+    pub fn unfinished(&self, ending: Ending, last_message: &str) -> Outcome {
+        let [en, zh] = [false, true].map(|is_chinese| wording::summary_by_ids(self, ending, last_message, is_chinese));
+        let say = wording::standard_last_message(ending, self.is_chinese).to_owned();
+        let (queue, class) = self.route.clone();
+        Outcome { ending, rule: None, hands_over: true, queue, class, say, summary: Summary { en, zh } }
     }
 
     /// Whether the form has ended.

@@ -58,6 +58,10 @@ impl Wording<'_> {
             (Kind::Choice, _) => ("choose one by its number", "选择一项，告诉我它的序号"),
             (Kind::YesNo, _) => ("answer yes or no", "回答“是”或“否”"),
             (Kind::Number, _) if question.unit == Some(Unit::Count) => ("give one whole number", "告诉我一个整数"),
+            (Kind::Number, _) if question.unit == Some(Unit::Years) => (
+                "give one number with its unit, such as \"6 months\", or in years",
+                "告诉我一个带单位的数字，例如“6个月”，不带单位则按年计",
+            ),
             (Kind::Number, _) => ("give one number", "告诉我一个数字"),
             (Kind::Date, Some(Dates::Past)) => {
                 ("give a date up to today, such as \"3 March\"", "告诉我今天或更早的日期，例如“3月3日”")

@@ -1,7 +1,9 @@
 //! Reads which of several choices a message picks, and whether it says yes or no.
 
 use super::numerals::in_digits;
-use super::{UNSURE, after_any, bare, before_any, has_any, is_any, normal, only, places, stated};
+use super::{
+    CLAUSE_ENDS, CONTRASTS, HEDGES, NEGATIONS, UNSURE, after_any, bare, before_any, has_any, is_any, normal, only, places, stated,
+};
 use crate::text::is_han;
 
 const BEFORE_POSITION: &str =
@@ -9,6 +11,7 @@ const BEFORE_POSITION: &str =
 const AFTER_POSITION: &str = "th 1|st 1|nd 1|rd 1|th|st|nd|rd|option|choice|个|项|条|种|号|\u{20e3}";
 /// Words of a label that do not pick it.
 const COMMON: &str = "what|when|where|which|have|does|with|this|that|your|from|about|something|hello|thanks|please|什么|怎么|如何|可以|没有|不是|问题";
+const STEM_BYTES: usize = 5;
 /// These say yes whatever follows them.
 const PLAIN_YES: &str = "yes|yeah|yep|yup|是的|对的|有的|没错";
 const YES: &str = "y|ya|sure|ok|okay|correct|right|that's right|true|of course|definitely|i do|i am|i have|i did|it is|it was|it does|\
@@ -38,6 +41,9 @@ pub fn read_choice(message: &str, choices: &[Vec<&str>]) -> Option<usize> {
     if is_any(text, "last|the last|last one|the last one|最后一个|最后一项") {
         return choices.len().checked_sub(1);
     }
+    if has_any(text, UNSURE) || has_any(text, "don't think|do not think|whether|是不是|不觉得") {
+        return None;
+    }
     // A single letter, such as the size M, is too easily part of a sentence.
     let mut picked = stated(text, names().filter(|(name, _)| name.len() > 1));
     picked.extend(digits.split([';', ',']).filter_map(position).filter(|at| *at < choices.len()));
@@ -59,15 +65,26 @@ fn position(clause: &str) -> Option<usize> {
 /// Whether a message answers this question with yes. It is lenient, so do not confirm an action with it.
 pub fn read_yes_no(message: &str, question: &str) -> Option<bool> {
     let (text, question) = (normal(message), without_alternatives(&normal(question)));
-    if has_any(&text, UNSURE) || has_any(&text, "maybe|yes and no|yes or no|yes no|no yes") {
+    if has_any(&text, UNSURE) || has_any(&text, HEDGES) || has_any(&text, "yes and no|yes or no|yes no|no yes") {
         return None;
     }
     if let Some(at @ 0..=1) = position(&in_digits(&text)) {
         return Some(at == 0);
     }
-    let says_yes = only(text.split([';', ',', '.', '!']).filter_map(|clause| clause_says_yes(bare(clause), &question)))?;
+    let says_yes = only(text.split(CLAUSE_ENDS).filter_map(|clause| clause_says_yes(bare(clause), &question)))?;
     // "No, but" may go on to say yes in other words.
-    (says_yes || !has_any(&text, "but|但|不过|可是")).then_some(says_yes)
+    let is_taken_back = has_any(&text, CONTRASTS) || text.split(CLAUSE_ENDS).any(|clause| affirms_part(clause, &question));
+    (says_yes || !is_taken_back).then_some(says_yes)
+}
+
+/// Whether a clause states one of the question's longer words, as "no he is confused" does for "confusion".
+fn affirms_part(clause: &str, question: &str) -> bool {
+    let clause =
+        after_any(clause, "no i|no i'm|no he|no he's|no she|no she's|no it|no it's|no they|no just|no only").unwrap_or(clause);
+    let mut stems = clause.split(' ').filter(|word| !is_any(word, COMMON)).filter_map(|word| word.get(..STEM_BYTES));
+    !has_any(clause, NEGATIONS)
+        && !has_any(clause, "never|none|nothing")
+        && stems.any(|stem| question.split([' ', ';']).any(|word| word.starts_with(stem)))
 }
 
 fn clause_says_yes(clause: &str, question: &str) -> Option<bool> {

@@ -1,7 +1,7 @@
 //! Reads a date: from the calendar, as a distance from today, or as a day of the week.
 
 use super::numerals::{digit_runs, in_digits};
-use super::{after_any, before_any, has_any, normal, only, stated};
+use super::{BOUNDS, after_any, before_any, denies, has_any, normal, only, stated};
 use crate::form::definition::{Dates, Question};
 use jiff::Span;
 use jiff::civil::Date;
@@ -39,9 +39,16 @@ const NEAR_DAYS: [&str; 7] = [
     "day after tomorrow|后天",
     "大后天",
 ];
+/// With these, a number is a limit, a frequency, an age or a count.
+const NOT_A_DATE: &str =
+    "before|after|until|once|twice|times|every|old|pregnant|may be|may have|th time|st time|nd time|rd time|每|怀孕";
 
 pub(super) fn read(message: &str, question: &Question, today: Date) -> Option<Date> {
     let text = in_digits(&normal(message)).replace("星期", "周").replace("礼拜", "周").replace("个周", "周");
+    let rest = text.replace("day before yesterday", "").replace("day after tomorrow", "");
+    if has_any(&rest, BOUNDS) || has_any(&rest, NOT_A_DATE) || digit_runs(&text).iter().any(|(before, ..)| denies(before)) {
+        return None;
+    }
     let allowed = |date: &Date| question.takes_date(*date, today);
     let nearest = |dates: Vec<Date>| dates.into_iter().filter(allowed).min_by_key(|date| date.duration_since(today).abs());
     if let Some(readings) = calendar(&text, today) {

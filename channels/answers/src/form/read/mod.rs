@@ -3,11 +3,13 @@
 //! This file has commands, references and negation. Word lists are strings whose entries are parted by `|`.
 
 mod choice;
+mod danger;
 mod date;
 mod number;
 mod numerals;
 
 pub use choice::{read_choice, read_yes_no};
+pub(super) use danger::has_danger;
 
 use super::condition::Value;
 use super::definition::{Choice, Kind, Question};
@@ -22,6 +24,12 @@ const COURTESY_BEFORE: &str = "please|sorry|um|uh|er|oh|well|hi|hello|请|麻烦
 const COURTESY_AFTER: &str = "please|pls|thanks|thank you|谢谢|吧|啊|呀|哦|啦";
 const UNSURE: &str = "not sure|unsure|don't know|dont know|do not know|no idea|dunno|idk|can't remember|don't remember|不知道|不清楚|不确定|\
     不记得|记不清|忘了|说不准";
+const HEDGES: &str = "maybe|perhaps|probably|possibly|might|whether|hard to say|can't tell|可能|也许|好像|似乎|应该|不一定|说不清";
+const CONTRASTS: &str = "but|except|although|though|但|不过|可是";
+/// These make a number or a date one end of a range.
+const BOUNDS: &str = "under|over|below|above|than|more|less|higher|lower|least|at most|up to|between|<|>|不到|不满|未满|不足|不止|\
+    超过|至少|最多|以上|以下|以内";
+const CLAUSE_ENDS: [char; 4] = [';', ',', '.', '!'];
 const NEGATIONS: &str =
     "no|not|without|neither|nor|don't|dont|doesn't|didn't|haven't|hasn't|isn't|wasn't|没有|没|无|不是|不|未|不想|不要|不用";
 /// Words that may stand between a negation and what it denies.
@@ -81,7 +89,11 @@ pub(super) fn answer(question: &Question, text: &str, today: Date) -> Option<Val
         Kind::Reference => reference(text).map(Value::Reference),
         Kind::File => None,
     };
-    read(text).or_else(|| only(text.lines().filter(|line| !line.trim().is_empty()).take(LINES_MAX).filter_map(read)))
+    // One line may take back what another says.
+    let whole = normal(text);
+    let is_qualified = [UNSURE, HEDGES, CONTRASTS, BOUNDS].iter().any(|list| has_any(&whole, list));
+    let lines = text.lines().filter(|line| !is_qualified && !line.trim().is_empty());
+    read(text).or_else(|| only(lines.take(LINES_MAX).filter_map(read)))
 }
 
 /// The one word with a digit in it, or letters and digits that were spelt out.
@@ -129,13 +141,19 @@ pub(super) fn parts(text: &str) -> Vec<String> {
     let part = |from: usize| {
         let part: String = letters[from..].iter().take(CHARS_MAX).collect();
         // In Chinese a blank can stand for a comma: 没有 胸口疼 denies nothing.
-        normal(&part.replace("没有 ", "没有;").replace("不是 ", "不是;"))
+        let mark = |part: String, word: &str| part.replace(&format!("{word} "), &format!("{word};"));
+        normal(&["没有", "不是", "没", "不", "无"].into_iter().fold(part.replace('\u{3000}', " "), mark))
     };
     (0..letters.len()).step_by(CHARS_MAX - PHRASE_CHARS_MAX).map(part).collect()
 }
 
 /// The length of the longest phrase that is there and not denied.
 pub(super) fn longest_stated(phrases: &Phrases, parts: &[String]) -> Option<usize> {
+    longest_unless(phrases, parts, |_, _| true)
+}
+
+/// A denial counts only if `is_plain` holds for the texts before and after the phrase.
+fn longest_unless(phrases: &Phrases, parts: &[String], is_plain: fn(&str, &str) -> bool) -> Option<usize> {
     let mut longest: Option<usize> = None;
     for part in parts {
         let mut denied_ends: Vec<usize> = Vec::new();
@@ -144,7 +162,7 @@ pub(super) fn longest_stated(phrases: &Phrases, parts: &[String]) -> Option<usiz
             let continues_denial = before_any(before, "or|或|或者|和").is_some_and(|list| denied_ends.contains(&list.len()));
             // Speech has no commas: "no can't breathe" is not a double negation.
             let is_negative = after_any(phrase, "no|not|can't|cant|cannot|won't|i|不|没|无").is_some();
-            if !is_negative && (continues_denial || denies(before)) {
+            if !is_negative && (continues_denial || denies(before)) && is_plain(before, &part[found.end..]) {
                 denied_ends.push(found.end);
             } else {
                 longest = longest.max(Some(phrase.len()));
