@@ -15,7 +15,7 @@ use tidegate_media::{LegId, Link, Play};
 use tidegate_model::call::{CallAgent, CallEvent};
 use tidegate_model::input::SeatAct;
 use tidegate_model::output::{HandOver, Item, Role};
-use tidegate_model::{QueueName, ReasonName, SeatId};
+use tidegate_model::{ClassName, QueueName, ReasonName, SeatId};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
@@ -281,8 +281,14 @@ impl Call {
         let usual = self.line.config.settings.people_queue.as_deref();
         let own = self.log.host.transcript(self.log.tenant, self.log.conversation, 0).await?;
         let own = own.iter().rev().find_map(|item| if let Item::Queued { queue } = item.item { Some(queue) } else { None });
-        for queue in queue.into_iter().chain(usual).map(QueueName::of).chain(own) {
-            if number(self.log.command(agent.seat, SeatAct::HandOver { claim: agent.offer.claim(), queue, why }).await?).is_some() {
+        let [form_queue, class] = self.leave_form(why).await;
+        let (claim, class) = (agent.offer.claim(), class.as_deref().map(ClassName::of));
+        for queue in queue.or(form_queue.as_deref()).into_iter().chain(usual).map(QueueName::of).chain(own) {
+            let act = match class {
+                Some(class) => SeatAct::HandOverAs { claim, queue, class, why: why.into() },
+                None => SeatAct::HandOver { claim, queue, why },
+            };
+            if number(self.log.command(agent.seat, act).await?).is_some() {
                 break;
             }
         }
@@ -296,15 +302,13 @@ impl Call {
         }
     }
 
-    /// A bot gets every key. With our own AI agent, 0 asks for a person, and another digit picks a choice.
+    /// A bot gets every key. With our own AI agent, keys enter a number, pick a choice or ask for a person.
     pub(super) async fn key_for_agents(&mut self, key: char) -> Step {
         let Some(party) = self.parties.iter().find(|party| party.agent.has_accepted && party.agent.is_ai) else { return Ok(()) };
         self.tell_bot(party.leg, bot::Outgoing::Key(key));
-        if let (Kind::Assistant(_), '0', agent) = (&party.kind, key, party.agent) {
-            self.interrupt().await;
-            self.hand_over(agent, None, HandOver::Asked).await?;
-        } else {
-            self.choose_by_key(key).await;
+        if matches!(party.kind, Kind::Assistant(_)) {
+            let keyed = self.form.press(key, Instant::now());
+            self.on_keyed(keyed).await?;
         }
         Ok(())
     }

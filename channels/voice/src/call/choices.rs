@@ -46,6 +46,9 @@ impl Call {
         let labels = std::mem::take(&mut self.choices.announced);
         let question = text.rsplit_once("\n1. ").filter(|(_, list)| list.split('\n').count() == labels.len());
         self.speak(seat, &render_markdown(question.map_or(text, |(question, _)| question), Markup::Speech));
+        if let Some(hint) = self.form.hint().filter(|_| !self.is_web) {
+            self.speak(seat, hint);
+        }
         let speaker = self.assistant().filter(|(_, own, _)| *own == seat && question.is_some());
         let Some(spoken_as) = speaker.map(|(_, _, speaker)| speaker.last_number()) else { return };
         // A call from the web chat has buttons instead of keys.

@@ -10,6 +10,7 @@ mod caller;
 mod choices;
 mod commands;
 mod end;
+mod forms;
 mod talk;
 
 pub use commands::Action;
@@ -133,6 +134,7 @@ struct Call {
     audio: audio::State,
     talk: talk::State,
     choices: choices::State,
+    form: forms::State,
     ticks: u32,
     is_over: bool,
     slot: Slot,
@@ -190,6 +192,7 @@ impl Actor for CallActor {
             audio: audio::State::default(),
             talk: talk::State::default(),
             choices: choices::State::default(),
+            form: forms::State::default(),
             ticks: 0,
             is_over: false,
             is_web,
@@ -339,6 +342,7 @@ impl Call {
     async fn read(&mut self, item: &TranscriptItem) -> Step {
         self.n = item.n;
         self.choices.read(item);
+        self.form.read(item);
         match item.item {
             Item::FromSeat { seat } => self.speak_message(seat, item.n, &String::from_utf8_lossy(&item.body)),
             Item::FromCustomer if self.is_web && self.view.is_waiting => self.owns_contact = false,
@@ -356,6 +360,8 @@ impl Call {
         if is_due {
             self.look(0).await?;
         }
+        let keyed = self.form.tick(Instant::now());
+        self.on_keyed(keyed).await?;
         self.give_up_on_agents().await?;
         if !self.is_over && self.due.take_if(|due| *due <= Instant::now()).is_some() {
             self.on_due().await?;
