@@ -91,6 +91,17 @@ async fn the_api_a_running_node_and_its_log_give_one_result_without_erased_custo
     let site = site();
     let node = site.start();
     ok(&node, Site::ADMIN, "PUT", BOT, bot(FAQ));
+    for row in ["Is it free?,Yes, above 30 pounds", "Is it free?,\"Yes\nAbroad?,No"] {
+        let files = json!({ "常见问题.csv": { "text": format!("question,answer\n{row}\n") } });
+        let draft = json!({ "settings": { "faq": ["常见问题.csv"], "people": "people" }, "files": files });
+        for (method, path, body) in
+            [("PUT", "tenants/1/resources/ai/bot", draft.clone()), ("POST", REPLAY, json!({ "draft": draft }))]
+        {
+            let refused = ask(&node, Site::ADMIN, method, path, body);
+            assert!(refused.text.contains("line 2: "), "{}", refused.text);
+            refused.problem(422, "invalid-resource");
+        }
+    }
     let (mut erased, mut page) = (served(&node).await, served(&node).await);
     soon("a question", erased.send_text("How much is delivery?")).await;
     heard(&mut erased).await;
@@ -138,4 +149,37 @@ async fn labels_give_accuracy_and_a_configuration_needs_consent() {
     model.play([Play::Error { status: 401, pause: None }]);
     let failed = compare(&site, "@next.toml --questions @q.csv --json --send-to-models", 1, &["--max-failed"]);
     assert_eq!(counts(&parsed(&failed)), [0, 0, 0, 1, 2]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn triggers_danger_phrases_and_proposals_count_and_no_tool_is_called() {
+    let site = site();
+    let model = Standin::listen("127.0.0.1:0".parse().expect("an address")).await.expect("a port");
+    let shop = Standin::listen("127.0.0.1:0".parse().expect("an address")).await.expect("a port");
+    let form = "title = 'Fees'\ntriggers = ['shipping free']\ndanger = { phrases = ['abroad'], queue = 'people' }\n\
+        [[question]]\nid = 'large'\ntype = 'yes_no'\nask = 'Is it large?'\n[[rule]]\nqueue = 'people'\n";
+    let config = format!(
+        "{CONFIG}form = [{{ name = 'fees', file = 'fees.toml' }}]\n\
+         [[tenant.ai]]\nseat = 9\nname = 'Bot'\nfaq = ['old.toml']\npeople = 'people'\n\
+         model = {{ model = 'any', mode = 'alone', address = '{}' }}\n\
+         [[tenant.tool]]\nname = 'quote'\ntitle = {{ en = 'Quote', zh = '报价' }}\ndescription = 'Quotes a fee.'\nurl = '{}'\n\
+         signing_key_file = 'tools.key'\nfields = ['fee']\nreply = {{ en = 'It costs {{fee}}.', zh = '运费 {{fee}}。' }}\n",
+        model.address(),
+        shop.address()
+    );
+    let (questions, key) = (format!("question\n{}\n", QUESTIONS.join("\n")), "0123456789abcdef".repeat(4));
+    for (name, text) in
+        [("fees.toml", form), ("next.toml", config.as_str()), ("q.csv", questions.as_str()), ("tools.key", key.as_str())]
+    {
+        std::fs::write(site.path(name), text).expect("written");
+    }
+    model.play([Play::saying("Delivery is free on every day [1].", Duration::ZERO), Play::wanting("quote", "{}")]);
+    let result = parsed(&compare(&site, "@next.toml --questions @q.csv --json --send-to-models", 0, &[]));
+    assert_eq!(counts(&result), [1, 1, 1, 0, 1]);
+    let after = |row: usize, key: &str| result["rows"][row]["after"][key].as_str();
+    assert_eq!(
+        [after(0, "form"), after(1, "outcome"), after(2, "tool"), after(2, "text")],
+        [Some("fees"), Some("rule"), Some("quote"), None]
+    );
+    assert_eq!(shop.connections(), 0);
 }

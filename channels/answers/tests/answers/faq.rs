@@ -174,3 +174,23 @@ fn the_examples_answer_what_they_were_not_written_with() {
     assert!(answered * 100 >= all * 60 && right * 100 >= answered * 95, "{answered} of {all}, {right} right");
     assert!(tempted * 100 <= strangers * 10, "{tempted} of {strangers}");
 }
+
+#[test]
+fn extra_cells_and_unclosed_quotes_are_named_and_the_file_still_opens() {
+    for end in ["\n", "\r\n", "\r"] {
+        let findings =
+            |rows: &str| read(&format!("question,answer,also\na,\"One\ntwo\"\n\n{rows}\n").replace('\n', end), Format::Csv).1;
+        let (extra, unclosed) = ("line 5: 4 cells", "line 5: a double quote");
+        for (rows, cause) in [
+            ("b,Yes, free,", extra),
+            ("b,Yes, free, always", extra),
+            ("b,\"Yes\nc,No", unclosed),
+            ("b,\"Yes\nc,\"No, never\"", unclosed),
+        ] {
+            assert!(findings(rows).concat().starts_with(cause), "{rows}");
+        }
+        for rows in ["b,\"Yes, \"\"free\"\"\nalways\" ,c", "b,Yes,,,", "b,A 5\" screen", "b,\"Express\" is free"] {
+            assert!(findings(rows).is_empty(), "{rows}");
+        }
+    }
+}
