@@ -135,6 +135,7 @@ file-choose = Upload a file
 file-replace = Replace
 file-add = Upload files
 file-new = not saved yet
+files-kept = These files stay in use: { $names }. Remove any that your upload replaces.
 file-too-large = { $name } is too large. The limit is { $most }.
 document-unreadable = This file cannot be shown as a form. Upload a new one to replace it.
 advanced-lead = Most teams need none of these. An empty field uses the default.

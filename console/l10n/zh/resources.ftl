@@ -135,6 +135,7 @@ file-choose = 上传文件
 file-replace = 替换
 file-add = 上传文件
 file-new = 尚未保存
+files-kept = 这些文件仍然生效：{ $names }。如果新文件是用来替换它们的，请移除旧文件。
 file-too-large = { $name } 太大，上限为 { $most }。
 document-unreadable = 无法以表单显示此文件，可上传新文件替换。
 advanced-lead = 多数团队无需修改这些设置，留空即使用默认值。各项说明为英文。

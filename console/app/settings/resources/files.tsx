@@ -4,8 +4,9 @@ import { FileText, Upload, X } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
 import { useContext, useRef } from "preact/hooks";
 import { useAction } from "../../lib/hooks";
-import { bytesText, visibleName } from "../../lib/text";
+import { bytesText, fitting, visibleName } from "../../lib/text";
 import { Button, IconButton } from "../../ui/button";
+import { Notice } from "../../ui/feedback";
 import { Failure, Refusal } from "../form";
 import { faultsAt, faultText, FormFaults } from "../form/faults";
 import { type Form, useForm } from "./context";
@@ -14,11 +15,16 @@ import { below, freeName, getAt, setAt, textOf, textsIn, textsOf } from "./json"
 import { t } from "./messages";
 
 const FILE_BYTES_MAX = 4 << 20;
+const STEM_BYTES_MAX = 80;
 
-/** A name that the server accepts for an entry of `files`. */
-export function entryName(name: string): string {
-  const [, stem = "", ending = ""] = /^(.*?)(\.\w+)?$/s.exec(name) ?? [];
-  return (stem.replace(/[^\w-]+/g, "-").replace(/^-+|-+$/g, "").slice(0, 48) || "file") + ending.toLowerCase();
+/** FNV-1a, in at most seven characters. */
+const digest = (text: string): string => new TextEncoder().encode(text).reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193) >>> 0, 0x811c9dc5).toString(36);
+
+/** A name that the server accepts for an entry of `files`. One that must be changed gets a digest, so that it is stable and unlike others. */
+export function entryName(name: string, reserved?: string): string {
+  const [, stem = "", ending = ""] = /^(.*?)(\.\w+)?$/s.exec(name.normalize("NFC")) ?? [];
+  const [safe, extension] = [fitting(stem.replace(/[^\p{L}\p{N}_-]+/gu, "-"), STEM_BYTES_MAX).text.replace(/^-+|-+$/g, "") || "file", ending.toLowerCase()];
+  return (safe === stem && safe + extension !== reserved ? safe : `${fitting(safe, STEM_BYTES_MAX - 8).text}-${digest(stem)}`) + extension;
 }
 
 interface PickerProps {
@@ -105,14 +111,17 @@ export function FileList({ accept, except, ...frame }: { at: string; label: stri
   const [form, { at }] = [useForm(), frame];
   function take(draft: Draft, given: string, body: FileBody): Draft {
     const names = textsOf(getAt(draft.settings, at));
-    // A name that had to be changed may equal that of an unrelated file.
-    const name = entryName(given) === given && given !== except ? given : freeName(entryName(given), [...names, except ?? ""]);
+    const name = entryName(given, except);
     return { ...draft, settings: setAt(draft.settings, at, [...new Set([...names, name])]), files: { ...draft.files, [name]: body } };
   }
+  const listed = textsOf(form.get(at)).filter((name) => name !== except);
+  const kept = listed.filter((name) => !form.draft.files[name]);
+  const hasAdded = listed.some((name) => form.draft.files[name] && form.saved?.files[name] === undefined);
   return (
     <FileFrame {...frame}>
       {textsOf(form.get(at)).map((name, index) => name !== except && <FileChip key={name} name={name} remove={() => form.set(below(at, index), undefined)} />)}
       <Picker id={at} accept={accept} multiple label={t("file-add")} take={take} />
+      {hasAdded && kept.length > 0 && <Notice>{t("files-kept", { names: kept.map((name) => visibleName(name)).join(", ") })}</Notice>}
     </FileFrame>
   );
 }
