@@ -34,3 +34,4 @@ starts-tool = Would call the tool { $name }
 starts-form = Would start the form { $name }
 totals = Unchanged: { $same }. Language model tokens: { $before } as saved, { $after } with your changes. A gained answer may be wrong, so read it.
 ended-early = The comparison could not go on.
+not-run = Forms and tools are not run, so their replies and sign-in checks are not shown. Forms that a queue starts are left out.

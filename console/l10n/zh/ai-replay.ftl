@@ -34,3 +34,4 @@ starts-tool = 将调用工具 { $name }
 starts-form = 将启动表单 { $name }
 totals = 没有变化：{ $same } 条。大模型 Token 数：修改前 { $before }，修改后 { $after }。新增的回答不一定正确，请逐条查看。
 ended-early = 对比无法继续。
+not-run = 表单和工具不会实际运行，因此不显示其回复和登录检查。由技能组启动的表单不参与试跑。

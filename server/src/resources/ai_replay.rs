@@ -19,9 +19,13 @@ impl Resources {
         let Some(Config::Ai(changed)) = self.checked_draft(&ResourceKind::Ai, target, &draft).await? else {
             return Err(Problem::internal("the settings are not those of an AI agent"));
         };
+        self.check_new_faqs(target.tenant, &changed)?;
         let now = in_force(&self.catalogue.entries(target.tenant));
         let library = Library::new(&now.documents);
-        let setup = |config: AiConfig| Setup::of_agent(config, self.catalogue.documents.list(target.tenant), library.clone());
+        let setup = |config: AiConfig| {
+            Setup::of_agent(config, self.catalogue.documents.list(target.tenant), library.clone())
+                .with_actions(now.forms.iter().cloned().collect(), &now.tools)
+        };
         let before = now.ai.into_iter().find(|ai| ai.profile.name == target.name).map(setup).unwrap_or_default();
         let after = setup(Arc::unwrap_or_clone(changed));
         if after.endpoints().any(|endpoint| moves_stored_key(endpoint, &before, &draft)) {

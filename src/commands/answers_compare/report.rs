@@ -96,6 +96,8 @@ impl Report {
             parts.extend(rows.next().map(|_| format!("{name}: {}", lang.say("--json lists the rest", "其余见 --json"))));
         }
         parts.extend([counts, self.sides(lang)].map(|table| aligned(&table, 1).trim_end().to_owned()));
+        let caveat = lang.say("Forms and tools are not run, so their replies and sign-in checks are not shown. Forms that a queue starts are left out.", "表单和工具不会实际运行，因此不显示其回复和登录检查。由技能组启动的表单不参与试跑。");
+        parts.push(caveat.to_owned());
         parts.join("\n\n")
     }
 

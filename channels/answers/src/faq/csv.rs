@@ -4,7 +4,7 @@
 //! `id`, whose answer need not be repeated. Rows are decoded one by one, which is sound in both encodings, so that a wrong byte costs
 //! its row. It refuses to judge entries; the module above does that for both formats.
 
-use super::{Action, Draft, Entry, FaqError, Finding, decoded, is_chinese};
+use super::{Action, Draft, Entry, FaqError, Finding, decoded, is_chinese, shape};
 use csv::{ByteRecord, ReaderBuilder};
 use std::collections::BTreeMap;
 
@@ -53,6 +53,8 @@ pub(super) fn read(bytes: &[u8]) -> Result<Draft, FaqError> {
         return Err(FaqError::Columns { found: format!("\"{}\"", names.join(",").chars().take(80).collect::<String>()) });
     }
     let mut draft = Draft::default();
+    let last_required = columns[&Column::Question].max(columns[&Column::Answer]);
+    draft.findings.extend(shape::check(bytes, separator, names.len(), last_required).err());
     let mut named: BTreeMap<String, usize> = BTreeMap::new();
     while rows.read_byte_record(&mut record).map_err(wrong)? {
         // Some spreadsheets end lines with CR alone, which the reader does not count.

@@ -13,6 +13,7 @@
 
 pub(crate) mod action;
 mod csv;
+mod shape;
 mod toml;
 
 use crate::text::plain;
@@ -141,6 +142,24 @@ pub enum Finding {
         /// Why.
         reason: String,
     },
+    /// A CSV row that is longer than the header.
+    #[error("line {line}: {cells} cells, but the header has {columns}; put text that contains {separator:?} in double quotes")]
+    ExtraCells {
+        /// Where the row begins.
+        line: usize,
+        /// Cells of the row.
+        cells: usize,
+        /// Cells of the header.
+        columns: usize,
+        /// What separates cells in this file.
+        separator: char,
+    },
+    /// A CSV cell that takes in the cells or rows after it.
+    #[error("line {line}: a double quote is not closed at the end of its cell; close it, and write quotes inside the cell twice")]
+    UnclosedQuote {
+        /// Where the quote opens.
+        line: usize,
+    },
 }
 
 /// Why a file is no FAQ.
@@ -196,6 +215,7 @@ pub struct Faq {
     elsewhere: Vec<String>,
     /// By the entry's place.
     pub(crate) actions: BTreeMap<usize, Action>,
+    malformed_row: Option<Box<Finding>>,
 }
 
 /// What a reader found in a file, before it is checked.
@@ -278,7 +298,9 @@ impl Faq {
         if entries.is_empty() {
             return Err(FaqError::Empty { findings });
         }
-        Ok((Self { entries, synonyms, elsewhere, actions }, findings))
+        let malformed = findings.iter().find(|one| matches!(one, Finding::ExtraCells { .. } | Finding::UnclosedQuote { .. }));
+        let malformed_row = malformed.cloned().map(Box::new);
+        Ok((Self { entries, synonyms, elsewhere, actions, malformed_row }, findings))
     }
 
     /// The same FAQ, with further questions named that have no answer here.
@@ -293,7 +315,7 @@ impl Faq {
     /// # Errors
     /// [`FaqError`].
     pub fn with_entries(self, added: Vec<Entry>) -> Result<(Self, Vec<Finding>), FaqError> {
-        let Self { mut entries, synonyms, mut elsewhere, actions } = self;
+        let Self { mut entries, synonyms, mut elsewhere, actions, .. } = self;
         let taken: std::collections::BTreeSet<_> =
             added.iter().flat_map(|entry| &entry.questions).map(|text| plain(text)).collect();
         for questions in entries.iter_mut().map(|entry| &mut entry.questions).chain([&mut elsewhere]) {
@@ -301,6 +323,11 @@ impl Faq {
         }
         entries.extend(added);
         Self::checked(Draft { entries, synonyms, elsewhere, actions, findings: Vec::new() })
+    }
+
+    /// The first CSV row that was cut short or joined with others. Such a file opens, but a new one should be refused.
+    pub fn malformed_row(&self) -> Option<&Finding> {
+        self.malformed_row.as_deref()
     }
 
     /// The entries, in the order of the file.

@@ -2,6 +2,7 @@
 //!
 //! It holds only the code that looks answers up, so it can neither call a tool nor send a message.
 
+mod actions;
 mod cases;
 pub(crate) mod job;
 mod setup;

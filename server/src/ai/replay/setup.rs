@@ -1,19 +1,24 @@
 //! [`Setup`]: one side of a comparison. It answers with the code of a live AI agent, but with clients and budgets of its own.
 
 use super::Case;
+use super::actions::Actions;
 use crate::ai::model::Endpoint;
 use crate::ai::{AiConfig, minds};
+use crate::config::Checked;
+use crate::tools::Tool;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_ai::internal::{
-    Answer, Answerer, Answering, Audience, Finding, Library, Matching, has_several_matters, without_subject,
+    Answer, Answerer, Answering, Audience, Finding, Library, Matching, faq_entries, has_several_matters, without_subject,
 };
 use tidegate_ai::mind::{Fault, Question};
 use tidegate_ai::{Faqs, Learnt, Modes};
 use tidegate_answers::answer::Answers;
-use tidegate_answers::dialogue::{Dialogue, Mode};
+use tidegate_answers::dialogue::{Dialogue, Found, Mode};
 use tidegate_answers::faq::Faq;
 use tidegate_answers::internal::Action;
+use tidegate_answers::internal::form::Forms;
+use tidegate_answers::signals::{Mood, Signals, Topic};
 use tidegate_router::http::FaqEntry;
 use tidegate_router::internal::ai_replay::{ReplayAnswer, ReplayOutcome};
 use tokio::time::{Instant, sleep, sleep_until};
@@ -29,6 +34,8 @@ pub struct Setup {
     added: Vec<FaqEntry>,
     answerer: Answerer,
     modes: Modes,
+    /// None for a FAQ alone, whose forms and tools are assumed to exist.
+    actions: Option<Actions>,
     /// When the embedding model's window began, and the questions that it has had since.
     embedded: Option<(Instant, u32)>,
     /// Failed requests since a model last answered.
@@ -45,6 +52,18 @@ impl Setup {
     pub fn of_agent(config: AiConfig, added: Vec<FaqEntry>, library: Library) -> Self {
         let modes = Modes { learnt: Learnt::new(config.trusted.clone()), ..config.agent.modes.clone() };
         Self { config: Some(config), added, answerer: Answerer { library, ..Answerer::default() }, modes, ..Self::default() }
+    }
+
+    /// With the forms and tools that a configuration gives the AI agent's tenant.
+    #[must_use]
+    pub fn with_actions_of(self, checked: &Checked) -> Self {
+        let Some(tenant) = self.config.as_ref().map(|config| config.tenant) else { return self };
+        let tools: Vec<_> = checked.tools.iter().filter(|(owner, _)| *owner == tenant).map(|(_, tool)| Arc::clone(tool)).collect();
+        self.with_actions(checked.forms.get(&tenant).cloned().unwrap_or_default(), &tools)
+    }
+
+    pub(crate) fn with_actions(self, forms: Forms, tools: &[Arc<Tool>]) -> Self {
+        Self { actions: Some(Actions::new(forms, tools)), ..self }
     }
 
     /// Every model that would get messages.
@@ -70,8 +89,8 @@ impl Setup {
     }
 
     pub(super) async fn ask(&mut self, Case { question, is_mail }: &Case) -> ReplayAnswer {
-        if Dialogue::default().listen(&question.text).is_some() || (*is_mail && has_several_matters(&question.text)) {
-            return ReplayAnswer { outcome: ReplayOutcome::Rule, ..ReplayAnswer::default() };
+        if let Some(answer) = self.before_look_up(&question.text, *is_mail).await {
+            return answer;
         }
         // An e-mail's subject is used only if its text alone finds nothing.
         let mut spent = 0;
@@ -83,32 +102,87 @@ impl Setup {
             spent = answer.tokens;
         }
         let answer = self.look_up(question).await;
-        ReplayAnswer { tokens: answer.tokens.saturating_add(spent), ..answer }
+        let tokens = answer.tokens.saturating_add(spent);
+        // An e-mail gets no choices.
+        if *is_mail && answer.outcome == ReplayOutcome::Choices {
+            return ReplayAnswer { tokens, ..ReplayAnswer::default() };
+        }
+        ReplayAnswer { tokens, ..answer }
+    }
+
+    /// Fixed rules and forms, in the order of a live conversation.
+    async fn before_look_up(&self, text: &str, is_mail: bool) -> Option<ReplayAnswer> {
+        let rule = ReplayAnswer { outcome: ReplayOutcome::Rule, ..ReplayAnswer::default() };
+        let (signals, forms) = (Signals::of(text), self.actions.as_ref().map(|actions| &actions.forms));
+        let is_calm = signals.mood != Mood::Angry && signals.topics.iter().all(|topic| topic == Topic::Health);
+        let is_alarming = forms.is_some_and(|forms| forms.alarmed_by(text).is_some());
+        if signals.wants_person || !is_calm || is_alarming || (is_mail && has_several_matters(text)) {
+            return Some(rule);
+        }
+        if let Some(form) = forms.and_then(|forms| forms.started_by(text)) {
+            return Some(self.acted(named(form.name(), Mode::Alone), Some(Action::Form(form.name().to_owned()))));
+        }
+        // A message about health goes to no model, and can only start a form or a tool.
+        if signals.topics.iter().next().is_some() {
+            let by_words = Answerer { faqs: Arc::clone(&self.answerer.faqs), ..Answerer::default() };
+            let answer = by_words.answer(Question { text: text.to_owned(), before: Vec::new() }, Audience::Customer).await;
+            if let Ok(Answer { finding: Finding::Entry(entry), .. }) = answer
+                && entry.action.is_some()
+            {
+                return Some(self.acted(entry.found, entry.action));
+            }
+        }
+        Dialogue::default().listen(text).map(|_| rule)
     }
 
     async fn look_up(&mut self, question: &Question) -> ReplayAnswer {
         self.pace_embeddings().await;
+        let answer = self.within_budget(|| self.answerer.answer(question.clone(), Audience::Customer)).await;
+        let answer = match answer {
+            // An answer by words alone would be counted against the embedding model.
+            Ok(answer) if answer.matching == Matching::Fallback => {
+                return self.failed("the embedding model gave no vector".to_owned(), answer.tokens);
+            }
+            Ok(answer) => answer,
+            Err(fault) => return self.failed(fault.to_string(), 0),
+        };
+        let proposal = if matches!(answer.finding, Finding::Entry(_)) { Ok((None, 0)) } else { self.proposal(question).await };
+        let (proposed, tokens) = match proposal {
+            Ok((proposed, tokens)) => (proposed, tokens.saturating_add(answer.tokens)),
+            Err(fault) => return self.failed(fault.to_string(), answer.tokens),
+        };
+        let is_embedded = answer.matching == Matching::Embeddings && self.answerer.writer.is_none();
+        if is_embedded || tokens > 0 || proposed.is_some() || matches!(answer.finding, Finding::Written(..)) {
+            self.failures = 0;
+        }
+        ReplayAnswer { tokens, ..proposed.unwrap_or_else(|| self.shown(answer.finding)) }
+    }
+
+    /// The strictest mode applies: the model's, that of the tool's name, or that of an entry that starts the tool.
+    async fn proposal(&self, question: &Question) -> Result<(Option<ReplayAnswer>, u32), Fault> {
+        let (Some(actions), Some(writer)) = (&self.actions, &self.answerer.writer) else { return Ok((None, 0)) };
+        let (name, tokens) = self.within_budget(|| actions.proposal(writer, question)).await?;
+        let Some(name) = name else { return Ok((None, tokens)) };
+        let (own, action) = (named(&name, writer.least), Action::Tool(name));
+        let starters = faq_entries(&self.answerer.faqs).filter(|one| one.action == Some(&action)).map(|one| Found::of(one.entry));
+        let strictest = starters.chain([own]).max_by_key(|found| self.modes.of(found));
+        Ok((strictest.map(|found| self.acted(Found { text: String::new(), ..found }, Some(action))), tokens))
+    }
+
+    async fn within_budget<T, F: Future<Output = Result<T, Fault>>>(&self, request: impl Fn() -> F) -> Result<T, Fault> {
         let began = Instant::now();
-        let (cause, tokens) = loop {
-            match self.answerer.answer(question.clone(), Audience::Customer).await {
-                // An answer by words alone would be counted against the embedding model.
-                Ok(answer) if answer.matching == Matching::Fallback => {
-                    break ("the embedding model gave no vector".to_owned(), answer.tokens);
-                }
-                Ok(answer) => {
-                    let is_embedded = answer.matching == Matching::Embeddings && self.answerer.writer.is_none();
-                    if is_embedded || answer.tokens > 0 || matches!(answer.finding, Finding::Written(..)) {
-                        self.failures = 0;
-                    }
-                    return self.shown(answer);
-                }
+        loop {
+            match request().await {
                 // After repeated failures it is the breaker that asks to wait, and not the budget.
                 Err(Fault::Busy(again)) if self.failures < 2 && began.elapsed().saturating_add(again) < BUDGET_WINDOW => {
                     sleep(again.max(PAUSE_MIN)).await
                 }
-                Err(fault) => break (fault.to_string(), 0),
+                result => return result,
             }
-        };
+        }
+    }
+
+    fn failed(&mut self, cause: String, tokens: u32) -> ReplayAnswer {
         self.failures += 1;
         ReplayAnswer { outcome: ReplayOutcome::Failed, error: Some(self.without_keys(cause)), tokens, ..ReplayAnswer::default() }
     }
@@ -131,30 +205,38 @@ impl Setup {
         self.endpoints().filter_map(|endpoint| endpoint.key.as_deref()).fold(text, |text, key| text.replace(key, "***"))
     }
 
-    fn shown(&self, answer: Answer) -> ReplayAnswer {
-        let by_model = matches!(answer.finding, Finding::Written(..));
-        let mut shown = ReplayAnswer { by_model, tokens: answer.tokens, ..ReplayAnswer::default() };
-        let found = match answer.finding {
-            Finding::Entry(entry) => {
-                match entry.action {
-                    Some(Action::Tool(name)) => shown.tool = Some(name),
-                    Some(Action::Form(name)) => shown.form = Some(name),
-                    None => {}
-                }
-                entry.found
-            }
-            Finding::Written(found, _) | Finding::Passage(found, _) => found,
+    fn shown(&self, finding: Finding) -> ReplayAnswer {
+        match finding {
+            Finding::Entry(entry) => self.acted(entry.found, entry.action),
+            Finding::Written(found, _) => ReplayAnswer { by_model: true, ..self.acted(found, None) },
+            Finding::Passage(found, _) => self.acted(found, None),
             Finding::Choices(choices) => {
                 let choices = choices.into_iter().map(|choice| choice.title).collect();
-                return ReplayAnswer { outcome: ReplayOutcome::Choices, choices, ..shown };
+                ReplayAnswer { outcome: ReplayOutcome::Choices, choices, ..ReplayAnswer::default() }
             }
-            Finding::Nothing => return shown,
-        };
-        let outcome = match self.modes.of(&found) {
-            Mode::Alone => ReplayOutcome::Answer,
-            Mode::Assisted => ReplayOutcome::Draft,
-            Mode::Person => ReplayOutcome::Person,
-        };
-        ReplayAnswer { outcome, text: Some(found.text), source: found.source, intent: found.intent, ..shown }
+            Finding::Nothing => ReplayAnswer::default(),
+        }
     }
+
+    /// An action starts only if it exists and its mode allows.
+    fn acted(&self, found: Found, action: Option<Action>) -> ReplayAnswer {
+        let exists = self.actions.as_ref().zip(action.as_ref()).is_none_or(|(actions, action)| actions.has(action));
+        let outcome = match self.modes.of(&found) {
+            Mode::Alone if exists => ReplayOutcome::Answer,
+            Mode::Assisted if action.is_none() => ReplayOutcome::Draft,
+            _ => ReplayOutcome::Person,
+        };
+        let (tool, form) = match action.filter(|_| outcome == ReplayOutcome::Answer) {
+            Some(Action::Tool(name)) => (Some(name), None),
+            Some(Action::Form(name)) => (None, Some(name)),
+            None => (None, None),
+        };
+        let text = Some(found.text).filter(|text| !text.is_empty());
+        ReplayAnswer { outcome, text, source: found.source, intent: found.intent, tool, form, ..ReplayAnswer::default() }
+    }
+}
+
+/// A form or tool that no entry starts has the mode of its own name.
+fn named(name: &str, mode: Mode) -> Found {
+    Found { text: String::new(), source: Some(name.to_owned()), intent: None, mode }
 }

@@ -78,6 +78,7 @@ function Differences({ totals, rows }: { totals: Progress["totals"]; rows: Row[]
       <Table id="replay-rows" caption={t("differences")} columns={columns} rows={listed.slice(first, first + PAGE_ROWS)} />
       <Pager previous={turn(first - PAGE_ROWS)} next={turn(first + PAGE_ROWS)} />
       <p class="hint">{t("totals", { same: count(totals.same), before: count(totals.tokens_before), after: count(totals.tokens_after) })}</p>
+      <p class="hint">{t("not-run")}</p>
     </>
   );
 }
