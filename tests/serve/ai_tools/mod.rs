@@ -155,8 +155,8 @@ async fn a_crash_after_the_shops_commit_pays_once() {
     assert_eq!(post(&node, ADMIN, &format!("~/conversations/{}/erase", asked.conversation), json!({})).status, 200);
     let newest = || get(&node, ADMIN, "~/tool-calls?max=1")["calls"][0].take();
     assert_eq!(json!([newest()["erased"], newest()["proposal"]]), json!([true, null]));
-    decide(&node, ADMIN, &text(&newest()["call"]), "approve");
     until("the cancellation", || (newest()["state"] == "cancelled").then_some(()));
+    assert_eq!(decide(&node, ADMIN, &text(&newest()["call"]), "approve").status, 409);
     assert_eq!(shop.paid(), ["A1001", "W1000"]);
 }
 

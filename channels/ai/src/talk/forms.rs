@@ -113,3 +113,44 @@ impl Talk {
         self.deeds.extend(self.progress.route.clone().map(Deed::HandOver));
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::machine::AiAgent;
+    use crate::talk::Asked;
+    use std::collections::{BTreeMap, BTreeSet};
+    use tidegate_model::{ClaimId, QueueName, SeatId};
+
+    #[test]
+    fn every_hand_over_keeps_a_forms_answers_and_priority() {
+        let agent = AiAgent {
+            people: QueueName::of("people"),
+            skilled: BTreeMap::new(),
+            modes: crate::mind::Modes::default(),
+            patience: tidegate_answers::dialogue::Patience::default(),
+            for_people: BTreeSet::new(),
+            silence: Millis(60_000),
+            leaves_asides: false,
+            limits: crate::gate::GateLimits::default(),
+        };
+        let file = "title = 't'\nunfinished = { class = 'urgent' }\n\
+            question = [{ id = 'a', type = 'number', ask = 'Age?' }, { id = 'b', type = 'number', ask = 'Days?' }]\n[[rule]]";
+        let form = Form::read("form", file.as_bytes()).expect("a form");
+        for way in ["failure", "budget", "mail"] {
+            let mut talk = Talk::new(ClaimId(1), SeatId(9), &agent, Timestamp(0));
+            let (mut state, _) = form.start("", false, talk.context());
+            form.resume(&mut state, Event::Message("40"), talk.context());
+            (talk.progress.form, talk.asked) = (Some(state), Asked::Waits(1));
+            talk.mail_is_automatic = Some(way == "mail");
+            match way {
+                "failure" => talk.hand_over(HandOver::Failure.into()),
+                "budget" => talk.give_up(1, Reason::Budget),
+                _ => _ = talk.pass_on(),
+            }
+            assert!(matches!(talk.deeds.front(), Some(Deed::Note(note)) if note.body.contains("a: 40")), "{way}");
+            assert!(matches!(talk.deeds.back(), Some(Deed::HandOver(route)) if route.class.as_deref() == Some("urgent")), "{way}");
+            assert_eq!(talk.deeds.iter().any(|deed| matches!(deed, Deed::Say(_))), way != "mail");
+        }
+    }
+}
