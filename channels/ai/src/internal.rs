@@ -15,7 +15,7 @@ pub use crate::embedder::Embedder;
 pub use crate::hooks::{ClassRules, Hooks};
 pub use crate::letter::{essence, has_several_matters, without_subject};
 pub use crate::library::{InternalExcerpt, Library};
-pub use crate::services::{ArgumentInfo, Note, Services, ToolInfo, ToolOutcome, ToolRequest};
+pub use crate::services::{ArgumentInfo, LogNote, Note, Services, ToolInfo, ToolOutcome, ToolRequest};
 
 /// Like [`rim::serve`], for an agent whose settings change while it serves.
 ///
@@ -35,8 +35,8 @@ pub async fn serve_within(
 ///
 /// # Errors
 /// The router took no command.
-pub async fn hand_over_all(ports: &Ports, people: QueueName) -> Result<(), PortError> {
-    rim::hand_over_all(ports, people).await
+pub async fn hand_over_all(ports: &Ports, people: QueueName, log: &LogNote) -> Result<(), PortError> {
+    rim::hand_over_all(ports, people, log).await
 }
 
 /// Whether anything can become overdue without a further message.

@@ -9,6 +9,8 @@ use crate::hooks::{ClassRules, Hooks};
 use crate::jobs::{self, Output};
 use crate::machine::{Act, AiAgent, Command, Machine, PAGE, Work};
 use crate::mind::{Fault, Mind};
+use crate::services::LogNote;
+use crate::talk::LastProgress;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use parking_lot::Mutex;
@@ -331,13 +333,44 @@ pub async fn give_back(ports: &Ports) -> Result<(), AiError> {
     ports.act(0, SeatAct::LeaseEnd).await.map(drop).map_err(AiError::Closed)
 }
 
-pub(crate) async fn hand_over_all(ports: &Ports, people: QueueName) -> Result<(), PortError> {
+pub(crate) async fn hand_over_all(ports: &Ports, people: QueueName, log: &LogNote) -> Result<(), PortError> {
     ports.act(0, SeatAct::LinkDown).await?;
     let claims = ports.seats.snapshot(ports.tenant, ports.seat).await?.claims;
     // A parked contact waits for its customer, and is routed anew when they write.
     let open = claims.iter().filter(|claim| claim.wrap_up_until.is_none() && claim.parked.is_none());
-    let commands =
-        (1..).zip(open).map(|(number, open)| ports.command(number, Command::HandOver(open.claim, people, HandOver::Failure)));
+    let commands = (1..).zip(open).map(|(at, open)| leave(ports, 2 * at, open.conversation, open.claim, people, log));
     futures_util::future::try_join_all(commands.collect::<Vec<_>>()).await?;
-    ports.act(claims.len() as u64 + 1, SeatAct::SignOut).await.map(drop)
+    ports.act(1, SeatAct::SignOut).await.map(drop)
+}
+
+/// Hands over one contact with its form's summary and priority. It uses two command numbers.
+async fn leave(
+    ports: &Ports,
+    number: u64,
+    conversation: ConversationId,
+    claim: ClaimId,
+    people: QueueName,
+    log: &LogNote,
+) -> Result<(), PortError> {
+    let (mut progress, mut after) = (LastProgress::default(), 0);
+    loop {
+        let page = ports.ingress.transcript(ports.tenant, conversation, after, PAGE).await.unwrap_or_default();
+        let Some(last) = page.last().filter(|item| item.n > after) else { break };
+        after = last.n;
+        page.iter().for_each(|item| progress.read(item));
+    }
+    let (note, [queue, class]) = progress.leave();
+    if let Some(note) = note {
+        log(conversation, note).await;
+    }
+    for (number, queue) in (number..).zip([queue.as_deref().map_or(people, QueueName::of), people]) {
+        let act = match class.as_deref().map(ClassName::of) {
+            Some(class) => SeatAct::HandOverAs { claim, queue, class, why: HandOver::Failure.into() },
+            None => SeatAct::HandOver { claim, queue, why: HandOver::Failure },
+        };
+        if !matches!(ports.act(number, act).await?, Outcome::Refused(Refusal::UnknownQueue)) {
+            break;
+        }
+    }
+    Ok(())
 }

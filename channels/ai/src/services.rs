@@ -80,6 +80,9 @@ pub enum ToolOutcome {
     Failed,
 }
 
+/// Logs a note for a seat that has no [`Services`] any more.
+pub type LogNote = dyn Fn(ConversationId, Note) -> BoxFuture<()> + Send + Sync;
+
 /// One tenant's, for one seat.
 pub trait Services: Send + Sync {
     /// The forms as they are now.

@@ -12,7 +12,7 @@ use futures_util::StreamExt as _;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_ai::internal::{ClassRules, Hooks, Services, hand_over_all, serve_within};
+use tidegate_ai::internal::{ClassRules, Hooks, Note, Services, hand_over_all, serve_within};
 use tidegate_ai::rim::give_back;
 use tidegate_ai::{AiAgent, AiError, Ports};
 use tidegate_core::tenant::NAMES_SINCE;
@@ -138,7 +138,16 @@ impl Place<'_> {
                 return Ok(());
             }
             let queue = hand_over::queue(self.cells, self.tenant, self.seat, [people; 2]).await;
-            hand_over_all(&self.ports(), queue.unwrap_or(people)).await
+            let (cells, tenant) = (self.cells.clone(), self.tenant);
+            let log = move |conversation, note: Note| -> BoxFuture<()> {
+                let cells = cells.clone();
+                Box::pin(async move {
+                    if let Err(error) = super::services::log_note(&cells, tenant, conversation, &note).await {
+                        tracing::warn!(tenant = tenant.0, ?error, "a form's summary could not be logged");
+                    }
+                })
+            };
+            hand_over_all(&self.ports(), queue.unwrap_or(people), &log).await
         };
         if !matches!(timeout(SIGN_OFF_MAX, hand_over).await, Ok(Ok(()))) {
             tracing::warn!(tenant = self.tenant.0, seat = %self.seat, "a deleted AI agent's contacts go back to their own queues");

@@ -38,25 +38,36 @@ pub(super) struct SeatServices {
     pub(super) mind: Current,
 }
 
+/// None if the conversation is erased or gone.
+pub(super) async fn log_note(
+    cells: &Cells,
+    tenant: TenantId,
+    conversation: ConversationId,
+    note: &Note,
+) -> Result<Option<Outcome>, PortError> {
+    if let Some(after) = note.based_on.checked_sub(1) {
+        let items = cells.transcript(tenant, conversation, after, 1).await?;
+        if items.first().is_some_and(TranscriptItem::is_erased) {
+            return Ok(None);
+        }
+    }
+    let view = cells.of(tenant).query(tenant, move |machine| machine.conversation(conversation)).await?;
+    let Some(view) = view else { return Ok(None) };
+    // The id outlives an erasure, so it is made of nothing that the customer wrote.
+    let is_ending = u8::from(note.ending.is_some());
+    let key = [&conversation.0.to_le_bytes()[..], &note.occasion.to_le_bytes()[..], &[note.kind as u8, is_ending][..]].concat();
+    let hash = blake3::derive_key("tidegate dialogue events 1", &key);
+    let event = EventId(u128::from_le_bytes(std::array::from_fn(|at| hash[at])));
+    let act = InboundAct::Annotate { kind: note.kind, body: note.body.as_bytes() };
+    let inbound = Inbound { account: view.account, conversation, event, customer: CustomerId::NONE, known_n: 0, act };
+    cells.accept(tenant, inbound).await.map(Some)
+}
+
 impl NodeServices {
     /// Returns the number of the note's item, or none if it is refused.
     pub(super) async fn log(&self, tenant: TenantId, conversation: ConversationId, note: &Note) -> Result<Option<u32>, PortError> {
-        if let Some(after) = note.based_on.checked_sub(1) {
-            let items = self.cells.transcript(tenant, conversation, after, 1).await?;
-            if items.first().is_some_and(TranscriptItem::is_erased) {
-                return Ok(None);
-            }
-        }
-        let view = self.cells.of(tenant).query(tenant, move |machine| machine.conversation(conversation)).await?;
-        let Some(view) = view else { return Ok(None) };
-        // The id outlives an erasure, so it is made of nothing that the customer wrote.
-        let is_ending = u8::from(note.ending.is_some());
-        let key = [&conversation.0.to_le_bytes()[..], &note.occasion.to_le_bytes()[..], &[note.kind as u8, is_ending][..]].concat();
-        let hash = blake3::derive_key("tidegate dialogue events 1", &key);
-        let event = EventId(u128::from_le_bytes(std::array::from_fn(|at| hash[at])));
-        let act = InboundAct::Annotate { kind: note.kind, body: note.body.as_bytes() };
-        let inbound = Inbound { account: view.account, conversation, event, customer: CustomerId::NONE, known_n: 0, act };
-        Ok(match self.cells.accept(tenant, inbound).await? {
+        let Some(outcome) = log_note(&self.cells, tenant, conversation, note).await? else { return Ok(None) };
+        Ok(match outcome {
             Outcome::Done { n, .. } => {
                 note.ending.into_iter().for_each(|ending| self.forms.count(ending));
                 Some(n)

@@ -1,7 +1,7 @@
 //! Starts forms in a conversation, and turns their steps into messages, tool calls and hand-overs.
 
 use super::progress::{Call, Route};
-use super::{Content, Deed, Message, Talk};
+use super::{Asked, Content, Deed, Message, Talk};
 use crate::choices::{Choices, Chosen, escape_markdown};
 use crate::mind::Speaker;
 use crate::services::{Note, ToolRequest};
@@ -16,6 +16,11 @@ use tidegate_model::{Millis, Timestamp};
 
 /// After this, an agent's request counts as one whose transfer failed.
 const REQUEST_LASTS: Millis = Millis(60_000);
+
+pub(super) fn ending_note(form: &str, outcome: &Outcome, occasion: u32, based_on: u32) -> Note {
+    let body = json!({ "form": form, "ending": outcome.ending, "summary": outcome.summary }).to_string();
+    Note { kind: Annotation::Form, body, occasion, based_on, ending: Some(outcome.ending) }
+}
 
 impl Talk {
     pub(super) fn forms(&self) -> Arc<Forms> {
@@ -76,12 +81,29 @@ impl Talk {
     /// Gives an urgent message to the running form. Another form's danger phrase counts too.
     pub(super) fn interrupt_form(&mut self, text: &str) {
         let (Some(mut state), forms) = (self.progress.form.take(), self.forms()) else { return };
+        let mut before = state.clone();
         let step = forms.resume(&mut state, Event::Message(text), self.context());
         let is_alarmed = matches!(step, Step::End(Outcome { ending: Ending::Danger | Ending::SelfHarm, .. }));
-        match forms.alarmed_by(text).filter(|_| !is_alarmed) {
-            Some(other) => self.start_form(other.name(), text),
-            None => self.take_step(state, step),
+        let Some(other) = forms.alarmed_by(text).filter(|_| !is_alarmed) else { return self.take_step(state, step) };
+        let (state, mut step) = other.start(text, state.is_chinese(), self.context());
+        if let (Step::End(left), Step::End(alarm)) = (forms.resume(&mut before, Event::Interrupted, self.context()), &mut step) {
+            // Only one ending is logged for each occasion, and this message is the other form's.
+            let occasion = self.progress.handled.saturating_sub(1);
+            self.deeds.push_back(Deed::Note(ending_note(before.form(), &left, occasion, self.answer)));
+            alarm.queue = alarm.queue.take().or(left.queue);
+            alarm.class = alarm.class.take().or(left.class);
         }
+        self.forms_run.insert(other.name().to_owned());
+        self.take_step(state, step);
+    }
+
+    /// Hands over with the answers and the priority of the running form. Returns whether there was one.
+    pub(super) fn leave_form(&mut self, why: HandOverReason) -> bool {
+        let Some(mut state) = self.progress.form.take() else { return false };
+        let Step::End(outcome) = self.forms().resume(&mut state, Event::Interrupted, self.context()) else { return false };
+        (self.progress.call, self.asked) = (None, Asked::No);
+        self.end_form(state.form().to_owned(), outcome, why);
+        true
     }
 
     fn take_step(&mut self, state: State, step: Step) {
@@ -94,22 +116,27 @@ impl Talk {
                 self.progress.call = Some(Call { request, awaits: None, has_missed: false });
             }
             Step::Wait => self.checkpoint(true),
-            Step::End(outcome) => self.end_form(name, outcome),
+            Step::End(outcome) => self.end_form(name, outcome, HandOverReason::Form),
         }
     }
 
-    fn end_form(&mut self, name: String, Outcome { ending, hands_over, queue, class, say, summary, .. }: Outcome) {
-        let note = self.note(Annotation::Form, json!({ "form": name, "ending": ending, "summary": summary }).to_string());
-        self.deeds.push_back(Deed::Note(Note { occasion: self.progress.handled, ending: Some(ending), ..note }));
+    fn end_form(&mut self, name: String, outcome: Outcome, why: HandOverReason) {
+        self.deeds.push_back(Deed::Note(ending_note(&name, &outcome, self.progress.handled, self.answer)));
+        let Outcome { ending, hands_over, queue, class, say, .. } = outcome;
         let text = format!("{}{}", self.label(), escape_markdown(&say));
         (self.progress.form, self.progress.ended, self.preface) = (None, Some(name), None);
         if hands_over {
             // This leaves no disposition: a form that is meant to end with a person must not lower the AI agent's trust.
             self.begun("").give_up(Reason::Failure);
-            let why = if ending == Ending::Person { HandOver::Asked.into() } else { HandOverReason::Form };
+            let why = if ending == Ending::Person { HandOver::Asked.into() } else { why };
             self.progress.route = Some(Route { queue, class, ..Route::new(why.slug(), None) });
         }
-        self.say(text, None);
+        // Two programs must not answer each other.
+        if self.mail_is_automatic == Some(true) {
+            self.checkpoint(true);
+        } else {
+            self.say(text, None);
+        }
         self.deeds.extend(self.progress.route.clone().map(Deed::HandOver));
     }
 }
@@ -118,7 +145,6 @@ impl Talk {
 mod tests {
     use super::*;
     use crate::machine::AiAgent;
-    use crate::talk::Asked;
     use std::collections::{BTreeMap, BTreeSet};
     use tidegate_model::{ClaimId, QueueName, SeatId};
 

@@ -16,6 +16,7 @@ use crate::letter;
 use crate::machine::AiAgent;
 use crate::mind::{BEFORE_MAX, Line, Modes, Question, Speaker};
 use crate::services::{Note, Services};
+pub(crate) use progress::LastProgress;
 use progress::{Checkpoint, Progress, Route};
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -539,7 +540,7 @@ impl Talk {
                 return self.pass_on();
             }
             // The answers so far still set the queue and the priority.
-            self.resume_form(Event::Silence);
+            self.resume_form(if is_away { Event::Silence } else { Event::Interrupted });
             return None;
         }
         // Two programs must not answer each other.
@@ -553,6 +554,9 @@ impl Talk {
 
     /// Whoever is marked for people hears no word of a machine.
     fn pass_on(&mut self) -> Option<Wants> {
+        if self.leave_form(HandOverReason::Form) {
+            return None;
+        }
         let language = self.heard.front().map_or(Language::Unknown, |message| Signals::of(&message.text).language);
         let (dialogue, turn) = Dialogue::begin(self.patience, language, true);
         self.dialogue = Some(dialogue);
@@ -584,6 +588,9 @@ impl Talk {
         if self.waits_for(number) {
             self.asked = Asked::No;
             let text = self.pop();
+            if self.leave_form(Route::new(reason.name(), None).why()) {
+                return;
+            }
             let turn = self.begun(&text).give_up(reason);
             self.turn(turn);
         }
@@ -591,7 +598,10 @@ impl Talk {
 
     /// Hands over for a reason that says nothing of the last answer.
     fn hand_over(&mut self, why: HandOverReason) {
-        (self.progress.form, self.progress.call, self.preface) = (None, None, None);
+        if self.leave_form(why) {
+            return;
+        }
+        (self.progress.call, self.preface) = (None, None);
         let turn = self.begun("").give_up(Reason::Failure);
         let mut route = Route::new(why.slug(), None);
         if let Turn::HandOver { reason, skill, text, summary } = turn {

@@ -1,14 +1,15 @@
 //! [`Progress`]: how far a form or a tool's questions have come. It is logged before each message, and counts once that is sent.
 
+use super::forms::ending_note;
 use super::{Content, Deed, Talk};
 use crate::services::{Note, ToolRequest};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tidegate_answers::internal::Steering;
-use tidegate_answers::internal::form::State;
+use tidegate_answers::internal::form::{Ending, State};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::limits::BODY_BYTES_MAX;
-use tidegate_model::output::{HandOver, HandOverReason};
+use tidegate_model::output::{HandOver, HandOverReason, Item};
 use tidegate_model::port::TranscriptItem;
 
 /// It is stored, so a new field needs a default.
@@ -52,6 +53,30 @@ pub(super) struct Checkpoint {
     /// No message follows, so it counts at once.
     is_silent: bool,
     about: Option<String>,
+}
+
+/// The newest progress in a conversation that no AI agent serves any more, with the number of its item.
+#[derive(Debug, Default)]
+pub(crate) struct LastProgress(Progress, u32);
+
+impl LastProgress {
+    pub(crate) fn read(&mut self, item: &TranscriptItem) {
+        if matches!(item.item, Item::Began { .. } | Item::Transferred) {
+            *self = Self::default();
+        } else if matches!(item.item, Item::Annotated { kind: Annotation::Form })
+            && let Ok(checkpoint) = serde_json::from_slice::<Checkpoint>(&item.body)
+        {
+            *self = Self(checkpoint.progress, item.n);
+        }
+    }
+
+    /// The summary of a running form, and the queue and the class that its answers justify.
+    pub(crate) fn leave(self) -> (Option<Note>, [Option<String>; 2]) {
+        let Self(Progress { form, route, .. }, n) = self;
+        let Some(state) = form else { return (None, route.map(|route| [route.queue, route.class]).unwrap_or_default()) };
+        let outcome = state.unfinished(Ending::Interrupted, "");
+        (Some(ending_note(state.form(), &outcome, n, n)), [outcome.queue, outcome.class])
+    }
 }
 
 impl Route {

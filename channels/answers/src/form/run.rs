@@ -65,6 +65,7 @@ impl Form {
             Event::UnreadFile if turn.expects_files() => turn.hear("", true),
             Event::UnreadFile => turn.interrupt(Ending::File, ""),
             Event::Silence => turn.interrupt(Ending::Silence, ""),
+            Event::Interrupted => turn.interrupt(Ending::Interrupted, ""),
             _ if !awaits_tool => Step::Wait,
             Event::ToolResult(fields) => turn.take_result(fields),
             Event::ToolFailed => turn.interrupt(Ending::ToolFailed, ""),

@@ -53,6 +53,8 @@ pub enum Event<'a> {
     UnreadFile,
     /// The customer has been silent for too long.
     Silence,
+    /// The AI agent must hand over for a reason outside the form.
+    Interrupted,
     /// The fields of the tool's result.
     ToolResult(&'a serde_json::Map<String, serde_json::Value>),
     /// The tool failed or was refused, or its outcome is unknown.
@@ -118,6 +120,8 @@ pub enum Ending {
     Changed,
     /// The customer left the form.
     Cancelled,
+    /// The AI agent handed over for a reason outside the form.
+    Interrupted,
 }
 
 /// What staff read. Both languages together fit into one item of a transcript.
@@ -199,6 +203,7 @@ impl Ending {
             Self::NoRule => "no_rule",
             Self::Changed => "changed",
             Self::Cancelled => "cancelled",
+            Self::Interrupted => "interrupted",
         }
     }
 }

@@ -195,6 +195,7 @@ fn table(title: &str, ending: Ending, mut rows: Vec<(String, String)>, last_mess
         Ending::NoRule => ("no rule covers these answers", "没有适用的规则"),
         Ending::Changed => ("unfinished, the form was changed or deleted", "未完成，表单已修改或删除"),
         Ending::Cancelled => ("cancelled by the customer", "客户已取消"),
+        Ending::Interrupted => ("unfinished, the AI agent had to hand over", "未完成，AI 需要提前转人工"),
     };
     rows.insert(0, (title.to_owned(), pick(is_chinese, english, chinese).to_owned()));
     if !last_message.trim().is_empty() {
