@@ -222,7 +222,11 @@ impl Driver {
     }
 
     async fn await_decision(&mut self) {
-        let decided = timeout(self.time_left(), self.decisions.recv()).await;
+        let decided = tokio::select! {
+        decided = timeout(self.time_left(), self.decisions.recv()) => decided,
+        // A write in doubt may have happened, so a person must still settle it.
+        () = self.transcript.erased(self.row.proposal_n), if self.row.state == State::AwaitingApproval => return,
+        };
         let Ok(Some((decision, _handled))) = decided else {
             if self.time_left().is_zero() {
                 self.enter(State::Expired, None).await;

@@ -21,6 +21,7 @@ const PATIENCE: Duration = Duration::from_secs(4);
 const PAUSE: Duration = Duration::from_millis(100);
 /// An item may come while a watch is still being registered.
 const LOOK_AGAIN: Duration = Duration::from_secs(2);
+const ERASURE_SEEN_WITHIN: Duration = Duration::from_secs(60);
 
 pub(super) struct Transcript {
     pub(super) cells: Cells,
@@ -88,6 +89,17 @@ impl Transcript {
             let Some(left) = within.checked_sub(began.elapsed()) else { return Ok(None) };
             let _woken = timeout(left.min(LOOK_AGAIN), bell.0.notified()).await;
             self.read_on(after, &mut items).await?;
+        }
+    }
+
+    /// Waits until item `n` is erased. It looks less and less often, because thousands of calls may wait for days.
+    pub(super) async fn erased(&self, n: u32) {
+        let began = Instant::now();
+        loop {
+            sleep(began.elapsed().clamp(PAUSE, ERASURE_SEEN_WITHIN)).await;
+            if self.page(n.saturating_sub(1), 1).await.is_ok_and(|items| items.first().is_some_and(TranscriptItem::is_erased)) {
+                return;
+            }
         }
     }
 
