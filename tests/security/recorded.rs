@@ -11,6 +11,8 @@ use std::process::Command;
 use tidegate_router::http::{ACTS, Act, UNRECORDED, audited_routes};
 
 const POLICY: &str = include_str!("../../examples/serve/policy.toml");
+/// The server mounts this route, so `audited_routes` lacks it.
+const START_FORM: &str = "/v1/tenants/{tenant}/conversations/{conversation}/forms/{form}";
 const AGENT: &str = r#"{"name":"Zhao","units":2,"skills":{"sales":3}}"#;
 
 fn records(node: &Node) -> Vec<Value> {
@@ -115,7 +117,7 @@ fn unaudited_writes() -> Vec<(String, String)> {
     let mut writes = Vec::new();
     for (path, operations) in document["paths"].as_object().expect("paths") {
         for method in ["POST", "PUT", "PATCH", "DELETE"] {
-            let is_audited = audited.iter().any(|act| act.method == method && act.path == path);
+            let is_audited = audited.iter().any(|act| act.method == method && act.path == path) || path == START_FORM;
             // `tests/serve/ai_tools` finds these in the audit log.
             let is_audited = is_audited || path.contains("/tools/") || path.contains("/tool-calls/");
             // `tests/serve/ai_cards.rs` finds these in the audit log.
@@ -157,6 +159,9 @@ fn each_act_is_recorded_once_and_by_its_own_name() {
         let expected = [(act.action.to_owned(), "asked".to_owned()), (act.action.to_owned(), outcome.to_owned())];
         assert_eq!(since(before), expected, "{} {}: {status}", act.method, act.path);
     }
+    let before = lines().len();
+    assert_eq!(send("POST", &path_of(START_FORM)), 403, "an administrator has no seat");
+    assert_eq!(since(before), [("form.start".to_owned(), "refused".to_owned())]);
     let unaudited = unaudited_writes();
     for (method, path, _) in UNRECORDED {
         assert!(unaudited.contains(&((*method).to_owned(), (*path).to_owned())), "{method} {path} is not walked");

@@ -38,6 +38,7 @@ pub fn path_of(path: &str) -> String {
         .replace("{contact}", "999999")
         .replace("{identity}", "abc")
         .replace("{file}", "abc")
+        .replace("{form}", "absent")
         .replace("{hash}", "abc")
         .replace("{item}", "absent")
         .replace("{kind}", "inbox")

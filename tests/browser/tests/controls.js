@@ -274,7 +274,7 @@ async function press(key, control) {
   state.controls[key].isPressed = true;
   const form = control.closest("form");
   if (isSubmit(control) || control.id === "test") {
-    for (const field of form.querySelectorAll(":is(input, textarea, select):required, [name=password_file]:not(#advanced *)")) if (!field.value) await (field.type === "file" ? attach(field) : type(field));
+    for (const field of form.querySelectorAll(":is(input, textarea, select):required, :is([name=password_file], [name=phrases]):not(#advanced *)")) if (!field.value) await (field.type === "file" ? attach(field) : type(field));
   } else if (form) changedForms.add(form);
   isPressing = true;
   if (control.localName === "option") {
@@ -418,5 +418,8 @@ window.crawl = {
       await pause(0);
     }
     await settle();
+    // A section's own bundle comes by `import`, which `pending` does not see.
+    const isLoading = () => [...document.querySelectorAll(".shell-middle > .loading")].some((one) => one.checkVisibility());
+    for (const end = performance.now() + SETTLE_MAX_MS; isLoading() && performance.now() < end; ) await settle();
   },
 };

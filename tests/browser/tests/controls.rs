@@ -136,6 +136,7 @@ async fn settings(is_mine: impl Fn(&str) -> bool) {
     let values = json!({
         "-addresses": "127.0.0.1", "^phone-.*address": "sip:agent@HOST", "^address |-(from|to) ": "teaCOUNT@shop.example",
         "^numbers|-number ": "+1555020COUNT", "^dial ": "+1555*", "^zone": "Asia/Shanghai", "^aes_key": "a".repeat(43),
+        "^signing_key": "a".repeat(44),
     });
     let mut faults = Vec::new();
     for page in pages.iter().filter(|page| is_mine(page)) {
