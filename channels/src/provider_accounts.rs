@@ -156,11 +156,12 @@ impl ProviderAccounts {
             self.retire(&renamed);
         }
         let memory = Memory::default();
+        let host = Arc::clone(&self.host);
         let provider = Arc::new(Replaceable::new(
             self.open(config, ports, &memory),
             config.markup(),
             Arc::clone(&memory.peers),
-            Arc::clone(&self.host),
+            Box::new(move |tenant, seat| host.is_ai(tenant, seat)),
         ));
         let outer: Arc<dyn Provider> = provider.clone();
         let mut known = self.host.providers.lock();

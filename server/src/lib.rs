@@ -68,6 +68,7 @@ mod look_ahead;
 mod mirror;
 mod moves;
 mod names;
+mod openapi;
 mod other_shards;
 mod planner;
 mod remote_ports;
@@ -96,6 +97,7 @@ pub mod internal {
     pub use crate::config::ai::embedder;
 
     pub use crate::edge::Edge;
+    pub use crate::openapi::openapi;
     pub use crate::planner::Planner;
 
     /// The documents that a configuration gives a tenant.

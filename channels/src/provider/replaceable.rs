@@ -5,28 +5,30 @@
 
 use super::media::CopyError;
 use super::{Account, Callback, Health, HealthReport, Intake, NoUnionId, Peers, Provider, Rate, Received};
-use crate::channel::Host;
 use crate::markdown::{Markup, render_markdown};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_model::ConversationId;
 use tidegate_model::output::Item;
 use tidegate_model::port::{BoxFuture, Delivery, FileFacts, Promise, PushAnswer};
+use tidegate_model::{ConversationId, SeatId, TenantId};
 use tokio::sync::watch;
+
+/// Whether an AI agent has a seat now.
+type IsAi = Box<dyn Fn(TenantId, SeatId) -> bool + Send + Sync>;
 
 /// See the module head.
 pub(crate) struct Replaceable {
     account: Account,
     peers: Arc<Peers>,
-    host: Arc<Host>,
+    is_ai: IsAi,
     /// With the markup in which AI agents' messages leave.
     current: watch::Sender<(Arc<dyn Provider>, Markup)>,
 }
 
 impl Replaceable {
     /// `first` and each replacement must use `peers`.
-    pub(crate) fn new(first: Arc<dyn Provider>, markup: Markup, peers: Arc<Peers>, host: Arc<Host>) -> Self {
-        Self { account: first.account().clone(), peers, host, current: watch::Sender::new((first, markup)) }
+    pub(crate) fn new(first: Arc<dyn Provider>, markup: Markup, peers: Arc<Peers>, is_ai: IsAi) -> Self {
+        Self { account: first.account().clone(), peers, is_ai, current: watch::Sender::new((first, markup)) }
     }
 
     pub(crate) fn replace(&self, next: Arc<dyn Provider>, markup: Markup) {
@@ -86,7 +88,7 @@ impl Provider for Replaceable {
 
     fn send(&self, mut delivery: Delivery) -> BoxFuture<PushAnswer> {
         let (provider, markup) = self.current.borrow().clone();
-        if matches!(delivery.item, Item::FromSeat { seat } if self.host.is_ai(delivery.tenant, seat))
+        if matches!(delivery.item, Item::FromSeat { seat } if (self.is_ai)(delivery.tenant, seat))
             && let Ok(text) = std::str::from_utf8(&delivery.body)
         {
             delivery.body = render_markdown(text, markup).into_bytes().into();

@@ -60,15 +60,11 @@ impl Registry {
     }
 }
 
-/// The routes of the built-in channels and of workforce management, for the API document.
+/// The routes of the built-in channels, for the API document.
 pub fn openapi() -> utoipa::openapi::OpenApi {
     let mut document = tidegate_channels::openapi();
     tidegate_email::describe(&mut document);
     tidegate_voice::describe(&mut document);
-    crate::tools::describe(&mut document);
-    crate::ai::start_form::describe(&mut document);
-    crate::ai::cards::describe(&mut document);
-    crate::workforce::describe(&mut document);
     document
 }
 

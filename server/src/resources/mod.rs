@@ -92,6 +92,18 @@ impl Follower for crate::tools::Tools {
     }
 }
 
+impl Follower for crate::ai::cards::Cards {
+    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
+        Box::pin(async move { self.set_rules(tenant, now.cards.clone()) })
+    }
+}
+
+impl Follower for crate::training::Trainer {
+    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
+        Box::pin(async move { self.set_rules(tenant, now.review.as_deref()) })
+    }
+}
+
 impl Follower for ChatInboxes {
     fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
         Box::pin(async move { chat_mail::link(self, tenant, &now.accounts) })

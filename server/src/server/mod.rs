@@ -311,7 +311,7 @@ impl Server {
             let provider = provider.all_memberships(oidc.all_memberships);
             guard.oidc = Some(SignIn::new(provider, &secret, is_https).under(sub_path));
         }
-        let others = Some(channels::openapi());
+        let others = Some(crate::openapi::openapi());
         let api = http::Api::beside(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others).guarded(guard);
         let placed = directory.clone();
         let keeps = move |tenant| placed.as_ref().is_none_or(|directory| directory.keeps_documents_of(tenant));

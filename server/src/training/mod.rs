@@ -11,8 +11,6 @@ mod tests;
 pub(crate) use play::check;
 pub(crate) use settings::ExerciseSettings;
 
-use crate::resources::{Follower, InForce};
-use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
@@ -42,21 +40,19 @@ fn built_in() -> Result<BTreeMap<String, Exercise>, toml::de::Error> {
 
 impl Trainer {
     /// Serves trainee mode in `api`. The result must follow the tenants' resources.
-    pub(crate) fn start(api: &Api) -> anyhow::Result<Arc<dyn Follower>> {
+    pub(crate) fn start(api: &Api) -> anyhow::Result<Arc<Self>> {
         let trainer = Arc::new(Self { built_in: built_in()?, rules: Mutex::default() });
         attach(api, trainer.clone());
         Ok(trainer)
     }
-}
 
-impl Follower for Trainer {
-    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
+    /// Replaces a tenant's quality rules.
+    pub(crate) fn set_rules(&self, tenant: TenantId, text: Option<&str>) {
         let mut all = self.rules.lock();
-        if all.get(&tenant).map(|rules| &rules.text) != now.review.as_ref() {
+        if all.get(&tenant).map(|rules| rules.text.as_str()) != text {
             all.remove(&tenant);
-            all.extend(now.review.clone().map(|text| (tenant, Arc::new(Rules { text, compiled: OnceLock::new() }))));
+            all.extend(text.map(str::to_owned).map(|text| (tenant, Arc::new(Rules { text, compiled: OnceLock::new() }))));
         }
-        Box::pin(std::future::ready(()))
     }
 }
 

@@ -14,9 +14,7 @@ pub(crate) use rule::{CardSettings, Rule};
 use super::Agents;
 use super::beside::Beside;
 use crate::forms::LiveForms;
-use crate::resources::{Follower, InForce};
 use crate::tools::Tools;
-use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use record::{Sample, Slot, Tally, Verdict};
 use std::collections::HashMap;
@@ -52,9 +50,9 @@ pub(crate) struct Cards {
     unrecorded: Arc<AtomicU64>,
 }
 
-impl Follower for Cards {
-    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
-        let mut rules = now.cards.clone();
+impl Cards {
+    /// Replaces a tenant's rules.
+    pub(crate) fn set_rules(&self, tenant: TenantId, mut rules: Vec<Arc<Rule>>) {
         rules.sort_by(|a, b| a.settings.name.cmp(&b.settings.name));
         if rules.is_empty() {
             self.rules.lock().remove(&tenant);
@@ -62,11 +60,8 @@ impl Follower for Cards {
             self.rules.lock().insert(tenant, rules);
         }
         self.tallies.lock().remove(&tenant);
-        Box::pin(std::future::ready(()))
     }
-}
 
-impl Cards {
     pub(crate) fn new(
         cells: &Cells,
         documents: &Arc<Documents>,
