@@ -13,6 +13,7 @@ pub use crate::answering::{Answer, Answering, Audience, FaqAnswer, Finding, Matc
 pub use crate::choices::{Choices, Chosen, OpenChoices, escape_markdown};
 pub use crate::embedder::Embedder;
 pub use crate::hooks::{ClassRules, Hooks};
+pub use crate::jobs::PROPOSING;
 pub use crate::letter::{essence, has_several_matters, without_subject};
 pub use crate::library::{InternalExcerpt, Library};
 pub use crate::services::{ArgumentInfo, LogNote, Note, Services, ToolInfo, ToolOutcome, ToolRequest};

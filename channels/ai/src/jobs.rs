@@ -19,7 +19,8 @@ use tokio::time::timeout;
 const JOB_MAX: Duration = Duration::from_secs(120);
 /// A provider's transcription of a voice message is a message of its own.
 const TRANSCRIPTION_WITHIN: Duration = Duration::from_secs(3);
-const PROPOSING: &str = "Decide whether the customer's last message asks for what one of the tools does. If so, call that tool, with \
+/// The instructions with which a model is asked to propose a tool call.
+pub const PROPOSING: &str = "Decide whether the customer's last message asks for what one of the tools does. If so, call that tool, with \
                          only the arguments that the customer has given. Otherwise call no tool, and reply with the word none.";
 
 /// Work that does not pass the gate for questions.

@@ -230,10 +230,12 @@ fn read_faqs(ai: &Ai, check: &mut Check<'_>) -> Vec<Faq> {
         };
         match file.as_ref().map(read_faq_from) {
             Some(Ok((faq, findings))) => {
-                faqs.push(faq);
                 if check.is_confined() {
                     check.warnings.extend(findings.iter().take(20).map(|finding| (key.clone(), finding.to_string())));
+                } else if let Some(finding) = faq.malformed_row() {
+                    check.warnings.push((key.clone(), finding.to_string()));
                 }
+                faqs.push(faq);
             }
             Some(Err(problem)) => check.error(&key, format!("{problem:#}")),
             None => {}

@@ -23,6 +23,7 @@ mod http;
 mod layers;
 mod model;
 mod people;
+mod replay;
 mod resources;
 mod shards;
 mod sign_in;

@@ -240,7 +240,7 @@ impl Resources {
             || Problem::of("contradictory", "the leader refuses these settings; [resources] must be the same on every node");
         let config = found.config.ok_or_else(differs)?;
         self.check_claims(tenant, &next.key(), &config, has_number)?;
-        self.check_document_text(tenant, &config)?;
+        self.check_knowledge(tenant, &config)?;
         self.check_names(&config)?;
         Ok((config, found.profile))
     }

@@ -29,7 +29,7 @@ impl Resources {
     }
 
     /// A tenant that is over the quota can still change a document, unless that takes more.
-    pub(super) fn check_document_text(&self, tenant: TenantId, next: &Config) -> Result<(), Problem> {
+    pub(super) fn check_knowledge(&self, tenant: TenantId, next: &Config) -> Result<(), Problem> {
         let next = match next {
             Config::Document(next) => next,
             Config::Ai(next) => return self.check_new_faqs(tenant, next),

@@ -303,7 +303,12 @@ impl<'a> Turn<'a> {
         let (queue, class) = match (ending, rule) {
             (Ending::Cancelled, _) => (None, None),
             (Ending::Danger | Ending::SelfHarm, _) => {
-                (danger.queue.as_ref().or(unfinished.queue.as_ref()), danger.class.as_ref().or(unfinished.class.as_ref()))
+                // A form that names no class for danger keeps the one that the answers have earned.
+                let earned = self.rule_so_far().and_then(|at| definition.rules[at].class.as_ref());
+                (
+                    danger.queue.as_ref().or(unfinished.queue.as_ref()),
+                    danger.class.as_ref().or(unfinished.class.as_ref()).or(earned),
+                )
             }
             (_, Some(rule)) => (rule.queue.as_ref(), rule.class.as_ref()),
             (_, None) => (unfinished.queue.as_ref(), unfinished.class.as_ref()),

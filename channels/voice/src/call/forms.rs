@@ -128,7 +128,7 @@ impl Call {
     /// Logs the answers of a running form for staff, and returns the queue and the class that they justify.
     pub(super) async fn leave_form(&self, why: HandOver) -> [Option<String>; 2] {
         let Some(state) = &self.form.running else { return self.form.route.clone() };
-        let outcome = state.unfinished(if why == HandOver::Asked { Ending::Person } else { Ending::Silence }, "");
+        let outcome = state.unfinished(if why == HandOver::Asked { Ending::Person } else { Ending::Interrupted }, "");
         let body = json!({ "form": state.form(), "ending": outcome.ending, "summary": outcome.summary }).to_string();
         if self.log.inbound(InboundAct::Annotate { kind: Annotation::Form, body: body.as_bytes() }).await.is_err() {
             self.line.health.note("a form's summary could not be logged");

@@ -3,7 +3,7 @@
 use crate::tools::Tool;
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use tidegate_ai::internal::Writer;
+use tidegate_ai::internal::{PROPOSING, Writer};
 use tidegate_ai::mind::{Fault, Question, Speaker};
 use tidegate_answers::internal::Action;
 use tidegate_answers::internal::form::Forms;
@@ -11,10 +11,6 @@ use tidegate_model_client::client::NoAnswer;
 use tidegate_model_client::internal::propose;
 use tidegate_model_client::prompt::{Instructions, Prompt};
 use tidegate_model_client::tools::{HANDOFF, TOOLS_MAX, Toolbox};
-
-/// Must equal the instructions of a live AI agent.
-const PROPOSING: &str = "Decide whether the customer's last message asks for what one of the tools does. If so, call that tool, with \
-                         only the arguments that the customer has given. Otherwise call no tool, and reply with the word none.";
 
 pub(super) struct Actions {
     pub(super) forms: Forms,

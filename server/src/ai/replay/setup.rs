@@ -4,7 +4,6 @@ use super::Case;
 use super::actions::Actions;
 use crate::ai::model::Endpoint;
 use crate::ai::{AiConfig, minds};
-use crate::config::Checked;
 use crate::tools::Tool;
 use std::sync::Arc;
 use std::time::Duration;
@@ -54,12 +53,8 @@ impl Setup {
         Self { config: Some(config), added, answerer: Answerer { library, ..Answerer::default() }, modes, ..Self::default() }
     }
 
-    /// With the forms and tools that a configuration gives the AI agent's tenant.
-    #[must_use]
-    pub fn with_actions_of(self, checked: &Checked) -> Self {
-        let Some(tenant) = self.config.as_ref().map(|config| config.tenant) else { return self };
-        let tools: Vec<_> = checked.tools.iter().filter(|(owner, _)| *owner == tenant).map(|(_, tool)| Arc::clone(tool)).collect();
-        self.with_actions(checked.forms.get(&tenant).cloned().unwrap_or_default(), &tools)
+    pub(crate) fn tenant(&self) -> Option<tidegate_model::TenantId> {
+        self.config.as_ref().map(|config| config.tenant)
     }
 
     pub(crate) fn with_actions(self, forms: Forms, tools: &[Arc<Tool>]) -> Self {

@@ -90,6 +90,15 @@ fn a_deleted_form_keeps_the_priority_that_its_answers_have_earned() {
 }
 
 #[test]
+fn danger_without_a_class_keeps_the_earned_one() {
+    let text = "title = 'Repair'\ndanger = { phrases = ['sparking'], queue = 'people' }\n\
+        question = [{ id = 'days', type = 'number', ask = 'Days?' }, { id = 'what', type = 'text', ask = 'What?' }]\n\
+        rule = [{ when = [{ field = 'days', at_least = 5 }], class = 'urgent' }, {}]";
+    let ended = outcome(talk(&form(text), CHAT, &["9", "it is sparking"]).1);
+    assert_eq!(route(&ended), (Ending::Danger, "people", "urgent"));
+}
+
+#[test]
 fn a_return_counts_days_and_asks_for_a_photo_only_where_one_can_be_sent() {
     let (form, call) = (form(RETURN), Context { is_spoken: true, has_files: false, ..CHAT });
     for (received, queue) in [("30 days ago", "returns"), ("31 days ago", "people")] {
