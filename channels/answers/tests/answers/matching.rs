@@ -18,7 +18,7 @@ fn a_vague_question_gets_choices_in_its_language_and_an_unrelated_one_gets_none(
         assert!(choices.len() <= 3 && choices.iter().any(|one| one.entry.id == "refund-time"), "{question}: {choices:?}");
         assert!(choices.iter().all(|one| one.title().is_ascii() == question.is_ascii()), "{choices:?}");
     }
-    for question in ["Who won the match?", "how do I boil an egg", "今天天气怎么样", "hello", "???", ""] {
+    for question in ["Who won the election?", "how do I boil an egg", "今天天气怎么样", "hello", "???", ""] {
         assert!(match_entries(&faqs, question, None, 8).choices.is_empty(), "{question}");
     }
     assert_eq!(match_entries(&faqs, "how do I do it with my order", None, 8).nearest.len(), 8);
