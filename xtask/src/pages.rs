@@ -39,7 +39,11 @@ pub(crate) fn run() -> Result<()> {
 }
 
 fn sources() -> Result<Vec<String>> {
-    let listed = command("git", "ls-files -z --cached --others --exclude-standard console docs/api/openapi.json").read()?;
+    let listed = command(
+        "git",
+        "ls-files -z --cached --others --exclude-standard console docs/api/openapi.json channels/tests/markdown.json",
+    )
+    .read()?;
     Ok(listed.split_terminator('\0').filter(|path| root().join(path).is_file()).map(str::to_owned).collect())
 }
 
