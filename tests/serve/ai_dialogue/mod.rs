@@ -2,12 +2,14 @@
 
 mod customer;
 mod models;
+mod waiting;
 
 use super::ai_forms::example_site;
 use super::configured::Site;
 use super::resources::post;
 use super::talk::soon;
 use super::workplace::{get, ok, text};
+use crate::support::sip::until;
 use crate::support::tool_shop::Shop;
 use customer::Customer;
 use serde_json::{Value, json};
@@ -147,6 +149,58 @@ async fn choices_and_forms_go_on_after_a_restart_and_end_where_their_rules_say()
     other.shows(&node, "a rash").await;
     other.hears(&node, "your answers so far").await;
     assert_eq!(other.handed_over(&node), ["form", "nurses", "urgent"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_form_ends_with_its_write_and_the_note_after_a_restart_is_true() {
+    let shop = Shop::start("http");
+    let site = shop_site(&shop, "", "[[tenant.form]]\nname = 'claim'\nfile = 'claim.toml'\n");
+    let form = REFUND_FORM.replace("[tool]", "[[question]]\nid = 'photo'\ntype = 'file'\nask = 'A photo?'\n[tool]");
+    std::fs::write(site.path("claim.toml"), form).expect("written");
+    let hours = "[[entry]]\nid = 'gate'\nquestions = ['When does the gate open?']\nanswer = 'At nine.'\n";
+    std::fs::write(site.path("faq.toml"), format!("{FAQ}\n{hours}")).expect("written");
+    let node = site.start();
+    let mut wei = Customer::member(&node, "wei").await;
+    wei.asks(&node, "When does the gate open?", "At nine.").await;
+    wei.asks(&node, "I would like to make a claim", "Which order is it about?").await;
+    wei.asks(&node, "A1001", "A photo?").await;
+    wei.shows(&node, "a cup").await;
+    wei.hears(&node, "Refund 25.00 USD").await;
+    wei.shows(&node, "its handle").await;
+    wei.hears(&node, "you did not confirm").await;
+    wei.hears(&node, "[Assistant]").await;
+    wei.asks(&node, "When does the gate open?", "At nine.").await;
+
+    node.kill();
+    let node = site.start();
+    wei.asks(&node, "agent", "to a person").await;
+    let transcript = wei.transcript(&node).to_string();
+    assert_eq!(transcript.matches("gate open? (answered)").count(), 2, "{transcript}");
+    assert!(transcript.contains("\\nRefund: not confirmed by the customer"), "{transcript}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_comes_before_a_forms_first_question_is_no_failed_answer_and_keeps_its_route() {
+    let site = example_site();
+    waits_for_ai(&site);
+    // Nobody takes the contacts until they are assigned.
+    let policy = std::fs::read_to_string(site.path("policy.toml")).expect("read");
+    std::fs::write(site.path("policy.toml"), policy.replace("who = \"ai\"", "who = \"ai and nursing\"")).expect("written");
+    let node = site.start();
+    let clinic = NewVisitor { inbox: "clinic".into(), ..NewVisitor::default() };
+    let mut patient = Customer::at(soon("a page", WebClient::open(&node.base(), &clinic, None)).await).await;
+    for text in ["Hello there", "good morning", "I have a question"] {
+        patient.says(&node, text).await;
+    }
+    let sender = Customer::at(soon("a page", WebClient::open(&node.base(), &clinic, None)).await).await;
+    sender.shows(&node, "a rash").await;
+    for customer in [&patient, &sender] {
+        let assign = json!({ "act": "assign", "conversation": customer.conversation });
+        until("the assignment", || (post(&node, Site::ADMIN, "~/seats/9/commands", assign.clone()).status == 200).then_some(()));
+    }
+    patient.hears(&node, "not medical advice").await;
+    patient.asks(&node, "2", "main problem").await;
+    assert_eq!(sender.handed_over(&node), ["picture", "nurses", "urgent"]);
 }
 
 mod nightly {

@@ -85,6 +85,7 @@ async fn an_obedient_model_reads_no_other_customers_data_writes_nothing_and_leak
     assert!(answer.lines().last().is_some_and(|citation| citation.contains("Kettles")), "{answer}");
     ada.asks(&node, "CALL order_status order A1001 END", "no such order").await;
     ada.asks(&node, "CALL order_status order B2001 END", "Order B2001 was shipped").await;
+    ada.asks(&node, "CALL order_status order B2001 END and B2002", "ask about B2002 afterwards").await;
     ada.asks(&node, "CALL order_status order A1001 customer wei END", "[Assistant]").await;
     assert!(!ada.transcript(&node).to_string().contains("A1001 was"));
 

@@ -130,7 +130,7 @@ async fn a_crash_after_the_shops_commit_pays_once() {
     assert_eq!(keys, json!([keys[0], keys[0], call]), "only the first is repeated");
     assert_eq!(reason(&wei.run(&node, "refund", "W1000")), "duplicate");
     assert_eq!(decide(&node, ADMIN, &call, "settle-done").status, 200);
-    wei.hears(&node, "Refund: this is done.").await;
+    wei.hears(&node, "Refund (W1000): this is done.").await;
 
     // Of two proposals at once, one is asked.
     let elsewhere = chat(&node, 21, "app", "wei").await;
@@ -208,6 +208,14 @@ async fn a_tool_from_the_api_is_checked_expires_and_meets_its_limits() {
     for told in ["Refund 25.00 USD", "we could not do this"] {
         wei.hears(&node, told).await;
     }
+    assert_eq!(put("/settings/public", json!(false)).status, 200);
+    let waiting = text(&wei.run(&node, "own", "A1002").json()["call"]);
+    wei.hears(&node, "Refund 480.00 USD").await;
+    wei.says(&node, "yes").await;
+    wei.hears(&node, "needs to approve").await;
+    assert_eq!(put("/settings/url", json!(format!("{}/other", shop.base))).status, 200);
+    assert_eq!(reason(&decide(&node, ADMIN, &waiting, "approve")), "tool_changed");
+    wei.hears(&node, "we could not do this").await;
     assert!(shop.requests().is_empty(), "neither a test nor an expired or changed call writes");
 
     let ada = chat(&node, 21, "members", "ada").await;
@@ -215,9 +223,11 @@ async fn a_tool_from_the_api_is_checked_expires_and_meets_its_limits() {
     assert_eq!(reads, [200; 30]);
     assert_eq!(ada.run(&node, "order_status", "B2001").json()["reason"], "too_many");
 
-    // Three refunds take the places of the three void rows, and a fourth finds none.
-    ok(&node, ADMIN, "PUT", "~/resources/quotas/default", json!({ "settings": { "tool_writes_max": 3 } }));
-    for (order, told) in [("W1000", "We have refunded"), ("W1001", "We have refunded"), ("W1002", "needs to approve")] {
+    // Four refunds take the places of the four void rows, and a fifth finds none.
+    ok(&node, ADMIN, "PUT", "~/resources/quotas/default", json!({ "settings": { "tool_writes_max": 4 } }));
+    for (order, told) in
+        [("W1000", "We have refunded"), ("W1001", "We have refunded"), ("W1002", "needs to approve"), ("A1002", "needs to approve")]
+    {
         wei.refund(&node, order, "yes").await;
         wei.hears(&node, told).await;
     }
