@@ -1,5 +1,6 @@
 // What the customer does: writes, sends files, asks for a person, and changes the text size.
 
+import { effect, untracked } from "@preact/signals";
 import { ok } from "../api/client";
 import { browserStore } from "../lib/storage";
 import { bytesText, fitting, NAME_BYTES_MAX, visibleName } from "../lib/text";
@@ -11,7 +12,7 @@ import { reasonText, t } from "./messages";
 import type { Body, Command } from "./outbox";
 import { problemType, renewSession, web } from "./session";
 import { site } from "./site";
-import { face, isElder, isUnderWay, isWithAi, items, outbox, showNote, stage, unreadAfter } from "./state";
+import { face, isElder, isUnderWay, isWithAi, items, newest, outbox, saved, showNote, stage, unreadAfter } from "./state";
 
 /** Elders are a class of their own where the inbox names one. */
 const routing = (): Body => ({ class: (isElder.peek() && face.peek().elder_class) || undefined, queue: site.peek().queue });
@@ -61,9 +62,22 @@ export const fetchFile = ({ file }: Attachment): Promise<Blob> => ok(web.GET("/v
 
 /** An AI agent is asked in words. */
 export function askForPerson(): void {
-  if (isWithAi.peek()) send("message", { text: t("ask-human") });
-  else send(stage.peek() === "bot" ? "request_agent" : "begin", routing());
+  if (isWithAi.peek()) return send("message", { text: t("ask-human") });
+  saved.set("person-after", String(newest.peek()));
+  send(stage.peek() === "bot" ? "request_agent" : "begin", routing());
 }
+
+// The queue may give the contact to an AI agent, which is then asked too.
+effect(() => {
+  const last = lastOf(items.value, "assigned", "ended");
+  if (!last) return;
+  untracked(() => {
+    const after = saved.get("person-after");
+    if (!after || last.n <= Number(after)) return;
+    saved.set("person-after", "");
+    if (last.ai) send("message", { text: t("ask-human") });
+  });
+});
 
 export function toggleElder(): void {
   isElder.value = !isElder.peek();

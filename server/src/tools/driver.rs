@@ -119,7 +119,8 @@ impl Driver {
             }
         };
         if message_of(&logged.items, n).is_none() {
-            match self.own_text(&logged.proposal, &step).await.or_else(|| step.notice(&row.title, row.language)) {
+            match self.own_text(&logged.proposal, &step).await.or_else(|| step.notice(&self.title(&logged.proposal), row.language))
+            {
                 Some(text) if row.state == State::Proposed => {
                     _ = self.transcript.ask(row.account, &row.id, n, &text, row.language).await?
                 }
@@ -128,6 +129,17 @@ impl Driver {
             }
         }
         Ok(Some(logged))
+    }
+
+    /// With what the write is for, because a customer may have several open.
+    fn title(&self, proposal: &Step) -> String {
+        let (language, title) = (self.row.language, self.row.title.get(self.row.language));
+        let target = self.tools.get(self.ledger.tenant, &self.row.tool).and_then(|tool| {
+            let name = tool.settings.write.as_ref()?.once_per.as_ref()?;
+            tool.values(&proposal.arguments, &proposal.fields, None, language).remove(name)
+        });
+        target
+            .map_or_else(|| title.to_owned(), |target| language.pick(format!("{title} ({target})"), format!("{title}（{target}）")))
     }
 
     fn step(&self) -> Step {
@@ -235,6 +247,9 @@ impl Driver {
         };
         let (from, to) = decision.action.states();
         if from == self.row.state {
+            if to == State::Approved && self.tool().await.is_none() {
+                return self.enter(State::Cancelled, Some(Reason::ToolChanged)).await;
+            }
             let mut next = self.row.with_state(to, None);
             next.cleared_ms = next.cleared_ms.or((to == State::Approved).then(wall_ms));
             next.decisions.push(decision);

@@ -314,6 +314,10 @@ impl Tools {
         };
         let row = row.ok_or_else(|| Problem::of("unknown-item", "the tenant has no tool call with this id"))?;
         if !row.decisions.iter().any(|one| one.action == action && one.by == by) {
+            if matches!((row.state, row.reason), (ToolCallState::Cancelled, Some(ToolCallReason::ToolChanged))) {
+                let detail = "the call was cancelled, because its tool was changed or deleted; the customer must ask again";
+                return Err(Problem::of("wrong-state", detail).with("reason", "tool_changed".into()));
+            }
             let (found, needed) = (json!(row.state), json!(action.states().0));
             return Err(Problem::of("wrong-state", format!("the call is {found}, not {needed}; somebody else may have decided")));
         }

@@ -82,7 +82,7 @@ impl Step {
     }
 
     /// What the customer is told, where the tool has no text of its own.
-    pub(super) fn notice(&self, title: &ToolText, language: Language) -> Option<String> {
+    pub(super) fn notice(&self, title: &str, language: Language) -> Option<String> {
         let (en, zh) = match self.state {
             State::Proposed | State::Confirmed | State::Approved | State::Sent => return None,
             State::AwaitingApproval => {
@@ -104,7 +104,7 @@ impl Step {
             ),
         };
         let refusal = self.refusal.as_ref().map(|sentence| format!(" {sentence}")).unwrap_or_default();
-        Some(format!("{}{}{}{refusal}", title.get(language), language.pick(": ", "："), language.pick(en, zh)))
+        Some(format!("{title}{}{}{refusal}", language.pick(": ", "："), language.pick(en, zh)))
     }
 }
 

@@ -62,14 +62,34 @@ impl Talk {
     }
 
     pub(super) fn answer_form(&mut self, message: &Message) {
-        self.resume_form(match (&message.content, &message.chosen) {
+        let awaits_tool = self.progress.form.as_ref().is_some_and(State::awaits_tool);
+        let ends_question = self.write.as_ref().and_then(|write| write.reply_n).is_some_and(|n| n <= message.n);
+        let event = match (&message.content, &message.chosen) {
             (Content::File | Content::Picture(_), _) => Event::UnreadFile,
             // A description answers no question.
             (Content::Description, _) => Event::File(""),
             (_, Some(Chosen::Stale)) => Event::Message("repeat"),
-            (_, Some(_)) if self.progress.form.as_ref().is_some_and(State::awaits_tool) => Event::ToolDeclined,
+            _ if awaits_tool && ends_question => Event::ToolDeclined,
+            _ if self.is_early(message) && self.is_unreadable(message.answer()) => return self.checkpoint(true),
             _ => Event::Message(message.answer()),
-        });
+        };
+        self.resume_form(event);
+    }
+
+    /// Whether the form would count the text as a failed answer.
+    fn is_unreadable(&self, text: &str) -> bool {
+        let Some(mut state) = self.progress.form.clone() else { return false };
+        let misses = |state: &State| json!(state)["misses"].as_u64().unwrap_or(0);
+        let before = misses(&state);
+        self.forms().resume(&mut state, Event::Message(text), self.context());
+        misses(&state) > before
+    }
+
+    /// Begins the queue's form without a question, so that a hand-over takes its route.
+    pub(super) fn enter_queue_form(&mut self) {
+        let Some(form) = self.queue_form().filter(|_| self.progress.form.is_none()) else { return };
+        self.forms_run.insert(form.name().to_owned());
+        (self.keeps_progress, self.progress.form) = (true, Some(form.start("", self.is_chinese(), self.context()).0));
     }
 
     pub(super) fn resume_form(&mut self, event: Event<'_>) {
@@ -113,6 +133,8 @@ impl Talk {
             Step::Ask(prompt) => self.tell(&escape_markdown(&prompt.lead), Some(Choices::new(prompt.choices, Value::Null))),
             Step::CallTool { name, arguments } => {
                 let request = ToolRequest { tool: name, arguments, cause: self.progress.handled };
+                // An earlier write says nothing of this call.
+                self.write = self.write.take().filter(|write| write.proposal_n > request.cause);
                 self.progress.call = Some(Call { request, awaits: None, has_missed: false });
             }
             Step::Wait => self.checkpoint(true),

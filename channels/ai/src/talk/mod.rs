@@ -6,6 +6,7 @@
 
 mod forms;
 mod progress;
+mod summary;
 mod tools;
 mod turns;
 
@@ -181,6 +182,8 @@ pub(crate) struct Talk {
     more: bool,
     /// The newest item that this run wrote itself.
     own: u32,
+    /// The newest message among them, which may not have been read back yet.
+    sent: u32,
     /// Whether the seat has the contact at this place of the transcript.
     mine: bool,
     /// A summary stands in the transcript, and no transfer behind it.
@@ -194,6 +197,7 @@ pub(crate) struct Talk {
     /// The conversation has had a call.
     has_called: bool,
     is_on_call: bool,
+    is_line_chinese: bool,
     /// The caller has hung up and expects a call, which only a person makes.
     awaits_call: bool,
     /// The contact needs attention for something that its customer did not ask: a third party's letter, a bounce, a snooze's end.
@@ -224,6 +228,7 @@ pub(crate) struct Talk {
     form_due: Option<String>,
     has_tool_calls: bool,
     proposal: Option<tools::Proposal>,
+    write: Option<tools::Write>,
     /// The annotations that say who the customer is.
     identity: Vec<TranscriptItem>,
     /// The log's time at the newest item.
@@ -255,6 +260,7 @@ impl Talk {
             known: 0,
             more: true,
             own: 0,
+            sent: 0,
             mine: false,
             handing: None,
             marked: None,
@@ -262,6 +268,7 @@ impl Talk {
             tries_subject: false,
             has_called: false,
             is_on_call: false,
+            is_line_chinese: false,
             awaits_call: false,
             awaits_person: false,
             visitor: Visitor::default(),
@@ -282,6 +289,7 @@ impl Talk {
             form_due: None,
             has_tool_calls: false,
             proposal: None,
+            write: None,
             identity: Vec::new(),
             written_at: Timestamp(0),
             deeds: VecDeque::new(),
@@ -426,10 +434,10 @@ impl Talk {
         *(if is_miss && is_own { &mut self.has_missed } else { &mut self.has_helped }) = true;
         match self.staged.take() {
             _ if is_own && n <= self.own => return,
-            Some(checkpoint) => self.restore(checkpoint),
+            Some(checkpoint) => self.restore(checkpoint, is_miss),
             None if is_own => {
                 // Of an earlier run.
-                self.recall();
+                self.recall_answered(is_miss);
                 (self.greeting, self.is_back) = (None, false);
             }
             None => {
@@ -468,8 +476,8 @@ impl Talk {
 
     /// The oldest open message was answered, or is passed over: the talk remembers it.
     fn recall(&mut self) {
-        if !self.heard.is_empty() {
-            let text = self.pop();
+        if let Some(text) = self.heard.front().map(|message| self.quoted(message)) {
+            self.pop();
             self.begun(&text).recall(&text);
         }
     }
@@ -477,7 +485,8 @@ impl Talk {
     /// The talk, which begins with the customer's first words: they say in which language he is greeted.
     fn begun(&mut self, text: &str) -> &mut Dialogue {
         if self.dialogue.is_none() {
-            let (dialogue, greeting) = Dialogue::begin(self.patience, Signals::of(text).language, false);
+            let language = if self.is_on_call && self.is_line_chinese { Language::Chinese } else { Signals::of(text).language };
+            let (dialogue, greeting) = Dialogue::begin(self.patience, language, false);
             if let Turn::Say { text, .. } = greeting {
                 self.greeting = Some(text);
             }
@@ -598,6 +607,7 @@ impl Talk {
 
     /// Hands over for a reason that says nothing of the last answer.
     fn hand_over(&mut self, why: HandOverReason) {
+        self.enter_queue_form();
         if self.leave_form(why) {
             return;
         }
@@ -605,7 +615,7 @@ impl Talk {
         let turn = self.begun("").give_up(Reason::Failure);
         let mut route = Route::new(why.slug(), None);
         if let Turn::HandOver { reason, skill, text, summary } = turn {
-            self.deeds.push_back(Deed::Summary(summary.replacen(reason.name(), why.slug(), 1)));
+            self.summarise(&summary.replacen(reason.name(), why.slug(), 1));
             self.say(text, None);
             route.skill = skill;
         }
@@ -659,7 +669,7 @@ impl Talk {
         match turn {
             Turn::Say { text, .. } => self.tell(without_label(&text), None),
             Turn::HandOver { reason, skill, text, summary } => {
-                self.deeds.push_back(Deed::Summary(summary));
+                self.summarise(&summary);
                 if !text.is_empty() {
                     self.say(text, None);
                 }
@@ -676,7 +686,9 @@ impl Talk {
     /// The deed was done, and made an item with this number (0 for none).
     pub(crate) fn done(&mut self, n: u32) {
         self.own = self.own.max(n);
-        self.deeds.pop_front();
+        if let Some(Deed::Say(_)) = self.deeds.pop_front() {
+            self.sent = n;
+        }
     }
 
     /// The customer has been silent for long: the contact ends, unless something is open or a person can still reach them.

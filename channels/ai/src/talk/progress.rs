@@ -1,7 +1,7 @@
 //! [`Progress`]: how far a form or a tool's questions have come. It is logged before each message, and counts once that is sent.
 
 use super::forms::ending_note;
-use super::{Content, Deed, Talk};
+use super::{Content, Deed, Message, Talk};
 use crate::services::{Note, ToolRequest};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -121,9 +121,12 @@ impl Talk {
                 let body = body();
                 if let Some(name) = body["start"].as_str() {
                     self.form_request = Some((name.to_owned(), item.n, item.at));
+                } else if let Some(language) = body["language"].as_str() {
+                    // A caller is asked before any word of theirs has shown a language.
+                    self.is_line_chinese = language == "zh";
                 } else if let Ok(checkpoint) = serde_json::from_value::<Checkpoint>(body) {
                     (self.keeps_progress, self.staged) = (true, None);
-                    if checkpoint.is_silent { self.restore(checkpoint) } else { self.staged = Some(checkpoint) }
+                    if checkpoint.is_silent { self.restore(checkpoint, false) } else { self.staged = Some(checkpoint) }
                 }
             }
             _ => {}
@@ -139,9 +142,9 @@ impl Talk {
     }
 
     /// Takes over a turn of an earlier run, or of another seat.
-    pub(super) fn restore(&mut self, Checkpoint { progress, about, .. }: Checkpoint) {
+    pub(super) fn restore(&mut self, Checkpoint { progress, about, .. }: Checkpoint, is_miss: bool) {
         while self.heard.front().is_some_and(|message| message.n <= progress.handled) {
-            if self.is_guiding() { drop(self.pop()) } else { self.recall() }
+            if self.is_guiding() { drop(self.pop()) } else { self.recall_answered(is_miss) }
         }
         self.begun("").recall_topic(about);
         self.forms_run.extend(progress.form.iter().map(|state| state.form().to_owned()).chain(progress.ended.clone()));
@@ -152,6 +155,11 @@ impl Talk {
     /// Whether the customer's next message answers a question of a form or a tool.
     pub(super) const fn is_guiding(&self) -> bool {
         self.progress.form.is_some() || self.progress.call.is_some()
+    }
+
+    /// Whether the message was written before the open question was sent.
+    pub(super) fn is_early(&self, message: &Message) -> bool {
+        message.n < self.answer.max(self.sent)
     }
 
     /// A note was refused. A hand-over goes on without it; anything else could not be rebuilt.

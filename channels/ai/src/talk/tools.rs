@@ -15,6 +15,8 @@ const CANCEL: [&str; 6] = ["cancel", "stop", "never mind", "取消", "算了", "
 const ANYTHING_ELSE: [&str; 2] = ["Is there anything else I can do for you?", "请问还有什么可以帮您？"];
 const NOT_UNDERSTOOD: [&str; 2] =
     ["Sorry, I did not understand. You can also reply \"cancel\".", "抱歉，我没有理解。您也可以回复“取消”。"];
+const ONE_AT_A_TIME: [&str; 2] =
+    ["I take one request at a time. You can ask about CODE afterwards.", "我一次只能办理一项，CODE 可以稍后再问。"];
 const SIGN_IN: [&str; 2] = [
     "Please sign in first, so that we know it is you. Or type \"agent\" to talk to a person.",
     "请先登录，以便我们确认您的身份；或输入“人工”转人工。",
@@ -30,7 +32,34 @@ pub(super) struct Proposal {
     is_next_late: bool,
 }
 
+/// The contact's last write, as far as the transcript shows it.
+#[derive(Debug)]
+pub(super) struct Write {
+    pub proposal_n: u32,
+    /// The customer's message that ended its question.
+    pub reply_n: Option<u32>,
+    /// Its newest step.
+    pub step: Value,
+    step_n: u32,
+    is_told: bool,
+}
+
 impl Talk {
+    /// What came of the write that a form still waits for. No text ends one that expires, is cancelled or is answered with a file.
+    pub(super) fn outcome_for_form(&self) -> Option<ToolOutcome> {
+        self.progress.form.as_ref().filter(|state| state.awaits_tool())?;
+        let write = self.write.as_ref().filter(|write| write.is_told)?;
+        if self.heard.front().is_some_and(|message| message.n < write.step_n) {
+            return None;
+        }
+        match write.step["state"].as_str()? {
+            "proposed" => None,
+            "done" => Some(ToolOutcome::Done(None, write.step["fields"].as_object().cloned().unwrap_or_default())),
+            "declined" | "expired" => Some(ToolOutcome::Declined),
+            _ => Some(ToolOutcome::Failed),
+        }
+    }
+
     /// While this holds, earlier messages wait: after a reply to one, a "yes" would be ambiguous.
     pub(super) fn awaits_confirmation(&self) -> bool {
         self.proposal.as_ref().is_some_and(|proposal| proposal.is_asked)
@@ -42,9 +71,18 @@ impl Talk {
             let step = serde_json::from_slice::<Value>(&item.body).unwrap_or_default();
             if step["state"] == "proposed" {
                 self.proposal = Some(Proposal { call: step["call"].clone(), step_n: item.n, is_asked: false, is_next_late: false });
+                self.write = Some(Write { proposal_n: item.n, reply_n: None, step, step_n: item.n, is_told: false });
             } else {
                 self.proposal = self.proposal.take().filter(|proposal| proposal.call != step["call"]);
+                if let Some(write) = self.write.as_mut().filter(|write| write.step["call"] == step["call"]) {
+                    (write.step, write.step_n, write.is_told) = (step, item.n, false);
+                }
             }
+        }
+        match item.item {
+            Item::Began { .. } => self.write = None,
+            Item::Explained { of, .. } => self.write.iter_mut().for_each(|write| write.is_told |= of == write.step_n),
+            _ => {}
         }
         let Some(proposal) = &mut self.proposal else { return };
         match item.item {
@@ -59,7 +97,10 @@ impl Talk {
             Item::FromCustomer | Item::FileFromCustomer if proposal.is_next_late || !proposal.is_asked => {
                 proposal.is_next_late = false
             }
-            Item::FromCustomer | Item::FileFromCustomer | Item::Ended { .. } => self.proposal = None,
+            Item::FromCustomer | Item::FileFromCustomer | Item::Ended { .. } => {
+                self.proposal = None;
+                self.write.iter_mut().for_each(|write| write.reply_n = Some(item.n));
+            }
             _ => {}
         }
     }
@@ -95,6 +136,10 @@ impl Talk {
             Some((one.name.clone(), value?))
         });
         let request = ToolRequest { tool: name, arguments: known.collect(), cause: self.progress.handled };
+        if let Some(other) = other_code(&tool, &request, opening) {
+            let hint = self.pick(ONE_AT_A_TIME).replace("CODE", &escape_markdown(&other));
+            self.preface = Some(self.preface.take().map(|preface| preface + "\n").unwrap_or_default() + &hint);
+        }
         self.collect(&tool, request, false);
     }
 
@@ -130,6 +175,10 @@ impl Talk {
             return self.tell(self.pick(ANYTHING_ELSE), None);
         }
         let is_miss = value.is_none() && message.chosen != Some(Chosen::Stale);
+        if is_miss && self.is_early(message) {
+            self.progress.call = Some(Call { request, awaits, has_missed });
+            return self.checkpoint(true);
+        }
         if is_miss && has_missed {
             return self.hand_over(HandOverReason::Tool);
         }
@@ -168,4 +217,15 @@ impl Talk {
             self.tell(&escape_markdown(sentence), None);
         }
     }
+}
+
+/// A code in the text that the request leaves out, and that is as long as the one it uses.
+fn other_code(tool: &ToolInfo, request: &ToolRequest, text: &str) -> Option<String> {
+    let argument = tool.arguments.iter().find(|one| one.is_code)?;
+    let used = request.arguments.get(&argument.name)?.as_str()?;
+    let is_used = |code: &str| request.arguments.values().filter_map(Value::as_str).any(|one| one.eq_ignore_ascii_case(code));
+    text.split(|sign: char| !sign.is_ascii_alphanumeric() && sign != '-')
+        .filter(|word| word.contains(|sign: char| sign.is_ascii_digit()))
+        .filter_map(|word| (argument.read)(word)?.as_str().map(str::to_owned))
+        .find(|code| code.len() == used.len() && !is_used(code))
 }

@@ -24,6 +24,8 @@ const CLOSED: [&str; 2] = ["That question is no longer open. What can I do for y
 impl Talk {
     /// One step. None if it has changed something, and the caller must look again.
     pub(super) fn advance(&mut self, modes: &Modes) -> Option<Wants> {
+        // A caller waits to be asked.
+        let has_begun = self.is_on_call || !self.lines.is_empty();
         if let Some(name) = self.form_due.take() {
             self.start_form(&name, "");
         } else if let Some(at) = self.heard.iter().position(|message| self.is_urgent(message)) {
@@ -35,11 +37,13 @@ impl Talk {
         } else if let Some(call) = self.progress.call.as_ref().filter(|call| call.awaits.is_none()) {
             let job = Job::Tool { request: call.request.clone(), is_chinese: self.is_chinese() };
             return Some(Wants::Job(self.wait(), job));
+        } else if let Some(outcome) = self.outcome_for_form() {
+            self.after_tool(outcome);
         } else if self.awaits_confirmation() {
             return Some(Wants::Nothing);
         } else if let Some(message) = self.heard.front().cloned() {
             return self.take_message(&message, modes);
-        } else if let Some(form) = self.queue_form().filter(|_| !self.lines.is_empty() && !self.is_guiding() && self.answer == 0) {
+        } else if let Some(form) = self.queue_form().filter(|_| has_begun && !self.is_guiding() && self.answer == 0) {
             self.offer_form(form.name(), "", modes);
         } else if let Some(greeting) = self.greeting.take_if(|_| self.is_back) {
             self.say(greeting, None);
@@ -145,7 +149,8 @@ impl Talk {
             self.deeds.push_back(Deed::End);
             return None;
         }
-        let turn = if self.tries_subject { None } else { self.begun(text).listen(text) };
+        let quoted = if message.content == Content::Description { self.quoted(message) } else { text.to_owned() };
+        let turn = if self.tries_subject { None } else { self.begun(&quoted).listen(&quoted) };
         if let Some(turn) = turn.or_else(|| has_several_matters.then(|| self.begun(text).give_up(Reason::Misses))) {
             self.pop();
             self.turn(turn);
