@@ -109,3 +109,9 @@ test("an e-mail takes its text and its delivery", () => {
 test("a row of the HTTP API becomes an item", () => {
   expect(fromRow({ n: 4, at_ms: 7, item: "whispered", seat: "26", text: "x", file: null })).toEqual({ n: 4, at: 7, kind: "whisper", seat: "26", text: "x" });
 });
+
+test("the node's message in a person's conversation is not the AI assistant's", () => {
+  const told = { kind: "ai", ai: true };
+  const { texts } = show(numbered({ kind: "assigned", seat: "9", ai: true }, told, { kind: "assigned", seat: "1" }, told));
+  expect(texts(".who bdi")).toEqual(["AI assistant", "Automatic message"]);
+});

@@ -1,0 +1,25 @@
+//! Danger that a customer reports after a form, while waiting for a person.
+
+use super::{Customer, example_site, waits_for_ai};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_danger_phrase_in_the_queue_gets_the_forms_class_queue_and_advice_once() {
+    let site = example_site();
+    waits_for_ai(&site);
+    let node = site.start();
+    let mut patient = Customer::visitor(&node).await;
+    patient.asks(&node, "I need to see a doctor", "not medical advice").await;
+    for (answer, next) in [("no", "main problem"), ("4", "How old"), ("30", "When did"), ("skip", "What else"), ("skip", "")] {
+        patient.asks(&node, answer, next).await;
+    }
+    assert_eq!(patient.handed_over(&node), ["form", "nurses", "regular"]);
+    patient.says(&node, "no chest pain").await;
+    patient.asks(&node, "Why is nobody here?", "in the queue").await;
+    assert_eq!(patient.handed_over(&node), ["form", "nurses", "regular"]);
+
+    patient.asks(&node, "now I have chest pain and cannot breathe", "This may be an emergency").await;
+    assert_eq!(patient.handed_over(&node), ["form", "emergency", "emergency"]);
+    patient.says(&node, "the chest pain is worse").await;
+    patient.asks(&node, "are you a robot?", "automatic").await;
+    assert_eq!(patient.transcript(&node).to_string().matches("POSSIBLE DANGER").count(), 1);
+}
