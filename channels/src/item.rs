@@ -224,6 +224,10 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         Item::Annotated { kind: Annotation::SignIn } if conversation.is_some() => {
             (frame.kind, frame.text) = ("signed_in", text().and_then(|text| Some(text.split_once('\t')?.1.to_owned().into())));
         }
+        Item::Annotated { kind: Annotation::Verified } if conversation.is_some() => {
+            let customer = crate::verified::verified_customer(std::slice::from_ref(item));
+            (frame.kind, frame.text) = ("verified", customer.map(|customer| customer.id.into()));
+        }
         Item::Annotated { kind: Annotation::Tags } if conversation.is_some() => {
             (frame.kind, frame.tags) = ("tags", text().map(|text| annotation::tags(&text)));
         }
@@ -363,7 +367,7 @@ mod tests {
             (Annotation::Form, r#""form","summary":{"en":"a","zh":"b"}}"#, other),
             (Annotation::Picture, r#""picture","summary":{"en":"a","zh":"b"}}"#, other),
             (Annotation::Choices, choices, choices),
-            (Annotation::Verified, other, other),
+            (Annotation::Verified, r#""verified"}"#, other),
         ] {
             let item = TranscriptItem { n: 1, at: Timestamp(5), item: Item::Annotated { kind }, body: Arc::from(&body[..]) };
             for (conversation, expected) in [(Some(ConversationId(1)), desk), (None, customer)] {

@@ -58,6 +58,11 @@ impl Library {
         Self { public: keep(&self.public, public), internal: keep(&self.internal, internal) }
     }
 
+    /// The documents that customers may be shown.
+    pub fn public_documents(&self) -> &[Arc<Document>] {
+        &self.public.documents
+    }
+
     /// How many passages it has.
     pub fn passages(&self) -> usize {
         self.public.documents.iter().chain(&self.internal.documents).map(|document| document.passages.len()).sum()

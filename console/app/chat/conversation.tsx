@@ -6,7 +6,7 @@ import { dateTime } from "../lib/dates";
 import { language } from "../lib/language";
 import { itemText } from "../lib/text";
 import type { Entry } from "../transcript/entries";
-import type { Item, Outgoing } from "../transcript/item";
+import { isAutomatic, type Item, type Outgoing } from "../transcript/item";
 import { richText } from "../transcript/links";
 import { shared } from "../transcript/messages";
 import { Transcript } from "../transcript/transcript";
@@ -48,7 +48,7 @@ function entryOf(item: Item, lastMessage?: Item, question?: Question): Entry | u
     const avatar = name ? { name } : { icon: item.ai ? Bot : Headset };
     const extra = question && <Choices question={question} onChoose={sendMessage} />;
     const content = { text: question?.text ?? itemText(item), isMarkdown: item.ai && item.kind === "agent", extra };
-    return { type: "message", item, ...content, author: authorOf(item), isOutgoing: false, class: item.ai ? "ai" : "other", avatar };
+    return { type: "message", item, ...content, author: isAutomatic(item, items.value) ? shared("automatic-message") : authorOf(item), isOutgoing: false, class: item.ai ? "ai" : "other", avatar };
   }
   const text = eventText(item);
   return text ? { type: "event", item, text, tone: item.exit === "refused" ? "warn" : undefined } : undefined;

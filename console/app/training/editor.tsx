@@ -11,6 +11,7 @@ import { binder, CheckField, Editor, LinesField, NumberField, Section, SelectFie
 import { LeaveDialog } from "../settings/form/guard";
 import { AddPart, Part } from "../settings/team/list";
 import { Page } from "../ui/layout";
+import { dispositionCode } from "./dispositions";
 
 type Fact = Partial<Schemas["ExerciseFact"]>;
 type Reaction = Partial<Schemas["ExerciseReaction"]>;
@@ -21,7 +22,8 @@ const PROSE = { required: true, rows: 2, bytes: 1024 };
 const RULE_EXAMPLE = '[[rule]]\nname = "…"\nseverity = "minor"\nforbid = { by = "agent", phrases = ["…"] }\nbetter = "…"';
 
 export function ExerciseForm({ listed, isCopy, close }: { listed?: Schemas["ListedExercise"]; isCopy: boolean; close(): void }): VNode {
-  const [first] = useState<Draft>(listed?.exercise ?? { language: language.peek(), pass_mark: 80, facts: [], reactions: [] });
+  const copy = isCopy && listed ? { ...listed.exercise, title: `${listed.exercise.title} ${t("copy-suffix")}` } : undefined;
+  const [first] = useState<Draft>(copy ?? listed?.exercise ?? { language: language.peek(), pass_mark: 80, facts: [], reactions: [] });
   const [draft, set] = useState(first);
   // Chosen once, so that a save whose response was lost cannot make a second exercise.
   const [spareId] = useState(() => freshId().slice(0, 12));
@@ -31,7 +33,7 @@ export function ExerciseForm({ listed, isCopy, close }: { listed?: Schemas["List
   const save = (): Promise<unknown> => ok(staff.PUT("/v1/tenants/{tenant}/exercises/{item}", {
     params: { path: inTenant({ item: edited?.id ?? spareId }) },
     headers: unchanged(edited?.etag),
-    body: draft as Schemas["PutExercise"],
+    body: { ...draft, disposition: draft.disposition && dispositionCode(draft.disposition) } as Schemas["PutExercise"],
   }));
 
   function factFields(fact: Fact, at: number): VNode {

@@ -3,12 +3,12 @@
 import type { VNode } from "preact";
 import type { Schemas } from "../api/client";
 import { t } from "../inbox/practice/messages";
-import { labelOf } from "../inbox/state/text";
 import { duration } from "../lib/format";
 import { visible } from "../lib/text";
 import { Named } from "../settings/team/list";
 import { Badge } from "../ui/feedback";
 import { Card, type Column, Table, Tile, Tiles } from "../ui/layout";
+import { dispositionLabel } from "./dispositions";
 
 type Check = Schemas["PracticeCheck"];
 
@@ -20,7 +20,9 @@ export const prose = (text: string): VNode => <bdi class="training-text">{visibl
 function checkName({ kind, name, about }: Check): VNode {
   const label = t(`check-${kind}`);
   if (!name) return <Named name={label} />;
-  return <Named name={kind === "disposition" ? labelOf({ code: name }, "wrap") : name} badges={<Badge>{label}</Badge>}>{about && prose(about)}</Named>;
+  // `about` is the trainee's choice, and `name` the right one.
+  if (kind === "disposition") return <Named name={about ? dispositionLabel(about) : label} badges={<Badge>{label}</Badge>} />;
+  return <Named name={name} badges={<Badge>{label}</Badge>}>{about && prose(about)}</Named>;
 }
 
 export function Score({ state: { score, checks, lines } }: { state: Schemas["PracticeState"] }): VNode {
@@ -28,7 +30,7 @@ export function Score({ state: { score, checks, lines } }: { state: Schemas["Pra
     { label: t("check"), cell: checkName },
     { label: t("points"), cell: ({ penalty }) => <Badge tone={penalty ? "bad" : "good"}>{penalty ? `−${penalty}` : t("passed")}</Badge> },
     { label: t("message"), cell: ({ evidence }) => evidence.join(", ") },
-    { label: t("better"), cell: ({ penalty, better }) => penalty > 0 && prose(better) },
+    { label: t("better"), cell: ({ kind, name, penalty, better }) => penalty > 0 && prose(kind === "disposition" ? dispositionLabel(name) : better) },
   ];
   const lineColumns: Column<Schemas["PracticeLine"]>[] = [
     { label: "#", cell: (line) => lines.indexOf(line) + 1 },

@@ -5,7 +5,7 @@ import type { ComponentChildren, VNode } from "preact";
 import { itemText, visibleName } from "../lib/text";
 import { Entries, type Entry } from "./entries";
 import { AudioButton } from "./file";
-import type { FetchFile, Item, Outgoing } from "./item";
+import { type FetchFile, isAutomatic, type Item, type Outgoing } from "./item";
 import { shared } from "./messages";
 import { asWritten, deliveries, withMails } from "./order";
 import { rowKind } from "./rows";
@@ -97,7 +97,7 @@ function entriesOf(props: StaffItemsProps): Entry[] {
     const isOutgoing = !!seat || ["agent", "ai", "whisper"].includes(kind);
     const isThirdParty = item.isThirdParty || kind.endsWith("third_party");
     const isStranger = isThirdParty && !isOutgoing;
-    const name = isAi ? shared("ai") : isOutgoing ? agent(item) : isStranger || kind === "recording" ? "" : customer;
+    const name = isAi ? shared(isAutomatic(item, items) ? "automatic-message" : "ai") : isOutgoing ? agent(item) : isStranger || kind === "recording" ? "" : customer;
     const author = isStranger ? t("from-third-party") : kind === "recording" ? t("label-recording") : !isAi && seat && isOwn?.(seat, at) ? shared("you") : name || t("customer");
     const label = isHandover ? "handover" : isThirdParty && isOutgoing ? "to-third-party" : kind === "recording" ? "" : kind;
     // An e-mail stands for the item with its text, too.

@@ -88,3 +88,5 @@ files-drop = Drop files to attach them
 files-not-in-note = An internal note cannot have attachments.
 files-not-here = Files cannot be sent in this conversation.
 failure-unreachable = The server cannot be reached.
+source-withdrawn = This text cannot be used: its document was changed, deleted or made internal.
+source-unchecked = The document could not be checked. Try again.

@@ -69,3 +69,4 @@ history-failed = The search failed. Please try again later.
 history-none = Nothing found.
 history-more = Show more
 reopen = Reopen
+verified-id = Verified ID: { $id }

@@ -76,3 +76,4 @@ field-disposition = Right disposition
 disposition-hint = Its code, such as "solved". Leave it empty if any will do.
 field-rules = Quality rules of this exercise
 rules-hint = Written like the team's quality rules, which also apply. "better" is the sentence that the trainee is shown.
+copy-suffix = (copy)

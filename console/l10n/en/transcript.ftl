@@ -20,3 +20,4 @@ sent = Sent
 retry = Send again
 discard = Discard
 close = Close
+automatic-message = Automatic message

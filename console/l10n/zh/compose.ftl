@@ -88,3 +88,5 @@ files-drop = 松开即可添加附件
 files-not-in-note = 内部消息不能添加附件。
 files-not-here = 此会话不能发送文件。
 failure-unreachable = 无法连接服务器。
+source-withdrawn = 无法使用这段文字：其文档已修改、删除或改为内部文档。
+source-unchecked = 暂时无法核对文档，请重试。

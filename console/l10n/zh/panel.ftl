@@ -69,3 +69,4 @@ history-failed = 搜索失败，请稍后再试。
 history-none = 没有结果。
 history-more = 显示更多
 reopen = 重新打开
+verified-id = 已验证的编号：{ $id }

@@ -76,3 +76,4 @@ field-disposition = 正确的处理结果
 disposition-hint = 填写代码，如 solved。留空表示不限。
 field-rules = 本题的质检规则
 rules-hint = 写法与团队质检规则相同，团队规则同样生效。better 是向学员展示的示范话术。
+copy-suffix = （副本）

@@ -20,3 +20,4 @@ sent = 已发送
 retry = 重新发送
 discard = 丢弃
 close = 关闭
+automatic-message = 自动消息

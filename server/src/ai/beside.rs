@@ -13,12 +13,15 @@ use tidegate_ai::{Mind, Modes};
 use tidegate_answers::dialogue::{Found, LABELS, Mode};
 use tidegate_answers::signals::{Mood, Signals};
 use tidegate_channels::desk::{Assistant, Draft, Hint, Judged, Said};
+use tidegate_channels::internal::{Markup, render_markdown};
 use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
 
 /// How long a draft may take beside an alert, and without one.
 const ALERT_WITHIN: Duration = Duration::from_millis(300);
 const DRAFT_WITHIN: Duration = Duration::from_secs(20);
+/// How a citation begins. The desk takes a draft's last paragraphs that begin so for citations.
+pub(super) const CITATION_LEADS: [&str; 2] = ["Source: ", "来源："];
 
 /// What answers for an AI agent, and what it may answer.
 pub(super) struct Helper {
@@ -105,19 +108,33 @@ async fn drafted(minds: &[Helper], question: Question) -> Option<Found> {
     let may = |found: &Found, modes: &Modes| modes.of(found) != Mode::Person;
     for Helper { mind, modes, .. } in minds {
         if let Some(found) = mind.faqs().await.and_then(|faqs| faqs.find(&question.text)) {
-            return may(&found, modes).then_some(found);
+            return may(&found, modes).then(|| Found { text: plain(&found.text, 0), ..found });
         }
     }
     let mut passage = None;
     for Helper { mind, modes, .. } in minds {
         let answer = mind.answer(question.clone(), Audience::Agent).await.unwrap_or_default();
         let is_passage = matches!(answer.finding, Finding::Passage(..));
+        let citations = if let Finding::Written(_, cited) = &answer.finding { cited.len() } else { 0 };
         match answer.into_reply().found.filter(|found| may(found, modes)) {
-            Some(found) if !is_passage => return Some(found),
+            Some(found) if !is_passage => return Some(Found { text: plain(&found.text, citations), ..found }),
             found => passage = passage.or(found),
         }
     }
     passage
+}
+
+/// A draft without Markdown, which is not rendered in a person's message. Its citations stay as they are.
+fn plain(text: &str, citations_max: usize) -> String {
+    let is_citation = |part: &&str| CITATION_LEADS.iter().any(|lead| part.starts_with(*lead));
+    let cited_bytes: usize = text.rsplit("\n\n").take(citations_max).take_while(is_citation).map(|part| part.len() + 2).sum();
+    let (body, citations) = text.split_at(text.len().saturating_sub(cited_bytes));
+    let mut plain = render_markdown(body, Markup::Plain);
+    // An answer's own line about a source names no document.
+    for lead in CITATION_LEADS {
+        plain = plain.replace(&format!("\n\n{lead}"), &format!("\n{lead}"));
+    }
+    plain + citations
 }
 
 /// What was said, without the label that customers read.
@@ -127,4 +144,15 @@ fn lines(said: Vec<Said>) -> Vec<Line> {
         Line { by: if by_customer { Speaker::Customer } else { Speaker::Agent }, text }
     };
     said.into_iter().map(line).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::plain;
+
+    #[test]
+    fn a_draft_loses_its_markdown_and_keeps_its_citations() {
+        assert_eq!(plain("## Reset\nHold **power**.\n\nSource: *A*", 1), "Reset\nHold power.\n\nSource: *A*");
+        assert_eq!(plain("Rest.\n\nSource: our nurses", 0), "Rest.\nSource: our nurses");
+    }
 }

@@ -1,12 +1,12 @@
 //! Serves the API's routes that try a question and search documents.
 
-use super::beside::Beside;
+use super::beside::{Beside, CITATION_LEADS};
 use crate::suggest::unknown;
 use futures_util::future::BoxFuture;
 use tidegate_ai::internal::{Answer, Answerer, Answering, Audience, Finding, InternalExcerpt, Matching};
 use tidegate_ai::mind::Question;
 use tidegate_answers::dialogue::{Found, Mode};
-use tidegate_answers::internal::{Action, Excerpt};
+use tidegate_answers::internal::{Action, Document, Excerpt};
 use tidegate_http::Problem;
 use tidegate_model::{Millis, TenantId};
 use tidegate_router::internal::knowledge::{
@@ -45,6 +45,12 @@ impl KnowledgeService for Beside {
             let Some(helper) = best.filter(|helper| helper.mind.library().passages() > 0) else {
                 return KnowledgeSearch::default();
             };
+            // The desk looks up a draft's citations before it uses the draft.
+            if let Some(citation) = CITATION_LEADS.iter().find_map(|lead| text.strip_prefix(*lead)) {
+                let library = helper.mind.library();
+                let passage = library.public_documents().iter().find_map(|document| cited(document, citation));
+                return KnowledgeSearch { has_documents: true, passages: passage.into_iter().collect() };
+            }
             let answerer =
                 helper.mind.answerer().await.unwrap_or_else(|| Answerer { library: helper.mind.library(), ..Answerer::default() });
             let (public, internal) = answerer.search(&text).await;
@@ -85,6 +91,22 @@ fn shown(answer: Answer, mode_of: impl Fn(&Found) -> Mode) -> KnowledgeAnswer {
     (shown.text, shown.source) = found.map_or((None, None), |found| (Some(found.text), found.source));
     (shown.similarity, shown.lead) = answer.similarity.unzip();
     KnowledgeAnswer { outcome, mode, matching, passages: passages(&cited, &answer.internal), ..shown }
+}
+
+/// The document's first passage, if the citation has its title and its address.
+fn cited(document: &Document, citation: &str) -> Option<KnowledgePassage> {
+    let rest = citation.strip_prefix(document.title.as_str())?;
+    let page = document.url.as_deref().map_or(Some(rest), |url| Some(rest.split_once(url)?.0))?.trim();
+    let is_cited = page.is_empty() || page.starts_with(", page ") || page.starts_with("，第 ");
+    document.passages.first().filter(|_| is_cited).map(|passage| KnowledgePassage {
+        document: document.name.clone(),
+        title: document.title.clone(),
+        internal: document.is_internal,
+        heading: passage.heading.clone(),
+        page: passage.page,
+        link: document.url.clone(),
+        text: passage.text.clone(),
+    })
 }
 
 fn passages(public: &[Excerpt], internal: &[InternalExcerpt]) -> Vec<KnowledgePassage> {

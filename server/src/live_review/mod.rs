@@ -7,11 +7,13 @@
 
 mod alerts;
 mod closed;
+mod danger;
 mod dispatch;
 mod peak;
 mod surveys;
 
 use crate::channels::Senders;
+use crate::forms::LiveForms;
 use alerts::Alerts;
 use dispatch::{Readers, Wake};
 use std::collections::BTreeMap;
@@ -67,12 +69,19 @@ struct Ear {
     /// Rules of the tenant's review, if it has one.
     rules: Option<Arc<str>>,
     senders: Senders,
+    forms: Arc<LiveForms>,
 }
 
 impl LiveReview {
     /// Listens to all tenants of a cell, where the node keeps events; `reviews` are the rules of those that have any. When a
     /// tenant's change, what it said lately is read again by the new ones; nothing is told twice.
-    pub fn start(node: &NodeHandle, reviews: watch::Receiver<Reviews>, names: Arc<NameTable>, senders: Senders) -> Option<Self> {
+    pub(crate) fn start(
+        node: &NodeHandle,
+        reviews: watch::Receiver<Reviews>,
+        names: Arc<NameTable>,
+        senders: Senders,
+        forms: Arc<LiveForms>,
+    ) -> Option<Self> {
         let events = node.events()?.clone();
         let own = node.clone();
         let ear = move |tenant, rules| Ear {
@@ -82,6 +91,7 @@ impl LiveReview {
             names: Arc::clone(&names),
             rules,
             senders: senders.clone(),
+            forms: Arc::clone(&forms),
         };
         let (stop, stopped) = watch::channel(false);
         Some(Self { stop, listening: tokio::spawn(follow(node.clone(), ear, reviews, stopped)) })
@@ -266,7 +276,7 @@ impl Ear {
         let Some(text) = question.first().filter(|item| item.at == at).and_then(|item| std::str::from_utf8(&item.body).ok()) else {
             return;
         };
-        if asked(text, Has::Nobody).is_none() {
+        if danger::on_message(self, conversation, n, at, text).await || asked(text, Has::Nobody).is_none() {
             return;
         }
         let Some((view, now)) = self.view(conversation).await else { return };

@@ -294,7 +294,7 @@ impl Server {
             sockets.adopt_seats(tenant, &seats);
         }
         let rules = tokio::sync::watch::Sender::new(reviews.into_iter().map(|(tenant, rules)| (tenant, rules.into())).collect());
-        let hear = |cell| LiveReview::start(cell, rules.subscribe(), Arc::clone(&ai_names), channels.senders());
+        let hear = |cell| LiveReview::start(cell, rules.subscribe(), Arc::clone(&ai_names), channels.senders(), Arc::clone(&forms));
         let reviews = cells.all().iter().filter_map(hear).collect();
         forms.export_metrics(&cells);
         let drain_wanted = Arc::new(Notify::new());

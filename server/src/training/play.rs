@@ -117,7 +117,9 @@ fn score(state: &mut PracticeState, exercise: &Exercise, customer: &Customer<'_>
     }
     checks.push(row(Kind::Solution, "", &exercise.solution, state.solved, SOLUTION_PENALTY));
     if !exercise.disposition.is_empty() {
-        checks.push(row(Kind::Disposition, &exercise.disposition, "", disposition == exercise.disposition, DISPOSITION_PENALTY));
+        let is_right = disposition == exercise.disposition;
+        let check = row(Kind::Disposition, &exercise.disposition, "", is_right, DISPOSITION_PENALTY);
+        checks.push(PracticeCheck { about: disposition.to_owned(), ..check });
     }
     checks.sort_by_key(|check| Reverse(check.penalty));
     let points = 100_u32.saturating_sub(checks.iter().map(|check| check.penalty).sum());

@@ -11,7 +11,7 @@ import { Button } from "../../ui/button";
 import { Problem } from "../../ui/feedback";
 import { Field } from "../../ui/layout";
 import { Dialog } from "../../ui/overlay";
-import { insertText } from "../compose/field";
+import { insertApart } from "../compose/field";
 import { transfer, writeTo } from "../state/actions";
 import type { Chat } from "../state/chat";
 import { afterDraw, closeDialog, selected } from "../state/screen";
@@ -28,7 +28,7 @@ const local = (text?: Schemas["ToolText"]): string => visibleName(text?.[languag
 export function draftReply(chat: Chat, text: string): void {
   closeDialog();
   if (chat.internal.peek()) writeTo(chat, false);
-  afterDraw(() => selected.peek() === chat && insertText(text));
+  afterDraw(() => selected.peek() === chat && insertApart(text));
 }
 
 function Refusal({ error }: { error: unknown }): VNode {

@@ -45,7 +45,7 @@ function One({ card, disabled, use, dismiss }: { card: Card; disabled: boolean; 
   return (
     <div class="next-card" data-card={card.id}>
       <button type="button" data-use title={`${title}\n${why}`} disabled={disabled || isFresh} onClick={use}>
-        <strong class="ellipsis">{title}</strong><small class="hint ellipsis">{why}</small>
+        <strong class="ellipsis">{title}</strong><small class="hint">{why}</small>
       </button>
       <IconButton small data-dismiss icon={X} label={t("draft-dismiss")} disabled={disabled || isFresh} onClick={dismiss} />
     </div>

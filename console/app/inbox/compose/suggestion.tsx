@@ -8,8 +8,10 @@ import { toast } from "../../ui/feedback";
 import { cannotRead } from "../phone/lines";
 import { dismissHint, sendReply } from "../state/actions";
 import type { Chat } from "../state/chat";
-import { fieldElement, insertText } from "./field";
+import { selected } from "../state/screen";
+import { fieldElement, insertApart } from "./field";
 import { t } from "./messages";
+import { citationsOf, citesPublicOnly } from "./sources";
 import { writesMail } from "./submit";
 
 function alertText(alert: string): string {
@@ -21,7 +23,14 @@ export function Suggestion({ chat }: { chat: Chat }): VNode | null {
   const hint = chat.hint.value;
   if (!hint || !chat.isServed.value || chat.internal.value || !(hint.text || hint.alert)) return null;
   const { n, text, source, alert } = hint;
-  function use(action: () => void): void {
+  async function use(action: () => void): Promise<void> {
+    const citations = citationsOf(text ?? "");
+    if (citations.length) {
+      const isPublic = await citesPublicOnly(citations).catch(() => undefined);
+      if (chat.hint.peek() !== hint || selected.peek() !== chat || chat.internal.peek()) return;
+      if (isPublic === false) chat.hint.value = hint && { ...hint, text: undefined };
+      if (!isPublic) return toast(t(isPublic === false ? "source-withdrawn" : "source-unchecked"), "warn");
+    }
     chat.editedHint = n;
     action();
     fieldElement()?.focus();
@@ -37,7 +46,7 @@ export function Suggestion({ chat }: { chat: Chat }): VNode | null {
           <div class="compose-line">
             {/* An e-mail goes through its envelope, whose recipients may not be the customer. */}
             {!writesMail(chat) && <Button small kind="primary" id="draft-send" onClick={() => use(() => send(text))}>{t("draft-send")}</Button>}
-            <Button small id="draft-edit" onClick={() => use(() => insertText(text))}>{t("draft-edit")}</Button>
+            <Button small id="draft-edit" onClick={() => use(() => insertApart(text))}>{t("draft-edit")}</Button>
             <Button small kind="quiet" id="draft-dismiss" onClick={() => (dismissHint(chat), fieldElement()?.focus())}>{t("draft-dismiss")}</Button>
           </div>
         </>

@@ -48,3 +48,6 @@ export function mentionAt(text: string, caret: number): Match | undefined {
   const found = /(?<![\w.+-])[@\uFF20]([^\s@\uFF20]{0,32})$/.exec(text.slice(0, caret));
   return found ? { text: found[1], start: found.index, end: caret } : undefined;
 }
+
+/** A text with the spaces that keep it apart from what stands before and after it. */
+export const spaced = (before: string, text: string, after: string): string => `${/\S$/.test(before) ? " " : ""}${text}${/^\S/.test(after) ? " " : ""}`;

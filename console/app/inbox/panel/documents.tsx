@@ -2,29 +2,32 @@
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { ok } from "../../api/client";
-import { desk } from "../../api/session";
+import type { Schemas } from "../../api/client";
 import { t } from "../../knowledge/messages";
 import { Passage } from "../../knowledge/passage";
 import { submitted, useFields, useLoad } from "../../lib/hooks";
-import { Loading, Problem } from "../../ui/feedback";
-import { insertText } from "../compose/field";
+import { Loading, Problem, toast } from "../../ui/feedback";
+import { draftReply } from "../cards/dialog";
+import { t as composeText } from "../compose/messages";
+import { isStillPublic, search } from "../compose/sources";
 import type { Chat } from "../state/chat";
+import { selected } from "../state/screen";
 import { Section } from "./section";
 
-const QUESTION_CHARS_MAX = 500;
 const RECHECK_MS = 60_000;
-
-function search(text: string) {
-  const question = [...text.replace(/\p{Cc}/gu, " ").trim()].slice(0, QUESTION_CHARS_MAX).join("") || undefined;
-  return ok(desk.POST("/v1/desk/knowledge", { body: { question } }));
-}
 
 function Search({ chat }: { chat: Chat }): VNode {
   const [{ typed }, bind] = useFields({ typed: "" });
   const [asked, setAsked] = useState("");
   const question = (typed && asked) || (chat.items.value.findLast(({ kind }) => kind === "customer")?.text ?? "");
-  const { data, error } = useLoad(() => search(question), [question]);
+  const { data, error, reload } = useLoad(() => search(question), [question]);
+  async function insert(passage: Schemas["KnowledgePassage"], text: string): Promise<void> {
+    const isPublic = await isStillPublic(passage, question).catch(() => undefined);
+    if (selected.peek() !== chat) return;
+    if (isPublic) return draftReply(chat, text);
+    toast(composeText(isPublic === false ? "source-withdrawn" : "source-unchecked"), "warn");
+    if (isPublic === false) await reload();
+  }
   return (
     <>
       <form class="knowledge-search" onSubmit={submitted(() => setAsked(typed))}>
@@ -32,7 +35,7 @@ function Search({ chat }: { chat: Chat }): VNode {
       </form>
       <Problem error={error} />
       {!data && !error && <Loading />}
-      {data?.passages.map((passage) => <Passage passage={passage} insert={chat.isServed.value ? insertText : undefined} />)}
+      {data?.passages.map((passage) => <Passage passage={passage} insert={chat.isServed.value ? (text) => insert(passage, text) : undefined} />)}
       {question && data?.passages.length === 0 && <small class="hint">{t("documents-none")}</small>}
     </>
   );

@@ -47,6 +47,12 @@ function Record({ customer }: { customer: Schemas["CustomerView"] }): VNode | nu
   );
 }
 
+/** The id that the site or the channel vouches for, unless several people share the conversation. */
+function VerifiedId({ chat }: { chat: Chat }): VNode | null {
+  const ids = new Set(chat.items.value.flatMap(({ kind, text }) => (text && (kind === "verified" || kind === "signed_in") ? [text] : [])));
+  return ids.size === 1 ? <p id="verified-id" class="notice">{t("verified-id", { id: visibleName([...ids][0]) })}</p> : null;
+}
+
 function Profile({ chat }: { chat: Chat }): VNode | null {
   const { name, email, attributes } = profileOf(chat);
   const hasGiven = chat.items.value.some(({ kind }) => kind === "profile");
@@ -109,6 +115,7 @@ export function CustomerPanel({ chat }: { chat: Chat }): VNode {
         <Avatar name={knownName(chat)} size={56} />
         <h2><bdi>{nameOf(chat)}</bdi></h2>
         {known?.customer?.blocked && <Badge tone="bad">{t("blocked")}</Badge>}
+        <VerifiedId chat={chat} />
         {origin && <p class="notice accent">{origin}</p>}
         {leadMay("read_transcripts") && chat.conversation && <a id="customer-page-link" href={hrefOf(["customers", fullId(chat.conversation)])}>{t("customer-page")}</a>}
         {known?.customer && !chat.role.value && (chat.isServed.value || isKeptByMe(chat)) && <MergeCustomer chat={chat} />}

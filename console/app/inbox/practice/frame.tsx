@@ -8,7 +8,7 @@ import { chooseTheme } from "../../lib/theme";
 import { findingText } from "../../transcript/sentences";
 import { Button } from "../../ui/button";
 import { Toasts } from "../../ui/feedback";
-import { insertText } from "../compose/field";
+import { insertApart } from "../compose/field";
 import Inbox from "../index";
 import { selected } from "../state/screen";
 import { isPanelFolded } from "../thread/header";
@@ -21,7 +21,7 @@ function Better({ text }: { text: string }): VNode {
   return (
     <>
       <q dir="auto">{visible(text)}</q>
-      <Button small data-use disabled={!selected.value?.isServed.value} onClick={() => insertText(text)}>{t("use-sentence")}</Button>
+      <Button small data-use disabled={!selected.value?.isServed.value} onClick={() => insertApart(text)}>{t("use-sentence")}</Button>
     </>
   );
 }
