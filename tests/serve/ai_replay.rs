@@ -78,6 +78,13 @@ async fn models_get_history_only_with_consent(node: &Node) {
     assert!(model.seen()[0].to_string().contains(QUESTIONS[2]), "the question has its history");
 
     ok(node, Site::ADMIN, "PUT", BOT, draft.clone());
+    let mut edited = draft.clone();
+    edited["files"]["faq.toml"]["text"] = FAQ.replace("answer = \"", "answer = \"Members only. ").into();
+    for (draft, reworded) in [(json!({}), 1), (edited, 0)] {
+        model.play([saying(), Play::saying("Delivery is free on all days [1].", Duration::ZERO)]);
+        let (last, stream) = replay(node, json!({ "draft": draft, "send_to_models": true })).await;
+        assert!(last["totals"]["reworded"] == reworded && last["totals"]["failed"] == 0, "{stream}");
+    }
     model.play([saying(), Play::Error { status: 401, pause: None }]);
     assert_eq!(counts(&replay(node, json!({ "draft": {}, "send_to_models": true })).await.0), [0, 0, 0, 1, 3]);
 
@@ -126,6 +133,21 @@ async fn the_api_a_running_node_and_its_log_give_one_result_without_erased_custo
     assert_eq!(node.terminate().0.code(), Some(0));
     let logged = parsed(&compare(&site, "@new.toml --json --log @data --max-lost 0", 1, &["--max-lost: 1 is more"]));
     assert_eq!((&logged["totals"], &logged["accuracy"]), (&last["totals"], &Value::Null));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_newest_message_may_be_in_the_oldest_contact() {
+    let site = site();
+    let node = site.start();
+    ok(&node, Site::ADMIN, "PUT", BOT, bot(FAQ));
+    let mut pages = [served(&node).await, served(&node).await];
+    for (page, question) in [(1, 2), (0, 2), (0, 0), (0, 1)] {
+        soon("a question", pages[page].send_text(QUESTIONS[question])).await;
+        heard(&mut pages[page]).await;
+    }
+    assert_eq!(counts(&replay(&node, json!({ "draft": bot(&changed_faq()), "messages": 1 })).await.0), [0, 1, 0, 0, 0]);
+    let running = format!("@new.toml --messages 1 --max-lost 0 --at http://{} --token-file @ops.token", node.address());
+    compare(&site, &running, 1, &["--max-lost: 1 is more"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -98,6 +98,42 @@ fn add_link(text: &mut String, url: &str) {
 mod tests {
     use super::*;
 
+    fn text_of(name: &str, file: &str) -> String {
+        read(Path::new(name), file.as_bytes()).expect("read").passages.remove(0).text
+    }
+
+    #[test]
+    fn markup_neither_changes_nor_joins_numbers() {
+        for text in
+            ["纸箱 30*20*10 cm", "Dial *#06#, 2*3*4", "长*宽*高", "*21*", "2**3**4", "138****1234, 139****5678", "7. a\n30. b"]
+        {
+            assert_eq!(text_of("a.md", text), text);
+        }
+        assert_eq!(text_of("a.md", "*Only* 运费**30**元 １\n２"), "Only 运费30元 １ ２");
+        for (file, text) in [
+            ("$19<sup>99</sup>, 10<SUP>-2</SUP>5", "$19^99, 10^-2 5"),
+            ("<del>99</del>79", "~~99~~79"),
+            ("H<sub>2</sub>O 101<sub>2</sub>", "H2O 101_2"),
+            ("<b>1</b>9<small>99</small> <span class=old>5</span>4 <span>2</span>0", "19 99 5 4 20"),
+            ("a <button>1</button><button>2</button>", "a 1 2"),
+            ("<ol start=5><li>a</ol>", "5. a"),
+        ] {
+            assert_eq!([text_of("a.md", file), text_of("a.html", file)], [text; 2]);
+        }
+    }
+
+    #[test]
+    fn cells_stay_in_their_columns() {
+        assert_eq!(text_of("a.md", "| | A |\n|-|-|\n| | 1 |"), "| A\n| 1");
+        for (rows, text) in [
+            ("<td rowspan=2>N<td>1<td rowspan=2>9<tr><td>5<tr><td><td>6<td>7", "N | 1 | 9\nN | 5 | 9\n| 6 | 7"),
+            ("<td colspan=2>a<td><ul><li>1<li>2</ul><td><h3>3</h3>", "a | a | 1; 2; | 3"),
+            ("<td>a<td><table><tr><td>1<td>2</table><td>b", "a |\n1 | 2\n| | b"),
+        ] {
+            assert_eq!(text_of("a.html", &format!("<table><tr>{rows}</table>")), text);
+        }
+    }
+
     #[test]
     fn markdown_and_html_give_the_same_passages() {
         let markdown = "---\ntitle: \"Q&A\"\n---\n# Returns\n\n<!-- draft -->\n\n## Fees\n\nSee **the**\n[list](https://a.example).\n\n\

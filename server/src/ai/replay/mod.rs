@@ -117,6 +117,9 @@ mod tests {
         assert_eq!(change_of(&free, &ReplayAnswer { source: Some("fee".into()), ..free.clone() }), ReplayChange::Same);
         assert_eq!(change_of(&free, &ReplayAnswer { tool: Some("fee".into()), ..free.clone() }), ReplayChange::Changed);
         assert_eq!(change_of(&written("Free"), &written("No charge")), ReplayChange::Reworded);
+        for (before, after) in [("From 30", "From 40"), ("1.5 kg", "5.1 kg"), ("七天", "十天")] {
+            assert_eq!(change_of(&written(before), &written(after)), ReplayChange::Changed);
+        }
         let choices = ReplayAnswer { outcome: ReplayOutcome::Choices, choices: vec!["Fee?".into()], ..nothing.clone() };
         assert_eq!(change_of(&nothing, &choices), ReplayChange::Choices);
     }
