@@ -161,6 +161,7 @@ async fn labels_give_accuracy_and_a_configuration_needs_consent() {
         json!({ "answerable": 2, "before": { "right": 1, "wrong": 1 }, "after": { "right": 2, "wrong": 1 } })
     );
     assert!(compare(&site, "@new.toml --questions @q.csv --max-changed 1", 0, &[]).contains(&format!("Gained: {UNSURE}")));
+    assert!(compare(&site, "@old.toml --questions @q.csv", 0, &[]).contains("check their spelling: sunday"));
     compare(&site, "@new.toml --questions @policy.toml", 3, &["the column question"]);
 
     let model = Standin::listen("127.0.0.1:0".parse().expect("an address")).await.expect("a port");

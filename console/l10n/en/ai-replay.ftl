@@ -10,6 +10,7 @@ state-running = Compared { $done } of { $planned }…
 state-done = Finished. Messages compared: { $done }.
 state-stopped = Stopped before the end. Messages compared: { $done }.
 state-empty = The history has no customer messages yet.
+paced = The comparison pauses for about a minute whenever it reaches a model's limit per minute.
 outdated = You have edited the settings since this comparison.
 differences = Differences
 question = Customer's message

@@ -10,6 +10,7 @@ state-running = 已对比 { $done } 条，共 { $planned } 条…
 state-done = 已完成，共对比 { $done } 条消息。
 state-stopped = 未完成即停止，已对比 { $done } 条消息。
 state-empty = 历史会话中还没有客户消息。
+paced = 达到模型的每分钟限额时，对比会暂停约一分钟。
 outdated = 对比之后设置又有修改。
 differences = 差异
 question = 客户消息

@@ -15,6 +15,8 @@ use tidegate_model::{ConversationId, SeatId, TenantId};
 use tidegate_server::internal::{Case, CaseReader, decode_text};
 
 const PAGE_CONTACTS: usize = 100;
+/// How many contacts are still searched for newer messages after enough were found, or the period's start was passed.
+const OLDER_CONTACTS_MAX: usize = 20_000;
 
 pub(super) struct Message {
     pub case: Case,
@@ -82,11 +84,15 @@ pub(super) fn read(args: &AnswersCompare, tenant: Option<TenantId>, lang: Lang) 
 }
 
 fn from_node(client: &Client, period: &Period, max: usize) -> Result<Vec<Message>, Failure> {
-    let (tenant, mut messages, mut after) = (client.tenant()?, Vec::new(), None);
+    let (tenant, mut messages, mut after) = (client.tenant()?, BTreeMap::new(), None);
+    let (within, mut older) = (period.from.map_or(0, |from| from.0)..period.to.map_or(u64::MAX, |to| to.0), 0);
+    // A contact that began before the period may have messages within it.
+    let began = Period { from: None, to: period.to, zone: period.zone.clone() };
     loop {
-        let query = [period.query(), vec![("after", after), ("items", Some("true".to_owned()))]].concat();
+        let query = [began.query(), vec![("after", after), ("items", Some("true".to_owned()))]].concat();
         let page = client.page(tenant, query, PAGE_CONTACTS)?;
         for contact in &page.contacts {
+            older += usize::from(messages.len() >= max || contact.began_ms < within.start);
             let mut reader = CaseReader::default();
             for row in &contact.items {
                 // Only the kind of these two matters here.
@@ -96,13 +102,16 @@ fn from_node(client: &Client, period: &Period, max: usize) -> Result<Vec<Message
                     _ => row.item(),
                 };
                 let case = item.and_then(|item| reader.read(&item, row.text.as_deref()));
-                messages.extend(case.map(|case| Message::past(case, contact.conversation, row.n)));
+                let Some(case) = case.filter(|_| within.contains(&row.at_ms)) else { continue };
+                messages.insert((row.at_ms, contact.contact, row.n), Message::past(case, contact.conversation, row.n));
+                if messages.len() > max {
+                    messages.pop_first();
+                }
             }
         }
         after = page.next;
-        if after.is_none() || messages.len() >= max {
-            messages.truncate(max);
-            return Ok(messages);
+        if after.is_none() || older >= OLDER_CONTACTS_MAX {
+            return Ok(messages.into_values().rev().collect());
         }
     }
 }

@@ -4,6 +4,7 @@ use super::messages::{Message, Origin};
 use crate::commands::columns::{aligned, printable};
 use crate::say::Lang;
 use serde::Serialize;
+use std::collections::BTreeMap;
 use tidegate_router::internal::ai_replay::{ReplayAnswer, ReplayChange, ReplayOutcome, ReplayRow, ReplayTotals};
 
 /// Rows of each kind in the text.
@@ -19,6 +20,9 @@ pub(super) struct Report {
     accuracy: Option<Accuracy>,
     /// Those that differ, and those that the changed set-up gets wrong.
     rows: Vec<Row>,
+    /// Whether either side ever matched each label.
+    #[serde(skip)]
+    labels: BTreeMap<String, bool>,
 }
 
 #[derive(Serialize)]
@@ -66,6 +70,9 @@ impl Report {
         if let Some(expected) = expected.as_ref().filter(|_| answers.change != ReplayChange::Failed) {
             let accuracy = self.accuracy.get_or_insert_default();
             accuracy.answerable += usize::from(!expected.is_empty());
+            let names = [&answers.before.source, &answers.before.intent, &answers.after.source, &answers.after.intent];
+            self.labels.extend(names.into_iter().flatten().map(|name| (name.clone(), true)));
+            self.labels.entry(expected.clone()).or_insert(expected.is_empty());
             accuracy.before.add(&answers.before, expected);
             is_listed |= accuracy.after.add(&answers.after, expected);
         }
@@ -96,6 +103,12 @@ impl Report {
             parts.extend(rows.next().map(|_| format!("{name}: {}", lang.say("--json lists the rest", "其余见 --json"))));
         }
         parts.extend([counts, self.sides(lang)].map(|table| aligned(&table, 1).trim_end().to_owned()));
+        let unmatched: Vec<_> =
+            self.labels.iter().filter(|(_, is_matched)| !**is_matched).map(|(label, _)| label.as_str()).collect();
+        if !unmatched.is_empty() {
+            let warning = lang.say("Nothing matched these labels; check their spelling:", "以下标注从未命中，请检查拼写:");
+            parts.push(format!("{warning} {}", printable(&unmatched.join(", "))));
+        }
         let caveat = lang.say("Forms and tools are not run, so their replies and sign-in checks are not shown. Forms that a queue starts are left out.", "表单和工具不会实际运行，因此不显示其回复和登录检查。由技能组启动的表单不参与试跑。");
         parts.push(caveat.to_owned());
         parts.join("\n\n")

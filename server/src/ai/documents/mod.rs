@@ -3,6 +3,7 @@
 mod html;
 mod markdown;
 mod pdf;
+mod pdf_layout;
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Encoding, UTF_8};
@@ -75,7 +76,9 @@ pub(super) fn decode(bytes: &[u8], declared: Option<&'static Encoding>) -> Resul
 
 /// Continues a paragraph after a line break, which in Chinese is no space.
 fn break_line(paragraph: &mut String) {
-    if !paragraph.ends_with(|last: char| matches!(last, '\u{2e80}'..='\u{9fff}' | '\u{ff00}'..='\u{ffef}')) {
+    if paragraph.ends_with(char::is_numeric)
+        || !paragraph.ends_with(|last: char| matches!(last, '\u{2e80}'..='\u{9fff}' | '\u{ff00}'..='\u{ffef}'))
+    {
         paragraph.push(' ');
     }
 }

@@ -1,6 +1,6 @@
 //! The text of a PDF, from Poppler's `pdftotext` in a process with limits on time, memory and output.
 
-use super::{TEXT_BYTES_MAX, break_line, too_long};
+use super::{TEXT_BYTES_MAX, break_line, pdf_layout, too_long};
 use icu_normalizer::ComposingNormalizerBorrowed;
 use std::io::{self, Read, Write as _};
 use std::process::{Command, Stdio};
@@ -43,7 +43,7 @@ fn unwrapped(lines: &str) -> String {
 
 fn extract(bytes: &[u8]) -> Result<String, String> {
     let mut command = Command::new("pdftotext");
-    command.args(["-enc", "UTF-8", "-", "-"]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    command.args(["-bbox-layout", "-enc", "UTF-8", "-", "-"]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child =
         command.spawn().map_err(|error| format!("pdftotext cannot be started ({error}); install poppler-utils on every node"))?;
     // Before it has any input.
@@ -53,7 +53,7 @@ fn extract(bytes: &[u8]) -> Result<String, String> {
     let (done, finished) = std::sync::mpsc::sync_channel(1);
     let (text, errors) = std::thread::scope(|scope| {
         scope.spawn(move || input.map(|mut input| input.write_all(bytes)));
-        scope.spawn(move || done.send(head(output, TEXT_BYTES_MAX + 1)));
+        scope.spawn(move || done.send(output.map(|output| pdf_layout::text(output, TEXT_BYTES_MAX)).unwrap_or_default()));
         let errors = scope.spawn(move || {
             let first = head(errors.as_mut(), 4_096);
             let _drained = errors.as_mut().map(|rest| io::copy(rest, &mut io::sink()));

@@ -1,6 +1,7 @@
 //! Runs a comparison over the node's own history, on a thread of the lowest priority.
 
 use super::{Case, CaseReader, Comparison};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tidegate_history::Found;
 use tidegate_router::internal::ai_replay::{ReplayChange, ReplayJob, ReplayProgress};
@@ -9,7 +10,7 @@ use tokio::time::timeout;
 const NICE: i32 = 19;
 const MINUTES_MAX: u64 = 30;
 const PAGE_CONTACTS: usize = 50;
-/// Ends the search in a history with few messages, such as one of calls.
+/// Bounds the search. Any contact may hold the newest message, however long ago it began.
 const PAGES_MAX: usize = 400;
 /// How long the last event waits for a caller who does not read.
 const END_WITHIN: Duration = Duration::from_secs(30);
@@ -40,16 +41,16 @@ async fn run(mut comparison: Comparison, job: &ReplayJob) {
 
 async fn compare_all(comparison: &mut Comparison, job: &ReplayJob, planned: &mut usize) -> Result<(), String> {
     let contacts = plan(job).await?;
-    *planned = contacts.iter().map(|(_, count)| count).sum();
+    *planned = contacts.values().map(BTreeSet::len).sum();
     if *planned > 0 {
         comparison.prepare().await?;
     }
-    for (contact, count) in contacts {
-        for (at, case) in read(job, contact, count).await?.iter().enumerate() {
+    for (contact, numbers) in contacts.into_iter().rev() {
+        for (number, case) in &read(job, contact, &numbers).await? {
             let row = Some(comparison.compare(case).await?).filter(|row| row.change != ReplayChange::Same);
             let event = job.events.reserve().await.map_err(|error| error.to_string())?;
             // The customer may have been erased while a model or the caller was waited for.
-            if read(job, contact, at + 1).await?.get(at) != Some(case) {
+            if read(job, contact, &numbers).await?.get(number) != Some(case) {
                 break;
             }
             let contact = row.as_ref().map(|_| contact.to_string());
@@ -59,31 +60,37 @@ async fn compare_all(comparison: &mut Comparison, job: &ReplayJob, planned: &mut
     Ok(())
 }
 
-/// The newest contacts, each with how many of its messages to compare. No text is kept.
-async fn plan(job: &ReplayJob) -> Result<Vec<(u64, usize)>, String> {
-    let (mut contacts, mut left, mut ids) = (Vec::new(), job.messages, None);
+/// The numbers of the newest messages, by contact. No text is kept.
+async fn plan(job: &ReplayJob) -> Result<BTreeMap<u64, BTreeSet<u32>>, String> {
+    let (mut newest, mut ids) = (BTreeSet::new(), None);
     for _ in 0..PAGES_MAX {
         let (page, next) = job.contacts(ids, PAGE_CONTACTS).await?;
         for found in &page {
-            let count = cases(found).take(left).count();
-            contacts.extend((count > 0).then_some((found.contact.id.0, count)));
-            left -= count;
+            newest.extend(cases(found).map(|(at_ms, number, _)| (at_ms, found.contact.id.0, number)));
         }
-        let Some(next) = next.filter(|_| left > 0) else { break };
+        while newest.len() > job.messages {
+            newest.pop_first();
+        }
+        let Some(next) = next else { break };
         ids = Some(0..next);
+    }
+    let mut contacts = BTreeMap::<u64, BTreeSet<u32>>::new();
+    for (_, contact, number) in newest {
+        contacts.entry(contact).or_default().insert(number);
     }
     Ok(contacts)
 }
 
-async fn read(job: &ReplayJob, contact: u64, count: usize) -> Result<Vec<Case>, String> {
+async fn read(job: &ReplayJob, contact: u64, numbers: &BTreeSet<u32>) -> Result<BTreeMap<u32, Case>, String> {
     let (found, _) = job.contacts(Some(contact..contact.saturating_add(1)), 1).await?;
-    Ok(found.iter().flat_map(cases).take(count).collect())
+    Ok(found.iter().flat_map(cases).filter_map(|(_, number, case)| numbers.contains(&number).then_some((number, case))).collect())
 }
 
-fn cases(found: &Found) -> impl Iterator<Item = Case> {
+/// Each with its time and number.
+fn cases(found: &Found) -> impl Iterator<Item = (u64, u32, Case)> {
     let mut reader = CaseReader::default();
-    found
-        .items
-        .iter()
-        .filter_map(move |item| reader.read(&item.item, std::str::from_utf8(&item.body).ok().filter(|_| !item.is_erased())))
+    found.items.iter().filter_map(move |item| {
+        let case = reader.read(&item.item, std::str::from_utf8(&item.body).ok().filter(|_| !item.is_erased()))?;
+        Some((item.at.0, item.n, case))
+    })
 }

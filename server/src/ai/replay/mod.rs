@@ -54,7 +54,11 @@ impl Comparison {
             return Err(format!("stopped after {FAILURES_MAX} failed requests in a row"));
         }
         let (before, after) = (self.before.ask(case).await, self.after.ask(case).await);
-        let (change, totals) = (change_of(&before, &after), &mut self.totals);
+        let change = match change_of(&before, &after) {
+            ReplayChange::Reworded if self.before.sources != self.after.sources => ReplayChange::Changed,
+            change => change,
+        };
+        let totals = &mut self.totals;
         totals.messages += 1;
         totals.tokens_before += u64::from(before.tokens);
         totals.tokens_after += u64::from(after.tokens);
@@ -84,6 +88,13 @@ pub fn decode_text(bytes: &[u8]) -> Result<String, String> {
     super::documents::decode(bytes, None)
 }
 
+/// In their order. A lone 一 is usually part of a word.
+fn numbers(answer: &ReplayAnswer) -> Vec<&str> {
+    let is_part = |letter: char| letter.is_numeric() || ".,零一二两三四五六七八九十百千万亿半".contains(letter);
+    let parts = answer.text.as_deref().unwrap_or_default().split(|letter| !is_part(letter));
+    parts.map(|part| part.trim_matches(['.', ','])).filter(|part| !matches!(*part, "" | "一")).collect()
+}
+
 fn change_of(before: &ReplayAnswer, after: &ReplayAnswer) -> ReplayChange {
     use ReplayOutcome::{Answer, Choices, Failed, Nothing};
     match (before.outcome, after.outcome) {
@@ -97,6 +108,7 @@ fn change_of(before: &ReplayAnswer, after: &ReplayAnswer) -> ReplayChange {
         // The intent chooses the queue of a hand-over.
         (one, _) if one != Answer && before.intent != after.intent => ReplayChange::Changed,
         _ if before.text == after.text => ReplayChange::Same,
+        _ if numbers(before) != numbers(after) => ReplayChange::Changed,
         _ if before.by_model && after.by_model && before.source == after.source => ReplayChange::Reworded,
         _ => ReplayChange::Changed,
     }

@@ -5,6 +5,7 @@ use super::actions::Actions;
 use crate::ai::model::Endpoint;
 use crate::ai::{AiConfig, minds};
 use crate::tools::Tool;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_ai::internal::{
@@ -39,6 +40,8 @@ pub struct Setup {
     embedded: Option<(Instant, u32)>,
     /// Failed requests since a model last answered.
     pub(super) failures: u32,
+    /// The texts of the entry and the passages that the model's last answer named.
+    pub(super) sources: BTreeSet<String>,
 }
 
 impl Setup {
@@ -149,6 +152,11 @@ impl Setup {
         let is_embedded = answer.matching == Matching::Embeddings && self.answerer.writer.is_none();
         if is_embedded || tokens > 0 || proposed.is_some() || matches!(answer.finding, Finding::Written(..)) {
             self.failures = 0;
+        }
+        if let Finding::Written(found, cited) = &answer.finding {
+            let entries = faq_entries(&self.answerer.faqs).filter(|one| found.source.as_ref() == Some(&one.entry.id));
+            let passages = cited.iter().map(|excerpt| excerpt.passage().text.clone());
+            self.sources = entries.map(|one| one.entry.answer.clone()).chain(passages).collect();
         }
         ReplayAnswer { tokens, ..proposed.unwrap_or_else(|| self.shown(answer.finding)) }
     }

@@ -64,7 +64,7 @@ function Differences({ totals, rows }: { totals: Progress["totals"]; rows: Row[]
   const question = (row: Row): VNode => (
     <>
       <Badge>{t(`change-${row.change}`)}</Badge>
-      <p><a href={hrefOf(["conversations", row.contact])}>{visible(row.question)}</a></p>
+      <p><a href={hrefOf(["conversations", row.contact])} target="_blank" rel="opener">{visible(row.question)}</a></p>
     </>
   );
   const columns: Column<Row>[] = [
@@ -125,6 +125,7 @@ export function AiReplay(): VNode | null {
       {result && !action.error && (
         <p id="replay-state" role="status" aria-busy={action.busy} data-state={state}>{t(`state-${state}`, { done: count(last?.totals.messages ?? 0), planned: count(last?.planned) })}</p>
       )}
+      {action.busy && addresses && <p class="hint">{t("paced")}</p>}
       {last?.error && <Notice tone="bad">{t("ended-early")}<small lang="en">{visible(last.error)}</small></Notice>}
       {result && last && !same(result.draft, draft) && <Notice id="replay-outdated">{t("outdated")}</Notice>}
       {result && last && last.totals.messages > 0 && <Differences totals={last.totals} rows={result.rows} />}

@@ -268,7 +268,8 @@ async fn replay(Path((tenant, name)): Path<(String, String)>, asked: Asked, sent
     api.grant(&ready.headers, Permission::ReadTranscripts)?;
     let target = resources::target(&ready.grant, tenant, "ai".to_owned(), name)?;
     let ((draft, messages, may_send), service) = (read_request(&ready.body)?, api.resources()?);
-    let (turns, (events, progress)) = (take_turns(api, tenant).await?, mpsc::channel(1));
+    let turns = take_turns(api, tenant).await?;
+    let (events, progress) = api.cells().first().gauges().channel::<ReplayProgress>("ai_replay_events", 1);
     api.read_history(tenant, |history| Ok(history.catch_up())).await?;
     let job = ReplayJob { messages, may_send, events, api: api.clone(), tenant, runtime: Handle::current(), _turns: turns };
     service.replay(&target, draft, job).await?;
