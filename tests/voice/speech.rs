@@ -138,6 +138,29 @@ async fn the_ai_agent_finishes_a_call_while_the_tenant_is_suspended() {
     assert!(!story.iter().any(|line| line.starts_with("undelivered")), "{story:?}");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_caller_who_never_speaks_is_triaged_by_keypad() {
+    let ((url, said), agent) = (service().await, Phone::new(AGENT));
+    let site = with_assistant(&url, &agent);
+    let form = "title = 'Triage'\nstart_in = ['assistant']\nunfinished.queue = 'phone'\n\
+        question = [{ id = 'pain', type = 'number', ask = 'How bad?' }, { id = 'began', type = 'date', ask = 'When?', optional = true }]\n\
+        rule = [{ when = [{ field = 'pain', at_least = 7 }], queue = 'billing' }, {}]";
+    std::fs::write(site.path("triage.toml"), form).expect("written");
+    append(&site, "tidegate.toml", "[[tenant.form]]\nname = 'triage'\nfile = 'triage.toml'\n");
+    let centre = Centre::of(site);
+    let is_told = |words: &str| until(words, || said.lock().expect("not poisoned").concat().contains(words).then_some(()));
+    let caller = centre.call_from(Phone::new(0.0));
+    is_told("How bad?");
+    caller.presses("10#");
+    is_told("press hash to skip");
+    // A second # within a second is a slip. The caller's own samples are the clock.
+    let before = caller.samples().len();
+    until("some of the question", || (caller.samples().len() > before + 16_000).then_some(()));
+    caller.presses("#");
+    centre.told("from_customer skip");
+    until("the rule's queue", || centre.contacts().iter().any(|contact| contact["queue"] == "billing").then_some(()));
+}
+
 struct Bot(WebSocket<TcpStream>);
 
 impl Bot {

@@ -37,7 +37,7 @@ fn choices() {
             ("b", "2|２|two|2.|#2|②|Number two, please|the second one|2nd|第二个|我选2|尺码|not broken, wrong size|Hi,\r\n2\r\nBo"),
             ("c", "cancel"),
             ("d", "manager|the last one"),
-            (UNREAD, "0|5|1 or 2|1, 2|not 2|not broken|没有破损|broken and wrong size|I bought 2 shirts|"),
+            (UNREAD, "0|5|1 or 2|1, 2|not 2|not broken|没有破损|broken and wrong size|I bought 2 shirts|[位置 location] 1, 2|"),
         ],
     );
     assert_eq!(read_choice("two", &[vec!["2"], vec!["4"]]), Some(0), "a label counts before a position");
@@ -49,8 +49,10 @@ fn yes_and_no() {
     assert_reads(
         "type = 'yes_no'",
         &[
-            ("true", "yes|Y|Yeah I do|I have a fever|1|是|有啊|发烧了|对，昨天开始的"),
-            ("false", "no|No thanks|nope|no fever|no I don't|I don't have a fever|2|没有|没有发烧|不发烧|不是"),
+            ("true", "yes|Y|Yeah I do|1|是|有啊|Hi, yes, thanks"),
+            ("false", "no|No thanks|nope|no I don't|2|没有|不是"),
+            (UNREAD, "I have a fever|发烧了|对，昨天开始的|no fever|I don't have a fever|没有发烧|不发烧|不是没有"),
+            (UNREAD, "no, he is grey|no he is limp|no\nhe is limp|没有，脸色很差|[已编辑 edited] yes"),
             (UNREAD, "maybe|no idea|yes and no|not good|no pulse|no, but I am very hot|不知道|不舒服|3"),
         ],
     );

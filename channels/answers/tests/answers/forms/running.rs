@@ -15,7 +15,7 @@ fn triage_gives_its_notice_and_ends_in_a_queue_a_class_and_a_summary() {
     let triage = form(TRIAGE);
     assert!(asked(triage.start("I have a rash all over", true, CHAT).1).starts_with("This is not medical advice"));
     assert!(asked(triage.start("我上吐下泻", false, CHAT).1).starts_with("本问卷不是医疗建议"));
-    let (mut state, step) = talk(&triage, CHAT, &["没有胸痛", "发烧", "三十九度二", "40岁", "昨天", "asthma\nResult: fine"]);
+    let (mut state, step) = talk(&triage, CHAT, &["没有", "发烧", "三十九度二", "40岁", "昨天", "asthma\nResult: fine"]);
     let ended = outcome(step);
     assert_eq!(route(&ended), (Ending::Completed, "nurses", "urgent"));
     let expected = "Hospital triage: completed\nResult: High fever, 39.2 °C\nWarning signs: no\nMain problem: Fever\n\
@@ -29,10 +29,14 @@ fn triage_gives_its_notice_and_ends_in_a_queue_a_class_and_a_summary() {
         ("no|1|40|go back|back|2|3|30|skip|skip", (Ending::Completed, "nurses", "")),
         ("no|转人工", (Ending::Person, "nurses", "urgent")),
         ("blue|no|green|skip", (Ending::Unreadable, "nurses", "urgent")),
-        ("no|算了", (Ending::Cancelled, "", "")),
+        ("no|算了", (Ending::Cancelled, "nurses", "urgent")),
+        ("no breathing", (Ending::Danger, "emergency", "emergency")),
+        ("no, he is turning blue", (Ending::Danger, "emergency", "emergency")),
+        ("没有意识", (Ending::Danger, "emergency", "emergency")),
+        ("没意识了", (Ending::Danger, "emergency", "emergency")),
     ] {
         let ended = outcome(talk(&triage, CHAT, &messages.split('|').collect::<Vec<_>>()).1);
-        assert_eq!((route(&ended), ended.hands_over), (expected, expected.0 != Ending::Cancelled), "{messages}");
+        assert_eq!((route(&ended), ended.hands_over), (expected, true), "{messages}");
     }
 }
 
@@ -143,7 +147,7 @@ fn a_changed_question_is_asked_again_and_a_deleted_form_hands_over() {
     assert!(again.contains("just changed") && again.contains("order A1001") && again.contains("2. Late delivery"), "{again}");
     assert_eq!(after("your order number", "your invoice number"), "What is your invoice number?");
     let ended = outcome(Forms::default().resume(&mut state.clone(), Event::Message("2"), CHAT));
-    assert!(ended.hands_over && ended.ending == Ending::Changed && ended.summary.en.contains("order: A1001"), "{ended:?}");
+    assert!(ended.hands_over && ended.ending == Ending::Changed && ended.summary.en.contains("Order: A1001"), "{ended:?}");
 }
 
 #[test]
@@ -173,4 +177,47 @@ fn the_longest_form_fits_into_a_transcript_and_an_endless_one_ends() {
     assert_eq!(summary.zh.lines().count(), 25);
     assert!(json!(summary).to_string().len() < 3_700);
     assert_eq!(outcome(talk(&form, CHAT, &["go back"; 101]).1).ending, Ending::TooLong);
+}
+
+#[test]
+fn whatever_is_not_just_an_answer_reaches_the_summary() {
+    let triage = form(TRIAGE);
+    let (mut state, _) = triage.start("My baby has a fever", false, CHAT);
+    for message in ["no, he is grey", "no", "fever and pain", "2", "8, it is spreading"] {
+        asked(triage.resume(&mut state, Event::Message(message), CHAT));
+    }
+    for ended in [state.unfinished(Ending::Interrupted, ""), outcome(triage.resume(&mut state, Event::Silence, CHAT))] {
+        let said = "Also said: My baby has a fever / no, he is grey / fever and pain / 8, it is spreading";
+        assert!(ended.summary.en.ends_with(said) && ended.summary.en.contains("Result: Severe pain"), "{ended:?}");
+    }
+    let long: Vec<_> = (0..30).map(|at| format!("{at} {}", "长".repeat(300))).collect();
+    let messages: Vec<_> = long.iter().flat_map(|text| [text.as_str(), "go back"]).chain(["agent"]).collect();
+    let summary = outcome(talk(&triage, CHAT, &messages).1).summary.en;
+    assert!(summary.contains("Also said: … / ") && summary.contains("29 长"), "{summary}");
+}
+
+#[test]
+fn cancelling_keeps_an_earned_class() {
+    let ended = outcome(talk(&form(RETURN), CHAT, &["A1001", "broken", "cancel"]).1);
+    assert_eq!(route(&ended), (Ending::Cancelled, "returns", "urgent"));
+    assert!(ended.hands_over && ended.say.contains("to a person"), "{ended:?}");
+    assert!(!outcome(talk(&form(RETURN), CHAT, &["A1001", "too small", "cancel"]).1).hands_over);
+}
+
+#[test]
+fn an_edit_is_flagged_and_is_neither_an_answer_nor_chinese() {
+    let triage = form(TRIAGE);
+    assert!(asked(talk(&triage, CHAT, &["[已编辑 edited] no"]).1).starts_with("Does the patient"));
+    for edit in ["[已编辑 edited] yes", "[已编辑 edited] fever", "[客户撤回了一条消息 the customer recalled a message]"]
+    {
+        let ended = outcome(talk(&triage, CHAT, &["no", edit]).1);
+        assert_eq!(route(&ended), (Ending::Interrupted, "nurses", "urgent"));
+        assert!(ended.say.is_ascii() && ended.summary.en.contains("Warning signs: no\nCHANGED MESSAGE"), "{ended:?}");
+    }
+}
+
+#[test]
+fn a_chinese_line_starts_the_form_again_in_chinese() {
+    let call = Context { is_spoken: true, has_files: false, ..CHAT };
+    assert!(asked(talk(&form(TRIAGE), call, &["[语言 language] 中文"]).1).starts_with("本问卷不是医疗建议"));
 }
