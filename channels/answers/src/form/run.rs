@@ -39,12 +39,16 @@ impl Form {
             messages: 0,
             route: (None, None),
             takes_digits: false,
+            is_optional: false,
+            remarks: Vec::new(),
+            rows: Default::default(),
         };
         let mut turn = Turn::new(self, &mut state, context);
         turn.follow_language(opening, 1);
         let step = match turn.interruption(opening, None) {
             Some(ending) => turn.interrupt(ending, opening),
             None => {
+                turn.state.remember(opening);
                 let introduction = turn.wording().introduction();
                 turn.advance(&introduction)
             }
@@ -60,6 +64,11 @@ impl Form {
         let awaits_tool = state.awaits_tool();
         let mut turn = Turn::new(self, state, context);
         match event {
+            Event::Message(text) if text == State::IN_CHINESE && context.is_spoken && !awaits_tool => {
+                turn.follow_language(text, 1);
+                let introduction = turn.wording().introduction();
+                turn.advance(&introduction)
+            }
             Event::Message(text) => turn.hear(text, false),
             Event::File(text) => turn.hear(text, true),
             Event::UnreadFile if turn.expects_files() => turn.hear("", true),
@@ -89,6 +98,7 @@ impl<'a> Turn<'a> {
 
     /// English needs `words_min` words, because many who write Chinese also answer "ok" or "no".
     fn follow_language(&mut self, text: &str, words_min: usize) {
+        let text = read::after_marker(text).unwrap_or(text);
         let wanted = match Language::of(&plain(text)) {
             Language::Chinese => true,
             Language::English if text.split_whitespace().count() >= words_min => false,
@@ -119,7 +129,10 @@ impl<'a> Turn<'a> {
     fn hear(&mut self, text: &str, has_file: bool) -> Step {
         let question = self.open_question();
         // A name or an address says nothing about the language.
-        if !has_file && question.is_none_or(|question| !matches!(question.kind, Kind::Text | Kind::Reference)) {
+        if !has_file
+            && read::after_marker(text).is_none()
+            && question.is_none_or(|question| !matches!(question.kind, Kind::Text | Kind::Reference))
+        {
             self.follow_language(text, 3);
         }
         self.state.messages = self.state.messages.saturating_add(1);
@@ -132,27 +145,51 @@ impl<'a> Turn<'a> {
             return self.interrupt(ending, text);
         }
         if self.state.awaits_tool() {
+            self.state.remember(text);
             return Step::Wait;
+        }
+        if read::is_edit(text) {
+            return self.take_edit(text);
         }
         let command = read::command(text, question).filter(|_| !has_file);
         if command == Some(Command::Cancel) {
             return self.interrupt(Ending::Cancelled, "");
         }
-        let Some(question) = question else { return self.advance(wording::changed(self.state.is_chinese)) };
+        let Some(question) = question else {
+            self.state.remember(text);
+            return self.advance(wording::changed(self.state.is_chinese));
+        };
         match command {
             Some(Command::Back) => self.go_back(question),
             Some(Command::Skip) if question.optional => self.store(question, Value::Skipped),
             Some(Command::Skip) => return self.miss(wording::required(self.state.is_chinese), text),
             Some(Command::Repeat | Command::Cancel) => {}
+            // A caller's "hello" may have cut the question short.
+            None if self.context.is_spoken && read::is_greeting(text) => {}
             None => {
+                let is_answer = self.take_answer(question, text, has_file);
                 // Further pictures of the same thing are no wrong answers.
-                if !self.take_answer(question, text, has_file) && !has_file {
+                if !is_answer && !has_file {
                     let hint = self.wording().hint(question);
                     return self.miss(&hint, text);
+                }
+                if !is_answer || !read::is_only_answer(question, text) {
+                    self.state.remember(text);
                 }
             }
         }
         self.advance("")
+    }
+
+    /// Channels do not say which message was edited, so any answer may now be wrong.
+    fn take_edit(&mut self, text: &str) -> Step {
+        self.state.remember(text);
+        if self.state.answers.is_empty() {
+            return self.advance("");
+        }
+        self.gather();
+        let is_kept = self.state.remarks.iter().any(|remark| read::is_edit(remark));
+        self.end(Ending::Interrupted, self.rule_with_class(), if is_kept { "" } else { text })
     }
 
     /// Returns whether the message answers the question.
@@ -193,7 +230,11 @@ impl<'a> Turn<'a> {
 
     fn miss(&mut self, hint: &str, text: &str) -> Step {
         self.state.misses = self.state.misses.saturating_add(1);
-        if self.state.misses >= MISSES_MAX { self.interrupt(Ending::Unreadable, text) } else { self.advance(hint) }
+        if self.state.misses >= MISSES_MAX {
+            return self.interrupt(Ending::Unreadable, text);
+        }
+        self.state.remember(text);
+        self.advance(hint)
     }
 
     /// Turns the answers that apply into facts, and returns the first question that still needs one.
@@ -226,11 +267,15 @@ impl<'a> Turn<'a> {
         if self.facts.early_rule(&form.definition.rules).is_some() {
             return self.decide();
         }
-        self.state.route = match self.rule_so_far().map(|at| &form.definition.rules[at]) {
+        let rule = self.rule_so_far().map(|at| &form.definition.rules[at]);
+        self.state.rows = [false, true].map(|is_chinese| Wording { is_chinese, ..self.wording() }.rows(rule, true));
+        self.state.fit();
+        self.state.route = match rule {
             Some(rule) => (rule.queue.clone(), rule.class.clone()),
             None => (form.definition.unfinished.queue.clone(), form.definition.unfinished.class.clone()),
         };
         if let Some(question) = next {
+            self.state.is_optional = question.optional;
             self.state.takes_digits = matches!(question.kind, Kind::Number | Kind::Reference);
             self.state.awaits = Awaits::Answer { question: question.id.clone(), fingerprint: question.fingerprint() };
             return Step::Ask(self.wording().prompt(preface, question));
@@ -286,8 +331,16 @@ impl<'a> Turn<'a> {
     /// Ends the form early. A rule that the answers so far meet still sets the queue and the class.
     fn interrupt(&mut self, ending: Ending, last_message: &str) -> Step {
         self.gather();
-        let rule = self.rule_so_far();
-        self.end(ending, rule.filter(|_| !matches!(ending, Ending::Danger | Ending::SelfHarm | Ending::Cancelled)), last_message)
+        let rule = match ending {
+            Ending::Danger | Ending::SelfHarm => None,
+            Ending::Cancelled if self.form.start_in().is_empty() => self.rule_with_class(),
+            _ => self.rule_so_far(),
+        };
+        self.end(ending, rule, last_message)
+    }
+
+    fn rule_with_class(&self) -> Option<usize> {
+        self.rule_so_far().filter(|at| self.form.definition.rules[*at].class.is_some())
     }
 
     fn rule_so_far(&self) -> Option<usize> {
@@ -300,8 +353,9 @@ impl<'a> Turn<'a> {
         self.state.awaits = Awaits::Nothing;
         let definition = &self.form.definition;
         let (rule, danger, unfinished) = (rule_at.map(|at| &definition.rules[at]), &definition.danger, &definition.unfinished);
+        let is_dropped = ending == Ending::Cancelled && rule.is_none() && definition.start_in.is_empty();
         let (queue, class) = match (ending, rule) {
-            (Ending::Cancelled, _) => (None, None),
+            _ if is_dropped => (None, None),
             (Ending::Danger | Ending::SelfHarm, _) => {
                 // A form that names no class for danger keeps the one that the answers have earned.
                 let earned = self.rule_so_far().and_then(|at| definition.rules[at].class.as_ref());
@@ -313,15 +367,17 @@ impl<'a> Turn<'a> {
             (_, Some(rule)) => (rule.queue.as_ref(), rule.class.as_ref()),
             (_, None) => (unfinished.queue.as_ref(), unfinished.class.as_ref()),
         };
-        let hands_over = ending != Ending::Cancelled && rule.is_none_or(|rule| !rule.self_service);
-        let [en, zh] = [false, true].map(|is_chinese| Wording { is_chinese, ..self.wording() }.summary(ending, rule, last_message));
+        let hands_over = !is_dropped && rule.is_none_or(|rule| !rule.self_service);
+        let [en, zh] = [false, true]
+            .map(|is_chinese| Wording { is_chinese, ..self.wording() }.summary(ending, rule, &self.state.remarks, last_message));
+        let worded_as = if ending == Ending::Cancelled && hands_over { Ending::Interrupted } else { ending };
         Step::End(Outcome {
             ending,
             rule: rule_at.map(|at| at + 1),
             hands_over,
             queue: queue.cloned(),
             class: class.cloned(),
-            say: self.wording().last_message(ending, rule),
+            say: self.wording().last_message(worded_as, rule),
             summary: Summary { en, zh },
         })
     }

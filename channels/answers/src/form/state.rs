@@ -1,9 +1,15 @@
 //! What goes into a running form and comes out of it, and the state that its caller stores in between.
 
 use super::condition::Value;
-use super::wording;
+use super::{read, wording};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+
+const REMARKS_BYTES_MAX: usize = 700;
+/// Remarks are shortened to this before the oldest is dropped.
+const REMARK_BYTES_MIN: usize = 60;
+/// Remarks and rows never make a state larger than this, which leaves room for a tool's arguments.
+const ROOM_BYTES: usize = 2_400;
 
 /// One customer's progress through a form. As JSON it fits into one item of a transcript.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,6 +27,14 @@ pub struct State {
     pub(super) route: (Option<String>, Option<String>),
     #[serde(default)]
     pub(super) takes_digits: bool,
+    #[serde(default)]
+    pub(super) is_optional: bool,
+    /// The customer's messages that were not just an answer.
+    #[serde(default)]
+    pub(super) remarks: Vec<String>,
+    /// The summary's rows in English and Chinese, for a hand-over without the form. Empty if there is no room.
+    #[serde(default)]
+    pub(super) rows: [Vec<(String, String)>; 2],
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -153,6 +167,9 @@ pub struct Outcome {
 }
 
 impl State {
+    /// The message with which a Chinese phone line starts a form again in its language.
+    pub const IN_CHINESE: &str = "[语言 language] 中文";
+
     /// The form's name.
     pub fn form(&self) -> &str {
         &self.form
@@ -173,9 +190,43 @@ impl State {
         self.takes_digits && matches!(self.awaits, Awaits::Answer { .. })
     }
 
-    /// The hand-over for a caller that does not have the form. Its summary names the questions by their ids.
+    /// Whether the open question can be skipped.
+    pub fn can_skip(&self) -> bool {
+        self.is_optional && matches!(self.awaits, Awaits::Answer { .. })
+    }
+
+    /// Keeps a message for the summary without reading it as an answer.
+    pub fn remember(&mut self, text: &str) {
+        let remark = wording::line(text, REMARKS_BYTES_MAX);
+        if !remark.is_empty() && !read::is_greeting(text) && !self.remarks.contains(&remark) {
+            self.remarks.push(remark);
+            self.fit();
+        }
+    }
+
+    /// Gives up the rows first, then the ends of long remarks, then the oldest remarks. An ellipsis shows each loss of words.
+    pub(super) fn fit(&mut self) {
+        if json_size(&*self) > ROOM_BYTES {
+            self.rows = Default::default();
+        }
+        let room = ROOM_BYTES.saturating_sub(json_size(&*self) - json_size(&self.remarks)).min(REMARKS_BYTES_MAX);
+        let mut width = REMARKS_BYTES_MAX;
+        while json_size(&self.remarks) > room {
+            if width > REMARK_BYTES_MIN {
+                width = width * 7 / 8;
+                self.remarks = self.remarks.iter().map(|remark| wording::line(remark, width)).collect();
+            } else if let Some(oldest) = self.remarks.iter().position(|remark| remark != "…") {
+                self.remarks.drain(..=oldest);
+                self.remarks.insert(0, "…".to_owned());
+            } else {
+                break;
+            }
+        }
+    }
+
+    /// The hand-over for a caller that does not have the form. Its summary may name the questions by their ids.
     pub fn unfinished(&self, ending: Ending, last_message: &str) -> Outcome {
-        let [en, zh] = [false, true].map(|is_chinese| wording::summary_by_ids(self, ending, last_message, is_chinese));
+        let [en, zh] = [false, true].map(|is_chinese| wording::stored_summary(self, ending, last_message, is_chinese));
         let say = wording::standard_last_message(ending, self.is_chinese).to_owned();
         let (queue, class) = self.route.clone();
         Outcome { ending, rule: None, hands_over: true, queue, class, say, summary: Summary { en, zh } }
@@ -206,4 +257,8 @@ impl Ending {
             Self::Interrupted => "interrupted",
         }
     }
+}
+
+fn json_size(value: &impl Serialize) -> usize {
+    serde_json::to_vec(value).map_or(0, |json| json.len())
 }

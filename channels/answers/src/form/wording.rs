@@ -2,6 +2,7 @@
 
 use super::condition::{Facts, Value};
 use super::definition::{Dates, Definition, Kind, Question, Rule, Text, Unit, fill};
+use super::read;
 use super::state::{Ending, Prompt, State};
 
 /// In each language.
@@ -97,7 +98,13 @@ impl Wording<'_> {
         }
     }
 
-    pub(super) fn summary(&self, ending: Ending, rule: Option<&Rule>, last_message: &str) -> String {
+    pub(super) fn summary(&self, ending: Ending, rule: Option<&Rule>, remarks: &[String], last_message: &str) -> String {
+        let rows = [self.rows(rule, false), remark_rows(remarks, self.is_chinese)].concat();
+        table(self.definition.title.get(self.is_chinese), ending, rows, last_message, self.is_chinese)
+    }
+
+    /// The result and the answers. With `is_short`, a question without a label goes by its id.
+    pub(super) fn rows(&self, rule: Option<&Rule>, is_short: bool) -> Vec<(String, String)> {
         let mut rows = Vec::new();
         if let Some(rule) = rule.filter(|rule| !rule.summary.is_empty()) {
             rows.push((self.pick("Result", "结论").to_owned(), self.filled(&rule.summary)));
@@ -105,10 +112,11 @@ impl Wording<'_> {
         for question in &self.definition.questions {
             if let Some(value) = self.facts.values.get(question.id.as_str()).filter(|value| **value != Value::Absent) {
                 let label = if question.label.is_empty() { &question.ask } else { &question.label };
-                rows.push((self.filled(label), shown(Some(question), value, self.is_chinese)));
+                let label = if is_short && question.label.is_empty() { question.id.clone() } else { self.filled(label) };
+                rows.push((label, shown(Some(question), value, self.is_chinese)));
             }
         }
-        table(self.definition.title.get(self.is_chinese), ending, rows, last_message, self.is_chinese)
+        rows
     }
 
     fn filled(&self, text: &Text) -> String {
@@ -175,9 +183,22 @@ fn shown(question: Option<&Question>, value: &Value, is_chinese: bool) -> String
 }
 
 /// The summary of a form whose texts are gone.
-pub(super) fn summary_by_ids(state: &State, ending: Ending, last_message: &str, is_chinese: bool) -> String {
-    let rows = state.answers.iter().map(|(id, (_, value))| (id.clone(), shown(None, value, is_chinese))).collect();
+pub(super) fn stored_summary(state: &State, ending: Ending, last_message: &str, is_chinese: bool) -> String {
+    let mut rows = state.rows[usize::from(is_chinese)].clone();
+    if rows.is_empty() {
+        rows.extend(state.answers.iter().map(|(id, (_, value))| (id.clone(), shown(None, value, is_chinese))));
+    }
+    rows.extend(remark_rows(&state.remarks, is_chinese));
     table(&state.form, ending, rows, last_message, is_chinese)
+}
+
+fn remark_rows(remarks: &[String], is_chinese: bool) -> Vec<(String, String)> {
+    let (edits, others): (Vec<&str>, Vec<&str>) = remarks.iter().map(String::as_str).partition(|text| read::is_edit(text));
+    let rows = [
+        (pick(is_chinese, "CHANGED MESSAGE, check the answers", "消息有改动，请核对答案"), edits),
+        (pick(is_chinese, "Also said", "客户还提到"), others),
+    ];
+    rows.into_iter().filter(|(_, texts)| !texts.is_empty()).map(|(label, texts)| (label.to_owned(), texts.join(" / "))).collect()
 }
 
 /// One line for each row. The longest are shortened until all fit.

@@ -45,15 +45,18 @@ impl Call {
     pub(super) fn speak_message(&mut self, seat: SeatId, n: u32, text: &str) {
         let labels = std::mem::take(&mut self.choices.announced);
         let question = text.rsplit_once("\n1. ").filter(|(_, list)| list.split('\n').count() == labels.len());
-        self.speak(seat, &render_markdown(question.map_or(text, |(question, _)| question), Markup::Speech));
-        if let Some(hint) = self.form.hint().filter(|_| !self.is_web) {
-            self.speak(seat, hint);
+        let lead = render_markdown(question.map_or(text, |(question, _)| question), Markup::Speech);
+        let hint = self.form.hint(question.is_some()).filter(|_| !self.is_web);
+        for part in std::iter::once(&*lead).chain(hint) {
+            self.speak(seat, part);
+            self.form.keep(part, question.is_some());
         }
         let speaker = self.assistant().filter(|(_, own, _)| *own == seat && question.is_some());
         let Some(spoken_as) = speaker.map(|(_, _, speaker)| speaker.last_number()) else { return };
         // A call from the web chat has buttons instead of keys.
         let list = spoken(&labels, if self.is_web { 0 } else { 9 }, self.language);
         self.speak(seat, &list);
+        self.form.keep(&list, true);
         self.choices.open = Some(Question { n, labels, spoken_as });
     }
 

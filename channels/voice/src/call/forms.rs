@@ -1,8 +1,9 @@
-//! A guided form on a call: numbers from the keypad, and hand-overs that keep its answers and its priority.
+//! A guided form on a call: the keypad, silence, and hand-overs that keep its answers and its priority.
 //!
 //! [`State`] follows the checkpoints that the AI agent logs before its messages.
 
 use super::{Call, Step};
+use crate::settings::Language;
 use serde_json::{Value, json};
 use std::time::Duration;
 use tidegate_answers::internal::form::{self, Ending};
@@ -18,6 +19,10 @@ use tokio::time::Instant;
 const PAUSE: Duration = Duration::from_secs(3);
 /// A key this soon after one for an earlier question begins no number.
 const REPEAT: Duration = Duration::from_secs(1);
+/// After this much silence a question is repeated, and after as much again a person takes over.
+const SILENCE: Duration = Duration::from_secs(8);
+/// Time for an utterance and its transcription.
+const UTTERANCE: Duration = Duration::from_secs(30);
 const KEYS_MAX: usize = 64;
 
 #[derive(Default)]
@@ -28,10 +33,25 @@ pub(super) struct State {
     /// The keys so far, while a question takes digits.
     digits: Option<String>,
     pressed_at: Option<Instant>,
+    /// When # last ended an answer.
+    hash_at: Option<Instant>,
     has_asked_for_person: bool,
+    /// Whether the AI agent has had a message to tell the language from.
+    has_language: bool,
+    open: Option<Question>,
 }
 
-/// What the caller's keys mean.
+/// The form's question that the caller has yet to answer.
+#[derive(Default)]
+struct Question {
+    /// What was said, in order to repeat it.
+    texts: Vec<String>,
+    has_choices: bool,
+    silent_at: Option<Instant>,
+    silences: u8,
+}
+
+/// What the caller's keys, or their silence, mean.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Keyed {
     Nothing,
@@ -39,6 +59,11 @@ pub(super) enum Keyed {
     Number(String),
     Choice(char),
     Person,
+    Skip,
+    /// The key cannot answer this question.
+    Unfit,
+    Repeat,
+    Silent,
 }
 
 impl State {
@@ -51,30 +76,88 @@ impl State {
                     self.route = ["queue", "class"].map(|key| progress["route"][key].as_str().map(str::to_owned));
                 }
             }
-            Item::FromSeat { .. } => self.digits = self.running.as_ref().is_some_and(form::State::awaits_digits).then(String::new),
-            Item::Transferred | Item::Ended { .. } => *self = Self::default(),
+            Item::FromSeat { .. } => {
+                self.digits = self.running.as_ref().is_some_and(form::State::awaits_digits).then(String::new);
+                self.open = self.running.as_ref().filter(|state| !state.awaits_tool()).map(|_| Question::default());
+            }
+            Item::FromCustomer => {
+                self.has_language = true;
+                self.hear_speech(Instant::now());
+            }
+            Item::Transferred | Item::Ended { .. } => *self = Self { has_language: self.has_language, ..Self::default() },
             _ => {}
         }
     }
 
-    /// What to say after a question that takes digits.
-    pub(super) fn hint(&self) -> Option<&'static str> {
-        let state = self.running.as_ref().filter(|state| state.awaits_digits())?;
-        Some(if state.is_chinese() {
-            "也可以按键输入，以井号键结束。"
-        } else {
-            "You can also key it in, then press hash."
+    fn pick(&self, english: &'static str, chinese: &'static str) -> &'static str {
+        if self.running.as_ref().is_some_and(form::State::is_chinese) { chinese } else { english }
+    }
+
+    /// What the keypad can do at the open question, apart from its choices.
+    pub(super) fn hint(&self, has_choices: bool) -> Option<&'static str> {
+        let state = self.running.as_ref().filter(|_| self.open.is_some())?;
+        Some(match (state.awaits_digits(), state.can_skip()) {
+            (true, false) => self.pick("You can also key it in, then press hash.", "也可以按键输入，以井号键结束。"),
+            (true, true) => self.pick(
+                "You can also key it in, then press hash. To skip, press only hash.",
+                "也可以按键输入，以井号键结束。跳过请直接按井号键。",
+            ),
+            (false, false) if has_choices => return None,
+            (false, true) if has_choices => self.pick("Press hash to skip.", "跳过请按井号键。"),
+            (false, false) => self.pick("Say your answer, or press 0 for a person.", "请说出答案，转人工请按0。"),
+            (false, true) => self
+                .pick("Say your answer, press hash to skip, or press 0 for a person.", "请说出答案，跳过请按井号键，转人工请按0。"),
         })
+    }
+
+    /// Keeps a part of the open question, as it is spoken.
+    pub(super) fn keep(&mut self, text: &str, has_choices: bool) {
+        if let Some(open) = &mut self.open {
+            open.texts.push(text.to_owned());
+            open.has_choices = has_choices;
+        }
+    }
+
+    pub(super) fn hear_speech(&mut self, now: Instant) {
+        if let Some(open) = &mut self.open {
+            open.silent_at = Some(now + UTTERANCE);
+        }
+    }
+
+    /// Silence counts only while it is the caller's turn.
+    pub(super) fn wait(&mut self, now: Instant, is_callers_turn: bool) -> Keyed {
+        let Some(open) = &mut self.open else { return Keyed::Nothing };
+        if !is_callers_turn || self.digits.as_ref().is_some_and(|digits| !digits.is_empty()) {
+            open.silent_at = None;
+        }
+        if now < *open.silent_at.get_or_insert(now + SILENCE) {
+            return Keyed::Nothing;
+        }
+        (open.silent_at, open.silences) = (None, open.silences.saturating_add(1));
+        if open.silences == 1 { Keyed::Repeat } else { Keyed::Silent }
     }
 
     pub(super) fn press(&mut self, key: char, now: Instant) -> Keyed {
         let is_repeat = self.pressed_at.replace(now).is_some_and(|last| now < last + REPEAT);
+        if let Some(open) = &self.open {
+            if key == '#' && self.digits.as_ref().is_none_or(String::is_empty) {
+                if is_repeat || self.hash_at.is_some_and(|last| now < last + REPEAT) {
+                    return Keyed::Nothing;
+                } else if !self.running.as_ref().is_some_and(form::State::can_skip) {
+                    return Keyed::Unfit;
+                }
+                (self.open, self.digits) = (None, None);
+                return Keyed::Skip;
+            } else if key != '0' && self.digits.is_none() && !open.has_choices {
+                return Keyed::Unfit;
+            }
+        }
         let Some(digits) = &mut self.digits else { return if key == '0' { Keyed::Person } else { Keyed::Choice(key) } };
         if digits.is_empty() && (is_repeat || key == '#') {
             return Keyed::Nothing;
         }
         if key == '#' {
-            self.pressed_at = None;
+            (self.pressed_at, self.hash_at) = (None, Some(now));
             return self.digits.take().map_or(Keyed::Nothing, Keyed::Number);
         }
         if digits.len() < KEYS_MAX {
@@ -104,6 +187,20 @@ impl Call {
             Keyed::Digit => self.interrupt().await,
             Keyed::Number(digits) => self.log_keys(&digits).await,
             Keyed::Choice(key) => self.choose_by_key(key).await,
+            Keyed::Skip => {
+                self.interrupt().await;
+                self.log_keys(self.form.pick("skip", "跳过")).await;
+            }
+            Keyed::Unfit | Keyed::Repeat => {
+                let open = self.form.open.as_ref().filter(|_| !self.is_assistant_speaking());
+                for text in open.map(|open| open.texts.clone()).unwrap_or_default() {
+                    self.speak(agent.seat, &text);
+                }
+            }
+            Keyed::Silent => {
+                self.speak(agent.seat, self.form.pick("I am passing you to a person.", "正在为您转接人工。"));
+                self.hand_over(agent, None, HandOver::Failure).await?;
+            }
             Keyed::Person => {
                 self.interrupt().await;
                 // The AI agent ends its form, after any answer that it has yet to read. A second press does not wait for it.
@@ -119,6 +216,17 @@ impl Call {
         Ok(())
     }
 
+    /// Speaks a message. The AI agent does not know the line's language, so a form that began in the wrong one is asked for again.
+    pub(super) async fn on_message(&mut self, seat: SeatId, item: &TranscriptItem) {
+        let is_english = self.form.running.as_ref().is_some_and(|state| !state.is_chinese());
+        if is_english && self.language == Language::Zh && !self.is_web && !std::mem::replace(&mut self.form.has_language, true) {
+            self.choices = super::choices::State::default();
+            self.log_keys(form::State::IN_CHINESE).await;
+        } else {
+            self.speak_message(seat, item.n, &String::from_utf8_lossy(&item.body));
+        }
+    }
+
     async fn log_keys(&self, text: &str) {
         if self.log.event(CallEvent::Speech, SeatId::NONE, text).await.is_err() {
             self.line.health.note("a caller's keys could not be logged");
@@ -128,7 +236,12 @@ impl Call {
     /// Logs the answers of a running form for staff, and returns the queue and the class that they justify.
     pub(super) async fn leave_form(&self, why: HandOver) -> [Option<String>; 2] {
         let Some(state) = &self.form.running else { return self.form.route.clone() };
-        let outcome = state.unfinished(if why == HandOver::Asked { Ending::Person } else { Ending::Interrupted }, "");
+        let ending = match &self.form.open {
+            _ if why == HandOver::Asked => Ending::Person,
+            Some(open) if open.silences > 1 => Ending::Silence,
+            _ => Ending::Interrupted,
+        };
+        let outcome = state.unfinished(ending, "");
         let body = json!({ "form": state.form(), "ending": outcome.ending, "summary": outcome.summary }).to_string();
         if self.log.inbound(InboundAct::Annotate { kind: Annotation::Form, body: body.as_bytes() }).await.is_err() {
             self.line.health.note("a form's summary could not be logged");
@@ -143,7 +256,11 @@ mod tests {
     use tidegate_model::Timestamp;
 
     fn at_number_question() -> State {
-        let file = "title = 't'\nquestion = [{ id = 'a', type = 'number', ask = 'Age?' }]\n[[rule]]";
+        at_question("type = 'number'")
+    }
+
+    fn at_question(keys: &str) -> State {
+        let file = format!("title = 't'\nquestion = [{{ id = 'a', ask = 'Age?', {keys} }}]\n[[rule]]");
         let context = form::Context { now_ms: 0, is_spoken: true, has_files: false };
         let (running, _) = form::Form::read("form", file.as_bytes()).expect("a form").start("", false, context);
         let (mut state, body) = (State::default(), json!({ "progress": { "form": running } }).to_string());
@@ -151,6 +268,27 @@ mod tests {
             state.read(&TranscriptItem { n: 1, at: Timestamp(0), item, body: body.as_bytes().into() });
         }
         state
+    }
+
+    #[test]
+    fn hash_skips_only_an_optional_question() {
+        let now = Instant::now();
+        for kind in ["number", "date", "text"] {
+            let mut state = at_question(&format!("type = '{kind}', optional = true"));
+            assert!(state.hint(false).is_some_and(|hint| hint.contains("skip")), "{kind}");
+            assert_eq!(state.press('#', now), Keyed::Skip);
+            assert_ne!(state.press('#', now + PAUSE), Keyed::Skip);
+            assert_eq!(at_question(&format!("type = '{kind}'")).press('#', now), Keyed::Unfit);
+        }
+        assert_eq!(['3', '0'].map(|key| at_question("type = 'date'").press(key, now)), [Keyed::Unfit, Keyed::Person]);
+    }
+
+    #[test]
+    fn silence_repeats_the_question_and_then_hands_over() {
+        let (mut state, now) = (at_number_question(), Instant::now());
+        let meant =
+            [(0, false), (1, false), (2, true), (3, false), (4, true)].map(|(at, is_turn)| state.wait(now + SILENCE * at, is_turn));
+        assert_eq!(meant, [Keyed::Nothing, Keyed::Nothing, Keyed::Repeat, Keyed::Nothing, Keyed::Silent]);
     }
 
     #[test]

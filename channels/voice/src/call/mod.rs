@@ -344,7 +344,7 @@ impl Call {
         self.choices.read(item);
         self.form.read(item);
         match item.item {
-            Item::FromSeat { seat } => self.speak_message(seat, item.n, &String::from_utf8_lossy(&item.body)),
+            Item::FromSeat { seat } => self.on_message(seat, item).await,
             Item::FromCustomer if self.is_web && self.view.is_waiting => self.owns_contact = false,
             Item::Ended { exit } => self.on_contact_ended(exit).await?,
             _ => {}
@@ -362,6 +362,10 @@ impl Call {
         }
         let keyed = self.form.tick(Instant::now());
         self.on_keyed(keyed).await?;
+        // On the web, a silent customer may be typing.
+        let is_callers_turn = self.audio.is_bridged && !self.is_web && !self.is_assistant_speaking();
+        let silence = self.form.wait(Instant::now(), is_callers_turn);
+        self.on_keyed(silence).await?;
         self.give_up_on_agents().await?;
         if !self.is_over && self.due.take_if(|due| *due <= Instant::now()).is_some() {
             self.on_due().await?;
@@ -379,7 +383,10 @@ impl Call {
             Event::Key(leg, key) => self.relay_key(leg, key).await,
             Event::Mark(CUSTOMER, name) => self.on_played(&name).await?,
             Event::Mark(leg, name) => self.on_said(leg, &name).await?,
-            Event::Speaking(CUSTOMER) => self.interrupt().await,
+            Event::Speaking(CUSTOMER) => {
+                self.form.hear_speech(Instant::now());
+                self.interrupt().await;
+            }
             Event::Utterance(leg, samples) => self.transcribe(leg, samples),
             Event::Recorded(audio) => self.on_recorded(audio).await?,
             Event::Closed => self.end(Cause::Failed).await?,

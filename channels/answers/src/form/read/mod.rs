@@ -34,6 +34,11 @@ const NEGATIONS: &str =
     "no|not|without|neither|nor|don't|dont|doesn't|didn't|haven't|hasn't|isn't|wasn't|没有|没|无|不是|不|未|不想|不要|不用";
 /// Words that may stand between a negation and what it denies.
 const FILLERS: &str = "a|an|any|the|have|having|got|feel|want|need|to|really|感到|感觉|觉得|出现|什么|任何";
+/// Words that belong to a number or a date.
+const UNITS: &str = "c|f|degrees|point|year|years|old|month|months|week|weeks|day|days|ago|today|yesterday|度|点|半|岁|分|个|年|月|日|号|\
+    周|天|前|今天|昨天";
+/// How channels mark a message that replaces or withdraws an earlier one.
+const EDIT_MARKERS: [&str; 2] = ["[已编辑 edited]", "[客户撤回了一条消息 "];
 
 /// What a customer may say instead of an answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,14 +80,54 @@ pub(super) fn is_choice_name(question: &Question, text: &str) -> bool {
     question.choices.iter().flat_map(Choice::names).any(|name| bare(&normal(name)) == bare(&text))
 }
 
+/// What follows a channel's marker in two languages, such as `[位置 location]`.
+pub(super) fn after_marker(text: &str) -> Option<&str> {
+    let (marker, rest) = text.trim_start().strip_prefix('[')?.split_once(']')?;
+    let (chinese, english) = marker.split_once(' ')?;
+    (chinese.starts_with(is_han) && english.is_ascii()).then_some(rest.trim_start())
+}
+
+pub(super) fn is_edit(text: &str) -> bool {
+    EDIT_MARKERS.iter().any(|marker| text.trim_start().starts_with(marker))
+}
+
+pub(super) fn is_greeting(text: &str) -> bool {
+    is_any(bare(&normal(text)), "hi|hello|hey|你好|您好|喂|在吗")
+}
+
+/// Whether a message that was read as an answer says nothing else. In doubt it does say more.
+pub(super) fn is_only_answer(question: &Question, text: &str) -> bool {
+    let whole = normal(text);
+    let digits = numerals::in_digits(bare(&whole));
+    match question.kind {
+        Kind::YesNo | Kind::Text => true,
+        Kind::File => false,
+        Kind::Reference => bare(&whole).chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '-'),
+        Kind::Choice => {
+            let mut labels = question.choices.iter().flat_map(|choice| [&choice.label.en, &choice.label.zh]);
+            choice::position(&digits).is_some() || labels.any(|label| bare(&normal(label)) == bare(&whole))
+        }
+        Kind::Number | Kind::Date => digits.split(|letter: char| !letter.is_alphabetic()).all(|mut word| {
+            while let Some(rest) = after_any(word, UNITS) {
+                word = rest;
+            }
+            word.is_empty()
+        }),
+    }
+}
+
 /// The answer in a message, or else in one of its lines.
 pub(super) fn answer(question: &Question, text: &str, today: Date) -> Option<Value> {
+    // The numbers of a location are no choice and no score.
+    if question.kind != Kind::Text && after_marker(text).is_some() {
+        return None;
+    }
     let read = |text: &str| match question.kind {
         Kind::Choice => {
             let names: Vec<_> = question.choices.iter().map(Choice::names).collect();
             read_choice(text, &names).map(|at| Value::Choice(question.choices[at].id.clone()))
         }
-        Kind::YesNo => read_yes_no(text, &format!("{}\n{}", question.ask.en, question.ask.zh)).map(Value::YesNo),
+        Kind::YesNo => read_yes_no(text).map(Value::YesNo),
         Kind::Number => number::read(text, question).map(Value::Number),
         Kind::Date => date::read(text, question, today).map(|date| Value::Date(date.to_string())),
         Kind::Text => text.contains(char::is_alphanumeric).then(|| Value::Text(text.to_owned())),
@@ -91,7 +136,7 @@ pub(super) fn answer(question: &Question, text: &str, today: Date) -> Option<Val
     };
     // One line may take back what another says.
     let whole = normal(text);
-    let is_qualified = [UNSURE, HEDGES, CONTRASTS, BOUNDS].iter().any(|list| has_any(&whole, list));
+    let is_qualified = question.kind == Kind::YesNo || [UNSURE, HEDGES, CONTRASTS, BOUNDS].iter().any(|list| has_any(&whole, list));
     let lines = text.lines().filter(|line| !is_qualified && !line.trim().is_empty());
     read(text).or_else(|| only(lines.take(LINES_MAX).filter_map(read)))
 }
