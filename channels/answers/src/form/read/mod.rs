@@ -36,7 +36,8 @@ const NEGATIONS: &str =
 const FILLERS: &str = "a|an|any|the|have|having|got|feel|want|need|to|really|感到|感觉|觉得|出现|什么|任何";
 /// Words that belong to a number or a date.
 const UNITS: &str = "c|f|degrees|point|year|years|old|month|months|week|weeks|day|days|ago|today|yesterday|度|点|半|岁|分|个|年|月|日|号|\
-    周|天|前|今天|昨天";
+    周|天|前|今天|昨天|明天|上周|下周|星期|tomorrow|last|next|monday|tuesday|wednesday|thursday|friday|saturday|sunday|\
+    january|february|march|april|may|june|july|august|september|october|november|december";
 /// How channels mark a message that replaces or withdraws an earlier one.
 const EDIT_MARKERS: [&str; 2] = ["[已编辑 edited]", "[客户撤回了一条消息 "];
 
