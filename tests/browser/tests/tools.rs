@@ -1,7 +1,7 @@
 //! A tool is declared in Settings, confirmed with the chat's buttons and decided under Approvals.
 
 mod nightly {
-    use crate::settings::{confirm, console, fill, tab};
+    use crate::settings::{confirm, console, fill, save_is_refused, tab};
     use crate::support::{AWAKE, pictures, says};
     use serde_json::json;
     use std::process::Stdio;
@@ -58,6 +58,33 @@ mod nightly {
         browser.press("#save").await;
         browser.until("Boolean(document.querySelector('[data-remove=refund]'))").await;
         pictures(browser, "tool").await;
+    }
+
+    /// The policy's last steps are open to anyone, and the first attempt is refused after the policy has changed.
+    async fn start_from_answers(browser: &Browser, node: &Node) {
+        tab(browser, "ai").await;
+        browser.press("#add").await;
+        fill(browser, &[("entry-0-questions", "?"), ("entry-0-answer", "No words.")]).await;
+        save_is_refused(browser, "not accepted:").await;
+        browser.until(&says("#partly-saved", "policy was already changed")).await;
+        fill(browser, &[("entry-0-questions", "Refund my order"), ("entry-0-answer", ""), ("entry-0-starts", "tool:refund")]).await;
+        browser.press("#save").await;
+        browser
+            .until(
+                "location.hash.endsWith('/Assistant') && document.querySelector('[name=entry-0-starts]')?.value === 'tool:refund'",
+            )
+            .await;
+        assert_eq!(node.say("POST", "/v1/tenants/1/policy/edit", "{}").await["document"]["default_queue"], "assistant");
+
+        tab(browser, "faq").await;
+        for (button, field) in [("#add", ("starts", "tool:refund")), ("[data-edit]", ("answer", "Of course."))] {
+            browser.press(button).await;
+            browser.until(&says("[name=starts]", "refund")).await;
+            fill(browser, &[("questions", "My money back"), field]).await;
+            browser.press("#save").await;
+            browser.until("!document.querySelector('#editor')").await;
+            assert_eq!(node.ask("/v1/tenants/1/faq").await["entries"][0]["tool"], "refund");
+        }
     }
 
     #[tokio::test(flavor = "multi_thread")]
@@ -135,6 +162,7 @@ mod nightly {
         browser.press(&format!("{} a", calls[1])).await;
         browser.until(&says("body", "Refund: approved (operations)")).await;
         browser.press("[data-section=settings]").await;
+        start_from_answers(&browser, &node).await;
         tab(&browser, "tools").await;
         browser.press("[data-edit=refund]").await;
         confirm(&browser, "[data-remove=refund]").await;

@@ -15,3 +15,9 @@ test("every file name has one valid entry name of its own", () => {
   expect(entryName("cafe\u0301.CSV")).toBe("café.csv");
   expect(entryName("own.toml", "own.toml")).not.toBe("own.toml");
 });
+
+test("a name keeps its dots, unless the file is stored under another", () => {
+  expect(entryName("shop.en.toml")).toBe("shop.en.toml");
+  expect(entryName("shop.en.toml", undefined, ["shop-en-1bialai.toml"])).toBe("shop-en-1bialai.toml");
+  expect(entryName(".shop.toml")).toMatch(/^shop-/);
+});

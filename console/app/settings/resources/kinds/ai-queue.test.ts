@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { followPeopleQueue, restoreDefaultQueue } from "./ai-queue";
+import { followPeopleQueue, prepareRouting, restoreDefaultQueue } from "./ai-queue";
 
 const support = { name: "support", wrap_up: "15s" };
 const assistant = { name: "assistant", wrap_up: "15s", step: [{ name: "ai", who: "ai" }, { name: "people", who: "not ai" }] };
@@ -15,4 +15,13 @@ test("an AI agent's queue follows the people's queue, except where it was set ap
   const wrapUp = { path: "/queue/1/wrap_up", value: null };
   expect(followPeopleQueue(policy, support, after)).toEqual([wrapUp, { path: "/queue/1/hours", value: "office" }, { path: "/queue/1/closed", value: "wait" }]);
   expect(followPeopleQueue({ queue: [support, { ...assistant, hours: "late" }] }, support, after)).toEqual([wrapUp]);
+});
+
+test("hand-over queues are closed to an AI agent, and with the first one so is every step for anyone", () => {
+  const sales = { name: "sales", step: [{ name: "skilled", requires: { sales: 5 } }, { name: "some", who: "thai or not sales" }, { name: "anyone" }] };
+  const open = { skills: ["ai"], queue: [sales, support, assistant] };
+  const closed = [{ path: "/queue/0/step/1/who", value: "(thai or not sales) and not ai" }, { path: "/queue/0/step/2/who", value: "not ai" }];
+  expect(prepareRouting(open, { people: "sales" }, false)).toEqual(closed);
+  expect(prepareRouting(open, { people: "sales" }, true)).toEqual([...closed, { path: "/queue/1/step", value: [{ name: "people", who: "not ai" }] }]);
+  expect(prepareRouting(open, { queues: { price: "sales" }, skills: { sales: 5 } }, false)).toEqual([{ path: "/queue/0/step/0/who", value: "not ai" }, closed[1]]);
 });
