@@ -2,7 +2,7 @@
 
 pub use crate::review::coaching::{Coaching, coaching};
 
-pub use crate::faq::action::{Action, actions};
+pub use crate::faq::action::{Action, actions, add_entries};
 pub use crate::matching::{CHOICES_MAX, EntryRef, Matches, entries, entry_texts, match_entries};
 pub use crate::passages::{Document, Excerpt, Passage, PassageIndex, Splitter};
 pub use crate::rank::{Meanings, Thresholds, Vector};

@@ -38,7 +38,7 @@ function EntryForm({ entry, onSaved, onClose }: { entry: Entry; onSaved(): Promi
   useLayoutEffect(() => void Promise.resolve().then(() => entry.questions.length > 0 && first.current?.focus()), []);
   async function save(): Promise<void> {
     const lines = new Set(questions.split("\n").map(asQuestion).filter(Boolean));
-    await ok(staff.PUT("/v1/tenants/{tenant}/faq/{item}", { ...target(entry), body: { questions: [...lines], answer } }));
+    await ok(staff.PUT("/v1/tenants/{tenant}/faq/{item}", { ...target(entry), body: { questions: [...lines], answer, tool: entry.tool ?? undefined, form: entry.form ?? undefined } }));
     await onSaved();
     onClose();
     toast(t("saved"), "good");
@@ -47,7 +47,7 @@ function EntryForm({ entry, onSaved, onClose }: { entry: Entry; onSaved(): Promi
     <Dialog title={entry.etag ? t("edit") : t("faq-add")} onClose={onClose}>
       <form id="faq-form" class="stack" onSubmit={submitted(() => run(save))}>
         <Field label={t("faq-questions")}><textarea required rows={4} dir="auto" {...bind("questions")} /></Field>
-        <Field label={t("faq-answer")} hint={t("faq-privacy")}><textarea required rows={5} dir="auto" ref={first} {...bind("answer")} /></Field>
+        <Field label={t("faq-answer")} hint={t("faq-privacy")}><textarea required={!entry.tool && !entry.form} rows={5} dir="auto" ref={first} {...bind("answer")} /></Field>
         <Problem error={error} />
         <div class="row actions">
           <Button onClick={onClose}>{t("cancel")}</Button>

@@ -14,6 +14,7 @@ use tidegate_ai::mind::{Fault, Line, Question, Reply};
 use tidegate_ai::{Faqs, Mind};
 use tidegate_answers::answer::Answers;
 use tidegate_answers::faq::{Entry, Faq};
+use tidegate_answers::internal::{Action, add_entries};
 use tidegate_answers::text::is_han;
 use tidegate_model::port::BoxFuture;
 use tidegate_model_client::assist::Costly;
@@ -94,14 +95,17 @@ async fn drop_when_idle(knowledge: Weak<Knowledge>, after: Duration) {
 fn merged(mut faqs: Vec<Faq>, entries: &[FaqEntry]) -> Vec<Faq> {
     let is_chinese = |questions: &[String]| questions.first().is_some_and(|question| question.contains(is_han));
     for chinese in [false, true] {
-        let entry = |FaqEntry { id, questions, answer, .. }| Entry { id, questions, answer, intent: None, person: false, line: 0 };
+        let entry = |FaqEntry { id, questions, answer, tool, form, .. }| {
+            let action = tool.map(Action::Tool).or_else(|| form.map(Action::Form));
+            (Entry { id, questions, answer, intent: None, person: false, line: 0 }, action)
+        };
         let own: Vec<_> = entries.iter().filter(|entry| is_chinese(&entry.questions) == chinese).cloned().map(entry).collect();
         if own.is_empty() {
             continue;
         }
         let fits = |faq: &Faq| faq.entries().first().is_some_and(|entry| is_chinese(&entry.questions) == chinese);
         let place = faqs.iter().position(fits);
-        match (place.map(|place| faqs[place].clone()).unwrap_or_default().with_entries(own), place) {
+        match (add_entries(place.map(|place| faqs[place].clone()).unwrap_or_default(), own), place) {
             (Ok((faq, _)), Some(place)) => faqs[place] = faq,
             (Ok((faq, _)), None) => faqs.push(faq),
             (Err(error), _) => tracing::error!("the added FAQ entries are left out: {error}"),
@@ -331,6 +335,19 @@ mod tests {
 
     fn answer_of(mind: &Current) -> Option<String> {
         mind.0.answering.borrow().as_ref().map(|known| known.faqs[0].entries()[0].answer.clone())
+    }
+
+    #[test]
+    fn an_added_entry_keeps_its_tool_or_form() {
+        let added = serde_json::json!([
+            { "id": "a", "questions": ["where is parcel p0"], "answer": "", "tool": "track" },
+            { "id": "b", "questions": ["退货"], "answer": "好的", "form": "return" },
+        ]);
+        let added: Vec<FaqEntry> = serde_json::from_value(added).expect("entries");
+        let faqs = merged(faq("Here.", 3).to_vec(), &added);
+        let actions = faqs.iter().flat_map(tidegate_answers::internal::actions);
+        let found: Vec<_> = actions.map(|(entry, action)| (entry.id.as_str(), action.clone())).collect();
+        assert_eq!(found, [("a", Action::Tool("track".into())), ("b", Action::Form("return".into()))]);
     }
 
     #[tokio::test]

@@ -85,8 +85,14 @@ pub(super) fn read_items(tenant: &Tenant, at: &Field, faults: &mut Faults<'_>) -
         let (body, table) = (json!({ "title": title, "text": text }), format!("canned_reply \"{id}\""));
         given.push((Item::Reply(id.clone()), body, at.then("canned_reply").at(index), table));
     }
-    for (index, FaqEntry { id, questions, answer }) in tenant.faq_entry.iter().enumerate() {
-        let (body, table) = (json!({ "questions": questions, "answer": answer }), format!("faq_entry \"{id}\""));
+    for (index, FaqEntry { id, questions, answer, tool, form }) in tenant.faq_entry.iter().enumerate() {
+        let mut body = json!({ "questions": questions, "answer": answer });
+        for (key, name) in [("tool", tool), ("form", form)] {
+            if let Some(name) = name {
+                body[key] = json!(name);
+            }
+        }
+        let table = format!("faq_entry \"{id}\"");
         given.push((Item::Faq(id.clone()), body, at.then("faq_entry").at(index), table));
     }
     let mut unplayable = BTreeMap::new();

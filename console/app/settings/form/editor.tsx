@@ -4,7 +4,7 @@ import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { submitted, useAction } from "../../lib/hooks";
 import { Button } from "../../ui/button";
-import { toast } from "../../ui/feedback";
+import { Notice, toast } from "../../ui/feedback";
 import { Failure, faultsOf, FormFaults } from "./faults";
 import { useUnsaved } from "./guard";
 import { t } from "./messages";
@@ -25,6 +25,8 @@ export interface EditorProps {
   actions?: ComponentChildren;
   /** A failure of one of those buttons. */
   error?: unknown;
+  /** What a save has changed so far. Shown if it fails. */
+  partial?: string;
   /** The controls stay enabled for reading; each disables itself. */
   browsable?: boolean;
   children: ComponentChildren;
@@ -34,7 +36,7 @@ function reveal(field: Element): void {
   for (let box = field.closest("details"); box; box = box.parentElement?.closest("details") ?? null) box.open = true;
 }
 
-export function Editor({ title, writable = true, save, close, dirty, saveLabel, actions, error: other, browsable, children }: EditorProps): VNode {
+export function Editor({ title, writable = true, save, close, dirty, saveLabel, actions, error: other, partial, browsable, children }: EditorProps): VNode {
   const action = useAction();
   const form = useRef<HTMLFormElement>(null);
   const [touched, setTouched] = useState(false);
@@ -72,6 +74,7 @@ export function Editor({ title, writable = true, save, close, dirty, saveLabel, 
       {(writable || close || actions) && (
         <div class="form-bar">
           <Failure error={error} />
+          {!!action.error && partial && <Notice id="partly-saved">{partial}</Notice>}
           <div class="row">
             <span class="hint grow" role="status">{unsaved && t("unsaved")}</span>
             {actions}

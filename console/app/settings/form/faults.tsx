@@ -51,6 +51,17 @@ export const faultsAt = (faults: Fault[], pointer: string): Fault[] => faults.fi
 
 export const FormFaults = createContext<Fault[]>([]);
 
+/** The parts of a guided form are numbered from 1, as in its editor. */
+export function placeText(field: string): string {
+  if (!/^(question|rule|tool\.when)\[/.test(field)) return visible(field.replace(/^\/settings\/?/, ""));
+  return field.split(".").map((part) => {
+    const [, list, index] = /^(\w+)\[(\d+)\]$/.exec(part) ?? [];
+    if (!list) return visible(part);
+    const number = Number(index) + 1;
+    return t.has(`place-${list}`) ? t(`place-${list}`, { number }) : `${list} ${number}`;
+  }).join(" › ");
+}
+
 export function FaultList({ faults, onLine }: { faults: Fault[]; onLine?(line: number): void }): VNode | null {
   if (faults.length === 0) return null;
   return (
@@ -58,7 +69,7 @@ export function FaultList({ faults, onLine }: { faults: Fault[]; onLine?(line: n
       {faults.map(({ line, ...fault }) => (
         <li>
           {onLine && !!line && <button type="button" class="button small" data-line={line} onClick={() => onLine(line)}>{t("line", { line })}</button>}{" "}
-          <code>{visible(fault.field.replace(/^\/settings\/?/, ""))}</code> <span lang="en">{faultText(fault)}</span>
+          <code>{placeText(fault.field)}</code> <span lang="en">{faultText(fault)}</span>
         </li>
       ))}
     </ul>

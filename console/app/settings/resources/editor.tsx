@@ -54,6 +54,8 @@ function Loaded({ page, kind, definition, writable, variant, single, around, fou
   const [typedName, setName] = useState<string | undefined>(firstName);
   const [result, setResult] = useState<Schemas["ResourceTest"]>();
   const [deleting, setDeleting] = useState(false);
+  // The message for what a save has done, until all its steps have succeeded.
+  const [partial, setPartial] = useState<"partial-policy" | "partial-saved">();
   const shown = useSignal(new Map<object, string[]>());
   const testing = useAction();
   const { saved, draft, policy } = state;
@@ -74,11 +76,16 @@ function Loaded({ page, kind, definition, writable, variant, single, around, fou
 
   async function save(): Promise<void> {
     await testing.run(async () => {});
+    setPartial((before) => (before === "partial-policy" ? before : undefined));
+    const hash = definition.beforeSave && (await editPolicy()).hash;
     const settings = { ...draft.settings, ...(await definition.beforeSave?.(form)) };
+    if (hash && hash !== (await editPolicy()).hash) setPartial("partial-policy");
     const written = await saveResource({ ...form, draft: { ...draft, settings } }, (now, merged) => setState((before) => ({ ...before, saved: now, draft: merged })));
     const clean = draftOf(written.settings);
     setState((before) => ({ ...before, saved: written, draft: { ...clean, choices: draft.choices }, clean, writes: before.writes + 1 }));
+    setPartial("partial-saved");
     await definition.afterSave?.(form);
+    setPartial(undefined);
     if (!found && !single) {
       created = written;
       return navigate(hrefOf(["settings", page, kind, written.name]), "replace");
@@ -125,7 +132,7 @@ function Loaded({ page, kind, definition, writable, variant, single, around, fou
         )}
         <Warnings warnings={saved?.warnings ?? []} />
         <div class={definition.Aside ? "resource-form resource-split" : "resource-form"}>
-          <Editor title={title} writable={!disabled} browsable dirty={form.dirty} save={save} saveLabel={saved || single ? undefined : t("create")} actions={testButton} error={testing.error}>
+          <Editor title={title} writable={!disabled} browsable dirty={form.dirty} save={save} saveLabel={saved || single ? undefined : t("create")} actions={testButton} error={testing.error} partial={partial && t(partial)}>
             {!found && !single && (
               <Card>
                 <TextField

@@ -20,11 +20,15 @@ const STEM_BYTES_MAX = 80;
 /** FNV-1a, in at most seven characters. */
 const digest = (text: string): string => new TextEncoder().encode(text).reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193) >>> 0, 0x811c9dc5).toString(36);
 
-/** A name that the server accepts for an entry of `files`. One that must be changed gets a digest, so that it is stable and unlike others. */
-export function entryName(name: string, reserved?: string): string {
+/**
+ * A name that the server accepts for an entry of `files`. One that must be changed gets a digest, so that it is stable and unlike others.
+ * A file that is `stored` under its name with a digest keeps that name, so that it is replaced.
+ */
+export function entryName(name: string, reserved?: string, stored: string[] = []): string {
   const [, stem = "", ending = ""] = /^(.*?)(\.\w+)?$/s.exec(name.normalize("NFC")) ?? [];
   const [safe, extension] = [fitting(stem.replace(/[^\p{L}\p{N}_-]+/gu, "-"), STEM_BYTES_MAX).text.replace(/^-+|-+$/g, "") || "file", ending.toLowerCase()];
-  return (safe === stem && safe + extension !== reserved ? safe : `${fitting(safe, STEM_BYTES_MAX - 8).text}-${digest(stem)}`) + extension;
+  const changed = `${fitting(safe, STEM_BYTES_MAX - 8).text}-${digest(stem)}${extension}`;
+  return safe === stem.replaceAll(".", "-") && stem + extension !== reserved && !stored.includes(changed) ? stem + extension : changed;
 }
 
 interface PickerProps {
@@ -107,12 +111,12 @@ export function FileField({ accept, bytesMax, required, ...frame }: { at: string
 }
 
 /** A setting that names several files. One that is chosen again replaces its namesake. */
-export function FileList({ accept, except, ...frame }: { at: string; label: string; hint?: string; accept?: string; except?: string }): VNode {
+export function FileList({ accept, except, added = (draft) => draft, ...frame }: { at: string; label: string; hint?: string; accept?: string; except?: string; added?(draft: Draft): Draft }): VNode {
   const [form, { at }] = [useForm(), frame];
   function take(draft: Draft, given: string, body: FileBody): Draft {
     const names = textsOf(getAt(draft.settings, at));
-    const name = entryName(given, except);
-    return { ...draft, settings: setAt(draft.settings, at, [...new Set([...names, name])]), files: { ...draft.files, [name]: body } };
+    const name = entryName(given, except, names);
+    return added({ ...draft, settings: setAt(draft.settings, at, [...new Set([...names, name])]), files: { ...draft.files, [name]: body } });
   }
   const listed = textsOf(form.get(at)).filter((name) => name !== except);
   const kept = listed.filter((name) => !form.draft.files[name]);

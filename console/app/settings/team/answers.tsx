@@ -4,17 +4,20 @@ import { CircleHelp, type LucideIcon, MessageSquareText } from "lucide-preact";
 import type { ComponentType, VNode } from "preact";
 import { useState } from "preact/hooks";
 import { ApiError, ok, unchanged } from "../../api/client";
-import { inTenant, staff } from "../../api/session";
+import { inTenant, may, staff } from "../../api/session";
 import { useLoad } from "../../lib/hooks";
 import { freshId, visible, visibleName } from "../../lib/text";
 import { Button } from "../../ui/button";
+import { Problem } from "../../ui/feedback";
 import { type Column, Page, Table } from "../../ui/layout";
 import { binder, Editor, type PageProps, Refusal, TextField } from "../form";
+import { ActionField, actionText, type AnswerAction } from "../resources/answer-action";
+import { listResources } from "../resources/api";
 import { actionColumn, AddButton, EditButton, FormPage, ListCard, Pending, type Place, placeOf, usePages, useRowActions } from "./list";
 import { t } from "./messages";
 
 /** A reply's title and text, or an entry's questions and answer. A new one has no `etag`. */
-interface Answer {
+interface Answer extends AnswerAction {
   id?: string;
   heading?: string;
   text?: string;
@@ -65,11 +68,14 @@ function ReplyFields({ draft, set }: FieldsProps): VNode {
 }
 
 function FaqFields({ draft, set }: FieldsProps): VNode {
+  const resources = useLoad(() => (may("read_webhooks") ? listResources() : []), []);
   const bind = binder(draft, set);
   return (
     <>
       <TextField label={t("heading-faq")} hint={t("questions-hint")} required rows={4} {...bind("heading")} name="questions" />
-      <TextField label={t("text-faq")} required rows={6} {...bind("text")} name="answer" />
+      <TextField label={t("text-faq")} required={!draft.tool && !draft.form} rows={6} {...bind("text")} name="answer" />
+      <ActionField name="starts" resources={resources.data ?? []} value={draft} set={(action) => set({ ...draft, ...action })} />
+      <Problem error={resources.error} />
     </>
   );
 }
@@ -92,12 +98,12 @@ const FAQ: Kind = {
   Fields: FaqFields,
   async read() {
     const { entries, etags } = await ok(staff.GET("/v1/tenants/{tenant}/faq", { params: { path: inTenant() } }));
-    return entries.map(({ id, questions, answer }) => ({ id, heading: questions.join("\n"), text: answer, etag: etags[id] }));
+    return entries.map(({ id, questions, answer, tool, form }) => ({ id, heading: questions.join("\n"), text: answer, tool: tool ?? undefined, form: form ?? undefined, etag: etags[id] }));
   },
   async write(one) {
     const questions = (one.heading ?? "").split("\n").map((line) => line.trim()).filter(Boolean);
     if (questions.length === 0 || questions.length > QUESTIONS_MAX) throw new Refusal(() => t("questions-hint"));
-    await ok(staff.PUT("/v1/tenants/{tenant}/faq/{item}", { ...addressed(one), body: { questions, answer: one.text ?? "" } }));
+    await ok(staff.PUT("/v1/tenants/{tenant}/faq/{item}", { ...addressed(one), body: { questions, answer: one.text ?? "", tool: one.tool, form: one.form } }));
   },
   remove: (one) => ok(staff.DELETE("/v1/tenants/{tenant}/faq/{item}", addressed(one))),
 };
@@ -141,7 +147,7 @@ function Answers({ kind, writable, parts }: PageProps & { kind: Kind }): VNode {
   }
   const columns: Column<Answer>[] = [
     { label: t(`heading-${kind.id}`), cell: (row) => <div class="entry-name"><b><bdi class="entry-text">{visible(row.heading)}</bdi></b></div> },
-    { label: t(`text-${kind.id}`), cell: (row) => <bdi class="entry-text">{visible(row.text)}</bdi> },
+    { label: t(`text-${kind.id}`), cell: (row) => <><bdi class="entry-text">{visible(row.text)}</bdi>{actionText(row) && <p class="hint">{actionText(row)}</p>}</> },
     ...(kind.id === "replies" ? [{ label: t("shortcut-column"), cell: (row: Answer) => <code>/{row.id}</code> }] : []),
     ...(writable ? [actionColumn(buttons)] : []),
   ];

@@ -81,4 +81,10 @@ pub(crate) struct FaqEntry {
     pub(crate) questions: Vec<String>,
     /// The answer.
     pub(crate) answer: String,
+    /// The tool that it starts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) tool: Option<String>,
+    /// The guided form that it starts, instead of a tool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) form: Option<String>,
 }

@@ -1,5 +1,7 @@
 // The queue in which an AI agent answers. The server refuses an AI agent that no queue would offer a contact.
 
+import { eligible } from "../../routing/eligible";
+import type { Step } from "../../routing/policy";
 import { freeName, getAt, listOf, same, type Table, tableOf, textOf, textsOf } from "../json";
 
 function asksForAi(step: unknown): boolean {
@@ -17,13 +19,41 @@ const INHERITED = ["async", "offer_timeout", "wrap_up", ...AVAILABILITY];
 
 type Change = { path: string; value: unknown };
 
+const LEVEL_MAX = 10;
+
+/** A queue's steps, closed to an AI agent with these further skills. */
+function stepsForPeople(queue: Table, skills: unknown): Step[] {
+  const agent = { skills: { ...tableOf(skills), ai: LEVEL_MAX }, disabled: false };
+  const steps = listOf(queue.step) as Step[];
+  return (steps.length > 0 ? steps : [{ name: "people" }]).map((step: Step) =>
+    (eligible([agent], [step])?.length ? { ...step, who: step.who?.trim() ? `(${step.who}) and not ai` : "not ai" } : step));
+}
+
+/**
+ * The changes that an AI agent with these settings needs. Its hand-over queues must not offer a contact to it again.
+ * Before a tenant's first AI agent, a step for anyone meant any person, so it keeps that meaning in the other queues too.
+ */
+export function prepareRouting(policy: Table, settings: Table, isFirst: boolean, labels?: { en: string; zh: string }): Change[] {
+  const [ai, handOver] = [aiQueuesOf(policy), [settings.people, ...Object.values(tableOf(settings.queues))]];
+  const changes = listOf(policy.queue).map(tableOf).flatMap((queue, at): Change[] => {
+    const isHandOver = handOver.includes(queue.name);
+    if (ai.includes(String(queue.name)) || !(isHandOver || isFirst)) return [];
+    const [before, after] = [listOf(queue.step), stepsForPeople(queue, isHandOver ? settings.skills : {})];
+    if (before.length === 0) return [{ path: `/queue/${at}/step`, value: after }];
+    return after.flatMap((step, index) => (step === before[index] ? [] : [{ path: `/queue/${at}/step/${index}/who`, value: step.who }]));
+  });
+  if (labels) changes.push(...addAiQueue(policy, String(settings.people), labels));
+  const declaresSkill = textsOf(policy.skills).includes("ai") || changes.some(({ path }) => path === "/skills/-");
+  return changes.length === 0 || declaresSkill ? changes : [{ path: "/skills/-", value: "ai" }, ...changes];
+}
+
 /** The changes that add a queue where the AI agent is asked first, and then whoever serves the queue `people`. */
 export function addAiQueue(policy: Table, people: string, labels: { en: string; zh: string }): Change[] {
   if (aiQueuesOf(policy).length > 0) return [];
   const queues = listOf(policy.queue).map(tableOf);
   const name = freeName("assistant", queues.map((queue) => String(queue.name)));
   const model = queues.find((queue) => queue.name === people) ?? {};
-  const theirs = listOf(model.step).length > 0 ? listOf(model.step) : [{ name: "people", who: "not ai" }];
+  const theirs = stepsForPeople(model, {});
   const first = { name: freeName("ai", theirs.map((step) => String(getAt(step, "/name")))), who: "ai", lasts: "5s", skip_if: "no-seat" };
   const inherited = Object.fromEntries(Object.entries(model).filter(([key]) => INHERITED.includes(key)));
   return [

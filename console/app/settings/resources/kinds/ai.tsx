@@ -7,29 +7,40 @@ import { TryQuestion } from "../../../knowledge/try";
 import { hrefOf } from "../../../lib/route";
 import { visibleName } from "../../../lib/text";
 import { binder, CheckField, LinesField, plain, Section, TextField } from "../../form";
+import { ActionField, type AnswerAction } from "../answer-action";
 import { changePolicy, listAiAgents, queueOptions, type Surroundings } from "../api";
 import { type Form, useForm } from "../context";
 import { DocumentRows } from "../document";
 import { type Draft, draftOf, randomSecret, type Resource } from "../draft";
 import { FileList } from "../files";
 import { Part, Question, Switched } from "../groups";
-import { getAt, listOf, type Table, textOf, textsOf } from "../json";
+import { getAt, listOf, type Table, tableOf, textOf, textsOf } from "../json";
 import type { Listing } from "../list";
 import { t } from "../messages";
 import { Setting } from "../setting";
-import { addAiQueue, aiQueuesOf, restoreDefaultQueue } from "./ai-queue";
+import { aiQueuesOf, prepareRouting, restoreDefaultQueue } from "./ai-queue";
 import { AiReplay } from "./ai-replay";
 
 /** The FAQ that is written in this form. Uploaded ones are kept as they are. */
 const OWN_FAQ = "answers.toml";
 
-interface Entry {
+interface Entry extends AnswerAction {
   questions?: string[];
   answer?: string;
   person?: boolean;
 }
 
 const newEntry = (): Table => ({ id: `answer-${randomSecret(6).toLowerCase()}` });
+
+const hasAiAgent = (resources: Resource[]): boolean => resources.some(({ kind }) => kind === "ai");
+
+/** An uploaded file takes the place of answers that are all still blank. */
+function withoutBlankAnswers(draft: Draft): Draft {
+  const isBlank = (row: unknown): boolean => Object.entries(tableOf(row)).every(([key, value]) => key === "id" || !value);
+  const own = draft.documents[OWN_FAQ];
+  if (!own || !listOf(own.entry).every(isBlank)) return draft;
+  return { ...draft, settings: { ...draft.settings, faq: textsOf(draft.settings.faq).filter((name) => name !== OWN_FAQ) } };
+}
 
 function Answers(): VNode {
   const form = useForm();
@@ -46,27 +57,29 @@ function Answers(): VNode {
               return (
                 <>
                   <LinesField label={t("answer-questions")} hint={t("answer-questions-hint")} required wide={false} {...bind("questions")} />
-                  <TextField label={t("answer-text")} rows={3} required wide={false} bytes={3072} {...bind("answer")} />
+                  <TextField label={t("answer-text")} rows={3} required={!row.tool && !row.form} wide={false} bytes={3072} {...bind("answer")} />
+                  <ActionField name={`entry-${index}-starts`} resources={form.resources} value={row} set={(action) => set({ ...row, ...action })} />
                   <CheckField label={t("answer-person")} wide {...bind("person")} />
                 </>
               );
             }}
           </DocumentRows>
         )}
-        <FileList at="/faq" label={t("ai-files")} hint={t("ai-files-hint")} accept=".csv,.toml" except={form.disabled ? undefined : OWN_FAQ} />
+        <FileList at="/faq" label={t("ai-files")} hint={t("ai-files-hint")} accept=".csv,.toml" except={form.disabled ? undefined : OWN_FAQ} added={withoutBlankAnswers} />
       </div>
     </Section>
   );
 }
 
 function Reach(): VNode {
-  const { policy, disabled } = useForm();
+  const { policy, disabled, resources, saved } = useForm();
   const queues = aiQueuesOf(policy);
   const labels = queueOptions(policy).filter(([name]) => queues.includes(name)).map(([, label]) => label);
   const isDefault = queues.includes(String(policy.default_queue));
   return (
     <>
       <p class="form-wide" id="ai-queues">{queues.length === 0 ? t("ai-queue-new") : t(isDefault ? "ai-queue-default" : "ai-queue-some", { queues: labels.join(", ") })}</p>
+      {!saved && !hasAiAgent(resources) && <p class="hint form-wide">{t("ai-other-queues")}</p>}
       {!isDefault && !disabled && may("write_policy") && <Question choice="first" name="answers-first" label="ai-first" />}
     </>
   );
@@ -109,14 +122,17 @@ const Fields = (): VNode => (
   </>
 );
 
-function start({ policy }: Surroundings): Draft {
+function start({ policy, resources }: Surroundings): Draft {
   const [ai, names] = [aiQueuesOf(policy), listOf(policy.queue).map((queue) => getAt(queue, "/name"))];
   const people = [policy.default_queue, ...names].find((name) => !ai.includes(String(name)));
-  return { ...draftOf({ faq: [OWN_FAQ], people }, { [OWN_FAQ]: { entry: [newEntry()] } }), choices: ai.length === 0 ? { first: true } : {} };
+  // The queue alone proves nothing: a refused save or a deleted AI agent leaves it behind.
+  const isFirst = (ai.length === 0 || !hasAiAgent(resources)) && !ai.includes(String(policy.default_queue)) && may("write_policy");
+  return { ...draftOf({ faq: [OWN_FAQ], people }, { [OWN_FAQ]: { entry: [newEntry()] } }), choices: isFirst ? { first: true } : {} };
 }
 
-async function beforeSave({ saved, get }: Form): Promise<undefined> {
-  if (!saved) await changePolicy((policy) => addAiQueue(policy, String(get("/people")), { en: t("ai-queue-en"), zh: t("ai-queue-zh") }));
+async function beforeSave({ saved, draft, resources }: Form): Promise<undefined> {
+  const labels = saved ? undefined : { en: t("ai-queue-en"), zh: t("ai-queue-zh") };
+  if (may("write_policy")) await changePolicy((policy) => prepareRouting(policy, draft.settings, !saved && !hasAiAgent(resources), labels));
 }
 
 async function afterSave({ draft }: Form): Promise<void> {

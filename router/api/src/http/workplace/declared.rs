@@ -137,8 +137,14 @@ pub async fn read_all(api: &Api, tenant: TenantId) -> Result<(BTreeMap<Item, Val
     for CannedReply { id, title, text } in documents.list::<CannedReply>(tenant) {
         items.insert(Item::Reply(id), json!({ "title": title, "text": text }));
     }
-    for FaqEntry { id, questions, answer } in documents.list::<FaqEntry>(tenant) {
-        items.insert(Item::Faq(id), json!({ "questions": questions, "answer": answer }));
+    for FaqEntry { id, questions, answer, tool, form } in documents.list::<FaqEntry>(tenant) {
+        let mut body = json!({ "questions": questions, "answer": answer });
+        for (key, name) in [("tool", tool), ("form", form)] {
+            if let Some(name) = name {
+                body[key] = json!(name);
+            }
+        }
+        items.insert(Item::Faq(id), body);
     }
     items.extend(documents.list::<StoredExercise>(tenant).into_iter().map(|own| (Item::Exercise(own.id), json!(own.exercise))));
     let logins = people.logins();

@@ -58,6 +58,12 @@ pub struct FaqEntry {
     pub questions: Vec<String>,
     /// The answer.
     pub answer: String,
+    /// The tool that it starts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tool: Option<String>,
+    /// The guided form that it starts, instead of a tool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub form: Option<String>,
 }
 
 impl Document for FaqEntry {
@@ -76,7 +82,12 @@ struct FaqEntryList {
 pub(super) fn operations() -> Vec<Op> {
     let reply = [("title", true, shape::line(1, TITLE_BYTES_MAX)), ("text", true, shape::prose(1, TEXT_BYTES_MAX))];
     let questions = shape::list(shape::line(1, QUESTION_BYTES_MAX), QUESTIONS_MAX);
-    let entry = [("questions", true, questions), ("answer", true, shape::prose(1, ANSWER_BYTES_MAX))];
+    let entry = [
+        ("questions", true, questions),
+        ("answer", true, shape::prose(0, ANSWER_BYTES_MAX)),
+        ("tool", false, shape::line(1, NAME_BYTES_MAX)),
+        ("form", false, shape::line(1, NAME_BYTES_MAX)),
+    ];
     vec![
         get("/v1/tenants/{tenant}/replies", replies)
             .named("library", "listReplies", "List canned replies")
@@ -146,14 +157,18 @@ pub(super) fn read_reply(id: String, fields: &Fields) -> Result<CannedReply, Pro
 
 pub(super) fn read_entry(id: String, fields: &Fields) -> Result<FaqEntry, Problem> {
     let questions = fields.texts("questions", QUESTIONS_MAX, 1..=QUESTION_BYTES_MAX)?.unwrap_or_default();
-    let answer = fields.prose("answer", 1..=ANSWER_BYTES_MAX)?;
+    let answer = fields.prose("answer", 0..=ANSWER_BYTES_MAX)?;
+    let (tool, form) = (fields.optional_text("tool", 1..=NAME_BYTES_MAX)?, fields.optional_text("form", 1..=NAME_BYTES_MAX)?);
+    if tool.is_some() && form.is_some() {
+        return Err(Problem::field("/form", "an entry can have a tool or a form, but not both"));
+    }
     if questions.is_empty() || !questions.iter().all(|question| question.contains(char::is_alphanumeric)) {
         return Err(Problem::field("/questions", "expected at least one question, and words in each"));
     }
-    if answer.trim().is_empty() {
+    if answer.trim().is_empty() && tool.is_none() && form.is_none() {
         return Err(Problem::field("/answer", "the answer is blank"));
     }
-    Ok(FaqEntry { id, questions, answer })
+    Ok(FaqEntry { id, questions, answer, tool, form })
 }
 
 async fn put_reply(Path(path): Path<(String, String)>, sent: Sent) -> Result<Json<CannedReply>, Problem> {
