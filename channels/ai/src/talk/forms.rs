@@ -70,7 +70,12 @@ impl Talk {
             (Content::Description, _) => Event::File(""),
             (_, Some(Chosen::Stale)) => Event::Message("repeat"),
             _ if awaits_tool && ends_question => Event::ToolDeclined,
-            _ if self.is_early(message) && self.is_unreadable(message.answer()) => return self.checkpoint(true),
+            _ if self.is_early(message) && self.is_unreadable(message.answer()) => {
+                if let Some(state) = &mut self.progress.form {
+                    state.remember(message.answer());
+                }
+                return self.checkpoint(true);
+            }
             _ => Event::Message(message.answer()),
         };
         self.resume_form(event);

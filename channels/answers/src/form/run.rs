@@ -64,11 +64,6 @@ impl Form {
         let awaits_tool = state.awaits_tool();
         let mut turn = Turn::new(self, state, context);
         match event {
-            Event::Message(text) if text == State::IN_CHINESE && context.is_spoken && !awaits_tool => {
-                turn.follow_language(text, 1);
-                let introduction = turn.wording().introduction();
-                turn.advance(&introduction)
-            }
             Event::Message(text) => turn.hear(text, false),
             Event::File(text) => turn.hear(text, true),
             Event::UnreadFile if turn.expects_files() => turn.hear("", true),

@@ -167,9 +167,6 @@ pub struct Outcome {
 }
 
 impl State {
-    /// The message with which a Chinese phone line starts a form again in its language.
-    pub const IN_CHINESE: &str = "[语言 language] 中文";
-
     /// The form's name.
     pub fn form(&self) -> &str {
         &self.form

@@ -161,6 +161,9 @@ impl Call {
         // Unless a message is taken, the policy's refusal is logged, so that reports count it.
         if !self.view.is_waiting && self.view.owner().is_none() && closed.is_none_or(|refuses| refuses && !self.takes_messages()) {
             let is_new = self.view.contact.is_none();
+            if self.line.speech.is_some() {
+                self.log_language().await;
+            }
             self.ask(if is_new {
                 InboundAct::Begin { with: FirstOwner::Queue, request }
             } else {

@@ -3,7 +3,6 @@
 //! [`State`] follows the checkpoints that the AI agent logs before its messages.
 
 use super::{Call, Step};
-use crate::settings::Language;
 use serde_json::{Value, json};
 use std::time::Duration;
 use tidegate_answers::internal::form::{self, Ending};
@@ -36,8 +35,6 @@ pub(super) struct State {
     /// When # last ended an answer.
     hash_at: Option<Instant>,
     has_asked_for_person: bool,
-    /// Whether the AI agent has had a message to tell the language from.
-    has_language: bool,
     open: Option<Question>,
 }
 
@@ -80,11 +77,8 @@ impl State {
                 self.digits = self.running.as_ref().is_some_and(form::State::awaits_digits).then(String::new);
                 self.open = self.running.as_ref().filter(|state| !state.awaits_tool()).map(|_| Question::default());
             }
-            Item::FromCustomer => {
-                self.has_language = true;
-                self.hear_speech(Instant::now());
-            }
-            Item::Transferred | Item::Ended { .. } => *self = Self { has_language: self.has_language, ..Self::default() },
+            Item::FromCustomer => self.hear_speech(Instant::now()),
+            Item::Transferred | Item::Ended { .. } => *self = Self::default(),
             _ => {}
         }
     }
@@ -216,14 +210,11 @@ impl Call {
         Ok(())
     }
 
-    /// Speaks a message. The AI agent does not know the line's language, so a form that began in the wrong one is asked for again.
-    pub(super) async fn on_message(&mut self, seat: SeatId, item: &TranscriptItem) {
-        let is_english = self.form.running.as_ref().is_some_and(|state| !state.is_chinese());
-        if is_english && self.language == Language::Zh && !self.is_web && !std::mem::replace(&mut self.form.has_language, true) {
-            self.choices = super::choices::State::default();
-            self.log_keys(form::State::IN_CHINESE).await;
-        } else {
-            self.speak_message(seat, item.n, &String::from_utf8_lossy(&item.body));
+    /// An AI agent may ask a form's first question before any word of the caller has shown a language.
+    pub(super) async fn log_language(&self) {
+        let body = json!({ "language": self.language }).to_string();
+        if self.log.inbound(InboundAct::Annotate { kind: Annotation::Form, body: body.as_bytes() }).await.is_err() {
+            self.line.health.note("a call's language could not be logged");
         }
     }
 

@@ -344,7 +344,7 @@ impl Call {
         self.choices.read(item);
         self.form.read(item);
         match item.item {
-            Item::FromSeat { seat } => self.on_message(seat, item).await,
+            Item::FromSeat { seat } => self.speak_message(seat, item.n, &String::from_utf8_lossy(&item.body)),
             Item::FromCustomer if self.is_web && self.view.is_waiting => self.owns_contact = false,
             Item::Ended { exit } => self.on_contact_ended(exit).await?,
             _ => {}

@@ -215,9 +215,3 @@ fn an_edit_is_flagged_and_is_neither_an_answer_nor_chinese() {
         assert!(ended.say.is_ascii() && ended.summary.en.contains("Warning signs: no\nCHANGED MESSAGE"), "{ended:?}");
     }
 }
-
-#[test]
-fn a_chinese_line_starts_the_form_again_in_chinese() {
-    let call = Context { is_spoken: true, has_files: false, ..CHAT };
-    assert!(asked(talk(&form(TRIAGE), call, &["[语言 language] 中文"]).1).starts_with("本问卷不是医疗建议"));
-}
