@@ -14,7 +14,7 @@ pub mod reading;
 mod tune;
 pub mod values;
 
-pub use answers_compare::AnswersCompare;
+pub(crate) use answers_compare::AnswersCompare;
 pub use calibrate::Calibrate;
 pub(crate) use cluster::ClusterInit;
 pub use cluster::{Asked, Cluster, Listed, Waits};

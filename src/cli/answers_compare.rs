@@ -7,7 +7,7 @@ use std::path::PathBuf;
 /// `tidegate answers compare`.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("messages_from").required(true).args(["log", "at", "questions"])))]
-pub struct AnswersCompare {
+pub(crate) struct AnswersCompare {
     /// The present set-up: a FAQ file, or a configuration with an AI agent.
     pub before: PathBuf,
     /// The changed set-up, in either form.

@@ -62,6 +62,8 @@ async fn cards_suit_the_conversation_and_are_ordered_by_a_record_that_survives_a
     for _ in 0..2 {
         site.edit("policy.toml", "name = \"anyone\"", "name = 'people'\nwho = 'not ai'");
     }
+    let assistant = "\n[[queue]]\nname = 'assistant'\n[[queue.step]]\nname = 'ai'\nwho = 'ai'\n";
+    fs::write(site.path("policy.toml"), fs::read_to_string(site.path("policy.toml")).expect("read") + assistant).expect("written");
     let node = site.start();
     for (key, wrong) in [
         ("reply", json!({ "reply": "x", "tool": "x", "phrases": ["x"] })),

@@ -12,7 +12,7 @@ const SMALL: &str =
     "title = 'Callback'\nquestion = [{ id = 'day', type = 'date', ask = 'When?' }]\nrule = [{ queue = 'returns' }]\n";
 
 /// `examples/forms`, with an administrator.
-pub fn example_site() -> Site {
+pub(crate) fn example_site() -> Site {
     let site = Site::new();
     for name in ["tidegate.toml", "policy.toml", "faq.toml", "triage.toml", "return.toml"] {
         fs::copy(format!("{}/examples/forms/{name}", env!("CARGO_MANIFEST_DIR")), site.path(name)).expect("copied");

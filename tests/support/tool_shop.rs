@@ -7,10 +7,10 @@ use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 
 /// Signs both the tools' requests and the customers' identities.
-pub const KEY: &str = "0123456789abcdefghijklmnopqrstuv";
+pub(crate) const KEY: &str = "0123456789abcdefghijklmnopqrstuv";
 
 /// It ends when it is dropped.
-pub struct Shop {
+pub(crate) struct Shop {
     child: Child,
     dir: tempfile::TempDir,
     is_mcp: bool,
@@ -19,7 +19,7 @@ pub struct Shop {
 
 impl Shop {
     /// `transport` is `http`, `mcp` or `mcp-session`. A test of the last two needs "mcp" in its name, which installs the SDK.
-    pub fn start(transport: &str) -> Self {
+    pub(crate) fn start(transport: &str) -> Self {
         let is_mcp = transport != "http";
         let sdk = || std::env::var("TIDEGATE_MCP").unwrap_or_else(|_| tidegate_harness::skip("TIDEGATE_MCP is not set"));
         let python = if is_mcp { sdk() } else { "python3".to_owned() };
@@ -35,7 +35,7 @@ impl Shop {
     }
 
     /// Tables to append to a tenant: the example's tools, and the inboxes `members` and `app`, which verify customers.
-    pub fn config(&self) -> String {
+    pub(crate) fn config(&self) -> String {
         let (example, base) = (include_str!("../../examples/tools/tidegate.toml"), &self.base);
         let mut tools = example[example.find("[[tenant.tool]]").expect("tools")..].replace("http://127.0.0.1:8700", base);
         if !self.is_mcp {
@@ -49,26 +49,26 @@ impl Shop {
     }
 
     /// From now on a refund is paid, and not answered until [`Self::release`].
-    pub fn hold(&self) {
+    pub(crate) fn hold(&self) {
         std::fs::write(self.dir.path().join("hold"), "").expect("written");
     }
 
-    pub fn release(&self) {
+    pub(crate) fn release(&self) {
         std::fs::remove_file(self.dir.path().join("hold")).expect("it was held");
     }
 
     /// From now on every request fails.
-    pub fn fail(&self) {
+    pub(crate) fn fail(&self) {
         std::fs::write(self.dir.path().join("down"), "").expect("written");
     }
 
     /// The number of each order that was paid out.
-    pub fn paid(&self) -> Vec<Value> {
+    pub(crate) fn paid(&self) -> Vec<Value> {
         self.lines("paid")
     }
 
     /// What the node vouched for in each refund request.
-    pub fn requests(&self) -> Vec<Value> {
+    pub(crate) fn requests(&self) -> Vec<Value> {
         self.lines("requests")
     }
 

@@ -61,11 +61,11 @@ impl Score {
 }
 
 impl Report {
-    pub fn new(planned: usize) -> Self {
+    pub(crate) fn new(planned: usize) -> Self {
         Self { planned, ..Self::default() }
     }
 
-    pub fn add(&mut self, Message { origin, expected, .. }: Message, answers: ReplayRow) {
+    pub(crate) fn add(&mut self, Message { origin, expected, .. }: Message, answers: ReplayRow) {
         let mut is_listed = answers.change != ReplayChange::Same;
         if let Some(expected) = expected.as_ref().filter(|_| answers.change != ReplayChange::Failed) {
             let accuracy = self.accuracy.get_or_insert_default();
@@ -79,11 +79,11 @@ impl Report {
         self.rows.extend(is_listed.then_some(Row { origin, expected, answers }));
     }
 
-    pub fn wrong_after(&self) -> usize {
+    pub(crate) fn wrong_after(&self) -> usize {
         self.accuracy.as_ref().map_or(0, |accuracy| accuracy.after.wrong)
     }
 
-    pub fn text(&self, lang: Lang) -> String {
+    pub(crate) fn text(&self, lang: Lang) -> String {
         let totals = self.totals;
         let kinds = [
             (ReplayChange::Lost, lang.say("Lost", "不再回答"), totals.lost),

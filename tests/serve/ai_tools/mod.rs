@@ -1,6 +1,6 @@
 //! Tools as agents, customers and supervisors meet them, against the example shop over MCP and HTTP.
 
-pub mod people;
+pub(crate) mod people;
 
 use super::configured::Site;
 use super::resources::{column, post, with_header};

@@ -11,7 +11,7 @@ use tidegate_channels::client::{Begin, NewVisitor, WebClient, open_session};
 use tidegate_channels::{Key, KeyRing};
 
 /// The page of a customer whom the site has signed in to `members` or `app`.
-pub async fn signed_in(node: &Node, inbox: &str, user: &str) -> WebClient {
+pub(crate) async fn signed_in(node: &Node, inbox: &str, user: &str) -> WebClient {
     let keys = KeyRing::new(vec![Key::new("k1", KEY)]).expect("a key");
     let identity = Some(sign_identity(&keys, inbox, user, system_clock()() + 600).expect("signed"));
     let new = NewVisitor { inbox: inbox.into(), identity, ..NewVisitor::default() };
@@ -20,7 +20,7 @@ pub async fn signed_in(node: &Node, inbox: &str, user: &str) -> WebClient {
 }
 
 /// A conversation that an agent of its own holds.
-pub struct Chat {
+pub(crate) struct Chat {
     pub conversation: String,
     /// The agent's token.
     pub agent: String,
@@ -30,7 +30,7 @@ pub struct Chat {
 }
 
 impl Chat {
-    pub async fn open(node: &Node, admin: &str, seat: u64, mut page: WebClient) -> Self {
+    pub(crate) async fn open(node: &Node, admin: &str, seat: u64, mut page: WebClient) -> Self {
         soon("begin", page.begin(&Begin::default())).await;
         ok(node, admin, "PUT", &format!("~/agents/{seat}"), json!({ "name": format!("Agent {seat}"), "skills": { "sales": 9 } }));
         let agent = text(&ok(node, admin, "POST", &format!("~/seats/{seat}/token"), json!({}))["token"]);
@@ -45,21 +45,21 @@ impl Chat {
         assert_eq!(answer.status, 200, "{}", answer.text);
     }
 
-    pub fn end(&self, node: &Node, admin: &str) {
+    pub(crate) fn end(&self, node: &Node, admin: &str) {
         let claim = get(node, admin, &format!("~/conversations/{}", self.conversation))["contact"]["offer"].take();
         self.command(node, admin, json!({ "act": "end", "claim": claim }));
     }
 
-    pub fn path(&self, tool: &str) -> String {
+    pub(crate) fn path(&self, tool: &str) -> String {
         format!("~/conversations/{}/tools/{tool}", self.conversation)
     }
 
-    pub fn run(&self, node: &Node, tool: &str, order: &str) -> Answer {
+    pub(crate) fn run(&self, node: &Node, tool: &str, order: &str) -> Answer {
         post(node, &self.agent, &self.path(tool), json!({ "arguments": { "order": order } }))
     }
 
     /// Proposes a refund, and answers its question. Returns the call's id.
-    pub async fn refund(&mut self, node: &Node, order: &str, answer: &str) -> String {
+    pub(crate) async fn refund(&mut self, node: &Node, order: &str, answer: &str) -> String {
         let proposed = self.run(node, "refund", order);
         assert_eq!(proposed.status, 200, "{}", proposed.text);
         self.hears(node, &format!("USD for order {order}?")).await;
@@ -67,13 +67,13 @@ impl Chat {
         text(&proposed.json()["call"])
     }
 
-    pub async fn says(&self, node: &Node, message: &str) {
+    pub(crate) async fn says(&self, node: &Node, message: &str) {
         let mut page = self.page(node).await;
         soon(message, page.send_text(message)).await;
     }
 
     /// Asserts what the node tells the customer next.
-    pub async fn hears(&mut self, node: &Node, part: &str) {
+    pub(crate) async fn hears(&mut self, node: &Node, part: &str) {
         let mut page = self.page(node).await;
         let item = soon(part, page.wait_for("ai")).await;
         assert!(item.text.contains(part), "{part:?} is not in {:?}", item.text);
