@@ -161,6 +161,20 @@ async fn a_caller_who_never_speaks_is_triaged_by_keypad() {
     until("the rule's queue", || centre.contacts().iter().any(|contact| contact["queue"] == "billing").then_some(()));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_form_starts_in_the_language_of_the_call() {
+    let ((url, said), agent) = (service().await, Phone::new(AGENT));
+    let site = with_assistant(&url, &agent);
+    site.edit("tidegate.toml", "route.'*'.queue = 'assistant'", "route.'*' = { queue = 'assistant', language = 'zh' }");
+    let form = "title = 'Triage'\nstart_in = ['assistant']\n\
+        question = [{ id = 'pain', type = 'number', ask = { en = 'How bad?', zh = '有多疼？' } }]\nrule = [{ queue = 'billing' }]";
+    std::fs::write(site.path("triage.toml"), form).expect("written");
+    append(&site, "tidegate.toml", "[[tenant.form]]\nname = 'triage'\nfile = 'triage.toml'\n");
+    let centre = Centre::of(site);
+    let _caller = centre.call_from(Phone::new(0.0));
+    until("the question in Chinese", || said.lock().expect("not poisoned").concat().contains("有多疼").then_some(()));
+}
+
 struct Bot(WebSocket<TcpStream>);
 
 impl Bot {
