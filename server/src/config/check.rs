@@ -96,7 +96,7 @@ pub struct Checked {
     /// Rules by which conversations are reviewed while they run, by tenant.
     pub reviews: BTreeMap<TenantId, String>,
     /// Documents that AI agents answer from, by tenant.
-    pub knowledge: BTreeMap<TenantId, Vec<std::sync::Arc<tidegate_answers::internal::Document>>>,
+    pub(crate) knowledge: BTreeMap<TenantId, Vec<std::sync::Arc<tidegate_answers::internal::Document>>>,
     /// Guided forms, by tenant.
     pub(crate) forms: BTreeMap<TenantId, Forms>,
     /// What resources from the API may reach and share.

@@ -147,8 +147,6 @@ impl Builder {
             accounts: checked.accounts.clone(),
             sockets: (checked.web, checked.desk.clone()),
             ai: checked.ai.clone(),
-            knowledge: checked.knowledge.clone(),
-            forms: checked.forms.clone(),
             reviews: checked.reviews.clone(),
             files: checked.files,
             secret,
@@ -161,12 +159,15 @@ impl Builder {
             history: checked.history.clone(),
             file: file.is_some().then(|| FromFile::of(&checked)),
         };
-        let mut server = Server::assemble_boxed(
-            parts,
-            dir,
-            (checked.tools.clone(), checked.tables.clone(), checked.bounds.clone(), checked.storage.clone()),
-        )
-        .await?;
+        let tables = super::FileTables {
+            tools: checked.tools.clone(),
+            tables: checked.tables.clone(),
+            bounds: checked.bounds.clone(),
+            storage: checked.storage.clone(),
+            knowledge: checked.knowledge.clone(),
+            forms: checked.forms.clone(),
+        };
+        let mut server = Server::assemble_boxed(parts, dir, tables).await?;
         server.provisioner.follow(&checked);
         super::clock::warn_if_behind(&server.cells);
         server.resources.create_first_inbox(dir).await?;

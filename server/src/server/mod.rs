@@ -90,10 +90,6 @@ pub struct Parts {
     pub sockets: (WebSettings, DeskSettings),
     /// AI agents.
     pub ai: Vec<AiConfig>,
-    /// Documents that AI agents answer from, by tenant.
-    pub knowledge: BTreeMap<TenantId, Vec<Arc<tidegate_answers::internal::Document>>>,
-    /// Guided forms, by tenant.
-    pub forms: BTreeMap<TenantId, Forms>,
     /// Rules by which conversations are reviewed while they run, by tenant.
     pub reviews: BTreeMap<TenantId, String>,
     /// Files.
@@ -119,8 +115,16 @@ pub struct Parts {
     pub file: Option<FromFile>,
 }
 
-/// The tools and tenants as a configuration has them, what resources from the API may reach and share, and the bucket for files.
-type FileTables = (FileTools, Vec<crate::config::file::Tenant>, crate::config::Bounds, Option<crate::config::Storage>);
+/// The tenants and their resources as a configuration has them, what resources from the API may reach and share, and the bucket for files.
+#[derive(Default)]
+struct FileTables {
+    tools: FileTools,
+    tables: Vec<crate::config::file::Tenant>,
+    bounds: crate::config::Bounds,
+    storage: Option<crate::config::Storage>,
+    knowledge: BTreeMap<TenantId, Vec<Arc<tidegate_answers::internal::Document>>>,
+    forms: BTreeMap<TenantId, Forms>,
+}
 
 /// A running server.
 pub struct Server {
@@ -173,7 +177,11 @@ impl Server {
         Box::pin(Self::assemble_inner(parts, dir, tables))
     }
 
-    async fn assemble_inner(parts: Parts, dir: &Path, (tools, tables, bounds, storage): FileTables) -> anyhow::Result<Self> {
+    async fn assemble_inner(
+        parts: Parts,
+        dir: &Path,
+        FileTables { tools, tables, bounds, storage, knowledge, forms }: FileTables,
+    ) -> anyhow::Result<Self> {
         let Parts { listen, cells, cluster, ai, reviews, secret, file, .. } = parts;
         let mut followers: Vec<Arc<dyn Follower>> = Vec::new();
         let configured: Vec<TenantConfig> = cells.iter().flat_map(|cell| cell.tenants().to_vec()).collect();
@@ -186,8 +194,8 @@ impl Server {
         let directory = cluster.as_ref().map(|membership| Directory::open(membership, &documents, dir)).transpose()?;
         let epoch = crate::backup::token_epoch(dir, &documents)?;
         let declared = Declared::new(&parts.accounts, &ai, &reviews, &tables, bounds).with_tools(&tools);
-        let declared = declared.with_documents(&parts.knowledge, &tables);
-        let declared = declared.with_cards(&tables).with_forms(&parts.forms, &tables);
+        let declared = declared.with_documents(&knowledge, &tables);
+        let declared = declared.with_cards(&tables).with_forms(&forms, &tables);
         // Before any listener opens: a mail server or a carrier that is refused does not try again.
         let catalogue = Catalogue::open(&parts.registry, Arc::clone(&documents), &secret, declared, directory.clone());
         let forms = catalogue.live_forms();
