@@ -2,7 +2,6 @@
 //!
 //! Linked identities do not count: links are transitive, and an e-mail's sender or a caller's number is only a claim.
 
-use crate::item::to_json;
 use serde::{Deserialize, Serialize};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::Item;
@@ -30,7 +29,7 @@ impl VerifiedCustomer {
 
     /// The body of an [`Annotation::Verified`].
     pub(crate) fn body(&self) -> String {
-        to_json(self)
+        serde_json::to_string(self).unwrap_or_default()
     }
 
     fn read(item: &TranscriptItem) -> Option<Self> {

@@ -108,7 +108,9 @@ async fn cards_suit_the_conversation_and_are_ordered_by_a_record_that_survives_a
     ok(&node, &visitor, "POST", "web/profile", json!({ "client_msg_id": "p", "attributes": { "plan": "gold" } }));
     second.says(&node, "I want to send it back").await;
     let actions = column(&get(&node, &second.agent, &path(&second))["cards"], "action");
-    assert_eq!(actions, json!([{ "kind": "reply", "text": "Come early." }, { "kind": "form", "form": "return" }]));
+    // The desk no longer suggests the opening hours, so their card repeats nothing.
+    let reply = |text: &str| json!({ "kind": "reply", "text": text });
+    assert_eq!(actions, json!([reply("From nine."), reply("Come early."), { "kind": "form", "form": "return" }]));
     second.says(&node, "Laptop repair").await;
     node.kill();
 

@@ -142,9 +142,10 @@ async fn the_ai_agent_finishes_a_call_while_the_tenant_is_suspended() {
 async fn a_caller_who_never_speaks_is_triaged_by_keypad() {
     let ((url, said), agent) = (service().await, Phone::new(AGENT));
     let site = with_assistant(&url, &agent);
-    let form = "title = 'Triage'\nstart_in = ['assistant']\nunfinished.queue = 'phone'\n\
+    let form = "title = 'Triage'\nstart_in = ['assistant']\nunfinished.queue = 'people'\n\
         question = [{ id = 'pain', type = 'number', ask = 'How bad?' }, { id = 'began', type = 'date', ask = 'When?', optional = true }]\n\
         rule = [{ when = [{ field = 'pain', at_least = 7 }], queue = 'billing' }, {}]";
+    site.edit("policy.toml", "name = 'billing'", "name = 'billing'\nstep = [{ name = 'people', who = 'not ai' }]");
     std::fs::write(site.path("triage.toml"), form).expect("written");
     append(&site, "tidegate.toml", "[[tenant.form]]\nname = 'triage'\nfile = 'triage.toml'\n");
     let centre = Centre::of(site);
@@ -167,7 +168,7 @@ async fn a_form_starts_in_the_language_of_the_call() {
     let site = with_assistant(&url, &agent);
     site.edit("tidegate.toml", "route.'*'.queue = 'assistant'", "route.'*' = { queue = 'assistant', language = 'zh' }");
     let form = "title = 'Triage'\nstart_in = ['assistant']\n\
-        question = [{ id = 'pain', type = 'number', ask = { en = 'How bad?', zh = '有多疼？' } }]\nrule = [{ queue = 'billing' }]";
+        question = [{ id = 'pain', type = 'number', ask = { en = 'How bad?', zh = '有多疼？' } }]\nrule = [{ queue = 'people' }]";
     std::fs::write(site.path("triage.toml"), form).expect("written");
     append(&site, "tidegate.toml", "[[tenant.form]]\nname = 'triage'\nfile = 'triage.toml'\n");
     let centre = Centre::of(site);

@@ -8,7 +8,7 @@ mod nightly {
     use tokio::io::AsyncReadExt as _;
 
     const BOT: &str = "/v1/tenants/1/resources/ai/bot";
-    const CONFIG: &str = "resources.networks = ['127.0.0.1']\n[[tenant]]\nid = 1\npolicy = 'policy.toml'\n\
+    const CONFIG: &str = "data_dir = 'data'\nresources.networks = ['127.0.0.1']\n[[tenant]]\nid = 1\npolicy = 'policy.toml'\n\
         agent = [{ seat = 1, name = 'Lin' }]\ninbox = [{ name = 'shop', account = 1 }]\n";
     const POLICY: &str = "name = 'p'\ndefault_queue = 'people'\ndefault_class = 'regular'\nskills = ['ai']\n\
         [[class]]\nname = 'regular'\n[[queue]]\nname = 'bot'\nstep = [{ name = 's', who = 'ai' }]\n\

@@ -31,7 +31,7 @@ mod nightly {
         browser.until(&format!("{FIELD}.startsWith('Hello')")).await;
 
         let customer = waits(node).await;
-        browser.until("parent.document.querySelector('#real-work[data-state=waiting]')").await;
+        browser.until("!!parent.document.querySelector('#real-work[data-state=waiting]')").await;
         browser.keys("#field", &format!("{ALT}{ENTER}")).await;
         browser.leave_frame().await;
         pictures(browser, "training-practice").await;

@@ -185,7 +185,8 @@ async fn what_comes_before_a_forms_first_question_is_no_failed_answer_and_keeps_
     waits_for_ai(&site);
     // Nobody takes the contacts until they are assigned.
     let policy = std::fs::read_to_string(site.path("policy.toml")).expect("read");
-    std::fs::write(site.path("policy.toml"), policy.replace("who = \"ai\"", "who = \"ai and nursing\"")).expect("written");
+    let unused = "\n[[queue]]\nname = 'unused'\nstep = [{ name = 'ai', who = 'ai' }]\n";
+    std::fs::write(site.path("policy.toml"), policy.replace("who = \"ai\"", "who = \"ai and nursing\"") + unused).expect("written");
     let node = site.start();
     let clinic = NewVisitor { inbox: "clinic".into(), ..NewVisitor::default() };
     let mut patient = Customer::at(soon("a page", WebClient::open(&node.base(), &clinic, None)).await).await;
