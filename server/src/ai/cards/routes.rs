@@ -245,8 +245,9 @@ impl Cards {
 
     /// The agent need not hold the conversation any more: the card may have transferred it.
     async fn note(&self, request: &MountedRequest, seat: SeatId, verdict: Verdict) -> Result<CardReceipt, Problem> {
-        let contact: u64 =
-            find(&request.parameters, "contact").parse().map_err(|_| Problem::parameter("contact", "must be a decimal number"))?;
+        let digits = find(&request.parameters, "contact");
+        let contact = digits.parse::<u64>().ok().filter(|_| !digits.starts_with(['0', '+']));
+        let contact = contact.ok_or_else(|| Problem::parameter("contact", "must be a decimal number"))?;
         let card = find(&request.parameters, "card").to_owned();
         let apply = move |slot: &mut Slot| {
             let own = slot.sample(contact).filter(|sample| sample.seat == Some(seat.0))?.cards.get_mut(&card)?;
