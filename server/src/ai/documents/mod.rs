@@ -126,6 +126,25 @@ mod tests {
     }
 
     #[test]
+    fn every_passage_of_a_table_has_its_header() {
+        let after = "Afterwards. ".repeat(80);
+        let html = |head: &str| format!("<table>{head}{}</table>{after}", "<tr><th>Iron<td>77".repeat(300));
+        for (name, file, head) in [
+            ("a.md", format!("|Test|Fee|\n|-|-|\n{}\n{after}", "|Iron|77|\n".repeat(300)), "Test | Fee"),
+            ("a.md", html("<tr><td>Test<td>Fee"), "Test | Fee"),
+            ("a.html", html("<thead><tr><td>Test<td>Fee<tr><td>Name<td>USD</thead>"), "Test | Fee\nName | USD"),
+            ("a.html", html("<tr><th rowspan=2>Test<th>Fee<tr><th>USD"), "Test | Fee\nTest | USD"),
+        ] {
+            let mut passages = read(Path::new(name), file.as_bytes()).expect("read").passages;
+            assert_eq!(passages.pop().expect("the last").text, after.trim());
+            assert!(passages.len() > 2);
+            for passage in passages {
+                assert_eq!(passage.text.replace("\nIron | 77", ""), head);
+            }
+        }
+    }
+
+    #[test]
     fn cells_stay_in_their_columns() {
         assert_eq!(text_of("a.md", "| | A |\n|-|-|\n| | 1 |"), "| A\n| 1");
         for (rows, text) in [

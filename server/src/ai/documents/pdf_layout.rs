@@ -147,6 +147,31 @@ fn table(rows: &[&[(usize, Area)]], lines: &[Line]) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    /// Each block has its left, top, width, height and text.
+    fn page(blocks: &[(u32, u32, u32, u32, &str)]) -> String {
+        let blocks = blocks.iter().map(|(x, y, width, height, text)| {
+            let area = format!(r#"xMin="{x}" yMin="{y}" xMax="{}" yMax="{}""#, x + width, y + height);
+            format!("<line {area}>\n<word {area}>{text}</word>\n</block>\n")
+        });
+        let text = super::text((Vec::from_iter(blocks).concat() + "</page>").as_bytes(), 1_000);
+        Vec::from_iter(text.lines().map(str::trim).filter(|line| !line.is_empty())).join("/")
+    }
+
+    #[test]
+    fn columns_are_read_down_and_tables_across() {
+        let heads = [(0, 0, 40, 20, "A"), (300, 0, 40, 20, "B")];
+        let body = [(0, 30, 280, 14, "a"), (300, 30, 280, 14, "b"), (0, 60, 280, 14, "c")];
+        assert_eq!(page(&[&heads[..], &body, &[(0, 90, 40, 20, "Next")]].concat()), "A/a/c/B/b/Next");
+        assert_eq!(page(&[&body[..], &[(300, 60, 280, 14, "d")]].concat()), "a/b/c/d");
+    }
+
+    #[test]
+    fn tall_fonts_and_merged_cells_stay_in_their_rows() {
+        let first = [(0, 20, 24, 14, "MRI"), (90, 20, 23, 14, "200"), (150, 33, 23, 14, "900")];
+        let second = [(0, 34, 24, 31, "胃镜"), (90, 46, 23, 14, "120"), (113, 34, 12, 31, "元")];
+        assert_eq!(page(&[first, second].concat()), "MRI | 200 | 900/胃镜 | 120元 | 900");
+    }
+
     #[test]
     fn raised_digits_ranges_and_empty_cells_survive() {
         let line = |words: &[(u32, u32, &str)]| {
