@@ -488,7 +488,7 @@ async fn the_elders_mode_on_a_narrow_telephone() {
 
 /// A node with the example's AI agent.
 async fn with_ai() -> Node {
-    let config = include_str!("../../../examples/ai/tidegate.toml").replace("../faq/", "");
+    let config = include_str!("../../../examples/ai/tidegate.toml").replace("../faq/", "").replace("elder_class", "# elder_class");
     let faqs = [
         ("shop.en.toml", include_str!("../../../examples/faq/shop.en.toml")),
         ("shop.zh.toml", include_str!("../../../examples/faq/shop.zh.toml")),
@@ -504,7 +504,7 @@ async fn the_elders_mode_in_the_middle_of_a_talk_with_the_machine_brings_a_perso
     chat(&browser, node.base()).await;
     write(&browser, "How do I track my order?").await;
     browser.until("[...document.querySelectorAll('ol [data-kind=agent]')].some((one) => one.textContent.includes('Track'))").await;
-    // It comes with the inbox's facts, which name the elders' class too.
+    // It comes with the inbox's facts, which name no class for elders.
     browser.until("document.querySelector('.attach input')").await;
     let mut agent = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
     agent.ready().await.expect("ready");

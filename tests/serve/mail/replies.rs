@@ -132,6 +132,23 @@ fn ai_site() -> Site {
     site
 }
 
+#[test]
+fn a_long_form_takes_repeated_answers() {
+    let site = ai_site();
+    let questions: Vec<_> = (1..=11).map(|at| format!("{{ id = 'q{at}', ask = 'Count{at}?', type = 'number' }}")).collect();
+    let form = format!("title = 't'\nstart_in = ['assistant']\nquestion = [{}]\n[[rule]]", questions.join(", "));
+    std::fs::write(site.path("long.toml"), form).expect("written");
+    site.edit("tidegate.toml", "[[tenant.ai]]", "[[tenant.form]]\nname = 'long'\nfile = 'long.toml'\n[[tenant.ai]]");
+    let shop = Shop::of(site);
+    for at in 1..=11 {
+        let text = if at == 1 { "Hello" } else { "2" };
+        shop.post(&letter(WEI, &format!("a{at}"), &["Subject: ", "References: <root@customer.example>"], text));
+        let question = format!("Count{at}?");
+        let asks = |raw: &String| tidegate_email::Message::parse(raw.as_bytes()).is_ok_and(|own| own.text.contains(&question));
+        eventually("the next question", || shop.sent(at).into_iter().find(asks));
+    }
+}
+
 fn with_ai_agent() -> Shop {
     Shop::of(ai_site())
 }

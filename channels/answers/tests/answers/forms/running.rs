@@ -197,6 +197,15 @@ fn whatever_is_not_just_an_answer_reaches_the_summary() {
 }
 
 #[test]
+fn an_introduced_answer_is_not_repeated_in_the_summary() {
+    let order = form("title = 't'\nquestion = [{ id = 'order', ask = 'Order?', type = 'reference' }]\n[[rule]]");
+    for (message, says_more) in [("It is A777.", false), ("订单号是A777", false), ("It is A777, a gift", true)] {
+        let summary = outcome(talk(&order, CHAT, &[message]).1).summary.en;
+        assert_eq!(summary.contains("Also said"), says_more, "{summary}");
+    }
+}
+
+#[test]
 fn cancelling_keeps_an_earned_class() {
     let ended = outcome(talk(&form(RETURN), CHAT, &["A1001", "broken", "cancel"]).1);
     assert_eq!(route(&ended), (Ending::Cancelled, "returns", "urgent"));
