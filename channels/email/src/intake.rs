@@ -12,7 +12,7 @@ use crate::report::Original;
 use crate::route;
 use crate::server::{of_files, of_port};
 use crate::stored::{Stamp, Stored, hash, key_of, summary};
-use crate::thread::{Thread, signed_token};
+use crate::thread::{Thread, awaits_answer, signed_token};
 use crate::token::Token;
 use crate::verify::{Client, Results};
 use std::sync::Arc;
@@ -322,6 +322,8 @@ impl Mailbox {
         let words = self.conversation(customer, &format!("text {}", new_text.replace(char::is_numeric, "")));
         let repeats = self.shared.memory.lock().texts.get(&words, REPEAT_WITHIN).is_some_and(|key| key != incoming.key);
         self.shared.memory.lock().texts.put(words, incoming.key);
+        // People repeat "no" and "2" too. A responder is stopped there by its wrong answers, or by the limit on automatic replies.
+        let repeats = repeats && !awaits_answer(&thread.items);
         let is_unanswerable = incoming.unreadable.is_some() || self.author(message).is_none();
         match automatic {
             Some(Automatic::Reply | Automatic::Report) if !thread.items.is_empty() => Origin::Notice,

@@ -35,6 +35,8 @@ const CONNECTIONS: usize = 3;
 const ANSWER_WITHIN: Duration = Duration::from_secs(8);
 /// Answers of AI agents to one address, each within an hour of the last.
 const AUTOMATIC_ANSWERS_MAX: u32 = 10;
+/// The same while the customer answers questions: enough to ask each question of the longest form twice.
+const GUIDED_ANSWERS_MAX: u32 = 50;
 /// Failures after which people in Cc and Bcc are given up, once the others have the reply. Later replies wait behind it.
 const COPY_FAILURES_MAX: u32 = 4;
 /// Replies that have reached only some recipients and are remembered over a restart.
@@ -333,11 +335,14 @@ impl Leader {
         };
         let is_automatic = signature.is_none();
         if is_automatic {
+            let letter = before.iter().rposition(|item| matches!(item.item, Item::Mail { .. })).unwrap_or(0);
+            let is_guided = crate::thread::awaits_answer(&before[..letter]);
+            let answers_max = if is_guided { GUIDED_ANSWERS_MAX } else { AUTOMATIC_ANSWERS_MAX };
             let memory = mailbox.shared.memory.lock();
             let has_had_notice = memory.notices.get(&customer, NOTICE_EVERY).is_some_and(|thread| thread != delivery.conversation);
             if matches!(answered.item, Item::Mail { automatic: true, .. })
                 || matches!(own.item, Item::Explained { .. }) && has_had_notice
-                || memory.answers.get(&customer, Duration::from_secs(3_600)) >= Some(AUTOMATIC_ANSWERS_MAX)
+                || memory.answers.get(&customer, Duration::from_secs(3_600)) >= Some(answers_max)
             {
                 return Err(Held::Suppressed);
             }

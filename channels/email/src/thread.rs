@@ -12,6 +12,7 @@ use std::hash::Hash;
 use std::time::{Duration, Instant};
 use tidegate_channels::channel::Host;
 use tidegate_channels::ids;
+use tidegate_model::annotation::Annotation;
 use tidegate_model::output::Item;
 use tidegate_model::port::{BlobError, PortError, TranscriptItem};
 use tidegate_model::{ConversationId, Millis, SeatId, Timestamp};
@@ -53,6 +54,19 @@ pub struct Thread {
     pub items: Vec<TranscriptItem>,
     /// The token that led here, if one did.
     pub token: Option<Token>,
+}
+
+/// Whether choices, a form or a tool have asked the customer something since their last letter.
+pub(crate) fn awaits_answer(items: &[TranscriptItem]) -> bool {
+    let mut since = items.iter().rev().take_while(|item| !matches!(item.item, Item::Mail { automatic: false, .. }));
+    since.any(|item| match item.item {
+        Item::Annotated { kind: Annotation::Choices } => true,
+        Item::Annotated { kind: Annotation::Form } => {
+            let checkpoint: serde_json::Value = serde_json::from_slice(&item.body).unwrap_or_default();
+            !checkpoint["progress"]["form"].is_null() || checkpoint["progress"]["call"]["awaits"].is_string()
+        }
+        _ => false,
+    })
 }
 
 impl Mailbox {

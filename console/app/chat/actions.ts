@@ -82,6 +82,6 @@ effect(() => {
 export function toggleElder(): void {
   isElder.value = !isElder.peek();
   browserStore.set("elder", isElder.peek() ? "1" : "0");
-  // Where elders have a class, a person serves them.
-  if (routing().class && (isWithAi.peek() || stage.peek() === "bot")) askForPerson();
+  // An AI agent always hands over; an outside bot only where elders have a class.
+  if (isElder.peek() && (isWithAi.peek() || (routing().class && stage.peek() === "bot"))) askForPerson();
 }

@@ -21,6 +21,8 @@ const REFERENCE_BYTES_MAX: usize = 40;
 /// Lines of a letter that are searched for the answer.
 const LINES_MAX: usize = 12;
 const COURTESY_BEFORE: &str = "please|sorry|um|uh|er|oh|well|hi|hello|请|麻烦|你好|您好|呃";
+/// Words that only introduce an answer.
+const LEAD_INS: &str = "it is|it's|it was|that is|that's|the|my|order|number|is|我的|订单号|订单|单号|是";
 const COURTESY_AFTER: &str = "please|pls|thanks|thank you|谢谢|吧|啊|呀|哦|啦";
 const UNSURE: &str = "not sure|unsure|don't know|dont know|do not know|no idea|dunno|idk|can't remember|don't remember|不知道|不清楚|不确定|\
     不记得|记不清|忘了|说不准";
@@ -100,13 +102,17 @@ pub(super) fn is_greeting(text: &str) -> bool {
 pub(super) fn is_only_answer(question: &Question, text: &str) -> bool {
     let whole = normal(text);
     let digits = numerals::in_digits(bare(&whole));
+    let mut core = bare(&whole);
+    while let Some(rest) = after_any(core, LEAD_INS) {
+        core = bare(rest);
+    }
     match question.kind {
         Kind::YesNo | Kind::Text => true,
         Kind::File => false,
-        Kind::Reference => bare(&whole).chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '-'),
+        Kind::Reference => core.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '-'),
         Kind::Choice => {
             let mut labels = question.choices.iter().flat_map(|choice| [&choice.label.en, &choice.label.zh]);
-            choice::position(&digits).is_some() || labels.any(|label| bare(&normal(label)) == bare(&whole))
+            choice::position(&digits).is_some() || labels.any(|label| [bare(&whole), core].contains(&bare(&normal(label))))
         }
         Kind::Number | Kind::Date => digits.split(|letter: char| !letter.is_alphabetic()).all(|mut word| {
             while let Some(rest) = after_any(word, UNITS) {
