@@ -44,7 +44,7 @@ reply = { en = 'It was {status}.', zh = '订单{status}。' }";
         browser.keys("[data-entries='/attributes'] input", "plan").await;
         press(browser, &["[data-add='/attributes']", ".resource-box [data-drop]"]).await;
         fill(browser, &[("action", "transfer"), ("transfer", "support"), ("action", "reply")]).await;
-        fill(browser, &[("title", "<b>Warranty</b>"), ("reply", "More warranty?"), ("phrases", "laptop")]).await;
+        fill(browser, &[("title", "<b>Warranty</b>"), ("reply", "More warranty? {{agent}}"), ("phrases", "laptop")]).await;
         press(browser, &["#save"]).await;
         browser.until(&says("#card-records", "<b>Warranty</b>")).await;
     }
@@ -73,7 +73,7 @@ reply = { en = 'It was {status}.', zh = '订单{status}。' }";
         let session = open_session(node.base(), &new).await.expect("a session");
         assert_eq!(post(&node, &session.token, "messages", &json!({ "client_msg_id": "m", "text": "My laptop" })).await.0, 200);
         press(&browser, &["#ready", ".offer .accept", "[data-card=rule-card] [data-use]"]).await;
-        browser.until("document.getElementById('field').value === 'More warranty?'").await;
+        browser.until("/^More warranty[?] [^{}]+$/.test(document.getElementById('field').value)").await;
         press(&browser, &["#send", "[data-card=rule-tool] [data-use]"]).await;
         browser.keys("dialog [name=order]", "A1001").await;
         press(&browser, &["#action-run", "#action-done"]).await;

@@ -127,7 +127,7 @@ mod tests {
 
     #[test]
     fn every_passage_of_a_table_has_its_header() {
-        let after = "Afterwards. ".repeat(80);
+        let after = "Afterwards. ".repeat(83);
         let html = |head: &str| format!("<table>{head}{}</table>{after}", "<tr><th>Iron<td>77".repeat(300));
         for (name, file, head) in [
             ("a.md", format!("|Test|Fee|\n|-|-|\n{}\n{after}", "|Iron|77|\n".repeat(300)), "Test | Fee"),
