@@ -101,20 +101,28 @@ impl Splitter {
         (self.page, self.is_open) = (Some(number), false);
     }
 
-    /// Adds a paragraph, a list item or a table's row. A long one is cut between sentences.
+    /// Adds a paragraph or a list item. A long one is cut between sentences.
     pub fn paragraph(&mut self, text: &str) {
+        self.row("", text);
+    }
+
+    /// Adds a table's row. A passage that begins with it repeats `header` first.
+    pub fn row(&mut self, header: &str, text: &str) {
+        let header = &header[..first_cut(header)];
+        // A long header still leaves half a passage for rows.
+        let bytes_max = PASSAGE_BYTES_MAX.max(header.len() + PASSAGE_BYTES_MAX / 2);
         let text = text.replace(|letter: char| letter.is_control() && letter != '\n', " ");
         let mut rest = if text.contains(char::is_alphanumeric) { text.trim() } else { "" };
         while !rest.is_empty() {
             let (part, after) = rest.split_at(first_cut(rest));
             match self.passages.last_mut() {
-                Some(last) if self.is_open && last.text.len() + part.len() < PASSAGE_BYTES_MAX => {
-                    last.text.extend(["\n", part.trim_end()])
-                }
+                Some(last) if self.is_open && last.text.len() + part.len() < bytes_max => last.text.extend(["\n", part.trim_end()]),
                 _ => {
                     let inner = self.headings.iter().skip(self.headings.len().saturating_sub(2));
                     let heading = inner.map(|(_, text)| text.as_str()).collect::<Vec<_>>().join(" › ");
-                    self.passages.push(Passage { heading, page: self.page, text: part.trim_end().to_owned() });
+                    let header = header.replace(|letter: char| letter.is_control() && letter != '\n', " ");
+                    let text = format!("{}\n{part}", header.trim_end()).trim().to_owned();
+                    self.passages.push(Passage { heading, page: self.page, text });
                 }
             }
             (rest, self.is_open) = (after.trim_start(), true);

@@ -25,10 +25,14 @@ export const ownTenant = (): string => String(deskGrant.peek()?.me.tenant);
 const local = (text?: Schemas["ToolText"]): string => visibleName(text?.[language.value]);
 
 /** Puts a text into this chat's reply, unsent. */
-export function draftReply(chat: Chat, text: string): void {
+export function draftReply(chat: Chat, text: string, onInserted?: () => void): void {
   closeDialog();
   if (chat.internal.peek()) writeTo(chat, false);
-  afterDraw(() => selected.peek() === chat && insertApart(text));
+  afterDraw(() => {
+    if (selected.peek() !== chat) return;
+    insertApart(text);
+    onInserted?.();
+  });
 }
 
 function Refusal({ error }: { error: unknown }): VNode {

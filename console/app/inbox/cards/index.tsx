@@ -9,11 +9,12 @@ import { desk, deskGrant } from "../../api/session";
 import { useLoad } from "../../lib/hooks";
 import { visibleName } from "../../lib/text";
 import { IconButton } from "../../ui/button";
-import { fieldElement } from "../compose/field";
+import { fieldElement, selectVariable } from "../compose/field";
+import { fill, variablesOf } from "../compose/text";
 import type { Chat } from "../state/chat";
 import { useCommands } from "../state/commands";
 import { dialog, openDialog } from "../state/screen";
-import { queueName } from "../state/store";
+import { catalogue, profileOf, queueName } from "../state/store";
 import { ActionDialog, draftReply, type Offered, ownTenant } from "./dialog";
 import { t } from "./messages";
 import "./cards.css";
@@ -85,7 +86,7 @@ export function useCards(chat: Chat): { row: VNode; button: VNode | false } {
   }
   function open(card?: Card): void {
     if (card?.action.kind === "reply") {
-      draftReply(chat, card.action.text);
+      draftReply(chat, fill(card.action.text, variablesOf(profileOf(chat), catalogue.value.agent)), selectVariable);
       note(card, "used");
       return;
     }

@@ -33,6 +33,46 @@ struct Table {
     cell: Option<(usize, usize, usize)>,
     /// A heading or an inner table has ended the row's line.
     is_interrupted: bool,
+    header: Header,
+}
+
+/// The rows that name a table's columns: those marked so, or else the first with several cells.
+#[derive(Default)]
+struct Header {
+    text: String,
+    is_in_head: bool,
+    /// A row of data has followed it.
+    is_complete: bool,
+    /// The `th` cells of this row.
+    names: usize,
+    /// The `td` cells of this row.
+    values: usize,
+}
+
+impl Header {
+    fn read(&mut self, name: &str) {
+        match name {
+            "thead" | "/thead" => self.is_in_head = name == "thead",
+            "tr" => (self.names, self.values) = (0, 0),
+            "th" => self.names += 1,
+            "td" => self.values += 1,
+            _ => {}
+        }
+    }
+
+    fn add_row(&mut self, row: &str, splitter: &mut Splitter) {
+        // An empty corner is no value, and a lone name further down is the title of a group.
+        let has_only_names = self.values <= usize::from(row.starts_with('|')) && self.names > usize::from(self.is_complete);
+        let is_header = self.is_in_head || has_only_names || (self.text.is_empty() && self.names + self.values > 1);
+        if is_header && self.is_complete {
+            self.text.clear();
+        }
+        splitter.row(&self.text, row);
+        if is_header {
+            self.text.extend([row, "\n"]);
+        }
+        self.is_complete = !is_header;
+    }
 }
 
 impl Boundaries {
@@ -83,6 +123,7 @@ impl Table {
     }
 
     fn read(&mut self, name: &str, tag: &str, text: &mut String) -> Result<(), String> {
+        self.header.read(name);
         match name {
             "td" | "th" => {
                 self.end_cell(text)?;
@@ -192,7 +233,11 @@ pub(super) fn read(html: &str, splitter: &mut Splitter) -> Result<Option<String>
                 }
                 let paragraph = plain(&take(&mut text));
                 if !paragraph.is_empty() {
-                    splitter.paragraph(&format!("{}{paragraph}", take(&mut mark)));
+                    let line = format!("{}{paragraph}", take(&mut mark));
+                    match tables.last_mut() {
+                        Some(table) if name == "/tr" => table.header.add_row(&line, splitter),
+                        _ => splitter.paragraph(&line),
+                    }
                 }
                 is_one_line = matches!(name.as_bytes(), b"tr" | [b'h', b'1'..=b'6']);
                 match name {

@@ -9,6 +9,7 @@ use tidegate_answers::internal::Splitter;
 /// Returns the title of its front matter.
 pub(super) fn read(markdown: &str, splitter: &mut Splitter) -> Result<Option<String>, String> {
     let (mut text, mut title, mut link) = (String::new(), None, String::new());
+    let mut header = String::new();
     // The next number of each open list.
     let mut lists: Vec<Option<u64>> = Vec::new();
     let (mut boundaries, mut is_first_cell) = (html::Boundaries::default(), true);
@@ -38,6 +39,11 @@ pub(super) fn read(markdown: &str, splitter: &mut Splitter) -> Result<Option<Str
             Event::Start(Tag::Image { .. }) | Event::End(TagEnd::Image) => text.push(html::BOUNDARY),
             Event::Start(Tag::TableHead | Tag::TableRow) => is_first_cell = true,
             Event::Start(Tag::TableCell) => text.push_str(if take(&mut is_first_cell) { "" } else { " | " }),
+            Event::End(TagEnd::TableHead) => {
+                header = html::separated(&take(&mut text));
+                splitter.paragraph(&header);
+            }
+            Event::End(TagEnd::TableRow) => splitter.row(&header, &html::separated(&take(&mut text))),
             Event::Start(Tag::List(first)) => {
                 splitter.paragraph(&html::separated(&take(&mut text)));
                 lists.push(first);
@@ -60,14 +66,7 @@ pub(super) fn read(markdown: &str, splitter: &mut Splitter) -> Result<Option<Str
                 text.clear();
             }
             // Anywhere but at the top, what looks like front matter is text between two rules.
-            Event::End(
-                TagEnd::Paragraph
-                | TagEnd::Item
-                | TagEnd::CodeBlock
-                | TagEnd::TableHead
-                | TagEnd::TableRow
-                | TagEnd::MetadataBlock(_),
-            ) => {
+            Event::End(TagEnd::Paragraph | TagEnd::Item | TagEnd::CodeBlock | TagEnd::MetadataBlock(_)) => {
                 splitter.paragraph(&html::separated(&take(&mut text)));
             }
             _ => {}

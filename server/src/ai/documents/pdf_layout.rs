@@ -9,6 +9,8 @@ const PROSE_WIDTH: f32 = 12.0;
 /// In line heights. A narrower first column of two holds the marks of a list.
 const MARK_WIDTH: f32 = 1.5;
 const COLUMNS_MAX: usize = 100;
+/// How often a column of running text is divided again.
+const DEPTH_MAX: u8 = 3;
 
 #[derive(Clone, Copy, Default)]
 struct Area {
@@ -18,6 +20,7 @@ struct Area {
     bottom: f32,
 }
 
+#[derive(Default)]
 struct Line {
     area: Area,
     text: String,
@@ -29,6 +32,31 @@ impl Area {
         let mut values = tag.split('"').skip(1).step_by(2);
         let [left, top, right, bottom] = [(); 4].map(|()| values.next().and_then(|value| value.parse().ok()).unwrap_or(0.0));
         Self { left, top, right, bottom }
+    }
+
+    /// Some Chinese fonts claim a box far taller than their square letters.
+    fn fitted(self, word: &str) -> Self {
+        let is_square = word.chars().all(|letter| matches!(letter, '\u{2e80}'..='\u{9fff}' | '\u{ff00}'..='\u{ff60}'));
+        let size = (self.right - self.left) / f32::from(u16::try_from(word.chars().count()).unwrap_or(u16::MAX));
+        let middle = self.top + 0.6 * self.height();
+        if is_square && self.height() > 2.0 * size {
+            Self { top: middle - 0.6 * size, bottom: middle + 0.6 * size, ..self }
+        } else {
+            self
+        }
+    }
+
+    fn with(self, other: Self) -> Self {
+        Self {
+            left: self.left.min(other.left),
+            top: self.top.min(other.top),
+            right: self.right.max(other.right),
+            bottom: self.bottom.max(other.bottom),
+        }
+    }
+
+    fn shares_row(self, other: Self) -> bool {
+        (self.top - other.top).abs() < 0.4 * self.height().min(other.height())
     }
 
     fn height(self) -> f32 {
@@ -46,6 +74,7 @@ impl Area {
 
 impl Line {
     fn add(&mut self, word: &str, area: Area, last: Area) {
+        self.area = if self.text.is_empty() { area.fitted(word) } else { self.area.with(area.fitted(word)) };
         let touches = (area.left - last.right).abs() < 0.1 * area.height();
         let follows_digit = self.text.ends_with(char::is_numeric);
         if touches && follows_digit && last.bottom - area.bottom > 0.2 * last.height() && word.contains(char::is_numeric) {
@@ -80,8 +109,11 @@ pub(super) fn text(output: impl Read, bytes_max: usize) -> String {
 }
 
 fn add_page(text: &mut String, mut lines: Vec<Line>) {
+    join_fragments(&mut lines);
     join_tables(&mut lines);
-    for line in lines.iter().filter(|line| !line.text.is_empty()) {
+    lines.retain(|line| !line.text.is_empty());
+    order_columns(&mut lines, DEPTH_MAX);
+    for line in &lines {
         if let Some(before) = text.strip_suffix("-\n") {
             let is_one_word = before.ends_with(char::is_lowercase) && line.text.starts_with(char::is_lowercase);
             let cut = if is_one_word { 2 } else { usize::from(before.ends_with(char::is_alphanumeric)) };
@@ -92,11 +124,79 @@ fn add_page(text: &mut String, mut lines: Vec<Line>) {
     text.push('\u{c}');
 }
 
-/// Moves the text of each table into its first line.
-fn join_tables(lines: &mut [Line]) {
+fn from_top(lines: &[Line]) -> Vec<(usize, Area)> {
     let mut cells: Vec<_> = lines.iter().map(|line| line.area).enumerate().collect();
     cells.sort_by(|(_, one), (_, other)| one.top.total_cmp(&other.top));
-    let rows: Vec<_> = cells.chunk_by(|(_, one), (_, next)| next.top - one.top < 0.4 * one.height().min(next.height())).collect();
+    cells
+}
+
+/// Mends the lines that a change of font has broken.
+fn join_fragments(lines: &mut Vec<Line>) {
+    for row in from_top(lines).chunk_by_mut(|(_, one), (_, next)| one.shares_row(*next)) {
+        row.sort_by(|(_, one), (_, other)| one.left.total_cmp(&other.left));
+        for parts in row.chunk_by(|(_, one), (_, next)| (next.left - one.right).abs() < 0.1 * one.height()) {
+            for (at, area) in &parts[1..] {
+                let text = std::mem::take(&mut lines[*at].text);
+                let line = &mut lines[parts[0].0];
+                let would_join = line.text.ends_with(char::is_numeric) && text.starts_with(char::is_numeric);
+                line.text.extend([if would_join { " " } else { "" }, &text]);
+                line.area = line.area.with(*area);
+            }
+        }
+    }
+    lines.retain(|line| !line.text.is_empty());
+}
+
+/// Where running text stands side by side, puts the whole left column before the right one.
+fn order_columns(lines: &mut [Line], depth: u8) {
+    let (cells, mut done) = (from_top(lines), 0);
+    for (at, pair) in cells.windows(2).enumerate() {
+        let (one, other) = (pair[0].1, pair[1].1);
+        let is_beside = other.top < one.bottom && !one.shares_column(other);
+        if at < done || !is_beside || one.is_narrower(PROSE_WIDTH) || other.is_narrower(PROSE_WIDTH) {
+            continue;
+        }
+        let height = one.height().min(other.height());
+        // The right line may be indented.
+        let edge = one.left.max(other.left);
+        let near = cells[at..].iter().take(12).map(|(_, area)| area.left);
+        let gutter =
+            near.filter(|left| *left > one.right.min(other.right).max(edge - 3.0 * height)).fold(edge, f32::min) - 0.3 * height;
+        let is_clear = |(_, area): &&(usize, Area)| area.right < gutter || area.left > gutter;
+        let is_heading = |area: Area| (1.12 * height..2.5 * height).contains(&area.height());
+        let start = at - cells[done..at].iter().rev().take_while(is_clear).count();
+        done = at + cells[at..].iter().take_while(is_clear).count();
+        let (right, mut left): (Vec<_>, Vec<_>) = cells[start..done].iter().copied().partition(|(_, area)| area.left > gutter);
+        // A heading below the right column begins the next section.
+        let bottom = right.last().map_or(0.0, |(_, area)| area.bottom);
+        left.truncate(left.iter().take_while(|(_, area)| area.top < bottom || !is_heading(*area)).count());
+        let blocks = |side: &[(usize, Area)]| {
+            let firsts = side.split_inclusive(|(at, _)| lines[*at].ends_block).map(|block| block[0].1);
+            Vec::from_iter(firsts.take(COLUMNS_MAX))
+        };
+        // Paragraphs that all begin level with their neighbours are the cells of a table.
+        let (lefts, rights) = (blocks(&left), blocks(&right));
+        if rights.iter().filter(|area| !area.is_narrower(PROSE_WIDTH)).count() > 1
+            && rights.iter().all(|area| !is_heading(*area) && lefts.iter().any(|other| other.shares_row(*area)))
+        {
+            continue;
+        }
+        let mut places = Vec::from_iter(left.iter().chain(&right).map(|(at, _)| *at));
+        places.sort_unstable();
+        let (mut second, mut first): (Vec<_>, Vec<_>) =
+            places.iter().map(|at| std::mem::take(&mut lines[*at])).partition(|line| line.area.left > gutter);
+        if depth > 0 {
+            order_columns(&mut first, depth - 1);
+            order_columns(&mut second, depth - 1);
+        }
+        places.into_iter().zip(first.into_iter().chain(second)).for_each(|(at, line)| lines[at] = line);
+    }
+}
+
+/// Moves the text of each table into its first line.
+fn join_tables(lines: &mut [Line]) {
+    let cells = from_top(lines);
+    let rows: Vec<_> = cells.chunk_by(|(_, one), (_, next)| one.shares_row(*next)).collect();
     let mut rest = &rows[..];
     while let Some(head) = rest.first() {
         let continues = |pair: &&[&[(usize, Area)]]| {
@@ -109,6 +209,7 @@ fn join_tables(lines: &mut [Line]) {
         if let Some(table) = table(run, lines) {
             run.iter().copied().flatten().for_each(|(at, _)| lines[*at].text.clear());
             lines[head[0].0].text = table;
+            lines[head[0].0].area = run.iter().copied().flatten().fold(head[0].1, |all, (_, area)| all.with(*area));
         }
         rest = after;
     }
@@ -135,9 +236,15 @@ fn table(rows: &[&[(usize, Area)]], lines: &[Line]) -> Option<String> {
         return None;
     }
     let mut text = "\n\n".to_owned();
-    for row in rows {
+    // A cell that is merged over two rows lies between them, where no row has room.
+    let merged = |at: usize| {
+        let [above, [cell], below] = rows.get(at.checked_sub(1)?..at + 2)? else { return None };
+        let is_free = |row: &[(usize, Area)]| row.len() > 1 && !row.iter().any(|(_, area)| area.shares_column(cell.1));
+        (is_free(above) && is_free(below) && below[0].1.top - above[0].1.bottom < 0.95 * cell.1.height()).then_some(cell)
+    };
+    for (number, row) in rows.iter().enumerate().filter(|(number, _)| merged(*number).is_none()) {
         let mut cells = vec![Vec::new(); columns.len()];
-        for (at, area) in *row {
+        for (at, area) in row.iter().chain(merged(number.saturating_sub(1))).chain(merged(number + 1)) {
             cells[columns.iter().position(|column| column.shares_column(*area))?].push(lines[*at].text.as_str());
         }
         text.extend([Vec::from_iter(cells.iter().map(|cell| cell.join(" "))).join(" | ").trim_end_matches([' ', '|']), "\n\n"]);
