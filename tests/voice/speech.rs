@@ -143,11 +143,13 @@ async fn a_caller_who_never_speaks_is_triaged_by_keypad() {
     let ((url, said), agent) = (service().await, Phone::new(AGENT));
     let site = with_assistant(&url, &agent);
     let form = "title = 'Triage'\nstart_in = ['assistant']\nunfinished.queue = 'people'\n\
+        danger = { phrases = ['Jupiter'], queue = 'people', say = 'Call an ambulance.' }\n\
         question = [{ id = 'pain', type = 'number', ask = 'How bad?' }, { id = 'began', type = 'date', ask = 'When?', optional = true }]\n\
         rule = [{ when = [{ field = 'pain', at_least = 7 }], queue = 'billing' }, {}]";
     site.edit("policy.toml", "name = 'billing'", "name = 'billing'\nstep = [{ name = 'people', who = 'not ai' }]");
     std::fs::write(site.path("triage.toml"), form).expect("written");
     append(&site, "tidegate.toml", "[[tenant.form]]\nname = 'triage'\nfile = 'triage.toml'\n");
+    prompt(&site, "prompts/music", 1_900.0, 1_000);
     let centre = Centre::of(site);
     let is_told = |words: &str| until(words, || said.lock().expect("not poisoned").concat().contains(words).then_some(()));
     let caller = centre.call_from(Phone::new(0.0));
@@ -160,6 +162,11 @@ async fn a_caller_who_never_speaks_is_triaged_by_keypad() {
     caller.presses("#");
     centre.told("from_customer skip");
     until("the rule's queue", || centre.contacts().iter().any(|contact| contact["queue"] == "billing").then_some(()));
+    // The music begins when the AI agent has gone.
+    caller.hears(&[1_900.0]);
+    says(&caller, 1_100.0);
+    is_told("Call an ambulance");
+    until("the danger queue", || centre.contacts().iter().any(|contact| contact["queue"] == "people").then_some(()));
 }
 
 #[tokio::test(flavor = "multi_thread")]

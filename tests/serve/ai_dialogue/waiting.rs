@@ -1,6 +1,7 @@
-//! Danger that a customer reports after a form, while waiting for a person.
+//! Danger that a customer reports after a form, while waiting for a person, and customers who leave.
 
-use super::{Customer, example_site, waits_for_ai};
+use super::{Customer, Site, example_site, get, ok, until, waits_for_ai};
+use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_danger_phrase_in_the_queue_gets_the_forms_class_queue_and_advice_once() {
@@ -22,4 +23,25 @@ async fn a_danger_phrase_in_the_queue_gets_the_forms_class_queue_and_advice_once
     patient.says(&node, "the chest pain is worse").await;
     patient.asks(&node, "are you a robot?", "automatic").await;
     assert_eq!(patient.transcript(&node).to_string().matches("POSSIBLE DANGER").count(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn leaving_a_form_logs_its_summary_and_priority_answers_become_one_task() {
+    let site = example_site();
+    waits_for_ai(&site);
+    // The second start hears the first customer's end again.
+    for temperature in ["40", "37"] {
+        let node = site.start();
+        let mut patient = Customer::visitor(&node).await;
+        patient.asks(&node, "I need to see a doctor", "not medical advice").await;
+        for (answer, next) in [("no", "main problem"), ("Fever", "temperature"), (temperature, "How old")] {
+            patient.asks(&node, answer, next).await;
+        }
+        ok(&node, &patient.token, "POST", "web/leave", json!({ "client_msg_id": "bye" }));
+        until("the summary", || patient.transcript(&node).to_string().contains("stopped answering").then_some(()));
+        let open = get(&node, Site::ADMIN, "~/contacts?queue=nurses")["contacts"].take();
+        assert_eq!(open.as_array().expect("a list").len(), 1, "{open}");
+        assert_eq!(open[0]["class"], "urgent");
+        node.kill();
+    }
 }
