@@ -8,6 +8,7 @@
 mod alerts;
 mod closed;
 mod danger;
+mod departed;
 mod dispatch;
 mod peak;
 mod surveys;
@@ -226,6 +227,9 @@ impl Ear {
             for event in &page.events {
                 notices.on_event(&self, event).await;
                 offers.on_event(&self, event).await;
+                if let Fact::ContactEnded(record) = event.fact {
+                    departed::on_ended(&self, record).await;
+                }
                 match event.fact {
                     Fact::MessageFromCustomer { conversation, n } => self.said(conversation, n, event.at).await,
                     // Not for entries that are read again: nothing records that a survey was sent.
@@ -293,6 +297,10 @@ impl Ear {
     async fn note(&self, view: &ConversationView, id: u128, act: InboundAct<'_>) {
         let (conversation, event) = (view.conversation, EventId(view.conversation.0 ^ id));
         let inbound = Inbound { account: view.account, conversation, event, customer: view.customer, known_n: 0, act };
+        self.submit(inbound).await;
+    }
+
+    async fn submit(&self, inbound: Inbound<'_>) {
         for _ in 0..TRIES {
             match self.node.accept(self.tenant, inbound).await {
                 Ok(Outcome::Done { .. } | Outcome::Duplicate { .. } | Outcome::Conflict) | Err(PortError::Closed) => return,

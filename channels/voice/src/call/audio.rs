@@ -74,7 +74,17 @@ impl Call {
         let transcribes = self.line.speech.as_ref().is_some_and(|speech| speech.settings.transcribe_calls);
         plan.transcribed = talkers(&|party| is_kept && transcribes && self.faces_customer(party) && !is_assistant(party));
         plan.transcribed.extend((is_kept && (transcribes || self.parties.iter().any(is_assistant))).then_some(CUSTOMER));
+        plan.transcribed.extend((self.waits_after_form() && !self.audio.is_paused).then_some(CUSTOMER));
         plan
+    }
+
+    /// Such a caller is still heard, because the form's danger phrases still count.
+    pub(super) fn waits_after_form(&self) -> bool {
+        self.form.has_run
+            && self.line.speech.is_some()
+            && self.stage == Stage::Queue
+            && !self.audio.is_bridged
+            && !self.audio.is_in_intro
     }
 
     pub(super) async fn route(&mut self) -> Step {
@@ -84,6 +94,7 @@ impl Call {
         let is_open = matches!(self.stage, Stage::Queue | Stage::Leaving(Cause::Agent)) && !self.audio.is_in_intro;
         let is_bridged = is_open && self.parties.iter().any(|party| self.faces_customer(party));
         if !std::mem::replace(&mut self.audio.is_bridged, is_bridged) && is_bridged {
+            drop(self.talk.advice.take());
             self.hush().await;
         }
         if is_bridged {

@@ -35,6 +35,8 @@ pub(super) struct State {
     /// When # last ended an answer.
     hash_at: Option<Instant>,
     has_asked_for_person: bool,
+    /// The contact has had a form. It outlasts a transfer.
+    pub(super) has_run: bool,
     open: Option<Question>,
 }
 
@@ -68,6 +70,7 @@ impl State {
         match item.item {
             Item::Annotated { kind: Annotation::Form } => {
                 let body: Value = serde_json::from_slice(&item.body).unwrap_or_default();
+                self.has_run |= body.get("ending").is_some();
                 if let Some(progress) = body.get("progress") {
                     self.running = serde_json::from_value(progress["form"].clone()).ok();
                     self.route = ["queue", "class"].map(|key| progress["route"][key].as_str().map(str::to_owned));
@@ -78,7 +81,8 @@ impl State {
                 self.open = self.running.as_ref().filter(|state| !state.awaits_tool()).map(|_| Question::default());
             }
             Item::FromCustomer => self.hear_speech(Instant::now()),
-            Item::Transferred | Item::Ended { .. } => *self = Self::default(),
+            Item::Transferred => *self = Self { has_run: self.has_run, ..Self::default() },
+            Item::Ended { .. } => *self = Self::default(),
             _ => {}
         }
     }

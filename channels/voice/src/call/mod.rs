@@ -345,6 +345,9 @@ impl Call {
         self.form.read(item);
         match item.item {
             Item::FromSeat { seat } => self.speak_message(seat, item.n, &String::from_utf8_lossy(&item.body)),
+            Item::Explained { about: tidegate_model::output::About::Answer, .. } if self.waits_after_form() => {
+                self.advise(String::from_utf8_lossy(&item.body).into_owned());
+            }
             Item::FromCustomer if self.is_web && self.view.is_waiting => self.owns_contact = false,
             Item::Ended { exit } => self.on_contact_ended(exit).await?,
             _ => {}

@@ -21,6 +21,8 @@ const WAITING_MAX: usize = 16;
 pub struct State {
     /// Its task outlives the call, to finish the last utterance.
     transcriber: Option<mpsc::Sender<(SeatId, Language, Vec<i16>)>>,
+    /// Advice to a waiting caller. Dropping the task stops it.
+    pub(super) advice: Option<Task>,
 }
 
 enum Saying {
@@ -85,6 +87,20 @@ impl Call {
             Some(_) => self.enqueue(Saying::Text(text.to_owned())),
             None => {}
         }
+    }
+
+    /// Speaks a form's advice about danger to a caller whom no AI agent serves any more.
+    pub(super) fn advise(&mut self, text: String) {
+        let (line, room) = (Arc::clone(&self.line), self.room.clone());
+        self.talk.advice = Some(Task::spawn(async move {
+            let Some(service) = line.speech.as_ref() else { return };
+            for sentence in speech::sentences(&text) {
+                match service.synthesise(sentence).await {
+                    Ok(clip) => room.play(CUSTOMER, vec![Play::Clip(clip)]).await,
+                    Err(error) => line.health.note(error),
+                }
+            }
+        }));
     }
 
     fn enqueue(&mut self, saying: Saying) {
