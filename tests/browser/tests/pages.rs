@@ -487,8 +487,9 @@ async fn the_elders_mode_on_a_narrow_telephone() {
 }
 
 /// A node with the example's AI agent.
-async fn with_ai() -> Node {
-    let config = include_str!("../../../examples/ai/tidegate.toml").replace("../faq/", "").replace("elder_class", "# elder_class");
+async fn with_ai(has_elder_class: bool) -> Node {
+    let config = include_str!("../../../examples/ai/tidegate.toml").replace("../faq/", "");
+    let config = if has_elder_class { config } else { config.replace("elder_class", "# elder_class") };
     let faqs = [
         ("shop.en.toml", include_str!("../../../examples/faq/shop.en.toml")),
         ("shop.zh.toml", include_str!("../../../examples/faq/shop.zh.toml")),
@@ -499,12 +500,16 @@ async fn with_ai() -> Node {
 /// The machine has the customer; the elders' mode is one press, and the next who speaks is a person.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_elders_mode_in_the_middle_of_a_talk_with_the_machine_brings_a_person() {
-    let node = with_ai().await;
+    switch_to_large_text(with_ai(true).await).await;
+    switch_to_large_text(with_ai(false).await).await;
+}
+
+async fn switch_to_large_text(node: Node) {
     let browser = Browser::start(390, 844, AWAKE).await;
     chat(&browser, node.base()).await;
     write(&browser, "How do I track my order?").await;
     browser.until("[...document.querySelectorAll('ol [data-kind=agent]')].some((one) => one.textContent.includes('Track'))").await;
-    // It comes with the inbox's facts, which name no class for elders.
+    // It comes with the inbox's facts, which name any class for elders too.
     browser.until("document.querySelector('.attach input')").await;
     let mut agent = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
     agent.ready().await.expect("ready");
@@ -517,7 +522,7 @@ async fn the_elders_mode_in_the_middle_of_a_talk_with_the_machine_brings_a_perso
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_handover_from_the_ai_agent_is_shown_in_words() {
-    let node = with_ai().await;
+    let node = with_ai(true).await;
     let browser = Browser::start(1440, 900, AWAKE).await;
     chat(&browser, node.base()).await;
     write(&browser, "How do I track my order?").await;
