@@ -218,6 +218,8 @@ function rankOf(one) {
   if (isSubmit(one)) return changedForms.has(one.form) ? 3 : 0;
   // It goes by itself, when the transcript scrolls.
   if (labelOf(one) === "go to the latest message") return -1;
+  // It goes once a save has made the AI agent's queue the default.
+  if (one.name === "answers-first") return -1;
   if (one.href) return 6;
   if (one.matches("dialog .danger")) return 7;
   if (one.type === "search" || one.closest("[role=search]")) return 4;
