@@ -78,6 +78,19 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
+describe("a form's follow-up task", () => {
+  it("takes notes but no replies, unlike other tasks", () => {
+    const [followUp, other] = [assign(1), assign(2)];
+    item(1, 1, "began", { task: { reference: "form-follow-up-7", attributes: {} } });
+    item(2, 1, "began", { task: { reference: "order-7", attributes: {} } });
+    expect([maySend(followUp), maySend(other)]).toEqual([false, true]);
+    sendReply(followUp, "Go to hospital");
+    expect(sent("send")).toEqual([]);
+    writeTo(followUp, true);
+    expect(maySend(followUp)).toBe(true);
+  });
+});
+
 describe("what arrives", () => {
   it("neither switches the chat nor moves its draft", () => {
     wrote(assign(1), "Your refund");
