@@ -139,7 +139,11 @@ async fn ring(exchange: &Arc<Exchange>, key @ (tenant, conversation): Key) {
         let Some(line) = exchange.line(tenant, view.account).filter(|_| view.owner().is_none()) else { return Ok(false) };
         let Some(agent) = view.agents.iter().find(|agent| line.has_phone(agent.seat)) else { return Ok(false) };
         if view.node.is_none() && !has_call(exchange, tenant, agent.seat).await? {
-            let (number, _) = last_call(&Log::new(exchange, tenant, view.account, conversation)).await?;
+            let (number, items) = last_call(&Log::new(exchange, tenant, view.account, conversation)).await?;
+            // A task has nothing to play or dial. Answering would accept it unseen.
+            if items.is_empty() {
+                return Ok(false);
+            }
             let origin = Origin::Offer { seat: agent.seat, dials: view.is_callback && line.config.may_dial(&number) };
             if let Some(slot) = exchange.reserve(&line, conversation) {
                 let _tried_again = call::open(Opening::new(slot, origin, number, String::new())).await;

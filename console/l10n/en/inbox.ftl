@@ -75,6 +75,7 @@ copy-link = Copy link
 copy-failed = The browser did not allow copying.
 window-closed = The reply window has closed. This channel delivers no replies until the customer writes again.
 window-spent = No replies are left. This channel delivers no more until the customer writes again.
+follow-up-no-reply = The customer has left and cannot see replies in this task. Call or e-mail them if you have their details.
 no-mail = This inbox does not send replies by e-mail. The visitor sees them on returning to the chat.
 window-last = This channel allows one more reply until the customer writes again.
 inbox = Inbox

@@ -91,6 +91,7 @@ export function maySend(chat: Chat): boolean {
   if (isOpening()) return refuse(t("offer-accepting"));
   if (!chat.isServed.peek()) return refuse(t("failure-not-open"));
   if (chat.isUndecided.peek()) return refuse(t("choose-reader"));
+  if (chat.isFollowUp.peek() && !chat.internal.peek()) return refuse(t("follow-up-no-reply"));
   if (!intent.opening && !intent.strayed) return true;
   Object.assign(intent, { opening: null, strayed: false });
   return refuse(t("accept-failed-check", { name: nameOf(chat) }));
@@ -99,6 +100,7 @@ export function maySend(chat: Chat): boolean {
 /** Sends text to the customer. It leaves the draft alone. */
 export function sendReply(chat: Chat, text: string): void {
   if (!chat.isServed.peek() || !text.trim()) return;
+  if (chat.isFollowUp.peek()) return toast(t("follow-up-no-reply"), "warn");
   // The node learns what was made of its suggestion.
   const draft = chat.editedHint !== null && chat.hint.peek()?.n === chat.editedHint ? { draft: chat.editedHint } : {};
   command("send", { claim: chat.claim.peek(), text: text.trim(), ...draft });

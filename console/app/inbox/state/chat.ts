@@ -88,6 +88,8 @@ export class Chat {
   readonly isServed = computed(() => this.phase.value === "active");
   /** Whether a consult began without the agent choosing whom to write to. */
   readonly isUndecided = computed(() => this.internal.value === undefined && inConsult(this.items.value));
+  /** Whether it is the task for a customer who left a form. The customer is not in its conversation. */
+  readonly isFollowUp = computed(() => this.items.value.some((item) => item.task?.reference?.startsWith("form-follow-up-")));
   readonly owedSince = computed(() => (this.isServed.value ? owedSince(this.items.value) : null));
   /** Whether its claim ended because it waits for the customer, or is snoozed. */
   readonly isKept = computed(() =>

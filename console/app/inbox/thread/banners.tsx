@@ -79,7 +79,14 @@ function Guest({ chat }: { chat: Chat }): VNode {
   return <Banner name="guest" icon={Users} tone="accent" text={t(advises(chat.role.value) ? "guest-advising" : "guest-joined", { name })} />;
 }
 
-export const ServedBanners = ({ chat }: { chat: Chat }): VNode => <>{chat.role.value && <Guest chat={chat} />}<ReplyWindow chat={chat} /><NoMail chat={chat} /></>;
+export const ServedBanners = ({ chat }: { chat: Chat }): VNode => (
+  <>
+    {chat.role.value && <Guest chat={chat} />}
+    {chat.isFollowUp.value && <Banner name="follow-up" icon={TriangleAlert} tone="warn" text={t("follow-up-no-reply")} />}
+    <ReplyWindow chat={chat} />
+    <NoMail chat={chat} />
+  </>
+);
 
 function describe(chat: Chat): Omit<BannerProps, "children"> {
   const { name, seat, until } = statusOf(chat);
