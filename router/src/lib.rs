@@ -91,6 +91,7 @@ pub mod internal {
     pub use tidegate_api::internal::is_shared_between_shards;
     pub use tidegate_api::internal::knowledge;
     pub use tidegate_api::internal::shards;
+    pub use tidegate_api::internal::tool_and_form;
     pub use tidegate_api::internal::training;
     pub use tidegate_api::internal::{Lifecycle, carry_out_deletions, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_api::internal::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};

@@ -95,7 +95,9 @@ async fn drop_when_idle(knowledge: Weak<Knowledge>, after: Duration) {
 fn merged(mut faqs: Vec<Faq>, entries: &[FaqEntry]) -> Vec<Faq> {
     let is_chinese = |questions: &[String]| questions.first().is_some_and(|question| question.contains(is_han));
     for chinese in [false, true] {
-        let entry = |FaqEntry { id, questions, answer, tool, form, .. }| {
+        let entry = |entry: FaqEntry| {
+            let (tool, form) = tidegate_router::internal::tool_and_form(&entry);
+            let FaqEntry { id, questions, answer, .. } = entry;
             let action = tool.map(Action::Tool).or_else(|| form.map(Action::Form));
             (Entry { id, questions, answer, intent: None, person: false, line: 0 }, action)
         };

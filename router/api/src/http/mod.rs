@@ -54,7 +54,7 @@ mod transcripts;
 mod wall;
 mod webhooks;
 mod what_if;
-mod workplace;
+pub(crate) mod workplace;
 
 pub use crate::compat::{ACTS, UNRECORDED};
 pub use access::AccessError;

@@ -60,10 +60,15 @@ pub struct FaqEntry {
     pub answer: String,
     /// The tool that it starts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub tool: Option<String>,
+    pub(super) tool: Option<String>,
     /// The guided form that it starts, instead of a tool.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub form: Option<String>,
+    pub(super) form: Option<String>,
+}
+
+/// The tool and the form that an entry starts.
+pub fn tool_and_form(entry: &FaqEntry) -> (Option<String>, Option<String>) {
+    (entry.tool.clone(), entry.form.clone())
 }
 
 impl Document for FaqEntry {

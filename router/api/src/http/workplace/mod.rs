@@ -25,7 +25,7 @@ mod unanswered;
 mod users;
 mod versions;
 
-pub use library::FaqEntry;
+pub use library::{FaqEntry, tool_and_form};
 
 use super::errors::to_problem;
 use super::op::Op;
