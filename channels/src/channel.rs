@@ -173,6 +173,8 @@ pub struct Status {
     pub replies: Vec<(&'static str, u64)>,
     /// For a mailbox that is fetched: seconds since it was last read to its end.
     pub fetch_age_s: Option<u64>,
+    /// For a telephone line: the kind and the name of each watched trunk and registering phone, and whether it is reachable.
+    pub peers: Vec<(&'static str, String, bool)>,
 }
 
 /// What the server gives a channel.

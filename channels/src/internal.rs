@@ -13,6 +13,7 @@ pub use crate::channel::check::{Confinement, Uses};
 pub use crate::chat_mail::{ChatNote, Withheld};
 pub use crate::desk::service::DeskService;
 pub use crate::files::service::FileService;
+pub use crate::ice::{Ice, IceConfig, IceSettings};
 pub use crate::markdown::{Markup, render_markdown};
 pub use crate::node::{Node, OtherShards, ShardAnswer};
 pub use crate::provider_accounts::{ProviderAccounts, ProviderConfig};
@@ -129,6 +130,13 @@ pub fn shared_listener<T: serde::de::DeserializeOwned>(check: &Check<'_>, protoc
 /// Tells web chat which customers may call. `offers` must not keep the host alive.
 pub fn offer_calls(host: &Host, offers: impl Fn(&CustomerGrant) -> bool + Send + Sync + 'static) {
     *host.call_offers.write() = Some(Box::new(offers));
+}
+
+/// Lets web chat and desks ask the host's node who has a contact. Until then, no inbox offers video.
+pub fn enable_video(shared: &Shared, host: &Host) {
+    if let Some(node) = &host.node {
+        shared.node.get_or_init(|| Arc::clone(node));
+    }
 }
 
 /// Has web chat tell its pages what [`offer_calls`] says.

@@ -7,6 +7,7 @@
 use crate::attachment::FileFrame;
 use crate::chat_mail::ChatNote;
 use crate::names::NameTable;
+use crate::video::session::EventFrame;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -52,6 +53,8 @@ struct Frame<'a> {
     /// What happened to a call.
     #[serde(skip_serializing_if = "Option::is_none")]
     event: Option<&'static str>,
+    #[serde(flatten)]
+    video: Option<EventFrame>,
     /// What a peak plan offers.
     #[serde(skip_serializing_if = "Option::is_none")]
     offers: Option<Vec<&'static str>>,
@@ -125,6 +128,7 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         of: None,
         why: None,
         event: None,
+        video: None,
         offers: None,
         asks: None,
         question: None,
@@ -241,6 +245,10 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
             _ => {}
         },
         Item::Annotated { kind: Annotation::Choices } => (frame.kind, frame.options) = ("choices", member(item, "options")),
+        Item::Annotated { kind: Annotation::Video | Annotation::VideoStarted } => {
+            (frame.kind, frame.video) = ("video", serde_json::from_slice(&item.body).ok());
+            frame.summary = conversation.and_then(|_| member(item, "summary"));
+        }
         Item::Annotated { kind } if kind.has_summary() && conversation.is_some() => {
             frame.kind = match kind {
                 Annotation::Form => "form",
@@ -374,6 +382,24 @@ mod tests {
                 let text = frame(TenantId(1), &item, conversation, &NameTable::default());
                 assert_eq!(text.split_once(r#""kind":"#).map(|(_, rest)| rest), Some(expected));
             }
+        }
+    }
+
+    #[test]
+    fn customers_learn_only_that_a_call_starts_and_ends_and_nobody_gets_records_or_signals() {
+        let show = |item, conversation| {
+            let item = TranscriptItem { n: 1, at: Timestamp(5), item, body: Arc::from(&b"private"[..]) };
+            frame(TenantId(1), &item, conversation, &NameTable::default())
+        };
+        let (desk, other) = (Some(ConversationId(1)), r#""kind":"other"}"#);
+        for &event in CallEvent::ALL {
+            let (item, slug) = (Item::Call { event, seat: SeatId(26) }, event.slug());
+            assert!(show(item, desk).ends_with(&format!(r#""kind":"call","seat":"1a","event":"{slug}","text":"private"}}"#)));
+            let told = format!(r#""kind":"call","event":"{slug}"}}"#);
+            assert!(show(item, None).ends_with(if ["started", "ended"].contains(&slug) { &told } else { other }), "{slug}");
+        }
+        for kind in [Annotation::CallRecord, Annotation::VideoSignal] {
+            assert!([desk, None].into_iter().all(|reader| show(Item::Annotated { kind }, reader).ends_with(other)));
         }
     }
 

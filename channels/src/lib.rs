@@ -44,6 +44,7 @@ pub mod gauges;
 #[path = "../tests/golden/frames.rs"]
 mod golden;
 pub mod host;
+mod ice;
 pub mod ids;
 #[doc(hidden)]
 pub mod internal;
@@ -63,6 +64,7 @@ pub mod service;
 mod shared;
 mod socket;
 mod verified;
+mod video;
 mod wakeup;
 pub mod web;
 pub mod wechat;

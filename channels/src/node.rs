@@ -29,6 +29,16 @@ pub trait Node: Send + Sync + 'static {
     /// Whether another node has been heard lately.
     fn hears(&self, node: NodeId) -> bool;
 
+    /// The other nodes of its shard that have been heard lately.
+    fn others(&self) -> Vec<NodeId> {
+        Vec::new()
+    }
+
+    /// Its data directory, for state that is not replicated.
+    fn directory(&self) -> Option<std::path::PathBuf> {
+        None
+    }
+
     /// A conversation in memory.
     fn call(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Option<CallView>, PortError>>;
 
@@ -48,6 +58,12 @@ pub trait Node: Send + Sync + 'static {
     fn outbound_queue(&self, tenant: TenantId, account: AccountId, seat: SeatId) -> BoxFuture<QueueName> {
         let _ = (tenant, account, seat);
         Box::pin(std::future::ready(QueueName::NONE))
+    }
+
+    /// Whether the tenant's policy has the queue, the class and the skills that a request names.
+    fn knows(&self, tenant: TenantId, request: tidegate_model::input::ContactRequest) -> BoxFuture<bool> {
+        let _ = (tenant, request);
+        Box::pin(std::future::ready(true))
     }
 
     /// Keeps a seat signed in without a desk.

@@ -4,6 +4,7 @@
 //! `docs/reference/protocol.md`.
 
 use crate::config::{SHORT_BYTES_MAX, TEXT_BYTES_MAX, VISITOR_BYTES_MIN};
+use crate::video::http::SDP_BYTES_MAX;
 use crate::web::frame::{CALL_BACK_MAX_MS, CONTACT_MAX};
 use crate::web::profile::{ATTRIBUTES_MAX, EMAIL_BYTES_MAX, LANGUAGES, VALUE_BYTES_MAX};
 use tidegate_http::operation::Operation;
@@ -159,6 +160,33 @@ fn socket(path: &'static str, id: &'static str, summary: &'static str) -> Operat
         .problems(&["not-an-upgrade"])
 }
 
+/// `own` is what this side's requests have beside the action.
+fn video(path: &'static str, id: &'static str, summary: &'static str, name: &str, own: &[Field]) -> Operation {
+    let action = |names: &[&'static str], fields: &[Field]| {
+        object(&[&[("action", true, words(names)), ("client", true, short())], own, fields].concat())
+    };
+    let number = || ("video", true, item_number());
+    let sdp = pattern(format!("^v=0[ -~\\r\\n]{{0,{}}}$", SDP_BYTES_MAX - "v=0".len()));
+    let actions = vec![
+        action(&["status", "request"], &[]),
+        action(&["accept", "decline"], &[number()]),
+        action(&["describe"], &[number(), ("sdp", true, sdp)]),
+        action(&["end"], &[number(), ("why", false, or_null(words(&["stopped", "unanswered", "lost"])))]),
+    ];
+    let status = extensible(&[
+        ("available", true, switch()),
+        ("video", false, item_number()),
+        ("state", false, words(&["requested", "active", "ended"])),
+        ("ice", false, <crate::ice::IceConfig as utoipa::PartialSchema>::schema()),
+        ("sdp", false, any_text()),
+    ]);
+    secured(Post, path, id, summary)
+        .says("`client` is a random id of the page. Only the two pages that requested and accepted get `ice` and each other's `sdp`. The steps are in docs/reference/protocol.md.")
+        .json_body(name, one_of(actions))
+        .answer(200, "The state of the conversation's last video.", Some((JSON, status)))
+        .problems(&["forbidden", "wrong-state", "unfit", "unknown", "log-failed", "internal"])
+}
+
 fn other_routes() -> Vec<Operation> {
     let session = object(&[
         ("inbox", true, short()),
@@ -199,6 +227,7 @@ fn other_routes() -> Vec<Operation> {
         ("file_bytes_max", false, integer(0, u64::MAX)),
         ("email_replies", false, switch()),
         ("email_transcripts", false, switch()),
+        ("video", false, switch()),
         ("agent_names", false, switch()),
         ("color", false, any_text()),
         ("theme", false, any_text()),
@@ -277,6 +306,10 @@ fn other_routes() -> Vec<Operation> {
             .json_body("WebSeen", object(&[("n", true, integer(0, u32::MAX.into()))]))
             .answer(204, "Noted.", None)
             .problems(&["rate-limited", "log-failed"]),
+        video("/v1/web/video", "webVideo", "Control video and screen sharing as a customer", "WebVideo", &[])
+            .problems(&["verified-only", "rate-limited", "too-many"]),
+        video("/v1/desk/video", "deskVideo", "Control video and screen sharing as an agent", "DeskVideo", &[("conversation", true, conversation())])
+            .problems(&["foreign-conversation"]),
         upload("/v1/web/files", "webUpload", "Upload a file as a customer"),
         download("/v1/web/files/{file}", "webDownload", "Download a file as a customer"),
         secured(Get, "/v1/desk/history", "deskHistory", "Read the history of the customer being served")

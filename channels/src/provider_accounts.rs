@@ -235,6 +235,7 @@ impl Running for ProviderAccounts {
             inbound: served.callbacks.counters_of(&served.provider.account().name),
             replies: served.replies.counts().into(),
             fetch_age_s: None,
+            peers: Vec::new(),
         })
     }
 

@@ -1,7 +1,10 @@
-//! Helpers of HTTP handlers: read a bearer token or a query, and write a JSON response.
+//! Helpers of HTTP handlers: read a bearer token, a query or a body, and write a JSON response.
 
+use crate::config::FRAME_BYTES_MAX;
 use crate::item::to_json;
 use crate::problem::Problem;
+use axum::body::to_bytes;
+use axum::extract::Request;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
@@ -19,6 +22,12 @@ pub(crate) fn bearer(headers: &HeaderMap) -> Option<&str> {
 /// Names and values of a query, undecoded.
 pub(crate) fn parameters(raw: Option<&str>) -> impl Iterator<Item = (&str, &str)> {
     raw.unwrap_or_default().split('&').filter(|pair| !pair.is_empty()).map(|pair| pair.split_once('=').unwrap_or((pair, "")))
+}
+
+pub(crate) async fn body(request: Request) -> Result<axum::body::Bytes, Problem> {
+    to_bytes(request.into_body(), FRAME_BYTES_MAX).await.map_err(|_| {
+        Problem::of("too-large", format!("the body is too large or incomplete: at most {FRAME_BYTES_MAX} bytes of JSON"))
+    })
 }
 
 /// A JSON answer that nobody may cache.

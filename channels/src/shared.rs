@@ -40,6 +40,8 @@ pub struct Shared {
     pub(crate) admitted: Admitted,
     /// Only in a cluster.
     pub(crate) placement: OnceLock<Arc<dyn Placement>>,
+    /// None on an edge, which forwards the requests that need it.
+    pub(crate) node: OnceLock<Arc<dyn crate::node::Node>>,
     started: Instant,
 }
 
@@ -110,6 +112,7 @@ impl Shared {
             desk_origins: RwLock::new(std::mem::take(&mut config.desk_origins)),
             admitted: Admitted::default(),
             placement: OnceLock::new(),
+            node: OnceLock::new(),
             started: Instant::now(),
             config,
         }))

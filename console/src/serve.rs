@@ -108,8 +108,10 @@ impl Ready {
         if self.file.kind == Kind::Page {
             headers.insert("cross-origin-opener-policy", HeaderValue::from_static("same-origin"));
             let features = match self.file.name {
-                "chat.html" | "console.html" | "desk.html" => "camera=(), geolocation=(), microphone=(self)",
-                _ => "camera=(), geolocation=(), microphone=()",
+                "chat.html" | "console.html" | "desk.html" => {
+                    "camera=(self), display-capture=(self), geolocation=(), microphone=(self)"
+                }
+                _ => "camera=(), display-capture=(), geolocation=(), microphone=()",
             };
             headers.insert("permissions-policy", HeaderValue::from_static(features));
         }

@@ -145,8 +145,10 @@ async fn only_an_inboxs_own_origins_may_frame_its_chat() {
 }
 
 #[tokio::test]
-async fn only_pages_that_make_calls_may_use_the_microphone() {
+async fn only_pages_that_make_calls_may_capture_sound_and_pictures() {
     for (path, allowed) in [("/chat/", true), ("/desk/", true), ("/console/", true), ("/wall/", false), ("/sign-in/", false)] {
-        assert_eq!(header(&ask(path, &[]).await, "permissions-policy").contains("microphone=(self)"), allowed, "{path}");
+        for feature in ["microphone=(self)", "camera=(self)", "display-capture=(self)"] {
+            assert_eq!(header(&ask(path, &[]).await, "permissions-policy").contains(feature), allowed, "{path}");
+        }
     }
 }

@@ -327,7 +327,7 @@ fn conversation(text: &str, field: &'static str) -> Result<ConversationId, Probl
     }
 }
 
-fn conversation_of(object: &mut Object<'_>) -> Result<ConversationId, Problem> {
+pub(super) fn conversation_of(object: &mut Object<'_>) -> Result<ConversationId, Problem> {
     let id = conversation(&object.text("conversation", 32)?, "conversation").ok().filter(|id| !id.is_none());
     id.ok_or_else(|| Problem::field("conversation", "conversation must be 32 hexadecimal digits, not all 0"))
 }

@@ -12,6 +12,7 @@ pub(crate) mod rim;
 mod seats;
 pub(crate) mod service;
 mod sink;
+mod video;
 
 pub use frame::{Command, DeskAct, DeskFrame, OfferCard, ServerFrame};
 pub use hints::{Assistant, Draft, Hint, Judged, Said, Verdict};

@@ -2,7 +2,7 @@
 
 use super::frame::{Command, DeskAct};
 use super::seats::Seats;
-use super::{history, rim};
+use super::{history, rim, video};
 use crate::attachment::{conversation_of, resolve};
 use crate::channel::Running;
 use crate::drain::{Drain, RETRY_AFTER};
@@ -11,7 +11,7 @@ use crate::ids;
 use crate::names::NAMES_MAX;
 use crate::problem::Problem;
 use crate::shared::Shared;
-use axum::routing::get;
+use axum::routing::{get, post};
 use std::sync::Arc;
 use tidegate_model::input::SeatInput;
 use tidegate_model::internal::since;
@@ -55,6 +55,7 @@ impl Running for Arc<DeskService> {
         axum::Router::new()
             .route("/v1/desk/ws", get(rim::websocket))
             .route("/v1/desk/history", get(history::history))
+            .route("/v1/desk/video", post(video::video))
             .with_state(Arc::clone(self))
     }
 

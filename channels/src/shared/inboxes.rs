@@ -7,6 +7,7 @@ pub(crate) mod brand;
 use crate::allow::AllowList;
 use crate::attachment::media::MediaType;
 use crate::config::{Config, Inbox};
+use crate::ice::Ice;
 use brand::Brand;
 use parking_lot::RwLock;
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -25,6 +26,8 @@ pub struct LiveInbox {
     pub(crate) has_sign_in: bool,
     /// Whether a line of another shard offers click-to-call here. This node's own lines are asked directly.
     pub(crate) offers_calls: bool,
+    /// The servers for video, if the inbox offers it.
+    pub(crate) video: Option<Ice>,
     status: watch::Sender<Status>,
 }
 
@@ -48,6 +51,7 @@ impl LiveInbox {
             brand: Brand::default(),
             has_sign_in,
             offers_calls: false,
+            video: None,
             status: watch::Sender::new(Status::default()),
         }
     }
@@ -56,6 +60,12 @@ impl LiveInbox {
     #[must_use]
     pub fn with_brand(self, brand: Brand) -> Self {
         Self { brand, ..self }
+    }
+
+    /// The same inbox with video and screen sharing, or without.
+    #[must_use]
+    pub fn with_video(self, video: Option<Ice>) -> Self {
+        Self { video, ..self }
     }
 
     /// Resolves when the inbox has other settings, was deleted or was restored, and says whether it was restored.

@@ -4,22 +4,23 @@
 //! (an event stream may name it as `token=` in the query, because `EventSource` cannot set headers; nothing here logs a URL).
 //! Numbers are the transcript's own: `after` on all three faces, `Last-Event-ID` on the event stream.
 
-use crate::config::{FRAME_BYTES_MAX, Face, SHORT_BYTES_MAX, WebLimits};
+use crate::config::{Face, SHORT_BYTES_MAX, WebLimits};
 use crate::gauges::bump;
 use crate::item::{self, to_json};
 use crate::json::Object;
 use crate::problem::{Problem, clip};
 use crate::recheck::Recheck;
-use crate::request::{Reply, bearer, json, parameters};
+use crate::request::{Reply, bearer, body, json, parameters};
 use crate::shared::{Shared, admit};
 use crate::socket::{self, Sse};
+use crate::video::http::Caller;
 use crate::web::frame::{Kind, StandingFrame, Submission, answer, submission};
 use crate::web::hello;
 use crate::web::machine::{Admission, Machine, standing_interval};
 use crate::web::rim::{self, Bell};
 use crate::web::service::{WebService, accept};
 use crate::web::session::{self, find_inbox};
-use axum::body::{Body, to_bytes};
+use axum::body::Body;
 use axum::extract::{RawQuery, Request, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse;
@@ -34,12 +35,6 @@ use std::time::Duration;
 use tidegate_model::port::{CustomerGrant, Egress, PortError, Standing, TranscriptItem};
 use tidegate_model::{Millis, QueueName};
 use tokio::time::{sleep_until, timeout_at};
-
-pub(super) async fn body(request: Request) -> Result<axum::body::Bytes, Problem> {
-    to_bytes(request.into_body(), FRAME_BYTES_MAX).await.map_err(|_| {
-        Problem::of("too-large", format!("the body is too large or incomplete: at most {FRAME_BYTES_MAX} bytes of JSON"))
-    })
-}
 
 /// `POST /v1/web/sessions`.
 pub(crate) async fn open_session(State(web): State<Arc<WebService>>, headers: HeaderMap, request: Request) -> Reply {
@@ -103,6 +98,20 @@ async fn decide(shared: &Shared, grant: &CustomerGrant, submission: Submission) 
     Ok(json(StatusCode::OK, &frame))
 }
 
+/// `POST /v1/web/video`.
+pub(crate) async fn video(State(web): State<Arc<WebService>>, headers: HeaderMap, request: Request) -> Reply {
+    let shared = &*web.shared;
+    let Admission { grant, may_write } = admit(shared, &headers, None)?;
+    let _slot = web.place()?;
+    shared.rates.take(&grant, shared.now())?;
+    let bytes = body(request).await?;
+    if !may_write {
+        return Err(Problem::of("verified-only", "this inbox requires a signed identity"));
+    }
+    web.sign_ins.check(shared, &grant).await?;
+    Caller { tenant: grant.tenant, conversation: grant.conversation, seat: None }.answer(shared, Object::parse(&bytes)?).await
+}
+
 /// `POST /v1/web/typing`.
 pub(crate) async fn typing(State(web): State<Arc<WebService>>, headers: HeaderMap, request: Request) -> Reply {
     let shared = &*web.shared;
@@ -137,6 +146,7 @@ pub(crate) async fn inbox(State(web): State<Arc<WebService>>, headers: HeaderMap
         face: &inbox.face,
         file_bytes_max,
         email_replies,
+        video: live.video.is_some(),
         email_transcripts: brand.transcript_mailbox.is_some(),
         agent_names: brand.hides_agents.then_some(false),
         color: brand.color.as_deref(),
@@ -159,6 +169,8 @@ struct InboxMade<'a> {
     email_replies: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     email_transcripts: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    video: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     agent_names: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]

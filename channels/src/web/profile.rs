@@ -1,7 +1,6 @@
 //! `POST /v1/web/profile`: a page says who its visitor is. Agents see it; it is stored like a message, and is not verified.
 
 use super::frame::answer;
-use super::http::body;
 use super::machine::Admission;
 use super::service::WebService;
 use crate::chat_mail::ChatNote;
@@ -9,7 +8,7 @@ use crate::config::SHORT_BYTES_MAX;
 use crate::ids;
 use crate::json::Object;
 use crate::problem::Problem;
-use crate::request::{Reply, json};
+use crate::request::{Reply, body, json};
 use crate::shared::admit;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode};

@@ -1,12 +1,11 @@
 //! What a visitor has seen, in inboxes that send unseen replies by e-mail: from `ack` frames and `POST /v1/web/seen`.
 
-use super::http::body;
 use super::rim::resume_page;
 use super::service::WebService;
 use crate::chat_mail::ChatNote;
 use crate::json::Object;
 use crate::problem::Problem;
-use crate::request::Reply;
+use crate::request::{Reply, body};
 use crate::shared::admit;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode};

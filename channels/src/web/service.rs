@@ -222,6 +222,7 @@ impl Running for Arc<WebService> {
             .route("/v1/web/profile", post(profile::profile))
             .route("/v1/web/seen", post(seen::seen))
             .route("/v1/web/typing", post(http::typing))
+            .route("/v1/web/video", post(http::video))
             .route("/v1/web/inbox", get(http::inbox))
             .route("/v1/web/logo", get(http::logo))
             .route("/v1/web/agent", get(agents::agent))

@@ -1,9 +1,8 @@
 //! `POST /v1/web/email_transcript`: hands a visitor's request to the inbox's mailbox, which may run on another node.
 
-use super::http::body;
 use super::service::WebService;
 use crate::problem::Problem;
-use crate::request::Reply;
+use crate::request::{Reply, body};
 use crate::shared::admit;
 use axum::body::Body;
 use axum::extract::{Request, State};

@@ -11,7 +11,7 @@ use tidegate_channels::allow::{AllowList, Names};
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::channel::{Channel, Check, Host, Started};
 use tidegate_channels::config::{Both, Face};
-use tidegate_channels::internal::{Brand, Callbacks, LiveInbox, Logo, WebService, show_call_offers};
+use tidegate_channels::internal::{Brand, Callbacks, Ice, LiveInbox, Logo, WebService, enable_video, show_call_offers};
 use tidegate_channels::provider::Account;
 use tidegate_channels::{Config, Inbox, Key, KeyRing, MediaType, NameTable, TokenAuthority};
 use tidegate_model::policy::Delivery;
@@ -41,6 +41,7 @@ pub struct WebInbox {
     pub(super) media_types: Option<Vec<MediaType>>,
     pub(super) email: Option<InboxEmail>,
     pub(super) brand: Brand,
+    video: Option<Ice>,
 }
 
 impl WebInbox {
@@ -56,6 +57,7 @@ impl WebInbox {
             media_types: None,
             email: None,
             brand,
+            video: None,
         }
     }
 
@@ -68,6 +70,7 @@ impl WebInbox {
     pub(super) fn live(&self, account: &Account) -> LiveInbox {
         LiveInbox::new(self.inbox(account), self.allow.clone(), self.media_types.clone(), self.email.is_some())
             .with_brand(self.brand.clone())
+            .with_video(self.video.clone())
     }
 
     fn inbox(&self, account: &Account) -> Inbox {
@@ -133,6 +136,7 @@ impl Channel for Web {
             media_types,
             email: inbox.email.clone(),
             brand: brand(inbox, check),
+            video: video(inbox, check),
         };
         if let Some(Err(error)) = checked.key_ring() {
             check.error("identity_key_files", error);
@@ -144,6 +148,7 @@ impl Channel for Web {
         let sockets = self.0.as_ref().ok_or("web chat starts only as part of a server")?;
         let service = sockets.web.get_or_init(|| WebService::new(Arc::clone(&sockets.shared)));
         show_call_offers(service, &host);
+        enable_video(&sockets.shared, &host);
         Ok(Box::new(Arc::clone(service)))
     }
 }
@@ -233,6 +238,13 @@ fn face(inbox: &settings::Inbox, check: &mut Check<'_>) -> Face {
     face.human_first = inbox.face.human_first.unwrap_or(face.human_first);
     face.elder_class.clone_from(&inbox.face.elder_class);
     face
+}
+
+/// The servers for video, if it is on.
+fn video(inbox: &settings::Inbox, check: &mut Check<'_>) -> Option<Ice> {
+    let video = inbox.video.as_ref()?;
+    let ice = video.ice.as_ref().map(|ice| ice.check("video.ice", check)).unwrap_or_default();
+    video.enabled.then_some(ice)
 }
 
 fn brand(inbox: &settings::Inbox, check: &mut Check<'_>) -> Brand {

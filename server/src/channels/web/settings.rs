@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use tidegate_channels::WebLimits;
+use tidegate_channels::internal::IceSettings;
 
 /// Limits of customers on the web, for each node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
@@ -72,6 +73,20 @@ pub struct Inbox {
     /// Send the replies that a visitor has not seen to their e-mail address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) email: Option<InboxEmail>,
+    /// Video and screen sharing between a customer and their agent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) video: Option<InboxVideo>,
+}
+
+/// Video and screen sharing in an inbox's chats.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub(crate) struct InboxVideo {
+    /// Whether customers and agents may ask each other for video; off by default.
+    pub(crate) enabled: bool,
+    /// STUN and TURN servers. Without them, video connects only where the two browsers reach each other directly.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) ice: Option<IceSettings>,
 }
 
 /// How an inbox reaches visitors who have left.
