@@ -229,6 +229,19 @@ pub struct FileOwner {
     pub by: Uploader,
 }
 
+impl FileOwner {
+    /// The owner of a conversation's drafts: pieces of a file that the node is still making, such as a recording. Neither the customer
+    /// nor an agent brings them. A draft is as durable as any file, but no entry names it and no quota is charged for it.
+    pub const fn of_drafts(tenant: TenantId, conversation: ConversationId) -> Self {
+        Self { tenant, conversation, by: Uploader::Seat(SeatId::NONE) }
+    }
+
+    /// See [`Self::of_drafts`].
+    pub fn is_of_drafts(&self) -> bool {
+        self.by == Uploader::Seat(SeatId::NONE)
+    }
+}
+
 /// Why blobs did not take or give something. Nothing is acknowledged then.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -305,6 +318,23 @@ pub trait Blobs: Send + Sync + 'static {
     /// Opens a tenant's file. Its whole content has been checked against its address when this resolves; who may read it is the
     /// caller's matter ([`Self::shared`]).
     fn open(&self, tenant: TenantId, hash: FileHash) -> BoxFuture<Result<Box<dyn BlobReader>, BlobError>>;
+
+    /// A conversation's [drafts](FileOwner::of_drafts), in no order. Some that were discarded may be among them.
+    fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Vec<FileHash>, BlobError>> {
+        let _ = (tenant, conversation);
+        Box::pin(core::future::ready(Ok(Vec::new())))
+    }
+
+    /// Removes drafts. Those that stay are swept like any file that no entry names.
+    fn discard_drafts(
+        &self,
+        tenant: TenantId,
+        conversation: ConversationId,
+        drafts: Vec<FileHash>,
+    ) -> BoxFuture<Result<(), BlobError>> {
+        let _ = (tenant, conversation, drafts);
+        Box::pin(core::future::ready(Ok(())))
+    }
 }
 
 /// A file on its way in. Dropping it forgets what was written.

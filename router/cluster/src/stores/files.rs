@@ -82,6 +82,21 @@ pub trait Rack: Send + Sync + 'static {
     /// # Errors
     /// Of the disk.
     fn forget(&self, tenant: TenantId, conversation: ConversationId) -> io::Result<()>;
+
+    /// A conversation's drafts.
+    fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> Vec<FileHash> {
+        let _ = (tenant, conversation);
+        Vec::new()
+    }
+
+    /// Removes drafts.
+    ///
+    /// # Errors
+    /// Of the disk.
+    fn discard_drafts(&self, tenant: TenantId, conversation: ConversationId, drafts: &[FileHash]) -> io::Result<()> {
+        let _ = (tenant, conversation, drafts);
+        Ok(())
+    }
 }
 
 /// One node asks another.
@@ -100,6 +115,9 @@ pub(crate) enum Asked {
     Digests,
     /// What lies in some parts?
     Listed(Vec<usize>),
+    /// This and the next are known since logic version 10.
+    Drafts(TenantId, ConversationId),
+    DiscardDrafts(TenantId, ConversationId, Vec<[u8; 32]>),
 }
 
 /// What it is answered.
@@ -113,6 +131,8 @@ pub(crate) enum Told {
     Digests(Vec<u64>),
     /// Of so many of the parts that were asked for.
     Listed(usize, Vec<Listed>),
+    Drafts(Vec<[u8; 32]>),
+    Discarded,
 }
 
 impl Asked {
@@ -153,6 +173,22 @@ impl Cluster {
     /// Has the others fetch a file that is durable here. True once a majority has it; the rest go on.
     pub async fn spread_file(&self, record: String, bytes: u64) -> bool {
         self.ask_all(DepotAsked::File(Asked::Take(self.inner.me, record, bytes)), false).await.is_some()
+    }
+
+    /// A conversation's drafts; nothing without a majority.
+    pub async fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> Option<Vec<FileHash>> {
+        let mut all = std::collections::BTreeSet::new();
+        for answer in self.ask_all(DepotAsked::File(Asked::Drafts(tenant, conversation)), false).await? {
+            let DepotTold::File(Told::Drafts(drafts)) = answer else { return None };
+            all.extend(drafts);
+        }
+        Some(all.into_iter().map(FileHash).collect())
+    }
+
+    /// Has every node remove drafts. Resolves once a majority has.
+    pub async fn discard_drafts(&self, tenant: TenantId, conversation: ConversationId, drafts: &[FileHash]) -> Option<()> {
+        let request = Asked::DiscardDrafts(tenant, conversation, drafts.iter().map(|hash| hash.0).collect());
+        self.ask_all(DepotAsked::File(request), false).await.map(drop)
     }
 
     /// Fetches an owner's record, and what it names, from whoever has it. The name may leave the conversation open. True when it is here now.
@@ -246,6 +282,13 @@ impl Cluster {
                 Told::Named(facts.map(|facts| (facts.bytes, facts.media_type, facts.name)))
             }
             Asked::Part(record, at) => Told::Part(rack.lend(&record, at)?),
+            Asked::Drafts(tenant, conversation) => {
+                Told::Drafts(rack.drafts(tenant, conversation).iter().map(|hash| hash.0).collect())
+            }
+            Asked::DiscardDrafts(tenant, conversation, drafts) => {
+                rack.discard_drafts(tenant, conversation, &Vec::from_iter(drafts.into_iter().map(FileHash))).ok()?;
+                Told::Discarded
+            }
             Asked::Digests => Told::Digests(rack.digests()),
             Asked::Listed(mut wanted) => {
                 wanted.sort_unstable();

@@ -58,6 +58,19 @@ impl Blobs for FilesByCell {
         self.of(tenant).shared(tenant, conversation, hash)
     }
 
+    fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Vec<FileHash>, BlobError>> {
+        self.of(tenant).drafts(tenant, conversation)
+    }
+
+    fn discard_drafts(
+        &self,
+        tenant: TenantId,
+        conversation: ConversationId,
+        drafts: Vec<FileHash>,
+    ) -> BoxFuture<Result<(), BlobError>> {
+        self.of(tenant).discard_drafts(tenant, conversation, drafts)
+    }
+
     fn open(&self, tenant: TenantId, hash: FileHash) -> BoxFuture<Result<Box<dyn BlobReader>, BlobError>> {
         self.of(tenant).open(tenant, hash)
     }

@@ -307,6 +307,14 @@ impl<D: Disk> Rack for Shown<D> {
         self.store.take(record, next)
     }
 
+    fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> Vec<FileHash> {
+        self.store.drafts(tenant, conversation)
+    }
+
+    fn discard_drafts(&self, tenant: TenantId, conversation: ConversationId, drafts: &[FileHash]) -> io::Result<()> {
+        self.store.discard_drafts(tenant, conversation, drafts)
+    }
+
     fn forget_erased(&self) -> io::Result<()> {
         self.store.forget_erased()
     }
@@ -411,6 +419,27 @@ impl<D: Disk> Blobs for Files<D> {
                 }
             }
         })
+    }
+
+    fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Vec<FileHash>, BlobError>> {
+        match self.cluster().cloned() {
+            Some(cluster) => Box::pin(async move { cluster.drafts(tenant, conversation).await.ok_or(AGAIN) }),
+            None => self.blocking(move |inner| Ok(inner.store.drafts(tenant, conversation))),
+        }
+    }
+
+    fn discard_drafts(
+        &self,
+        tenant: TenantId,
+        conversation: ConversationId,
+        drafts: Vec<FileHash>,
+    ) -> BoxFuture<Result<(), BlobError>> {
+        match self.cluster().cloned() {
+            Some(cluster) => Box::pin(async move { cluster.discard_drafts(tenant, conversation, &drafts).await.ok_or(AGAIN) }),
+            None => {
+                self.blocking(move |inner| inner.store.discard_drafts(tenant, conversation, &drafts).map_err(|_| BlobError::Failed))
+            }
+        }
     }
 
     fn open(&self, _: TenantId, hash: FileHash) -> BoxFuture<Result<Box<dyn BlobReader>, BlobError>> {

@@ -5,6 +5,7 @@
 //! <64 hex>                                       a blob: exactly the bytes of its BLAKE3 hash
 //! <64 hex>.<tenant>.<conversation>               the same, sealed under the key of a conversation (`crate::keys`), of which each has its own
 //! <64 hex>.<tenant>.<conversation>.<seat or 0>   a record: this owner brought that blob, as what, named how, when
+//! <64 hex>.<tenant>.<conversation>.draft         the record of a draft (`drafts`)
 //! ```
 //!
 //! A sealed blob may move to object storage, and then leaves a stub under its name (`bucket`).
@@ -16,6 +17,7 @@
 
 pub(crate) mod bucket;
 mod copies;
+mod drafts;
 
 #[doc(hidden)]
 pub use copies::{Lent, Listed, record_name};
@@ -532,7 +534,7 @@ impl<D: Disk> Upload<D> {
             let mut book = store.book.lock();
             if let Some(temporary) = &self.temporary {
                 store.disk.rename(temporary, &blob).map_err(|error| store.fault("renaming a blob", &error))?;
-                store.note_blob(&blob);
+                store.note_blob(&blob, key.owner);
             }
             self.temporary = None;
             book.pend(key, facts.bytes);
@@ -631,6 +633,7 @@ fn is_full(error: &io::Error) -> bool {
 fn name_of(key: Key) -> String {
     let Key { hash, owner: FileOwner { tenant, conversation, by } } = key;
     let seat = match by {
+        _ if key.owner.is_of_drafts() => return format!("{}.draft", copy_name(key.copy())),
         Uploader::Customer => 0,
         Uploader::Seat(seat) => seat.0,
     };
@@ -638,6 +641,9 @@ fn name_of(key: Key) -> String {
 }
 
 fn key_of(name: &str) -> Option<Key> {
+    if let Some((hash, tenant, conversation)) = name.strip_suffix(".draft").and_then(copy_of) {
+        return Some(Key { hash, owner: FileOwner::of_drafts(tenant, conversation) });
+    }
     let mut parts = name.split('.');
     let hash = FileHash::parse(parts.next()?)?;
     let tenant = TenantId(u32::from_str_radix(parts.next()?, 16).ok()?);

@@ -7,7 +7,7 @@
 
 use super::BlobLimits;
 use crate::replicated::{Digests, Name, Version};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use tidegate_model::file::{BlobError, FileHash, FileOwner, Uploader};
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::time::Millis;
@@ -72,6 +72,8 @@ struct Spent {
 #[derive(Default)]
 pub(super) struct Book {
     records: BTreeMap<Key, Record>,
+    /// The durable records that are drafts. They are neither charged nor in the digests.
+    drafts: BTreeSet<(FileOwner, FileHash)>,
     tenants: BTreeMap<TenantId, u64>,
     /// In place of [`BlobLimits::tenant_bytes`].
     pub quotas: BTreeMap<TenantId, u64>,
@@ -84,14 +86,26 @@ impl Book {
     /// A record found on the disk at the start.
     pub fn found(&mut self, key: Key, bytes: u64, at: u64, now: u64) {
         self.records.insert(key, Record { bytes, used_at: at, durable: true, pending: 0 });
-        self.digests.turn(&key.place(), &Version::default());
-        *self.tenants.entry(key.owner.tenant).or_default() += charge(bytes);
+        self.count(key, bytes);
         self.spent(key.owner, bytes, at, now);
+    }
+
+    fn count(&mut self, key: Key, bytes: u64) {
+        if key.owner.is_of_drafts() {
+            self.drafts.insert((key.owner, key.hash));
+        } else {
+            self.digests.turn(&key.place(), &Version::default());
+            *self.tenants.entry(key.owner.tenant).or_default() += charge(bytes);
+        }
+    }
+
+    pub(super) fn drafts(&self, owner: FileOwner) -> Vec<FileHash> {
+        self.drafts.range((owner, FileHash([0; 32]))..=(owner, FileHash([0xff; 32]))).map(|(_, hash)| *hash).collect()
     }
 
     /// A file came at some time, here or elsewhere.
     pub fn spent(&mut self, owner: FileOwner, bytes: u64, at: u64, now: u64) {
-        if at.saturating_add(HOUR_MS) > now {
+        if at.saturating_add(HOUR_MS) > now && !owner.is_of_drafts() {
             self.next += 1;
             let spent = Spent { id: self.next, at, amount: charge(bytes) };
             let hour = self.hours.entry((owner.tenant, owner.conversation)).or_default();
@@ -133,7 +147,7 @@ impl Book {
         self.give(reserved.owner.tenant, reserved.amount);
         let place = (reserved.owner.tenant, reserved.owner.conversation);
         let Some(hour) = self.hours.get_mut(&place) else { return };
-        match spent {
+        match spent.filter(|_| !reserved.owner.is_of_drafts()) {
             Some(bytes) => {
                 if let Some(entry) = hour.iter_mut().find(|entry| entry.id == reserved.id) {
                     entry.amount = charge(bytes);
@@ -169,8 +183,8 @@ impl Book {
         if durable {
             record.used_at = record.used_at.max(now);
             if !std::mem::replace(&mut record.durable, true) {
-                *self.tenants.entry(key.owner.tenant).or_default() += charge(record.bytes);
-                self.digests.turn(&key.place(), &Version::default());
+                let bytes = record.bytes;
+                self.count(key, bytes);
                 return true;
             }
         } else if record.pending == 0 && !record.durable {
@@ -202,8 +216,10 @@ impl Book {
             Some(record) if record.pending == 0 && record.used_at <= before => {
                 let amount = charge(record.bytes);
                 self.records.remove(&key);
-                self.digests.turn(&key.place(), &Version::default());
-                self.give(key.owner.tenant, amount);
+                if !self.drafts.remove(&(key.owner, key.hash)) {
+                    self.digests.turn(&key.place(), &Version::default());
+                    self.give(key.owner.tenant, amount);
+                }
                 true
             }
             _ => false,
@@ -225,9 +241,12 @@ impl Book {
         self.digests.all()
     }
 
-    /// All records that are durable, with when each was used last.
+    /// All records that are durable and no drafts, with when each was used last.
     pub fn durable(&self) -> impl Iterator<Item = (&Key, u64)> {
-        self.records.iter().filter(|(_, record)| record.durable).map(|(key, record)| (key, record.used_at))
+        self.records
+            .iter()
+            .filter(|(key, record)| record.durable && !key.owner.is_of_drafts())
+            .map(|(key, record)| (key, record.used_at))
     }
 
     /// The first durable record of an address.

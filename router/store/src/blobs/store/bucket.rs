@@ -203,10 +203,10 @@ impl<D: Disk> Store<D> {
     }
 
     /// Notes a blob that has just been given its name.
-    pub(super) fn note_blob(&self, name: &str) {
+    pub(super) fn note_blob(&self, name: &str, owner: super::FileOwner) {
         let Some((hash, tenant, conversation)) = copy_of(name) else { return };
         self.copies.lock().insert((hash, tenant, conversation));
-        if self.offloading.bucket.get().is_some() {
+        if self.offloading.bucket.get().is_some() && !owner.is_of_drafts() {
             self.offloading.local.lock().insert((tenant, conversation, hash), (self.clock)());
         }
     }

@@ -141,7 +141,7 @@ impl<D: Disk> Store<D> {
         {
             let mut book = self.book.lock();
             self.disk.rename(&temporary.name, &blob).map_err(|error| self.fault("renaming a blob", &error))?;
-            self.note_blob(&blob);
+            self.note_blob(&blob, key.owner);
             book.pend(key, facts.bytes);
         }
         let done = self.write_record(key, &first.record);
