@@ -34,6 +34,15 @@ pub enum Annotation {
     Choices,
     /// Who the channel has verified the customer to be: a JSON object with `channel`, `account` and `id`.
     Verified,
+    /// The numbers, times and audio quality of a finished call, as a JSON object. It goes to the history, and to no desk or customer.
+    CallRecord,
+    /// A step of video or screen sharing, as a JSON object: a request, a refusal or the end.
+    Video,
+    /// The customer has consented to video or screen sharing, as a JSON object. Until the next [`Self::Video`], the contact takes its
+    /// whole agent, and silence does not end it.
+    VideoStarted,
+    /// A part of a WebRTC offer or answer. It is never shown or searched.
+    VideoSignal,
 }
 
 impl Annotation {
@@ -48,6 +57,10 @@ impl Annotation {
         Self::Picture,
         Self::Choices,
         Self::Verified,
+        Self::CallRecord,
+        Self::Video,
+        Self::VideoStarted,
+        Self::VideoSignal,
     ];
 
     /// The first version of the deciding code that takes this kind. Older nodes cannot read it, so check before logging one.
@@ -56,12 +69,13 @@ impl Annotation {
             Self::Profile | Self::Tags => ANNOTATIONS_SINCE,
             Self::Mail | Self::SignIn => crate::internal::since::OUTCOMES,
             Self::ToolCall | Self::Form | Self::Picture | Self::Choices | Self::Verified => crate::internal::since::AI_STEPS,
+            Self::CallRecord | Self::Video | Self::VideoStarted | Self::VideoSignal => crate::internal::since::CALL_DETAILS,
         }
     }
 
     /// Whether its body may have a member `summary` with the texts `en` and `zh`. Staff read and search only those.
     pub const fn has_summary(self) -> bool {
-        matches!(self, Self::ToolCall | Self::Form | Self::Picture)
+        matches!(self, Self::ToolCall | Self::Form | Self::Picture | Self::Video | Self::VideoStarted)
     }
 }
 

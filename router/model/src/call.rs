@@ -24,6 +24,7 @@ pub enum CallEvent {
     /// The call is over; its contact is not touched. The text is the cause.
     Ended,
     /// The agent's audio did not connect, or was lost. The contact returns to its place, and the agent gets no offers until ready.
+    /// From version 10, it also applies to an agent who is only offered the contact.
     Unreachable,
     /// The customer is on hold.
     Held,
@@ -35,6 +36,17 @@ pub enum CallEvent {
     RecordingPaused,
     /// Transcribed speech of the seat, or without one of the customer. It becomes a message that is sent to nobody.
     Speech,
+    /// An outside number is dialled, for a consultation, a transfer or an overflow. The text is the number.
+    OutsideDialled,
+    /// The outside number answered.
+    OutsideAnswered,
+    /// The outside party has left, or was not reached. The text is the cause.
+    OutsideEnded,
+    /// The caller has gone to the outside number in the text. An open contact ends: as served if a person has it, and otherwise
+    /// as cancelled with the reason `forwarded`.
+    Forwarded,
+    /// A menu has collected digits, or asked a back end. The text has one `label: value` on each line, for agents.
+    Collected,
 }
 
 impl CallEvent {
@@ -50,7 +62,17 @@ impl CallEvent {
         Self::RecordingStarted,
         Self::RecordingPaused,
         Self::Speech,
+        Self::OutsideDialled,
+        Self::OutsideAnswered,
+        Self::OutsideEnded,
+        Self::Forwarded,
+        Self::Collected,
     ];
+
+    /// The first version of the deciding code that takes this event. Older nodes cannot read it, so check before logging one.
+    pub const fn since(self) -> u32 {
+        if self as u8 <= Self::Speech as u8 { CALLS_SINCE } else { crate::internal::since::CALL_DETAILS }
+    }
 
     /// A short name for programs.
     pub const fn slug(self) -> &'static str {
@@ -65,6 +87,11 @@ impl CallEvent {
             Self::RecordingStarted => "recording_started",
             Self::RecordingPaused => "recording_paused",
             Self::Speech => "speech",
+            Self::OutsideDialled => "outside_dialled",
+            Self::OutsideAnswered => "outside_answered",
+            Self::OutsideEnded => "outside_ended",
+            Self::Forwarded => "forwarded",
+            Self::Collected => "collected",
         }
     }
 

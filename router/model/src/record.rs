@@ -49,10 +49,15 @@ pub const NOT_CONNECTED: &[&str] = &["busy", "no_answer", "rejected", "invalid",
 pub const CANCELLED_BY_AGENT: &[&str] = &["spam", "no_reply_needed", "merged"];
 /// Why a contact is cancelled when its channel account is closed.
 pub(crate) const ACCOUNT_CLOSED: &str = "account_closed";
+/// Why a contact is cancelled when its caller is sent to an outside number.
+pub(crate) const FORWARDED: &str = "forwarded";
 
 /// The text of every reason that an exit may have without a policy or a platform naming it.
 pub fn built_in_reasons() -> impl Iterator<Item = &'static str> {
-    crate::hours::REASONS.into_iter().chain(NOT_CONNECTED.iter().chain(CANCELLED_BY_AGENT).copied()).chain([ACCOUNT_CLOSED])
+    crate::hours::REASONS
+        .into_iter()
+        .chain(NOT_CONNECTED.iter().chain(CANCELLED_BY_AGENT).copied())
+        .chain([ACCOUNT_CLOSED, FORWARDED])
 }
 
 /// Who began a contact.

@@ -9,10 +9,10 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use tidegate_matcher::market::{SeatSlot, TicketSlot};
 use tidegate_model::call::{Call, CallAgent, CallEvent, CallView};
-use tidegate_model::internal::since;
+use tidegate_model::internal::{FORWARDED, since};
 use tidegate_model::output::{Chain, Item, LimitKind, Presence, Refusal, Rescind};
 use tidegate_model::record::{Exit, Face};
-use tidegate_model::{ConversationId, NodeId, SeatId};
+use tidegate_model::{ConversationId, CustomerId, NodeId, SeatId};
 
 /// The node of each call in progress. Such a conversation stays in memory.
 #[derive(Clone, Debug, Default)]
@@ -48,11 +48,11 @@ impl Change {
 }
 
 impl Tenant {
-    /// Whether the conversation is a call in progress or a callback.
+    /// Whether the conversation is a call in progress or a callback, or has video.
     pub(super) fn is_call(&self, slot: u32) -> bool {
-        self.conversations
-            .get(slot)
-            .is_some_and(|c| self.calls.has(c.id) || (self.is_called_back(slot) && !c.dialogue.is_written()))
+        self.conversations.get(slot).is_some_and(|c| {
+            self.calls.has(c.id) || self.has_video(slot) || (self.is_called_back(slot) && !c.dialogue.is_written())
+        })
     }
 
     /// Whether a person has a call, from its offer until its wrap-up. They are offered nothing else meanwhile. O(their claims).
@@ -60,14 +60,16 @@ impl Tenant {
     pub(super) fn is_on_call(&self, seat: &Seat) -> bool {
         let is_call =
             |slot: &u32| self.engagements.get(*slot).is_some_and(|e| e.stage != Stage::WrapUp && self.is_call(e.conversation));
-        let has_calls = !self.calls.0.is_empty() || !self.beside.callbacks.is_empty();
+        let has_calls = !self.calls.0.is_empty() || !self.beside.callbacks.is_empty() || !self.videos.is_empty();
         has_calls && self.version >= since::WHOLE_AGENT && seat.engaged.iter().any(is_call) && !seat.is_ai()
     }
 
     /// A person has joined this conversation. If it has a live call, they cannot answer their other offers, and must not miss them.
     #[inline]
     pub(super) fn withdraw_offers_beside_call(&mut self, slot: u32, conversation: ConversationId) {
-        let Some(seat) = self.seats.get(slot).filter(|seat| self.calls.has(conversation) && self.is_on_call(seat)) else { return };
+        let is_live = self.calls.has(conversation)
+            || (!self.videos.is_empty() && self.conversation_slot(conversation).is_some_and(|slot| self.has_video(slot)));
+        let Some(seat) = self.seats.get(slot).filter(|seat| is_live && self.is_on_call(seat)) else { return };
         for offer in seat.engaged.clone() {
             if self.engagements.get(offer).is_some_and(|e| e.stage == Stage::Offered) {
                 self.return_offer(offer, Rescind::SeatGone);
@@ -86,6 +88,15 @@ impl Tenant {
                 self.looks_on(seat);
             }
         }
+    }
+
+    /// Whether a caller already waits for a callback in another conversation. O(callbacks).
+    pub(super) fn has_other_callback(&self, id: ConversationId, customer: CustomerId) -> bool {
+        let is_other = |slot: &u32| self.conversations.get(*slot).is_some_and(|c| c.customer == customer && c.id != id);
+        self.version >= since::CALL_DETAILS
+            && self.calls.has(id)
+            && !customer.is_none()
+            && self.beside.callbacks.keys().any(is_other)
     }
 
     /// `request` is the account's own, whatever the opening hours.
@@ -127,10 +138,10 @@ impl Tenant {
         }
     }
 
-    /// The seat's claim in a conversation, in any role.
+    /// The seat's claim in a conversation, in any role; from version 10, also its offer.
     fn claim_in(&self, conversation: u32, seat: SeatId) -> Option<u32> {
-        let is_here =
-            |slot: &u32| self.engagements.get(*slot).is_some_and(|e| e.conversation == conversation && e.stage.in_service());
+        let counts = |stage: Stage| stage.in_service() || (stage == Stage::Offered && self.version >= since::CALL_DETAILS);
+        let is_here = |slot: &u32| self.engagements.get(*slot).is_some_and(|e| e.conversation == conversation && counts(e.stage));
         self.seats.get(self.seat_slot(seat)?)?.engaged.iter().copied().find(is_here)
     }
 
@@ -145,12 +156,19 @@ impl Tenant {
             CallEvent::Started | CallEvent::Dialled => drop(self.calls.0.insert(id, node)),
             CallEvent::Ended => drop(self.calls.0.remove(&id)),
             CallEvent::Answered => self.customer_answered(slot, 0),
+            CallEvent::Forwarded if self.conversations.get(slot).is_some_and(|c| c.owner != Owner::Nobody) => {
+                let is_served = self.conversations.get(slot).is_some_and(|c| c.owner == Owner::Seat && !self.is_ai(c.seat));
+                self.cut_contact(slot, if is_served { Exit::Served } else { Exit::Cancelled(FORWARDED) });
+            }
             CallEvent::Unreachable => {
                 if let Some((claim, agent)) = self.claim_in(slot, seat).zip(self.seat_slot(seat)) {
                     if self.seats.get(agent).is_some_and(|agent| agent.presence == Presence::Ready) {
                         self.present(agent, Presence::NotResponding);
                     }
-                    self.give_back(claim, SeatId::NONE, tidegate_model::output::RequeueReason::Disconnected);
+                    match self.engagements.get(claim).map(|e| e.stage) {
+                        Some(Stage::Offered) => self.return_offer(claim, Rescind::SeatGone),
+                        _ => self.give_back(claim, SeatId::NONE, tidegate_model::output::RequeueReason::Disconnected),
+                    }
                 }
             }
             _ => {}

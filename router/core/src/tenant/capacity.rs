@@ -196,7 +196,11 @@ impl Tenant {
     /// The agent has spoken: from now on it is the customer who is silent.
     pub(super) fn expect_customer(&mut self, slot: u32) {
         let own = self.guest_role(slot).is_none();
-        let Some(engagement) = self.engagements.get(slot).filter(|e| own && e.stage != Stage::Quiet) else { return };
+        let Some(engagement) =
+            self.engagements.get(slot).filter(|e| own && e.stage != Stage::Quiet && !self.has_video(e.conversation))
+        else {
+            return;
+        };
         let Some(after) = self.capacity().and_then(|capacity| capacity.quiet_after(engagement.queue)) else { return };
         let until = self.at + after;
         if let Some(engagement) = self.engagements.get_mut(slot) {

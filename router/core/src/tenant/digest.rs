@@ -68,6 +68,7 @@ impl Tenant {
         self.access.fold(&mut chain);
         self.mailboxes.fold(&mut chain);
         self.calls.fold(&mut chain);
+        self.videos.iter().for_each(|slot| chain.word(u64::from(*slot)));
         self.fold_peak(&mut chain);
         self.fold_clock(&mut chain);
         self.deskless.iter().for_each(|seat| chain.word(seat.0));
@@ -139,6 +140,7 @@ impl Tenant {
         self.access.fold(&mut chain);
         self.mailboxes.fold(&mut chain);
         self.calls.fold(&mut chain);
+        self.videos.iter().for_each(|slot| chain.word(u64::from(*slot)));
         self.fold_peak(&mut chain);
         self.fold_clock(&mut chain);
         self.routing.fold(&mut chain);

@@ -32,13 +32,13 @@ impl Tenant {
         }
     }
 
-    /// Ends an open contact as failed, whoever has it.
-    pub(super) fn fail_contact(&mut self, slot: u32) {
+    /// Ends an open contact, whoever has it.
+    pub(super) fn cut_contact(&mut self, slot: u32, exit: Exit) {
         let Some((owner, engagement)) = self.conversations.get(slot).map(|c| (c.owner, c.engagement)) else { return };
         if owner == Owner::Offer {
             self.withdraw_offers(slot, tidegate_model::output::Rescind::CustomerLeft);
         }
-        self.exit(slot, Exit::Failed);
+        self.exit(slot, exit);
         if owner == Owner::Seat {
             self.end_segment(engagement);
         }
@@ -145,6 +145,7 @@ impl Tenant {
             self.remove_ticket(TicketSlot(ticket));
         }
         if owner == Owner::Seat {
+            self.videos.remove(&slot);
             self.dismiss_guests(slot);
         }
     }

@@ -180,7 +180,7 @@ impl Tenant {
                 };
                 begins.map(|begins| Act::Mail { origin: *origin, agent: request.preferred, retry_minutes: *retry_minutes, begins })
             }
-            InboundAct::Call(call) if self.version >= since::CALLS => {
+            InboundAct::Call(call) if self.version >= call.event.since() => {
                 self.plan_call(inbound.conversation, call, || asked(&ContactRequest::default(), false)).map(Act::Call)
             }
             InboundAct::Recording { is_voicemail, .. } if self.version >= since::CALLS => {
@@ -218,6 +218,7 @@ impl Tenant {
             {
                 Err(Refusal::Unfit)
             }
+            InboundAct::CallBack { .. } if self.has_other_callback(inbound.conversation, customer) => Err(Refusal::AlreadyOpen),
             InboundAct::CallBack { after } => match owner {
                 Owner::Lane | Owner::Offer | Owner::Aside if *after <= SPAN_MAX => Ok(Act::CallBack { after: *after }),
                 Owner::Nobody => Err(Refusal::NotOpen),
@@ -378,10 +379,15 @@ impl Tenant {
                 self.rearm(slot);
             }
             Act::Leave => self.customer_leaves(slot),
-            Act::Fail => self.fail_contact(slot),
+            Act::Fail => self.cut_contact(slot, tidegate_model::record::Exit::Failed),
             Act::CallBack { after } => self.call_back(slot, self.at + after),
             Act::Annotate(kind) => {
                 self.item(slot, Item::Annotated { kind });
+                match kind {
+                    Annotation::VideoStarted => self.start_video(slot),
+                    Annotation::Video => self.end_video(slot),
+                    _ => {}
+                }
                 self.rearm(slot);
             }
             Act::Address => {
@@ -573,7 +579,7 @@ impl Tenant {
         let latest = self.timer_horizon(slot, self.at);
         let Some(c) = self.conversations.get_mut(slot) else { return };
         // Silence ends no order, and no call. A call keeps a deadline all the same, as every open contact does.
-        let on_call = self.calls.has(c.id).then(|| self.at + Millis(3_600_000));
+        let on_call = (self.calls.has(c.id) || self.videos.contains(&slot)).then(|| self.at + Millis(3_600_000));
         let idle = order.or(on_call).unwrap_or_else(|| c.last_event_at + idle_close_after(plan, c));
         let deadline = match c.owner {
             Owner::Lane => {

@@ -52,6 +52,7 @@ mod snapshot_old;
 mod state;
 mod task;
 mod timing;
+mod video;
 mod views;
 
 pub use access::{ACCESS_SINCE, AccessChange, SeatAccess};
@@ -152,6 +153,8 @@ pub struct Tenant {
     access: access::AccessTable,
     mailboxes: mail::Mailboxes,
     calls: call::Calls,
+    /// The slots of the conversations that have video.
+    videos: alloc::collections::BTreeSet<u32>,
     assignments: assignment::Assignments,
     schedule: schedule::Schedule,
     /// Agents who are signed in without a desk.
@@ -250,6 +253,7 @@ impl Tenant {
             access: access::AccessTable::default(),
             mailboxes: mail::Mailboxes::default(),
             calls: call::Calls::default(),
+            videos: alloc::collections::BTreeSet::new(),
             assignments: assignment::Assignments::default(),
             schedule: schedule::Schedule::default(),
             deskless: BTreeSet::new(),

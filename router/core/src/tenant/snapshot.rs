@@ -46,6 +46,7 @@ const ASSIGNMENTS: u8 = 15;
 const SCHEDULE: u8 = 16;
 const DESKLESS: u8 = 17;
 const AI_CHANGES: u8 = 18;
+const VIDEOS: u8 = 19;
 
 /// Why bytes are no snapshot of a tenant.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -104,6 +105,7 @@ impl Tenant {
         sections.value_if(!self.schedule.is_empty(), SCHEDULE, &self.schedule);
         sections.value_if(!self.deskless.is_empty(), DESKLESS, &self.deskless);
         sections.value_if(!self.ai_changes.is_empty(), AI_CHANGES, &self.ai_changes);
+        sections.value_if(!self.videos.is_empty(), VIDEOS, &self.videos);
         sections.end();
     }
 
@@ -140,6 +142,7 @@ impl Tenant {
         t.restore_schedule(sections.value_or_default(SCHEDULE)?)?;
         t.deskless = sections.value_or_default(DESKLESS)?;
         t.ai_changes = sections.value_or_default(AI_CHANGES)?;
+        t.videos = sections.value_or_default(VIDEOS)?;
         sections.end().map_err(|_| unreadable("cut short, or an unknown section"))?;
         if records.0.is_empty() { Ok(t) } else { Err(unreadable("records")) }
     }

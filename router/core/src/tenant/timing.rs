@@ -57,7 +57,8 @@ impl Tenant {
             Some(next) if next <= self.at && c.owner != Owner::Offer => return Change::OrderDue { conversation },
             next => next.is_some(),
         };
-        let held = is_order || self.calls.has(c.id) || (c.owner == Owner::Nobody && self.awaits_order(c.id));
+        let held =
+            is_order || self.calls.has(c.id) || self.has_video(slot) || (c.owner == Owner::Nobody && self.awaits_order(c.id));
         let idle = !held && c.last_event_at + idle_close_after(plan, c) <= self.at;
         // The customer of an interrupted claim is waiting, too.
         let is_interrupted = || self.engagements.get(c.engagement).is_some_and(|e| e.stage == Stage::Interrupted);

@@ -1,10 +1,12 @@
-//! Calls in the deciding code: their node, silence, dialling out, and an agent whose audio fails.
+//! Calls in the deciding code: their node, silence, dialling out, forwarding, video, and an agent whose audio fails.
 
 use crate::scenario::{Floor, PLAIN, WEB};
 use crate::support::guard;
 use tidegate_core::Tenant;
+use tidegate_model::annotation::Annotation;
 use tidegate_model::call::{CALLS_SINCE, Call, CallEvent};
 use tidegate_model::input::{Admin, InboundAct, Input, SeatAct};
+use tidegate_model::internal::{FORWARDED, since};
 use tidegate_model::output::{Outcome, Presence, Refusal};
 use tidegate_model::record::Exit;
 use tidegate_model::{ConversationId, NodeId, SeatId};
@@ -75,4 +77,59 @@ fn an_unreachable_agent_loses_the_claim_and_the_caller_stays_ahead() {
     assert_eq!((seat.presence, seat.claims.len(), seat.offers.len()), (Presence::NotResponding, 0, 0));
     floor.seat(1, SeatAct::Ready);
     assert_eq!(floor.open_offers(1)[0].1, first);
+}
+
+fn at_version(version: u32) -> Floor {
+    let mut floor = Floor::new(PLAIN, 1);
+    floor.send(&Input::Admin(Admin::Version(version)));
+    floor
+}
+
+#[test]
+fn a_forwarded_contact_is_served_only_if_an_agent_had_it_and_its_call_goes_on() {
+    for (is_accepted, exit) in [(false, Exit::Cancelled(FORWARDED)), (true, Exit::Served)] {
+        let mut floor = at_version(since::CALL_DETAILS);
+        event(&mut floor, CallEvent::Started, 1, 0);
+        floor.begin(1);
+        if is_accepted {
+            floor.accept(1);
+        }
+        let next = floor.begin(2);
+        assert_eq!(event(&mut floor, CallEvent::Forwarded, 1, 0), None);
+        assert_eq!((floor.exits()[0].exit, floor.tenant.calls().len(), floor.offered()), (exit, 1, vec![(next, SeatId(1))]));
+        assert_eq!((event(&mut floor, CallEvent::Forwarded, 1, 0), floor.exits().len()), (None, 0));
+    }
+    assert_eq!(event(&mut at_version(since::CALL_DETAILS - 1), CallEvent::Forwarded, 1, 0), Some(Refusal::Malformed));
+}
+
+#[test]
+fn an_agent_who_is_unreachable_during_an_offer_gets_it_again_only_when_ready() {
+    let mut floor = at_version(since::CALL_DETAILS);
+    event(&mut floor, CallEvent::Started, 1, 0);
+    let contact = floor.begin(1);
+    assert_eq!((event(&mut floor, CallEvent::Unreachable, 1, 1), floor.open_offers(1)), (None, vec![]));
+    floor.seat(1, SeatAct::Ready);
+    assert_eq!(floor.offered(), [(contact, SeatId(1))]);
+}
+
+#[test]
+fn video_takes_the_whole_agent_and_outlasts_silence_until_it_or_its_contact_ends() {
+    for end in [InboundAct::Annotate { kind: Annotation::Video, body: b"{}" }, InboundAct::Leave] {
+        let mut floor = at_version(since::CALL_DETAILS);
+        floor.agent(1, &[], 3);
+        floor.begin(1);
+        floor.accept(1);
+        let waiting = floor.begin(2);
+        assert_eq!(floor.open_offers(1).len(), 1);
+        floor.customer(WEB, 1, InboundAct::Annotate { kind: Annotation::VideoStarted, body: b"{}" });
+        let mut snapshot = Vec::new();
+        floor.tenant.snapshot(&mut snapshot);
+        floor.tenant = Tenant::restore(&snapshot, guard()).expect("its own snapshot");
+        floor.pass(WEEK);
+        assert_eq!((floor.exits(), floor.open_offers(1), floor.tenant.calls()), (vec![], vec![], vec![]));
+        floor.customer(WEB, 1, end);
+        assert_eq!((floor.offered(), floor.tenant.check()), (vec![(waiting, SeatId(1))], Ok(())));
+        floor.pass(WEEK);
+        assert_eq!(floor.tenant.ledger().in_service, 0);
+    }
 }

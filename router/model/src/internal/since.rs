@@ -95,3 +95,6 @@ pub const STAGED_TIMERS: u32 = 10;
 /// Tool calls, forms, pictures, choices and verified ids are annotations. A hand-over may set a class, and a customer's message may
 /// name the one that it answers.
 pub const AI_STEPS: u32 = 10;
+/// Calls have records, outside parties and collected digits, and can be forwarded. An agent may be unreachable during an offer.
+/// A caller has one callback at a time. Chats can have video.
+pub const CALL_DETAILS: u32 = 10;
