@@ -309,6 +309,15 @@ fn providers(node: &NodeHandle) {
             describe_gauge!("tidegate_mail_fetch_age_seconds", "Time since the mailbox was last read to its end");
             gauge!("tidegate_mail_fetch_age_seconds", &labels).set(age_s as f64);
         }
+        for (_, trunk, is_up) in account.peers.iter().filter(|(kind, ..)| *kind == "trunk") {
+            describe_gauge!("tidegate_voice_trunk_up", "1 while the trunk answers OPTIONS and calls");
+            gauge!("tidegate_voice_trunk_up", &with("trunk", trunk)).set(f64::from(u8::from(*is_up)));
+        }
+        if account.peers.iter().any(|(kind, ..)| *kind == "phone") {
+            let registered = account.peers.iter().filter(|(kind, _, is_up)| *kind == "phone" && *is_up).count();
+            describe_gauge!("tidegate_voice_phones_registered", "Phones of the line that are registered at this node");
+            gauge!("tidegate_voice_phones_registered", &labels).set(registered as f64);
+        }
         for (what, value) in account.inbound {
             counter!("tidegate_provider_inbound_total", &with("what", what)).absolute(value);
         }

@@ -210,6 +210,7 @@ fn account(account: AccountStatus) -> Value {
         "fetch_age_s": account.fetch_age_s,
         "inbound": BTreeMap::from_iter(account.inbound),
         "replies": BTreeMap::from_iter(account.replies),
+        "peers": Vec::from_iter(account.peers.iter().map(|(kind, name, is_up)| json!({ "kind": kind, "name": name, "up": is_up }))),
     })
 }
 

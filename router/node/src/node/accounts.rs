@@ -23,6 +23,8 @@ pub struct AccountStatus {
     pub replies: Vec<(&'static str, u64)>,
     /// For a mailbox that is fetched: seconds since it was last read to its end.
     pub fetch_age_s: Option<u64>,
+    /// For a telephone line: the kind and the name of each watched trunk and registering phone, and whether it is reachable.
+    pub peers: Vec<(&'static str, String, bool)>,
 }
 
 impl AccountStatus {
@@ -36,6 +38,7 @@ impl AccountStatus {
             inbound: Vec::new(),
             replies: Vec::new(),
             fetch_age_s: None,
+            peers: Vec::new(),
         }
     }
 }

@@ -101,6 +101,22 @@ struct ChannelRow {
     /// `ok` or `failing`; null if it has no provider, or another node runs it.
     state: Option<&'static str>,
     last_error: Option<ChannelError>,
+    /// A telephone line's watched trunks and registering phones, as this node sees them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    peers: Vec<ChannelPeer>,
+    /// What this node has taken and refused since it started, by kind.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    inbound: BTreeMap<&'static str, u64>,
+}
+
+/// A trunk or a phone of a telephone line.
+#[derive(Serialize, ToSchema)]
+struct ChannelPeer {
+    /// `trunk` or `phone`.
+    kind: &'static str,
+    name: String,
+    /// Whether it is reachable.
+    up: bool,
 }
 
 /// An account's last error.
@@ -181,7 +197,16 @@ async fn accounts(api: &Api, tenant: TenantId) -> Result<Vec<ChannelRow>, Proble
         let own = configured.iter().find(|one| (one.tenant, one.account) == (tenant, account));
         let (name, kind, origins) =
             own.map_or_else(|| (account.0.to_string(), "api", Vec::new()), |own| (own.name.clone(), own.kind, own.origins.clone()));
-        ChannelRow { account: account.0, name, kind, origins, state: None, last_error: None }
+        ChannelRow {
+            account: account.0,
+            name,
+            kind,
+            origins,
+            state: None,
+            last_error: None,
+            peers: Vec::new(),
+            inbound: BTreeMap::new(),
+        }
     };
     Ok(views.iter().map(|view| row(view.account)).collect())
 }
@@ -193,6 +218,8 @@ async fn channels(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Chann
         if let Some(row) = channels.iter_mut().find(|row| row.name == status.name && row.kind != "web") {
             row.state = Some(if status.is_failing { "failing" } else { "ok" });
             row.last_error = status.last_error.map(|(message, at_s)| ChannelError { message, at_s });
+            row.peers = status.peers.into_iter().map(|(kind, name, up)| ChannelPeer { kind, name, up }).collect();
+            row.inbound = status.inbound.into_iter().collect();
         }
     }
     Ok(Json(ChannelList { channels }))
