@@ -94,11 +94,9 @@ impl SupportedAes128CmSha1_80 for Provider {
 
 impl Aes128CmSha1_80Cipher for Counter {
     fn encrypt(&mut self, iv: &[u8; 16], input: &[u8], output: &mut [u8]) -> Result<(), CryptoError> {
-        for (index, (from, to)) in (0..).zip(input.chunks(16).zip(output.chunks_mut(16))) {
-            let mut pad = u128::from_be_bytes(*iv).wrapping_add(index).to_be_bytes().into();
-            self.0.encrypt_block(&mut pad);
-            to.iter_mut().zip(from.iter().zip(pad)).for_each(|(to, (from, pad))| *to = from ^ pad);
-        }
+        let length = input.len().min(output.len());
+        output[..length].copy_from_slice(&input[..length]);
+        crate::srtp::apply_key_stream(&self.0, u128::from_be_bytes(*iv), &mut output[..length]);
         Ok(())
     }
 
@@ -209,7 +207,7 @@ impl DtlsInstance for Handshake {
 mod tests {
     use super::*;
 
-    /// RFC 3711, appendix B.2. Browsers choose GCM, so no other test reaches this cipher.
+    /// RFC 3711, appendix B.2.
     #[test]
     fn counter_mode_gives_the_published_key_stream() {
         let key = 0x2b7e_1516_28ae_d2a6_abf7_1588_09cf_4f3c_u128.to_be_bytes();

@@ -1,16 +1,26 @@
 //! The threads and UDP ports of all calls of a node.
 
 use crate::room::{Event, Room};
+use std::cell::Cell;
 use std::collections::VecDeque;
 use std::io;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
+use tokio::io::Interest;
+use tokio::io::unix::AsyncFd;
 use tokio::runtime::Runtime;
 
 /// Ports that other programs may have, before a call gives up.
 const ATTEMPTS_MAX: usize = 64;
+/// Expedited forwarding (RFC 4594).
+const DSCP_TELEPHONY: u8 = 46;
+/// The least time between two rounds of a busy thread.
+const ROUND: Duration = Duration::from_millis(1);
+
+/// Watched for reading only: a socket that is also watched for writing wakes its thread after every packet sent.
+pub(crate) type Socket = AsyncFd<UdpSocket>;
 
 /// Free even ports. A port goes to the back, so that late packets of one call do not reach the next.
 type Free = Arc<Mutex<VecDeque<u16>>>;
@@ -20,6 +30,8 @@ pub struct Engine {
     runtime: Option<Runtime>,
     bind: IpAddr,
     advertised: IpAddr,
+    inner: Option<IpAddr>,
+    dscp: u8,
     free: Free,
     total: usize,
     silence: Duration,
@@ -30,6 +42,7 @@ pub struct Port {
     rtp: Option<UdpSocket>,
     pub(crate) rtcp: UdpSocket,
     address: SocketAddr,
+    inner: Option<IpAddr>,
     is_ipv6: bool,
     free: Free,
 }
@@ -38,17 +51,57 @@ fn lock(free: &Free) -> MutexGuard<'_, VecDeque<u16>> {
     free.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// Waking a thread costs more than relaying a packet, so a busy thread lets packets gather.
+#[expect(clippy::disallowed_methods, reason = "the thread has no task to run, and must not be woken by a packet")]
+fn finish_round() {
+    thread_local!(static BEGAN: Cell<Instant> = Cell::new(Instant::now()));
+    if let Some(rest) = ROUND.checked_sub(BEGAN.get().elapsed()) {
+        std::thread::sleep(rest);
+    }
+    BEGAN.set(Instant::now());
+}
+
+/// An IPv4 peer of a dual-stack socket, as IPv4.
+pub(crate) fn canonical(address: SocketAddr) -> SocketAddr {
+    SocketAddr::new(address.ip().to_canonical(), address.port())
+}
+
 impl Engine {
     /// Peers are told `advertised`. A peer that sends nothing for `silence` is reported as lost.
     pub fn start(bind: IpAddr, advertised: IpAddr, ports: RangeInclusive<u16>, silence: Duration) -> io::Result<Self> {
         let threads = std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(2));
         let mut builder = tokio::runtime::Builder::new_multi_thread();
-        let runtime = builder.worker_threads(threads).thread_name("media").enable_io().enable_time().build()?;
+        let runtime =
+            builder.worker_threads(threads).thread_name("media").on_thread_park(finish_round).enable_io().enable_time().build()?;
         let mut free: VecDeque<_> = ports.clone().filter(|port| port % 2 == 0 && port < ports.end()).collect();
         let total = free.len();
         // Nodes on one machine start in different places.
         free.rotate_left(crate::random() as usize % total.max(1));
-        Ok(Self { runtime: Some(runtime), bind, advertised, free: Arc::new(Mutex::new(free)), total, silence })
+        let free = Arc::new(Mutex::new(free));
+        Ok(Self { runtime: Some(runtime), bind, advertised, inner: None, dscp: DSCP_TELEPHONY, free, total, silence })
+    }
+
+    /// Sets the address at which peers on our side of a NAT reach the ports.
+    #[must_use]
+    pub fn with_inner(mut self, inner: Option<IpAddr>) -> Self {
+        self.inner = inner;
+        self
+    }
+
+    /// Sets the class of service of our packets, from 0 to 63. The default is 46.
+    #[must_use]
+    pub fn with_dscp(mut self, dscp: u8) -> Self {
+        self.dscp = dscp;
+        self
+    }
+
+    fn bind(&self, port: u16) -> io::Result<UdpSocket> {
+        let socket = UdpSocket::bind((self.bind, port))?;
+        socket.set_nonblocking(true)?;
+        let (options, class) = (socket2::SockRef::from(&socket), u32::from(self.dscp << 2));
+        // A dual-stack socket needs both.
+        let _unmarked_audio_still_flows = (options.set_tos_v4(class), self.bind.is_ipv6().then(|| options.set_tclass_v6(class)));
+        Ok(socket)
     }
 
     /// Pairs of ports in use, and their limit.
@@ -58,14 +111,13 @@ impl Engine {
 
     /// Binds the next free pair.
     pub fn port(&self) -> io::Result<Port> {
-        let bind = |port: u16| UdpSocket::bind((self.bind, port)).and_then(|socket| socket.set_nonblocking(true).map(|()| socket));
         let mut last = io::Error::other("every port of rtp_ports is in use");
         for _ in 0..ATTEMPTS_MAX {
             let Some(port) = lock(&self.free).pop_front() else { break };
-            match bind(port).and_then(|rtp| Ok((rtp, bind(port + 1)?))) {
+            match self.bind(port).and_then(|rtp| Ok((rtp, self.bind(port + 1)?))) {
                 Ok((rtp, rtcp)) => {
                     let (address, free) = (SocketAddr::new(self.advertised, port), Arc::clone(&self.free));
-                    return Ok(Port { rtp: Some(rtp), rtcp, address, is_ipv6: self.bind.is_ipv6(), free });
+                    return Ok(Port { rtp: Some(rtp), rtcp, address, inner: self.inner, is_ipv6: self.bind.is_ipv6(), free });
                 }
                 Err(error) => last = error,
             }
@@ -94,26 +146,49 @@ impl Port {
         self.address
     }
 
+    /// Where peers on our side of a NAT send RTP.
+    pub fn inner_address(&self) -> SocketAddr {
+        SocketAddr::new(self.inner.unwrap_or(self.address.ip()), self.address.port())
+    }
+
     /// Hands the RTP socket to the current thread's runtime.
-    pub(crate) fn register(&mut self) -> io::Result<tokio::net::UdpSocket> {
-        tokio::net::UdpSocket::from_std(self.rtp.take().ok_or(io::ErrorKind::NotFound)?)
+    #[expect(deprecated, reason = "its successor is unsafe; this is sound, because the socket is owned and never replaced")]
+    pub(crate) fn register(&mut self) -> io::Result<Socket> {
+        AsyncFd::with_interest(self.rtp.take().ok_or(io::ErrorKind::NotFound)?, Interest::READABLE)
     }
 
     /// An address as this port's sockets need it.
-    pub(crate) fn mapped(&self, to: SocketAddr) -> SocketAddr {
+    fn mapped(&self, to: SocketAddr) -> SocketAddr {
         match to.ip() {
             IpAddr::V4(host) if self.is_ipv6 => (host.to_ipv6_mapped(), to.port()).into(),
             _ => to,
         }
     }
 
-    pub(crate) fn send(&self, socket: &tokio::net::UdpSocket, bytes: &[u8], to: SocketAddr) {
-        let _lost_like_any_datagram = socket.try_send_to(bytes, self.mapped(to));
+    pub(crate) fn send(&self, socket: &UdpSocket, bytes: &[u8], to: SocketAddr) {
+        let _lost_like_any_datagram = socket.send_to(bytes, self.mapped(to));
     }
 }
 
 impl Drop for Port {
     fn drop(&mut self) {
         lock(&self.free).push_back(self.address.port());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn both_sockets_mark_their_packets() {
+        let host = IpAddr::from([127, 0, 0, 1]);
+        let classes = |engine: &Engine| {
+            let port = engine.port().expect("a port");
+            [port.rtp.as_ref().expect("not in use"), &port.rtcp]
+                .map(|socket| socket2::SockRef::from(socket).tos_v4().expect("read"))
+        };
+        let engine = Engine::start(host, host, 61_000..=65_000, Duration::MAX).expect("threads");
+        assert_eq!([classes(&engine), classes(&engine.with_dscp(26))], [[0xb8; 2], [0x68; 2]]);
     }
 }

@@ -1,20 +1,18 @@
 //! One party of a room: its connection, the stream that we send it, and the audio that it has sent.
 
-use crate::g711::Law;
+use crate::codec::{Codec, Transcoder};
+use crate::jitter::{GAP_MAX, Playout, Reorder};
+use crate::keys::Keypad;
 use crate::playlist::Playlist;
 use crate::room::LegId;
-use crate::rtp::{Packet, Stream};
+use crate::rtp::Packet;
+use crate::sdp::Agreement;
+use crate::statistics::{Reception, Statistics};
+use crate::stream::Stream;
 use crate::vad::Detector;
 use crate::webrtc::Connection;
 use crate::{FRAME, RATE};
-use std::collections::VecDeque;
 use std::time::Instant;
-
-/// Samples that wait before mixing begins, and at most.
-const DELAY: usize = 2 * FRAME;
-const BUFFER_MAX: usize = 12 * FRAME;
-/// A jump in sequence numbers past this is a new stream.
-const GAP_MAX: i16 = 100;
 
 pub enum Connected {
     Rtp(Box<Stream>),
@@ -27,8 +25,10 @@ pub enum Connected {
 
 /// A packet of audio with its place in its leg's stream.
 pub struct Audio<'a> {
-    pub law: Law,
-    pub payload: &'a [u8],
+    /// As it came, unless its samples were changed.
+    pub encoded: Option<(Codec, &'a [u8])>,
+    /// Empty if nobody needs them.
+    pub samples: &'a [i16],
     /// Sequence numbers since the packet before, and samples; none at the start of a stream.
     pub step: Option<(u16, u32)>,
     pub marker: bool,
@@ -46,11 +46,16 @@ pub struct Leg {
     last: Option<(u32, u16, u32)>,
     /// Packets without audio since then.
     pub skipped: u16,
-    buffer: VecDeque<i16>,
-    is_flowing: bool,
+    pub reception: Reception,
+    pub reorder: Reorder,
+    pub playout: Playout,
+    pub keypad: Keypad,
+    transcoder: Transcoder,
+    /// Samples for it that do not fill a frame yet.
+    unsent: Vec<i16>,
+    encoded: Vec<u8>,
     /// Of the last packet sent: whose audio it was, if it was relayed.
     source: Option<LegId>,
-    sequence: u64,
     timestamp: u32,
     samples: u32,
     sent: Option<Instant>,
@@ -68,10 +73,14 @@ impl Leg {
             is_reported_lost: false,
             last: None,
             skipped: 0,
-            buffer: VecDeque::new(),
-            is_flowing: false,
+            reception: Reception::default(),
+            reorder: Reorder::default(),
+            playout: Playout::default(),
+            keypad: Keypad::default(),
+            transcoder: Transcoder::default(),
+            unsent: Vec::new(),
+            encoded: Vec::new(),
             source: None,
-            sequence: u64::from(crate::random() >> 18),
             timestamp: crate::random(),
             samples: 0,
             sent: None,
@@ -87,42 +96,60 @@ impl Leg {
         !self.playlist.is_empty() || matches!(&self.link, Connected::Rtp(stream) if stream.has_keys())
     }
 
-    /// Places a packet; nothing for one that is late or repeated.
-    pub fn order<'a>(&mut self, law: Law, packet: &Packet<'a>) -> Option<Audio<'a>> {
-        let since = |(_, sequence, timestamp): (u32, u16, u32)| {
-            (packet.sequence.wrapping_sub(sequence).cast_signed(), packet.timestamp.wrapping_sub(timestamp))
+    /// Whether it is sent this leg's packets and nothing else.
+    pub fn relays(&self, from: LegId) -> bool {
+        self.hears == [from] && !self.has_own_sound() && !self.is_virtual()
+    }
+
+    fn agreement(&self) -> Option<&Agreement> {
+        if let Connected::Rtp(stream) = &self.link { stream.agreement.as_ref() } else { None }
+    }
+
+    pub fn codec(&self) -> Codec {
+        self.agreement().map_or(Codec::Pcmu, Agreement::codec)
+    }
+
+    pub fn statistics(&self) -> Option<Statistics> {
+        let (sent, is_encrypted) = match &self.link {
+            Connected::Rtp(stream) => (stream.sent, self.agreement()?.is_encrypted()),
+            Connected::Browser(connection) => (connection.sent, true),
+            Connected::Virtual { .. } => return None,
         };
-        let step = self.last.filter(|last| last.0 == packet.ssrc).map(since);
-        // A sender that starts again with the same numbers sets the marker, or goes back far.
-        if step.is_some_and(|(packets, _)| packets == 0 || (-GAP_MAX / 10..0).contains(&packets) && !packet.marker) {
-            return None;
+        Some(self.reception.statistics(self.codec(), sent, is_encrypted))
+    }
+
+    /// Reads its next packet. The tones of keys are reported and silenced, so that a key that is passed on is not heard twice.
+    pub fn read<'a>(
+        &mut self,
+        (codec, packet): (Codec, &Packet<'a>),
+        needs_samples: bool,
+        samples: &'a mut Vec<i16>,
+        now: Instant,
+        pressed: impl FnMut(char),
+    ) -> Audio<'a> {
+        let (step, has_tones) = (self.step(codec, packet), self.agreement().is_some_and(|agreement| agreement.has_tones));
+        samples.clear();
+        // The other decoders have a state, which every packet changes.
+        if needs_samples || has_tones || codec.law().is_none() {
+            self.transcoder.decode(codec, packet.payload, samples);
         }
-        self.last = Some((packet.ssrc, packet.sequence, packet.timestamp));
+        if has_tones && step.is_none_or(|(packets, elapsed)| elapsed as usize > usize::from(packets) * samples.len() + FRAME) {
+            self.keypad.pause();
+        }
+        let is_key = has_tones && self.keypad.listen(samples, now, pressed);
+        if is_key {
+            samples.fill(0);
+        }
+        Audio { encoded: (!is_key).then_some((codec, packet.payload)), samples, step, marker: packet.marker }
+    }
+
+    fn step(&mut self, codec: Codec, packet: &Packet<'_>) -> Option<(u16, u32)> {
         let skipped = std::mem::take(&mut self.skipped);
-        let step = step.filter(|(packets, samples)| (1..GAP_MAX).contains(packets) && (1..10 * RATE as u32).contains(samples));
-        let step = step.map(|(packets, samples)| (packets.cast_unsigned().saturating_sub(skipped).max(1), samples));
-        Some(Audio { law, payload: packet.payload, step, marker: packet.marker })
-    }
-
-    /// Keeps audio for mixing. Lost packets become silence while the buffer runs.
-    pub fn buffer(&mut self, audio: &Audio<'_>) {
-        let lost = audio.step.map_or(0, |(packets, _)| usize::from(packets) - 1);
-        if self.is_flowing && !self.buffer.is_empty() {
-            self.buffer.extend(std::iter::repeat_n(0, (lost * audio.payload.len()).min(DELAY)));
-        }
-        self.buffer.extend(audio.payload.iter().map(|byte| audio.law.decode(*byte)));
-        if self.buffer.len() > BUFFER_MAX {
-            self.buffer.drain(..self.buffer.len() - BUFFER_MAX / 2);
-        }
-    }
-
-    pub fn next_frame(&mut self) -> [i16; FRAME] {
-        self.is_flowing = self.buffer.len() >= if self.is_flowing { 1 } else { DELAY };
-        std::array::from_fn(|_| if self.is_flowing { self.buffer.pop_front().unwrap_or(0) } else { 0 })
-    }
-
-    pub fn forget_audio(&mut self) {
-        self.buffer.clear();
+        let (ssrc, sequence, timestamp) = self.last.replace((packet.ssrc, packet.sequence, packet.timestamp))?;
+        let (packets, samples) = (packet.sequence.wrapping_sub(sequence), packet.timestamp.wrapping_sub(timestamp) / codec.ticks());
+        let follows =
+            ssrc == packet.ssrc && (1..GAP_MAX).contains(&packets.cast_signed()) && (1..10 * RATE as u32).contains(&samples);
+        follows.then(|| (packets.saturating_sub(skipped).max(1), samples))
     }
 
     /// Our stream's timestamp at `now`.
@@ -133,48 +160,53 @@ impl Leg {
 
     /// Sends another leg's packet on, with its losses and pauses, as a part of our own stream.
     pub fn relay(&mut self, from: LegId, audio: &Audio<'_>, now: Instant) {
+        let payload = audio.encoded.filter(|(codec, _)| *codec == self.codec()).map(|(_, payload)| payload);
+        if payload.is_none() && self.codec() == Codec::Opus && audio.samples.len() != FRAME {
+            self.unsent.extend(audio.samples);
+            while let Some(&frame) = self.unsent.first_chunk() {
+                self.unsent.drain(..FRAME);
+                self.play(frame, now);
+            }
+            return;
+        }
         let step = audio.step.filter(|_| self.source == Some(from));
         let (packets, timestamp) =
-            step.map_or((1, self.clock(now)), |(packets, samples)| (packets, self.timestamp.wrapping_add(samples)));
+            step.map_or_else(|| (1, self.clock(now)), |(packets, samples)| (packets, self.timestamp.wrapping_add(samples)));
+        // G.711 has a byte for each sample.
+        let samples = payload.filter(|_| audio.samples.is_empty()).map_or(audio.samples.len(), <[u8]>::len);
         self.source = Some(from);
-        self.advance(packets, timestamp, audio.payload.len(), now);
-        let (law, marker) = (self.law(), audio.marker || step.is_none());
-        if law == audio.law {
-            self.send(marker, audio.payload, now);
-        } else {
-            self.send(marker, &Vec::from_iter(audio.payload.iter().map(|byte| law.encode(audio.law.decode(*byte)))), now);
+        self.advance(timestamp, samples, now);
+        if payload.is_none() {
+            self.transcoder.encode(self.codec(), audio.samples, &mut self.encoded);
         }
+        self.link.send(packets, timestamp, audio.marker || step.is_none(), payload.unwrap_or(&self.encoded), now);
     }
 
     /// Sends a mixed frame, or the key that takes its place.
-    pub fn play(&mut self, frame: &[i16; FRAME], now: Instant) {
+    pub fn play(&mut self, mut frame: [i16; FRAME], now: Instant) {
         let is_steady = self.source.take().is_none() && self.sent.is_some_and(|sent| (now - sent).as_millis() < 200);
-        self.advance(1, if is_steady { self.timestamp.wrapping_add(self.samples) } else { self.clock(now) }, FRAME, now);
+        self.advance(if is_steady { self.timestamp.wrapping_add(self.samples) } else { self.clock(now) }, FRAME, now);
         if let Connected::Rtp(stream) = &mut self.link
-            && stream.send_key(self.sequence as u16, self.timestamp)
+            && stream.send_key(self.timestamp, &mut frame)
         {
             return;
         }
-        let law = self.law();
-        self.send(!is_steady, &frame.map(|sample| law.encode(sample)), now);
+        self.transcoder.encode(self.codec(), &frame, &mut self.encoded);
+        self.link.send(1, self.timestamp, !is_steady, &self.encoded, now);
     }
 
-    fn law(&self) -> Law {
-        if let Connected::Rtp(stream) = &self.link { stream.law() } else { Law::Mu }
-    }
-
-    fn advance(&mut self, packets: u16, timestamp: u32, samples: usize, now: Instant) {
-        self.sequence += u64::from(packets);
+    fn advance(&mut self, timestamp: u32, samples: usize, now: Instant) {
         (self.timestamp, self.samples, self.sent) = (timestamp, samples as u32, Some(now));
     }
+}
 
-    fn send(&mut self, marker: bool, payload: &[u8], now: Instant) {
-        match &mut self.link {
-            Connected::Rtp(stream) => stream.send_audio(self.sequence as u16, self.timestamp, marker, payload),
+impl Connected {
+    fn send(&mut self, packets: u16, timestamp: u32, marker: bool, payload: &[u8], now: Instant) {
+        match self {
+            _ if payload.is_empty() => {}
+            Self::Rtp(stream) => stream.send_audio(packets, timestamp, marker, payload),
             // A longer packet would not fit the path.
-            Connected::Browser(connection) if payload.len() <= 6 * FRAME => {
-                connection.send(self.sequence, self.timestamp, marker, payload, now);
-            }
+            Self::Browser(connection) if payload.len() <= 6 * FRAME => connection.send(packets, timestamp, marker, payload, now),
             _ => {}
         }
     }

@@ -38,6 +38,17 @@ impl Playlist {
         }
     }
 
+    /// The audio that is still to be played before a mark; none if there is no such mark.
+    pub fn until(&self, mark: &str) -> Vec<Play> {
+        let end = self.entries.iter().position(|entry| matches!(entry, Play::Mark(name) if name == mark));
+        let rest = |(at, entry): (usize, &Play)| match entry {
+            Play::Clip(clip) if at == 0 => Some(Play::Clip(clip[self.played..].into())),
+            Play::Clip(_) => Some(entry.clone()),
+            Play::Mark(_) => None,
+        };
+        self.entries.iter().take(end.unwrap_or(0)).enumerate().filter_map(rest).collect()
+    }
+
     /// The same clip goes on where it is.
     pub fn repeat(&mut self, clip: Option<Clip>) {
         if self.background.as_ref().map(|(own, _)| own.as_ptr()) != clip.as_ref().map(|clip| clip.as_ptr()) {

@@ -1,19 +1,23 @@
 //! The audio of one call: a task that relays, mixes, plays and records, and its handle.
 
-use crate::engine::Port;
+use crate::codec::Codec;
+use crate::engine::{Port, canonical};
 use crate::g711::Law;
+use crate::jitter::Playout;
 use crate::leg::{Connected, Leg};
 use crate::playlist::Play;
-use crate::rtp::{Packet, Received, Stream};
-use crate::sdp::Remote;
+use crate::rtp::Packet;
+use crate::sdp::{Agreement, Format, Remote};
+use crate::statistics::Statistics;
+use crate::stream::Stream;
 use crate::vad::{Detector, Heard};
 use crate::webrtc::{self, Browser, Connection};
 use crate::{Clip, FRAME, sound};
-use std::net::IpAddr;
+use std::cell::RefCell;
+use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
-use tokio::io::ReadBuf;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Sleep;
 
@@ -30,7 +34,7 @@ pub struct LegId(pub u32);
 
 /// How a leg is reached.
 pub enum Link {
-    /// Plain RTP, with the host that the peer's SIP comes from. It is silent until [`Room::set_remote`].
+    /// RTP or SRTP, with the host that the peer's SIP comes from. It is silent until [`Room::set_media`].
     Rtp(Port, IpAddr),
     /// WebRTC.
     Browser(Browser),
@@ -58,7 +62,7 @@ pub enum Event {
     Speaking(LegId),
     /// Speech has ended.
     Utterance(LegId, Vec<i16>),
-    /// A whole part of the recording, as µ-law.
+    /// A whole part of the recording, as µ-law. In stereo, left and right bytes alternate.
     Recorded(Vec<u8>),
     /// The room is gone. Unless its handle was dropped, it has failed.
     Closed,
@@ -75,14 +79,28 @@ struct Mixer {
     events: Box<dyn Fn(Event) + Send>,
     legs: Vec<Leg>,
     silence: Duration,
-    /// Whose voices are recorded, and the bytes of a part.
-    recorded: (Vec<LegId>, usize),
+    /// Whose voices are recorded on each channel, and the bytes of a part.
+    recorded: (Vec<Vec<LegId>>, usize),
     recording: Vec<u8>,
     /// When the next frame is mixed, while anything needs mixing.
     tick: Option<Instant>,
     check: Instant,
     timer: Pin<Box<Sleep>>,
-    datagram: Vec<u8>,
+    /// Space for a decoded packet, and for each leg's frame.
+    samples: Vec<i16>,
+    voices: Vec<Voice>,
+}
+
+struct Voice {
+    id: LegId,
+    frame: [i16; FRAME],
+    /// Whether its leg is sent a mixed frame.
+    is_mixed: bool,
+}
+
+thread_local! {
+    /// The rooms of a thread share it, so that it stays in the processor's cache.
+    static DATAGRAM: RefCell<[u8; 2_048]> = const { RefCell::new([0; 2_048]) };
 }
 
 impl Room {
@@ -90,8 +108,9 @@ impl Room {
         let (sender, commands) = mpsc::channel(COMMANDS_MAX);
         let task = async move {
             let (check, timer) = (Instant::now() + CHECK, Box::pin(tokio::time::sleep(CHECK)));
-            let (legs, recorded, recording, datagram) = (Vec::new(), (Vec::new(), 0), Vec::new(), vec![0; 2_048]);
-            let mut mixer = Mixer { commands, events, legs, silence, recorded, recording, tick: None, check, timer, datagram };
+            let (legs, recorded, recording, samples, voices) = Default::default();
+            let mut mixer =
+                Mixer { commands, events, legs, silence, recorded, recording, tick: None, check, timer, samples, voices };
             std::future::poll_fn(|context| mixer.poll(context)).await;
         };
         (Self(sender), task)
@@ -102,7 +121,16 @@ impl Room {
     }
 
     async fn with(&self, id: LegId, command: impl FnOnce(&mut Leg) + Send + 'static) {
-        self.run(move |mixer| mixer.legs.iter_mut().find(|leg| leg.id == id).map_or((), command)).await;
+        self.run(move |mixer| mixer.leg(id).map_or((), command)).await;
+    }
+
+    async fn with_stream(&self, id: LegId, command: impl FnOnce(&mut Stream) + Send + 'static) {
+        let run = move |leg: &mut Leg| {
+            if let Connected::Rtp(stream) = &mut leg.link {
+                command(stream);
+            }
+        };
+        self.with(id, run).await;
     }
 
     /// Adds a leg that hears nobody.
@@ -126,14 +154,49 @@ impl Room {
         self.run(move |mixer| mixer.legs.retain(|leg| leg.id != id)).await;
     }
 
-    /// Follows an RTP peer's new description.
-    pub async fn set_remote(&self, id: LegId, remote: Remote) {
-        let set = move |leg: &mut Leg| {
-            if let Connected::Rtp(stream) = &mut leg.link {
-                stream.set_remote(remote, Instant::now());
+    /// Closes a leg's connection and gives it that of `by`, which is removed. It keeps its routes and its playlist.
+    pub async fn replace(&self, id: LegId, by: LegId) {
+        let replace = move |mixer: &mut Mixer| {
+            let [Some(old), Some(new)] = [id, by].map(|id| mixer.legs.iter().position(|leg| leg.id == id)) else { return };
+            if old != new {
+                let Leg { hears, playlist, detector, .. } = mixer.legs.remove(old);
+                let leg = &mut mixer.legs[new - usize::from(new > old)];
+                (leg.id, leg.hears, leg.playlist, leg.detector) = (id, hears, playlist, detector);
             }
         };
-        self.with(id, set).await;
+        self.run(replace).await;
+    }
+
+    /// Follows the new description of a peer with plain G.711.
+    pub async fn set_remote(&self, id: LegId, remote: Remote) {
+        self.set_media(id, Agreement::of(remote)).await;
+    }
+
+    /// Follows what was agreed with a SIP peer.
+    pub async fn set_media(&self, id: LegId, agreement: Agreement) {
+        self.with_stream(id, move |stream| stream.agree(agreement, Instant::now())).await;
+    }
+
+    /// Takes a SIP peer's audio from these hosts too. `is_listed` is called on an audio thread, and must not block.
+    pub async fn allow_hosts(&self, id: LegId, is_listed: impl Fn(IpAddr) -> bool + Send + 'static) {
+        self.with_stream(id, move |stream| stream.latch.is_listed = Box::new(is_listed)).await;
+    }
+
+    /// Reports a key that came in SIP as [`Event::Key`], unless the same press has come with the audio.
+    pub async fn signalled_key(&self, id: LegId, key: char) {
+        let report = move |mixer: &mut Mixer| {
+            if let Some(key) = mixer.leg(id).and_then(|leg| leg.keypad.signalled(key, Instant::now())) {
+                (mixer.events)(Event::Key(id, key));
+            }
+        };
+        self.run(report).await;
+    }
+
+    /// Nothing for a leg that is virtual, or has agreed on no audio.
+    pub async fn statistics(&self, id: LegId) -> Option<Statistics> {
+        let (sender, answer) = oneshot::channel();
+        self.with(id, move |leg| sender.send(leg.statistics()).unwrap_or_default()).await;
+        answer.await.ok()?
     }
 
     /// Sets whom a leg hears, and what is repeated to it while nothing else plays.
@@ -150,6 +213,17 @@ impl Room {
         self.with(id, move |leg| entries.into_iter().for_each(|entry| leg.playlist.push(entry))).await;
     }
 
+    /// Adds to a leg's playlist the audio that another leg has yet to hear before a mark.
+    pub async fn play_along(&self, id: LegId, with: LegId, until: &str) {
+        let mark = until.to_owned();
+        let copy = move |mixer: &mut Mixer| {
+            if let (Some(rest), Some(leg)) = (mixer.leg(with).map(|with| with.playlist.until(&mark)), mixer.leg(id)) {
+                rest.into_iter().for_each(|entry| leg.playlist.push(entry));
+            }
+        };
+        self.run(copy).await;
+    }
+
     /// Silences a leg's playlist with the next frame, and reports its marks.
     pub async fn clear(&self, id: LegId) {
         self.with(id, |leg| leg.playlist.clear()).await;
@@ -157,10 +231,9 @@ impl Room {
 
     /// Sends a key to a leg: as an event if it takes them, or else as its sound.
     pub async fn press(&self, id: LegId, key: char) {
-        let press = move |leg: &mut Leg| {
-            if !(if let Connected::Rtp(stream) = &mut leg.link { stream.press(key) } else { false }) {
-                leg.playlist.push(Play::Clip(sound::key(key).into()));
-            }
+        let press = move |leg: &mut Leg| match &mut leg.link {
+            Connected::Rtp(stream) => stream.press(key),
+            _ => leg.playlist.push(Play::Clip(sound::key(key).into())),
         };
         self.with(id, press).await;
     }
@@ -181,44 +254,44 @@ impl Room {
 
     /// Sets whose voices are recorded, in parts of `part_bytes`. With nobody the recording pauses.
     pub async fn record(&self, voices: Vec<LegId>, part_bytes: usize) {
-        self.run(move |mixer| mixer.recorded = (voices, part_bytes)).await;
+        self.run(move |mixer| mixer.recorded = (vec![voices], part_bytes)).await;
+    }
+
+    /// Like [`Self::record`], on two channels. Take the recording before changing between the two.
+    pub async fn record_stereo(&self, left: Vec<LegId>, right: Vec<LegId>, part_bytes: usize) {
+        self.run(move |mixer| mixer.recorded = (vec![left, right], part_bytes)).await;
     }
 
     /// Stops recording, and gives what no [`Event::Recorded`] has.
     pub async fn take_recording(&self) -> Vec<u8> {
+        self.run(|mixer| mixer.recorded.0.clear()).await;
+        self.drain_recording().await
+    }
+
+    /// Gives what has been recorded since the last part, and goes on recording.
+    pub async fn drain_recording(&self) -> Vec<u8> {
         let (sender, taken) = oneshot::channel();
-        let take = move |mixer: &mut Mixer| {
-            mixer.recorded.0.clear();
-            let _nobody_waits = sender.send(std::mem::take(&mut mixer.recording));
-        };
-        self.run(take).await;
+        self.run(move |mixer| sender.send(std::mem::take(&mut mixer.recording)).unwrap_or_default()).await;
         taken.await.unwrap_or_default()
     }
 }
 
 impl Mixer {
+    fn leg(&mut self, id: LegId) -> Option<&mut Leg> {
+        self.legs.iter_mut().find(|leg| leg.id == id)
+    }
+
+    fn is_recording(&self) -> bool {
+        self.recorded.0.iter().any(|voices| !voices.is_empty())
+    }
+
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
         while let Poll::Ready(command) = self.commands.poll_recv(context) {
             let Some(command) = command else { return Poll::Ready(()) };
             command(self);
         }
-        let (mut datagram, now) = (std::mem::take(&mut self.datagram), Instant::now());
-        for at in 0..self.legs.len() {
-            loop {
-                let mut buffer = ReadBuf::new(&mut datagram);
-                let read = match &self.legs[at].link {
-                    Connected::Rtp(stream) => stream.socket.poll_recv_from(context, &mut buffer),
-                    Connected::Browser(connection) => connection.socket.poll_recv_from(context, &mut buffer),
-                    Connected::Virtual { .. } => break,
-                };
-                match read {
-                    Poll::Ready(Ok(from)) => self.receive(at, Some((buffer.filled(), from)), now),
-                    Poll::Ready(Err(_)) => {}
-                    Poll::Pending => break,
-                }
-            }
-        }
-        self.datagram = datagram;
+        let now = Instant::now();
+        DATAGRAM.with_borrow_mut(|datagram| (0..self.legs.len()).for_each(|at| self.read_socket(at, datagram, context, now)));
         let due = self.keep_time(now).into();
         if self.timer.deadline() != due {
             self.timer.as_mut().reset(due);
@@ -229,9 +302,24 @@ impl Mixer {
         Poll::Pending
     }
 
+    fn read_socket(&mut self, at: usize, datagram: &mut [u8], context: &mut Context<'_>, now: Instant) {
+        loop {
+            let socket = match &self.legs[at].link {
+                Connected::Rtp(stream) => &stream.socket,
+                Connected::Browser(connection) => &connection.socket,
+                Connected::Virtual { .. } => return,
+            };
+            let Poll::Ready(Ok(mut ready)) = socket.poll_read_ready(context) else { return };
+            if let Ok(Ok((length, from))) = ready.try_io(|socket| socket.get_ref().recv_from(datagram)) {
+                self.receive(at, Some((&mut datagram[..length], canonical(from))), now);
+            }
+        }
+    }
+
     /// Does what is due, and says when the next thing is.
     fn keep_time(&mut self, now: Instant) -> Instant {
-        if !self.recorded.0.is_empty() || (0..self.legs.len()).any(|at| self.is_mixed(at) || self.legs[at].detector.is_some()) {
+        (0..self.legs.len()).for_each(|at| self.release(at, now));
+        if self.is_recording() || (0..self.legs.len()).any(|at| self.is_mixed(at) || self.legs[at].detector.is_some()) {
             let mut tick = self.tick.unwrap_or(now).max(now.checked_sub(TICK * BEHIND_MAX).unwrap_or(now));
             while tick <= now {
                 self.mix(now);
@@ -239,7 +327,7 @@ impl Mixer {
             }
             self.tick = Some(tick);
         } else if self.tick.take().is_some() {
-            self.legs.iter_mut().for_each(Leg::forget_audio);
+            self.legs.iter_mut().for_each(|leg| leg.playout = Playout::default());
         }
         if self.check <= now {
             self.check = now + CHECK;
@@ -253,6 +341,7 @@ impl Mixer {
             if let Connected::Browser(connection) = &self.legs[at].link {
                 due = due.min(connection.due.max(now + Duration::from_millis(1)));
             }
+            due = due.min(self.legs[at].reorder.due().unwrap_or(due));
         }
         due
     }
@@ -267,77 +356,103 @@ impl Mixer {
         }
     }
 
-    fn receive(&mut self, at: usize, datagram: Option<(&[u8], std::net::SocketAddr)>, now: Instant) {
+    fn receive(&mut self, at: usize, datagram: Option<(&mut [u8], SocketAddr)>, now: Instant) {
         let leg = &mut self.legs[at];
         match (&mut leg.link, datagram) {
             (Connected::Rtp(stream), Some((bytes, from))) => match stream.receive(bytes, from, now) {
-                Some(Received::Audio(law, packet)) => self.audio(at, law, &packet, now),
-                Some(other) => {
-                    leg.skipped = leg.skipped.saturating_add(1);
-                    if let Received::Key(key) = other {
+                Some((Some(Format::Audio(codec)), packet)) => self.arrive(at, Some(codec), &packet, now),
+                Some((format, packet)) => {
+                    if let Some(Format::Events { .. }) = format
+                        && let Some(key) = leg.keypad.event(&packet, leg.codec().ticks(), now)
+                    {
                         (self.events)(Event::Key(leg.id, key));
                     }
+                    self.arrive(at, None, &packet, now);
                 }
                 None => {}
             },
-            (Connected::Browser(connection), _) => {
-                let packets = connection.take(datagram, now);
+            (Connected::Browser(connection), datagram) => {
+                let packets = connection.take(datagram.map(|(bytes, from)| (&*bytes, from)), now);
                 if connection.is_connected && !std::mem::replace(&mut leg.is_reported_connected, true) {
                     (self.events)(Event::Connected(leg.id));
                 }
                 if connection.is_closed && !std::mem::replace(&mut leg.is_reported_lost, true) {
                     (self.events)(Event::Lost(leg.id));
                 }
-                packets.iter().for_each(|packet| self.audio(at, Law::Mu, &webrtc::packet(packet), now));
+                packets.iter().for_each(|packet| self.arrive(at, Some(Codec::Pcmu), &webrtc::packet(packet), now));
             }
             _ => {}
         }
     }
 
-    fn audio(&mut self, at: usize, law: Law, packet: &Packet<'_>, now: Instant) {
-        let leg = &mut self.legs[at];
-        let (Some(audio), from) = (leg.order(law, packet), leg.id) else { return };
-        if self.tick.is_some() {
-            leg.buffer(&audio);
+    /// A packet without a codec has no audio, but uses a sequence number.
+    fn arrive(&mut self, at: usize, codec: Option<Codec>, packet: &Packet<'_>, now: Instant) {
+        self.legs[at].reception.count(codec, packet, now);
+        if self.legs[at].reorder.admit(codec, packet, now) {
+            self.deliver(at, codec, packet, now);
         }
-        for to in 0..self.legs.len() {
-            if self.legs[to].hears == [from] && !self.legs[to].has_own_sound() {
-                self.legs[to].relay(from, &audio, now);
-            }
+        self.release(at, now);
+    }
+
+    fn release(&mut self, at: usize, now: Instant) {
+        while let Some(held) = self.legs[at].reorder.release(now) {
+            self.deliver(at, held.codec, &held.packet(), now);
         }
     }
 
+    fn deliver(&mut self, at: usize, codec: Option<Codec>, packet: &Packet<'_>, now: Instant) {
+        let Some(codec) = codec else {
+            self.legs[at].skipped = self.legs[at].skipped.saturating_add(1);
+            return;
+        };
+        let from = self.legs[at].id;
+        let needs_samples = self.tick.is_some() || self.legs.iter().any(|to| to.relays(from) && to.codec() != codec);
+        let pressed = |key| (self.events)(Event::Key(from, key));
+        let audio = self.legs[at].read((codec, packet), needs_samples, &mut self.samples, now, pressed);
+        if self.tick.is_some() {
+            self.legs[at].playout.push(audio.samples, audio.step.map_or(0, |(packets, _)| usize::from(packets) - 1));
+        }
+        self.legs.iter_mut().filter(|to| to.relays(from)).for_each(|to| to.relay(from, &audio, now));
+    }
+
     fn mix(&mut self, now: Instant) {
-        let mixed: Vec<_> = (0..self.legs.len()).map(|at| self.is_mixed(at)).collect();
-        let (events, mut voices) = (&self.events, Vec::with_capacity(self.legs.len()));
-        for leg in &mut self.legs {
+        let events = &self.events;
+        self.voices.clear();
+        for at in 0..self.legs.len() {
+            let (is_mixed, leg) = (self.is_mixed(at), &mut self.legs[at]);
             let id = leg.id;
-            let voice = if leg.is_virtual() { leg.playlist.next(|name| events(Event::Mark(id, name))) } else { leg.next_frame() };
-            match leg.detector.as_mut().and_then(|detector| detector.take(&voice)) {
+            let frame =
+                if leg.is_virtual() { leg.playlist.next(|name| events(Event::Mark(id, name))) } else { leg.playout.next_frame() };
+            match leg.detector.as_mut().and_then(|detector| detector.take(&frame)) {
                 Some(Heard::Start) => events(Event::Speaking(id)),
                 Some(Heard::Utterance(samples)) => events(Event::Utterance(id, samples)),
                 None => {}
             }
-            voices.push((id, voice));
+            self.voices.push(Voice { id, frame, is_mixed });
         }
         let sum = |first: [i16; FRAME], of: &[LegId]| {
-            let heard = voices.iter().filter(|(id, _)| of.contains(id));
-            heard.fold(first, |sum, (_, voice)| std::array::from_fn(|at| sum[at].saturating_add(voice[at])))
+            let heard = self.voices.iter().filter(|voice| of.contains(&voice.id));
+            heard.fold(first, |sum, voice| std::array::from_fn(|at| sum[at].saturating_add(voice.frame[at])))
         };
-        for (leg, _) in self.legs.iter_mut().zip(mixed).filter(|(_, is_mixed)| *is_mixed) {
+        for (leg, _) in self.legs.iter_mut().zip(&self.voices).filter(|(_, voice)| voice.is_mixed) {
             let id = leg.id;
             match leg.link {
                 Connected::Virtual { listens: true } => events(Event::Audio(id, Law::Mu.bytes(&sum([0; FRAME], &leg.hears)))),
                 Connected::Virtual { .. } => {}
                 _ => {
                     let frame = sum(leg.playlist.next(|name| events(Event::Mark(id, name))), &leg.hears);
-                    leg.play(&frame, now);
+                    leg.play(frame, now);
                 }
             }
         }
-        if !self.recorded.0.is_empty() {
-            self.recording.extend(sum([0; FRAME], &self.recorded.0).map(|sample| Law::Mu.encode(sample)));
-            if self.recording.len() + FRAME > self.recorded.1 {
+        if self.is_recording() {
+            let (start, channels) = (self.recording.len(), self.recorded.0.len());
+            self.recording.resize(start + channels * FRAME, 0);
+            for (channel, voices) in self.recorded.0.iter().enumerate() {
+                let bytes = self.recording[start + channel..].iter_mut().step_by(channels);
+                bytes.zip(sum([0; FRAME], voices)).for_each(|(byte, sample)| *byte = Law::Mu.encode(sample));
+            }
+            if self.recording.len() + channels * FRAME > self.recorded.1 {
                 events(Event::Recorded(std::mem::take(&mut self.recording)));
             }
         }
@@ -348,7 +463,7 @@ impl Mixer {
             let timestamp = leg.clock(now);
             let is_lost = match &mut leg.link {
                 Connected::Rtp(stream) => {
-                    stream.report(timestamp, now);
+                    stream.report(&mut leg.reception, timestamp, now);
                     stream.expects_audio() && now - stream.heard > self.silence
                 }
                 Connected::Browser(connection) => connection.is_closed || now - connection.heard > webrtc::SILENCE,

@@ -1,14 +1,92 @@
-//! SDP offer and answer (RFC 3264) for one G.711 stream over plain RTP.
+//! SDP offer and answer (RFC 3264) for one audio stream: a [`Session`] with [`Options`] reaches an [`Agreement`].
 
+pub use crate::codec::Codec;
 use crate::g711::Law;
-use std::fmt::Write;
+use crate::srtp::{Crypto, Key};
 use std::net::{IpAddr, SocketAddr};
 
-/// The payload type of keys in our offers.
-const EVENTS: u8 = 101;
+/// Every format, with its payload type in our offers and its name.
+const FORMATS: [(u8, Format, &str); 6] = [
+    (0, Format::Audio(Codec::Pcmu), "PCMU/8000"),
+    (8, Format::Audio(Codec::Pcma), "PCMA/8000"),
+    (9, Format::Audio(Codec::G722), "G722/8000"),
+    (111, Format::Audio(Codec::Opus), "opus/48000/2"),
+    (101, Format::Events { ticks: 1 }, "telephone-event/8000"),
+    (110, Format::Events { ticks: 6 }, "telephone-event/48000"),
+];
+/// Payload types from here on mean nothing without a name.
+const DYNAMIC: u8 = 96;
+const G711: [Codec; 2] = [Codec::Pcmu, Codec::Pcma];
 const STREAMS_MAX: usize = 16;
 
-/// What a peer's description says of its audio.
+/// Whether audio is encrypted with keys from the SDP (RFC 4568).
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Srtp {
+    /// Never.
+    #[default]
+    Off,
+    /// If the peer can. Our offers are `RTP/AVP` with a key (RFC 8643).
+    Optional,
+    /// Always. Our offers are `RTP/SAVP`.
+    Required,
+}
+
+/// How telephone keys travel with the audio.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Keys {
+    /// As events (RFC 4733) if the peer agrees, or else as tones.
+    #[default]
+    Auto,
+    /// The same, but the peer's tones are not listened for.
+    Events,
+    /// As tones. Events are not offered.
+    InBand,
+}
+
+/// What we offer to a peer and accept from it.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub struct Options {
+    codecs: Vec<Codec>,
+    srtp: Srtp,
+    keys: Keys,
+}
+
+/// What a payload type stands for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Format {
+    Audio(Codec),
+    /// Keys, on a clock with so many ticks in one of our samples.
+    Events {
+        ticks: u8,
+    },
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Secrets {
+    pub(crate) own: Key,
+    pub(crate) peers: Key,
+}
+
+/// The result of an offer and its answer.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Agreement {
+    pub(crate) address: SocketAddr,
+    pub(crate) rtcp_port: u16,
+    /// The payload types that we send.
+    pub(crate) codec: (Codec, u8),
+    pub(crate) events: Option<u8>,
+    /// Those that we take. The first entry for a number counts.
+    formats: [Option<(u8, Format)>; 2 * FORMATS.len()],
+    /// Whether the peer's keys may be tones.
+    pub(crate) has_tones: bool,
+    pub(crate) sends: bool,
+    pub(crate) receives: bool,
+    pub(crate) secrets: Option<Secrets>,
+}
+
+/// What a peer's description says of its plain G.711 audio.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Remote {
     /// Where it receives RTP.
@@ -25,6 +103,84 @@ pub struct Remote {
     pub receives: bool,
 }
 
+impl Options {
+    /// `codecs` are in order of preference. With none, G.711 is offered and preferred, and every codec is accepted.
+    pub fn new(codecs: Vec<Codec>, srtp: Srtp, keys: Keys) -> Self {
+        Self { codecs, srtp, keys }
+    }
+
+    /// Lower is better; nothing if the codec is not accepted.
+    fn rank(&self, codec: Codec) -> Option<usize> {
+        if self.codecs.is_empty() { Some(codec.law().is_none().into()) } else { self.codecs.iter().position(|own| *own == codec) }
+    }
+
+    fn offered(&self) -> Vec<(u8, Format)> {
+        let codecs = if self.codecs.is_empty() { &G711[..] } else { &self.codecs };
+        let place = |format: Format| match format {
+            Format::Audio(codec) => codecs.iter().position(|own| *own == codec),
+            Format::Events { .. } if self.keys == Keys::InBand => None,
+            // Many peers know only the 8 kHz clock, whatever the codec.
+            Format::Events { ticks } => (ticks == 1 || codecs.contains(&Codec::Opus)).then_some(codecs.len()),
+        };
+        let mut formats = Vec::from(FORMATS.map(|(number, format, _)| (number, format)));
+        formats.retain(|(_, format)| place(*format).is_some());
+        formats.sort_by_key(|(_, format)| place(*format));
+        formats
+    }
+}
+
+impl Agreement {
+    /// Where the peer receives RTP.
+    pub fn address(&self) -> SocketAddr {
+        self.address
+    }
+
+    /// Sends to another host than the SDP names.
+    pub fn set_host(&mut self, host: IpAddr) {
+        self.address.set_ip(host);
+    }
+
+    /// Whether the peer sends audio.
+    pub fn sends(&self) -> bool {
+        self.sends
+    }
+
+    /// Whether the peer wants audio. It does not while it holds the call.
+    pub fn receives(&self) -> bool {
+        self.receives
+    }
+
+    /// What we send.
+    pub fn codec(&self) -> Codec {
+        self.codec.0
+    }
+
+    /// Whether both sides use SRTP.
+    pub fn is_encrypted(&self) -> bool {
+        self.secrets.is_some()
+    }
+
+    /// G.711 is always understood, since some peers change the law without saying so.
+    pub(crate) fn format(&self, kind: u8) -> Option<Format> {
+        let laws = FORMATS[..G711.len()].iter().map(|(number, format, _)| (*number, *format));
+        self.formats.iter().flatten().copied().chain(laws).find(|(number, _)| *number == kind).map(|(_, format)| format)
+    }
+
+    pub(crate) fn of(Remote { address, rtcp_port, codec: (law, number), events, sends, receives }: Remote) -> Self {
+        let (codec, mut formats) = ((if law == Law::Mu { Codec::Pcmu } else { Codec::Pcma }, number), [None; _]);
+        formats[0] = Some((number, Format::Audio(codec.0)));
+        formats[1] = events.map(|number| (number, Format::Events { ticks: 1 }));
+        Self { address, rtcp_port, codec, events, formats, has_tones: false, sends, receives, secrets: None }
+    }
+
+    fn remote(self) -> Option<Remote> {
+        let Self { address, rtcp_port, codec: (codec, number), events, sends, receives, secrets: None, .. } = self else {
+            return None;
+        };
+        Some(Remote { address, rtcp_port, codec: (codec.law()?, number), events, sends, receives })
+    }
+}
+
 /// One `m=` section, or what stands before the first.
 #[derive(Clone, Default)]
 struct Section<'a> {
@@ -32,7 +188,9 @@ struct Section<'a> {
     host: Option<IpAddr>,
     direction: &'a str,
     rtcp_port: Option<u16>,
-    names: Vec<(u8, String)>,
+    names: Vec<(u8, &'a str)>,
+    /// The first that we can use.
+    crypto: Option<Crypto>,
 }
 
 fn sections(text: &str) -> Vec<Section<'_>> {
@@ -47,10 +205,9 @@ fn sections(text: &str) -> Vec<Section<'_>> {
             (direction @ ("a=sendrecv" | "a=sendonly" | "a=recvonly" | "a=inactive"), _) => section.direction = &direction[2..],
             ("a=rtcp", rest) => section.rtcp_port = rest.split(' ').next().and_then(|port| port.parse().ok()),
             ("a=rtpmap", rest) if !section.words.is_empty() && section.names.len() < 128 => {
-                let name =
-                    |(number, name): (&str, &str)| Some((number.parse().ok()?, name.trim().trim_end_matches("/1").to_lowercase()));
-                section.names.extend(rest.split_once(' ').and_then(name));
+                section.names.extend(rest.split_once(' ').and_then(|(number, name)| Some((number.parse().ok()?, name.trim()))));
             }
+            ("a=crypto", rest) if section.crypto.is_none() => section.crypto = Crypto::parse(rest),
             _ => {}
         }
     }
@@ -58,70 +215,140 @@ fn sections(text: &str) -> Vec<Section<'_>> {
 }
 
 impl Section<'_> {
-    fn remote(&self) -> Option<Remote> {
-        let ["audio", port, "RTP/AVP" | "RTP/AVPF", formats @ ..] = &self.words[..] else { return None };
+    fn format(&self, number: u8) -> Option<Format> {
+        let name = self.names.iter().find(|(own, _)| *own == number).map(|(_, name)| name.trim_end_matches("/1"));
+        let is_it = |own: u8, known: &str| match name {
+            Some(name) => [known, known.trim_end_matches("/2")].iter().any(|known| known.eq_ignore_ascii_case(name)),
+            None => own == number && number < DYNAMIC,
+        };
+        FORMATS.iter().find(|(own, _, known)| is_it(*own, known)).map(|(_, format, _)| *format)
+    }
+
+    /// What can be agreed, and the peer's key if it is to be used. For an answer, `offered` has the formats of our offer.
+    fn read(&self, options: &Options, offered: &[(u8, Format)]) -> Option<(Agreement, Option<Crypto>)> {
+        let ["audio", port, profile, numbers @ ..] = &self.words[..] else { return None };
+        let crypto = self.crypto.filter(|_| options.srtp != Srtp::Off);
+        match *profile {
+            "RTP/AVP" | "RTP/AVPF" if crypto.is_some() || options.srtp != Srtp::Required => {}
+            "RTP/SAVP" | "RTP/SAVPF" if crypto.is_some() => {}
+            _ => return None,
+        }
         let port: u16 = port.split('/').next()?.parse().ok().filter(|port| *port != 0)?;
-        let mut formats = formats.iter().filter_map(|format| format.parse::<u8>().ok()).filter(|number| *number < 128);
-        let name = |number: u8| self.names.iter().find(|(own, _)| *own == number).map(|(_, name)| name.as_str());
-        let events = formats.clone().find(|number| name(*number) == Some("telephone-event/8000"));
-        let codec = formats.find_map(|number| match (number, name(number)) {
-            (0, None) | (_, Some("pcmu/8000")) => Some((Law::Mu, number)),
-            (8, None) | (_, Some("pcma/8000")) => Some((Law::A, number)),
-            _ => None,
-        })?;
         let host = self.host.filter(|host| !host.is_multicast())?;
-        Some(Remote {
+        let mut listed: Vec<(u8, Format)> = Vec::new();
+        for number in numbers.iter().filter_map(|number| number.parse::<u8>().ok()).filter(|number| *number < 128) {
+            let format = self.format(number).filter(|format| listed.iter().all(|(_, known)| known != format));
+            let format = format.filter(|format| !matches!(format, Format::Audio(codec) if options.rank(*codec).is_none()));
+            listed.extend(format.map(|format| (number, format)));
+        }
+        let number_in =
+            |list: &[(u8, Format)], format: Format| list.iter().find(|(_, own)| *own == format).map(|(number, _)| *number);
+        // The order of whoever answers decides.
+        let rank = |codec: Codec| options.rank(codec).filter(|_| number_in(offered, Format::Audio(codec)).is_none());
+        let codecs = listed
+            .iter()
+            .filter_map(|(number, format)| if let Format::Audio(codec) = format { Some((*codec, *number)) } else { None });
+        let codec = codecs.min_by_key(|(codec, _)| rank(*codec))?;
+        let events = [codec.0.ticks() as u8, 1].into_iter().find_map(|ticks| number_in(&listed, Format::Events { ticks }));
+        let events = events.filter(|_| options.keys != Keys::InBand);
+        // A peer should send under the numbers of our offer, but many use those of their answer.
+        let (shared, others): (Vec<_>, Vec<_>) = offered.iter().partition(|(_, format)| number_in(&listed, *format).is_some());
+        let mut formats = shared.into_iter().chain(&listed).chain(others).copied();
+        let agreement = Agreement {
             address: SocketAddr::new(host, port),
             rtcp_port: self.rtcp_port.unwrap_or(port.wrapping_add(1)),
             codec,
             events,
+            formats: std::array::from_fn(|_| formats.next()),
+            has_tones: events.is_none() && options.keys != Keys::Events,
             sends: !matches!(self.direction, "recvonly" | "inactive"),
             // An address of zeros is the older way to hold.
             receives: !matches!(self.direction, "sendonly" | "inactive") && !host.is_unspecified(),
-        })
+            secrets: None,
+        };
+        Some((agreement, crypto))
     }
 }
 
 /// Our side of one dialog's negotiation.
-#[derive(Debug)]
 pub struct Session {
     address: SocketAddr,
+    options: Options,
     id: u32,
     version: u32,
     /// The `m=` sections that were sent last, and the same as an offer.
     sent: String,
     offered: String,
+    /// What they name.
+    formats: Vec<(u8, Format)>,
+    crypto: Option<Crypto>,
+    agreed: Option<Agreement>,
+}
+
+impl std::fmt::Debug for Session {
+    /// Without the descriptions, which hold keys.
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("Session").field("address", &self.address).field("agreed", &self.agreed).finish_non_exhaustive()
+    }
 }
 
 impl Session {
-    /// `address` is where peers reach our port.
+    /// With the default options.
     pub fn new(address: SocketAddr) -> Self {
-        let offered = audio(address.port(), "RTP/AVP", &[(Law::Mu, 0), (Law::A, 8)], Some(EVENTS), "sendrecv");
-        Self { address, id: crate::random(), version: 0, sent: String::new(), offered }
+        Self::with(address, Options::default())
     }
 
-    /// An offer: of both laws at first, later of what was agreed.
+    /// `address` is where the peer reaches our port.
+    pub fn with(address: SocketAddr, options: Options) -> Self {
+        let (formats, crypto) = (options.offered(), (options.srtp != Srtp::Off).then(|| Crypto { tag: 1, key: Key::random(None) }));
+        let profile = if options.srtp == Srtp::Required { "RTP/SAVP" } else { "RTP/AVP" };
+        let offered = audio(address.port(), profile, &formats, crypto, "sendrecv");
+        Self { address, options, id: crate::random(), version: 0, sent: String::new(), offered, formats, crypto, agreed: None }
+    }
+
+    /// An offer: of all our codecs, or of what we have answered last.
     pub fn offer(&mut self) -> String {
         self.describe(self.offered.clone())
     }
 
-    /// Reads the answer to our offer; nothing if it has no G.711 audio.
+    /// Like [`Self::read_answer`], for plain G.711 only.
     pub fn answered(answer: &[u8]) -> Option<Remote> {
-        sections(&String::from_utf8_lossy(answer)).iter().find_map(Section::remote)
+        sections(&String::from_utf8_lossy(answer)).iter().find_map(|section| section.read(&Options::default(), &[])?.0.remote())
     }
 
-    /// Takes the first G.711 stream of an offer and declines the others; nothing if it has none.
+    /// Like [`Self::read_offer`], for plain G.711 only.
     pub fn answer(&mut self, offer: &[u8]) -> Option<(String, Remote)> {
+        let (answer, agreement) = Self::answered(offer).and_then(|_| self.read_offer(offer))?;
+        Some((answer, agreement.remote()?))
+    }
+
+    /// Reads an answer to our offer; nothing if it has no audio that we accept.
+    pub fn read_answer(&mut self, answer: &[u8]) -> Option<Agreement> {
+        let answer = String::from_utf8_lossy(answer);
+        let (mut agreement, crypto) = sections(&answer).iter().find_map(|section| section.read(&self.options, &self.formats))?;
+        agreement.secrets = self.crypto.zip(crypto).map(|(own, peers)| Secrets { own: own.key, peers: peers.key });
+        let suits = agreement.secrets.is_none_or(|secrets| secrets.own.suite() == secrets.peers.suite());
+        suits.then(|| *self.agreed.insert(agreement))
+    }
+
+    /// Answers an offer: takes its best audio stream and declines the others. Nothing if it has none that we accept.
+    pub fn read_offer(&mut self, offer: &[u8]) -> Option<(String, Agreement)> {
         let offer = String::from_utf8_lossy(offer);
         let all = Some(sections(&offer)).filter(|all| all.len() <= STREAMS_MAX)?;
-        let (chosen, remote) = all.iter().enumerate().find_map(|(at, section)| Some((at, section.remote()?)))?;
+        let usable = all.iter().enumerate().filter_map(|(at, section)| Some((at, section.read(&self.options, &[])?)));
+        let (chosen, (mut agreement, crypto)) =
+            usable.min_by_key(|(_, (agreement, crypto))| (crypto.is_none(), self.options.rank(agreement.codec())))?;
+        agreement.secrets = crypto.map(|crypto| self.secrets(agreement.address, crypto.key));
+        self.crypto = crypto.zip(agreement.secrets).map(|(peers, secrets)| Crypto { key: secrets.own, ..peers });
+        let numbers = std::iter::once(agreement.codec.1).chain(agreement.events);
+        self.formats = numbers.filter_map(|number| Some((number, agreement.format(number)?))).collect();
         let with = |direction: &str| {
             let stream = |(at, section): (usize, &Section<'_>)| {
                 let word = |at: usize| {
                     section.words.get(at).filter(|word| word.bytes().all(|byte| byte.is_ascii_graphic())).unwrap_or(&"0")
                 };
                 if at == chosen {
-                    audio(self.address.port(), word(2), &[remote.codec], remote.events, direction)
+                    audio(self.address.port(), word(2), &self.formats, self.crypto, direction)
                 } else {
                     format!("m={} 0 {} {}\r\n", word(0), word(2), word(3))
                 }
@@ -129,10 +356,17 @@ impl Session {
             all.iter().enumerate().map(stream).collect::<String>()
         };
         let direction =
-            ["inactive", "recvonly", "sendonly", "sendrecv"][usize::from(remote.receives) * 2 + usize::from(remote.sends)];
+            ["inactive", "recvonly", "sendonly", "sendrecv"][usize::from(agreement.receives) * 2 + usize::from(agreement.sends)];
         let streams = with(direction);
-        self.offered = with("sendrecv");
-        Some((self.describe(streams), remote))
+        (self.offered, self.agreed) = (with("sendrecv"), Some(agreement));
+        Some((self.describe(streams), agreement))
+    }
+
+    /// A new key or address may be another device, which gets a new key of ours (RFC 4568, section 7.1.4).
+    fn secrets(&self, address: SocketAddr, peers: Key) -> Secrets {
+        let stays = |old: SocketAddr| old == address || old.ip().is_unspecified() || address.ip().is_unspecified();
+        let kept = self.agreed.filter(|old| stays(old.address)).and_then(|old| old.secrets).filter(|old| old.peers == peers);
+        kept.unwrap_or_else(|| Secrets { own: Key::random(Some(peers)), peers })
     }
 
     fn describe(&mut self, streams: String) -> String {
@@ -143,19 +377,74 @@ impl Session {
     }
 }
 
-fn audio(port: u16, profile: &str, codecs: &[(Law, u8)], events: Option<u8>, direction: &str) -> String {
-    let codecs = codecs.iter().map(|(law, number)| (*number, if *law == Law::Mu { "PCMU" } else { "PCMA" }));
-    let (mut formats, mut names) = (String::new(), String::new());
-    for (number, name) in codecs.chain(events.map(|number| (number, "telephone-event"))) {
-        let _infallible = (write!(formats, " {number}"), write!(names, "a=rtpmap:{number} {name}/8000\r\n"));
+fn audio(port: u16, profile: &str, formats: &[(u8, Format)], crypto: Option<Crypto>, direction: &str) -> String {
+    let (mut numbers, mut lines) = (String::new(), String::new());
+    for (number, format) in formats {
+        numbers += &format!(" {number}");
+        lines.extend(FORMATS.iter().find(|(_, own, _)| own == format).map(|(_, _, name)| format!("a=rtpmap:{number} {name}\r\n")));
+        lines.extend(matches!(format, Format::Events { .. }).then(|| format!("a=fmtp:{number} 0-15\r\n")));
     }
-    let keys = events.map(|number| format!("a=fmtp:{number} 0-15\r\n")).unwrap_or_default();
-    format!("m=audio {port} {profile}{formats}\r\n{names}{keys}a=ptime:20\r\na={direction}\r\n")
+    lines.extend(crypto.as_ref().map(Crypto::line));
+    format!("m=audio {port} {profile}{numbers}\r\n{lines}a=ptime:20\r\na={direction}\r\n")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn session(codecs: &[Codec], srtp: Srtp, keys: Keys) -> Session {
+        Session::with(([127, 0, 0, 1], 20_000).into(), Options::new(codecs.to_vec(), srtp, keys))
+    }
+
+    fn described(rest: &str) -> Vec<u8> {
+        format!("c=IN IP4 192.0.2.1\nm=audio 4000 {rest}\n").into_bytes()
+    }
+
+    #[test]
+    fn the_order_of_whoever_answers_chooses_the_codec_and_keys_use_its_clock() {
+        let sdp = described(
+            "RTP/AVP 9 96 8 0 97 98\na=rtpmap:96 OPUS/48000/2\na=rtpmap:97 telephone-event/8000\na=rtpmap:98 telephone-event/48000",
+        );
+        let answer = |codecs: &[Codec], keys| session(codecs, Srtp::Off, keys).read_offer(&sdp).expect("a codec").0;
+        assert!(answer(&[], Keys::Auto).contains("AVP 8 97\r"));
+        assert!(answer(&[Codec::Opus, Codec::G722], Keys::Auto).contains("AVP 96 98\r"));
+        assert!(answer(&[Codec::Pcmu], Keys::InBand).contains("AVP 0\r"));
+        let mut calling = session(&[Codec::Opus, Codec::G722], Srtp::Off, Keys::Auto);
+        assert!(calling.offer().contains("AVP 111 9 101 110\r"));
+        assert_eq!(calling.read_answer(&described("RTP/AVP 0")), None);
+        let agreement = calling.read_answer(&sdp).expect("a codec");
+        assert_eq!((agreement.codec, agreement.events), ((Codec::G722, 9), Some(97)));
+        assert_eq!([97, 101].map(|number| agreement.format(number)), [Some(Format::Events { ticks: 1 }); 2]);
+    }
+
+    #[test]
+    fn encryption_follows_the_setting_in_offers_and_answers() {
+        let key = Crypto { tag: 1, key: Key::random(None) }.line();
+        for (rest, expected) in [
+            ("RTP/AVP 0".to_owned(), [Some(false), Some(false), None]),
+            (format!("RTP/AVP 0\n{key}"), [Some(false), Some(true), Some(true)]),
+            (format!("RTP/SAVP 0\n{}{key}", key.replace("AES_CM", "F8")), [None, Some(true), Some(true)]),
+            (format!("RTP/SAVP 0\n{} UNENCRYPTED_SRTP", key.trim()), [None; 3]),
+            ("RTP/SAVP 0".to_owned(), [None; 3]),
+        ] {
+            let all = || [Srtp::Off, Srtp::Optional, Srtp::Required].map(|srtp| session(&[], srtp, Keys::Auto));
+            assert_eq!(all().map(|mut own| Some(own.read_offer(&described(&rest))?.1.is_encrypted())), expected, "{rest}");
+            assert_eq!(all().map(|mut own| Some(own.read_answer(&described(&rest))?.is_encrypted())), expected, "{rest}");
+        }
+    }
+
+    #[test]
+    fn our_key_changes_only_with_the_peers() {
+        let mut own = session(&[], Srtp::Optional, Keys::Auto);
+        let mut answer = |key: Key| {
+            let offer = described(&format!("RTP/AVP 0\nm=audio 4002 RTP/SAVP 0\n{}", Crypto { tag: 7, key }.line()));
+            own.read_offer(&offer).expect("audio").0.split_once("a=crypto:7 ").expect("the encrypted stream").1.to_owned()
+        };
+        let [old, new] = [None; 2].map(Key::random);
+        assert_eq!(answer(old), answer(old));
+        assert_ne!(answer(old), answer(new));
+        assert!(own.offer().contains("inline") && !format!("{own:?}").contains("inline"));
+    }
 
     #[test]
     fn other_streams_are_declined_in_their_place_and_the_version_follows_changes() {

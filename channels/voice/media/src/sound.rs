@@ -5,6 +5,9 @@ use std::f32::consts::{PI, TAU};
 
 /// The keys of a telephone, in the order of their RFC 4733 events.
 pub const KEYS: &str = "0123456789*#ABCD";
+/// The keys row by row, and the frequencies of the four rows and the four columns.
+pub(crate) const KEYPAD: &str = "123A456B789C*0#D";
+pub(crate) const KEY_HERTZ: [f32; 8] = [697.0, 770.0, 852.0, 941.0, 1_209.0, 1_336.0, 1_477.0, 1_633.0];
 
 /// The sum of sine waves.
 pub fn tone(hertz: &[f32], ms: usize) -> Vec<i16> {
@@ -14,8 +17,8 @@ pub fn tone(hertz: &[f32], ms: usize) -> Vec<i16> {
 
 /// The sound of a key, with the pause after it.
 pub(crate) fn key(key: char) -> Vec<i16> {
-    let Some(at) = "123A456B789C*0#D".find(key) else { return Vec::new() };
-    [tone(&[[697.0, 770.0, 852.0, 941.0][at / 4], [1_209.0, 1_336.0, 1_477.0, 1_633.0][at % 4]], 100), tone(&[], 60)].concat()
+    let Some(at) = KEYPAD.find(key) else { return Vec::new() };
+    [tone(&[KEY_HERTZ[at / 4], KEY_HERTZ[4 + at % 4]], 100), tone(&[], 60)].concat()
 }
 
 /// One round of the ringing tone.

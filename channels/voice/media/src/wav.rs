@@ -69,19 +69,34 @@ pub fn read(file: &[u8]) -> Result<Vec<i16>, Error> {
 /// A file of 16-bit PCM.
 pub fn pcm(samples: &[i16], rate: usize) -> Vec<u8> {
     let data: Vec<_> = samples.iter().flat_map(|sample| sample.to_le_bytes()).collect();
-    file(1, rate as u32, 2, &[], &data)
+    file(1, 1, rate as u32, 2, &[], &data)
 }
 
 /// A file of µ-law bytes, which follow its first [`MU_LAW_HEAD`] bytes.
 pub fn mu_law(bytes: &[u8]) -> Vec<u8> {
-    file(7, RATE as u32, 1, &[&b"fact\x04\0\0\0"[..], &(bytes.len() as u32).to_le_bytes()].concat(), bytes)
+    mu_law_file(1, bytes)
 }
 
-fn file(encoding: u16, rate: u32, width: u16, fact: &[u8], data: &[u8]) -> Vec<u8> {
-    let mut format = [encoding.to_le_bytes(), [1, 0]].concat();
-    format.extend([rate, rate * u32::from(width)].into_iter().flat_map(u32::to_le_bytes));
+/// Like [`mu_law`], for bytes that alternate between the left channel and the right.
+pub fn mu_law_stereo(bytes: &[u8]) -> Vec<u8> {
+    mu_law_file(2, bytes)
+}
+
+/// The channels of a file that [`mu_law`] or [`mu_law_stereo`] wrote.
+pub fn channels(file: &[u8]) -> usize {
+    if file.get(22) == Some(&2) { 2 } else { 1 }
+}
+
+fn mu_law_file(channels: u16, bytes: &[u8]) -> Vec<u8> {
+    let frames = bytes.len() as u32 / u32::from(channels);
+    file(7, channels, RATE as u32, 1, &[&b"fact\x04\0\0\0"[..], &frames.to_le_bytes()].concat(), bytes)
+}
+
+fn file(encoding: u16, channels: u16, rate: u32, width: u16, fact: &[u8], data: &[u8]) -> Vec<u8> {
+    let (mut format, block) = ([encoding, channels].map(u16::to_le_bytes).concat(), channels * width);
+    format.extend([rate, rate * u32::from(block)].into_iter().flat_map(u32::to_le_bytes));
     // Formats other than PCM say that they have no extension.
-    format.extend([width, width * 8, 0].into_iter().take(if fact.is_empty() { 2 } else { 3 }).flat_map(u16::to_le_bytes));
+    format.extend([block, width * 8, 0].into_iter().take(if fact.is_empty() { 2 } else { 3 }).flat_map(u16::to_le_bytes));
     let length = |bytes: usize| (bytes as u32).to_le_bytes();
     let total = length(20 + format.len() + fact.len() + data.len());
     [&b"RIFF"[..], &total, b"WAVEfmt ", &length(format.len()), &format, fact, b"data", &length(data.len()), data].concat()
@@ -102,6 +117,8 @@ mod tests {
         }
         let bytes = Law::Mu.bytes(&tone);
         assert_eq!((read(&mu_law(&bytes)), &mu_law(&bytes)[MU_LAW_HEAD..]), (Ok(Law::Mu.samples(&bytes)), &bytes[..]));
+        let stereo = mu_law_stereo(&bytes.iter().flat_map(|byte| [*byte; 2]).collect::<Vec<_>>());
+        assert_eq!((channels(&mu_law(&bytes)), channels(&stereo), read(&stereo)), (1, 2, Ok(Law::Mu.samples(&bytes))));
         assert_eq!((read(b"ID3\x04 an MP3 file"), read(&pcm(&[], RATE))), (Err(Error::NotWav), Err(Error::Empty)));
     }
 

@@ -1,6 +1,6 @@
 //! WebRTC with a browser, through str0m: ICE-lite on one port, DTLS-SRTP, µ-law.
 
-use crate::engine::Port;
+use crate::engine::{Port, Socket};
 use crate::rtp::Packet;
 use std::net::SocketAddr;
 use std::sync::{Arc, LazyLock};
@@ -35,7 +35,10 @@ impl Browser {
         }
         let config = Rtc::builder().set_crypto_provider(Arc::clone(&PROVIDER)).set_ice_lite(true).set_rtp_mode(true);
         let mut rtc = config.clear_codecs().enable_pcmu(true, false).clear_extension_map().build(Instant::now());
-        rtc.add_local_candidate(Candidate::host(port.address(), Protocol::Udp).map_err(|_| BadOffer)?);
+        // Both lead to one socket, which cannot tell them apart. A repeated candidate is ignored.
+        for address in [port.address(), port.inner_address()] {
+            rtc.add_local_candidate(Candidate::host(address, Protocol::Udp).map_err(|_| BadOffer)?);
+        }
         let answer = rtc.sdp_api().accept_offer(parsed).map_err(|_| BadOffer)?.to_sdp_string();
         if answer.contains("PCMU/8000") { Ok((Self { rtc: Box::new(rtc), port }, answer)) } else { Err(BadOffer) }
     }
@@ -43,9 +46,11 @@ impl Browser {
 
 /// The WebRTC side of a leg.
 pub(crate) struct Connection {
-    pub socket: tokio::net::UdpSocket,
+    pub socket: Socket,
     browser: Browser,
     audio: Option<Mid>,
+    sequence: u64,
+    pub sent: u64,
     pub due: Instant,
     pub heard: Instant,
     pub is_connected: bool,
@@ -54,8 +59,8 @@ pub(crate) struct Connection {
 
 impl Connection {
     pub fn new(mut browser: Browser, now: Instant) -> std::io::Result<Self> {
-        let socket = browser.port.register()?;
-        Ok(Self { socket, browser, audio: None, due: now, heard: now, is_connected: false, is_closed: false })
+        let (socket, sequence) = (browser.port.register()?, crate::first_sequence());
+        Ok(Self { socket, browser, audio: None, sequence, sent: 0, due: now, heard: now, is_connected: false, is_closed: false })
     }
 
     /// Takes a datagram, or without one the passing of time, and gives the audio that came.
@@ -63,7 +68,6 @@ impl Connection {
         let input = match datagram {
             None => Some(Input::Timeout(now)),
             Some((bytes, from)) => {
-                let from = SocketAddr::new(from.ip().to_canonical(), from.port());
                 Receive::new(Protocol::Udp, from, self.browser.port.address(), bytes).ok().map(|read| Input::Receive(now, read))
             }
         };
@@ -75,10 +79,11 @@ impl Connection {
         self.drain(now)
     }
 
-    pub fn send(&mut self, sequence: u64, timestamp: u32, marker: bool, payload: &[u8], now: Instant) {
+    pub fn send(&mut self, packets: u16, timestamp: u32, marker: bool, payload: &[u8], now: Instant) {
         let mut api = self.browser.rtc.direct_api();
         if let Some(stream) = self.audio.filter(|_| self.is_connected).and_then(|audio| api.stream_tx_by_mid(audio, None)) {
-            stream.write_rtp(RtpWrite::new(0.into(), sequence.into(), timestamp, now, payload).marker(marker));
+            (self.sequence, self.sent) = (self.sequence + u64::from(packets), self.sent + 1);
+            stream.write_rtp(RtpWrite::new(0.into(), self.sequence.into(), timestamp, now, payload).marker(marker));
             self.drain(now);
             if self.due <= now {
                 self.take(None, now);
@@ -95,7 +100,7 @@ impl Connection {
                     self.is_closed = !self.browser.rtc.is_alive();
                     break;
                 }
-                Ok(Output::Transmit(out)) => self.browser.port.send(&self.socket, &out.contents, out.destination),
+                Ok(Output::Transmit(out)) => self.browser.port.send(self.socket.get_ref(), &out.contents, out.destination),
                 Ok(Output::Event(Event::Connected)) => self.is_connected = true,
                 Ok(Output::Event(Event::MediaAdded(media))) if media.kind == MediaKind::Audio => self.audio = Some(media.mid),
                 Ok(Output::Event(Event::RtpPacket(packet))) if *packet.header.payload_type == 0 => packets.push(packet),
