@@ -10,6 +10,7 @@ use super::wait::wait_for;
 use super::world::World;
 use serde_json::json;
 
+const OUTSIDE_NUMBER: &str = "+15559990";
 const MENU_MS: u64 = 5_000;
 const TALK_MS: u64 = 2 * MINUTE_MS;
 /// The last one outlasts two offers, and the acceptable wait.
@@ -92,7 +93,8 @@ pub(crate) fn abandon_call(world: &mut World, place: usize, _: u32, choice: u32)
     hang_up(&mut world.tenants[place], call, "abandoned_waiting")
 }
 
-/// An agent arrives, and whoever is offered the call picks up. In the end they hang up, or the caller gives up on hold.
+/// An agent arrives, and whoever is offered the call picks up. In the end they hang up or transfer the call, or the caller gives up
+/// on hold.
 pub(crate) fn answer_call(world: &mut World, place: usize, seat: u32, choice: u32) -> Checked<bool> {
     let Some(call) = enter_queue(world, place, choice)? else { return Ok(false) };
     let (tenant, id) = (&mut world.tenants[place], call.1);
@@ -111,8 +113,26 @@ pub(crate) fn answer_call(world: &mut World, place: usize, seat: u32, choice: u3
         control(tenant, seat, &conversation, "hold")?;
         return hang_up(tenant, call, "customer_left");
     }
+    if !choice.is_multiple_of(4) {
+        transfer_outside(tenant, seat, &conversation, 486, "outside_ended")?;
+        await_status(tenant, id, "active")?;
+    }
+    if choice % 4 == 1 {
+        transfer_outside(tenant, seat, &conversation, 200, "forwarded")?;
+        let is_open = tenant.open_contacts()?.contains_key(&id);
+        Check::Server.require(!is_open, || "a contact is open after its transfer to an outside number".to_owned())?;
+        return hang_up(tenant, call, "served");
+    }
     control(tenant, seat, &conversation, "hang_up")?;
     await_end(tenant, id, "served")
+}
+
+/// The number responds with `status`, which must lead to `event`.
+fn transfer_outside(tenant: &mut Tenant, seat: u32, conversation: &str, status: u16, event: &str) -> Checked {
+    tenant.site.peers.switchboard.set_customer_status(status);
+    let body = json!({ "action": "transfer_outside", "number": OUTSIDE_NUMBER });
+    tenant.site.demand(tenant.token(seat), "POST", &format!("/v1/desk/calls/{conversation}"), body)?;
+    wait_for(event, || Ok(tenant.transcript(conversation)?.contains(&format!("\"{event}\"")).then_some(())))
 }
 
 /// An agent dials a customer, who may be busy.

@@ -2,7 +2,7 @@
 
 use super::path::played;
 use super::phone::Phone;
-use super::{Centre, phones, prompt, site};
+use super::{Centre, carrier, phones, prompt, site};
 use crate::serve::configured::Site;
 use crate::serve::talk::{soon, take};
 use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, SUPERVISOR, compress, frames_with, tone, until};
@@ -158,4 +158,95 @@ fn a_call_that_is_only_transcribed_is_announced_too() {
     prompt(&site, "prompts/en/consent", 1_900.0, 2_000);
     let centre = Centre::of(site);
     centre.call().hears(&[1_900.0]);
+}
+
+#[test]
+fn an_agent_who_picks_up_during_the_greeting_hears_the_rest_of_it() {
+    let mut agent = Phone::new(AGENT);
+    let site = site("", &phones(&[agent.uri()]));
+    prompt(&site, "prompts/en/greeting", 1_900.0, 30_000);
+    let centre = Centre::of(site);
+    centre.ready(1);
+    let _caller = centre.call();
+    agent.answers();
+    agent.hears(&[1_900.0]);
+}
+
+#[test]
+fn a_phone_that_is_unavailable_is_called_once() {
+    let (mut agent, mut colleague) = (Phone::new(AGENT), Phone::new(COLLEAGUE));
+    let centre = Centre::open("", &phones(&[agent.uri(), colleague.uri()]));
+    centre.ready(1);
+    let (caller, invite) = (centre.call(), agent.expect("INVITE"));
+    agent.reply(&invite, "480 Temporarily Unavailable", "");
+    until("the agent's absence", || {
+        assert!(!agent.has("INVITE"));
+        (centre.seat(1)["presence"] == "not_responding").then_some(())
+    });
+    centre.ready(2);
+    colleague.answers();
+    caller.hears(&[COLLEAGUE]);
+}
+
+#[test]
+fn a_mobile_takes_a_call_only_with_a_key() {
+    let mut mobile = Phone::new(AGENT);
+    let centre = Centre::open("", &(carrier(&mobile) + &phones(&["+15550188".to_owned()])));
+    centre.ready(1);
+    let caller = centre.call();
+    mobile.answers();
+    mobile.presses("5");
+    until("the prompt", || mobile.samples().iter().any(|sample| sample.unsigned_abs() > 500).then_some(()));
+    assert_eq!(centre.seat(1)["claims"], json!([]));
+    mobile.hangs_up();
+    until("the agent's absence", || (centre.seat(1)["presence"] == "not_responding").then_some(()));
+    assert!(!frames_with(&caller.samples(), AGENT).contains(&true));
+    centre.ready(1);
+    mobile.answers();
+    mobile.hears_music();
+    mobile.presses("1");
+    caller.hears(&[AGENT]);
+    assert!(caller.keys().is_empty());
+}
+
+#[test]
+fn ringing_after_early_media_is_heard() {
+    let (mut agent, mut customer) = (Phone::new(AGENT), Phone::new(CALLER));
+    let centre = Centre::open("dial = ['+1555*']", &(carrier(&customer) + &phones(&[agent.uri()])));
+    centre.ready(1);
+    centre.desk(1, "lines/hotline/calls", &json!({ "id": "1", "number": "+15550142" }));
+    agent.answers();
+    let invite = customer.expect("INVITE");
+    customer.reply(&invite, "183 Session Progress", &customer.sdp("sendrecv"));
+    customer.audio.send_to(&invite.0);
+    agent.hears(&[CALLER]);
+    customer.audio.wire().to = None;
+    customer.reply(&invite, "180 Ringing", "");
+    agent.hears_music();
+    customer.picks_up(&invite);
+    agent.hears(&[CALLER]);
+}
+
+#[test]
+fn a_desk_that_connects_again_stays_muted_and_its_text_is_undelivered() {
+    let centre = Centre::open("", "");
+    centre.ready(1);
+    let (_caller, offer) = (centre.call(), centre.first(1, "offers"));
+    let get = |seat, path: &str| centre.node.admin_request("GET", &format!("/v1/desk/{path}"), centre.token(seat), "", "");
+    assert_eq!(get(1, "calls").json(), json!({ "offered": [centre.conversation()] }));
+    centre.act(1, &json!({ "act": "accept", "offer": offer["offer"] }));
+    centre.control(1, "mute");
+    let sdp = format!(
+        "v=0\r\no=- 1 1 IN IP4 127.0.0.1\r\ns=-\r\nt=0 0\r\na=group:BUNDLE 0\r\nm=audio 9 UDP/TLS/RTP/SAVPF 0\r\nc=IN IP4 0.0.0.0\r\n\
+         a=ice-ufrag:desk\r\na=ice-pwd:0123456789012345678901\r\na=fingerprint:sha-256 {}\r\na=setup:actpass\r\na=mid:0\r\n\
+         a=sendrecv\r\na=rtcp-mux\r\na=rtpmap:0 PCMU/8000\r\n",
+        ["AB"; 32].join(":")
+    );
+    let path = format!("calls/{}", centre.conversation());
+    let connected = centre.desk(1, &path, &json!({ "action": "connect", "sdp": sdp })).json();
+    assert!(connected["sdp"].is_string() && connected["muted"] == true, "{connected}");
+    assert_eq!(get(1, &path).json()["muted"], true);
+    get(2, &path).problem(409, "claim-gone");
+    centre.act(1, &json!({ "act": "send", "claim": centre.first(1, "claims")["claim"], "text": "Hello" }));
+    centre.told("undelivered");
 }

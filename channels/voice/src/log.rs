@@ -73,6 +73,11 @@ impl Log {
         self.inbound(if version >= since::FAILED_CALLS { InboundAct::Fail } else { InboundAct::Leave }).await.map(drop)
     }
 
+    /// False until every node can read outside legs and call records in the log.
+    pub(crate) async fn takes_call_details(&self) -> Result<bool, PortError> {
+        Ok(insist(|| self.host.ports.ingress.logic_version(self.tenant)).await? >= since::CALL_DETAILS)
+    }
+
     /// A command in an agent's name.
     pub async fn command(&self, seat: SeatId, act: SeatAct<'_>) -> Result<Outcome, PortError> {
         let input = SeatInput { seat, command: CommandId(fresh()), act };

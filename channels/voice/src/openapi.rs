@@ -3,7 +3,7 @@
 use crate::routes::BODY_BYTES_MAX;
 use tidegate_http::operation::Operation;
 use tidegate_http::schema::{
-    any_text, extensible, integer, line, list, object, one_of, open_object, pattern, prose, switch, words,
+    any_text, extensible, integer, line, list, object, one_of, open_object, or_null, pattern, prose, switch, words,
 };
 use utoipa::openapi::{HttpMethod, OpenApi};
 
@@ -24,12 +24,34 @@ fn route(method: HttpMethod, path: &'static str, id: &'static str, summary: &'st
 pub fn describe(document: &mut OpenApi) {
     // The rest of the body is for the other fields, and for escaped line ends.
     let sdp = || ("sdp", true, prose(1, BODY_BYTES_MAX / 2));
-    let plain = ["mute", "unmute", "hold", "resume", "merge", "transfer", "pause_recording", "resume_recording", "hang_up", "dial"];
+    let plain = [
+        "mute",
+        "unmute",
+        "hold",
+        "resume",
+        "merge",
+        "transfer",
+        "pause_recording",
+        "resume_recording",
+        "hang_up",
+        "dial",
+        "swap",
+        "cancel_outside",
+    ];
     let action = one_of(vec![
         object(&[("action", true, words(&["connect"])), sdp()]),
         object(&[("action", true, words(&["key"])), ("key", true, pattern("^[0-9*#A-D]$"))]),
         object(&[("action", true, words(&plain))]),
+        object(&[("action", true, words(&["transfer_outside", "consult_outside"])), ("number", true, line(1, 64))]),
     ]);
+    let with_ice = |fields: &[_]| {
+        let server =
+            extensible(&[("urls", true, list(any_text(), 64)), ("username", false, any_text()), ("credential", false, any_text())]);
+        extensible(&[fields, &[("ice_servers", false, list(server, 64)), ("relay_only", false, switch())]].concat())
+    };
+    let outside = open_object(&[("number", any_text()), ("answered", switch()), ("held", switch()), ("transferring", switch())]);
+    let state =
+        [("muted", false, switch()), ("held", false, switch()), ("merged", false, switch()), ("outside", false, or_null(outside))];
     let dialling = ["already-open", "refused-by-rule", "not-signed-in", "unknown-seat", "limit-reached"];
     let telephone_line = open_object(&[
         ("name", any_text()),
@@ -50,13 +72,24 @@ pub fn describe(document: &mut OpenApi) {
             .json_body("DeskDial", object(&[("id", true, prose(1, 64)), ("number", true, line(1, 64))]))
             .answer(200, "The call has begun.", Some((JSON, open_object(&[("conversation", any_text())]))))
             .problems(&dialling),
+        route(HttpMethod::Get, "/v1/desk/calls", "deskOfferedCalls", "List the calls and callbacks that are offered to an agent")
+            .answer(200, "Their conversations.", Some((JSON, open_object(&[("offered", list(any_text(), 1_024))])))),
+        route(HttpMethod::Get, "/v1/desk/calls/{conversation}", "deskCallState", "Get the state of a call that the agent is in")
+            .says("Read it before each `connect`: the credentials in `ice_servers` expire.")
+            .answer(200, "Whether this agent is `muted`, the customer is `held`, and an `outside` number is in the call.", Some((JSON, with_ice(&state))))
+            .problems(&["not-open", "claim-gone"]),
         route(HttpMethod::Post, "/v1/desk/calls/{conversation}", "deskCallCommand", "Connect to a call, or control it")
             .says(
                 "`connect` takes a WebRTC offer of one audio stream. `merge` and `transfer` complete a consultation. `dial` calls the \
-                 customer of a conversation that has no call. Any node takes the command.",
+                 customer of a conversation that has no call. `transfer_outside` and `consult_outside` dial a number, `swap` changes \
+                 between it and the customer, and `cancel_outside` hangs up on it. Any node takes the command.",
             )
             .json_body("DeskCallCommand", action)
-            .answer(200, "Done; for `connect`, with the answer as `sdp`.", Some((JSON, extensible(&[("sdp", false, any_text())]))))
+            .answer(
+                200,
+                "The call's state, if the agent is still in it; for `connect`, with the answer as `sdp`.",
+                Some((JSON, with_ice(&[&state[..], &[("sdp", false, any_text())]].concat()))),
+            )
             .problems(&dialling)
             .problems(&["not-open", "claim-gone", "unfit"]),
         route(HttpMethod::Get, "/v1/desk/calls/{conversation}/audio/{n}", "deskPlayRecording", "Get a recording or a voicemail")
@@ -65,7 +98,7 @@ pub fn describe(document: &mut OpenApi) {
             .or_as("application/octet-stream", any_text())
             .problems(&["damaged-file"]),
         route(HttpMethod::Get, "/v1/web/call", "webMayCall", "Ask whether a customer's inbox has click-to-call")
-            .answer(200, "Whether it has.", Some((JSON, open_object(&[("available", switch())])))),
+            .answer(200, "Whether it has, and the line's ICE servers.", Some((JSON, with_ice(&[("available", true, switch())])))),
         route(HttpMethod::Post, "/v1/web/call", "webCall", "Start a call in a customer's conversation")
             .says("It takes a WebRTC offer of one audio stream. The call joins the open contact, or begins one in the line's queue.")
             .json_body("WebCall", object(&[sdp()]))

@@ -1,11 +1,14 @@
-//! HTTP routes of desks and customers' pages. A command for a call on another node is passed there; audio goes there directly.
+//! What desks and customers' pages ask over HTTP, and what agents dial on their phones.
+//!
+//! A command for a call on another node is passed there; audio goes there directly.
 
-use crate::call::{self, Action, Msg, Opening, Origin, unavailable};
+use crate::call::{self, Action, Msg, Opening, Origin, PhoneCall, unavailable};
 use crate::config::without_separators;
 use crate::exchange::Exchange;
 use crate::line::Line;
-use crate::log::Log;
-use crate::{recording, sweep};
+use crate::log::{Log, fresh};
+use crate::refusals::Reason;
+use crate::{recording, sip, sweep};
 use axum::extract::{Path, Request, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -18,6 +21,9 @@ use tidegate_channels::ids;
 use tidegate_channels::internal::{current_customer, offer_calls};
 use tidegate_http::Problem;
 use tidegate_media::webrtc::Browser;
+use tidegate_model::call::CallView;
+use tidegate_model::input::SeatAct;
+use tidegate_model::output::Presence;
 use tidegate_model::port::{AgentGrant, BlobError, CustomerGrant, PortError};
 use tidegate_model::{ConversationId, SeatId, TenantId};
 
@@ -30,7 +36,8 @@ pub fn routes(exchange: Arc<Exchange>) -> Router {
     Router::new()
         .route("/v1/desk/lines", routing::get(lines))
         .route("/v1/desk/lines/{line}/calls", routing::post(dial))
-        .route("/v1/desk/calls/{conversation}", routing::post(command))
+        .route("/v1/desk/calls", routing::get(offered))
+        .route("/v1/desk/calls/{conversation}", routing::get(state).post(command))
         .route("/v1/desk/calls/{conversation}/audio/{n}", routing::get(audio))
         .route("/v1/web/call", routing::get(may_call).post(start_web_call).delete(end_web_call))
         .with_state(exchange)
@@ -105,22 +112,104 @@ async fn call_out(
     if !line.config.may_dial(&number) {
         return Err(Problem::of("refused-by-rule", "this line may not dial this number; its dial list says which it may"));
     }
-    for claim in exchange.host.seats.snapshot(agent.tenant, agent.seat).await.map_err(port)?.claims {
-        let view = exchange.node.call(agent.tenant, claim.conversation).await.map_err(port)?;
-        if view.is_some_and(|view| view.node.is_some() && view.agent(agent.seat).is_some()) {
-            return Err(Problem::of("already-open", "this agent is in a call; end it first"));
-        }
+    if call_of(exchange, agent.tenant, agent.seat).await.map_err(port)?.is_some() {
+        return Err(Problem::of("already-open", "this agent is in a call; end it first"));
     }
     let slot = exchange.reserve(line, conversation).ok_or_else(unavailable)?;
     call::open(Opening::new(slot, Origin::Agent { seat: agent.seat, is_new }, number, String::new())).await
+}
+
+/// The call that an agent is in.
+async fn call_of(exchange: &Exchange, tenant: TenantId, seat: SeatId) -> Result<Option<CallView>, PortError> {
+    for claim in exchange.host.seats.snapshot(tenant, seat).await?.claims {
+        let view = exchange.node.call(tenant, claim.conversation).await?;
+        if view.as_ref().is_some_and(|view| view.node.is_some() && view.agent(seat).is_some()) {
+            return Ok(view);
+        }
+    }
+    Ok(None)
+}
+
+/// An INVITE of a phone that has proved its login: a new call, or a consultation if its agent is in one.
+pub(crate) async fn dial_from_phone(exchange: Arc<Exchange>, line: Arc<Line>, seat: SeatId, number: String, invite: sip::Invite) {
+    let (tenant, account) = line.id();
+    if exchange.host.ports.ingress.check_active(tenant).is_err() {
+        return line.refuse(&invite, Reason::Suspended);
+    }
+    let Ok(current) = call_of(&exchange, tenant, seat).await else { return line.refuse(&invite, Reason::Full) };
+    if let Some(view) = current {
+        let Some(actor) = exchange.actor((tenant, view.conversation)) else { return line.refuse(&invite, Reason::Busy) };
+        if let Some(call) = take_invite(&line, seat, &number, invite) {
+            let _ended = actor.cast(Msg::SecondCall(call));
+        }
+        return;
+    }
+    if !line.config.may_dial(&number) {
+        return line.refuse(&invite, Reason::Dial);
+    }
+    let conversation = ids::conversation(account, &format!("phone {}", fresh()), true);
+    let Some(slot) = exchange.reserve(&line, conversation) else { return line.refuse(&invite, Reason::Full) };
+    let Some(call) = take_invite(&line, seat, &number, invite) else { return };
+    let opened = async {
+        sign_in(&Log::new(&exchange, tenant, account, conversation), seat).await.map_err(port)?;
+        call::open(Opening::new(slot, Origin::Phone(call), number, String::new())).await
+    };
+    if let Err(problem) = opened.await {
+        line.health.note(format!("the phone of seat {} could not dial: {}", seat.0, problem.body()["detail"]));
+    }
+}
+
+fn take_invite(line: &Line, seat: SeatId, number: &str, invite: sip::Invite) -> Option<Box<PhoneCall>> {
+    let Some(port) = line.port() else {
+        line.refuse(&invite, Reason::Full);
+        return None;
+    };
+    let session = line.listener.stack.session(invite.flow.host(), port.address().port(), line.config.phone_media(seat));
+    let Some(incoming) = invite.take(session) else {
+        line.count("refused_offer");
+        return None;
+    };
+    Some(Box::new(PhoneCall { seat, number: number.to_owned(), incoming, port }))
+}
+
+/// Only a signed-in agent can have a contact, and one who dials on a phone may have no desk open.
+async fn sign_in(log: &Log, seat: SeatId) -> Result<(), PortError> {
+    if log.host.seats.snapshot(log.tenant, seat).await?.presence == Presence::SignedOut && log.takes_call_details().await? {
+        log.command(seat, SeatAct::SignInWithoutDesk).await?;
+    }
+    Ok(())
+}
+
+/// The agent's offers for which a desk rings.
+async fn offered(State(exchange): Shared, headers: HeaderMap) -> Answer {
+    let (agent, mut offered) = (exchange.host.agent(&headers).await?, Vec::new());
+    for offer in exchange.host.seats.snapshot(agent.tenant, agent.seat).await.map_err(port)?.offers {
+        let view = exchange.node.call(agent.tenant, offer.conversation).await.map_err(port)?;
+        if view.is_some_and(|view| view.node.is_some() || (view.is_callback && exchange.line(agent.tenant, view.account).is_some()))
+        {
+            offered.push(format!("{:032x}", offer.conversation.0));
+        }
+    }
+    Ok(Json(json!({ "offered": offered })))
+}
+
+async fn state(State(exchange): Shared, Path(id): Path<String>, headers: HeaderMap) -> Answer {
+    let AgentGrant { tenant, seat, .. } = exchange.host.agent(&headers).await?;
+    deliver(&exchange, Command { tenant, conversation: conversation(&id)?, seat, action: None }).await.map(Json)
 }
 
 async fn command(State(exchange): Shared, Path(id): Path<String>, request: Request) -> Answer {
     let agent = exchange.host.agent(request.headers()).await?;
     let (conversation, action) = (conversation(&id)?, body(request).await?);
     if !matches!(action, Action::Dial {}) {
-        let sdp = deliver(&exchange, Command { tenant: agent.tenant, conversation, seat: agent.seat, action }).await?;
-        return Ok(Json(sdp.map_or_else(|| json!({}), |sdp| json!({ "sdp": sdp }))));
+        let command = |action| Command { tenant: agent.tenant, conversation, seat: agent.seat, action };
+        let sdp = deliver(&exchange, command(Some(action))).await?;
+        // The command may have ended the agent's part in the call.
+        let mut state = deliver(&exchange, command(None)).await.unwrap_or_else(|_| json!({}));
+        if sdp.is_string() {
+            state["sdp"] = sdp;
+        }
+        return Ok(Json(state));
     }
     let view = exchange.node.call(agent.tenant, conversation).await.map_err(port)?;
     let view = view.filter(|view| view.owner().is_some_and(|owner| owner.seat == agent.seat));
@@ -136,21 +225,22 @@ struct Command {
     tenant: TenantId,
     conversation: ConversationId,
     seat: SeatId,
-    action: Action,
+    /// None asks for the call's state.
+    action: Option<Action>,
 }
 
-async fn deliver(exchange: &Exchange, command: Command) -> Result<Option<String>, Problem> {
+async fn deliver(exchange: &Exchange, command: Command) -> Result<Value, Problem> {
     if exchange.holds((command.tenant, command.conversation)) {
         return deliver_here(exchange, command).await;
     }
     let view = exchange.node.call(command.tenant, command.conversation).await.map_err(port)?;
     let holder = view.and_then(|view| view.node).filter(|holder| *holder != exchange.node.id()).ok_or_else(no_call)?;
     let answer = exchange.node.ask(holder, serde_json::to_vec(&command).unwrap_or_default()).await;
-    let answer = answer.and_then(|answer| serde_json::from_slice::<Result<Option<String>, Value>>(&answer).ok());
+    let answer = answer.and_then(|answer| serde_json::from_slice::<Result<Value, Value>>(&answer).ok());
     answer.ok_or_else(unavailable)?.map_err(Problem::told)
 }
 
-async fn deliver_here(exchange: &Exchange, command: Command) -> Result<Option<String>, Problem> {
+async fn deliver_here(exchange: &Exchange, command: Command) -> Result<Value, Problem> {
     let (actor, (reply, done)) = (exchange.actor((command.tenant, command.conversation)), tokio::sync::oneshot::channel());
     actor.ok_or_else(no_call)?.cast(Msg::Command(command.seat, command.action, reply)).map_err(|_| no_call())?;
     done.await.unwrap_or_else(|_| Err(no_call()))
@@ -170,8 +260,7 @@ async fn audio(State(exchange): Shared, Path((id, n)): Path<(String, String)>, h
     if !host.serves(&agent, conversation).await.map_err(port)? {
         return Err(unknown());
     }
-    let items = host.transcript(agent.tenant, conversation, after).await.map_err(port)?;
-    let file = recording::play(host, agent.tenant, &items).await.map_err(|error| match error {
+    let file = recording::play(host, agent.tenant, conversation, after).await.map_err(|error| match error {
         BlobError::Unknown => unknown(),
         BlobError::Damaged => Problem::of("damaged-file", "the stored recording is corrupt"),
         _ => unavailable(),
@@ -197,7 +286,12 @@ pub(crate) fn offer_web_calls(exchange: &Arc<Exchange>) {
 }
 
 async fn may_call(State(exchange): Shared, headers: HeaderMap) -> Answer {
-    Ok(Json(json!({ "available": line_of(&exchange, &exchange.host.customer(&headers)?).is_some() })))
+    let customer = exchange.host.customer(&headers)?;
+    let line = line_of(&exchange, &customer);
+    let ice = line.as_ref().filter(|line| line.config.settings.ice.is_some()).map(|line| &line.config.ice);
+    let mut answer = ice.map_or_else(|| json!({}), |ice| json!(ice.config(&format!("{}-web", customer.tenant.0))));
+    answer["available"] = json!(line.is_some());
+    Ok(Json(answer))
 }
 
 #[derive(Deserialize)]
@@ -222,6 +316,6 @@ async fn start_web_call(State(exchange): Shared, request: Request) -> Answer {
 
 async fn end_web_call(State(exchange): Shared, headers: HeaderMap) -> Result<StatusCode, Problem> {
     let CustomerGrant { tenant, conversation, .. } = current_customer(&exchange.host, &headers).await?;
-    deliver(&exchange, Command { tenant, conversation, seat: SeatId::NONE, action: Action::HangUp {} }).await?;
+    deliver(&exchange, Command { tenant, conversation, seat: SeatId::NONE, action: Some(Action::HangUp {}) }).await?;
     Ok(StatusCode::NO_CONTENT)
 }

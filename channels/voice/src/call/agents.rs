@@ -1,19 +1,21 @@
 //! The agents' side: one party for each agent whom the log gives the contact, by browser, SIP phone, speech or outside bot.
 
-use super::caller::{Dialling, Stage};
+use super::caller::{Dialling, INTRO, Stage};
+use super::connection::Connection;
+use super::outside::Purpose;
 use super::talk::Speaker;
 use super::{CUSTOMER, Call, Cause, Msg, Step};
 use crate::config::is_number;
+use crate::dialler::Dialler;
 use crate::line::Line;
 use crate::log::number;
 use crate::{bot, recording, sip};
 use serde_json::json;
-use std::io;
-use std::sync::Arc;
 use std::time::Duration;
 use tidegate_media::{LegId, Link, Play};
 use tidegate_model::call::{CallAgent, CallEvent};
 use tidegate_model::input::SeatAct;
+use tidegate_model::internal::CallDirection;
 use tidegate_model::output::{HandOver, Item, Role};
 use tidegate_model::{ClassName, QueueName, ReasonName, SeatId};
 use tokio::sync::mpsc;
@@ -23,12 +25,16 @@ use tokio::time::Instant;
 const BOT_DONE: &str = "done";
 /// The mark after a voicemail that an agent listens to.
 const PLAYED: &str = "played";
+const ACCEPT_KEY: char = '1';
+const ACCEPT_PROMPTS: usize = 4;
+/// A longer number is taken for one in the public network.
+const EXTENSION_DIGITS_MAX: usize = 6;
 
 pub enum Kind {
     Browser,
-    /// Without a dialog until the phone's address is resolved.
+    /// Without a connection once it has hung up on a transfer that still rings.
     Phone {
-        _dialog: Option<sip::Leg>,
+        connection: Option<Box<Connection>>,
     },
     Assistant(Speaker),
     /// With what it asked for when its stream ended.
@@ -111,14 +117,10 @@ impl Call {
             let kind = if let Some(bot) = settings.bot.iter().find(|bot| bot.seat == agent.seat.0) {
                 self.room.add(leg, Link::Virtual { listens: true }).await;
                 Kind::Bot(self.open_bot(&line, leg, agent.seat, &bot.url), None)
-            } else if let Some(phone) = settings.phone.iter().find(|phone| phone.seat == agent.seat.0) {
-                self.reach(
-                    &line,
-                    leg,
-                    &phone.address,
-                    if is_number(&self.number) { &self.number } else { line.config.caller_id() },
-                );
-                Kind::Phone { _dialog: None }
+            } else if line.has_phone(agent.seat) {
+                let from = if is_number(&self.number) { &self.number } else { line.config.caller_id() };
+                self.find_route(leg, Dialler::phone(&self.slot.exchange, &line, agent.seat, from));
+                Kind::Phone { connection: Some(Box::new(Connection::new(&line, CallDirection::Outbound, from, ""))) }
             } else if !agent.has_accepted || self.stage == Stage::Dialling(Dialling::Playback) {
                 continue;
             } else if !agent.is_ai {
@@ -138,74 +140,75 @@ impl Call {
         Ok(())
     }
 
-    /// Finds the path to a SIP URI, or to a number over the trunk. That may take seconds, so it comes back as a message.
-    pub(super) fn reach(&self, line: &Line, leg: LegId, address: &str, from: &str) {
-        let (stack, me) = (Arc::clone(&self.line.listener.stack), self.me.clone());
-        let (found, peers) = (line.config.path_to(address), line.peers());
-        // A carrier takes only the line's own number.
-        let from = if is_number(address) { line.config.caller_id() } else { from }.to_owned();
-        tokio::spawn(async move {
-            let outgoing = async {
-                let (to, target, login) = found.ok_or(io::ErrorKind::NotFound)?;
-                Ok(sip::Outgoing {
-                    flow: stack.connect(&target).await?,
-                    from: target.address_of(&from),
-                    to,
-                    login,
-                    call_id: None,
-                    peers,
-                })
-            };
-            let _ended = me.cast(Msg::Reached(leg, Box::new(outgoing.await)));
-        });
+    /// The phone on which the agent has dialled. It hears the ringing as early media, and is answered when the customer answers.
+    pub(super) async fn add_dialling_phone(&mut self, leg: LegId, connection: Connection) -> Step {
+        let Some(agent) = self.view.owner().copied() else { return self.end(Cause::Failed).await };
+        if let Some(dialog) = &connection.dialog {
+            dialog.early_media().await;
+        }
+        let kind = Kind::Phone { connection: Some(Box::new(connection)) };
+        self.parties.push(Party { agent, leg, kind, is_connected: false, is_muted: false, deadline: None });
+        self.on_connected(leg).await
     }
 
-    pub(super) async fn on_reached(&mut self, leg: LegId, outgoing: io::Result<sip::Outgoing>) -> Step {
-        if leg != CUSTOMER && self.party(leg).is_none() {
-            return Ok(());
+    /// Whether a mailbox might answer in the agent's place.
+    fn must_confirm(&self, seat: SeatId) -> bool {
+        let line = self.newest_line();
+        line.config.settings.phone.iter().find(|phone| phone.seat == seat.0).is_some_and(|phone| {
+            phone.confirm.unwrap_or_else(|| is_number(&phone.address) && phone.address.len() > EXTENSION_DIGITS_MAX)
+        })
+    }
+
+    async fn ask_to_accept(&mut self, leg: LegId) {
+        let (config, deadline) = (&self.line.config, self.connect_by());
+        self.room.play(leg, config.prompts.play(config.settings.language, &". accept . . ".repeat(ACCEPT_PROMPTS))).await;
+        self.party(leg).into_iter().for_each(|party| party.deadline = Some(deadline));
+    }
+
+    /// An agent who is there before the greeting has ended hears the rest of it, and so knows when to speak.
+    pub(super) async fn share_intro(&mut self, leg: LegId) {
+        if self.audio.is_in_intro && self.party(leg).is_some_and(|party| matches!(party.kind, Kind::Browser | Kind::Phone { .. })) {
+            self.room.play_along(leg, CUSTOMER, INTRO).await;
         }
-        let outgoing = outgoing.inspect_err(|error| self.line.health.note(format!("a SIP server cannot be reached: {error}")));
-        let Some((outgoing, port)) = outgoing.ok().and_then(|outgoing| Some((outgoing, self.line.port()?))) else {
-            return if leg == CUSTOMER { self.end(Cause::Refused).await } else { self.give_up_on(leg).await };
-        };
-        let (media, host) = (port.address(), outgoing.flow.host());
-        self.room.add(leg, Link::Rtp(port, host)).await;
-        let dialog = Some(self.line.listener.stack.dial(outgoing, media, self.sip_events(leg)));
-        match self.party(leg) {
-            Some(party) => party.kind = Kind::Phone { _dialog: dialog },
-            None => self.dialog = dialog,
-        }
-        Ok(())
     }
 
     pub(super) async fn on_phone(&mut self, leg: LegId, event: sip::Event) -> Step {
         let Some((agent, is_connected)) = self.party(leg).map(|party| (party.agent, party.is_connected)) else { return Ok(()) };
         match event {
-            sip::Event::Media(remote) => {
-                self.room.set_remote(leg, remote).await;
-                // The phone's own hold key.
-                if is_connected
-                    && agent.role.is_none()
-                    && std::mem::replace(&mut self.audio.is_held_by_phone, !remote.receives) == remote.receives
-                {
-                    self.hold(agent.seat, !remote.receives).await?;
+            // The phone's own hold key.
+            sip::Event::Media(agreement) if is_connected && agent.role.is_none() => {
+                let is_held = !agreement.receives();
+                if std::mem::replace(&mut self.audio.is_held_by_phone, is_held) != is_held {
+                    self.set_hold(agent.seat, is_held).await?;
                 }
             }
+            sip::Event::Answered if is_connected => {}
+            sip::Event::Answered if self.must_confirm(agent.seat) => self.ask_to_accept(leg).await,
             sip::Event::Answered => self.on_connected(leg).await?,
-            sip::Event::Key(key) => self.relay_key(leg, key).await,
             // Before the two have heard each other, it is the phone that failed, not the call that is over.
-            sip::Event::Ended(sip::End::HungUp) if self.audio.is_bridged || self.audio.is_held || self.stage != Stage::Queue => {
-                self.hang_up(agent).await?;
+            sip::Event::Ended(sip::End::HungUp)
+                if is_connected && (self.audio.is_bridged || self.audio.is_held || self.stage != Stage::Queue) =>
+            {
+                self.hang_up(agent, leg).await?;
             }
             sip::Event::Ended(_) => self.give_up_on(leg).await?,
+            _ => {}
         }
         Ok(())
     }
 
-    /// A guest leaves; the agent who has the contact ends the call.
-    pub(super) async fn hang_up(&mut self, agent: CallAgent) -> Step {
+    /// A guest leaves. The agent who has the contact ends the call, or leaves the customer to the outside number.
+    pub(super) async fn hang_up(&mut self, agent: CallAgent, leg: LegId) -> Step {
         if agent.role.is_none() {
-            return self.end(Cause::Agent).await;
+            if self.is_web || !matches!(self.outside_purpose(), Some(Purpose::Consult | Purpose::Transfer)) {
+                return self.end(Cause::Agent).await;
+            }
+            if let Some(Party { kind: Kind::Phone { connection }, is_connected, .. }) = self.party(leg) {
+                (*connection, *is_connected) = (None, false);
+                self.audio.is_held_by_phone = false;
+                self.room.remove(leg).await;
+            }
+            return self.complete_outside().await;
         }
         self.log.command(agent.seat, SeatAct::End { claim: agent.offer.claim() }).await?;
         self.look(0).await
@@ -216,6 +219,7 @@ impl Call {
         let Some(party) = self.party(leg) else { return Ok(()) };
         (party.is_connected, party.deadline) = (true, None);
         let agent = party.agent;
+        self.share_intro(leg).await;
         if !agent.has_accepted {
             self.log.command(agent.seat, SeatAct::Accept { offer: agent.offer }).await?;
             self.look(0).await?;
@@ -229,7 +233,11 @@ impl Call {
             let message = recording::last_voicemail(&self.log).await.map(Play::Clip);
             let pause = self.line.config.prompts.play(self.language, ". beep .");
             self.room.play(leg, pause.into_iter().chain(message).chain([Play::Mark(PLAYED.to_owned())]).collect()).await;
-        } else if agent.role == Some(Role::Consult) && self.party(leg).is_some() && !self.audio.is_merged {
+        } else if agent.role == Some(Role::Consult)
+            && self.party(leg).is_some()
+            && !self.audio.is_merged
+            && self.second_call.is_none()
+        {
             self.hold(SeatId::NONE, true).await?;
         }
         Ok(())
@@ -250,6 +258,10 @@ impl Call {
     }
 
     pub(super) async fn give_up_on_agents(&mut self) -> Step {
+        // The agent need not stay on the line for their transfer.
+        if self.outside_purpose() == Some(Purpose::Transfer) {
+            return Ok(());
+        }
         let is_late = |party: &&Party| party.deadline.is_some_and(|deadline| deadline <= Instant::now());
         for leg in self.parties.iter().filter(is_late).map(|party| party.leg).collect::<Vec<_>>() {
             self.give_up_on(leg).await?;
@@ -265,9 +277,12 @@ impl Call {
             // It is a chat, or the agent's own call: the agent keeps the contact.
             return self.end(Cause::NoAnswer).await;
         }
+        // A phone that is off or set not to ring would be offered the same caller again at once.
+        let is_unreachable =
+            agent.role.is_none() && !agent.is_ai && self.connection(leg).is_some() && self.log.takes_call_details().await?;
         self.parties.retain(|party| party.leg != leg);
         self.room.remove(leg).await;
-        if !agent.has_accepted {
+        if !agent.has_accepted && !is_unreachable {
             self.log.command(agent.seat, SeatAct::Decline { offer: agent.offer, reason: ReasonName::of("technical") }).await?;
         } else if agent.is_ai && agent.role.is_none() {
             self.hand_over(agent, None, HandOver::Failure).await?;
@@ -295,11 +310,23 @@ impl Call {
         Ok(())
     }
 
-    /// An agent's keypad reaches the customer's side, for the menu of whoever was dialled.
-    pub(super) async fn relay_key(&mut self, leg: LegId, key: char) {
-        if self.party(leg).is_some_and(|party| party.agent.role.is_none_or(Role::is_open)) {
-            self.room.press(CUSTOMER, key).await;
+    /// An agent's key accepts a call, or goes to whoever they talk to, who may have a menu.
+    pub(super) async fn on_agent_key(&mut self, leg: LegId, key: char) -> Step {
+        let has_picked_up = self.connection(leg).is_some_and(|connection| connection.is_answered());
+        let to = match self.party(leg).map(|party| (party.is_connected, party.agent.role)) {
+            Some((false, _)) if has_picked_up && key == ACCEPT_KEY => {
+                self.room.clear(leg).await;
+                return self.on_connected(leg).await;
+            }
+            Some((true, role)) if role.is_none_or(Role::is_open) => {
+                Some(self.outside.as_ref().filter(|_| self.is_talking_outside()).map_or(CUSTOMER, |outside| outside.leg))
+            }
+            _ => self.consulted_leg().filter(|_| self.is_second_call(leg)),
+        };
+        if let Some(to) = to {
+            self.room.press(to, key).await;
         }
+        Ok(())
     }
 
     /// A bot gets every key. With our own AI agent, keys enter a number, pick a choice or ask for a person.

@@ -1,9 +1,12 @@
 //! What a desk asks of a call.
 
 use super::agents::Kind;
-use super::{Call, Cause, unavailable};
+use super::outside::{Ending, Purpose, WEB_CALLS_STAY};
+use super::{Call, Cause, Step, unavailable};
+use crate::config::without_separators;
 use crate::log::number;
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 use tidegate_http::Problem;
 use tidegate_media::webrtc::Browser;
 use tidegate_media::{Link, sound};
@@ -29,8 +32,17 @@ pub enum Action {
     },
     /// Makes a consultation a three-way call.
     Merge {},
-    /// Gives the contact to the colleague in the call.
+    /// Gives the contact to the colleague in the call, or the customer to the outside number.
     Transfer {},
+    TransferOutside {
+        number: String,
+    },
+    ConsultOutside {
+        number: String,
+    },
+    /// Changes between the customer and the outside number.
+    Swap {},
+    CancelOutside {},
     PauseRecording {},
     ResumeRecording {},
     HangUp {},
@@ -38,17 +50,17 @@ pub enum Action {
     Dial {},
 }
 
-/// The SDP answer, where there is one.
-type Done = Result<Result<Option<String>, Problem>, PortError>;
+/// The SDP answer to `Connect`, the state if that was asked for, or else null.
+type Done = Result<Result<Value, Problem>, PortError>;
 
 fn unfit(detail: &'static str) -> Done {
     Ok(Err(Problem::of("unfit", detail)))
 }
 
 impl Call {
-    pub(super) async fn command(&mut self, seat: SeatId, action: Action) -> Done {
+    pub(super) async fn command(&mut self, seat: SeatId, action: Option<Action>) -> Done {
         if seat.is_none() && self.is_web {
-            return self.end(Cause::Customer).await.map(|()| Ok(None));
+            return self.end(Cause::Customer).await.map(|()| Ok(Value::Null));
         }
         // The desk may know of its claim before this node does.
         self.look(0).await?;
@@ -60,18 +72,28 @@ impl Call {
             return Ok(Err(Problem::of("claim-gone", "this agent is not in the call")));
         };
         let (agent, leg) = (self.parties[at].agent, self.parties[at].leg);
+        let Some(action) = action else { return Ok(Ok(self.state(at))) };
         match action {
             Action::Connect { sdp } => return self.connect(at, &sdp).await,
             Action::Mute {} | Action::Unmute {} => self.parties[at].is_muted = matches!(action, Action::Mute {}),
-            Action::HangUp {} => self.hang_up(agent).await?,
-            Action::Key { key } if sound::KEYS.contains(key) => self.relay_key(leg, key).await,
+            Action::HangUp {} => self.hang_up(agent, leg).await?,
+            Action::Key { key } if sound::KEYS.contains(key) => self.on_agent_key(leg, key).await?,
             Action::Key { .. } => return Ok(Err(Problem::field("/key", "expected 0 to 9, A to D, * or #"))),
             Action::Dial {} => return Ok(Err(Problem::of("already-open", "this conversation has a call"))),
             _ if agent.role.is_some() => return unfit("only the agent who has the contact can do this"),
-            Action::Hold {} | Action::Resume {} => self.hold(seat, matches!(action, Action::Hold {})).await?,
+            Action::Hold {} | Action::Resume {} => self.set_hold(seat, matches!(action, Action::Hold {})).await?,
             Action::PauseRecording {} | Action::ResumeRecording {} => {
                 self.pause(seat, matches!(action, Action::PauseRecording {})).await?
             }
+            Action::TransferOutside { ref number } | Action::ConsultOutside { ref number } => {
+                let purpose = if matches!(action, Action::ConsultOutside { .. }) { Purpose::Consult } else { Purpose::Transfer };
+                return Ok(self.call_outside(&without_separators(number), purpose).await?.map(|()| Value::Null));
+            }
+            Action::Swap {} | Action::Merge {} if self.second_call.is_some() => {
+                return unfit("this consultation was dialled on the phone; use its keys");
+            }
+            Action::Swap {} | Action::CancelOutside {} => return self.control_outside(seat, &action).await,
+            Action::Merge {} | Action::Transfer {} if self.outside.is_some() => return self.control_outside(seat, &action).await,
             Action::Merge {} | Action::Transfer {} => {
                 let mut guests =
                     self.parties.iter().filter(|party| party.is_connected && party.agent.has_accepted).map(|party| party.agent);
@@ -79,13 +101,59 @@ impl Call {
                     return unfit("no colleague is connected to the call");
                 };
                 if matches!(action, Action::Transfer {}) {
-                    return self.transfer(agent, colleague.seat).await;
+                    let done = self.transfer(agent, colleague.seat).await?;
+                    return self.look(0).await.map(|()| done.map(|()| Value::Null));
                 }
                 self.audio.is_merged = true;
                 self.hold(seat, false).await?;
             }
         }
-        Ok(Ok(None))
+        Ok(Ok(Value::Null))
+    }
+
+    /// The call as the party at this position sees it.
+    fn state(&self, at: usize) -> Value {
+        let party = &self.parties[at];
+        let outside = self.outside.as_ref().map(|outside| {
+            json!({
+                "number": outside.connection.to, "answered": outside.connection.is_answered(), "held": outside.is_held,
+                "transferring": outside.purpose != Purpose::Consult,
+            })
+        });
+        let mut state = json!(self.newest_line().config.ice.config(&format!("{}-{}", self.log.tenant.0, party.agent.seat.0)));
+        state["muted"] = json!(party.is_muted);
+        state["held"] = json!(self.audio.is_held);
+        state["merged"] = json!(self.audio.is_merged);
+        state["outside"] = json!(outside);
+        state
+    }
+
+    /// In a consultation, the outside party waits while the customer does not. Only `Merge` lets the two hear each other.
+    pub(super) async fn set_hold(&mut self, seat: SeatId, is_held: bool) -> Step {
+        if let Some(outside) =
+            self.outside.as_mut().filter(|outside| outside.purpose == Purpose::Consult && self.second_call.is_none())
+        {
+            outside.is_held = !is_held && !self.audio.is_merged;
+        }
+        self.hold(seat, is_held).await
+    }
+
+    async fn control_outside(&mut self, seat: SeatId, action: &Action) -> Done {
+        let Some(outside) = &self.outside else { return unfit("no outside number is in this call") };
+        match action {
+            _ if outside.is_referred || outside.purpose == Purpose::Replace => {
+                return unfit("the carrier is transferring this call");
+            }
+            Action::CancelOutside {} => self.end_outside(Ending::Cancelled).await?,
+            Action::Transfer {} if self.is_web => return unfit(WEB_CALLS_STAY),
+            Action::Transfer {} => self.complete_outside().await?,
+            _ if outside.purpose != Purpose::Consult => return unfit("this call is being transferred; cancel that first"),
+            _ => {
+                self.audio.is_merged = matches!(action, Action::Merge {});
+                self.set_hold(seat, !self.audio.is_merged && !self.audio.is_held).await?;
+            }
+        }
+        Ok(Ok(Value::Null))
     }
 
     async fn connect(&mut self, at: usize, offer: &str) -> Done {
@@ -100,14 +168,14 @@ impl Call {
         let (leg, deadline) = (self.next_leg(), self.connect_by());
         let party = &mut self.parties[at];
         // Trying again and again does not put the deadline off.
-        (party.is_connected, party.is_muted, party.deadline) = (false, false, party.deadline.or(Some(deadline)));
+        (party.is_connected, party.deadline) = (false, party.deadline.or(Some(deadline)));
         self.room.remove(std::mem::replace(&mut party.leg, leg)).await;
         self.room.add(leg, Link::Browser(browser)).await;
-        Ok(Ok(Some(answer)))
+        Ok(Ok(answer.into()))
     }
 
     /// The colleague has agreed on the phone, so they need not accept again, and their audio is not cut.
-    async fn transfer(&mut self, from: CallAgent, to: SeatId) -> Done {
+    pub(super) async fn transfer(&mut self, from: CallAgent, to: SeatId) -> Result<Result<(), Problem>, PortError> {
         let outcome =
             self.log.command(from.seat, SeatAct::Transfer { claim: from.offer.claim(), to: TransferTo::Seat(to) }).await?;
         if let Some(problem) = Problem::of_outcome(outcome) {
@@ -118,6 +186,6 @@ impl Call {
         {
             self.log.command(to, SeatAct::Accept { offer: offered.offer }).await?;
         }
-        self.look(0).await.map(|()| Ok(None))
+        self.log.view(number(outcome).unwrap_or(0)).await.map(|_| Ok(()))
     }
 }

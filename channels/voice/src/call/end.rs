@@ -1,11 +1,13 @@
 //! The end of a call: hangs up on everybody, settles the contact, and logs the recording and the cause.
 
+use super::agents::Kind;
 use super::caller::{Dialling, Stage};
-use super::{Call, Step};
-use crate::{recording, sweep};
+use super::connection::Failure;
+use super::{CUSTOMER, Call, Step};
+use crate::sweep;
 use tidegate_model::call::CallEvent;
 use tidegate_model::input::{Closing, InboundAct, SeatAct};
-use tidegate_model::internal::since;
+use tidegate_model::internal::{CallRecord, since};
 use tidegate_model::output::Item;
 use tidegate_model::{ReasonName, SeatId};
 
@@ -22,6 +24,14 @@ pub enum Cause {
     Refused,
     Callback,
     Voicemail,
+    /// A menu or its back end hung up.
+    Menu,
+    /// The trunk has transferred the call.
+    Forwarded,
+    /// The outside party hung up on a forwarded call.
+    Outside,
+    /// A forwarded call has lasted as long as it may.
+    TimeLimit,
     Shutdown,
     Failed,
 }
@@ -38,6 +48,10 @@ impl Cause {
             Self::Refused => "refused",
             Self::Callback => "callback",
             Self::Voicemail => "voicemail",
+            Self::Menu => "menu",
+            Self::Forwarded => "forwarded",
+            Self::Outside => "outside",
+            Self::TimeLimit => "time_limit",
             Self::Shutdown => "shutdown",
             Self::Failed => "failed",
         }
@@ -46,7 +60,8 @@ impl Cause {
 
 impl Call {
     pub(super) async fn end(&mut self, cause: Cause) -> Step {
-        self.end_with(cause, if matches!(cause, Cause::NoAnswer | Cause::Agent) { "no_answer" } else { "failed" }).await
+        self.end_with(cause, if matches!(cause, Cause::NoAnswer | Cause::Agent) { Failure::NoAnswer } else { Failure::Failed })
+            .await
     }
 
     /// Whether this call began its contact, which can then end as not connected. Dialling from an open contact never ends it.
@@ -58,26 +73,18 @@ impl Call {
     }
 
     /// `unconnected` is the reason to record if the customer was dialled and has not answered.
-    pub(super) async fn end_with(&mut self, cause: Cause, unconnected: &'static str) -> Step {
+    pub(super) async fn end_with(&mut self, cause: Cause, unconnected: Failure) -> Step {
         if std::mem::replace(&mut self.is_over, true) {
             return Ok(());
         }
         let cause = if let Stage::Leaving(decided) = self.stage { decided } else { cause };
         let has_talked = self.audio.is_bridged && !self.audio.is_held;
-        self.dialog = None;
-        let parties = std::mem::take(&mut self.parties);
-        let owner = parties.iter().map(|party| party.agent).find(|agent| agent.has_accepted && agent.role.is_none());
-        drop(parties);
-        let audio = if self.audio.has_recorded { self.room.take_recording().await } else { Vec::new() };
-        if self.stage == Stage::Voicemail(true) {
-            self.deliver(&audio).await?;
-        } else if !audio.is_empty() {
-            // Before the contact ends, so that its agent is shown it.
-            recording::store(&self.log, &audio, false).await.unwrap_or_else(|error| self.line.health.note(error));
-        }
-        let was_ringing = matches!(self.stage, Stage::Dialling(Dialling::Ringing | Dialling::EarlyMedia));
+        let owner = self.parties.iter().map(|party| party.agent).find(|agent| agent.has_accepted && agent.role.is_none());
         // These two reasons say more than the cause does.
-        let said = if matches!(unconnected, "rejected" | "invalid") { unconnected } else { cause.slug() };
+        let said = if matches!(unconnected, Failure::Rejected | Failure::Invalid) { unconnected.slug() } else { cause.slug() };
+        let records = self.hang_up_all(said, unconnected).await;
+        self.finish_recording().await?;
+        let was_ringing = matches!(self.stage, Stage::Dialling(Dialling::Ringing | Dialling::EarlyMedia));
         match (cause, owner.filter(|agent| !agent.is_ai)) {
             (Cause::Shutdown | Cause::Failed, _) if !self.is_web => {
                 sweep::rescue(&self.slot.exchange, &self.log, Some(&self.line), &self.log.view(0).await?).await?
@@ -87,8 +94,8 @@ impl Call {
             }
             (_, Some(agent)) if was_ringing && self.is_outbound_contact().await => {
                 // The cause first: the desk reads no further than the contact's end.
-                self.log.event(CallEvent::Ended, SeatId::NONE, said).await?;
-                let exit = Closing::NotConnected(ReasonName::of(unconnected));
+                self.log_end(&records, said).await?;
+                let exit = Closing::NotConnected(ReasonName::of(unconnected.slug()));
                 return self.log.command(agent.seat, SeatAct::Close { claim: agent.offer.claim(), exit }).await.map(drop);
             }
             _ if !self.owns_contact || self.view.contact.is_none() => {}
@@ -111,6 +118,31 @@ impl Call {
                 self.log.inbound(InboundAct::Leave).await?;
             }
         }
-        self.log.event(CallEvent::Ended, SeatId::NONE, said).await.map(drop)
+        self.log_end(&records, said).await
+    }
+
+    async fn hang_up_all(&mut self, cause: &str, unconnected: Failure) -> Vec<CallRecord> {
+        self.drop_second_call(487).await;
+        for party in std::mem::take(&mut self.parties) {
+            if let Kind::Phone { connection: Some(mut phone) } = party.kind {
+                phone.refuse(unconnected.status()).await;
+            }
+        }
+        let mut records = Vec::new();
+        if let Some(outside) = self.outside.take() {
+            let cause = if outside.connection.is_answered() { cause } else { "cancelled" };
+            records.push(self.close(outside.leg, outside.connection, cause).await);
+        }
+        if let Some(customer) = self.customer.take() {
+            records.push(self.close(CUSTOMER, customer, cause).await);
+        }
+        records
+    }
+
+    async fn log_end(&self, records: &[CallRecord], cause: &str) -> Step {
+        for record in records {
+            self.log_record(record).await?;
+        }
+        self.log.event(CallEvent::Ended, SeatId::NONE, cause).await.map(drop)
     }
 }

@@ -2,20 +2,29 @@
 //!
 //! After every message it derives who hears whom from its state (`audio`), so no order of events leaves a wrong bridge.
 //! `caller` is the way through menu and queue, `agents` connects whoever has the contact, `commands` is what desks ask, and `talk`
-//! is speech. The actor may wait for the log; SIP and audio go on in their own tasks meanwhile.
+//! is speech. `dial` makes SIP legs, and `outside` and `refer` transfer calls.
+//! The actor may wait for the log; SIP and audio go on in their own tasks meanwhile.
 
 mod agents;
 mod audio;
 mod caller;
 mod choices;
 mod commands;
+mod connection;
+mod dial;
 mod end;
 mod forms;
+mod menu;
+mod outside;
+mod record;
+mod refer;
 mod talk;
+mod voicemail;
 
 pub use commands::Action;
 pub use end::Cause;
 
+use crate::dialler::{Dialler, Route};
 use crate::exchange::Slot;
 use crate::line::Line;
 use crate::log::{Log, number};
@@ -23,7 +32,9 @@ use crate::settings::{Choice, Language};
 use crate::{Task, bot, sip};
 use agents::Party;
 use caller::Stage;
+use connection::Connection;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
+use serde_json::Value;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_http::Problem;
@@ -31,6 +42,7 @@ use tidegate_media::webrtc::Browser;
 use tidegate_media::{Event, LegId, Link, Port, Room};
 use tidegate_model::call::{CallEvent, CallView};
 use tidegate_model::input::ContactRequest;
+use tidegate_model::internal::CallDirection;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::output::Item;
 use tidegate_model::port::{CustomerGrant, Egress, PortError, TranscriptItem, Watch};
@@ -48,7 +60,8 @@ type Step = Result<(), PortError>;
 
 pub enum Origin {
     /// With the route of the dialled number.
-    Trunk(Box<sip::Incoming>, Port, Choice),
+    Trunk(Box<sip::Incoming>, Port, Choice, Arrival),
+    Phone(Box<PhoneCall>),
     Web(Browser, CustomerGrant),
     /// `is_new` unless the agent has a contact in the conversation.
     Agent {
@@ -60,6 +73,22 @@ pub enum Origin {
         seat: SeatId,
         dials: bool,
     },
+}
+
+/// How a trunk's call came in.
+pub(crate) struct Arrival {
+    /// Its position among the line's trunks.
+    pub trunk: usize,
+    /// The dialled number.
+    pub to: String,
+}
+
+/// A call that an agent dials on their SIP phone.
+pub(crate) struct PhoneCall {
+    pub seat: SeatId,
+    pub number: String,
+    pub incoming: sip::Incoming,
+    pub port: Port,
 }
 
 pub struct Opening {
@@ -77,13 +106,16 @@ pub enum Msg {
     Woken(u32),
     Tick,
     Sip(LegId, sip::Event),
-    /// The path to a peer that is to be called.
-    Reached(LegId, Box<std::io::Result<sip::Outgoing>>),
+    /// The next route to a peer that is to be called, if one is left.
+    Routed(LegId, Box<(Dialler, Option<Route>)>),
+    /// The agent's phone dials during this call.
+    SecondCall(Box<PhoneCall>),
+    Menu(u32, Box<menu::Outcome>),
     Media(Event),
     Bot(LegId, bot::Event),
     SpeechFailed(String),
-    /// From an agent's desk; with no seat, from the customer's page.
-    Command(SeatId, Action, Reply<Option<String>>),
+    /// From an agent's desk; with no seat, from the customer's page. Without an action it asks for the call's state.
+    Command(SeatId, Option<Action>, Reply<Value>),
     End(Cause),
 }
 
@@ -118,7 +150,12 @@ struct Call {
     request: ContactRequest,
     number: String,
     language: Language,
-    dialog: Option<sip::Leg>,
+    /// None until the customer is dialled.
+    customer: Option<Connection>,
+    /// The leg that the events of the customer's dialog name. It changes when their trunk transfers the call.
+    customer_dialog: LegId,
+    outside: Option<outside::Outside>,
+    second_call: Option<refer::SecondCall>,
     is_web: bool,
     /// Whether the contact ends with the call. A chat's does not, nor does a callback that is still to be made.
     owns_contact: bool,
@@ -135,6 +172,7 @@ struct Call {
     talk: talk::State,
     choices: choices::State,
     form: forms::State,
+    menu: menu::State,
     ticks: u32,
     is_over: bool,
     slot: Slot,
@@ -181,7 +219,11 @@ impl Actor for CallActor {
             n: 0,
             request: ContactRequest { queue: line.config.queue, ..ContactRequest::default() },
             language: line.config.settings.language,
-            dialog: None,
+            customer: None,
+            customer_dialog: CUSTOMER,
+            outside: None,
+            second_call: None,
+            menu: menu::State::default(),
             owns_contact: false,
             has_room_for_message: false,
             stage: Stage::Connecting,
@@ -232,9 +274,12 @@ impl Call {
             Msg::Woken(n) if n <= self.n => return Ok(()),
             Msg::Look | Msg::Woken(_) => self.look(0).await?,
             Msg::Tick => self.on_tick().await?,
-            Msg::Sip(CUSTOMER, event) => self.on_customer(event).await?,
-            Msg::Sip(leg, event) => self.on_phone(leg, event).await?,
-            Msg::Reached(leg, outgoing) => self.on_reached(leg, *outgoing).await?,
+            Msg::Sip(leg, event) if leg == self.customer_dialog => self.on_sip(CUSTOMER, event).await?,
+            Msg::Sip(CUSTOMER, _) => {}
+            Msg::Sip(leg, event) => self.on_sip(leg, event).await?,
+            Msg::Routed(leg, found) => self.on_routed(leg, *found).await?,
+            Msg::SecondCall(call) => self.on_second_call(*call).await?,
+            Msg::Menu(cue, outcome) => self.on_menu(cue, *outcome).await?,
             Msg::Media(Event::Audio(leg, bytes)) => {
                 self.tell_bot(leg, bot::Outgoing::Audio(bytes));
                 return Ok(());
@@ -250,19 +295,33 @@ impl Call {
             }
             Msg::End(cause) => self.end(cause).await?,
         }
-        self.route().await
+        self.follow_outside().await?;
+        self.follow_second_call().await;
+        self.route().await?;
+        self.measure_times();
+        Ok(())
     }
 
     async fn begin(&mut self, origin: Origin, name: &str) -> Result<Result<(), Problem>, PortError> {
-        let mut route = Choice::default();
+        let (mut route, mut phone) = (None, None);
         let (event, seat, count) = match origin {
-            Origin::Trunk(incoming, port, choice) => {
-                route = choice;
-                self.room.add(CUSTOMER, Link::Rtp(port, incoming.host())).await;
-                self.dialog = Some(incoming.start(self.line.peers(), self.sip_events(CUSTOMER)));
+            Origin::Trunk(incoming, port, choice, arrival) => {
+                let (host, mut customer) =
+                    (incoming.host(), Connection::new(&self.line, CallDirection::Inbound, &self.number, &arrival.to));
+                customer.trunk = Some(arrival.trunk);
+                customer.dialog = Some(incoming.start(self.line.peers(), self.sip_events(CUSTOMER)));
+                (route, self.customer, self.menu.dialled) = (Some(choice), Some(customer), arrival.to);
+                self.add_rtp(CUSTOMER, port, host).await;
                 (CallEvent::Started, SeatId::NONE, "answered")
             }
+            Origin::Phone(call) => {
+                let seat = call.seat;
+                self.stage = Stage::Dialling(caller::Dialling::AwaitsAgent);
+                phone = Some(self.take_phone_call(*call).await);
+                (CallEvent::Dialled, seat, "dialled")
+            }
             Origin::Web(browser, _) => {
+                self.customer = Some(Connection::new(&self.line, CallDirection::Web, "", ""));
                 self.room.add(CUSTOMER, Link::Browser(browser)).await;
                 (CallEvent::Started, SeatId::NONE, "web")
             }
@@ -290,13 +349,21 @@ impl Call {
         let Some(n) = number(outcome) else { return Ok(Err(Problem::of_outcome(outcome).unwrap_or_else(unavailable))) };
         (self.n, self.view) = (n, self.log.view(n).await?);
         self.line.count(count);
-        if self.dialog.is_some() {
-            self.greet(&route).await?;
+        if let Some(route) = route {
+            self.answer(&route).await?;
         }
-        if let Some(dialog) = &self.dialog {
-            dialog.answer().await;
+        if let Some((leg, connection)) = phone {
+            self.add_dialling_phone(leg, connection).await?;
         }
         self.look(n).await.map(Ok)
+    }
+
+    async fn answer(&mut self, route: &Choice) -> Step {
+        self.greet(route).await?;
+        if let Some(customer) = &mut self.customer {
+            customer.answer().await;
+        }
+        Ok(())
     }
 
     /// The line as it is now. Agents who join are reached where it says, since their desks go by it too.
@@ -370,20 +437,36 @@ impl Call {
         let silence = self.form.wait(Instant::now(), is_callers_turn);
         self.on_keyed(silence).await?;
         self.give_up_on_agents().await?;
-        if !self.is_over && self.due.take_if(|due| *due <= Instant::now()).is_some() {
+        self.overflow_if_due().await?;
+        if !self.is_over && !self.is_leaving_menu() && self.due.take_if(|due| *due <= Instant::now()).is_some() {
             self.on_due().await?;
         }
         Ok(())
     }
 
+    /// While a menu's outside number rings, the menu takes no keys and does not time out.
+    fn is_leaving_menu(&self) -> bool {
+        self.is_forwarding() && self.stage != Stage::Queue
+    }
+
     async fn on_media(&mut self, event: Event) -> Step {
         match event {
-            Event::Connected(CUSTOMER) => self.greet(&Choice::default()).await?,
+            Event::Connected(CUSTOMER) => self.answer(&Choice::default()).await?,
             Event::Connected(leg) => self.on_connected(leg).await?,
             Event::Lost(CUSTOMER) => self.end(if self.is_web { Cause::Customer } else { Cause::Silence }).await?,
+            Event::Lost(leg) if self.is_outside(leg) || self.is_second_call(leg) => {
+                if self.connection(leg).is_some_and(|connection| connection.is_answered()) {
+                    self.on_sip(leg, sip::Event::Ended(sip::End::Failed)).await?;
+                }
+            }
             Event::Lost(leg) => self.on_lost(leg).await?,
+            Event::Key(leg, key) if self.stage == Stage::Forwarded => {
+                let outside = self.outside.as_ref().filter(|_| leg == CUSTOMER);
+                self.room.press(outside.map_or(CUSTOMER, |outside| outside.leg), key).await;
+            }
+            Event::Key(CUSTOMER, _) if self.is_leaving_menu() => {}
             Event::Key(CUSTOMER, key) => self.on_key(key).await?,
-            Event::Key(leg, key) => self.relay_key(leg, key).await,
+            Event::Key(leg, key) => self.on_agent_key(leg, key).await?,
             Event::Mark(CUSTOMER, name) => self.on_played(&name).await?,
             Event::Mark(leg, name) => self.on_said(leg, &name).await?,
             Event::Speaking(CUSTOMER) => {
@@ -391,9 +474,8 @@ impl Call {
                 self.interrupt().await;
             }
             Event::Utterance(leg, samples) => self.transcribe(leg, samples),
-            Event::Recorded(audio) => self.on_recorded(audio).await?,
             Event::Closed => self.end(Cause::Failed).await?,
-            Event::Speaking(_) | Event::Audio(..) => {}
+            Event::Speaking(_) | Event::Audio(..) | Event::Recorded(_) => {}
         }
         Ok(())
     }

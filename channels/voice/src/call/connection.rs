@@ -1,0 +1,147 @@
+//! A [`Connection`]: one party's SIP dialog, the routes that are left to try for it, and what its call record needs.
+
+use crate::config::Trunk;
+use crate::dialler::Dialler;
+use crate::line::Line;
+use crate::sip;
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_model::internal::CallDirection;
+use tokio::time::Instant;
+
+/// Dropping it hangs up.
+pub(crate) struct Connection {
+    /// The version of the line that `trunk` refers to.
+    pub line: Arc<Line>,
+    pub trunk: Option<usize>,
+    /// None for a browser, and while a route is being found.
+    pub dialog: Option<sip::Leg>,
+    pub dialler: Option<Dialler>,
+    /// Of the last route that failed.
+    pub last_attempt: sip::Summary,
+    pub direction: CallDirection,
+    pub from: String,
+    pub to: String,
+    pub progress: Progress,
+    pub began: Instant,
+    pub talk: Stopwatch,
+    pub hold: Stopwatch,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Progress {
+    Trying,
+    Ringing,
+    /// The network sends its own tones or announcements.
+    EarlyMedia,
+    Answered(Instant),
+}
+
+#[derive(Default)]
+pub(crate) struct Stopwatch {
+    total: Duration,
+    since: Option<Instant>,
+}
+
+impl Connection {
+    pub(crate) fn new(line: &Arc<Line>, direction: CallDirection, from: &str, to: &str) -> Self {
+        Self {
+            line: Arc::clone(line),
+            trunk: None,
+            dialog: None,
+            dialler: None,
+            last_attempt: sip::Summary::default(),
+            direction,
+            from: from.to_owned(),
+            to: to.to_owned(),
+            progress: Progress::Trying,
+            began: Instant::now(),
+            talk: Stopwatch::default(),
+            hold: Stopwatch::default(),
+        }
+    }
+
+    pub(crate) const fn is_answered(&self) -> bool {
+        matches!(self.progress, Progress::Answered(_))
+    }
+
+    pub(crate) fn trunk(&self) -> Option<&Trunk> {
+        self.line.config.trunks.get(self.trunk?)
+    }
+
+    pub(crate) fn summary(&self) -> sip::Summary {
+        self.dialog.as_ref().map_or_else(|| self.last_attempt.clone(), sip::Leg::summary)
+    }
+
+    /// Answers an incoming call, unless it is answered.
+    pub(crate) async fn answer(&mut self) {
+        if !self.is_answered() {
+            self.progress = Progress::Answered(Instant::now());
+            if let Some(dialog) = &self.dialog {
+                dialog.answer().await;
+            }
+        }
+    }
+
+    /// Refuses an incoming call, unless it is answered.
+    pub(crate) async fn refuse(&mut self, status: u16) {
+        if let (Some(dialog), CallDirection::Inbound, false) = (&self.dialog, self.direction, self.is_answered()) {
+            dialog.refuse(status).await;
+        }
+    }
+}
+
+impl Stopwatch {
+    pub(crate) fn set_running(&mut self, is_running: bool) {
+        if is_running != self.since.is_some() {
+            (self.total, self.since) = (self.elapsed(), is_running.then(Instant::now));
+        }
+    }
+
+    pub(crate) fn elapsed(&self) -> Duration {
+        self.total + self.since.map_or(Duration::ZERO, |since| since.elapsed())
+    }
+}
+
+/// Why a dialled party was not reached.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Failure {
+    Busy,
+    NoAnswer,
+    Rejected,
+    Invalid,
+    Failed,
+}
+
+impl Failure {
+    pub(crate) const fn of(end: sip::End) -> Self {
+        match end {
+            sip::End::Refused(486 | 600) => Self::Busy,
+            sip::End::Refused(408 | 480 | 487) => Self::NoAnswer,
+            sip::End::Refused(403 | 603 | 607 | 608) => Self::Rejected,
+            sip::End::Refused(404 | 410 | 414 | 416 | 484 | 485 | 604) => Self::Invalid,
+            _ => Self::Failed,
+        }
+    }
+
+    pub(crate) const fn slug(self) -> &'static str {
+        match self {
+            Self::Busy => "busy",
+            Self::NoAnswer => "no_answer",
+            Self::Rejected => "rejected",
+            Self::Invalid => "invalid",
+            Self::Failed => "failed",
+        }
+    }
+
+    /// What a phone that asked for the call is told.
+    pub(crate) const fn status(self) -> u16 {
+        match self {
+            Self::Busy => 486,
+            Self::NoAnswer => 480,
+            Self::Rejected => 603,
+            Self::Invalid => 404,
+            Self::Failed => 502,
+        }
+    }
+}

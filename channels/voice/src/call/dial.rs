@@ -1,0 +1,154 @@
+//! A call's SIP legs: dials each over one route after another, passes their events on, and follows the customer's dialog.
+
+use super::agents::Kind;
+use super::caller::{Dialling, Stage};
+use super::connection::{Connection, Failure, Progress};
+use super::{CUSTOMER, Call, Cause, Msg, PhoneCall, Step};
+use crate::dialler::{Dialler, Route};
+use crate::sip;
+use std::time::Duration;
+use tidegate_media::{LegId, Link, Port};
+use tidegate_model::SeatId;
+use tidegate_model::call::CallEvent;
+use tidegate_model::internal::CallDirection;
+use tokio::time::Instant;
+
+/// How long a customer's phone rings.
+const RINGING_MAX: Duration = Duration::from_secs(45);
+
+impl Call {
+    pub(super) fn connection(&mut self, leg: LegId) -> Option<&mut Connection> {
+        if leg == CUSTOMER {
+            self.customer.as_mut()
+        } else if let Some(outside) = self.outside.as_mut().filter(|outside| outside.leg == leg) {
+            Some(&mut outside.connection)
+        } else if let Some(second) = self.second_call.as_mut().filter(|second| second.leg == leg) {
+            Some(&mut second.connection)
+        } else if let Kind::Phone { connection } = &mut self.parties.iter_mut().find(|party| party.leg == leg)?.kind {
+            connection.as_deref_mut()
+        } else {
+            None
+        }
+    }
+
+    /// Finding a route may take seconds, so it comes back as a message.
+    pub(super) fn find_route(&self, leg: LegId, mut dialler: Dialler) {
+        let me = self.me.clone();
+        tokio::spawn(async move {
+            let route = dialler.next().await;
+            let _ended = me.cast(Msg::Routed(leg, Box::new((dialler, route))));
+        });
+    }
+
+    pub(super) async fn on_routed(&mut self, leg: LegId, (dialler, route): (Dialler, Option<Route>)) -> Step {
+        let Some(last) = self.connection(leg).map(|connection| connection.last_attempt.status) else { return Ok(()) };
+        let Some(route) = route else {
+            return self.on_sip(leg, sip::Event::Ended(last.map_or(sip::End::Unreachable, sip::End::Refused))).await;
+        };
+        let Some(port) = self.line.port() else { return self.on_sip(leg, sip::Event::Ended(sip::End::Failed)).await };
+        let (host, events) = (route.outgoing.flow.host(), self.sip_events(leg));
+        if let Some(connection) = self.connection(leg) {
+            let session = connection.line.listener.stack.session(host, port.address().port(), route.outgoing.media.clone());
+            connection.dialog = Some(connection.line.listener.stack.dial(route.outgoing, session, events));
+            (connection.trunk, connection.dialler) = (route.trunk, Some(dialler));
+        }
+        self.add_rtp(leg, port, host).await;
+        Ok(())
+    }
+
+    pub(super) async fn add_rtp(&mut self, leg: LegId, port: Port, host: std::net::IpAddr) {
+        self.room.add(leg, Link::Rtp(port, host)).await;
+        let trunk = self.connection(leg).and_then(|own| Some((own.trunk()?.networks.clone(), own.line.config.egress.clone())));
+        if let Some((networks, egress)) = trunk {
+            self.room.allow_hosts(leg, move |host| egress.allows(host) && networks.iter().any(|own| own.contains(&host))).await;
+        }
+    }
+
+    /// Takes a call from an agent's phone, and leaves it unanswered.
+    pub(super) async fn take_phone_call(&mut self, call: PhoneCall) -> (LegId, Connection) {
+        let (leg, mut connection) = (self.next_leg(), Connection::new(&self.line, CallDirection::Inbound, "", &call.number));
+        self.add_rtp(leg, call.port, call.incoming.host()).await;
+        connection.dialog = Some(call.incoming.pinned().start(self.line.peers(), self.sip_events(leg)));
+        (leg, connection)
+    }
+
+    pub(super) async fn on_sip(&mut self, leg: LegId, event: sip::Event) -> Step {
+        let Some(connection) = self.connection(leg) else { return Ok(()) };
+        match &event {
+            _ if connection.is_answered() || connection.direction == CallDirection::Inbound => {}
+            sip::Event::Ringing => connection.progress = Progress::Ringing,
+            sip::Event::Media(_) => connection.progress = Progress::EarlyMedia,
+            sip::Event::Answered => connection.progress = Progress::Answered(Instant::now()),
+            sip::Event::Ended(end) => {
+                let has_rung = connection.progress != Progress::Trying;
+                if let Some(dialler) = connection.dialler.take_if(|dialler| dialler.failed(*end, has_rung)) {
+                    (connection.last_attempt, connection.dialog, connection.progress) =
+                        (connection.summary(), None, Progress::Trying);
+                    self.room.remove(leg).await;
+                    self.find_route(leg, dialler);
+                    return Ok(());
+                }
+            }
+            _ => {}
+        }
+        match event {
+            sip::Event::Media(agreement) => self.room.set_media(leg, agreement).await,
+            sip::Event::Key(key) => self.room.signalled_key(leg, key).await,
+            sip::Event::Refer(refer) => return self.on_refer(leg, refer).await,
+            _ => {}
+        }
+        if leg == CUSTOMER {
+            self.on_customer(event).await
+        } else if self.is_outside(leg) {
+            self.on_outside(event).await
+        } else if self.is_second_call(leg) {
+            self.on_second_call_event(event).await
+        } else {
+            self.on_phone(leg, event).await
+        }
+    }
+
+    pub(super) fn dial(&mut self) {
+        (self.stage, self.due) = (Stage::Dialling(Dialling::Ringing), Some(Instant::now() + RINGING_MAX));
+        self.customer = Some(Connection::new(&self.line, CallDirection::Outbound, self.line.config.caller_id(), &self.number));
+        self.find_route(CUSTOMER, Dialler::number(&self.slot.exchange, &self.line, &self.number));
+    }
+
+    async fn on_customer(&mut self, event: sip::Event) -> Step {
+        let is_dialling = matches!(self.stage, Stage::Dialling(_));
+        match event {
+            sip::Event::Media(_) if is_dialling => self.stage = Stage::Dialling(Dialling::EarlyMedia),
+            sip::Event::Ringing if is_dialling => self.stage = Stage::Dialling(Dialling::Ringing),
+            sip::Event::Answered if is_dialling => {
+                (self.stage, self.owns_contact) = (Stage::Queue, true);
+                self.introduce("").await;
+                self.say("").await;
+                for leg in self.parties.iter().filter(|party| party.is_connected).map(|party| party.leg).collect::<Vec<_>>() {
+                    if let Some(phone) = self.connection(leg) {
+                        phone.answer().await;
+                    }
+                    self.share_intro(leg).await;
+                }
+                self.route().await?;
+                self.log.event(CallEvent::Answered, SeatId::NONE, "").await?;
+            }
+            sip::Event::Referred(status) => self.on_referred(status).await?,
+            sip::Event::Ended(end) if is_dialling => {
+                let failure = Failure::of(end);
+                let cause = match (failure, end) {
+                    (Failure::Busy, _) | (_, sip::End::Refused(603)) => Cause::Busy,
+                    (Failure::NoAnswer, _) => Cause::NoAnswer,
+                    _ => Cause::Refused,
+                };
+                if let (Cause::Refused, sip::End::Refused(status)) = (cause, end) {
+                    self.line.health.note(format!("the trunk refused an outgoing call with status {status}"));
+                }
+                self.end_with(cause, failure).await?;
+            }
+            sip::Event::Ended(sip::End::HungUp) => self.on_customer_hung_up().await?,
+            sip::Event::Ended(_) => self.end(Cause::Silence).await?,
+            _ => {}
+        }
+        Ok(())
+    }
+}
