@@ -20,7 +20,7 @@ import json
 import struct
 import sys
 import tomllib
-from functools import cached_property
+from functools import cache
 from pathlib import Path
 from typing import TypeAlias
 
@@ -41,8 +41,10 @@ LOUDNESS = 10 ** (-20 / 20)
 CEILING = 10 ** (-1.5 / 20)
 SILENCE = 10 ** (-40 / 20)
 MARGIN = RATE * 40 // 1000
+# The syllables of a Mandarin number must join: after a gap, 四 sounds like 次.
+JOINED, JOINED_MARGIN = {*"一二三四五六七八九十两", "分钟左右。"}, RATE * 5 // 1000
 # These come out unclear unless they are spoken as a sentence.
-AS_SENTENCE = {"nine": "nine.", "star": "star.", "星号键": "星号键。", "井号键": "井号键。"}
+AS_SENTENCE = {"nine": "nine.", "star": "star."}
 
 
 def session(path: str) -> onnxruntime.InferenceSession:
@@ -68,23 +70,27 @@ class English:
 class Mandarin:
     MODEL = "onnx-community/Kokoro-82M-v1.0-ONNX"
     MODEL_RATE = 24000
-    # The model garbles most lone syllables, so they are cut from one long utterance, where each stands between two carrier
-    # words. The bounds are milliseconds, read from its spectrogram; they hold only for this text, voice and model.
-    # 三 and 九 are clearer alone.
-    SPOKEN = "零一二三四五六七八九十两位"
-    UTTERANCE_MS = 11100
-    SYLLABLES = {
-        "零": (770, 1030),
-        "一": (1590, 1808),
-        "二": (2295, 2533),
-        "四": (3770, 4060),
-        "五": (4495, 4755),
-        "六": (5175, 5430),
-        "七": (5955, 6260),
-        "八": (6705, 6910),
-        "十": (8120, 8410),
-        "两": (8955, 9205),
-        "位": (9700, 9903),
+    # The model garbles most short texts, so they are cut from longer utterances. Each utterance has its length, and each cut its
+    # bounds, in milliseconds. They were read from spectrograms, and hold only for these texts, this voice and this model.
+    CUTS = {
+        ("".join(f"他答：“{syllable}”。" for syllable in "零一二三四五六七八九十两位") + "他答。", 11100): {
+            "零": (770, 1030),
+            "一": (1590, 1808),
+            "二": (2295, 2533),
+            "四": (3770, 4060),
+            "五": (4495, 4755),
+            "六": (5175, 5430),
+            "七": (5955, 6260),
+            "八": (6705, 6910),
+            "十": (8120, 8410),
+            "两": (8955, 9205),
+            "位": (9700, 9903),
+        },
+        ("他的号码是八七八，不是八四八，也不是八九八。", 4650): {"九": (3495, 3690)},
+        ("您大概还要等待八分钟。", 3100): {"您大概还要等待": (350, 1690)},
+        ("您还要等待九分钟左右。", 3225): {"分钟左右": (1570, 2500)},
+        ("请您先按下星号键。", 2925): {"星号键": (1440, 2200)},
+        ("请您先按下井号键。", 2875): {"井号键": (1435, 2170)},
     }
 
     def __init__(self, voices: Path) -> None:
@@ -93,18 +99,16 @@ class Mandarin:
         # A voice has one style for each length of input.
         self.styles = np.fromfile(voices / "zf_xiaoxiao.bin", "<f4").reshape(-1, 1, 256)
         self.phonemes = ZHG2P()
-
-    @cached_property
-    def utterance(self) -> Samples:
-        samples = self.synthesize("".join(f"他答：“{syllable}”。" for syllable in self.SPOKEN) + "他答。")
-        if len(samples) != self.UTTERANCE_MS * RATE // 1000:
-            sys.exit("the utterance's timing has changed: measure UTTERANCE_MS and SYLLABLES again")
-        return samples
+        self.utterance = cache(self.synthesize)
 
     def say(self, text: str) -> Samples:
-        if bounds := self.SYLLABLES.get(text.rstrip("。")):
-            start, end = (ms * RATE // 1000 for ms in bounds)
-            return self.utterance[start:end] * signal.windows.tukey(end - start, 0.1)
+        for (utterance, length_ms), cuts in self.CUTS.items():
+            if bounds := cuts.get(text.rstrip("。")):
+                samples = self.utterance(utterance)
+                if len(samples) != length_ms * RATE // 1000:
+                    sys.exit(f"the timing of {utterance} has changed: measure its CUTS again")
+                start, end = (ms * RATE // 1000 for ms in bounds)
+                return samples[start:end] * signal.windows.tukey(end - start, RATE / 40 / (end - start))
         return self.synthesize(text)
 
     def synthesize(self, text: str) -> Samples:
@@ -113,14 +117,14 @@ class Mandarin:
         return signal.resample_poly(self.model.run(None, inputs)[0].ravel(), RATE, self.MODEL_RATE)
 
 
-def trimmed(samples: Samples) -> Samples:
-    """Keeps MARGIN on each side of the speech and fades it, so that clips join without a click."""
-    samples = np.pad(samples, MARGIN)
+def trimmed(samples: Samples, margin: int) -> Samples:
+    """Keeps a margin on each side of the speech and fades it, so that clips join without a click."""
+    samples = np.pad(samples, margin)
     power = ndimage.uniform_filter1d(samples**2, RATE // 100)
     loud = np.flatnonzero(power > power.max() * SILENCE**2)
-    samples = samples[max(loud[0] - MARGIN, 0) : loud[-1] + MARGIN]
+    samples = samples[max(loud[0] - margin, 0) : loud[-1] + margin]
     steps = np.arange(len(samples))
-    return samples * np.minimum(np.minimum(steps, steps[::-1]) / (MARGIN / 4), 1)
+    return samples * np.minimum(np.minimum(steps, steps[::-1]) / (margin / 4), 1)
 
 
 def levelled(samples: Samples) -> Samples:
@@ -142,9 +146,9 @@ def chunk(name: bytes, body: bytes) -> bytes:
     return name + struct.pack("<I", len(body)) + body + bytes(len(body) % 2)
 
 
-def wav(samples: Samples) -> bytes:
+def wav(samples: Samples, margin: int) -> bytes:
     band = signal.butter(4, BAND_HZ, "bandpass", fs=RATE, output="sos")
-    data = mu_law(levelled(trimmed(signal.sosfilt(band, samples))))
+    data = mu_law(levelled(trimmed(signal.sosfilt(band, samples), margin)))
     # An even length spares readers the padding byte.
     data = data[: len(data) // 2 * 2]
     mono_mu_law = struct.pack("<HHIIHHH", 7, 1, RATE, RATE, 1, 8, 0)
@@ -165,7 +169,7 @@ def main() -> None:
         path = HERE / f"{prompt}.wav"
         path.parent.mkdir(exist_ok=True)
         text = AS_SENTENCE.get(texts[prompt], texts[prompt])
-        path.write_bytes(wav(voices[path.parent.name].say(text)))
+        path.write_bytes(wav(voices[path.parent.name].say(text), JOINED_MARGIN if text in JOINED else MARGIN))
 
 
 if __name__ == "__main__":
