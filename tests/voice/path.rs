@@ -10,7 +10,7 @@ use std::io::Read;
 use std::time::SystemTime;
 use tidegate_harness::http::Request;
 
-const CALLBACK: &str = "dial = ['+1555*']\ncallback_key = '1'";
+pub(super) const CALLBACK: &str = "dial = ['+1555*']\ncallback_key = '1'";
 
 /// The audio of an item, as an agent's desk gets it.
 pub(super) fn played(centre: &Centre, seat: u64, kind: &str) -> Option<Vec<i16>> {
@@ -135,7 +135,7 @@ fn a_peak_plan_offers_a_callback_on_a_line_that_has_no_key_for_it() {
 }
 
 /// Hours that are closed for the next twelve.
-fn closed(queue: &str) -> String {
+pub(super) fn closed(queue: &str) -> String {
     let hour = (SystemTime::UNIX_EPOCH.elapsed().expect("a clock").as_secs() / 3_600 + 13) % 24;
     format!(
         "\n[[hours]]\nname = 'night'\nzone = 'UTC'\nopen = {{ mon-sun = '{hour:02}:00-{hour:02}:30' }}\n[[queue]]\nname = 'office'\nhours = 'night'\n{queue}\n"
@@ -219,7 +219,7 @@ fn after_a_crash_or_a_drain_a_waiting_caller_is_a_callback_and_a_drain_waits_for
     centre.act(1, &json!({ "act": "sign_in" }));
     centre.act(1, &json!({ "act": "assign", "conversation": waiting }));
     agent.answers();
-    let mut waiting = centre.call();
+    let mut waiting = centre.call_from(Phone { local: "<sip:+15550177@x>;tag=1".into(), ..Phone::new(CALLER) });
     signal("TERM", &centre.node.pid());
     centre.node.says("waits for calls");
     let (mut late, refusal) = dial(&centre.node, Phone::new(0.0), "");

@@ -14,14 +14,14 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 use tokio_tungstenite::tungstenite::{self, WebSocket};
 
-const QUESTION: &str = "When will my order ship?";
+pub(super) const QUESTION: &str = "When will my order ship?";
 const SENTENCES: [(f32, &str); 4] =
     [(1_100.0, "Is Jupiter striped?"), (CALLER, QUESTION), (SUPERVISOR, "Agent, please."), (AGENT, "Hello, this is Lin.")];
 const ASSISTANT: &str = "\n[[queue]]\nname = 'assistant'\n[[queue.step]]\nname = 'ai'\nwho = 'ai'\n\
                          [[queue]]\nname = 'people'\noffer_timeout = '60s'\n[[queue.step]]\nname = 'people'\nwho = 'not ai'\n";
 
 /// Its URL, and what it was asked to say. It speaks three seconds of the colleague's tone.
-async fn service() -> (String, Arc<Mutex<Vec<String>>>) {
+pub(super) async fn service() -> (String, Arc<Mutex<Vec<String>>>) {
     let (listener, said) = (tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port"), Arc::new(Mutex::new(Vec::new())));
     let (url, kept) = (format!("http://{}/v1", listener.local_addr().expect("bound")), Arc::clone(&said));
     let transcribe = async |headers: HeaderMap, body: Bytes| {

@@ -17,6 +17,8 @@ use tidegate_model::limits::BODY_BYTES_MAX;
 const RESPONSE_BYTES_MAX: usize = 16 << 20;
 /// What recognisers are trained on. Some take nothing else.
 const UPLOAD_RATE: usize = 16_000;
+/// A long voicemail gets more time.
+const SAMPLES_PER_TIMEOUT: usize = 30 * RATE;
 
 pub struct Speech {
     pub settings: settings::Speech,
@@ -33,12 +35,16 @@ impl Speech {
         Some(Self { settings, key, client: Client::within(Duration::from_secs(5), config.egress.clone()), kept: Mutex::default() })
     }
 
-    async fn post(&self, base: &str, path: &str, kind: &str, body: Vec<u8>) -> Result<Bytes, String> {
+    fn timeout(&self) -> Duration {
+        Duration::from_secs(self.settings.timeout_s.into())
+    }
+
+    async fn post(&self, base: &str, path: &str, kind: &str, body: Vec<u8>, timeout: Duration) -> Result<Bytes, String> {
         let request = Request::post(format!("{}/audio/{path}", base.trim_end_matches('/'))).header(header::CONTENT_TYPE, kind);
         let request =
             self.key.iter().fold(request, |request, key| request.header(header::AUTHORIZATION, format!("Bearer {}", key.expose())));
         let request = request.body(Full::from(body)).map_err(|error| error.to_string())?;
-        match self.client.fetch(request, RESPONSE_BYTES_MAX, Duration::from_secs(self.settings.timeout_s.into())).await {
+        match self.client.fetch(request, RESPONSE_BYTES_MAX, timeout).await {
             Ok(response) if response.status().is_success() => Ok(response.into_body()),
             // Its body may quote what was said.
             Ok(response) => {
@@ -55,6 +61,7 @@ impl Speech {
 
     /// Empty if nothing was said.
     pub async fn transcribe(&self, samples: Vec<i16>, language: Language) -> Result<String, String> {
+        let timeout = self.timeout() * samples.len().div_ceil(SAMPLES_PER_TIMEOUT).max(1) as u32;
         let file = tokio::task::spawn_blocking(move || wav::pcm(&sound::resample(&samples, RATE, UPLOAD_RATE), UPLOAD_RATE)).await;
         let boundary = format!("{:032x}", crate::log::fresh());
         let part = |name: &str| format!("--{boundary}\r\nContent-Disposition: form-data; name=\"{name}\"");
@@ -65,8 +72,9 @@ impl Speech {
         let mut body: String = fields.iter().map(|(name, value)| format!("{}\r\n\r\n{value}\r\n", part(name))).collect();
         body += &format!("{}; filename=\"speech.wav\"\r\nContent-Type: audio/wav\r\n\r\n", part("file"));
         let body = [body.into_bytes(), file.unwrap_or_default(), format!("\r\n--{boundary}--\r\n").into_bytes()].concat();
-        let answer =
-            self.post(&self.settings.url, "transcriptions", &format!("multipart/form-data; boundary={boundary}"), body).await?;
+        let answer = self
+            .post(&self.settings.url, "transcriptions", &format!("multipart/form-data; boundary={boundary}"), body, timeout)
+            .await?;
         let answer: Value = serde_json::from_slice(&answer).unwrap_or_default();
         let text = answer["text"].as_str().ok_or("the speech service's transcription has no text")?.trim();
         // Recognisers describe noise in brackets.
@@ -77,8 +85,9 @@ impl Speech {
     pub async fn synthesise(&self, text: &str) -> Result<Clip, String> {
         let settings::Speech { url, speech_url, speech_model, voice, .. } = &self.settings;
         let body = json!({ "model": speech_model, "voice": voice, "input": text, "response_format": "wav" });
-        let file =
-            self.post(speech_url.as_ref().unwrap_or(url), "speech", "application/json", body.to_string().into_bytes()).await?;
+        let file = self
+            .post(speech_url.as_ref().unwrap_or(url), "speech", "application/json", body.to_string().into_bytes(), self.timeout())
+            .await?;
         let samples = tokio::task::spawn_blocking(move || wav::read(&file)).await.map_err(|error| error.to_string())?;
         samples.map(Clip::from).map_err(|error| format!("the speech service's audio cannot be played: {error}"))
     }

@@ -3,8 +3,9 @@
 use super::agents::{Kind, Party};
 use super::caller::{Dialling, Stage};
 use super::{CUSTOMER, Call, Cause, Step};
-use crate::{prompts, recording};
-use tidegate_media::{Clip, LegId, RATE};
+use crate::prompts;
+use crate::recording::{Recorder, Track};
+use tidegate_media::{Clip, LegId};
 use tidegate_model::call::CallEvent;
 use tidegate_model::output::Role;
 use tidegate_model::{OfferId, SeatId};
@@ -20,7 +21,7 @@ pub struct State {
     pub is_merged: bool,
     /// Nothing is recorded or transcribed.
     pub is_paused: bool,
-    pub has_recorded: bool,
+    pub(super) recorder: Option<Recorder>,
     pub announcements: u32,
     /// Whether a peak plan offers this caller a callback, and to leave a message.
     pub peak_offer: [bool; 2],
@@ -31,20 +32,20 @@ pub struct State {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Background {
+pub(super) enum Background {
     Music,
     Ringing,
 }
 
 #[derive(Default, PartialEq, Eq)]
-struct Plan {
-    routes: Vec<(LegId, Vec<LegId>, Option<Background>)>,
-    recorded: Vec<LegId>,
+pub(super) struct Plan {
+    pub routes: Vec<(LegId, Vec<LegId>, Option<Background>)>,
+    pub recorded: Vec<LegId>,
     transcribed: Vec<LegId>,
 }
 
 impl Call {
-    fn faces_customer(&self, party: &Party) -> bool {
+    pub(super) fn faces_customer(&self, party: &Party) -> bool {
         let is_there = party.is_connected && (party.agent.has_accepted || matches!(party.kind, Kind::Assistant(_)));
         is_there && party.agent.role.is_none_or(|role| role.is_open() || role == Role::Consult && self.audio.is_merged)
     }
@@ -100,7 +101,8 @@ impl Call {
         if is_bridged {
             self.introduce_assistant();
         }
-        let plan = self.plan();
+        let mut plan = self.plan();
+        self.route_outside(&mut plan);
         for (leg, hears, background) in plan.routes.iter().filter(|route| !self.audio.told.routes.contains(route)) {
             let clip =
                 |which| if which == Background::Music { self.line.config.prompts.music() } else { Clip::clone(&prompts::RINGING) };
@@ -109,21 +111,33 @@ impl Call {
         if plan.transcribed != self.audio.told.transcribed {
             self.room.detect_speech(plan.transcribed.clone()).await;
         }
-        let voicemail = self.line.config.settings.voicemail.as_ref().filter(|_| self.stage == Stage::Voicemail(true));
-        let voicemail_bytes =
-            voicemail.map(|voicemail| recording::file_bytes(&self.log.host).min(usize::from(voicemail.length_s) * RATE));
-        if plan.recorded != self.audio.told.recorded {
-            // What was recorded of the call so far is no part of a message.
-            if voicemail_bytes.is_some() && self.audio.has_recorded {
-                let audio = self.room.take_recording().await;
-                recording::store(&self.log, &audio, false).await.unwrap_or_else(|error| self.line.health.note(error));
-            }
-            self.room.record(plan.recorded.clone(), voicemail_bytes.unwrap_or_else(|| recording::part_bytes(&self.log.host))).await;
-        }
-        let is_first = !plan.recorded.is_empty() && !std::mem::replace(&mut self.audio.has_recorded, true);
+        let is_changed = plan.recorded != self.audio.told.recorded;
         self.audio.told = plan;
-        if is_first && voicemail_bytes.is_none() {
-            self.log.event(CallEvent::RecordingStarted, SeatId::NONE, "").await?;
+        if is_changed { self.record().await } else { Ok(()) }
+    }
+
+    async fn record(&mut self) -> Step {
+        let track = match self.stage {
+            Stage::Voicemail(_) => Track::Voicemail,
+            _ if self.line.config.settings.record_stereo => Track::Stereo,
+            _ => Track::Mono,
+        };
+        let voices = self.audio.told.recorded.clone();
+        let is_paused = voices.is_empty();
+        // The recorder fetches the audio, so the room makes no parts.
+        if track == Track::Stereo {
+            let (customer, others) = voices.into_iter().partition(|leg| *leg == CUSTOMER);
+            self.room.record_stereo(customer, others, usize::MAX).await;
+        } else {
+            self.room.record(voices, usize::MAX).await;
+        }
+        if is_paused {
+            self.audio.recorder.iter().for_each(Recorder::save);
+        } else if self.audio.recorder.is_none() {
+            self.audio.recorder = Some(Recorder::start(&self.line, &self.log, self.room.clone(), track, self.n));
+            if track != Track::Voicemail {
+                self.log.event(CallEvent::RecordingStarted, SeatId::NONE, "").await?;
+            }
         }
         Ok(())
     }
