@@ -68,6 +68,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} provider accounts cannot send replies or fetch messages"
           action: "Customers get no replies. Read accounts in /v1/status: each has its last error. tidegate_provider_up names them."
+      - alert: TidegateCallsRefused
+        expr: increase(tidegate_provider_inbound_total{what=~"refused_(source|number|login|request|offer|full|overload)"}[10m]) > 2
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.account }}: calls or logins are refused ({{ $labels.what }})"
+          action: "The log and the line's last error in /v1/status name the source, the number and the remedy."
+      - alert: TidegateTrunkDown
+        expr: tidegate_voice_trunk_up == 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.account }}: the trunk {{ $labels.trunk }} is out of service"
+          action: "Outgoing calls use the next trunk, if there is one. Check the carrier, DNS and the firewall."
       - alert: TidegateMailNotFetched
         expr: tidegate_mail_fetch_age_seconds > 1800
         labels: { severity: page }

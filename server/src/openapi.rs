@@ -6,6 +6,7 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
     crate::tools::describe(&mut document);
     crate::ai::start_form::describe(&mut document);
     crate::ai::cards::describe(&mut document);
+    crate::channels::sip_trace::describe(&mut document);
     crate::workforce::describe(&mut document);
     document
 }

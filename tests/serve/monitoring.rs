@@ -51,6 +51,7 @@ async fn dashboards_and_alerts_name_what_is_there() {
     soon("a message", page.send_text("hello")).await;
     let scraped =
         node.get("/metrics").text + &super::mail::metrics_of_a_mailbox() + &super::cluster::stand::Stand::new().metrics(0);
+    let scraped = scraped + &crate::voice::trunks::metrics_of_a_line();
     for (name, labels) in wanted {
         let lines: Vec<&str> =
             scraped.lines().filter(|l| l.strip_prefix(&name).is_some_and(|t| t.starts_with(['{', ' ']))).collect();

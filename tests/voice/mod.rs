@@ -1,18 +1,27 @@
 //! Calls on the real binary, with SIPp, baresip, Kamailio and scripted phones as peers.
 
 mod agents;
+mod audio;
+mod carriers;
 pub(crate) mod changes;
 mod golden;
 mod golden_recording;
+mod menus;
 mod outcomes;
 mod path;
 mod peers;
 pub mod phone;
+mod pjsip;
+pub(crate) mod recordings;
+mod records;
+pub(crate) mod registrar;
 mod signalling;
 mod situations;
 mod speech;
 mod suspension;
 mod tenants;
+mod transfers;
+pub(crate) mod trunks;
 
 use crate::serve::configured::Site;
 use crate::serve::mail::rows;

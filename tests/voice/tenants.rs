@@ -15,7 +15,7 @@ use tidegate_harness::lease_ports;
 const PASSWORD: &str = "a-password-of-some-length";
 
 /// A node without lines, with the tenants 1 and 7. They may reach only `networks`.
-fn shared(networks: &str, keys: &str) -> (Centre, SocketAddr) {
+pub(super) fn shared(networks: &str, keys: &str) -> (Centre, SocketAddr) {
     let (site, listener) = (Site::new(), SocketAddr::from(([127, 0, 0, 1], lease_ports(10))));
     append(&site, "policy.toml", QUEUES);
     let table = format!(
@@ -27,17 +27,17 @@ fn shared(networks: &str, keys: &str) -> (Centre, SocketAddr) {
     (centre, listener)
 }
 
-fn ask(centre: &Centre, method: &str, path: &str, body: &Value) -> Answer {
+pub(super) fn ask(centre: &Centre, method: &str, path: &str, body: &Value) -> Answer {
     let body = if body.is_null() { String::new() } else { body.to_string() };
     centre.node.admin_request(method, &format!("/v1/tenants/{path}"), Site::ADMIN, "application/json", &body)
 }
 
-fn request(centre: &Centre, method: &str, (tenant, path): (u32, &str), body: Value) -> Answer {
+pub(super) fn request(centre: &Centre, method: &str, (tenant, path): (u32, &str), body: Value) -> Answer {
     ask(centre, method, &format!("{tenant}/resources/voice/{path}"), &body)
 }
 
 #[track_caller]
-fn put(centre: &Centre, line: (u32, &str), body: Value) {
+pub(super) fn put(centre: &Centre, line: (u32, &str), body: Value) {
     let answer = request(centre, "PUT", line, body);
     assert!(answer.status < 300 && answer.json()["error"].is_null(), "{}", answer.text);
 }
@@ -270,4 +270,19 @@ async fn a_test_names_each_cause_and_changes_no_binding() {
     assert_eq!(steps.len(), wanted.len(), "{steps:?}");
     assert!(steps.iter().zip(wanted).all(|(step, (start, cause))| step.starts_with(start) && step.contains(cause)), "{steps:?}");
     assert_eq!(peers.join().expect("answered").header("Contact"), "");
+}
+
+#[test]
+fn a_tenant_sees_no_refusal_and_rewrites_no_number_of_another() {
+    let (centre, listener) = shared("'127.0.0.0/29'", "");
+    put(&centre, (1, "first"), plain("15550100", "127.0.0.2"));
+    let mut wide = plain("15550177", "127.0.0.0/29");
+    put(&centre, (7, "second"), wide.clone());
+    assert_eq!(call(listener, "15550100", Phone::at("127.0.0.3", 0.0)).0, 403);
+    assert_eq!(call(listener, "15550101", Phone::at("127.0.0.2", 0.0)).0, 404);
+    let shown = |tenant: u32| ask(&centre, "GET", &format!("{tenant}/channels"), &Value::Null).text;
+    assert!(shown(1).contains("from 127.0.0.3 to 15550100"), "{}", shown(1));
+    assert!(shown(7).contains("second") && !shown(7).contains("1555010"), "{}", shown(7));
+    wide["settings"]["trunk"][0]["rewrite"] = json!({ "called_in": [{ "prefix": "15550100", "replace": "15550177" }] });
+    request(&centre, "PUT", (7, "second"), wide).problem(409, "already-taken");
 }

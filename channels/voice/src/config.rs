@@ -1,22 +1,30 @@
 //! Checks a line's settings, and reads its files, before anything starts.
 
+mod menu;
+mod phone;
+mod trunk;
+
+pub(crate) use trunk::Trunk;
+
 use crate::prompts::{self, Prompts};
-use crate::settings::{Choice, Listener, Settings, Trunk as TrunkSettings};
-use crate::sip::{Authorities, Login, Target};
+use crate::settings::{Choice, Listener, Settings};
+use crate::sip::Target;
 use ipnet::IpNet;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use tidegate_channels::channel::{Check, Egress};
+use tidegate_channels::internal::Ice;
 use tidegate_channels::provider::Secret;
 use tidegate_media::Clip;
 use tidegate_model::input::ContactRequest;
-use tidegate_model::limits::{REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
 use tidegate_model::policy::{Closed, Policy};
 use tidegate_model::{ClassName, Level, QueueName, SeatId, SkillName, TagName};
 
 pub const MAIN_MENU: &str = "main";
 const KEYS: &str = "0123456789*#";
+/// In the block list, callers without a number.
+const WITHHELD: &str = "withheld";
 const CALLS_MAX: u16 = 15_000;
 /// The most entries of each list in a confined line.
 const TRUNKS_MAX: usize = 16;
@@ -29,6 +37,12 @@ pub struct Config {
     pub(crate) settings: Settings,
     pub(crate) queue: QueueName,
     pub(crate) trunks: Vec<Trunk>,
+    /// Its numbers as carriers send them, before a trunk's rules. They are claimed too, so that no rule takes another line's calls.
+    aliases: BTreeSet<String>,
+    /// The seats and passwords of the phones that register, by username.
+    pub(crate) phone_logins: BTreeMap<String, (SeatId, Secret)>,
+    pub(crate) ice: Ice,
+    pub(crate) lookup_key: Option<Secret>,
     pub(crate) prompts: Prompts,
     /// The prompts of menus that have a file.
     pub(crate) menus: BTreeMap<String, Clip>,
@@ -37,15 +51,6 @@ pub struct Config {
     /// Whether it came over the API.
     pub(crate) is_confined: bool,
     pub(crate) egress: Egress,
-}
-
-#[derive(Clone, PartialEq)]
-pub struct Trunk {
-    pub networks: Vec<IpNet>,
-    pub challenge: bool,
-    pub server: Option<Target>,
-    pub register: bool,
-    pub login: Option<Login>,
 }
 
 /// Whether a number is among the patterns. A leading `+` counts: `+44*` does not allow the national `44…`.
@@ -67,6 +72,15 @@ fn is_user(name: &str) -> bool {
 pub fn is_number(text: &str) -> bool {
     let digits = text.strip_prefix('+').unwrap_or(text);
     (1..=20).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+fn is_number_pattern(text: &str) -> bool {
+    text == "+*" || text == "*" || is_number(text.strip_suffix('*').unwrap_or(text))
+}
+
+/// The entries that are hosts or networks.
+pub(crate) fn networks(list: &[String]) -> Vec<IpNet> {
+    list.iter().filter_map(|text| text.parse().ok().or_else(|| Some(IpNet::from(text.parse::<IpAddr>().ok()?)))).collect()
 }
 
 /// A number without the separators that people write.
@@ -99,12 +113,15 @@ impl Config {
 
     pub(crate) fn check(settings: &Settings, check: &mut Check<'_>) -> Self {
         let mut settings = settings.clone();
-        for numbers in [&mut settings.numbers, &mut settings.dial] {
+        for numbers in [&mut settings.numbers, &mut settings.dial, &mut settings.block] {
             numbers.iter_mut().for_each(|number| *number = without_separators(number));
         }
         choose_listener(&mut settings.sip, check);
-        let trunks =
-            settings.trunk.iter().enumerate().map(|(at, trunk)| Trunk::check(trunk, &format!("trunk[{at}]"), check)).collect();
+        let trunks = Trunk::check_all(&settings.trunk, check);
+        let sources = |number| trunks.iter().flat_map(move |trunk| trunk.settings.rewrite.called_in.sources(number));
+        let aliases = settings.numbers.iter().map(String::as_str).flat_map(sources).collect();
+        let (phone_logins, lookup_key) = (phone::logins(&settings, check), menu::lookup_key(&settings, check));
+        let ice = settings.ice.as_ref().map(|ice| ice.check("ice", check)).unwrap_or_default();
         // Menus that name one file share its audio.
         let (mut menus, mut clips) = (BTreeMap::new(), BTreeMap::new());
         for (name, path) in settings.menu.iter().filter_map(|(name, menu)| Some((name, menu.prompt.as_ref()?))) {
@@ -123,35 +140,49 @@ impl Config {
         let bot_tokens = settings.bot.iter().enumerate().filter_map(token).collect();
         let queue = settings.queue.as_deref().map_or(QueueName::NONE, QueueName::of);
         let (is_confined, egress) = (check.is_confined(), check.egress());
-        let config = Self { settings, queue, trunks, prompts, menus, speech_key, bot_tokens, is_confined, egress };
+        let config = Self {
+            settings,
+            queue,
+            trunks,
+            aliases,
+            phone_logins,
+            ice,
+            lookup_key,
+            prompts,
+            menus,
+            speech_key,
+            bot_tokens,
+            is_confined,
+            egress,
+        };
         if is_confined {
             config.check_confined(check);
         }
         config.claim_numbers(check);
         config.check_values(check);
+        config.check_phones(check);
         config.check_menus(check);
         check.policy.into_iter().for_each(|policy| config.check_names(policy, check));
         config
     }
 
-    /// The trunk of outgoing calls.
-    pub(crate) fn outgoing(&self) -> Option<(&Target, Option<&Login>)> {
-        self.trunks.iter().find_map(|trunk| Some((trunk.server.as_ref()?, trunk.login.as_ref())))
+    fn has_trunk_for(&self, number: &str) -> bool {
+        self.trunks.iter().any(|trunk| trunk.uri_of(number).is_some())
     }
 
-    /// The URI, the server and the login with which a SIP URI or a number is called.
-    pub(crate) fn path_to(&self, address: &str) -> Option<(String, Target, Option<Login>)> {
-        let direct = Target::parse(address, &self.egress).map(|target| (address.to_owned(), target, None));
-        direct.or_else(|| self.outgoing().map(|(server, login)| (server.with_user(address), server.clone(), login.cloned())))
+    /// Whether the block list has a caller. A withheld number is empty.
+    pub(crate) fn blocks(&self, caller: &str) -> bool {
+        let has = |number: &str| self.settings.block.iter().any(|pattern| fit(pattern, number).is_some());
+        if caller.is_empty() { has(WITHHELD) } else { has(caller) || has(&self.settings.international(caller)) }
     }
 
     /// How closely the best of its numbers fits a dialled one.
     pub(crate) fn fit(&self, dialled: &str) -> Option<(bool, usize)> {
-        self.settings.numbers.iter().filter_map(|pattern| fit(pattern, dialled)).max()
+        self.settings.numbers.iter().chain(&self.aliases).filter_map(|pattern| fit(pattern, dialled)).max()
     }
 
     pub(crate) fn may_dial(&self, number: &str) -> bool {
-        is_number(number) && matches(&self.settings.dial, number)
+        is_number(number) && matches(&self.settings.dial, number) && self.has_trunk_for(number)
     }
 
     pub(crate) fn caller_id(&self) -> &str {
@@ -174,6 +205,11 @@ impl Config {
                 check.claim(&format!("numbers[{at}]"), &here, number.trim_start_matches('+'));
             }
         }
+        for bare in self.aliases.iter().map(|alias| alias.trim_start_matches('+')) {
+            if bare != "*" && claimed.insert(bare.to_owned()) {
+                check.claim("trunk", "number", bare);
+            }
+        }
     }
 
     fn check_confined(&self, check: &mut Check<'_>) {
@@ -185,6 +221,9 @@ impl Config {
             ("numbers", numbers.len(), LIST_MAX),
             ("route", route.len(), LIST_MAX),
             ("dial", dial.len(), LIST_MAX),
+            ("block", self.settings.block.len(), LIST_MAX),
+            ("extensions", self.settings.extensions.len(), LIST_MAX),
+            ("trunk", self.aliases.len(), LIST_MAX),
             ("phone", phone.len(), LIST_MAX),
             ("click_to_call", click_to_call.len(), LIST_MAX),
             ("trunk", trunk.iter().map(|trunk| trunk.addresses.len()).sum(), LIST_MAX),
@@ -227,14 +266,20 @@ impl Config {
             settings.numbers.iter().all(|number| is_pattern(number)),
             "expected numbers such as \"+15550100\", \"800*\" or \"*\"",
         );
-        let is_allowed = |text: &String| text == "+*" || text == "*" || is_number(text.strip_suffix('*').unwrap_or(text));
         require(
             "dial",
-            settings.dial.iter().all(is_allowed),
+            settings.dial.iter().all(|text| is_number_pattern(text)),
             "expected numbers such as \"+15550100\", or beginnings such as \"+1555*\"",
         );
+        let is_caller = |text: &String| text == WITHHELD || is_number_pattern(text);
+        require("block", settings.block.iter().all(is_caller), "expected numbers, beginnings such as \"+1900*\", or \"withheld\"");
+        require("forward_s", (1..=86_400).contains(&settings.forward_s()), "must be 1 to 86400");
         require("country", settings.country.is_some() == settings.country().is_some(), "expected a country code such as \"GB\"");
-        require("dial", settings.dial.is_empty() || self.outgoing().is_some(), "needs a trunk with a server");
+        require(
+            "dial",
+            settings.dial.is_empty() || self.trunks.iter().any(|trunk| trunk.server.is_some()),
+            "needs a trunk with a server",
+        );
         require("caller_id", settings.caller_id.as_deref().is_none_or(is_number), "expected digits, with an optional +");
         require("callback_key", settings.callback_key.is_none() || !settings.dial.is_empty(), "needs the numbers in dial");
         let voicemail_key = settings.voicemail.as_ref().and_then(|voicemail| voicemail.key);
@@ -247,11 +292,6 @@ impl Config {
             !settings.trunk.is_empty() || !settings.click_to_call.is_empty(),
             "nobody can call this line; add a trunk",
         );
-        for (at, phone) in settings.phone.iter().enumerate() {
-            let is_reached =
-                Target::parse(&phone.address, &self.egress).is_some() || is_number(&phone.address) && self.outgoing().is_some();
-            require(&format!("phone[{at}].address"), is_reached, "expected a SIP URI, or a number and a trunk with a server");
-        }
         let is_url = |url: &str, scheme: &str| {
             let uri = url.parse::<axum::http::Uri>().ok().filter(|uri| uri.host().is_some());
             uri.is_some_and(|uri| uri.scheme_str().is_some_and(|own| own.strip_suffix('s') == Some(scheme) || own == scheme))
@@ -268,42 +308,6 @@ impl Config {
         for (key, found, most) in ranges {
             require(key, (1..=most).contains(&found), &format!("must be 1 to {most}, found {found}"));
         }
-    }
-
-    fn check_menus(&self, check: &mut Check<'_>) {
-        let Settings { menu: menus, speech, voicemail, .. } = &self.settings;
-        let mut require = |key: &str, holds: bool, problem: &str| (!holds).then(|| check.error(key, problem));
-        require("menu", menus.is_empty() || menus.contains_key(MAIN_MENU), "one menu must be named main");
-        for (name, menu) in menus {
-            let at = format!("menu.{name}");
-            require(&at, menu.prompt.is_some() != menu.say.is_some(), "needs either prompt or say");
-            require(&format!("{at}.say"), menu.say.is_none() || speech.is_some(), "needs a speech service; or record a prompt");
-            require(
-                &format!("{at}.timeout_s"),
-                (1..=60).contains(&menu.timeout_s),
-                &format!("must be 1 to 60, found {}", menu.timeout_s),
-            );
-            for key in menu.keys.keys() {
-                require(&format!("{at}.keys.{key}"), key.len() == 1 && KEYS.contains(key), "expected one key: 0 to 9, * or #");
-            }
-        }
-        for (at, choice) in self.choices() {
-            require(&at, choice.menu.as_ref().is_none_or(|next| menus.contains_key(next)), "names a menu that does not exist");
-            require(&at, !choice.voicemail || voicemail.is_some(), "needs the line's voicemail table");
-            require(&at, !choice.voicemail || choice.menu.is_none(), "leads either to a menu or to voicemail");
-            require(&at, choice.tags.len() <= REQUEST_TAGS_MAX, "at most 4 tags");
-            let are_levels =
-                choice.skills.len() <= REQUEST_SKILLS_MAX && choice.skills.values().all(|level| (1..=10).contains(level));
-            require(&at, are_levels, "at most 4 skills, with levels from 1 to 10");
-        }
-    }
-
-    /// Each with its key in the table.
-    fn choices(&self) -> Vec<(String, &Choice)> {
-        let menus = self.settings.menu.iter();
-        let keys =
-            menus.flat_map(|(name, menu)| menu.keys.iter().map(move |(key, choice)| (format!("menu.{name}.keys.{key}"), choice)));
-        keys.chain(self.settings.route.iter().map(|(number, choice)| (format!("route.{number}"), choice))).collect()
     }
 
     /// The route of a dialled number.
@@ -326,6 +330,7 @@ impl Config {
         let messages = settings.voicemail.as_ref().map(|voicemail| voicemail.queue.as_ref());
         let mut named = vec![("people_queue".to_owned(), settings.people_queue.as_ref(), &queues)];
         named.push(("voicemail.queue".to_owned(), messages.flatten(), &queues));
+        named.extend(settings.extensions.iter().map(|(number, queue)| (format!("extensions.{number}"), Some(queue), &queues)));
         for (at, choice) in self.choices() {
             named.extend([(at.clone(), choice.queue.as_ref(), &queues), (at.clone(), choice.class.as_ref(), &classes)]);
             named.extend(choice.skills.keys().map(|skill| (at.clone(), Some(skill), &skills)));
@@ -407,6 +412,9 @@ pub fn check_listener(listener: &mut Listener, base: &Path) -> Vec<(&'static str
         }
         Ok(_) => {}
     }
+    if listener.inner.as_ref().is_some_and(|inner| networks(&inner.networks).len() != inner.networks.len()) {
+        faults.push(("inner.networks", "expected networks such as \"10.0.0.0/8\"".to_owned()));
+    }
     let ([first, last], wanted) = (listener.rtp_ports, u32::from(listener.calls_max) * 4);
     if first < 1_024 || u32::from(last) + 1 < u32::from(first) + wanted {
         faults.push(("rtp_ports", format!("calls_max needs {wanted} ports or more, from 1024 on")));
@@ -420,43 +428,4 @@ pub fn check_listener(listener: &mut Listener, base: &Path) -> Vec<(&'static str
     let wrong = ranges.into_iter().filter(|(_, found, most)| !(1..=*most).contains(found));
     faults.extend(wrong.map(|(key, found, most)| (key, format!("must be 1 to {most}, found {found}"))));
     faults
-}
-
-impl Trunk {
-    fn check(trunk: &TrunkSettings, at: &str, check: &mut Check<'_>) -> Self {
-        let password = secret(check, &format!("{at}.password_file"), trunk.password_file.as_ref());
-        let login = trunk.username.clone().zip(password).map(|(username, password)| Login { username, password });
-        let key = format!("{at}.ca_file");
-        let authorities = trunk.ca_file.as_ref().and_then(|path| check.file(&key, path)).and_then(|file| {
-            let found = file.read().ok().and_then(|pem| Authorities::parse(&pem));
-            found.ok_or_else(|| check.error(&key, format!("{file}: expected certificates as PEM"))).ok()
-        });
-        let server = trunk.server.as_deref().and_then(|uri| Target::parse(uri, &check.egress()));
-        let server = server.map(|server| Target { authorities, ..server });
-        let mut require = |key: &str, holds: bool, problem: &str| (!holds).then(|| check.error(&format!("{at}{key}"), problem));
-        let network = |text: &String| text.parse().ok().or_else(|| Some(IpNet::from(text.parse::<IpAddr>().ok()?)));
-        let networks: Vec<IpNet> = trunk.addresses.iter().filter_map(network).collect();
-        require(
-            ".addresses",
-            networks.len() == trunk.addresses.len(),
-            "expected addresses such as \"192.0.2.7\" or \"192.0.2.0/24\"",
-        );
-        require(".server", server.is_some() == trunk.server.is_some(), "expected a URI such as sip:sip.example.net;transport=tcp");
-        require(
-            "",
-            trunk.challenge || trunk.server.is_some() || !trunk.addresses.is_empty(),
-            "needs addresses, challenge or server",
-        );
-        require(".register", !trunk.register || trunk.server.is_some(), "needs server");
-        let needs_login = trunk.challenge || trunk.register || trunk.username.is_some() || trunk.password_file.is_some();
-        require("", !needs_login || trunk.username.is_some() && trunk.password_file.is_some(), "needs username and password_file");
-        require(".username", trunk.username.as_deref().is_none_or(is_user), "expected letters, digits, +, -, _ or .");
-        let is_guessable = trunk.challenge && login.as_ref().is_some_and(|login| login.password.expose().len() < 16);
-        require(".password_file", !is_guessable, "with challenge, the password must have 16 bytes or more");
-        for host in networks.iter().filter(|network| network.prefix_len() == network.max_prefix_len()) {
-            check_host(check, &format!("{at}.addresses"), &host.addr().to_string(), false);
-        }
-        server.iter().for_each(|server| check_host(check, &format!("{at}.server"), &server.host, trunk.password_file.is_some()));
-        Self { networks, challenge: trunk.challenge, server, register: trunk.register, login }
-    }
 }

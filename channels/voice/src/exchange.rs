@@ -6,7 +6,9 @@ use crate::call::{Cause, Msg};
 use crate::config::Config;
 use crate::line::{Line, LineId};
 use crate::listener::Listener;
+use crate::registrar::{self, Registrar};
 use crate::sip::Challenger;
+use crate::trace::Traces;
 use crate::{Task, admission, prompts, routes, settings, sweep, text};
 use parking_lot::{Mutex, RwLock};
 use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
@@ -35,6 +37,8 @@ pub struct Exchange {
     lines: RwLock<Lines>,
     listeners: Mutex<Vec<Arc<Listener>>>,
     pub challenger: Challenger,
+    pub traces: Arc<Traces>,
+    pub registrar: Registrar,
     calls: Mutex<BTreeMap<Key, Held>>,
     pub supervisor: ActorRef<()>,
     /// Rung when the sweep may have work.
@@ -48,7 +52,7 @@ pub struct Exchange {
     is_finishing: AtomicBool,
     is_stopped: AtomicBool,
     opened: Once,
-    sweeping: Mutex<Option<Task>>,
+    tasks: Mutex<Vec<Task>>,
 }
 
 #[derive(Default)]
@@ -122,6 +126,8 @@ impl Exchange {
         let exchange = Arc::new(Self {
             challenger: Challenger(blake3::derive_key("tidegate SIP nonces 1", &host.signing_key)),
             host: Arc::new(host),
+            registrar: Registrar::open(node.directory()),
+            traces: Arc::default(),
             node,
             lines: RwLock::default(),
             listeners: Mutex::default(),
@@ -134,7 +140,7 @@ impl Exchange {
             is_finishing: AtomicBool::new(false),
             is_stopped: AtomicBool::new(false),
             opened: Once::new(),
-            sweeping: Mutex::default(),
+            tasks: Mutex::default(),
         });
         // Every listener opens before any line does, so that a start which fails registers nowhere.
         let (mut opened, mut tables) = (Vec::new(), Vec::<&settings::Listener>::new());
@@ -199,6 +205,7 @@ impl Exchange {
 
     /// Ends the registrations that no line has taken over. A binding that a line still uses stays at the carrier.
     fn end_registrations(&self, old: &Line) {
+        self.registrar.lines_changed();
         for registration in old.registrations.values() {
             if self.has_line(|line| line.registrations.values().any(|own| Arc::ptr_eq(own, registration))) {
                 continue;
@@ -235,6 +242,7 @@ impl Exchange {
     /// Has a listener take requests. Before its first line is in force, it would refuse that line's trunks as strangers.
     fn serve(self: &Arc<Self>, listener: &Listener) {
         let admission = admission::Admission { exchange: Arc::downgrade(self), bound: listener.stack.bound };
+        listener.stack.tap(Arc::clone(&self.traces) as _);
         listener.stack.serve(Arc::downgrade(listener.owner.get_or_init(|| Arc::new(admission))));
     }
 
@@ -265,8 +273,16 @@ impl Exchange {
                 }
             })
         }));
-        self.node.answer_with(Box::new(move |request| Box::pin(routes::answer_node(asked.upgrade(), request))));
-        *self.sweeping.lock() = Some(Task::spawn(sweep::run(Arc::clone(self))));
+        self.node.answer_with(Box::new(move |request| match (asked.upgrade(), request.split_first()) {
+            (Some(exchange), Some((&registrar::REQUEST_MARK, rest))) => {
+                Box::pin(std::future::ready(registrar::answer_node(&exchange, rest).unwrap_or_default()))
+            }
+            (Some(exchange), Some((b'T', _))) => {
+                Box::pin(std::future::ready(exchange.traces.answer(&request, &exchange.lines_where(|_| true))))
+            }
+            (exchange, _) => Box::pin(routes::answer_node(exchange, request)),
+        }));
+        *self.tasks.lock() = vec![Task::spawn(sweep::run(Arc::clone(self))), Task::spawn(registrar::maintain(Arc::clone(self)))];
     }
 
     fn wake(&self, tenant: TenantId) {
@@ -427,7 +443,7 @@ impl Exchange {
     pub fn stop(&self) {
         self.is_finishing.store(true, Ordering::Relaxed);
         self.is_stopped.store(true, Ordering::SeqCst);
-        self.sweeping.lock().take();
+        self.tasks.lock().clear();
         self.supervisor.stop(None);
         self.listeners().iter().for_each(|listener| listener.stack.stop());
     }

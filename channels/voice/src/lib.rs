@@ -16,12 +16,14 @@ mod bot;
 mod call;
 mod config;
 mod customer;
+mod dialler;
 mod exchange;
 #[doc(hidden)]
 pub mod internal;
 mod line;
 mod listener;
 mod log;
+mod lookup;
 mod openapi;
 #[doc(hidden)]
 pub mod phone;
@@ -29,6 +31,8 @@ mod probe;
 mod prompts;
 mod recording;
 mod redirect;
+mod refusals;
+mod registrar;
 mod registration;
 mod routes;
 pub mod settings;
@@ -36,6 +40,8 @@ mod sip;
 mod speech;
 mod sweep;
 mod text;
+mod trace;
+mod trunk;
 
 pub use config::Config;
 pub use openapi::describe;
@@ -106,7 +112,7 @@ impl Running for Lines {
     }
 
     fn health(&self, account: &Account) -> Option<Status> {
-        self.0.line(account.tenant, account.account).map(|line| line.status())
+        self.0.line(account.tenant, account.account).map(|line| line.status(|seat| self.0.registrar.is_registered(&line, seat)))
     }
 
     fn gauges(&self) -> Vec<Gauge> {

@@ -2,16 +2,20 @@
 //!
 //! A call holds the version that it began with.
 
-use crate::config::{Config, Trunk};
+use crate::config::{Config, Trunk, without_separators};
 use crate::listener::Listener;
+use crate::lookup::BackEnd;
+use crate::refusals::{self, Reason};
 use crate::registration::Registration;
-use crate::sip::Peers;
+use crate::sip::{self, Invite, Message, Peers};
 use crate::speech::Speech;
+use crate::trunk::{Monitor, Pings};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::{Duration, UNIX_EPOCH};
 use tidegate_channels::channel::{Host, Status};
 use tidegate_channels::provider::health::Operation;
 use tidegate_channels::provider::{Account, Health};
@@ -20,7 +24,7 @@ use tidegate_model::call::CALLS_SINCE;
 use tidegate_model::{AccountId, SeatId, TenantId};
 
 /// What a line counts.
-const COUNTS: [&str; 10] = [
+const COUNTS: [&str; 21] = [
     "answered",
     "dialled",
     "web",
@@ -29,6 +33,17 @@ const COUNTS: [&str; 10] = [
     "refused_login",
     "refused_offer",
     "refused_suspended",
+    "refused_source",
+    "refused_number",
+    "refused_locked",
+    "refused_blocked",
+    "refused_dial",
+    "refused_busy",
+    "refused_request",
+    "refused_unavailable",
+    "failovers",
+    "lookups",
+    "lookups_failed",
     "crashed",
     "lost",
 ];
@@ -42,13 +57,61 @@ pub(crate) struct Line {
     pub config: Config,
     pub listener: Arc<Listener>,
     pub speech: Option<Speech>,
+    pub back_end: Option<BackEnd>,
     pub health: Arc<Health>,
     /// Lines are listed and chosen in the order in which they came.
     pub order: u64,
     /// By the trunk's position.
     pub registrations: BTreeMap<usize, Arc<Registration>>,
+    pub monitors: BTreeMap<usize, Arc<Monitor>>,
+    /// Names the login of each phone that registers, on every node. It changes with the password, which ends the registration.
+    pub phone_keys: BTreeMap<SeatId, String>,
+    refusals: Arc<Refusals>,
     counts: Arc<Mutex<BTreeMap<&'static str, u64>>>,
     is_supported: AtomicBool,
+}
+
+struct Refusals {
+    log: refusals::Log,
+    /// With its Unix time in seconds.
+    last: Mutex<Option<(String, u64)>>,
+}
+
+/// The numbers in the request URI and in To. A carrier at which we are registered sends to our contact, and names the number in To.
+pub(crate) fn dialled(invite: &Message) -> [String; 2] {
+    sip::dialled(invite).map(|user| without_separators(&user))
+}
+
+/// The first of these lines, if they are all one tenant's.
+pub(crate) fn of_one_tenant<'a>(mut lines: impl Iterator<Item = &'a Arc<Line>>) -> Option<&'a Arc<Line>> {
+    lines.next().filter(|first| lines.all(|other| other.account.tenant == first.account.tenant))
+}
+
+/// A monitor for each trunk with a server. Those of `old` go on if nothing has changed for them.
+fn monitors(config: &Config, listener: &Arc<Listener>, health: &Arc<Health>, old: Option<&Line>) -> BTreeMap<usize, Arc<Monitor>> {
+    let default_s = if config.trunks.iter().filter(|trunk| trunk.server.is_some()).count() > 1 { 30 } else { 0 };
+    let old = old.filter(|old| Arc::ptr_eq(&old.listener, listener));
+    let monitor = |(at, trunk): (usize, &Trunk)| {
+        let pings = Pings {
+            trunk: trunk.name.clone(),
+            server: trunk.server.clone()?,
+            from_user: trunk.calling_user(config.caller_id()),
+            interval: Duration::from_secs(trunk.settings.options_s.unwrap_or(default_s).into()),
+            timeout: trunk.timeout(),
+        };
+        let known = old.and_then(|old| old.monitors.values().find(|known| known.pings == pings)).cloned();
+        Some((at, known.unwrap_or_else(|| Monitor::start(&listener.stack, pings, Arc::clone(health)))))
+    };
+    config.trunks.iter().enumerate().filter_map(monitor).collect()
+}
+
+fn phone_keys(tenant: TenantId, config: &Config, host: &Host) -> BTreeMap<SeatId, String> {
+    let key = blake3::derive_key("tidegate SIP phones 1", &host.signing_key);
+    let keys = config.phone_logins.iter().map(|(username, (seat, password))| {
+        let login = format!("{} {} {username} {}", tenant.0, seat.0, password.expose());
+        (*seat, blake3::keyed_hash(&key, login.as_bytes()).to_string())
+    });
+    keys.collect()
 }
 
 impl Line {
@@ -62,9 +125,9 @@ impl Line {
         let before = || old.into_iter().flat_map(|old| old.registrations.values());
         let parameters = if config.is_confined { format!(";{TENANT_PARAMETER}={}", account.tenant.0) } else { String::new() };
         let mut registrations = BTreeMap::new();
-        for (at, trunk) in config.trunks.iter().enumerate().filter(|(_, trunk)| trunk.register) {
+        for (at, trunk) in config.trunks.iter().enumerate().filter(|(_, trunk)| trunk.settings.register) {
             let Some(wanted) = trunk.server.clone().zip(trunk.login.clone()) else { continue };
-            let binding = listener.stack.binding(&wanted.0, &wanted.1, &parameters);
+            let binding = listener.stack.binding(&wanted.0, trunk.registered_user(), &parameters);
             let registration = before().find(|known| known.binding == binding && known.is_of(&wanted)).cloned();
             let registration = registration.unwrap_or_else(|| {
                 let registrar = before().filter(|known| known.binding == binding).find_map(|known| known.host());
@@ -86,6 +149,13 @@ impl Line {
         Self {
             speech: Speech::of(&config),
             counts: old.map_or_else(|| Arc::new(Mutex::new(COUNTS.map(|name| (name, 0)).into())), |old| Arc::clone(&old.counts)),
+            back_end: BackEnd::of(&config),
+            monitors: monitors(&config, &listener, &health, old),
+            phone_keys: phone_keys(account.tenant, &config, host),
+            refusals: old.map_or_else(
+                || Arc::new(Refusals { log: refusals::Log::new(), last: Mutex::default() }),
+                |old| Arc::clone(&old.refusals),
+            ),
             is_supported: AtomicBool::new(false),
             account,
             config,
@@ -102,23 +172,39 @@ impl Line {
 
     /// Whether the agent takes this line's calls on a SIP phone.
     pub(crate) fn has_phone(&self, seat: SeatId) -> bool {
-        self.config.settings.phone.iter().any(|phone| phone.seat == seat.0)
+        self.config.phone(seat).is_some()
     }
 
-    /// Its trunks that a host may be.
-    pub(crate) fn trunks(&self, host: IpAddr) -> impl Iterator<Item = &Trunk> {
+    /// Whether one of its phones could register from a host.
+    pub(crate) fn takes_phones(&self, host: IpAddr) -> bool {
+        !self.phone_keys.is_empty() && self.config.egress.allows(host)
+    }
+
+    /// None for a trunk of which nothing is known.
+    pub(crate) fn is_trunk_up(&self, at: usize) -> Option<bool> {
+        let is_registered = self.registrations.get(&at).map(|registration| registration.path().is_some());
+        self.monitors.get(&at)?.is_up().into_iter().chain(is_registered).min()
+    }
+
+    /// Whether a host is in a trunk's addresses, or is where it has registered.
+    pub(crate) fn is_source(&self, at: usize, host: IpAddr) -> bool {
+        self.config.trunks[at].networks.iter().any(|network| network.contains(&host))
+            || self.registrations.get(&at).is_some_and(|registration| registration.host() == Some(host))
+    }
+
+    /// Its trunks that a host may be, with their positions.
+    pub(crate) fn trunks(&self, host: IpAddr) -> impl Iterator<Item = (usize, &Trunk)> {
         let may_be = move |(at, trunk): &(usize, &Trunk)| {
-            let is_listed = trunk.networks.iter().any(|network| network.contains(&host));
-            let is_registrar = || self.registrations.get(at).is_some_and(|registration| registration.host() == Some(host));
-            (is_listed || trunk.challenge && trunk.networks.is_empty() || is_registrar()) && self.config.egress.allows(host)
+            (self.is_source(*at, host) || trunk.settings.challenge && trunk.networks.is_empty()) && self.config.egress.allows(host)
         };
-        self.config.trunks.iter().enumerate().filter(may_be).map(|(_, trunk)| trunk)
+        self.config.trunks.iter().enumerate().filter(may_be)
     }
 
     /// Where its dialogs may send.
     pub(crate) fn peers(&self) -> Peers {
         let networks = self.config.trunks.iter().flat_map(|trunk| &trunk.networks).copied().collect();
-        Peers { egress: self.config.egress.clone(), networks }
+        let servers = self.config.trunks.iter().filter_map(|trunk| trunk.server.clone()).collect();
+        Peers { egress: self.config.egress.clone(), networks, servers }
     }
 
     pub(crate) fn count(&self, what: &'static str) {
@@ -129,9 +215,36 @@ impl Line {
         self.listener.engine.port().inspect_err(|error| self.health.note(format!("no port for audio: {error}"))).ok()
     }
 
-    pub(crate) fn status(&self) -> Status {
+    /// Counts, logs and answers a refusal.
+    pub(crate) fn refuse(&self, request: &Invite, reason: Reason) {
+        self.report(request.flow.host(), &request.message, reason);
+        request.refuse(reason.status(), "");
+    }
+
+    pub(crate) fn report(&self, host: IpAddr, request: &Message, reason: Reason) {
+        // What a phone dials is a customer's number.
+        let is_own = dialled(request).iter().any(|number| self.config.fit(number).is_some());
+        let text = reason.describe(
+            host,
+            Some(request),
+            reason == Reason::Number || is_own && !matches!(reason, Reason::Dial | Reason::Busy),
+        );
+        self.count(reason.counter());
+        self.refusals.log.write(Some(&self.account.name), reason, &text);
+        *self.refusals.last.lock() = Some((text, UNIX_EPOCH.elapsed().unwrap_or_default().as_secs()));
+    }
+
+    pub(crate) fn status(&self, is_registered: impl Fn(SeatId) -> bool) -> Status {
         let mut status = Status::default();
         (status.health, status.inbound) = (self.health.report(), Vec::from_iter(self.counts.lock().clone()));
+        // Anybody can cause a refusal, so it must not hide why the line is failing.
+        if !status.health.is_failing {
+            let errors = self.refusals.last.lock().clone().into_iter().chain(status.health.last_error.take());
+            status.health.last_error = errors.max_by_key(|(_, at_s)| *at_s);
+        }
+        let trunks = self.config.trunks.iter().enumerate();
+        status.peers.extend(trunks.filter_map(|(at, trunk)| Some(("trunk", trunk.name.clone(), self.is_trunk_up(at)?))));
+        status.peers.extend(self.config.phone_logins.iter().map(|(name, (seat, _))| ("phone", name.clone(), is_registered(*seat))));
         status
     }
 

@@ -1,8 +1,8 @@
 //! A [`Listener`]: the SIP sockets, audio threads and ports that lines share. It opens with its first line, and closes after the
 //! last one and its calls.
 
-use crate::settings;
-use crate::sip::{Binding, Owner, Stack};
+use crate::sip::{Binding, Network, Owner, Stack};
+use crate::{config, settings};
 use parking_lot::Mutex;
 use std::io;
 use std::sync::atomic::AtomicUsize;
@@ -10,6 +10,9 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tidegate_media::Engine;
 use tokio::sync::watch;
+
+/// CS3, the usual class of call signalling.
+const SIP_DSCP: u8 = 24;
 
 pub(crate) struct Listener {
     /// What it was opened with, and the newest limits.
@@ -24,12 +27,25 @@ pub(crate) struct Listener {
     pub unregistering: Mutex<Vec<(Binding, watch::Receiver<()>)>>,
 }
 
+pub(crate) fn network(settings: &settings::Listener) -> Network {
+    let inner = settings.inner.as_ref().map(|inner| (inner.advertise, config::networks(&inner.networks)));
+    Network { inner, name_server: settings.name_server, dscp: SIP_DSCP }
+}
+
 impl Listener {
     pub(crate) async fn open(settings: &settings::Listener) -> Result<Self, String> {
         let tls = tidegate_http::tls::server(settings.certificate_file.as_deref(), settings.key_file.as_deref())?;
         let (tls, mut attempts) = (settings.tls_listen.zip(tls), 10);
         let stack = loop {
-            match Stack::start(settings.listen, tls.clone(), settings.advertise, settings.session_min_s.into()).await {
+            match Stack::start_with(
+                settings.listen,
+                tls.clone(),
+                settings.advertise,
+                settings.session_min_s.into(),
+                network(settings),
+            )
+            .await
+            {
                 // A listener that was just closed frees its sockets when its tasks have ended.
                 Err(error) if error.kind() == io::ErrorKind::AddrInUse && attempts > 0 => attempts -= 1,
                 stack => break stack.map_err(|error| format!("cannot listen on {}: {error}", settings.listen))?,
@@ -39,6 +55,7 @@ impl Listener {
         let ([first, last], silence) = (settings.rtp_ports, Duration::from_secs(settings.media_timeout_s.into()));
         let engine = Engine::start(settings.listen.ip(), stack.advertised, first..=last, silence);
         let engine = engine.inspect_err(|_| stack.stop()).map_err(|error| error.to_string())?;
+        let engine = engine.with_inner(settings.inner.as_ref().map(|inner| inner.advertise));
         let (calls, owner, unregistering) = Default::default();
         Ok(Self { settings: Mutex::new(settings.clone()), stack, engine, calls, owner, unregistering })
     }

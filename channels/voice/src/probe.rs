@@ -5,7 +5,7 @@
 use crate::config::{Config, Trunk};
 use crate::sip::{Login, Stack, Target};
 use crate::speech::Speech;
-use crate::{bot, settings};
+use crate::{bot, listener, settings};
 use futures_util::future::join_all;
 use std::sync::Arc;
 use std::time::Duration;
@@ -44,10 +44,13 @@ pub(crate) async fn test(account: Account, config: Config, host: Host) -> Vec<Te
 
 async fn test_sip(config: &Config) -> Vec<TestStep> {
     let settings::Settings { sip, phone: phones, .. } = &config.settings;
-    let prober = match Stack::start((sip.listen.ip(), 0).into(), None, sip.advertise, sip.session_min_s.into()).await {
-        Ok(stack) => Prober(stack),
-        Err(error) => return vec![TestStep::new("sip", Err(format!("this node cannot open a port for the test: {error}")))],
-    };
+    let prober =
+        match Stack::start_with((sip.listen.ip(), 0).into(), None, sip.advertise, sip.session_min_s.into(), listener::network(sip))
+            .await
+        {
+            Ok(stack) => Prober(stack),
+            Err(error) => return vec![TestStep::new("sip", Err(format!("this node cannot open a port for the test: {error}")))],
+        };
     let trunks = config.trunks.iter().enumerate().map(|(at, trunk)| prober.trunk(config, at, trunk));
     let tried = phones.iter().enumerate().take(PHONES_MAX).map(|(at, phone)| prober.phone(config, at, &phone.address));
     let (trunks, tried) = tokio::join!(join_all(trunks), join_all(tried));
@@ -57,10 +60,10 @@ async fn test_sip(config: &Config) -> Vec<TestStep> {
 
 impl Prober {
     /// The status of the final response. Its text is never shown, because a peer may echo a password.
-    async fn ask(&self, method: &str, target: &Target, from: &str, to: &str, login: Option<&Login>) -> Result<u16, String> {
+    async fn ask(&self, method: &'static str, target: &Target, from: &str, to: &str, login: Option<&Login>) -> Result<u16, String> {
         let asked = async {
             let flow = self.0.connect(target).await.map_err(|error| error.to_string())?;
-            let uri = if method == "REGISTER" { target.uri.as_str() } else { to };
+            let uri = if method == "REGISTER" { &target.request_uri() } else { to };
             self.0.probe(flow, (method, uri), (&target.address_of(from), to), login).await.ok_or_else(|| "no answer".to_owned())
         };
         let status = timeout(PATIENCE, asked).await.unwrap_or_else(|_| Err(format!("no answer in {} s", PATIENCE.as_secs())));
@@ -71,12 +74,14 @@ impl Prober {
     async fn trunk(&self, config: &Config, at: usize, trunk: &Trunk) -> TestStep {
         let finding = match (&trunk.server, &trunk.login) {
             (None, _) => Ok("it has no server to test; call the line to try it".to_owned()),
-            (Some(server), Some(login)) if trunk.register => {
-                let own = server.address_of(&login.username);
-                self.ask("REGISTER", server, &login.username, &own, Some(login)).await.and_then(registered)
+            (Some(server), Some(login)) if trunk.settings.register => {
+                let own = server.address_of(trunk.registered_user());
+                self.ask("REGISTER", server, trunk.registered_user(), &own, Some(login)).await.and_then(registered)
             }
             (Some(server), login) => {
-                let status = self.ask("OPTIONS", server, config.caller_id(), &server.uri, login.as_ref()).await;
+                let status = self
+                    .ask("OPTIONS", server, &trunk.calling_user(config.caller_id()), &server.request_uri(), login.as_ref())
+                    .await;
                 status.and_then(|status| answered(status, login.is_some()))
             }
         };
@@ -85,7 +90,13 @@ impl Prober {
 
     async fn phone(&self, config: &Config, at: usize, address: &str) -> TestStep {
         let finding = async {
-            let (to, target, login) = config.path_to(address).ok_or_else(|| "no trunk has a server".to_owned())?;
+            if address.is_empty() {
+                return Ok("it registers by itself; the line's status shows whether it has".to_owned());
+            }
+            let direct = Target::parse(address, &config.egress).map(|target| (address.to_owned(), target, None));
+            let over = |trunk: &Trunk| Some((trunk.uri_of(address)?, trunk.server.clone()?, trunk.login.clone()));
+            let (to, target, login) =
+                direct.or_else(|| config.trunks.iter().find_map(over)).ok_or_else(|| "no trunk has a server".to_owned())?;
             match self.ask("OPTIONS", &target, config.caller_id(), &to, login.as_ref()).await? {
                 404 | 410 | 484 | 604 => Err("no phone has this address; check its user or number".to_owned()),
                 480 => Err("the phone is switched off or not registered".to_owned()),

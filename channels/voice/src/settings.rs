@@ -1,10 +1,15 @@
 //! The `[[tenant.voice]]` table as it is written.
 
+mod menu;
+
+pub use menu::{Choice, Collect, Lookup, Menu, Overflow, Voicemail};
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
+use tidegate_channels::internal::IceSettings;
 
 /// A telephone line. Files are relative to this file.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
@@ -79,6 +84,36 @@ pub struct Settings {
     /// Seats that an outside bot serves, in the Twilio Media Streams format.
     #[serde(default)]
     pub bot: Vec<Bot>,
+    /// Callers who are refused: numbers, beginnings with a final `*`, or `withheld`.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) block: Vec<String>,
+    /// The SIP domain that registering phones must name; by default any.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) phone_domain: Option<String>,
+    /// Numbers to which a SIP phone can transfer a call, each with its queue.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) extensions: BTreeMap<String, String>,
+    /// Seconds that a call may last once it is handed to an outside number; defaults to 7,200.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) forward_s: Option<u32>,
+    /// STUN and TURN servers for agents' and customers' browsers.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) ice: Option<IceSettings>,
+    /// Record the customer on the left channel, and everybody else on the right.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) record_stereo: bool,
+    /// The back end that menus and routes ask where a call goes.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) lookup: Option<Lookup>,
+    /// An outside number for callers whom no agent takes.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) overflow: Option<Overflow>,
+}
+
+impl Settings {
+    pub(crate) fn forward_s(&self) -> u32 {
+        self.forward_s.unwrap_or(7_200)
+    }
 }
 
 /// A language of the prompts.
@@ -92,59 +127,6 @@ pub enum Language {
     En,
     /// Mandarin.
     Zh,
-}
-
-/// A keypad menu.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-#[schemars(rename = "VoiceMenu")]
-#[non_exhaustive]
-pub struct Menu {
-    /// A WAV file that lists the choices.
-    pub prompt: Option<PathBuf>,
-    /// Instead of a file: a text that the speech service reads.
-    pub say: Option<String>,
-    /// What each key does: `0` to `9`, `*` or `#`.
-    pub keys: BTreeMap<String, Choice>,
-    /// Seconds to wait for a key. After three tries the caller goes to the line's queue.
-    #[serde(default = "number::<5>")]
-    pub timeout_s: u16,
-}
-
-/// What a key or a dialled number does. Without `menu` or `voicemail`, the caller goes to a queue.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-#[schemars(rename = "VoiceChoice")]
-#[non_exhaustive]
-pub struct Choice {
-    /// The queue; defaults to the dialled number's, or the line's.
-    pub queue: Option<String>,
-    /// The priority class.
-    pub class: Option<String>,
-    /// Skills that the agent needs, with their levels.
-    pub skills: BTreeMap<String, u8>,
-    /// Tags for the policy's rules.
-    pub tags: Vec<String>,
-    /// Go on in this menu.
-    pub menu: Option<String>,
-    /// Take a message.
-    pub voicemail: bool,
-    /// Go on in this language.
-    pub language: Option<Language>,
-}
-
-/// Voicemail.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-#[non_exhaustive]
-pub struct Voicemail {
-    /// The queue of the messages; defaults to the line's. It must not refuse contacts outside its opening hours.
-    pub queue: Option<String>,
-    /// The key with which a waiting caller leaves a message.
-    pub key: Option<char>,
-    /// The longest message, in seconds.
-    #[serde(default = "number::<120>")]
-    pub length_s: u16,
 }
 
 /// A SIP listener with its audio ports.
@@ -176,6 +158,23 @@ pub struct Listener {
     pub session_min_s: u16,
     /// Seconds that a drain waits for calls.
     pub drain_s: u16,
+    /// The address that peers inside your network are told instead of `advertise`.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) inner: Option<Inner>,
+    /// The DNS server for SIP hosts, such as `192.0.2.53:53`; defaults to the system's.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) name_server: Option<SocketAddr>,
+}
+
+/// A listener's address inside the operator's network.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "SipInnerAddress")]
+pub(crate) struct Inner {
+    /// The address. Browsers are told both.
+    pub advertise: IpAddr,
+    /// The networks whose trunks and phones are told it, such as `10.0.0.0/8`.
+    pub networks: Vec<String>,
 }
 
 impl Default for Listener {
@@ -192,6 +191,8 @@ impl Default for Listener {
             media_timeout_s: 60,
             session_min_s: 90,
             drain_s: 300,
+            inner: None,
+            name_server: None,
         }
     }
 }
@@ -216,6 +217,142 @@ pub struct Trunk {
     pub password_file: Option<PathBuf>,
     /// Certificates to trust for `server` instead of the system's, as PEM.
     pub ca_file: Option<PathBuf>,
+    /// A name for status, metrics and call records; defaults to `trunk1`, `trunk2` and so on.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) name: Option<String>,
+    /// The domain in the request URI, From and To; defaults to that of `server`.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) domain: Option<String>,
+    /// The user in From and in a registration; defaults to the caller ID in calls, and to `username` in a registration.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) from_user: Option<String>,
+    /// The header that carries the caller ID besides From.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) identity: Identity,
+    /// Which of the line's outgoing calls it carries; by default all. A final `*` matches any rest.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) dial: Vec<String>,
+    /// Seconds between two OPTIONS requests to `server`, or 0 for none; defaults to 30 if the line has several servers, else 0.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) options_s: Option<u16>,
+    /// Seconds to wait for a first response before the next address or trunk is tried; defaults to 4.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) timeout_s: Option<u16>,
+    /// Whether audio is encrypted (SDES).
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) srtp: Srtp,
+    /// The codecs, best first. By default G.711 is offered and all are accepted.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) codecs: Vec<Codec>,
+    /// How key presses travel.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) keys: Keys,
+    /// Rules between the carrier's number formats and the line's.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) rewrite: Rewrite,
+    /// It may transfer calls by REFER, to numbers that the line may dial.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) accept_refer: bool,
+    /// Ask it by REFER to carry out transfers to outside numbers.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) send_refer: bool,
+}
+
+/// A header for the caller ID (RFC 3325).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[schemars(rename = "SipIdentity")]
+pub(crate) enum Identity {
+    /// Only From.
+    #[default]
+    None,
+    /// P-Asserted-Identity.
+    Asserted,
+    /// P-Preferred-Identity.
+    Preferred,
+}
+
+/// Encryption of audio.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[schemars(rename = "SipSrtp")]
+pub(crate) enum Srtp {
+    /// Plain RTP.
+    #[default]
+    Off,
+    /// SRTP if the peer agrees.
+    Optional,
+    /// Calls without SRTP are refused.
+    Required,
+}
+
+/// An audio codec.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[schemars(rename = "SipCodec")]
+pub(crate) enum Codec {
+    /// G.711 µ-law.
+    Pcmu,
+    /// G.711 A-law.
+    Pcma,
+    /// G.722.
+    G722,
+    /// Opus.
+    Opus,
+}
+
+/// How key presses travel. SIP INFO is always accepted.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[schemars(rename = "SipKeys")]
+pub(crate) enum Keys {
+    /// RFC 4733 events if the peer agrees, otherwise tones.
+    #[default]
+    Auto,
+    /// RFC 4733 events; tones are ignored.
+    Events,
+    /// Tones in the audio.
+    InBand,
+}
+
+/// A trunk's rules for numbers.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "SipRewrite")]
+pub(crate) struct Rewrite {
+    /// For the caller's number of an incoming call.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub caller_in: Rules,
+    /// For the dialled number of an incoming call.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub called_in: Rules,
+    /// For the caller ID of an outgoing call.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub caller_out: Rules,
+    /// For the dialled number of an outgoing call, after `dial` has allowed it.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub called_out: Rules,
+}
+
+/// The first rule that matches applies.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[schemars(inline)]
+pub(crate) struct Rules(pub Vec<Rule>);
+
+/// Replaces the beginning of a number.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "SipRewriteRule")]
+pub(crate) struct Rule {
+    /// The beginning. If empty, the rule matches numbers without a `+`.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub prefix: String,
+    /// What takes its place.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub replace: String,
+    /// Match only numbers with this many digits.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub length: Option<u8>,
 }
 
 /// An agent's SIP phone. It rings for an offer, and picking up accepts.
@@ -226,8 +363,24 @@ pub struct Trunk {
 pub struct Phone {
     /// The agent's seat.
     pub seat: u64,
-    /// A SIP URI, or a number that is dialled over the first trunk with a `server`.
+    /// A SIP URI, or a number that is dialled over the trunks. Leave it out for a phone that registers.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub address: String,
+    /// The name with which the phone registers, such as its extension.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) username: Option<String>,
+    /// A file whose first line is its password, of 12 bytes or more.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) password_file: Option<PathBuf>,
+    /// The agent presses 1 to accept, so that no mailbox takes a call; by default only if `address` is a telephone number.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) confirm: Option<bool>,
+    /// Whether audio is encrypted; by default only in calls in which the phone offers it.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) srtp: Option<Srtp>,
+    /// The codecs, best first. By default G.711 is offered and all are accepted.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) codecs: Vec<Codec>,
 }
 
 /// An OpenAI-compatible speech service.
@@ -283,6 +436,25 @@ pub struct Bot {
     pub token_file: Option<PathBuf>,
 }
 
+/// Keeps a key out of the stored settings of lines that do not use it, which older nodes can then read.
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
 pub(crate) const fn number<const N: u16>() -> u16 {
     N
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{Value, json};
+
+    #[test]
+    fn a_line_without_the_newer_keys_is_stored_without_them() {
+        let line = json!({ "name": "a", "account": 1, "numbers": [], "trunk": [{}], "phone": [{ "seat": 1, "address": "2" }] });
+        let stored = json!(serde_json::from_value::<Settings>(line).expect("a line"));
+        let keys = |table: &Value| table.as_object().expect("a table").len();
+        assert_eq!([&stored, &stored["sip"], &stored["trunk"][0], &stored["phone"][0]].map(keys), [23, 10, 7, 2], "{stored}");
+    }
 }

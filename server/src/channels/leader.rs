@@ -358,6 +358,7 @@ impl Cell {
             let mut status = AccountStatus::new(account.tenant, account.name);
             (status.is_failing, status.last_error) = (found.health.is_failing, found.health.last_error);
             (status.inbound, status.replies, status.fetch_age_s) = (found.inbound, found.replies, found.fetch_age_s);
+            status.peers = found.peers;
             Some(status)
         };
         let mut all: Vec<_> = self.shared.accounts(&self.node.residents()).0.into_iter().filter_map(status).collect();

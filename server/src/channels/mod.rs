@@ -11,6 +11,7 @@ mod group;
 mod leader;
 pub(crate) mod node;
 pub mod providers;
+pub(crate) mod sip_trace;
 mod sockets;
 pub mod web;
 

@@ -1,13 +1,17 @@
 //! The node as channels that hold calls see it.
 
-use std::sync::Arc;
+use std::path::PathBuf;
+use std::sync::{Arc, OnceLock};
 use tidegate_channels::internal::{Node, OtherShards};
 use tidegate_core::Tenant;
 use tidegate_model::call::CallView;
+use tidegate_model::input::ContactRequest;
 use tidegate_model::policy::{AI_SKILL, Queue};
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
-use tidegate_model::{AccountId, CellId, ClaimId, ConversationId, Level, Millis, NodeId, QueueName, SeatId, SkillName, TenantId};
+use tidegate_model::{
+    AccountId, CellId, ClaimId, ClassName, ConversationId, Level, Millis, NodeId, QueueName, SeatId, SkillName, TenantId,
+};
 use tidegate_router::cluster::Transport;
 use tidegate_router::node::Cells;
 use tokio::sync::watch;
@@ -17,10 +21,12 @@ const PATIENCE: Millis = Millis(5_000);
 
 pub struct ThisNode {
     pub cells: Cells,
+    pub directory: PathBuf,
     pub transport: Option<Arc<dyn Transport>>,
     /// See [`Node::caught_up`].
     pub caught_up: watch::Receiver<bool>,
     pub other_shards: Option<Arc<dyn OtherShards>>,
+    pub answers: OnceLock<Arc<Answers>>,
 }
 
 /// Where the account's usual queue asks an AI agent first: a queue without one that the agent serves, best one with the same steps.
@@ -41,7 +47,7 @@ fn outbound_queue(machine: &Tenant, account: AccountId, seat: SeatId) -> Option<
     served.min_by_key(|queue| !is_alike(queue)).map(|queue| QueueName::of(&queue.name))
 }
 
-struct Answers(Box<dyn Fn(Vec<u8>) -> BoxFuture<Vec<u8>> + Send + Sync>);
+pub(crate) struct Answers(Box<dyn Fn(Vec<u8>) -> BoxFuture<Vec<u8>> + Send + Sync>);
 
 impl Service for Answers {
     fn serve(&self, _: NodeId, request: Request) -> BoxFuture<Result<Vec<u8>, Refused>> {
@@ -84,6 +90,15 @@ impl Node for ThisNode {
         self.cells.first().cluster().is_some_and(is_heard)
     }
 
+    fn others(&self) -> Vec<NodeId> {
+        let all = self.cells.first().cluster().map(|cluster| cluster.standings()).unwrap_or_default();
+        all.iter().map(|standing| standing.node).filter(|node| *node != self.id() && self.hears(*node)).collect()
+    }
+
+    fn directory(&self) -> Option<PathBuf> {
+        Some(self.directory.clone())
+    }
+
     fn call(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Option<CallView>, PortError>> {
         Box::pin(self.cells.of(tenant).query(tenant, move |machine| machine.call(conversation)))
     }
@@ -108,19 +123,38 @@ impl Node for ThisNode {
         tidegate_router::internal::report_sent_to(&self.cells, sent);
     }
 
+    fn knows(&self, tenant: TenantId, request: ContactRequest) -> BoxFuture<bool> {
+        let ContactRequest { queue, class, skills, .. } = request;
+        let is_known = self.cells.of(tenant).query(tenant, move |machine| {
+            machine.base_policy().is_some_and(|policy| {
+                (queue.is_none() || policy.queues.iter().any(|own| QueueName::of(&own.name) == queue))
+                    && (class.is_none() || policy.classes.iter().any(|own| ClassName::of(&own.name) == class))
+                    && skills
+                        .iter()
+                        .all(|(skill, _)| skill.is_none() || policy.skills.iter().any(|own| SkillName::of(own) == *skill))
+            })
+        });
+        Box::pin(async move { is_known.await.unwrap_or(false) })
+    }
+
     fn hold_seat(&self, tenant: TenantId, seat: SeatId) {
         self.cells.of(tenant).cluster().iter().for_each(|cluster| cluster.hold_without_desk(tenant, seat));
     }
 
     fn ask(&self, node: NodeId, body: Vec<u8>) -> BoxFuture<Option<Vec<u8>>> {
+        if node == self.id() {
+            let answer = self.answers.get().map(|answers| (answers.0)(body));
+            return Box::pin(async move { Some(answer?.await) });
+        }
         let request = Request { service: ServiceId::Channel, cell: CellId::NONE, body };
         let asked = self.transport.as_ref().map(|transport| transport.request(node, request, PATIENCE));
         Box::pin(async move { asked?.await.ok() })
     }
 
     fn answer_with(&self, answer: Box<dyn Fn(Vec<u8>) -> BoxFuture<Vec<u8>> + Send + Sync>) {
+        let answers = self.answers.get_or_init(|| Arc::new(Answers(answer)));
         if let Some(transport) = &self.transport {
-            transport.serve(ServiceId::Channel, Arc::new(Answers(answer)));
+            transport.serve(ServiceId::Channel, Arc::clone(answers) as _);
         }
     }
 

@@ -141,6 +141,19 @@ impl Blobs for Routed {
         self.transfer(owner.tenant, |blobs| blobs.begin(owner, announced))
     }
 
+    fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Vec<FileHash>, BlobError>> {
+        self.transfer(tenant, |blobs| blobs.drafts(tenant, conversation))
+    }
+
+    fn discard_drafts(
+        &self,
+        tenant: TenantId,
+        conversation: ConversationId,
+        drafts: Vec<FileHash>,
+    ) -> BoxFuture<Result<(), BlobError>> {
+        self.transfer(tenant, |blobs| blobs.discard_drafts(tenant, conversation, drafts))
+    }
+
     fn granted(&self, owner: FileOwner, hash: FileHash) -> BoxFuture<Result<FileFacts, BlobError>> {
         if let Some(local) = self.local(owner.tenant) {
             return local.blobs.granted(owner, hash);

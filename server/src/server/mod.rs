@@ -249,6 +249,8 @@ impl Server {
         host.inboxes = accounts.of::<Web>().into_iter().map(|(inbox, _)| ((inbox.tenant, inbox.account), inbox.name)).collect();
         let node = channels::node::ThisNode {
             cells: cells.clone(),
+            directory: dir.to_owned(),
+            answers: std::sync::OnceLock::new(),
             transport,
             caught_up: caught_up.clone(),
             other_shards: forwarder.clone().map(|forwarder| forwarder as _),
@@ -345,6 +347,7 @@ impl Server {
             tools: tools.clone(),
             blobs: workplace.blobs.clone(),
         };
+        host.node.iter().for_each(|node| channels::sip_trace::mount(&api, node));
         crate::ai::start_form::mount(&api, &ai, services.clone());
         api.attach_workplace(workplace);
         followers.push(crate::training::Trainer::start(&api)?);
@@ -413,6 +416,8 @@ impl Server {
         let data = dir.to_owned();
         let free = move || crate::backup::free(&data).unwrap_or(0);
         cells.first().gauges().export("tidegate_disk_free_bytes", "Free space on the disk of the data directory", free);
+        let help = "Refused SIP calls, logins and connections that were for no line";
+        cells.first().gauges().export("tidegate_voice_stray_refusals_total", help, tidegate_voice::internal::stray_refusals);
         let admission = Admission::start(parts.http)?;
         admission.export(cells.first().gauges());
         let sign_ins = MailSignIns::new(&resources, audit.clone(), &secret, admission.public_url(), (admission.is_tls(), address));

@@ -1,0 +1,170 @@
+//! The routes of one outgoing call. A [`Dialler`] yields each address of each trunk in turn, or the places where a phone is.
+
+use crate::exchange::Exchange;
+use crate::line::Line;
+use crate::registrar::{self, Location};
+use crate::settings::Identity;
+use crate::sip::{self, End, Flow, Outgoing, Target};
+use std::collections::VecDeque;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_model::SeatId;
+
+/// How long a phone may take to respond while it has another registration.
+const PHONE_PATIENCE: Duration = Duration::from_secs(2);
+
+pub(crate) struct Dialler {
+    exchange: Arc<Exchange>,
+    line: Arc<Line>,
+    /// The number to call over trunks.
+    number: String,
+    /// Whose phone is called, and the number that it shows.
+    seat: SeatId,
+    from: String,
+    steps: VecDeque<Step>,
+    /// The trunk of the last route, and whether any of its addresses has responded.
+    trunk: Option<(usize, bool)>,
+}
+
+pub(crate) struct Route {
+    pub outgoing: Outgoing,
+    /// Its position among the line's trunks.
+    pub trunk: Option<usize>,
+}
+
+enum Step {
+    /// Stands for its addresses.
+    Trunk(usize),
+    Address(usize, SocketAddr),
+    Uri(Target),
+    /// Stands for the phone's locations.
+    Registrar,
+    Location(Location),
+}
+
+impl Dialler {
+    fn new(exchange: &Arc<Exchange>, line: &Arc<Line>) -> Self {
+        let (number, from, steps) = Default::default();
+        Self { exchange: Arc::clone(exchange), line: Arc::clone(line), number, seat: SeatId::NONE, from, steps, trunk: None }
+    }
+
+    /// It has no route for a number that the line may not dial.
+    pub(crate) fn number(exchange: &Arc<Exchange>, line: &Arc<Line>, number: &str) -> Self {
+        let dialler = Self::new(exchange, line);
+        if line.config.may_dial(number) { dialler.over_trunks(number) } else { dialler }
+    }
+
+    pub(crate) fn phone(exchange: &Arc<Exchange>, line: &Arc<Line>, seat: SeatId, from: &str) -> Self {
+        let dialler = Self { seat, from: from.to_owned(), ..Self::new(exchange, line) };
+        let Some(phone) = line.config.phone(seat) else { return dialler };
+        match Target::parse(&phone.address, &line.config.egress) {
+            Some(target) => Self { steps: [Step::Uri(target)].into(), ..dialler },
+            None if phone.username.is_some() => Self { steps: [Step::Registrar].into(), ..dialler },
+            None => dialler.over_trunks(&phone.address),
+        }
+    }
+
+    /// Trunks that are out of service come last, because a server that ignores OPTIONS may still take the call.
+    fn over_trunks(self, number: &str) -> Self {
+        let trunks = &self.line.config.trunks;
+        let mut order: Vec<_> = (0..trunks.len()).filter(|at| trunks[*at].uri_of(number).is_some()).collect();
+        order.sort_by_cached_key(|at| self.line.is_trunk_up(*at) == Some(false));
+        Self { number: number.to_owned(), steps: order.into_iter().map(Step::Trunk).collect(), ..self }
+    }
+
+    /// The next route. Resolving and connecting may take seconds.
+    pub(crate) async fn next(&mut self) -> Option<Route> {
+        let mut route = self.find().await?;
+        let trunk = route.trunk.map_or("", |at| &self.line.config.trunks[at].name);
+        self.exchange.traces.follow(&self.line, trunk, route.outgoing.call_id.get_or_insert_with(|| sip::random_text(24)));
+        Some(route)
+    }
+
+    async fn find(&mut self) -> Option<Route> {
+        let line = Arc::clone(&self.line);
+        let stack = &line.listener.stack;
+        loop {
+            match self.steps.pop_front()? {
+                Step::Trunk(at) => {
+                    self.trunk = Some((at, false));
+                    let path = line.registrations.get(&at).and_then(|own| own.path()).filter(|(flow, _)| !flow.is_closed());
+                    if let Some((flow, _)) = path {
+                        return self.over_trunk(at, flow);
+                    }
+                    let addresses = line.monitors.get(&at)?.resolve(stack).await;
+                    addresses.into_iter().rev().for_each(|address| self.steps.push_front(Step::Address(at, address)));
+                }
+                Step::Address(at, address) => match stack.connect_to(line.config.trunks[at].server.as_ref()?, address).await {
+                    Ok(flow) => return self.over_trunk(at, flow),
+                    Err(error) => self.unreachable(&error.to_string()),
+                },
+                Step::Uri(target) => match stack.connect(&target).await {
+                    Ok(flow) => {
+                        return Some(self.to_phone(Outgoing::new(flow, target.address_of(&self.from), target.uri, line.peers())));
+                    }
+                    Err(error) => line.health.note(format!("the phone of seat {} cannot be reached: {error}", self.seat.0)),
+                },
+                Step::Registrar => {
+                    self.steps.extend(registrar::locate(&self.exchange, &line, self.seat).await.into_iter().map(Step::Location));
+                    if self.steps.is_empty() {
+                        line.health.note(format!("the phone of seat {} is not registered", self.seat.0));
+                    }
+                }
+                Step::Location(location) => return Some(self.to_phone(location.outgoing(&self.exchange, &line, &self.from))),
+            }
+        }
+    }
+
+    /// Takes the end of an unanswered attempt. True if another route is worth trying: the fault was the route's, and no phone rang.
+    pub(crate) fn failed(&mut self, end: End, has_rung: bool) -> bool {
+        match end {
+            End::Unreachable if !has_rung => self.unreachable("a call got no response"),
+            End::Refused(status @ (401 | 407 | 408 | 500..600)) if !has_rung => {
+                if let Some((at, has_responded)) = &mut self.trunk {
+                    *has_responded = true;
+                    self.line.health.note(format!("trunk {} refused a call with {status}", self.line.config.trunks[*at].name));
+                }
+            }
+            _ => self.steps.clear(),
+        }
+        if !self.steps.is_empty() && self.trunk.is_some() {
+            self.line.count("failovers");
+        }
+        !self.steps.is_empty()
+    }
+
+    /// A trunk is out of service once none of its addresses has responded.
+    fn unreachable(&self, cause: &str) {
+        if let Some((at, false)) = self.trunk
+            && !matches!(self.steps.front(), Some(Step::Address(..)))
+            && let Some(monitor) = self.line.monitors.get(&at)
+        {
+            monitor.failed(cause);
+        }
+    }
+
+    fn over_trunk(&self, at: usize, flow: Flow) -> Option<Route> {
+        let (line, trunk) = (&self.line, &self.line.config.trunks[at]);
+        let (server, caller_id) = (trunk.server.as_ref()?, line.config.caller_id());
+        let caller = server.address_of(&trunk.settings.rewrite.caller_out.apply(caller_id));
+        let outgoing = Outgoing {
+            login: trunk.login.clone(),
+            route: line.registrations.get(&at).and_then(|own| own.path()).map(|(_, route)| route).unwrap_or_default(),
+            identity: match trunk.settings.identity {
+                Identity::None => None,
+                Identity::Asserted => Some(sip::Identity::Asserted(caller)),
+                Identity::Preferred => Some(sip::Identity::Preferred(caller)),
+            },
+            patience: (!self.steps.is_empty()).then(|| trunk.timeout()),
+            media: trunk.media(),
+            ..Outgoing::new(flow, server.address_of(&trunk.calling_user(caller_id)), trunk.uri_of(&self.number)?, line.peers())
+        };
+        Some(Route { outgoing, trunk: Some(at) })
+    }
+
+    fn to_phone(&self, outgoing: Outgoing) -> Route {
+        let (media, patience) = (self.line.config.media_to_phone(self.seat), (!self.steps.is_empty()).then_some(PHONE_PATIENCE));
+        Route { outgoing: Outgoing { media, patience, ..outgoing }, trunk: None }
+    }
+}

@@ -1,0 +1,34 @@
+//! A phone registers at one node, and its calls are on another.
+
+use super::stand::Stand;
+use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, until};
+use crate::voice::phone::Phone;
+use crate::voice::registrar::{PASSWORD, PHONE, desk_phone, listener, register, send};
+use crate::voice::{carrier, dial, line};
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_phone_at_one_node_rings_and_consults_for_a_call_on_another() {
+    let mut expert = Phone::new(COLLEAGUE);
+    let stand = Stand::with(&line("weight = 3\ndial = ['+1555*']", &(carrier(&expert) + PHONE)), &[("phone.password", PASSWORD)]);
+    let leader = stand.leader();
+    let [own, other] = [1, 2].map(|step| stand.node((leader + step) % 3));
+    let mut phone = desk_phone("127.0.0.2", listener(own));
+    assert_eq!(register(&mut phone, PASSWORD, 120), 200);
+    let _desk = own.desk("Lin").await;
+    let (mut caller, _) =
+        until("a call", || Some(dial(other, Phone::new(CALLER), "")).filter(|(_, answer)| answer.status() == 200));
+    assert!(phone.answers().header("Contact").contains(&listener(own).to_string()));
+    caller.hears(&[AGENT]);
+    phone.hears(&[CALLER]);
+    assert_eq!(phone.invite("", "sendonly").status(), 200);
+    caller.hears_music();
+    std::thread::scope(|scope| {
+        scope.spawn(|| expert.answers());
+        assert_eq!(send(&mut phone, ("INVITE", "+15550177"), PASSWORD, "").status(), 200);
+    });
+    expert.hears(&[AGENT]);
+    phone.hangs_up();
+    expert.is_hung_up_on();
+    caller.hangs_up();
+    phone.is_hung_up_on();
+}
