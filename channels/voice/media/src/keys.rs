@@ -4,6 +4,7 @@ use crate::RATE;
 use crate::rtp::Packet;
 use crate::sound::{KEY_HERTZ, KEYPAD, KEYS};
 use std::collections::VecDeque;
+use std::f32::consts::TAU;
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
@@ -17,8 +18,10 @@ const BLOCKS_DOWN: u8 = 2;
 const BLOCKS_UP: u8 = 3;
 /// The mean square of the weakest tone, about -35 dBm0.
 const POWER_MIN: f32 = 80_000.0;
-/// The two tones' least share of all power.
-const PURITY: f32 = 0.75;
+/// The two tones' least share of all power: at a first look, and at the closer one that begins a key.
+const PURITY: (f32, f32) = (0.75, 0.94);
+/// Factors that cover a telephone's error in frequency.
+const PITCHES: [f32; 4] = [0.985, 0.995, 1.005, 1.015];
 /// How much stronger the low tone may be, and the high one: 8 dB and 4 dB (ITU-T Q.24), plus the error of a short block.
 const TWIST: (f32, f32) = (9.0, 3.5);
 
@@ -44,53 +47,50 @@ struct KeyEvent {
     has_ended: bool,
 }
 
-/// Goertzel filters for the eight frequencies.
-#[derive(Clone, Copy, Default)]
-struct Block {
-    last: [f32; 8],
-    before: [f32; 8],
-    energy: f32,
-    samples: usize,
-}
-
 /// Each method gives a key when a new press begins.
 #[derive(Default)]
 pub(crate) struct Keypad {
     presses: VecDeque<Press>,
     event: Option<KeyEvent>,
-    block: Block,
+    block: Vec<f32>,
     /// What the last blocks had, and how many in a row.
     run: (Option<char>, u8),
     /// The key that sounds, and the blocks since it was last heard.
     down: Option<(char, u8)>,
 }
 
-static COEFFICIENTS: LazyLock<[f32; 8]> =
-    LazyLock::new(|| KEY_HERTZ.map(|hertz| 2.0 * (std::f32::consts::TAU * hertz / RATE as f32).cos()));
+fn coefficient(hertz: f32) -> f32 {
+    2.0 * (TAU * hertz / RATE as f32).cos()
+}
 
-impl Block {
-    fn with(mut self, samples: &[i16]) -> Self {
-        let coefficients = *COEFFICIENTS;
-        for sample in samples.iter().map(|sample| f32::from(*sample)) {
-            let next = std::array::from_fn(|at| coefficients[at] * self.last[at] + (sample - self.before[at]));
-            (self.before, self.last, self.energy) = (self.last, next, self.energy + sample * sample);
-        }
-        Self { samples: self.samples + samples.len(), ..self }
+/// A block's mean square at eight frequencies, by Goertzel's algorithm, and in all.
+fn powers(block: impl Iterator<Item = f32>, coefficients: [f32; 8]) -> ([f32; 8], f32) {
+    let (mut last, mut before, mut energy) = ([0.0; 8], [0.0; 8], 0.0);
+    for sample in block {
+        (last, before) = (std::array::from_fn(|at| coefficients[at] * last[at] + (sample - before[at])), last);
+        energy += sample * sample;
     }
+    let power = |at: usize| last[at] * last[at] + before[at] * before[at] - coefficients[at] * last[at] * before[at];
+    (std::array::from_fn(|at| power(at) * 2.0 / (BLOCK * BLOCK) as f32), energy / BLOCK as f32)
+}
 
-    fn key(&self) -> Option<char> {
-        let powers: [f32; 8] = std::array::from_fn(|at| {
-            let (last, before) = (self.last[at], self.before[at]);
-            (last * last + before * before - COEFFICIENTS[at] * last * before) * 2.0 / (BLOCK * BLOCK) as f32
-        });
-        let [row, column] =
-            [0, 4].map(|first| (first..first + 4).fold(first, |best, at| if powers[at] > powers[best] { at } else { best }));
-        let (low, high) = (powers[row], powers[column]);
-        let stands_out = |best: usize| (best & 4..(best & 4) + 4).all(|at| at == best || powers[at] * 6.0 < powers[best]);
-        let is_pair = low.min(high) > POWER_MIN && low < high * TWIST.0 && high < low * TWIST.1;
-        let is_key = is_pair && low + high > PURITY * self.energy / BLOCK as f32 && stands_out(row) && stands_out(column);
-        is_key.then(|| KEYPAD.as_bytes()[row * 4 + column - 4].into())
-    }
+/// The key in a block. The one that is `down` already may be noisier.
+fn key_in(block: &[f32], down: Option<char>) -> Option<char> {
+    static COEFFICIENTS: LazyLock<[f32; 8]> = LazyLock::new(|| KEY_HERTZ.map(coefficient));
+    let (powers, total) = powers(block.iter().copied(), *COEFFICIENTS);
+    let [row, column] =
+        [0, 4].map(|first| (first..first + 4).fold(first, |best, at| if powers[at] > powers[best] { at } else { best }));
+    let (low, high, key) = (powers[row], powers[column], KEYPAD.as_bytes()[row * 4 + column - 4].into());
+    let is_pair = low.min(high) > POWER_MIN && low < high * TWIST.0 && high < low * TWIST.1 && low + high > PURITY.0 * total;
+    (is_pair && (down == Some(key) || is_pure(block, [KEY_HERTZ[row], KEY_HERTZ[column]]))).then_some(key)
+}
+
+/// A vowel can have two strong harmonics near a key's tones. A Hann window and the exact frequencies show its other ones.
+fn is_pure(block: &[f32], hertz: [f32; 2]) -> bool {
+    let windowed = block.iter().enumerate().map(|(at, sample)| sample * (1.0 - (TAU * at as f32 / BLOCK as f32).cos()));
+    let total = windowed.clone().zip(block).map(|(windowed, sample)| windowed * sample).sum::<f32>() / BLOCK as f32;
+    let (powers, _) = powers(windowed, std::array::from_fn(|at| coefficient(hertz[at / 4] * PITCHES[at % 4])));
+    powers.chunks(4).map(|near| near.iter().copied().fold(0.0, f32::max)).sum::<f32>() > PURITY.1 * total
 }
 
 impl Keypad {
@@ -123,9 +123,10 @@ impl Keypad {
     pub(crate) fn listen(&mut self, mut samples: &[i16], now: Instant, mut pressed: impl FnMut(char)) -> bool {
         let mut sounds = self.down.is_some();
         while !samples.is_empty() {
-            let (part, rest) = samples.split_at(samples.len().min(BLOCK - self.block.samples));
-            (self.block, samples) = (self.block.with(part), rest);
-            if self.block.samples == BLOCK {
+            let (part, rest) = samples.split_at(samples.len().min(BLOCK - self.block.len()));
+            self.block.extend(part.iter().map(|sample| f32::from(*sample)));
+            samples = rest;
+            if self.block.len() == BLOCK {
                 self.end_block(now).into_iter().for_each(&mut pressed);
                 sounds |= self.down.is_some();
             }
@@ -139,7 +140,8 @@ impl Keypad {
     }
 
     fn end_block(&mut self, now: Instant) -> Option<char> {
-        let heard = std::mem::take(&mut self.block).key();
+        let heard = key_in(&self.block, self.down.map(|(key, _)| key));
+        self.block.clear();
         self.run = (heard, if self.run.0 == heard { self.run.1.saturating_add(1) } else { 1 });
         if let Some((key, missing)) = self.down {
             self.hold(key, now);
@@ -204,6 +206,8 @@ mod tests {
         for (ms, pitch, gains) in [(18, 1.0, level), (80, 0.965, level), (80, 1.035, level), (80, 1.0, [1.0, 0.0])] {
             assert_eq!(dialled(ms, pitch, gains), "", "{ms} ms, {pitch}, {gains:?}");
         }
+        let over_music = KEYPAD.chars().flat_map(sound::key).zip(sound::music()).map(|(key, music)| key + music / 2);
+        assert_eq!(heard(&over_music.collect::<Vec<_>>()), KEYPAD);
         let half = tone(&[697.0, 1_209.0], 60);
         assert_eq!(heard(&[&half[..], &tone(&[], 10), &half].concat()), "1");
     }

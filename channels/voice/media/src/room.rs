@@ -482,3 +482,32 @@ impl Drop for Mixer {
         (self.events)(Event::Closed);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::RATE;
+
+    #[test]
+    fn each_side_of_a_stereo_recording_has_its_own_voices() {
+        let ((sender, mut events), [left, right, other]) = (mpsc::channel(16), [0, 1, 2].map(LegId));
+        let (room, task) = Room::open(Duration::MAX, Box::new(move |event| drop(sender.try_send(event))));
+        let part = tokio::runtime::Builder::new_current_thread().enable_time().build().expect("a runtime").block_on(async {
+            for id in [left, right, other] {
+                room.add(id, Link::Virtual { listens: false }).await;
+            }
+            let clip = |hertz| Play::Clip(sound::tone(&[hertz], 200).into());
+            room.play(left, vec![clip(500.0)]).await;
+            room.play(other, vec![clip(900.0), Play::Mark("end".into())]).await;
+            room.play_along(right, other, "end").await;
+            room.replace(left, other).await;
+            room.record_stereo(vec![left], vec![right], RATE / 5).await;
+            tokio::spawn(task);
+            events.recv().await
+        });
+        let Some(Event::Recorded(part)) = part else { panic!("{part:?}") };
+        let sides = [0, 1].map(|side| part.chunks(2).map(|pair| Law::Mu.decode(pair[side])).collect::<Vec<_>>());
+        let thousands = sides.map(|side| [500.0, 900.0].map(|hertz| (sound::level(&side, hertz) / 1e3).round() as u8));
+        assert_eq!((part.len(), thousands), (RATE / 5, [[5, 0], [0, 5]]));
+    }
+}
