@@ -78,7 +78,8 @@ pub(crate) fn text_of(item: &TranscriptItem) -> Option<String> {
     match item.item {
         _ if item.body.is_empty() || item.is_erased() => None,
         Item::Address | Item::Mail { .. } | Item::Recording { .. } => None,
-        Item::Annotated { kind: Annotation::Choices | Annotation::Verified } => None,
+        Item::Annotated { kind: Annotation::Choices | Annotation::Verified | Annotation::VideoSignal } => None,
+        crate::calls::RECORD => crate::calls::searchable(&item.body),
         Item::Annotated { kind } if kind.has_summary() => {
             let body: Json = serde_json::from_slice(&item.body).ok()?;
             let mut texts: Vec<_> = ["en", "zh"].into_iter().filter_map(|language| body["summary"][language].as_str()).collect();

@@ -1,5 +1,6 @@
 //! Shared with other Tidegate crates only; not covered by the compatibility promise.
 
+pub use crate::calls::{CallKey, CallSearch, PastCall, list_calls};
 pub use crate::index::{first_sender, index_backlog, tenants_to_index};
 pub use crate::migrate::{Migration, MigrationError, migrate};
 pub use crate::planning::{AgentPeriod, Demand, agent_periods, complete_since, demand, in_use_since, recent_stays};

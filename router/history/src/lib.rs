@@ -8,6 +8,7 @@
 #![forbid(unsafe_code)]
 
 mod backfill;
+mod calls;
 mod change;
 mod erasure;
 mod fold;

@@ -193,7 +193,7 @@ impl Table {
     fn values(&self, row: &dyn Row) -> Vec<Value> {
         let value = |(at, (_, kind)): (usize, &(String, Type))| match kind {
             Type::Int => Value::Int(row.optional(at).map(u64::cast_signed)),
-            Type::Text | Type::Hashes => store::storable(row.text(at)).into(),
+            Type::Text | Type::Hashes => crate::sql::storable(row.text(at)).into(),
             Type::Bytes => row.blob(at).into(),
         };
         self.columns.iter().enumerate().map(value).collect()

@@ -29,7 +29,7 @@ pub struct Retention {
     pub recordings: Option<Millis>,
     /// A conversation's key, from its last contact on.
     pub keys: Option<Millis>,
-    /// Contacts, stays, segments, agent states and former agents.
+    /// Contacts, stays, segments, call records, agent states and former agents.
     pub records: Option<Millis>,
     /// The audit log.
     pub audit: Option<Millis>,
@@ -169,7 +169,7 @@ fn expire_records(db: &mut Db, tenant: TenantId, before: Timestamp) -> Result<bo
     db.run("DELETE FROM segment WHERE tenant = ?1 AND contact = 0 AND released_ms + 0 < ?2", params![tenant.0, reached])?;
     expire_former_agents(db, tenant, reached)?;
     sum_up_hours(db, tenant, reached)?;
-    Ok(has_more)
+    Ok(has_more | crate::calls::expire(db, tenant, reached)?)
 }
 
 /// Removes those who left before every remaining record. A seat's latest one stays: it tells when the next agent's time began.

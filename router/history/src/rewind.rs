@@ -139,6 +139,7 @@ fn rewind_tenant(pool: &Pool, tenant: TenantId, until: Timestamp) -> Result<(), 
     pool.write(CellId(1), |db| {
         db.run("DELETE FROM item WHERE tenant = ?1 AND contact = 0 AND at_ms > ?2", params![tenant.0, until])?;
         db.run("DELETE FROM segment WHERE tenant = ?1 AND contact = 0 AND offered_ms + 0 > ?2", params![tenant.0, until])?;
+        db.run("DELETE FROM call_record WHERE tenant = ?1 AND ended_ms > ?2", params![tenant.0, until])?;
         db.run("DELETE FROM hourly WHERE tenant = ?1 AND total <= 0", params![tenant.0])?;
         rewind_agents(db, tenant, until)
     })

@@ -4,11 +4,12 @@ use crate::Error;
 use crate::sql::{Access, Db, Dialect, params};
 
 /// In order; the version of a schema is the number of those that it has.
-const MIGRATIONS: [&str; 4] = [
+const MIGRATIONS: [&str; 5] = [
     include_str!("migrations/001.sql"),
     include_str!("migrations/002.sql"),
     include_str!("migrations/003.sql"),
     include_str!("migrations/004.sql"),
+    include_str!("migrations/005.sql"),
 ];
 
 /// Each mark in a migration, with its text for SQLite and for PostgreSQL.

@@ -6,7 +6,7 @@ use crate::rows::{
     CONTACT, Contact, Content, REWRITE_CONTACT, SEGMENT, Segment, Stay, WRITE_CONTACT, WRITE_SEGMENT, conversation_text,
     customer_text, sender_of, upsert,
 };
-use crate::sql::{Db, Dialect, Value, params};
+use crate::sql::{Db, Dialect, Value, params, storable};
 use crate::{Error, Shared};
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_model::output::Item;
@@ -52,11 +52,6 @@ pub(crate) fn load(db: &mut Db, tenant: TenantId, cell: CellId) -> Result<Open, 
     open.clock_offset_ms =
         db.all("SELECT ahead_ms, behind_ms FROM clock WHERE tenant = ?1", params![tenant.0], offset)?.pop().unwrap_or(0);
     Ok(open)
-}
-
-/// PostgreSQL refuses a zero byte in text, and one such name would stop the projector for good.
-pub(crate) fn storable(name: &str) -> String {
-    name.replace('\0', "\u{fffd}")
 }
 
 pub(crate) fn write_labels<'a>(
@@ -121,7 +116,7 @@ pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open,
     )?;
     write_labels(db, tenant, changed.labels.iter().map(|((kind, id), name)| (*kind, *id, *name)))?;
     let ended: Vec<&Contact> = changed.ended.iter().filter_map(contact).collect();
-    let mut searchable = write_items(db, tenant, changed)?;
+    let mut searchable = write_items(shared, db, tenant, changed)?;
     searchable.extend(ended.iter().map(|contact| (contact.id, contact.conversation)));
     let written = changed.items.iter().filter(|new| new.item.has_body()).filter_map(|new| new.contact);
     let mut queued: BTreeMap<ContactId, Millis> = written.map(|id| (id, OPEN_DELAY)).collect();
@@ -149,7 +144,12 @@ pub(crate) fn forget_customers(db: &mut Db, tenant: TenantId, contacts: impl Ite
 
 /// An item outside a contact, such as a survey's answer or a recording, goes with its conversation's last contact.
 /// Returns the ended contacts that have gained a body in this way.
-fn write_items(db: &mut Db, tenant: TenantId, changed: &Changed<'_>) -> Result<BTreeMap<ContactId, ConversationId>, Error> {
+fn write_items(
+    shared: &Shared,
+    db: &mut Db,
+    tenant: TenantId,
+    changed: &Changed<'_>,
+) -> Result<BTreeMap<ContactId, ConversationId>, Error> {
     let mut contacts: Vec<ContactId> = changed.items.iter().map(|new| new.contact.unwrap_or_default()).collect();
     let loose: Vec<usize> = (0..contacts.len()).filter(|place| contacts[*place].is_none()).collect();
     let ask = |place: &usize| params![tenant.0, conversation_text(changed.items[*place].conversation), changed.items[*place].at];
@@ -178,6 +178,7 @@ fn write_items(db: &mut Db, tenant: TenantId, changed: &Changed<'_>) -> Result<B
             _ => {}
         }
     }
+    crate::calls::write(shared, db, tenant, &items)?;
     // In the order of their keys, rows are appended to a page instead of splitting it.
     items.sort_by_key(|(_, contact)| *contact);
     let rows = items.into_iter().map(|(new, contact)| {

@@ -9,12 +9,13 @@ use tidegate_model::{ConversationId, TenantId};
 /// Rows in one transaction, give or take those with the same key.
 const BATCH: u64 = 4_096;
 /// The tables that grow with traffic, each with the column that follows `tenant` in its primary key.
-const LARGE: [(&str, &str); 7] = [
+const LARGE: [(&str, &str); 8] = [
     ("contact", "id"),
     ("item", "contact"),
     ("segment", "contact"),
     ("stay", "contact"),
     ("finding", "contact"),
+    ("call_record", "ended_ms"),
     ("agent_state", "since_ms"),
     ("hourly", "hour_ms"),
 ];

@@ -17,6 +17,7 @@ macro_rules! on_both {
     )+};
 }
 
+mod calls;
 mod cluster;
 mod commands;
 mod customers;

@@ -73,7 +73,7 @@ const RECORDED: &[&str] = &[
     "zone",
 ];
 /// The other parameters that routes have. Their names are recorded.
-const NAMED: &[&str] = &["actor", "customer", "q", "reference"];
+const NAMED: &[&str] = &["actor", "call_id", "customer", "number", "q", "reference"];
 /// The detail that marks an action by a token of the record's own tenant.
 pub(super) const OWN_TOKEN: &str = "own_token";
 

@@ -120,7 +120,7 @@ pub(super) struct TranscriptRow {
     /// With `tags`: all that the conversation has from then on.
     #[serde(skip_serializing_if = "Option::is_none")]
     tags: Option<Vec<String>>,
-    /// With `tool_call`, `form` and `picture`, unless the step has nothing to tell staff.
+    /// With `tool_call`, `form`, `picture` and `video`, unless the step has nothing to tell staff.
     #[serde(skip_serializing_if = "Option::is_none")]
     summary: Option<TranscriptSummary>,
     /// With `choices`: the labels.
@@ -238,6 +238,8 @@ pub(super) enum RowKind {
     Form,
     /// What a customer's picture shows; see `summary`. Not for customers.
     Picture,
+    /// A step of video or screen sharing; see `summary`.
+    Video,
     /// The next `from_seat` message ends with these `options` as a numbered list.
     Choices,
     /// The next message answers the message `of`.
@@ -431,6 +433,7 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         Item::Annotated { kind: Annotation::ToolCall } => step(RowKind::ToolCall),
         Item::Annotated { kind: Annotation::Form } => step(RowKind::Form),
         Item::Annotated { kind: Annotation::Picture } => step(RowKind::Picture),
+        Item::Annotated { kind: Annotation::Video | Annotation::VideoStarted } => step(RowKind::Video),
         Item::Annotated { kind: Annotation::Choices } => {
             TranscriptRow { options: member(item, "options"), ..row(RowKind::Choices) }
         }

@@ -45,6 +45,7 @@ macro_rules! values {
 
 values! {
     u64, value => Self::Int(Some(value.cast_signed()));
+    Option<u64>, value => Self::Int(value.map(u64::cast_signed));
     u32, value => Self::Int(Some(value.into()));
     bool, value => Self::Int(Some(value.into()));
     Timestamp, value => value.0.into();
@@ -59,6 +60,11 @@ macro_rules! params {
     ($($value:expr),* $(,)?) => { vec![$($crate::sql::Value::from($value)),*] };
 }
 pub(crate) use params;
+
+/// PostgreSQL refuses a zero byte in text, and one such name would stop the projector for good.
+pub(crate) fn storable(name: &str) -> String {
+    name.replace('\0', "\u{fffd}")
+}
 
 /// A row of a result. A null, or a column of another type, reads as none or as empty.
 pub(crate) trait Row {

@@ -1,5 +1,7 @@
-//! The history over HTTP: reports (`reports`, `table`), search and single contacts (`search`), and the parameters that they share.
+//! The history over HTTP: reports (`reports`, `table`), search and single contacts (`search`), call records (`calls`), and
+//! the parameters that they share.
 
+mod calls;
 mod reports;
 pub(super) mod search;
 mod table;
@@ -33,7 +35,7 @@ pub(super) struct Attached {
 }
 
 pub(super) fn operations() -> Vec<Op> {
-    reports::operations().into_iter().chain(search::operations()).chain(tenures::operations()).collect()
+    reports::operations().into_iter().chain(search::operations()).chain(tenures::operations()).chain([calls::operation()]).collect()
 }
 
 impl Api {

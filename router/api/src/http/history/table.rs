@@ -38,10 +38,15 @@ fn download<E>(kind: &str, file: &str, bytes: Result<Vec<u8>, E>) -> Result<Resp
     Ok(([(CONTENT_TYPE, kind), (CONTENT_DISPOSITION, &format!("attachment; filename=\"{file}\""))], bytes).into_response())
 }
 
-/// It begins with a byte order mark, without which Excel misreads Chinese.
 pub(super) fn csv(file: &str, names: &[&str], rows: &[Row]) -> Result<Response, Problem> {
+    let (headings, rows) = flat(names, rows);
+    csv_of_cells(file, headings, rows)
+}
+
+/// It begins with a byte order mark, without which Excel misreads Chinese.
+pub(super) fn csv_of_cells(file: &str, headings: Vec<String>, rows: impl Iterator<Item = Vec<Value>>) -> Result<Response, Problem> {
     let write = || -> Result<Vec<u8>, csv::Error> {
-        let (mut writer, (headings, rows)) = (csv::Writer::from_writer(Vec::from("\u{feff}")), flat(names, rows));
+        let mut writer = csv::Writer::from_writer(Vec::from("\u{feff}"));
         writer.write_record(headings)?;
         for row in rows {
             writer.write_record(row.iter().map(|cell| match cell {
