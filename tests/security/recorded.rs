@@ -122,6 +122,8 @@ fn unaudited_writes() -> Vec<(String, String)> {
             let is_audited = is_audited || path.contains("/tools/") || path.contains("/tool-calls/");
             // `tests/serve/ai_cards.rs` finds these in the audit log.
             let is_audited = is_audited || path.contains("/cards/");
+            // `tests/voice/records.rs` finds these in the audit log.
+            let is_audited = is_audited || path.ends_with("/sip-trace");
             // `tests/serve/workforce` walks these.
             let is_audited = is_audited || path.contains("/workforce/");
             if path.starts_with("/v1/tenants/") && operations[method.to_lowercase()].is_object() && !is_audited {

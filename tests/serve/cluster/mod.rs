@@ -3,6 +3,7 @@
 mod access;
 mod ai;
 mod any_node;
+mod call_records;
 mod cells;
 mod clocks;
 mod conversations;
@@ -18,6 +19,7 @@ mod mail;
 mod members;
 mod moves;
 mod nodes;
+mod registrar;
 mod replayed;
 mod restored;
 mod resume;

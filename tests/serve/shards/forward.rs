@@ -118,6 +118,14 @@ async fn any_node_takes_another_shards_requests_mail_and_calls() {
     assert_eq!(call(&stand, "127.0.0.2", "s1a"), redirected, "a trunk that only the other shard knows");
     assert_eq!(call(&stand, "127.0.0.3", "s1a"), (403, String::new()));
 
+    stand.ok("e1", "PUT", "/v1/tenants/2/sip-trace", &json!({ "line": "line2" }));
+    let phone = Phone { remote: "<sip:15550102@shop.example>".to_owned(), ..Phone::new(0.0) };
+    crate::voice::dial(stand.node("s2a"), phone, "").0.hangs_up();
+    for name in ["e1", "s1a"] {
+        let has = |path: &str, part| stand.ask(name, "GET", &format!("/v1/tenants/2/{path}"), &Value::Null).text.contains(part);
+        stand.until("the call's record and trace", || has("calls?format=csv", "15550102") && has("sip-trace", "BYE sip:"));
+    }
+
     // Without its shard, everything fails in a way that the sender retries, and the other tenant is served.
     stand.kill("s2a");
     let error = events.find_map(Result::err).map(|error| error.kind());
