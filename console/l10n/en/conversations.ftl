@@ -1,5 +1,6 @@
 # The search of past contacts, routing explanations and the FAQ.
 title = Conversations
+tab-calls = Calls
 tab-search = All contacts
 search-customer = Customer ID
 search-reference = Reference

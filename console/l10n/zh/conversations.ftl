@@ -1,5 +1,6 @@
 # 历史会话搜索、分配原因和常见问题。
 title = 历史会话
+tab-calls = 通话记录
 tab-search = 全部会话
 search-customer = 客户 ID
 search-reference = 业务编号
