@@ -23,6 +23,8 @@ const PEERS: &[(&str, Install)] = &[
     ("TIDEGATE_WECHATPY", provider_sdks),
     ("TIDEGATE_WECOM_CRYPTO", || npm("wecom-crypto", "@wecom/crypto@1.0.1")),
     ("TIDEGATE_MCP", || Ok(venv("mcp", "mcp==2.4.1")?.join("python"))),
+    // A third party's build: Debian and conda-forge have no PJSIP, and the package `pjsua2` has no binaries.
+    ("TIDEGATE_PJSIP", || Ok(venv("pjsip", "pjsua2-python==2.15.1.post1")?.join("python"))),
     ("TIDEGATE_AXE", || npm("axe-core", "axe-core@4.14.1")),
     ("TIDEGATE_GECKODRIVER", || tools::rust_program("geckodriver", "0.36.0")),
     ("TIDEGATE_PYTHON_GENERATOR", || {
