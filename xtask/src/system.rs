@@ -16,7 +16,7 @@ pub const MAY_INSTALL: &str = "TIDEGATE_INSTALL";
 /// The Debian packages of the parts that run on every commit.
 pub const PACKAGES: &str = "git curl jq openssl strace iproute2 nftables python3-venv nodejs npm shellcheck nginx postgresql pgbouncer \
                             postfix dovecot-imapd dovecot-lmtpd swaks libnet-ssleay-perl python3-dkim sip-tester baresip-core \
-                            poppler-utils kamailio chromium chromium-headless-shell chromium-driver firefox-esr fonts-noto-cjk";
+                            poppler-utils coturn kamailio chromium chromium-headless-shell chromium-driver firefox-esr fonts-noto-cjk";
 
 /// Something that is not installed, and that this run may not install.
 #[derive(Debug)]
@@ -47,6 +47,7 @@ fn is_installed(package: &str) -> bool {
         "dovecot-lmtpd" => has("/usr/lib/dovecot/lmtp"),
         "python3-dkim" => has("/usr/lib/python3/dist-packages/dkim"),
         "poppler-utils" => has("pdftotext"),
+        "coturn" => has("turnserver"),
         "sip-tester" => has("sipp"),
         "baresip-core" => has("baresip"),
         "chromium-driver" => has("chromedriver"),

@@ -16,11 +16,20 @@ let phone: Softphone | undefined;
 
 async function call(): Promise<void> {
   if (state.peek() !== "closed") return;
+  let isPlaced = false;
+  function follow(now: SoftphoneState): void {
+    const hasFailed = isPlaced && now === "closed" && state.peek() === "connecting";
+    state.value = now;
+    if (!hasFailed) return;
+    hangUp();
+    showNote(t("call-no-audio"));
+  }
   try {
-    phone = new Softphone((now) => (state.value = now));
+    phone = new Softphone(follow);
     state.value = "connecting";
     isMuted.value = false;
-    await phone.connect(async (sdp) => (await ok(web.POST("/v1/web/call", { body: { sdp } }))).sdp);
+    await phone.connect({ ice: () => ok(web.GET("/v1/web/call")), exchange: async (sdp) => (await ok(web.POST("/v1/web/call", { body: { sdp } }))).sdp });
+    isPlaced = true;
   } catch (error) {
     showNote(error instanceof MicrophoneError ? t("call-no-microphone") : t("call-failed", { why: reasonText(problemType(error)) }));
   }
@@ -29,6 +38,7 @@ async function call(): Promise<void> {
 function hangUp(): void {
   // If this is lost, the server notices the closed connection.
   web.DELETE("/v1/web/call", { keepalive: true }).catch(() => {});
+  state.value = "closed";
   phone?.close();
 }
 

@@ -6,6 +6,7 @@ import type { VNode } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 import { Button } from "../ui/button";
 import { Empty } from "../ui/feedback";
+import { VideoBar } from "../video/desk";
 import { ignoreStrayDrops } from "./compose/tray";
 import { ListPane } from "./list";
 import { awaitingCount } from "./list/sources";
@@ -64,6 +65,7 @@ export default function Inbox({ isActive }: { isActive: boolean }): VNode {
       <div class="desk" data-active={isActive ? "" : undefined}>
         {isActive && <div class="unseen" role="heading" aria-level={1}>{t("inbox")}</div>}
         {!gone && <Bar isActive={isActive} />}
+        {!gone && <VideoBar />}
         {isActive && !gone && <MicrophoneBanner />}
         {isActive && (gone ? <Gone state={gone} /> : <Columns />)}
       </div>

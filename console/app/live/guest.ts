@@ -1,8 +1,8 @@
-// A supervisor's own seat in somebody else's conversation, for whispering and barging in.
+// A supervisor's own seat in somebody else's conversation, for listening, whispering and barging in.
 
 import type { Schemas } from "../api/client";
 
-export type Role = "whisper" | "barge";
+export type Role = "monitor" | "whisper" | "barge";
 type Seat = Pick<Schemas["SeatDetail"], "presence" | "linked" | "desk_here" | "claims">;
 
 export interface SeatPort {
@@ -10,6 +10,8 @@ export interface SeatPort {
   send(command: Schemas["SeatCommand"]): Promise<unknown>;
   /** Whether this page's inbox works on the same seat. */
   hasOwnDesk(): boolean;
+  /** Opens this page's inbox, which has the softphone. */
+  openDesk?(): Promise<void>;
 }
 
 /** The seat belongs to an open inbox that is signed out, and only its user may change that. */
@@ -36,7 +38,8 @@ export class Guest {
 
   refresh = (): Promise<unknown> => inTurn(() => this.read());
 
-  join = (role: Role): Promise<unknown> => inTurn(async () => {
+  join = (role: Role, isCall = false): Promise<unknown> => inTurn(async () => {
+    if (isCall && !this.isAtDesk(await this.read())) await this.port.openDesk?.();
     const seat = await this.read();
     if (this.claim?.role === role) return;
     const isOut = seat.presence === "signed_out";

@@ -1,11 +1,12 @@
-// What a supervisor can do to a watched contact: whisper, barge in and reassign.
+// What a supervisor can do to a watched contact: listen, whisper, barge in and reassign.
 
-import { Lock, Megaphone } from "lucide-preact";
+import { Headphones, Lock, Megaphone } from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { ok } from "../api/client";
-import { deskGrant, inTenant, staff, staffGrant, tenant } from "../api/session";
+import { deskGrant, deskStatus, inTenant, staff, staffGrant, tenant } from "../api/session";
 import { submitted, useAction, useFields } from "../lib/hooks";
+import { failure, openInbox } from "../shell/access";
 import { Button } from "../ui/button";
 import { Notice, Problem } from "../ui/feedback";
 import { Field } from "../ui/layout";
@@ -16,6 +17,7 @@ import { t } from "./messages";
 
 /** At three bytes each, as in Chinese, this many characters fit into a message. */
 const CHARACTERS_MAX = 1300;
+const DESK_OPENS_MS = 10_000;
 const AGENTS_CHECKED = 500;
 
 /** The reader's own seat in the tenant on screen. */
@@ -30,7 +32,19 @@ export function seatPort(seat: string): SeatPort {
     read: () => ok(staff.GET("/v1/tenants/{tenant}/seats/{seat}", { params })),
     send: (body) => commandSeat(seat, body, params.path),
     hasOwnDesk: () => isDeskOpen(seat, params.path.tenant),
+    openDesk,
   };
+}
+
+async function openDesk(): Promise<void> {
+  await openInbox();
+  if (!deskGrant.peek()) throw failure.peek() ?? new DeskSignedOut();
+  let stop: (() => void) | undefined;
+  await new Promise((resolve) => {
+    setTimeout(resolve, DESK_OPENS_MS);
+    stop = deskStatus.subscribe(({ link }) => link === "live" && resolve(link));
+  });
+  stop?.();
 }
 
 function isDeskOpen(seat: string, tenantId: string): boolean {
@@ -38,21 +52,31 @@ function isDeskOpen(seat: string, tenantId: string): boolean {
   return me?.seat === seat && String(me.tenant) === tenantId;
 }
 
-export function Speak({ guest, reload }: { guest: Guest; reload(): Promise<void> }): VNode {
+interface SpeakProps {
+  guest: Guest;
+  /** Whether a call is in progress. */
+  isCall: boolean;
+  reload(): Promise<void>;
+}
+
+export function Speak({ guest, isCall, reload }: SpeakProps): VNode {
   // One draft for each role, so that an internal message cannot slip to the customer.
   const [drafts, bind, set] = useFields({ whisper: "", barge: "" });
   const { busy, error, run } = useAction();
   const role = guest.claim?.role;
   const act = (work: () => Promise<unknown>): Promise<void> => run(() => work().finally(reload));
-  const send = (as: Role): unknown => busy || act(() => guest.say(as, drafts[as]).then(() => set({ [as]: "" })));
+  const send = (as: "whisper" | "barge"): unknown => busy || act(() => guest.say(as, drafts[as]).then(() => set({ [as]: "" })));
+  const join = (as: Role): unknown => act(() => guest.join(as, isCall));
   return (
     <div class="stack">
       <div class="row">
-        <Button id="whisper" icon={Lock} aria-pressed={role === "whisper"} disabled={busy} onClick={() => act(() => guest.join("whisper"))}>{t("join-whisper")}</Button>
-        <Button id="barge" icon={Megaphone} aria-pressed={role === "barge"} disabled={busy} onClick={() => act(() => guest.join("barge"))}>{t("join-barge")}</Button>
+        {isCall && <Button id="listen" icon={Headphones} aria-pressed={role === "monitor"} disabled={busy} onClick={() => join("monitor")}>{t("join-monitor")}</Button>}
+        <Button id="whisper" icon={Lock} aria-pressed={role === "whisper"} disabled={busy} onClick={() => join("whisper")}>{t("join-whisper")}</Button>
+        <Button id="barge" icon={Megaphone} aria-pressed={role === "barge"} disabled={busy} onClick={() => join("barge")}>{t("join-barge")}</Button>
         {role && <Button id="leave" kind="quiet" disabled={busy} onClick={() => act(guest.leave)}>{t("leave")}</Button>}
       </div>
-      {(role === "whisper" || role === "barge") && (
+      {isCall && <p class="hint">{t(role && !deskGrant.value ? "call-elsewhere" : "call-lead")}</p>}
+      {(role === "whisper" || (role === "barge" && !isCall)) && (
         <form class={`watch-speak ${role}`} onSubmit={submitted(() => send(role))}>
           <Field label={t(`speak-${role}`)}><input id="say" required dir="auto" autocomplete="off" maxlength={CHARACTERS_MAX} readonly={busy} {...bind(role)} /></Field>
           <Button kind="primary" type="submit" disabled={busy}>{t("send")}</Button>

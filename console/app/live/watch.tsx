@@ -1,4 +1,4 @@
-// One conversation under a supervisor's eye. Watching only reads; whisper and barge join it through the reader's own seat.
+// One conversation under a supervisor's eye. Watching only reads; listen, whisper and barge join it through the reader's own seat.
 
 import { X } from "lucide-preact";
 import type { RefObject, VNode } from "preact";
@@ -101,7 +101,8 @@ export function Watch({ view, conversation }: { view: LiveView; conversation: st
   function speak(): VNode {
     if (!guest) return <p class="hint" id="no-seat">{t("no-seat")}</p>;
     if (contact?.seat === seat) return <p class="hint">{t("own-contact")} <a href={hrefOf(["inbox", conversation])}>{t("open-inbox")}</a></p>;
-    return <Speak guest={guest} reload={reload} />;
+    const edge = data?.rows.findLast((row) => row.item === "call" && ["started", "dialled", "ended"].includes(row.event ?? ""));
+    return <Speak guest={guest} isCall={Boolean(edge && edge.event !== "ended")} reload={reload} />;
   }
   return (
     <aside class="watch" id="watch" tabindex={-1} ref={panel} aria-label={t("watch")} data-state={stage} onKeyDown={closeOnEscape}>

@@ -35,9 +35,12 @@ function endText({ exit, reason }: Item): string {
   return t("item-ended-because", { outcome, reason: known(`reason-${reason.replace(" ", "_")}`) ?? visibleName(reason) });
 }
 
+/** The call events whose text is for people: a number, or what the caller entered. */
+const CALL_DETAILS = ["started", "dialled", "outside_dialled", "forwarded", "collected"];
+
 function callText({ event, text }: Item): string | undefined {
-  const words = (event === "ended" && known(`call-ended-${text}`)) || known(`call-item-${event}`);
-  return text && (event === "started" || event === "dialled") ? `${words} ${visibleName(text)}` : words;
+  const words = known(`call-${event}-${text}`) ?? known(`call-item-${event}`);
+  return text && CALL_DETAILS.includes(event ?? "") ? `${words} ${text.split("\n").map(visibleName).join(event === "collected" ? " · " : " ")}` : words;
 }
 
 /** Nothing for bookkeeping, such as a new profile. */
@@ -77,6 +80,8 @@ export function eventText(item: Item, names: Names): string | undefined {
     case "form":
     case "picture":
       return item.summary && t(`step-${kind}`, { summary: visible(item.summary[language.value]) });
+    case "video":
+      return item.summary && visible(item.summary[language.value]);
     case "tags":
       return item.tags && t("item-tags", { tags: visibleName(item.tags.join(", ")) || t("none") });
     case "late":

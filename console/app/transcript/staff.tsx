@@ -77,11 +77,14 @@ function entriesOf(props: StaffItemsProps): Entry[] {
   const evidence = new Set(items.flatMap((item) => item.messages ?? []));
   const agent = ({ ai, seat, at }: Item): string => (ai ? shared("ai") : seat ? agentName(seat, at) : shared("agent"));
 
+  // A recording grows when its call comes back to the reader, so what was fetched before is dropped.
+  const lastReturn = items.findLast(({ kind, seat, at }) => kind === "assigned" && seat && isOwn?.(seat, at))?.n;
+
   function event(item: Item): Entry | undefined {
     const text = eventText(item, { agent, queue: queueName });
     const hasAudio = !item.erased && (item.kind === "voicemail" || (item.event === "recording_started" && !item.seat));
     const tone = FAILURES.includes(item.kind) ? "bad" : WARNINGS.includes(item.kind) ? "warn" : undefined;
-    const extra = hasAudio && fetchAudio && <AudioButton load={() => fetchAudio(item)} label={shared("play")} failure={t("no-audio")} />;
+    const extra = hasAudio && fetchAudio && <AudioButton key={lastReturn} load={() => fetchAudio(item)} label={shared("play")} failure={t("no-audio")} />;
     return text ? { type: "event", item, text, tone, extra, hasTime: true } : undefined;
   }
 

@@ -113,3 +113,4 @@ transcript-sent = The transcript is on its way to { $address }.
 transcript-bad-field = We cannot send e-mail to this address. Please check it.
 transcript-rate-limited = Too many transcripts were sent. Please try again tomorrow.
 transcript-failed = The transcript was not sent. { $why }
+call-no-audio = The call could not connect. Try another network, or write to us here.

@@ -69,3 +69,6 @@ queues-lead-ai = Service level, wait and Taken by AI cover the last hour. A hand
 reassign-queue = The contact leaves its agent now and waits in this queue until somebody accepts it.
 reassign-from-ai = The contact leaves the AI agent now. If the chosen agent is paused or busy, the customer may have to wait.
 reassign-unavailable = This agent can no longer take it. The contact stays with its agent.
+join-monitor = Listen
+call-lead = When you whisper, only agents hear you. When you barge in, the customer does too.
+call-elsewhere = The audio is in the window that has your inbox.

@@ -113,3 +113,4 @@ transcript-sent = 会话记录正在发往 { $address }。
 transcript-bad-field = 无法向这个邮箱发送邮件，请检查地址。
 transcript-rate-limited = 发送次数过多，请明天再试。
 transcript-failed = 会话记录未能发送。{ $why }
+call-no-audio = 通话未能接通。请换一个网络再试，或在这里给我们留言。

@@ -69,3 +69,6 @@ queues-lead-ai = 服务水平、等待时长和智能助手接待按最近一小
 reassign-queue = 会话将立即离开当前坐席，在所选技能组排队，直到有人接受。
 reassign-from-ai = 会话将立即离开智能助手。若所选坐席正在小休或忙碌，客户可能需要等待。
 reassign-unavailable = 该坐席现在无法接手，会话仍由原坐席接待。
+join-monitor = 监听
+call-lead = 密语时只有坐席能听到您；强插后客户也能听到。
+call-elsewhere = 声音在已打开工作台的那个窗口中播放。

@@ -59,6 +59,17 @@ impl Node {
     /// Starts one of a configuration and a policy, at an address. `config` gets an administration token before its
     /// first tenant; paths in it are relative to the directory, where `secrets` (name, text) stand, too.
     pub async fn with(listen: &str, config: &str, policy: &str, secrets: &[(&str, &str)]) -> Self {
+        Self::launch(Command::new(binary()), listen, config, policy, secrets).await
+    }
+
+    /// The same in a named network namespace.
+    pub async fn in_namespace(name: &str, listen: &str, config: &str, policy: &str, secrets: &[(&str, &str)]) -> Self {
+        let mut command = Command::new("ip");
+        command.args(["netns", "exec", name]).arg(binary());
+        Self::launch(command, listen, config, policy, secrets).await
+    }
+
+    async fn launch(command: Command, listen: &str, config: &str, policy: &str, secrets: &[(&str, &str)]) -> Self {
         let dir = tempfile::tempdir().expect("a directory");
         let admin = "[[admin]]\nname = \"operations\"\nscope = \"admin\"\ntoken_file = \"admin.token\"\n";
         let token = format!("{ADMIN}\n");
@@ -68,7 +79,7 @@ impl Node {
             std::fs::write(dir.path().join(name), text).expect("written");
         }
         let file = dir.path().join("tidegate.toml").display().to_string();
-        Self::run(dir, listen, &["-c", &file]).await
+        Self::spawn(command, "serve", dir, listen, &["-c", &file]).await
     }
 
     /// Runs `tidegate init` with further arguments, and starts what it wrote. Also returns what it printed.
@@ -86,15 +97,14 @@ impl Node {
 
     /// Starts `tidegate planner`, which has no administration and no agents.
     pub async fn planner() -> Self {
-        Self::spawn("planner", tempfile::tempdir().expect("a directory"), "127.0.0.1:0", &[]).await
+        Self::spawn(Command::new(binary()), "planner", tempfile::tempdir().expect("a directory"), "127.0.0.1:0", &[]).await
     }
 
     async fn run(dir: tempfile::TempDir, listen: &str, further: &[&str]) -> Self {
-        Self::spawn("serve", dir, listen, further).await
+        Self::spawn(Command::new(binary()), "serve", dir, listen, further).await
     }
 
-    async fn spawn(subcommand: &str, dir: tempfile::TempDir, listen: &str, further: &[&str]) -> Self {
-        let mut command = Command::new(binary());
+    async fn spawn(mut command: Command, subcommand: &str, dir: tempfile::TempDir, listen: &str, further: &[&str]) -> Self {
         command.args([subcommand, "--json", "--listen", listen, "--dir"]).arg(dir.path().join("data")).args(further);
         tidegate_harness::tune_node(command.as_std_mut());
         let errors = std::fs::File::create(dir.path().join("stderr")).expect("a file");

@@ -39,6 +39,8 @@ addEventListener("securitypolicyviolation", (event) => note(`${event.violatedDir
 console.error = (error) => note(error?.stack ?? String(error));
 new MutationObserver((changes) => (activity += changes.some((one) => one.addedNodes.length))).observe(document.body, { subtree: true, childList: true });
 
+/** What shows that a command with several effects has had them all. */
+const SETTLED = { consult_outside: ".call[data-state=held] #call-swap", merge: ".call[data-state=live]", cancel_outside: ".call[data-state=live] #call-outside" };
 const callButtons = () => [...document.querySelectorAll(".phone-bar button")].map(labelOf).join();
 
 /** A call changes after the node has answered the command. The press that asked for the change lasts until it is shown. */
@@ -66,7 +68,7 @@ window.fetch = async (...request) => {
     } else if (response.ok && callCommand) {
       const { action } = await callCommand.json();
       // Hanging up ends the call first, and the contact a moment later.
-      const isShown = () => (action === "hang_up" ? !callButtons() : callButtons() !== buttons);
+      const isShown = () => (/hang_up|transfer/.test(action) ? !callButtons() : callButtons() !== buttons && document.querySelector(SETTLED[action] ?? "body"));
       if (!["connect", "key"].includes(action)) awaitCall(`call ${action}`, isShown);
     }
     return response;

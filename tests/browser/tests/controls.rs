@@ -136,7 +136,7 @@ async fn settings(is_mine: impl Fn(&str) -> bool) {
     let values = json!({
         "-addresses": "127.0.0.1", "^phone-.*address": "sip:agent@HOST", "^address |-(from|to) ": "teaCOUNT@shop.example",
         "^numbers|-number ": "+1555020COUNT", "^dial ": "+1555*", "^zone": "Asia/Shanghai", "^aes_key": "a".repeat(43),
-        "^signing_key": "a".repeat(44),
+        "-urls ": "turn:127.0.0.1", "signing_key": "a".repeat(44),
     });
     let mut faults = Vec::new();
     for page in pages.iter().filter(|page| is_mine(page)) {
@@ -225,7 +225,7 @@ async fn inbox_with_a_mail_and_a_call() {
         let conversation = placed["conversation"].as_str().unwrap_or_else(|| panic!("{placed}"));
         show(&shop, conversation, ".call:is([data-state=live], [data-state=incoming])").await;
     };
-    let in_bar = ["call-hold", "call-mute", "call-record", "call-keypad", "call-hang-up"];
+    let in_bar = ["call-hold", "call-mute", "call-record", "call-keypad", "call-outside", "call-hang-up"];
     faults.push(crawl(&shop, inbox_scope(".call"), &in_bar, &call).await);
     let other = shop.chat("sales").await;
     let docked = async || {

@@ -10,6 +10,7 @@ use tidegate_browser::{Browser, Cutter, Node, Way};
 use tidegate_channels::client::DeskClient;
 
 mod ai_replay;
+mod call_records;
 mod cards;
 mod choices;
 mod clocks;
@@ -41,6 +42,7 @@ mod support;
 mod talk;
 mod tools;
 mod training;
+mod video;
 mod voice;
 mod widget;
 mod workforce;

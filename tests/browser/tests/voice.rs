@@ -1,7 +1,12 @@
 //! Calls in Chromium, whose fake microphone plays a tone: the desk's softphone, and click-to-call.
 
+mod devices;
+mod lines;
+mod outside;
+mod relay;
 #[path = "../../support/sip.rs"]
 pub(crate) mod sip;
+mod supervisor;
 
 use crate::support::{ALT, AWAKE, LIVE, chat, desk, pictures, says, write};
 use serde_json::json;
@@ -9,11 +14,12 @@ use sip::{AGENT, Baresip, CALLER, COLLEAGUE, Listener, SippCaller, tone, wav};
 use std::net::UdpSocket;
 use tidegate_browser::{Browser, CONFIG, Node, PATIENCE, patient};
 
-/// Sends what the page plays through an analyser, and keeps the microphones that it opens.
+/// Sends what the page plays through an analyser, and keeps its speaker, its ringer and its connection.
 const TAP: &str = "const own = Object.getOwnPropertyDescriptor(HTMLMediaElement.prototype, 'srcObject');
     Object.defineProperty(HTMLMediaElement.prototype, 'srcObject', { ...own, set(stream) {
         own.set.call(this, stream);
         if (!stream) return;
+        window.speaker = this;
         const context = new AudioContext({ sampleRate: 8000 }), analyser = new AnalyserNode(context, { fftSize: 512, smoothingTimeConstant: 0 });
         context.createMediaStreamSource(stream).connect(analyser);
         window.hears = (hertz) => {
@@ -21,7 +27,13 @@ const TAP: &str = "const own = Object.getOwnPropertyDescriptor(HTMLMediaElement.
             analyser.getFloatFrequencyData(levels);
             return !this.paused && levels[Math.round(hertz * 512 / 8000)] > -55;
         };
-    } });";
+    } });
+    window.Audio = class extends Audio { play() { if (this.loop) window.ringer = this; return super.play(); } };
+    window.RTCPeerConnection = class extends RTCPeerConnection { constructor(...given) { super(...given); window.peer = this; } };";
+const RINGS: &str = "window.ringer?.currentTime > 0 && !ringer.paused";
+const IN_CALL: &str = "document.querySelector('.call[data-state=live]')";
+const BREAK_MICROPHONE: &str =
+    "navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException('', 'NotReadableError'))";
 
 async fn start(keys: &str, tables: &str) -> Node {
     let line = format!(
@@ -126,6 +138,9 @@ async fn sipp_is_answered_in_the_browser_and_heard_before_and_after_hold_reload_
     caller.audio.hears(&[]);
     browser.reload().await;
     browser.until(&format!("{LIVE} && document.querySelector('.call[data-state=live]')")).await;
+    assert_eq!(browser.ask("document.querySelector('#call-mute').ariaPressed").await, "true");
+    caller.audio.hears(&[]);
+    browser.press("#call-mute").await;
     caller.audio.hears(&[AGENT]);
     browser.run(TAP, vec![]).await;
 
@@ -135,6 +150,9 @@ async fn sipp_is_answered_in_the_browser_and_heard_before_and_after_hold_reload_
     browser.press(".sheet .choices li:nth-child(2) button").await;
     caller.audio.hears(&[COLLEAGUE]);
     colleague.hears(&[CALLER]);
+    // The call goes on with the colleague.
+    browser.press(".log .play").await;
+    browser.until("document.querySelector('.log audio')?.currentTime > 0").await;
     browser.press(".wrapup button").await;
     let claim = &node.ask("/v1/tenants/1/seats/2").await["claims"][0]["claim"];
     act(&node, 2, json!({ "act": "transfer", "claim": claim, "to": { "seat": "1" } })).await;
@@ -164,7 +182,9 @@ async fn a_customer_calls_from_the_chat_in_the_same_conversation() {
     agent.until("document.querySelector('#call-answer')").await;
     assert_eq!(agent.ask("Boolean(window.hears)").await, false, "the agent's microphone stays closed until they answer");
     pictures(&agent, "desk-call-incoming").await;
+    agent.until(RINGS).await;
     agent.press("#call-answer").await;
+    agent.until("ringer.paused").await;
     hears(&agent, CALLER).await;
     hears(&customer, AGENT).await;
     pictures(&customer, "chat-call").await;
@@ -196,15 +216,21 @@ async fn a_desk_calls_a_voicemail_back_and_without_its_microphone_leaves_a_call_
     let node = start(&format!("prompts = {prompts:?}\ndial = ['+1555*']\nvoicemail.length_s = 2"), &tables).await;
     // The message is spoken while the browser starts.
     let voicemail = SippCaller::call(node.sip(), '9');
-    let browser = ready_desk(&node).await;
+    let browser = with_microphone(&node, AGENT, 1440).await;
+    desk(&browser, node.base(), node.agent(0)).await;
     voicemail.ends_well();
+    // A message is no call: it does not ring, and needs no microphone.
+    browser.run(&format!("{TAP}{BREAK_MICROPHONE}"), vec![]).await;
+    browser.press("#ready").await;
+    let left = browser.until("Number(document.querySelector('.offer')?.dataset.left ?? 0)").await;
+    browser.until(&format!("document.querySelector('.offer')?.dataset.left < {left} - 1000")).await;
+    assert_eq!(browser.ask("Boolean(window.ringer)").await, false);
+    browser.run("delete navigator.mediaDevices.getUserMedia", vec![]).await;
     call_back(&browser, &carrier).await;
     browser
         .until("document.querySelector('main').dataset.presence === 'ready' && !document.querySelector('[data-microphone]')")
         .await;
-    browser
-        .run("navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException('', 'NotReadableError'))", vec![])
-        .await;
+    browser.run(BREAK_MICROPHONE, vec![]).await;
     let caller = SippCaller::call(node.sip(), '1');
     browser.until("document.querySelector('.banner[data-microphone=broken]') && !document.querySelector('.offer')").await;
     pictures(&browser, "desk-no-microphone").await;

@@ -5,7 +5,7 @@ import { toast } from "../../ui/feedback";
 import { attachToMail } from "../mail/drafts";
 import { sendMailReply } from "../mail/send";
 import { isMailThread } from "../mail/thread";
-import { cannotRead } from "../phone/lines";
+import { isOnTelephone } from "../phone/lines";
 import { maySend, sendNote, sendReply, wrote } from "../state/actions";
 import type { Chat } from "../state/chat";
 import { catalogue } from "../state/store";
@@ -26,7 +26,7 @@ export function readerOf(chat: Chat): Reader {
 /** Whether the text field holds an e-mail. */
 export const writesMail = (chat: Chat): boolean => !chat.internal.value && isMailThread(chat);
 export const takesFiles = (chat: Chat): boolean =>
-  readerOf(chat) === "customer" && (writesMail(chat) || (catalogue.value.file_bytes_max > 0 && !cannotRead(chat)));
+  readerOf(chat) === "customer" && (writesMail(chat) || (catalogue.value.file_bytes_max > 0 && !isOnTelephone(chat)));
 export const hasFiles = (chat: Chat): boolean => !chat.internal.value && uploadsOf(chat).length > 0;
 
 export function addFiles(chat: Chat, files: File[]): void {
@@ -46,7 +46,7 @@ export function submit(chat: Chat): void {
   }
   warned.delete(chat);
   if (writesMail(chat)) return void sendMailReply(chat);
-  if (!isNote && cannotRead(chat)) return toast(t("caller-cannot-read"), "warn");
+  if (!isNote && isOnTelephone(chat)) return toast(t("caller-cannot-read"), "warn");
   wrote(chat, "");
   if (isNote) return sendNote(chat, text);
   sendReply(chat, text);

@@ -5,7 +5,7 @@ import type { VNode } from "preact";
 import { visible, visibleName } from "../../lib/text";
 import { Button } from "../../ui/button";
 import { toast } from "../../ui/feedback";
-import { cannotRead } from "../phone/lines";
+import { isOnTelephone } from "../phone/lines";
 import { dismissHint, sendReply } from "../state/actions";
 import type { Chat } from "../state/chat";
 import { selected } from "../state/screen";
@@ -35,7 +35,7 @@ export function Suggestion({ chat }: { chat: Chat }): VNode | null {
     action();
     fieldElement()?.focus();
   }
-  const send = (reply: string): void => (cannotRead(chat) ? toast(t("caller-cannot-read"), "warn") : sendReply(chat, reply));
+  const send = (reply: string): void => (isOnTelephone(chat) ? toast(t("caller-cannot-read"), "warn") : sendReply(chat, reply));
   return (
     <section class="draft compose-suggestion" aria-label={t("draft")} data-n={n}>
       {alert && <p class="compose-alert" role="alert"><TriangleAlert size={15} aria-hidden />{alertText(alert)}</p>}

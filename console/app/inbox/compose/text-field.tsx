@@ -5,7 +5,7 @@ import type { VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { isComposing, limitField } from "../../lib/text";
 import { toast } from "../../ui/feedback";
-import { cannotRead } from "../phone/lines";
+import { isOnTelephone } from "../phone/lines";
 import { wrote } from "../state/actions";
 import type { Chat } from "../state/chat";
 import { openDialog } from "../state/screen";
@@ -61,7 +61,7 @@ export function TextField({ chat, kind, mentions }: { chat: Chat; kind: "reply" 
     action?.();
   }
 
-  const hint = !chat.isServed.value ? "failure-not-open" : kind === "note" ? "note-placeholder" : isMail ? "mail-text" : cannotRead(chat) ? "call-placeholder" : "placeholder";
+  const hint = !chat.isServed.value ? "failure-not-open" : kind === "note" ? "note-placeholder" : isMail ? "mail-text" : isOnTelephone(chat) ? "call-placeholder" : "placeholder";
   return (
     <textarea ref={element} id="field" dir="auto" rows={2} aria-label={t(kind === "note" ? "whisper" : "field")} placeholder={t(hint)}
       aria-controls={mentions.list ? "mentions" : undefined} aria-activedescendant={mentions.active}

@@ -1,46 +1,48 @@
 // The softphone and the microphone. The transcript says whether a call is on, and the audio follows it, also after a reload.
 
 import { computed, effect, signal, untracked } from "@preact/signals";
-import { ok, type Schemas } from "../../api/client";
-import { desk } from "../../api/session";
 import { microphone, MicrophoneError, release, Softphone, type SoftphoneState } from "../../lib/softphone";
-import { toast } from "../../ui/feedback";
-import type { Chat } from "../state/chat";
-import { command } from "../state/outbox";
-import { chats, offers } from "../state/store";
+import { browserStore, tabStore } from "../../lib/storage";
+import { type Chat, supervises } from "../state/chat";
+import { chats, seat } from "../state/store";
 import type { Call } from "./call";
+import { control, post, readCall, stateOf } from "./control";
 import { activeCall, lineOf, lines } from "./lines";
-import { reason, t } from "./messages";
 
-type CallCommand = Schemas["DeskCallCommand"];
+/** A call that needs this browser's audio. A supervisor connects anew for each `claim`, which a change of role replaces. */
+interface Wanted {
+  chat: Chat;
+  call: string;
+  claim?: string;
+}
 
 /** A transfer replaces a colleague's claim. Their audio must outlast the gap. */
 const GRACE_MS = 1_000;
 const RETRY_MS = 1_000;
 
 export const microphoneProblem = signal<"ask" | "broken" | null>(null);
-export const audio = signal<{ call: string; state: SoftphoneState } | null>(null);
-/** The ids of the calls that the agent has answered and muted. */
-export const answered = signal("");
-export const muted = signal("");
+export const audio = signal<(Wanted & { state: SoftphoneState }) | null>(null);
+/** The calls that the agent has answered and muted. Both outlast a reload. */
+const answered = signal(tabStore.get("call.answered"));
+const muted = signal<string | null>(null);
+const mutedKey = (): string => `call.muted.${seat.peek()}`;
 
 let phone: Softphone | undefined;
 
-const post = (chat: Chat, body: CallCommand): Promise<{ sdp?: string }> =>
-  ok(desk.POST("/v1/desk/calls/{conversation}", { params: { path: { conversation: chat.conversation } }, body }));
-
-/** Whether the node took it. If not, the agent is told. */
-export const control = (chat: Chat, body: CallCommand): Promise<boolean> =>
-  post(chat, body).then(() => true, (error: unknown) => (toast(t("failed", { why: reason(error) }), "bad"), false));
+export const answer = (call: Call): void => tabStore.set("call.answered", (answered.value = call.id));
 
 /** Whether the customer is calling from a chat, and the agent has not picked up. */
 export const isIncoming = (chat: Chat, call: Call): boolean => call.awaitsAnswer && answered.value !== call.id && !lineOf(chat)?.has_phone;
 
-export async function toggleMute(chat: Chat, call: Call): Promise<void> {
-  const isMuted = muted.peek() !== call.id;
-  if (lineOf(chat)?.has_phone && !(await control(chat, { action: isMuted ? "mute" : "unmute" }))) return;
-  muted.value = isMuted ? call.id : "";
-  if (audio.peek()?.call === call.id) phone?.mute(isMuted);
+export const isMuted = (call: Call): boolean => muted.value === call.id || Boolean(stateOf(call).muted);
+
+/** The softphone mutes itself, which works even while the node does not answer. */
+export function toggleMute(chat: Chat, call: Call): void {
+  const [mutes, hasPhone] = [!isMuted(call), lineOf(chat)?.has_phone];
+  if (hasPhone || stateOf(call).muted) control(chat, { action: mutes ? "mute" : "unmute" });
+  if (hasPhone) return;
+  browserStore.set(mutedKey(), (muted.value = mutes ? call.id : null));
+  if (audio.peek()?.call === call.id) phone?.mute(mutes);
 }
 
 /** Returns whether the microphone works. Without `mayAsk`, the browser does not ask for permission. */
@@ -60,32 +62,23 @@ function watchMicrophone(): (() => void) | undefined {
   return () => navigator.mediaDevices?.removeEventListener("devicechange", check);
 }
 
-/** Turns calls down while the microphone does not work. */
-function screenOffers(): () => void {
-  let checked = new Set<string>();
-  return effect(() => {
-    const calls = offers.value.filter((offer) => lines.value.some((line) => line.name === offer.channel && !line.has_phone)).map(({ offer }) => offer);
-    for (const offer of calls.filter((one) => !checked.has(one))) {
-      checkMicrophone(true).then((works): unknown => works || command("decline", { offer, reason: "technical" }, { quiet: true }));
-    }
-    checked = new Set(calls);
-  });
-}
-
-/** The calls that need this browser's audio. */
-const wanted = computed(() => chats.value.flatMap((chat) => {
+const wanted = computed(() => chats.value.flatMap((chat): Wanted[] => {
   const call = activeCall(chat);
-  return call && lineOf(chat)?.has_phone === false && !isIncoming(chat, call) ? [{ chat, id: call.id }] : [];
+  const claim = supervises(chat.role.value) ? chat.claim.value : undefined;
+  return call && lineOf(chat)?.has_phone === false && !isIncoming(chat, call) ? [{ chat, call: call.id, claim }] : [];
 }));
 
-function connect(chat: Chat, call: string): void {
-  const own: Softphone = new Softphone((state) => phone === own && (audio.value = { call, state }));
+function connect(to: Wanted): void {
+  const { chat, call } = to;
+  const own: Softphone = new Softphone((state) => phone === own && (audio.value = { ...to, state }));
   phone = own;
-  audio.value = { call, state: "connecting" };
+  audio.value = { ...to, state: "connecting" };
+  muted.value = browserStore.get(mutedKey());
   own.mute(muted.peek() === call);
   const exchange = async (sdp: string): Promise<string> => (await post(chat, { action: "connect", sdp })).sdp ?? "";
   // Any failure is tried again for as long as the call is on.
-  own.connect(exchange, chat.role.peek() === "monitor").catch((error: unknown) => error instanceof MicrophoneError && (microphoneProblem.value = "broken"));
+  own.connect({ ice: () => readCall(chat), exchange }, chat.role.peek() === "monitor")
+    .catch((error: unknown) => error instanceof MicrophoneError && (microphoneProblem.value = "broken"));
 }
 
 function disconnect(): void {
@@ -109,9 +102,9 @@ function followCalls(): () => void {
     const [calls, current] = [wanted.value, audio.value];
     if (!current) {
       cancel();
-      if (calls[0]) untracked(() => connect(calls[0].chat, calls[0].id));
-    } else if (!calls.some(({ id }) => id === current.call)) {
-      if (current.state === "closed") disconnect();
+      if (calls[0]) untracked(() => connect(calls[0]));
+    } else if (!calls.some(({ call, claim }) => call === current.call && claim === current.claim)) {
+      if (current.state === "closed" || calls.length > 0) disconnect();
       else later(GRACE_MS);
     } else if (current.state === "closed") later(RETRY_MS);
     else cancel();
@@ -125,6 +118,6 @@ function followCalls(): () => void {
 
 /** Runs until the returned function is called, which also ends the audio. */
 export function startAudio(): () => void {
-  const stops = [effect(watchMicrophone), screenOffers(), followCalls()];
+  const stops = [effect(watchMicrophone), followCalls()];
   return () => stops.forEach((stop) => stop());
 }

@@ -25,7 +25,7 @@ export function lastCall(conversation: string, items: Item[], isOwn: (seat?: str
   const at = items.findLastIndex(starts);
   if (at < 0) return undefined;
   const [start, ...later] = items.slice(at);
-  const last = (...events: string[]): Item | undefined => later.findLast((item) => events.includes(item.event ?? ""));
+  const last = (...events: string[]): Item | undefined => later.findLast((item) => item.kind === "call" && events.includes(item.event ?? ""));
   const hasLeft = (guest: Item): boolean => later.some((item) => item.n > guest.n && (item.kind === "transferred" || (item.kind === "gone" && item.seat === guest.seat)));
   const [number, name] = (start.text ?? "").split("\n");
   return {

@@ -2,7 +2,7 @@
 
 import { Delete, Phone } from "lucide-preact";
 import type { VNode } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { type StateUpdater, useMemo, useState } from "preact/hooks";
 import { ApiError, ok } from "../../api/client";
 import { desk } from "../../api/session";
 import { submitted, useAction } from "../../lib/hooks";
@@ -19,6 +19,24 @@ import "./phone.css";
 
 export const DIAL = "dial";
 const NUMBER_MAX = 40;
+
+export function NumberField({ number, setNumber }: { number: string; setNumber(to: StateUpdater<string>): void }): VNode {
+  return (
+    <>
+      <div class="phone-number">
+        <input name="number" type="tel" required autofocus autocomplete="off" maxlength={NUMBER_MAX} aria-label={t("dial-number")} placeholder={t("dial-number")}
+          value={number} onInput={(event) => setNumber(event.currentTarget.value)} />
+        <IconButton id="dial-erase" icon={Delete} label={t("dial-erase")} disabled={!number} onClick={() => setNumber(number.slice(0, -1))} />
+        <small class="hint">{t("dial-hint")}</small>
+      </div>
+      <Keypad keys={[..."123456789+0#"]} onKey={(key) => setNumber((before) => (before + key).slice(0, NUMBER_MAX))} />
+    </>
+  );
+}
+
+export function DialProblem({ error }: { error: unknown }): VNode | null {
+  return error ? <p class="notice bad" role="alert">{error instanceof ApiError && error.slug === "refused-by-rule" ? t("dial-refused") : reason(error)}</p> : null;
+}
 
 export function DialDialog(): VNode {
   const choices = lines.value.filter((one) => one.dials);
@@ -47,14 +65,8 @@ export function DialDialog(): VNode {
             </select>
           </Field>
         )}
-        <div class="phone-number">
-          <input name="number" type="tel" required autofocus autocomplete="off" maxlength={NUMBER_MAX} aria-label={t("dial-number")} placeholder={t("dial-number")}
-            value={number} onInput={(event) => setNumber(event.currentTarget.value)} />
-          <IconButton id="dial-erase" icon={Delete} label={t("dial-erase")} disabled={!number} onClick={() => setNumber(number.slice(0, -1))} />
-          <small class="hint">{t("dial-hint")}</small>
-        </div>
-        <Keypad keys={[..."123456789+0#"]} onKey={(key) => setNumber((before) => (before + key).slice(0, NUMBER_MAX))} />
-        {Boolean(error) && tried === id && <p class="notice bad" role="alert">{error instanceof ApiError && error.slug === "refused-by-rule" ? t("dial-refused") : reason(error)}</p>}
+        <NumberField number={number} setNumber={setNumber} />
+        {tried === id && <DialProblem error={error} />}
         <Button type="submit" id="dial-call" class="phone-answer" icon={Phone} disabled={busy}>{t("dial")}</Button>
       </form>
     </Dialog>

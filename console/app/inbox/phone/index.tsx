@@ -1,6 +1,6 @@
 // The softphone in the inbox. Its calls go on while another section is open.
 
-import { MicOff, Phone as PhoneIcon } from "lucide-preact";
+import { Headset, MicOff, Phone as PhoneIcon } from "lucide-preact";
 import type { VNode } from "preact";
 import { useEffect } from "preact/hooks";
 import { ok } from "../../api/client";
@@ -13,13 +13,17 @@ import { useCommands } from "../state/commands";
 import { dialog, openDialog } from "../state/screen";
 import { checkMicrophone, microphoneProblem, startAudio } from "./audio";
 import { CallDock } from "./bar";
+import { DEVICES, DevicesDialog } from "./devices";
 import { DIAL, DialDialog } from "./dial";
+import { watchIncoming } from "./incoming";
 import { lines, loadLines } from "./lines";
 import { t } from "./messages";
+import { OUTSIDE, OutsideDialog } from "./outside";
 
 export { CallBar } from "./bar";
 
 const mayDial = (): boolean => lines.value.some((line) => line.dials);
+const hasSoftphone = (): boolean => lines.value.some((line) => !line.has_phone);
 
 /** A voicemail, or the recording that begins with this item. */
 export const fetchAudio = ({ conversation = "", n }: Item): Promise<Blob> =>
@@ -27,6 +31,10 @@ export const fetchAudio = ({ conversation = "", n }: Item): Promise<Blob> =>
 
 export function DialButton(): VNode | null {
   return mayDial() ? <IconButton id="dial" icon={PhoneIcon} label={t("dial-title")} onClick={() => openDialog(DIAL)} /> : null;
+}
+
+export function DevicesButton(): VNode | null {
+  return hasSoftphone() ? <IconButton id="devices" icon={Headset} label={t("devices")} onClick={() => openDialog(DEVICES)} /> : null;
 }
 
 export function MicrophoneBanner(): VNode | null {
@@ -44,11 +52,17 @@ export function MicrophoneBanner(): VNode | null {
 export function Phone(): VNode {
   useDeskSetting(loadLines);
   useEffect(startAudio, []);
-  useCommands(() => [isDeskTenantShown() && mayDial() && { label: t("dial-title"), icon: PhoneIcon, run: () => openDialog(DIAL) }]);
+  useEffect(watchIncoming, []);
+  useCommands(() => [
+    isDeskTenantShown() && mayDial() && { label: t("dial-title"), icon: PhoneIcon, run: () => openDialog(DIAL) },
+    hasSoftphone() && { label: t("devices"), icon: Headset, run: () => openDialog(DEVICES) },
+  ]);
   return (
     <>
       <CallDock />
       {dialog.value === DIAL && <DialDialog />}
+      {dialog.value === DEVICES && <DevicesDialog />}
+      {dialog.value === OUTSIDE && <OutsideDialog />}
     </>
   );
 }

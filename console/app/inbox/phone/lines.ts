@@ -16,11 +16,12 @@ export async function loadLines(): Promise<void> {
   if (JSON.stringify(loaded) !== JSON.stringify(lines.peek())) lines.value = loaded;
 }
 
-/** The line of its channel, or the one that takes calls from its inbox. */
-export function lineOf(chat: Chat): Line | undefined {
-  const { channel } = about(chat);
+/** The line of this name, or the one that takes calls from this inbox. */
+export function lineOfChannel(channel?: string): Line | undefined {
   return lines.value.find((line) => line.name === channel) ?? lines.value.find((line) => !channel || line.inboxes.some((inbox) => inbox === channel || inbox === "*"));
 }
+
+export const lineOf = (chat: Chat): Line | undefined => lineOfChannel(about(chat).channel);
 
 export const callOf = (chat: Chat): Call | undefined => lastCall(chat.conversation, chat.items.value, isOwn);
 
@@ -29,8 +30,6 @@ export function activeCall(chat: Chat): Call | undefined {
   return call?.hasEnded ? undefined : call;
 }
 
-/** Whether the customer is a caller who would not get typed text. */
-export function cannotRead(chat: Chat): boolean {
-  const line = lines.value.find((one) => one.name === about(chat).channel);
-  return Boolean(line) && !(line?.speaks && activeCall(chat));
-}
+/** Whether the customer is on a telephone, not in a web chat. They get no typed text, and can be transferred to an outside number. */
+export const isOnTelephone = (chat: Chat): boolean =>
+  about(chat).channel ? lines.value.some((line) => line.name === about(chat).channel) : Boolean(callOf(chat)?.number);

@@ -9,10 +9,12 @@ export type Phase = "active" | "wrap-up" | "ended" | "preview";
 /** Whether the role can write only to agents. */
 export const advises = (role?: string | null): boolean => role === "consult" || role === "whisper";
 
+export const supervises = (role?: string | null): boolean => role === "monitor" || role === "whisper" || role === "barge";
+
 /** Since when the customer has waited for an answer, in log time. */
 export function owedSince(items: Item[]): number | null {
   // A message of an earlier contact is not owed an answer any more.
-  const answered = items.findLastIndex((item) => item.kind === "agent" || item.kind === "began");
+  const answered = items.findLastIndex((item) => item.kind === "agent" || item.kind === "began" || (item.kind === "video" && item.event === "accepted"));
   // A last reply that fails is owed again, unless the channel takes no more. An e-mail's text follows the item that fails.
   const last = items.findLastIndex((item) => item.kind === "agent");
   const reply = items[items[last - 1]?.kind === "mail" ? last - 1 : last];

@@ -94,7 +94,7 @@ function snapshot(frame: Frame & { type: "snapshot" }): void {
 }
 
 function isOnCall(items: Item[]): boolean {
-  const event = items.findLast((item) => item.event === "started" || item.event === "dialled" || item.event === "ended")?.event;
+  const event = items.findLast((item) => item.kind === "call" && ["started", "dialled", "ended"].includes(item.event ?? ""))?.event;
   return event !== undefined && event !== "ended";
 }
 

@@ -9,7 +9,7 @@ import { Button, IconButton } from "../../ui/button";
 import { NewMailButton } from "../mail";
 import { NotifyButton } from "../notify-controls";
 import { openHistory } from "../panel/history";
-import { DialButton } from "../phone";
+import { DevicesButton, DialButton } from "../phone";
 import { goReady } from "../state/actions";
 import { linkState } from "../state/connection";
 import { openDialog } from "../state/screen";
@@ -74,6 +74,7 @@ export function Bar({ isActive }: { isActive: boolean }): VNode {
             <Button id="history" kind="quiet" class="icon" icon={History} title={`${t("history")} (Alt H)`} onClick={() => openHistory()}>
               <span class="unseen">{t("history")}</span>
             </Button>
+            <DevicesButton />
             {!isPracticeFrame && <NotifyButton />}
             <IconButton id="help" icon={Keyboard} label={t("help")} title={`${t("help")} (F1)`} onClick={() => openDialog("help")} />
           </div>

@@ -12,6 +12,7 @@ import { visibleName } from "../../lib/text";
 import { Avatar } from "../../ui/avatar";
 import { Button, IconButton } from "../../ui/button";
 import { MenuButton } from "../../ui/overlay";
+import { VideoButton } from "../../video/desk";
 import { endChat } from "../state/actions";
 import { advises, type Chat } from "../state/chat";
 import { isAsked } from "../state/outbox";
@@ -58,6 +59,7 @@ function Actions({ chat }: { chat: Chat }): VNode {
   // From the right, so that what comes or goes on the left moves nothing.
   return (
     <div class="thread-actions">
+      <VideoButton chat={chat} />
       {canSnooze(chat) && <IconButton class="thread-wide" icon={AlarmClock} {...opener("snooze", t("snooze"), "Alt S")} />}
       {isServed && catalogue.value.orders.length > 0 && <IconButton class="thread-wide" icon={Ticket} {...opener("order", t("order-create"))} />}
       {isServed && !role && <IconButton class="thread-wide" icon={UserPlus} {...opener("invite", t("invite-to"), "Alt I")} />}

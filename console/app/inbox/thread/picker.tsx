@@ -10,6 +10,7 @@ import { Avatar } from "../../ui/avatar";
 import { Button } from "../../ui/button";
 import type { Tone } from "../../ui/feedback";
 import { Field } from "../../ui/layout";
+import { OutsideButton } from "../phone/outside";
 import { invite, transfer } from "../state/actions";
 import type { Chat } from "../state/chat";
 import { directory } from "../state/people";
@@ -108,7 +109,7 @@ export function Picker({ chat, name, outdated }: { chat: Chat; name: "transfer" 
   const options = [...targets.map((one) => queueOption(one.name)), ...colleagues.slice(0, ROWS_MAX).map(agentOption)];
   const isEmpty = state === "loaded" && !colleagues.length;
   const status = state === "failed" ? t("directory-failed") : isEmpty ? t("directory-none") : (hasMore || colleagues.length > ROWS_MAX) && t("directory-more");
-  const footer = <small class="hint" role="status">{status}</small>;
+  const footer = <><small class="hint" role="status">{status}</small><OutsideButton chat={chat} /></>;
   return (
     <Chooser name={name} title={t(`${name}-to`)} options={options} outdated={outdated} footer={footer} search={{ hint: t(`${name}-search`), text: search, onInput: setSearch }}>
       {isInvite && (

@@ -11,6 +11,7 @@ import type { Attachment, Item, Outgoing } from "../../transcript/item";
 import { StaffTranscript } from "../../transcript/staff";
 import { Button } from "../../ui/button";
 import { Empty, Loading } from "../../ui/feedback";
+import { VideoPanel } from "../../video/desk";
 import { Composer } from "../compose";
 import { deskTenant } from "../list/access";
 import { mentionSource } from "../list/mentions";
@@ -126,6 +127,7 @@ export function Thread({ chat }: { chat: Chat }): VNode {
       <Header chat={chat} />
       <CallBar chat={chat} />
       <Handover chat={chat} />
+      <VideoPanel chat={chat} />
       <Body chat={chat} />
       <div class="thread-footer">
         {phase === "active" && <ServedBanners chat={chat} />}

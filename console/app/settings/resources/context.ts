@@ -4,6 +4,7 @@ import type { Signal } from "@preact/signals";
 import type { LucideIcon } from "lucide-preact";
 import { type ComponentType, createContext } from "preact";
 import { useContext, useLayoutEffect, useRef } from "preact/hooks";
+import type { Schemas } from "../../api/client";
 import type { Surroundings } from "./api";
 import type { Draft, Resource } from "./draft";
 import { same, type Table } from "./json";
@@ -38,6 +39,8 @@ export interface Kind {
   Fields: ComponentType;
   /** Shown beside the form. */
   Aside?: ComponentType;
+  /** Shown above the form, once the node runs it. */
+  Status?: ComponentType<{ channel: Schemas["ChannelRow"] }>;
   /** Keys that only the configuration file can set. */
   fileOnly?: string[];
   /** Whether a test would do more than check the settings. */

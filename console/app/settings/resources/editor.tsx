@@ -133,6 +133,7 @@ function Loaded({ page, kind, definition, writable, variant, single, around, fou
         <Warnings warnings={saved?.warnings ?? []} />
         <div class={definition.Aside ? "resource-form resource-split" : "resource-form"}>
           <Editor title={title} writable={!disabled} browsable dirty={form.dirty} save={save} saveLabel={saved || single ? undefined : t("create")} actions={testButton} error={testing.error} partial={partial && t(partial)}>
+            {channel && definition.Status && <definition.Status channel={channel} />}
             {!found && !single && (
               <Card>
                 <TextField

@@ -1,6 +1,6 @@
 // Settings that hold several things: lists of tables, tables by name, sets of names and optional parts.
 
-import { Plus, Trash2 } from "lucide-preact";
+import { ArrowUp, Plus, Trash2 } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { isComposing, visibleName } from "../../lib/text";
@@ -45,23 +45,34 @@ interface RowsProps {
   title(number: number): string;
   addLabel: string;
   first?: Table;
+  /** Their order matters, so they can be moved. */
+  ordered?: boolean;
   children(at: string): ComponentChildren;
 }
 
-export function Rows({ at, title, addLabel, first = {}, children }: RowsProps): VNode {
+export function Rows({ at, title, addLabel, first = {}, ordered, children }: RowsProps): VNode {
   const form = useForm();
   const rows = listOf(form.get(at));
-  // After a removal, what was typed into a row must not appear in the next one.
-  const removals = useRef(0);
+  // After a removal or a move, what was typed into a row must not appear in the next one.
+  const shifts = useRef(0);
   form.shown.add(structureOf(at));
   function remove(index: number): void {
-    removals.current += 1;
+    shifts.current += 1;
     form.set(below(at, index), undefined);
   }
+  function raise(index: number): void {
+    shifts.current += 1;
+    form.set(at, rows.with(index - 1, rows[index]).with(index, rows[index - 1]));
+  }
+  const raiser = (index: number): ComponentChildren => ordered && index > 0 && !form.disabled && (
+    <IconButton small icon={ArrowUp} data-raise label={t("raise-named", { name: title(index + 1) })} onClick={() => raise(index)} />
+  );
   return (
     <>
       {rows.map((_, index) => (
-        <Box key={`${removals.current}/${index}`} title={title(index + 1)} remove={!form.disabled && (() => remove(index))}>{children(below(at, index))}</Box>
+        <Box key={`${shifts.current}/${index}`} title={title(index + 1)} actions={raiser(index)} remove={!form.disabled && (() => remove(index))}>
+          {children(below(at, index))}
+        </Box>
       ))}
       <AddButton id={at} label={addLabel} add={() => form.set(at, [...rows, first])} />
     </>

@@ -35,10 +35,10 @@ const UNITS: Record<string, [Unit, number]> = { s: ["s", 1000], minutes: ["min",
 
 function optionsFor(form: Form, keys: string[], schema: Schema): Option[] | undefined {
   const key = keys.at(-1) ?? "";
-  if (["queue", "people", "people_queue"].includes(key) || (keys.at(-2) === "queues" && form.kind === "ai")) return queueOptions(form.policy);
+  if (["queue", "people", "people_queue"].includes(key) || ["ai/queues", "voice/extensions"].includes(`${form.kind}/${keys.at(-2)}`)) return queueOptions(form.policy);
   if (key === "class" || key === "elder_class") return listOf(form.policy.class).map((one) => String(getAt(one, "/name"))).map((name) => [name, visibleName(name)]);
   if (key === "seat") return form.agents.map((agent) => [agent.seat, visibleName(agent.name)]);
-  return choicesOf(schema)?.map((choice) => [choice, optional(`option-${choice}`) ?? choice]);
+  return choicesOf(schema)?.map((choice) => [choice, optional(`option-${key}-${choice}`) ?? optional(`option-${choice}`) ?? choice]);
 }
 
 function parseTable(typed: string): unknown {

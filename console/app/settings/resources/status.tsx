@@ -13,7 +13,7 @@ import { optional, t } from "./messages";
 export function Health({ resource, channel }: { resource?: Resource; channel?: Schemas["ChannelRow"] }): VNode {
   if (resource?.error) return <Badge tone="bad">{t("health-stopped")}</Badge>;
   if (channel?.state === "failing") return <Badge tone="bad">{t("health-failing")}</Badge>;
-  if (resource?.warnings.length) return <Badge tone="warn">{t("health-warning")}</Badge>;
+  if (resource?.warnings.length || channel?.peers?.some(({ kind, up }) => kind === "trunk" && !up)) return <Badge tone="warn">{t("health-warning")}</Badge>;
   if (channel?.state === "ok") return <Badge tone="good">{t("health-ok")}</Badge>;
   return <Badge>{t(resource ? "health-active" : "unmonitored")}</Badge>;
 }

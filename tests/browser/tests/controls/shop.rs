@@ -2,8 +2,10 @@
 
 use crate::support::{AWAKE, LIVE};
 use crate::talk::post;
+use crate::voice::sip::Audio;
 use serde_json::{Value, json};
 use std::process::Command;
+use std::sync::Arc;
 use std::time::Instant;
 use tidegate_browser::{Browser, CONFIG, Node, PATIENCE, Site, patient};
 use tidegate_channels::client::http::send;
@@ -58,7 +60,7 @@ pub(crate) fn marked(word: &str) -> String {
 /// Whether this is the run that has a network namespace with nothing but loopback. Any other run starts that one and fails with it.
 ///
 /// Forms for providers default to real services, and their tests and sign-ins are pressed.
-fn is_isolated() -> bool {
+pub(crate) fn is_isolated() -> bool {
     if std::env::var_os(INSIDE).is_some() {
         return true;
     }
@@ -83,10 +85,11 @@ fn is_isolated() -> bool {
     false
 }
 
-/// A carrier whose subscribers answer at once, and say nothing.
-async fn answer_calls(socket: UdpSocket) {
+/// A carrier whose subscribers answer at once, and say nothing unless the newest is given a `voice`.
+pub(crate) async fn answer_calls(socket: UdpSocket, voice: Option<Arc<Audio>>) {
     let audio = UdpSocket::bind("127.0.0.1:0").await.expect("a socket");
     let (own, port) = (socket.local_addr().expect("an address"), audio.local_addr().expect("an address").port());
+    let port = voice.as_ref().map_or(port, |voice| voice.port());
     let sdp = format!("v=0\r\no=- 1 1 IN IP4 127.0.0.1\r\ns=-\r\nc=IN IP4 127.0.0.1\r\nt=0 0\r\nm=audio {port} RTP/AVP 0\r\n");
     let mut buffer = [0; 4096];
     while let Ok((length, from)) = socket.recv_from(&mut buffer).await {
@@ -102,6 +105,9 @@ async fn answer_calls(socket: UdpSocket) {
             response += &format!("{line}{tag}\r\n");
         }
         let body = if request.starts_with("INVITE") { sdp.as_str() } else { "" };
+        if let Some(voice) = voice.as_ref().filter(|_| !body.is_empty()) {
+            voice.send_to(&request);
+        }
         let _lost = socket.send_to(format!("{response}Content-Length: {}\r\n\r\n{body}", body.len()).as_bytes(), from).await;
     }
 }
@@ -120,7 +126,7 @@ impl Shop {
         }
         let carrier = UdpSocket::bind("127.0.0.1:0").await.expect("a socket");
         let channels = CHANNELS.replace("CARRIER", &carrier.local_addr().expect("an address").to_string());
-        tokio::spawn(answer_calls(carrier));
+        tokio::spawn(answer_calls(carrier, None));
         let config = CONFIG
             .replace("units = 3", "units = 8")
             .replace("sales = 8", "sales = 8, support = 5")

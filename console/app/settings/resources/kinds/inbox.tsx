@@ -14,6 +14,7 @@ import { getAt, setAt, type Table, textOf, textsOf } from "../json";
 import type { Listing } from "../list";
 import { t } from "../messages";
 import { Setting } from "../setting";
+import { IceFields } from "./ice";
 import { Install, LookFields } from "./install";
 import { LogoField, useLogo } from "./logo";
 import { Preview } from "./preview";
@@ -93,6 +94,8 @@ function Fields(): VNode {
         <Setting at="/face/agent_names" label="inbox-agent-names" assumed wide />
         <Setting at="/face/elder_mode" label="inbox-elder" assumed wide />
         <Setting at="/face/human_first" label="inbox-human-first" wide />
+        <Setting at="/video/enabled" label="inbox-video" wide />
+        {form.get("/video/enabled") === true && <IceFields at="/video/ice" />}
       </Part>
     </>
   );

@@ -10,17 +10,48 @@ import { changePolicy, editPolicy, type Surroundings } from "../api";
 import { type Form, useForm } from "../context";
 import { type Draft, draftOf, type FileBody } from "../draft";
 import { FileChip, FileFrame, Picker } from "../files";
-import { AddButton, Choices, Entries, Part, Question, Rows, structureOf, Switched } from "../groups";
+import { AddButton, Box, Choices, Entries, Part, Question, Rows, structureOf, Switched } from "../groups";
 import { type Table, tableOf, textOf, textsOf } from "../json";
 import type { Listing } from "../list";
 import { t } from "../messages";
 import { Setting } from "../setting";
 import { addCallQueue, callQueueOf } from "./call-queue";
+import { IceFields } from "./ice";
+import { LineStatus } from "./voice-status";
 
 const KEYS = [..."1234567890*#"];
 
 const numberOf = (typed: string): string => plain(typed).replace(/[\s().-]/g, "");
 const sipOf = (typed: string): string => (/^sips?:/.test(plain(typed)) ? plain(typed) : `sip:${plain(typed)}`);
+
+/** Where a key or collected digits lead. */
+function Destination({ at, menus }: { at: string; menus: Option[] }): VNode {
+  const hasLookup = useForm().get("/lookup") !== undefined;
+  return (
+    <>
+      <Setting at={`${at}/queue`} label="send-to-queue" />
+      {menus.length > 0 && <Setting at={`${at}/menu`} label="menu-next" options={menus} unset={t("off")} />}
+      <Setting at={`${at}/language`} label="menu-language" />
+      <Setting at={`${at}/forward`} label="key-forward" tidy={numberOf} />
+      <Setting at={`${at}/voicemail`} label="menu-voicemail" wide />
+      {hasLookup && <Setting at={`${at}/lookup`} label="key-lookup" wide />}
+    </>
+  );
+}
+
+function DeskPhone({ at }: { at: string }): VNode {
+  const { get } = useForm();
+  const registers = get(`${at}/username`) !== undefined;
+  return (
+    <>
+      <Setting at={`${at}/seat`} label="key-seat" required />
+      <Setting at={`${at}/address`} label="phone-address" required={!registers} tidy={plain} />
+      <Setting at={`${at}/username`} label="phone-username" tidy={plain} />
+      {(registers || get(`${at}/password_file`) !== undefined) && <Setting at={`${at}/password_file`} label="password" required={registers} generate={20} />}
+      <Setting at={`${at}/confirm`} label="phone-confirm" assumed={/^\+?\d+$/.test(textOf(get(`${at}/address`)) ?? "")} wide />
+    </>
+  );
+}
 
 function Menus(): VNode {
   const form = useForm();
@@ -38,15 +69,15 @@ function Menus(): VNode {
           <Setting at={`${menu}/prompt`} label="menu-prompt" />
           <Setting at={`${menu}/say`} label="menu-say" wide />
           <Entries at={`${menu}/keys`} title={(key) => t("menu-key", { key })} keyLabel={t("menu-add-key")} keys={KEYS} first={{}}>
-            {(at) => (
-              <>
-                <Setting at={`${at}/queue`} label="send-to-queue" />
-                {names.length > 1 && <Setting at={`${at}/menu`} label="menu-next" options={others(name)} unset={t("off")} />}
-                <Setting at={`${at}/language`} label="menu-language" />
-                <Setting at={`${at}/voicemail`} label="menu-voicemail" wide />
-              </>
-            )}
+            {(at) => <Destination at={at} menus={others(name)} />}
           </Entries>
+          <Switched at={`${menu}/collect`} label="menu-collect">
+            <Setting at={`${menu}/collect/name`} label="collect-name" required placeholder="account" />
+            <Setting at={`${menu}/collect/min`} label="collect-min" />
+            <Setting at={`${menu}/collect/max`} label="collect-max" />
+            <Setting at={`${menu}/collect/secret`} label="collect-secret" wide />
+            <Box title={t("key-then")}><Destination at={`${menu}/collect/then`} menus={others(name)} /></Box>
+          </Switched>
         </>
       )}
     </Entries>
@@ -98,22 +129,33 @@ function Fields(): VNode {
         {!draft.choices.queue && <Setting at="/queue" label="voice-queue" unset={t("default-queue")} />}
         <Setting at="/language" label="voice-language" />
         <Setting at="/record" label="voice-record" wide />
+        {get("/record") === true && <Setting at="/record_stereo" label="key-record_stereo" wide />}
+        <Setting at="/block" label="voice-block" placeholder="+1900*" tidy={numberOf} />
         <Choices at="/click_to_call" label="voice-click" options={inboxes} />
       </Part>
       <Part id="voice-trunks">
-        <Rows at="/trunk" title={(number) => t("trunk", { number })} addLabel={t("trunk-add")}>
+        <Rows ordered at="/trunk" title={(number) => t("trunk", { number })} addLabel={t("trunk-add")}>
           {(at) => (
             <>
+              <Setting at={`${at}/name`} label="name" tidy={plain} />
               <Setting at={`${at}/server`} label="trunk-server" required={get(`${at}/register`) === true} placeholder="sip.example.net" tidy={sipOf} />
               <Setting at={`${at}/username`} label="key-username" />
               <Setting at={`${at}/password_file`} label="password" />
+              <Setting at={`${at}/domain`} label="trunk-domain" tidy={plain} />
+              <Setting at={`${at}/srtp`} label="key-srtp" unset={t("srtp-default")} />
               <Setting at={`${at}/register`} label="trunk-register" wide />
               <Setting at={`${at}/addresses`} label="trunk-addresses" placeholder="192.0.2.0/24" tidy={plain} />
             </>
           )}
         </Rows>
       </Part>
-      <Part id="voice-menus"><Menus /></Part>
+      <Part id="voice-menus">
+        <Menus />
+        <Switched at="/lookup" label="voice-lookup">
+          <Setting at="/lookup/url" label="key-url" required placeholder="https://crm.example.com/route" tidy={plain} />
+          <Setting at="/lookup/signing_key_file" label="lookup-key" required generate={44} />
+        </Switched>
+      </Part>
       <Part id="voice-waiting">
         <Setting at="/callback_key" label="voice-callback" options={keys} unset={t("off")} />
         <Setting at="/announce_s" label="voice-announce" />
@@ -121,14 +163,22 @@ function Fields(): VNode {
           <Setting at="/voicemail/key" label="voicemail-key" options={keys} unset={t("off")} />
           <Setting at="/voicemail/queue" label="voicemail-queue" />
           <Setting at="/voicemail/length_s" label="voicemail-length" />
+          {get("/speech") !== undefined && <Setting at="/voicemail/transcribe" label="key-transcribe" assumed={get("/speech/transcribe_calls") !== false} wide />}
+        </Switched>
+        <Switched at="/overflow" label="overflow" first={{ after_s: 120 }}>
+          <Setting at="/overflow/number" label="overflow-number" required tidy={numberOf} />
+          <Setting at="/overflow/after_s" label="overflow-after" />
+          <Setting at="/overflow/closed" label="overflow-closed" wide />
+          <Setting at="/overflow/refused" label="overflow-refused" wide />
         </Switched>
         <Prompts />
       </Part>
       <Part id="voice-phones">
         <Rows at="/phone" title={(number) => t("phone", { number })} addLabel={t("phone-add")}>
-          {(at) => <><Setting at={`${at}/seat`} label="key-seat" required /><Setting at={`${at}/address`} label="phone-address" required tidy={plain} /></>}
+          {(at) => <DeskPhone at={at} />}
         </Rows>
       </Part>
+      <Part id="voice-home"><IceFields at="/ice" /></Part>
     </>
   );
 }
@@ -136,6 +186,6 @@ function Fields(): VNode {
 export const lines: Listing = {
   id: "voice",
   icon: Phone,
-  kinds: { voice: { Fields, beforeSave, fileOnly: ["/sip"], testable: () => true, summary: (settings) => textsOf(settings.numbers).join(", ") } },
+  kinds: { voice: { Fields, Status: LineStatus, beforeSave, fileOnly: ["/sip"], testable: () => true, summary: (settings) => textsOf(settings.numbers).join(", ") } },
   variants: [{ id: "voice", kind: "voice", icon: Phone, name: "hotline", start }],
 };
