@@ -108,6 +108,12 @@ fn every_action_has_an_effect() {
 }
 
 #[test]
+fn transfers_to_an_outside_number_are_reported_as_served() {
+    let effective = assert_passes("the transfers", &parse("answer_call 1 1 1; finish; answer_call 1 1 2; finish; restart; audit"));
+    assert!(effective.contains("answer_call"));
+}
+
+#[test]
 fn the_ai_agent_answers_ends_and_hands_over() {
     let script =
         "write 1 5; write 1 5 2; write 1 5 1; write 1 14; restart; write 1 14; audit; finish; write 1 5; audit; rest; audit";

@@ -200,7 +200,12 @@ impl Call {
     /// A guest leaves. The agent who has the contact ends the call, or leaves the customer to the outside number.
     pub(super) async fn hang_up(&mut self, agent: CallAgent, leg: LegId) -> Step {
         if agent.role.is_none() {
-            if self.is_web || !matches!(self.outside_purpose(), Some(Purpose::Consult | Purpose::Transfer)) {
+            let is_transfer = match self.outside_purpose() {
+                // A phone with two calls has a transfer key.
+                Some(Purpose::Consult) => !self.is_web && self.second_call.is_none(),
+                purpose => purpose == Some(Purpose::Transfer),
+            };
+            if !is_transfer {
                 return self.end(Cause::Agent).await;
             }
             if let Some(Party { kind: Kind::Phone { connection }, is_connected, .. }) = self.party(leg) {
