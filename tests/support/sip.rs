@@ -235,7 +235,12 @@ pub fn sipp_offer(port: &str) -> String {
 }
 
 pub fn sipp(scenario: &str, arguments: &str) -> Program {
-    let (dir, port) = (tempfile::tempdir().expect("a directory"), lease_ports(10));
+    sipp_at(lease_ports(10), scenario, arguments)
+}
+
+/// SIPp on the first of ten leased ports.
+pub(crate) fn sipp_at(port: u16, scenario: &str, arguments: &str) -> Program {
+    let dir = tempfile::tempdir().expect("a directory");
     fs::write(dir.path().join("calls.xml"), format!("<?xml version=\"1.0\"?>\n<scenario>\n{scenario}</scenario>\n"))
         .expect("written");
     let own = format!("-i 127.0.0.1 -p {port} -mp {} -cp {} -ci 127.0.0.1", port + 2, port + 8);

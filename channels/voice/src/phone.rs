@@ -5,6 +5,7 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_media::sdp::Session;
 use tidegate_media::{Engine, LegId, Link, Port, Room};
 use tokio::sync::mpsc;
 
@@ -49,11 +50,9 @@ impl Phone {
         let (to, port) = (format!("sip:{number}@{server}"), self.engine.port()?);
         let flow =
             self.stack.connect(&Target::parse(&to, &tidegate_http::Egress::default()).ok_or(io::ErrorKind::InvalidInput)?).await?;
-        let (outgoing, (sender, events)) = (
-            Outgoing { flow, from: self.uri(from), to, login: None, call_id: Some(call_id), peers: Peers::default() },
-            mpsc::channel(16),
-        );
-        let leg = self.stack.dial(outgoing, port.address(), move |event| drop(sender.try_send(event)));
+        let (outgoing, (sender, events)) =
+            (Outgoing { call_id: Some(call_id), ..Outgoing::new(flow, self.uri(from), to, Peers::default()) }, mpsc::channel(16));
+        let leg = self.stack.dial(outgoing, Session::new(port.address()), move |event| drop(sender.try_send(event)));
         Ok(Call { leg, room: self.room(port, server.ip()).await, events, refusal: None })
     }
 
@@ -75,9 +74,10 @@ impl Call {
     pub async fn answered(&mut self) -> bool {
         loop {
             match self.events.recv().await {
-                Some(Event::Media(remote)) => self.room.set_remote(LEG, remote).await,
+                Some(Event::Media(agreement)) => self.room.set_media(LEG, agreement).await,
                 Some(Event::Answered) => return true,
-                Some(Event::Key(_)) => {}
+                Some(Event::Refer(_)) => self.leg.refer_progress(603).await,
+                Some(Event::Key(_) | Event::Ringing | Event::Referred(_)) => {}
                 Some(Event::Ended(End::Refused(status))) => {
                     self.refusal = Some(status);
                     return false;
@@ -118,7 +118,7 @@ impl Owner for Phone {
 
     fn invited(self: Arc<Self>, invite: Invite) {
         let Ok(port) = self.engine.port() else { return invite.refuse(503, "") };
-        let (Some(incoming), (sender, events)) = (invite.take(port.address()), mpsc::channel(16)) else { return };
+        let (Some(incoming), (sender, events)) = (invite.take(Session::new(port.address())), mpsc::channel(16)) else { return };
         let peer = incoming.host();
         let leg = incoming.start(Peers::default(), move |event| drop(sender.try_send(event)));
         tokio::spawn(async move {

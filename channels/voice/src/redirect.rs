@@ -73,6 +73,6 @@ fn answer(exchange: &Exchange, question: &Question) -> Option<Answer> {
     let lines = exchange.lines_of(TenantId(question.tenant));
     let allowed = lines.iter().filter(|line| line.trunks(question.host).next().is_some());
     let best = allowed.filter_map(|line| Some((line.config.fit(&question.number)?, line))).max_by_key(|(fit, _)| *fit);
-    let contact = best.and_then(|(_, line)| line.listener.stack.contact_over(&question.number, &question.transport));
+    let contact = best.and_then(|(_, line)| line.listener.stack.contact_over(question.host, &question.number, &question.transport));
     Some(contact.map_or((403, String::new()), |contact| (302, contact)))
 }

@@ -1,7 +1,7 @@
 //! A trunk's [`Registration`] at its carrier. It outlives changes to the rest of its line.
 
 use crate::listener::Listener;
-use crate::sip::{Binding, Flow, Login, Registrant, Target};
+use crate::sip::{Binding, Login, Registrant, ServicePath, Target};
 use parking_lot::Mutex;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -20,6 +20,8 @@ pub(crate) struct Registration {
     listener: Arc<Listener>,
     /// Where it last registered.
     host: Arc<Mutex<Option<IpAddr>>>,
+    /// Of the last registration. It outlasts a failed renewal, as the binding does.
+    path: Arc<Mutex<Option<ServicePath>>>,
     /// A message unregisters. Dropping it only stops the renewals.
     end: Mutex<Option<oneshot::Sender<()>>>,
     ended: watch::Receiver<()>,
@@ -39,9 +41,12 @@ impl Registration {
         let mut registrant = Registrant::new(Arc::clone(&listener.stack), binding.clone(), account.0.clone(), account.1.clone());
         let (host, (end, asked), (alive, ended)) = (Arc::new(Mutex::new(host)), oneshot::channel(), watch::channel(()));
         let (name, registrar, open) = (account.0.host.clone(), Arc::clone(&host), Arc::clone(listener));
-        let report = move |result: Result<&Flow, String>| match result {
-            Ok(flow) => {
-                *registrar.lock() = Some(flow.host());
+        let path = Arc::new(Mutex::new(None));
+        let newest = Arc::clone(&path);
+        let report = move |result: Result<ServicePath, String>| match result {
+            Ok(path) => {
+                *registrar.lock() = Some(path.0.host());
+                *newest.lock() = Some(path);
                 health.worked(Operation::Poll);
             }
             Err(error) => health.broken(Operation::Poll, format!("cannot register at {name}: {error}")),
@@ -70,7 +75,7 @@ impl Registration {
                 let _expires_otherwise = tokio::time::timeout(UNREGISTER_MAX, registrant.unregister()).await;
             }
         });
-        Self { binding, account, listener: Arc::clone(listener), host, end: Mutex::new(Some(end)), ended }
+        Self { binding, account, listener: Arc::clone(listener), host, path, end: Mutex::new(Some(end)), ended }
     }
 
     pub(crate) fn is_of(&self, account: &(Target, Login)) -> bool {
@@ -79,6 +84,11 @@ impl Registration {
 
     pub(crate) fn host(&self) -> Option<IpAddr> {
         *self.host.lock()
+    }
+
+    /// The way for outgoing calls, unless its connection has closed.
+    pub(crate) fn path(&self) -> Option<ServicePath> {
+        self.path.lock().clone().filter(|(flow, _)| !flow.is_closed())
     }
 
     /// Stops renewing, and leaves the binding to another registration.

@@ -1,11 +1,13 @@
-//! Strict validation in front of rsipstack, whose parser guesses at what is malformed (RFC 3261, section 8.2; RFC 4475).
+//! Validates every message before anything acts on it (RFC 3261, section 8.2; RFC 4475).
 
 use super::message::{self, Address, Message, decimal, is_token};
-use rsipstack::sip::SipMessage;
 
-pub const ALLOW: &str = "Allow: INVITE, ACK, CANCEL, BYE, OPTIONS, INFO, UPDATE\r\n";
-const OURS: [&str; 7] = ["INVITE", "ACK", "CANCEL", "BYE", "OPTIONS", "INFO", "UPDATE"];
-const KNOWN: [&str; 7] = ["REGISTER", "SUBSCRIBE", "NOTIFY", "MESSAGE", "REFER", "PUBLISH", "PRACK"];
+pub const ALLOW: &str = "Allow: INVITE, ACK, CANCEL, BYE, OPTIONS, INFO, UPDATE, PRACK, REFER, NOTIFY\r\n";
+const OURS: [&str; 11] = ["INVITE", "ACK", "CANCEL", "BYE", "OPTIONS", "INFO", "UPDATE", "PRACK", "REFER", "NOTIFY", "REGISTER"];
+const KNOWN: [&str; 3] = ["SUBSCRIBE", "MESSAGE", "PUBLISH"];
+pub(super) const EXTENSIONS: &str = "timer, 100rel";
+/// Headers that may have a person's name.
+const NAMED: [&str; 6] = ["From", "To", "Contact", "P-Asserted-Identity", "Remote-Party-ID", "Refer-To"];
 const SINGLE: [&str; 7] = ["From", "To", "Call-ID", "CSeq", "Max-Forwards", "Content-Length", "Content-Type"];
 
 /// A status, and header lines that go with it.
@@ -15,11 +17,13 @@ fn require(holds: bool, status: u16) -> Result<(), Refusal> {
     if holds { Ok(()) } else { Err((status, String::new())) }
 }
 
-/// Checks a message and cuts its body to its length. The result is for rsipstack: in plain spelling, without display names.
+/// Checks a message, quotes display names that need it, and cuts the body to its length.
 ///
 /// # Errors
 /// How a request is answered. A faulty response is dropped.
-pub fn check(message: &mut Message) -> Result<SipMessage, Refusal> {
+pub fn check(message: &mut Message) -> Result<(), Refusal> {
+    let named = message.headers.iter_mut().filter(|(name, _)| NAMED.iter().any(|own| own.eq_ignore_ascii_case(name)));
+    named.for_each(|(_, value)| quote_name(value));
     let bad = || (400, String::new());
     let is_response = message.start.starts_with("SIP/");
     if is_response {
@@ -31,38 +35,36 @@ pub fn check(message: &mut Message) -> Result<SipMessage, Refusal> {
     }
     require(message.headers.iter().all(|(name, _)| is_token(name)), 400)?;
     require(SINGLE.iter().all(|name| message.lines(name).count() <= 1), 400)?;
-    let (number, method) = message.sequence().filter(|(number, method)| *number < 1 << 31 && is_token(method)).ok_or_else(bad)?;
+    let (_, method) = message.sequence().filter(|(number, method)| *number < 1 << 31 && is_token(method)).ok_or_else(bad)?;
     let call_id = message.header("Call-ID");
     require(!call_id.is_empty() && call_id.bytes().all(|byte| byte.is_ascii_graphic()), 400)?;
     require(message.lines("Max-Forwards").all(|hops| decimal::<u8>(hops).is_some()), 400)?;
     let length = message.lines("Content-Length").next().map_or(Some(message.body.len()), decimal);
     let length = length.filter(|length| *length <= message.body.len()).ok_or_else(bad)?;
     let vias = message.list("Via").map(via).collect::<Option<Vec<_>>>().filter(|vias| !vias.is_empty()).ok_or_else(bad)?;
-    let mut head = format!("{}\r\nCall-ID: {call_id}\r\nCSeq: {number} {method}\r\n", message.start);
-    head.extend(vias.iter().map(|via| format!("Via: {via}\r\n")));
-    for name in ["From", "To"] {
-        let address = Address::parse(message.header(name)).ok_or_else(bad)?;
-        let tag = message.tag(name).map(|tag| format!(";tag={tag}")).unwrap_or_default();
-        head += &format!("{name}: <{}>{tag}\r\n", address.uri);
-    }
+    require(["From", "To"].iter().all(|name| Address::parse(message.header(name)).is_some()), 400)?;
     let mut addresses = message.list("Contact").filter(|contact| *contact != "*").chain(message.list("Record-Route"));
     require(addresses.all(|address| Address::parse(address).is_some()), 400)?;
     drop(addresses);
     if is_response {
         // A user agent's requests have one Via.
         require(vias.len() == 1, 400)?;
-        let rest = message
-            .headers
-            .iter()
-            .filter(|(name, _)| !SINGLE[..6].iter().chain(&["Via"]).any(|own| own.eq_ignore_ascii_case(name)));
-        head.extend(rest.map(|(name, value)| format!("{name}: {value}\r\n")));
     } else {
         require(method == message.method() && message::parameter(&vias[0], "branch") != Some("z9hG4bK"), 400)?;
         check_request(message, length)?;
     }
     message.body.truncate(length);
-    let bytes = [format!("{head}Content-Length: {length}\r\n\r\n").as_bytes(), &message.body].concat();
-    SipMessage::try_from(&bytes[..]).map_err(|_| bad())
+    Ok(())
+}
+
+/// Gateways copy a name such as `ROE, JO` from a directory without quoting it.
+fn quote_name(value: &mut String) {
+    let Some((name, rest)) = value.split_once('<').filter(|(name, rest)| !name.is_empty() && !rest.contains('<')) else { return };
+    let is_only_a_name =
+        name.matches('"').count() % 2 == 0 && !["sip:", "sips:", "tel:"].iter().any(|scheme| name.contains(scheme));
+    if is_only_a_name && Address::parse(value).is_none() {
+        *value = format!("{} <{rest}", message::quote(message::trim(&name.replace('"', ""))));
+    }
 }
 
 /// Whether a well-formed request is one that we take.
@@ -81,7 +83,8 @@ fn check_request(request: &Message, length: usize) -> Result<(), Refusal> {
     if matches!(method, "ACK" | "CANCEL") {
         return Ok(());
     }
-    let unsupported: Vec<_> = request.list("Require").filter(|option| !option.eq_ignore_ascii_case("timer")).collect();
+    let unsupported: Vec<_> =
+        request.list("Require").filter(|option| !EXTENSIONS.split(", ").any(|own| option.eq_ignore_ascii_case(own))).collect();
     if !unsupported.is_empty() {
         return Err((420, format!("Unsupported: {}\r\n", unsupported.join(", "))));
     }

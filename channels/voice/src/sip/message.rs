@@ -1,12 +1,15 @@
 //! A SIP message as it came, split into its parts, and the grammar of the headers that we read.
 
-use std::net::SocketAddr;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC};
+use std::net::{IpAddr, SocketAddr};
 
 /// Longest message, and most header lines.
 pub const BYTES_MAX: usize = 32 << 10;
 const HEADERS_MAX: usize = 200;
 /// The headers that we read, under their short and their full name.
-const SHORT: [(&str, &str); 9] = [
+const SHORT: [(&str, &str); 11] = [
+    ("o", "Event"),
+    ("r", "Refer-To"),
     ("i", "Call-ID"),
     ("m", "Contact"),
     ("l", "Content-Length"),
@@ -66,7 +69,7 @@ impl Message {
         Some(Self { start, headers, body: body.to_vec() })
     }
 
-    pub(super) fn lines<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
+    pub(crate) fn lines<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
         self.headers.iter().filter(move |(own, _)| own.eq_ignore_ascii_case(name)).map(|(_, value)| value.as_str())
     }
 
@@ -76,7 +79,7 @@ impl Message {
     }
 
     /// The values of a header that is a list.
-    pub(super) fn list<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
+    pub(crate) fn list<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
         self.lines(name).filter(|line| !line.is_empty()).flat_map(|line| split(line, ','))
     }
 
@@ -88,7 +91,7 @@ impl Message {
         Address::parse(self.list(name).next()?)
     }
 
-    pub(super) fn tag(&self, name: &str) -> Option<String> {
+    pub(crate) fn tag(&self, name: &str) -> Option<String> {
         parameter(&self.address(name)?.parameters, "tag").map(str::to_owned)
     }
 
@@ -98,7 +101,7 @@ impl Message {
         code.parse().ok().filter(|code| (100..700).contains(code))
     }
 
-    pub(super) fn method(&self) -> &str {
+    pub(crate) fn method(&self) -> &str {
         self.start.split(' ').next().unwrap_or_default()
     }
 
@@ -107,7 +110,7 @@ impl Message {
     }
 
     /// The number and the method of CSeq.
-    pub(super) fn sequence(&self) -> Option<(u32, &str)> {
+    pub(crate) fn sequence(&self) -> Option<(u32, &str)> {
         let (number, method) = self.header("CSeq").split_once([' ', '\t'])?;
         Some((decimal(number)?, trim(method)))
     }
@@ -121,24 +124,141 @@ impl Message {
         Some(&self.body[..]).filter(|body| !body.is_empty() && matches!(&*self.media_type(), "application/sdp" | "multipart/mixed"))
     }
 
+    /// The URIs of a header that lists addresses, in their order.
+    pub(super) fn uris(&self, name: &str) -> Vec<String> {
+        self.list(name).filter_map(Address::parse).map(|address| address.uri.to_owned()).collect()
+    }
+
+    /// The number with which a header begins.
+    pub(super) fn number(&self, name: &str) -> Option<u32> {
+        decimal(self.header(name).split([';', ' ', '\t', '(']).next()?)
+    }
+
+    /// The contacts of a REGISTER or of its response: each URI or `*`, with its lifetime in seconds.
+    pub(crate) fn contacts(&self) -> Vec<(String, Option<u32>)> {
+        let contact = |value| {
+            let uri = if value == "*" { value } else { Address::parse(value)?.uri };
+            Some((uri.to_owned(), parameter(value, "expires").and_then(decimal).or_else(|| self.number("Expires"))))
+        };
+        self.list("Contact").filter_map(contact).collect()
+    }
+
+    pub(super) fn branch(&self) -> &str {
+        self.list("Via").next().and_then(|via| parameter(via, "branch")).unwrap_or_default()
+    }
+
+    /// The port at which the sender of a datagram expects responses (RFC 3261, section 18.2.2; RFC 3581).
+    pub(super) fn response_port(&self, from: SocketAddr) -> u16 {
+        let via = self.list("Via").next().filter(|via| !has_parameter(via, "rport"));
+        // A NAT may have changed the port along with the address.
+        let is_translated = |host: &str| match host.parse() {
+            Ok(IpAddr::V4(host)) => {
+                let is_carrier_grade = matches!(host.octets(), [100, 64..128, ..]);
+                (host.is_private() || is_carrier_grade) && host != from.ip().to_canonical()
+            }
+            _ => false,
+        };
+        via.and_then(sent_by).filter(|(host, _)| !is_translated(host)).map_or(from.port(), |(_, port)| port.unwrap_or(5_060))
+    }
+
+    /// The header lines that a response copies from this request. To gets `tag` unless it has one.
+    pub(super) fn copied_lines(&self, tag: &str, from: SocketAddr) -> String {
+        let (mut text, host) = (String::with_capacity(512), from.ip().to_canonical());
+        let mut vias = self.list("Via").filter(|via| !via.is_empty());
+        if let Some(via) = vias.next() {
+            let mut parts = split(via, ';');
+            parts.retain(|part| !is_named(part, "rport") && !is_named(part, "received"));
+            text.extend(["Via: ", &parts.join(";")]);
+            if has_parameter(via, "rport") {
+                text += &format!(";rport={};received={host}", from.port());
+            } else if sent_by(via).is_none_or(|(named, _)| named.parse() != Ok(host)) {
+                text += &format!(";received={host}");
+            }
+            text += "\r\n";
+        }
+        text.extend(vias.flat_map(|via| ["Via: ", via, "\r\n"]));
+        for name in ["From", "To", "Call-ID", "CSeq"].into_iter().filter(|name| !self.header(name).is_empty()) {
+            text.extend([name, ": ", self.header(name)]);
+            if name == "To" && self.tag(name).is_none() {
+                text.extend([";tag=", tag]);
+            }
+            text += "\r\n";
+        }
+        text
+    }
+
     /// A response that needs no state. `extra` are whole header lines.
     pub fn refusal(&self, status: u16, extra: &str, from: SocketAddr) -> Vec<u8> {
-        let mut text = format!("SIP/2.0 {status} {}\r\n", rsipstack::sip::StatusCode::from(status).text());
-        for (at, via) in self.list("Via").filter(|via| !via.is_empty()).enumerate() {
-            let mut parts: Vec<_> = split(via, ';').into_iter().map(str::to_owned).collect();
-            if let Some(port) = parts.iter_mut().find(|part| at == 0 && *part == "rport") {
-                *port = format!("rport={};received={}", from.port(), from.ip());
-            }
-            text += &format!("Via: {}\r\n", parts.join(";"));
-        }
         // The same request gets the same tag.
-        let tag = format!(";tag={:.12}", blake3::hash(self.header("Via").as_bytes()).to_hex());
-        for name in ["From", "To", "Call-ID", "CSeq"].into_iter().filter(|name| !self.header(name).is_empty()) {
-            let tag = if name == "To" && self.tag(name).is_none() { tag.as_str() } else { "" };
-            text += &format!("{name}: {}{tag}\r\n", self.header(name));
-        }
-        format!("{text}{extra}Content-Length: 0\r\n\r\n").into_bytes()
+        let tag = blake3::hash(self.header("Via").as_bytes()).to_hex();
+        [status_line(status), self.copied_lines(&tag[..12], from), ending(extra, "")].concat().into_bytes()
     }
+
+    pub(crate) fn to_bytes(&self) -> Vec<u8> {
+        let headers: String = self.headers.iter().flat_map(|(name, value)| [name, ": ", value, "\r\n"]).collect();
+        [format!("{}\r\n{headers}\r\n", self.start).as_bytes(), &self.body].concat()
+    }
+
+    /// Its text without credentials, encryption keys and pressed keys.
+    pub(crate) fn redacted(&self) -> String {
+        const REDACTED: &str = "[redacted]";
+        let mut text = format!("{}\r\n", self.start);
+        for (name, value) in &self.headers {
+            let lower = name.to_ascii_lowercase();
+            let is_secret = ["auth", "token", "secret", "password", "key"].iter().any(|word| lower.contains(word));
+            text.extend([name.as_str(), ": ", if is_secret { REDACTED } else { value }, "\r\n"]);
+        }
+        text += "\r\n";
+        if self.method() == "INFO" || self.sdp().is_none() && self.media_type() != "message/sipfrag" {
+            return text + if self.body.is_empty() { "" } else { REDACTED };
+        }
+        for line in String::from_utf8_lossy(&self.body).lines() {
+            let lower = line.to_ascii_lowercase();
+            let marks = ["inline:", "a=key-mgmt:", "a=ice-pwd:", "authorization:"];
+            let secret = marks.iter().filter_map(|mark| Some(lower.find(mark)? + mark.len())).min();
+            match lower.starts_with("k=").then_some(2).or(secret) {
+                Some(at) => text.extend([&line[..at], REDACTED, "\r\n"]),
+                None => text.extend([line, "\r\n"]),
+            }
+        }
+        text
+    }
+}
+
+pub(super) fn status_line(status: u16) -> String {
+    format!("SIP/2.0 {status} {}\r\n", rsipstack::sip::StatusCode::from(status).text())
+}
+
+/// The last header lines of a message, and its body. That is SDP, unless `extra` begins with another type.
+pub(super) fn ending(extra: &str, body: &str) -> String {
+    let kind = if body.is_empty() || extra.starts_with("Content-Type") { "" } else { "Content-Type: application/sdp\r\n" };
+    format!("{extra}{kind}Content-Length: {}\r\n\r\n{body}", body.len())
+}
+
+/// The host and the port of a Via.
+fn sent_by(via: &str) -> Option<(&str, Option<u16>)> {
+    host_and_port(trim(trim(via.split(';').next()?.rsplit('/').next()?).split_once([' ', '\t'])?.1))
+}
+
+fn is_named(parameter: &str, name: &str) -> bool {
+    trim(parameter.split('=').next().unwrap_or_default()).eq_ignore_ascii_case(name)
+}
+
+/// Whether a parameter is there, with or without a value.
+pub(super) fn has_parameter(text: &str, name: &str) -> bool {
+    text.split(';').skip(1).any(|part| is_named(part, name))
+}
+
+/// Any text as a quoted string.
+pub(super) fn quote(text: &str) -> String {
+    format!("\"{}\"", text.replace(char::is_control, "").replace('\\', "\\\\").replace('"', "\\\""))
+}
+
+/// Any text as the user of a URI.
+pub(crate) fn escape_user(user: &str) -> String {
+    const ESCAPED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'+').remove(b'-').remove(b'_').remove(b'.').remove(b'*').remove(b'~').remove(b'!');
+    percent_encoding::utf8_percent_encode(user, ESCAPED).to_string()
 }
 
 impl<'a> Address<'a> {
@@ -162,7 +282,7 @@ impl<'a> Address<'a> {
 }
 
 /// The text of a quoted string whose opening quote is gone, and what follows it.
-fn unquote(text: &str) -> Option<(String, &str)> {
+pub(super) fn unquote(text: &str) -> Option<(String, &str)> {
     let (mut inside, mut characters) = (String::new(), text.chars());
     loop {
         match characters.next()? {

@@ -1,45 +1,50 @@
-//! A SIP user agent on rsipstack's transactions.
+//! A SIP user agent.
 //!
 //! ```text
 //! transport ─► check ─┬─ refused: answered without state
-//!                     ├─ of a running transaction ─► rsipstack
+//!                     ├─ a response or a repeat ─► its transaction
 //!                     ├─ in a dialog ─► that dialog's task ─► its call
-//!                     └─ a new INVITE ─► Owner
+//!                     └─ a new INVITE or a REGISTER ─► Owner
 //! ```
 //!
-//! Dialogs are our own, because rsipstack's have no session timers and would send requests to whatever address a peer names.
+//! A message is parsed once, and everything that is sent passes [`Flow::write`].
 
 mod check;
 mod dialog;
 mod digest;
+mod flow;
+mod identity;
+mod locate;
 pub mod message;
+mod registrant;
 mod request;
+#[cfg(test)]
+mod tests;
+mod transaction;
 mod transport;
 
+pub(crate) use check::ALLOW;
 pub use check::check;
-pub(crate) use dialog::Peers;
-pub use dialog::{End, Event, Incoming, Leg, Outgoing};
-pub use digest::Challenger;
+pub(crate) use dialog::{End, Event, Identity, Incoming, Leg, Outgoing, Peers, Refer, Summary};
+pub use digest::{Challenger, Login};
+pub(crate) use flow::{Authorities, Flow, Tap, Target, Transport};
+pub(crate) use identity::{caller, dialled};
 pub use message::Message;
-pub use request::Login;
-pub(crate) use request::{Binding, Registrant};
-pub(crate) use transport::Authorities;
-pub use transport::{Flow, Target};
+pub(crate) use registrant::{Binding, Registrant, ServicePath};
+pub(crate) use rsipstack::transaction::random_text;
 
+use dialog::Input;
+use ipnet::IpNet;
 use parking_lot::Mutex;
-use rsipstack::sip::{Request, SipMessage, Transport as Kind};
-use rsipstack::transaction::endpoint::{EndpointInnerRef, EndpointOption};
-use rsipstack::transaction::key::{TransactionKey, TransactionRole};
-use rsipstack::transaction::{EndpointBuilder, Transaction};
 use rsipstack::transport::SipConnection;
-use rsipstack::transport::udp::UdpConnection;
 use std::collections::HashMap;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, OnceLock, Weak};
+use tidegate_media::sdp::{Options, Session};
 use tokio::net::{TcpListener, UdpSocket};
-use tokio::sync::{Semaphore, mpsc, watch};
-use transport::Transport;
+use tokio::sync::{mpsc, watch};
+use transaction::Server;
 
 /// Who decides about new calls.
 pub trait Owner: Send + Sync {
@@ -64,12 +69,41 @@ pub trait Owner: Send + Sync {
     fn invited_by_stranger(&self, invite: Invite) {
         invite.refuse(403, "");
     }
+
+    /// A valid REGISTER from any host. It must not block.
+    fn register(self: Arc<Self>, request: Invite) {
+        request.refuse(405, ALLOW);
+    }
+
+    /// Whether phones may register from a host.
+    fn takes_phones(&self, _host: IpAddr) -> bool {
+        false
+    }
+
+    /// Whether it has passed a message on to another node. The message is not checked yet.
+    fn relays(&self, _message: &Message, _flow: &Flow) -> bool {
+        false
+    }
+
+    /// The stack itself has refused a new INVITE, or a connection.
+    fn refused(&self, _host: IpAddr, _invite: Option<&Message>, _status: u16) {}
+}
+
+/// How a listener fits into its network.
+#[derive(Clone, Default)]
+pub(crate) struct Network {
+    /// The host that peers in these networks are told.
+    pub inner: Option<(IpAddr, Vec<IpNet>)>,
+    pub name_server: Option<SocketAddr>,
+    pub dscp: u8,
 }
 
 /// One listener.
 pub struct Stack {
-    endpoint: EndpointInnerRef,
-    udp: (Arc<UdpSocket>, SipConnection),
+    /// Random, and new at each start.
+    id: String,
+    udp: Arc<UdpSocket>,
+    network: Network,
     /// Of UDP and TCP, and of TLS.
     pub bound: SocketAddr,
     pub bound_tls: Option<SocketAddr>,
@@ -78,19 +112,22 @@ pub struct Stack {
     /// The shortest session interval that we accept.
     session_min_s: u32,
     owner: OnceLock<Weak<dyn Owner>>,
-    /// By our tag, with their Call-ID.
-    dialogs: Mutex<HashMap<String, (String, mpsc::Sender<dialog::Input>)>>,
-    flows: Mutex<HashMap<(String, Option<Authorities>), Flow>>,
-    connections: Arc<Semaphore>,
+    tap: Arc<OnceLock<Arc<dyn Tap>>>,
+    /// By our tag.
+    dialogs: Mutex<HashMap<String, dialog::Handle>>,
+    transactions: transaction::Transactions,
+    connections: transport::Connections,
+    locator: locate::Locator,
+    used_answers: digest::UsedAnswers,
     stopped: watch::Sender<bool>,
 }
 
-/// A new call that is neither refused nor taken yet.
+/// A new call that is neither refused nor taken yet, or a REGISTER.
 pub struct Invite {
     pub message: Message,
     pub flow: Flow,
     stack: Arc<Stack>,
-    request: (TransactionKey, Request),
+    transaction: Server,
 }
 
 impl Invite {
@@ -108,28 +145,41 @@ impl Stack {
         advertised: Option<IpAddr>,
         session_min_s: u32,
     ) -> io::Result<Arc<Self>> {
+        Self::start_with(listen, tls, advertised, session_min_s, Network::default()).await
+    }
+
+    pub(crate) async fn start_with(
+        listen: SocketAddr,
+        tls: Option<(SocketAddr, Arc<rustls::ServerConfig>)>,
+        advertised: Option<IpAddr>,
+        session_min_s: u32,
+        network: Network,
+    ) -> io::Result<Arc<Self>> {
         let (udp, tcp) = bind(listen).await?;
         let tls = match tls {
             Some((address, config)) => Some((TcpListener::bind(address).await?, config)),
             None => None,
         };
-        let connection = UdpConnection::from_socket(Arc::clone(&udp) as _, None, None).await;
-        let option = EndpointOption { auto_ack_2xx: false, ..EndpointOption::default() };
         let stack = Arc::new(Self {
-            endpoint: EndpointBuilder::new().with_user_agent("Tidegate").with_option(option).build().inner,
+            id: random_text(16),
             bound: udp.local_addr()?,
             bound_tls: tls.as_ref().map(|(listener, _)| listener.local_addr()).transpose()?,
-            udp: (udp, connection.map_err(|error| io::Error::other(error.to_string()))?.into()),
+            udp,
+            locator: locate::Locator::new(network.name_server),
+            network,
             advertised: advertised.unwrap_or_else(|| SipConnection::resolve_bind_address(listen).ip()),
             session_min_s,
             owner: OnceLock::new(),
             dialogs: Mutex::default(),
-            flows: Mutex::default(),
-            connections: Arc::new(Semaphore::new(transport::CONNECTIONS_MAX)),
+            tap: Arc::default(),
+            transactions: Default::default(),
+            connections: Default::default(),
+            used_answers: Default::default(),
             stopped: watch::Sender::new(false),
         });
-        let endpoint = Arc::clone(&stack.endpoint);
-        stack.spawn(async move { endpoint.process_timer().await });
+        stack.mark((&stack.udp).into());
+        let own = Arc::clone(&stack);
+        stack.spawn(async move { own.transactions.keep_expiring().await });
         stack.spawn(Arc::clone(&stack).read_datagrams());
         stack.spawn(Arc::clone(&stack).accept(tcp, None));
         tls.into_iter().for_each(|(listener, config)| stack.spawn(Arc::clone(&stack).accept(listener, Some(config.into()))));
@@ -139,6 +189,10 @@ impl Stack {
     /// Until then every new request gets a 503.
     pub fn serve(&self, owner: Weak<dyn Owner>) {
         self.owner.get_or_init(|| owner);
+    }
+
+    pub(crate) fn tap(&self, tap: Arc<dyn Tap>) {
+        self.tap.get_or_init(|| tap);
     }
 
     fn owner(&self) -> Option<Arc<dyn Owner>> {
@@ -163,23 +217,38 @@ impl Stack {
 
     /// Dialogs and running transactions.
     pub fn census(&self) -> (usize, usize) {
-        (self.dialogs.lock().len(), self.endpoint.transactions.len())
+        (self.dialogs.lock().len(), self.transactions.running())
+    }
+
+    /// The host that this peer is told.
+    pub(crate) fn advertised_to(&self, peer: IpAddr) -> IpAddr {
+        let inner =
+            self.network.inner.as_ref().filter(|(_, networks)| networks.iter().any(|own| own.contains(&peer.to_canonical())));
+        inner.map_or(self.advertised, |(host, _)| *host)
+    }
+
+    fn port(&self, transport: Transport) -> u16 {
+        self.bound_tls.filter(|_| transport == Transport::Tls).unwrap_or(self.bound).port()
     }
 
     /// Our host and port for Via and Contact.
-    fn local(&self, transport: Transport) -> SocketAddr {
-        SocketAddr::new(self.advertised, self.bound_tls.filter(|_| transport == Transport::Tls).unwrap_or(self.bound).port())
+    pub(crate) fn local_to(&self, flow: &Flow) -> SocketAddr {
+        match flow.writer {
+            flow::Writer::Tunnel(_, local) => local,
+            _ => SocketAddr::new(self.advertised_to(flow.host()), self.port(flow.transport)),
+        }
     }
 
-    fn contact(&self, user: &str, transport: Transport, parameters: &str) -> String {
-        let named = if transport == Transport::Udp { String::new() } else { format!(";transport={}", transport.name()) };
-        format!("Contact: <sip:{user}@{}{named}{parameters}>\r\n", self.local(transport))
+    /// A negotiation with a peer about our audio at `port`.
+    pub(crate) fn session(&self, peer: IpAddr, port: u16, options: Options) -> Session {
+        Session::with(SocketAddr::new(self.advertised_to(peer), port), options)
     }
 
-    /// The Contact header that sends a call here over the named transport, if this listener has it.
-    pub(crate) fn contact_over(&self, user: &str, transport: &str) -> Option<String> {
-        let offered = [Transport::Udp, Transport::Tcp].into_iter().chain(self.bound_tls.map(|_| Transport::Tls));
-        offered.into_iter().find(|own| own.name() == transport).map(|transport| self.contact(user, transport, ""))
+    /// The Contact header that sends a peer's call here over the named transport, if this listener has it.
+    pub(crate) fn contact_over(&self, peer: IpAddr, user: &str, transport: &str) -> Option<String> {
+        let mut offered = [Transport::Udp, Transport::Tcp].into_iter().chain(self.bound_tls.map(|_| Transport::Tls));
+        let transport = offered.find(|own| own.name() == transport)?;
+        Some(contact("sip", user, SocketAddr::new(self.advertised_to(peer), self.port(transport)), transport, ""))
     }
 
     fn refuse(&self, request: &Message, flow: &Flow, status: u16, extra: &str) {
@@ -188,87 +257,94 @@ impl Stack {
         let status = if is_premature { 503 } else { status };
         if !request.start.starts_with("SIP/") && request.method() != "ACK" && !request.header("Via").is_empty() {
             tracing::debug!(peer = %flow.peer, status, "a SIP request was answered without a transaction");
-            flow.write(&request.refusal(status, extra, flow.peer));
+            flow.for_responses(request).write(&request.refusal(status, extra, flow.peer));
         }
     }
 
-    fn dialog(&self, message: &Message, own: &str) -> Option<mpsc::Sender<dialog::Input>> {
+    /// The inbox of the dialog that has our tag and a message's Call-ID.
+    fn dialog(&self, message: &Message, tag: Option<&str>) -> Option<mpsc::Sender<Input>> {
         let dialogs = self.dialogs.lock();
-        dialogs.get(&message.tag(own)?).filter(|(call_id, _)| call_id == message.header("Call-ID")).map(|(_, inbox)| inbox.clone())
+        dialogs.get(tag?).filter(|dialog| dialog.call_id == message.header("Call-ID")).map(|dialog| dialog.inbox.clone())
     }
 
-    async fn receive(self: &Arc<Self>, mut message: Message, flow: &Flow) {
-        let is_known = || self.owner().filter(|owner| owner.knows(flow.host()));
-        let kind = flow.destination().r#type.unwrap_or(Kind::Udp);
-        let checked = check(&mut message).and_then(|checked| {
-            let checked = SipConnection::update_msg_received(checked, flow.peer, kind).ok();
-            let key = checked.as_ref().and_then(|checked| match checked {
-                SipMessage::Request(request) => TransactionKey::from_request(request, TransactionRole::Server).ok(),
-                SipMessage::Response(response) => TransactionKey::from_response(response, TransactionRole::Client).ok(),
-            });
-            checked.zip(key).ok_or((400, String::new()))
+    pub(crate) fn receive(self: &Arc<Self>, mut message: Message, flow: &Flow) {
+        if let Some(tap) = flow.tap() {
+            tap.message(false, flow.peer, flow.transport, &message);
+        }
+        if let Err((status, extra)) = check(&mut message) {
+            self.on_invalid(&message, flow, status, &extra);
+        } else if message.status().is_none() {
+            self.on_request(message, flow);
+        } else if let Some(response) = self.transactions.deliver(message, flow)
+            && matches!((response.status(), response.sequence()), (Some(200..300), Some((_, "INVITE"))))
+            && let Some(inbox) = self.dialog(&response, response.tag("From").as_deref())
+        {
+            let _comes_again = inbox.try_send(Input::AcceptedAgain(response));
+        }
+    }
+
+    /// A stranger is not told what was wrong.
+    fn on_invalid(&self, message: &Message, flow: &Flow, status: u16, extra: &str) {
+        let (owner, tag) = (self.owner(), message.tag("To"));
+        let is_known = owner.as_ref().is_some_and(|owner| owner.knows(flow.host()) || owner.takes_phones(flow.host()));
+        let (status, extra) = if is_known || self.dialog(message, tag.as_deref()).is_some() { (status, extra) } else { (403, "") };
+        if let Some(owner) = owner.filter(|_| message.method() == "INVITE" && tag.is_none()) {
+            owner.refused(flow.host(), Some(message), status);
+        }
+        self.refuse(message, flow, status, extra);
+    }
+
+    /// When a dialog's inbox is full, the peer sends its request again.
+    fn on_request(self: &Arc<Self>, request: Message, flow: &Flow) {
+        let (key, tag) = (transaction::server_key(&request), request.tag("To"));
+        let known = self.transactions.with(&key, |record| {
+            record.is_acknowledged |= request.method() == "ACK";
+            record.is_cancelled |= request.method() == "CANCEL";
+            record.clone()
         });
-        let (checked, key) = match checked {
-            Ok(checked) => checked,
-            Err((status, extra)) if is_known().is_some() || self.dialog(&message, "To").is_some() => {
-                return self.refuse(&message, flow, status, &extra);
-            }
-            Err(_) => return self.refuse(&message, flow, 403, ""),
-        };
-        let is_running = self.endpoint.transactions.contains_key(&key);
-        let is_repeat = is_running || self.endpoint.finished_transactions.contains_key(&key);
-        let request = match checked {
-            // Our ACK was lost.
-            SipMessage::Response(_) if !is_running && message.status() == Some(200) => {
-                let inbox =
-                    self.dialog(&message, "From").filter(|_| message.sequence().is_some_and(|(_, method)| method == "INVITE"));
-                return inbox.into_iter().for_each(|inbox| drop(inbox.try_send(dialog::Input::AcceptedAgain(message.clone()))));
-            }
-            // rsipstack would send the repeated ACK to whatever the request's URI resolves to.
-            SipMessage::Response(_) if !is_running => {
-                if let Some(Some(ack @ SipMessage::Request(_))) = self.endpoint.finished_transactions.get(&key)
-                    && message.status() >= Some(300)
-                    && message.sequence().is_some_and(|(_, method)| method == "INVITE")
-                {
-                    flow.write(&ack.to_bytes());
-                }
-                return;
-            }
-            SipMessage::Request(request) if !is_repeat && message.method() != "ACK" => request,
-            checked => return drop(self.endpoint.on_received_message(checked, flow.connection.clone(), &flow.destination()).await),
-        };
-        if let Some(inbox) = self.dialog(&message, "To").filter(|_| message.method() != "CANCEL") {
-            // When its task is behind, the peer sends the request again.
-            if let Ok(place) = inbox.try_reserve() {
-                place.send(dialog::Input::Request(Box::new(self.take(key, request, flow)), message, flow.clone()));
-            }
-            return;
-        }
-        match (is_known(), message.method()) {
-            (None, "INVITE") if message.tag("To").is_none() => {
-                let invite = Invite { message, flow: flow.clone(), stack: Arc::clone(self), request: (key, request) };
-                match self.owner() {
-                    Some(owner) => owner.invited_by_stranger(invite),
-                    None => invite.refuse(403, ""),
+        match (request.method(), known, self.dialog(&request, tag.as_deref()), tag) {
+            ("ACK", _, Some(inbox), _) => drop(inbox.try_send(Input::Acknowledged(request))),
+            ("ACK", ..) => {}
+            ("CANCEL", Some(invite), ..) => {
+                let text = [message::status_line(200), request.copied_lines(&invite.tag, flow.peer), message::ending("", "")];
+                flow.for_responses(&request).write(text.concat().as_bytes());
+                if let Some(inbox) = self.dialog(&request, Some(&invite.tag)) {
+                    let _answered_otherwise = inbox.try_send(Input::Cancelled(request));
                 }
             }
-            (None, _) if message.tag("To").is_none() => self.refuse(&message, flow, 403, ""),
-            (Some(owner), "OPTIONS") if message.tag("To").is_none() => {
-                let status = if owner.is_available() { 200 } else { 503 };
-                self.refuse(&message, flow, status, &format!("{}Accept: application/sdp\r\nSupported: timer\r\n", check::ALLOW));
+            (_, Some(repeated), ..) => repeated.reply.into_iter().for_each(|reply| flow.for_responses(&request).write(&reply)),
+            ("REGISTER", ..) | (.., None) => self.on_new_request(key, request, flow),
+            ("CANCEL", ..) | (_, _, None, _) => self.refuse(&request, flow, 481, ""),
+            (_, _, Some(inbox), Some(tag)) => {
+                let transaction = Box::new(Server::new(self, key, &request, flow, tag));
+                let _comes_again = inbox.try_send(Input::Request(transaction, request));
             }
-            (Some(owner), "INVITE") if message.tag("To").is_none() => {
-                owner.invited(Invite { message, flow: flow.clone(), stack: Arc::clone(self), request: (key, request) });
-            }
-            _ => self.refuse(&message, flow, 481, ""),
         }
     }
 
-    fn take(&self, key: TransactionKey, request: Request, flow: &Flow) -> Transaction {
-        let mut transaction = Transaction::new_server(key, request, Arc::clone(&self.endpoint), Some(flow.connection.clone()));
-        transaction.destination = Some(flow.destination());
-        transaction
+    fn on_new_request(self: &Arc<Self>, key: transaction::Key, request: Message, flow: &Flow) {
+        let Some(owner) = self.owner() else { return self.refuse(&request, flow, 503, "") };
+        let pending = |message| {
+            let transaction = Server::new(self, key, &message, flow, random_text(20));
+            Invite { message, flow: flow.clone(), stack: Arc::clone(self), transaction }
+        };
+        match (request.method(), owner.knows(flow.host())) {
+            ("REGISTER", _) => owner.register(pending(request)),
+            ("INVITE", true) => owner.invited(pending(request)),
+            ("INVITE", false) => owner.invited_by_stranger(pending(request)),
+            ("OPTIONS", true) => {
+                let extra = format!("{ALLOW}Accept: application/sdp\r\nSupported: {}\r\n", check::EXTENSIONS);
+                self.refuse(&request, flow, if owner.is_available() { 200 } else { 503 }, &extra);
+            }
+            (_, is_known) => self.refuse(&request, flow, if is_known { 481 } else { 403 }, ""),
+        }
     }
+}
+
+/// Our Contact header. `parameters` go into its URI.
+fn contact(scheme: &str, user: &str, local: SocketAddr, transport: Transport, parameters: &str) -> String {
+    let named = if transport == Transport::Udp { String::new() } else { format!(";transport={}", transport.name()) };
+    format!("Contact: <{scheme}:{}@{local}{named}{parameters}>\r\n", message::escape_user(user))
 }
 
 /// UDP and TCP on one port. A port that the system chose for one may be taken for the other.

@@ -1,210 +1,209 @@
-//! Requests that we send: built from a dialog's [`Route`], repeated with a login when challenged. Also registration.
+//! Requests that we send: built from a dialog's [`Route`], repeated until answered, and sent again with a login when challenged.
 
-use super::message::{self, Address, Message};
-use super::transport::{Flow, PING, Target};
-use super::{Stack, check};
-use rsipstack::dialog::authenticate::{AuthRetry, Credential, handle_client_authenticate};
-use rsipstack::sip::prelude::HeadersExt;
-use rsipstack::sip::{Request, SipMessage};
-use rsipstack::transaction::key::{TransactionKey, TransactionRole};
-use rsipstack::transaction::{Transaction, random_text};
+use super::Stack;
+use super::digest::{Credentials, Login};
+use super::flow::{Flow, Target, Transport};
+use super::message::{self, Message};
+use super::transaction::{T1, T2, TIMEOUT};
+use rsipstack::transaction::random_text;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
-use tidegate_channels::provider::Secret;
+use tokio::time::{Instant, sleep_until, timeout};
 
-/// A NAT forgets a silent path after half a minute.
-pub const KEEP_ALIVE: Duration = Duration::from_secs(25);
-/// Numbers between two requests of a dialog: challenges use those in between.
-const SEQUENCE_STEP: u32 = 4;
-const REGISTRATION_S: u64 = 600;
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Login {
-    pub username: String,
-    pub password: Secret,
-}
-
-/// What a registrar stores: a public address, and our Contact header for it.
-#[derive(Clone, PartialEq, Eq)]
-pub(crate) struct Binding {
-    address: String,
-    contact: String,
-}
-
-/// Makes, renews and removes one [`Binding`].
-pub(crate) struct Registrant {
-    stack: Arc<Stack>,
-    binding: Binding,
-    server: Target,
-    login: Login,
-    route: Option<Route>,
-}
+const CHALLENGES_MAX: usize = 3;
+/// From a provisional response to an INVITE until the next response.
+const PROCEEDING_MAX: Duration = Duration::from_secs(300);
 
 /// What the requests of one dialog have in common.
 #[derive(Clone)]
-pub struct Route {
+pub(super) struct Route {
     pub flow: Flow,
     pub call_id: String,
     /// The values of From and To.
     pub local: String,
     pub remote: String,
+    /// The request URI until the peer names a contact.
     pub target: String,
+    pub contact: Option<String>,
     pub proxies: Vec<String>,
-    pub sequence: u32,
+    sequence: Arc<AtomicU32>,
+}
+
+#[derive(Clone)]
+pub(super) struct Request {
+    pub route: Route,
+    pub method: &'static str,
+    pub number: u32,
+    branch: String,
+    /// Whole header lines.
+    pub extra: String,
+    pub credentials: String,
+    pub body: String,
+    /// How long it is repeated. A response is still taken after that.
+    pub repeat_for: Duration,
+}
+
+fn new_branch() -> String {
+    format!("z9hG4bK{}", random_text(16))
 }
 
 impl Route {
-    pub fn new(flow: Flow, from: &str, tag: &str, to: &str) -> Self {
-        let (local, remote) = (format!("<{from}>;tag={tag}"), format!("<{to}>"));
-        Self { flow, call_id: random_text(24), local, remote, target: to.to_owned(), proxies: Vec::new(), sequence: 1 }
+    pub(super) fn new(flow: Flow, from: &str, tag: &str, to: &str) -> Self {
+        let (local, remote, target) = (format!("<{from}>;tag={tag}"), format!("<{to}>"), to.to_owned());
+        Self { flow, call_id: random_text(24), local, remote, target, contact: None, proxies: Vec::new(), sequence: Arc::default() }
     }
 
-    pub fn follow_contact(&mut self, message: &Message) {
-        let contact = message.address("Contact").filter(|contact| message::host(contact.uri).is_some());
-        self.target = contact.map_or_else(|| self.target.clone(), |contact| contact.uri.to_owned());
+    pub(super) fn follow_contact(&mut self, message: &Message) {
+        if let Some(contact) = message.address("Contact").filter(|contact| message::host(contact.uri).is_some()) {
+            self.contact = Some(contact.uri.to_owned());
+        }
     }
 
-    /// The next request. `extra` are whole header lines.
-    pub fn next(&mut self, stack: &Stack, method: &str, extra: &str, sdp: &str) -> Option<Request> {
-        self.sequence += SEQUENCE_STEP;
-        self.request(stack, (self.sequence, method), extra, sdp)
+    pub(super) fn remote_tag(&self) -> Option<&str> {
+        message::parameter(&self.remote, "tag")
     }
 
-    pub fn request(&self, stack: &Stack, (number, method): (u32, &str), extra: &str, sdp: &str) -> Option<Request> {
-        let Self { flow, call_id, local, remote, target, .. } = self;
-        let via = format!("{} {}", flow.transport.name().to_uppercase(), stack.local(flow.transport));
-        let proxies: String = self.proxies.iter().map(|proxy| format!("Route: <{proxy}>\r\n")).collect();
-        let kind = if sdp.is_empty() || extra.contains("Content-Type") { "" } else { "Content-Type: application/sdp\r\n" };
-        let text = format!(
-            "{method} {target} SIP/2.0\r\nVia: SIP/2.0/{via};branch=z9hG4bK{};rport\r\n{proxies}Max-Forwards: 70\r\nFrom: {local}\r\n\
-             To: {remote}\r\nCall-ID: {call_id}\r\nCSeq: {number} {method}\r\n{extra}{kind}Content-Length: {}\r\n\r\n{sdp}",
-            random_text(16),
-            sdp.len()
-        );
-        Request::try_from(text).ok()
+    /// The URI at which the peer wants the requests of a dialog.
+    pub(super) fn next_hop(&self) -> Option<&str> {
+        self.remote_tag().and(self.proxies.first().or(self.contact.as_ref())).map(String::as_str)
+    }
+
+    /// The request URI and the values of Route. A strict router wants its own URI first (RFC 3261, section 12.2.1.1).
+    fn uris(&self) -> (&String, Vec<&String>) {
+        let target = self.contact.as_ref().unwrap_or(&self.target);
+        match self.proxies.split_first() {
+            Some((first, rest)) if !message::has_parameter(first, "lr") && self.contact.is_some() => {
+                (first, rest.iter().chain([target]).collect())
+            }
+            _ => (target, self.proxies.iter().collect()),
+        }
+    }
+
+    fn next_number(&self) -> u32 {
+        self.sequence.fetch_add(1, Ordering::Relaxed) + 1
+    }
+
+    /// The next request.
+    pub(super) fn request(self, method: &'static str, extra: String, body: String) -> Request {
+        let number = self.next_number();
+        Request { extra, body, ..self.numbered(number, method) }
+    }
+
+    pub(super) fn numbered(self, number: u32, method: &'static str) -> Request {
+        let (extra, credentials, body) = Default::default();
+        Request { route: self, method, number, branch: new_branch(), extra, credentials, body, repeat_for: TIMEOUT }
     }
 }
 
-/// The URIs of Record-Route, in their order.
-pub fn proxies(message: &Message) -> Vec<String> {
-    message.list("Record-Route").filter_map(Address::parse).map(|proxy| proxy.uri.to_owned()).collect()
+impl Request {
+    /// An INVITE's CANCEL, or the ACK of its refusal.
+    pub(super) fn companion(&self, method: &'static str) -> Self {
+        Self { branch: self.branch.clone(), ..self.route.clone().numbered(self.number, method) }
+    }
+
+    pub(super) fn to_bytes(&self, stack: &Stack) -> Vec<u8> {
+        let Self { route: Route { flow, call_id, local, remote, .. }, method, number, branch, credentials, .. } = self;
+        let via = format!("{} {}", flow.transport.name().to_uppercase(), stack.local_to(flow));
+        // The peer may send its own requests on this connection (RFC 5923).
+        let alias = if flow.transport == Transport::Tls { ";alias" } else { "" };
+        let (uri, proxies) = self.route.uris();
+        let proxies: String = proxies.into_iter().flat_map(|proxy| ["Route: <", proxy, ">\r\n"]).collect();
+        let text = format!(
+            "{method} {uri} SIP/2.0\r\nVia: SIP/2.0/{via};branch={branch};rport{alias}\r\n{proxies}Max-Forwards: 70\r\nFrom: {local}\r\n\
+             To: {remote}\r\nCall-ID: {call_id}\r\nCSeq: {number} {method}\r\nUser-Agent: Tidegate\r\n{credentials}{}",
+            message::ending(&self.extra, &self.body)
+        );
+        text.into_bytes()
+    }
 }
 
 impl Stack {
-    /// The final response to a request; none if it could not be sent. `proceeding` gets the others, with the request that they answer.
+    /// The final response to a request; none if none came. `proceeding` gets the others, with the request that they answer.
     pub(super) async fn ask(
         &self,
-        request: Request,
-        flow: &Flow,
+        request: &mut Request,
         login: Option<&Login>,
         proceeding: impl Fn(Message, &Request),
     ) -> Option<Message> {
-        let key = TransactionKey::from_request(&request, TransactionRole::Client).ok()?;
-        let mut transaction = Transaction::new_client(key, request, Arc::clone(&self.endpoint), Some(flow.connection.clone()));
-        transaction.destination = Some(flow.destination());
-        transaction.send().await.ok()?;
-        let mut retry = AuthRetry::new();
+        let mut credentials = Credentials::default();
+        for _ in 0..CHALLENGES_MAX {
+            let response = self.transact(request, &proceeding).await?;
+            let Some(login) = login.filter(|_| matches!(response.status(), Some(401 | 407)) && credentials.learn(&response)) else {
+                return Some(response);
+            };
+            request.credentials = credentials.lines(login, request.method, request.route.uris().0);
+            (request.number, request.branch) = (request.route.next_number(), new_branch());
+        }
+        self.transact(request, &proceeding).await
+    }
+
+    async fn transact(&self, request: &Request, proceeding: &impl Fn(Message, &Request)) -> Option<Message> {
+        let (flow, bytes, is_invite) = (&request.route.flow, request.to_bytes(self), request.method == "INVITE");
+        let (mut client, began) = (self.transactions.client(request.method, &request.branch), Instant::now());
+        let (mut pause, mut again, mut until, mut is_proceeding) = (T1, began + T1, began + TIMEOUT, false);
+        flow.write(&bytes);
         loop {
-            let SipMessage::Response(response) = transaction.receive().await? else { continue };
-            let message = Message::read(&response.to_bytes())?;
-            match (response.status_code.code(), login) {
-                (..200, _) => proceeding(message, &transaction.original),
-                (401 | 407, Some(login)) if retry.should_answer(&response) => {
-                    let (username, password) = (login.username.clone(), login.password.expose().to_owned());
-                    let credential = Credential { username, password, ..Credential::default() };
-                    let number = transaction.original.cseq_header().ok()?.seq().ok()? + 1;
-                    let Ok(again) = handle_client_authenticate(number, &transaction, response, &credential).await else {
-                        return Some(message);
-                    };
-                    transaction = again;
-                    transaction.send().await.ok()?;
+            let repeats = flow.transport == Transport::Udp && !is_proceeding && again < began + request.repeat_for;
+            let response = tokio::select! {
+                biased;
+                response = client.responses.recv() => response?,
+                () = sleep_until(until) => return None,
+                // A peer that has the INVITE can answer it on another connection.
+                () = flow.closed(), if !is_proceeding => return client.responses.try_recv().ok().filter(|last| last.status() >= Some(200)),
+                () = sleep_until(again), if repeats => {
+                    flow.write(&bytes);
+                    pause = if is_invite { pause * 2 } else { (pause * 2).min(T2) };
+                    again += pause;
+                    continue;
                 }
-                _ => return Some(message),
+            };
+            match response.status()? {
+                ..200 if is_invite => {
+                    (is_proceeding, until) = (true, Instant::now() + PROCEEDING_MAX);
+                    proceeding(response, request);
+                }
+                ..200 => pause = T2,
+                300.. if is_invite => {
+                    let mut ack = request.companion("ACK");
+                    ack.route.remote = response.header("To").to_owned();
+                    client.acknowledge(&ack.to_bytes(self), flow);
+                    return Some(response);
+                }
+                _ => return Some(response),
             }
         }
     }
 
-    /// The status of the final response to a request outside any dialog. It has no contact.
+    /// The status of the final response to a request outside any dialog. A REGISTER has no contact.
     pub(crate) async fn probe(
         &self,
         flow: Flow,
-        (method, uri): (&str, &str),
+        (method, uri): (&'static str, &str),
         (from, to): (&str, &str),
         login: Option<&Login>,
     ) -> Option<u16> {
-        let mut route = Route { target: uri.to_owned(), ..Route::new(flow, from, &random_text(12), to) };
-        let request = route.next(self, method, "", "")?;
-        self.ask(request, &route.flow, login, |_, _| {}).await?.status()
+        let contact = if method == "REGISTER" {
+            String::new()
+        } else {
+            super::contact("sip", "tidegate", self.local_to(&flow), flow.transport, "")
+        };
+        let route = Route { target: uri.to_owned(), ..Route::new(flow, from, &random_text(12), to) };
+        self.ask(&mut route.request(method, contact, String::new()), login, |_, _| {}).await?.status()
     }
 
-    /// What registering here with a login makes. `parameters` go into the contact's URI.
-    pub(crate) fn binding(&self, server: &Target, login: &Login, parameters: &str) -> Binding {
-        Binding {
-            address: server.address_of(&login.username),
-            contact: self.contact(&login.username, server.transport, parameters),
-        }
-    }
-}
-
-impl Registrant {
-    pub(crate) fn new(stack: Arc<Stack>, binding: Binding, server: Target, login: Login) -> Self {
-        Self { stack, binding, server, login, route: None }
-    }
-
-    async fn ask(&mut self, expires_s: u64) -> Result<(Flow, Message), String> {
-        let Self { stack, binding: Binding { address, contact }, server, login, route } = self;
-        let flow = stack.connect(server).await.map_err(|error| error.to_string())?;
-        let route = route.get_or_insert_with(|| Route::new(flow.clone(), address, &random_text(12), address));
-        (route.flow, route.target) = (flow.clone(), server.uri.clone());
-        let request = route.next(stack, "REGISTER", &format!("{contact}Expires: {expires_s}\r\n{}", check::ALLOW), "");
-        let response = stack.ask(request.ok_or("the server's URI is not valid")?, &flow, Some(&*login), |_, _| {}).await;
-        Ok((flow, response.ok_or("the server cannot be reached")?))
-    }
-
-    /// Registers once, and gives the seconds that were granted. A server may raise `asked_s` for the next attempt.
-    async fn register(&mut self, asked_s: &mut u64) -> Result<(Flow, u64), String> {
-        let (flow, response) = self.ask(*asked_s).await?;
-        match response.status() {
-            Some(200) => {
-                let ours = self.stack.local(flow.transport).to_string();
-                let granted = response.list("Contact").find(|contact| contact.contains(&ours));
-                let granted =
-                    granted.and_then(|contact| message::parameter(contact, "expires")).unwrap_or(response.header("Expires"));
-                return Ok((flow, granted.parse().unwrap_or(*asked_s).clamp(2, *asked_s)));
+    /// Sends OPTIONS to a server's addresses until one is in service. Gives the last status; none if no address responds.
+    pub(crate) async fn ping(self: &Arc<Self>, server: &Target, user: &str, patience: Duration) -> Option<u16> {
+        let (uri, from, mut last) = (server.request_uri(), server.address_of(user), None);
+        for peer in self.resolve(server).await.ok()? {
+            let Ok(flow) = self.connect_to(server, peer).await else { continue };
+            let status = timeout(patience, self.probe(flow, ("OPTIONS", &uri), (&from, &uri), None)).await.ok().flatten();
+            self.locator.note(peer, server.transport, status.is_some());
+            last = status.or(last);
+            if status.is_some_and(|status| status != 503) {
+                break;
             }
-            Some(423) => *asked_s = response.header("Min-Expires").parse().unwrap_or(*asked_s).clamp(*asked_s, 86_400),
-            Some(401 | 403 | 407) => return Err("the server refused the login; check username and password_file".to_owned()),
-            Some(408) => return Err("the server does not answer".to_owned()),
-            _ => {}
         }
-        Err(format!("the server answered with status {}", response.status().unwrap_or_default()))
-    }
-
-    /// Keeps the binding alive for ever. `report` is told every result.
-    pub(crate) async fn keep(&mut self, report: impl Fn(Result<&Flow, String>)) {
-        let (mut asked_s, mut pause_s) = (REGISTRATION_S, 1);
-        loop {
-            let result = self.register(&mut asked_s).await;
-            report(result.as_ref().map(|(flow, _)| flow).map_err(String::clone));
-            let Ok((flow, granted_s)) = result else {
-                tokio::time::sleep(Duration::from_secs(pause_s)).await;
-                pause_s = (pause_s * 2).min(60);
-                continue;
-            };
-            let (mut left, step) = (Duration::from_secs(granted_s) / 2, KEEP_ALIVE);
-            while !left.is_zero() && !flow.is_closed() {
-                tokio::time::sleep(left.min(step)).await;
-                left = left.saturating_sub(step);
-                flow.write(PING);
-            }
-            pause_s = 1;
-        }
-    }
-
-    /// Removes the binding, if it was ever asked for. Those of other nodes stay.
-    pub(crate) async fn unregister(&mut self) {
-        if self.route.is_some() {
-            let _expires_otherwise = self.ask(0).await;
-        }
+        last
     }
 }
