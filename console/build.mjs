@@ -15,7 +15,7 @@ const fluent = (/** @type {string} */ path) => without(path, /^#.*\n/gm);
 const hash = (/** @type {string | Uint8Array} */ bytes) => createHash("sha256").update(bytes).digest("hex").slice(0, 32);
 
 /** The Chinese files that stay in the bundles, because the customer's page is one script. So do the workforce pages' own. */
-const CHAT_FILES = ["chat.ftl", "transcript.ftl"];
+const CHAT_FILES = ["chat.ftl", "transcript.ftl", "video.ftl"];
 const isMoved = (/** @type {string} */ path) => /l10n.zh.(?!workforce)[\w-]+\.ftl$/.test(path) && !CHAT_FILES.includes(basename(path));
 
 /**

@@ -95,6 +95,7 @@ pub(crate) mod tenancy;
 mod traces;
 mod trust;
 mod tuned;
+mod video;
 mod web_chat;
 mod webhooks;
 mod wechat;

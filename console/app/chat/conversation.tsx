@@ -19,6 +19,7 @@ import type { Command } from "./outbox";
 import { closed, face, isStaffed, isTurnedAway, isWithAi, items, outbox, stage, typist, unreadAfter } from "./state";
 import { Survey } from "./survey";
 import { TranscriptButton } from "./transcript-mail";
+import { videoText } from "./video";
 
 const PLAIN_EVENTS = ["queued", "assigned", "joined", "gone", "transferred", "callback_asked", "callback_missed"];
 
@@ -30,6 +31,7 @@ function endText({ exit = "", reason }: Item): string {
 function eventText(item: Item): string | undefined {
   const { kind } = item;
   if (kind === "ended") return endText(item);
+  if (kind === "video") return videoText(item);
   if (kind === "order_made") return t("order-made", { due: dateTime(item.due ?? 0) });
   if (kind === "assigned" && item.ai) return t("assigned-ai");
   const name = agentName(item);

@@ -18,6 +18,7 @@ import { t } from "./messages";
 import { isEmbedded, logo, tellSite } from "./site";
 import { closed, face, hasUnsent, heading, isElder, isStaffed, isUnderWay, isWithAi, items, stage } from "./state";
 import { TranscriptButton } from "./transcript-mail";
+import { hasVideo, VideoButton } from "./video";
 
 function Logo(): VNode {
   const address = useBlobAddress(logo.value) ?? (face.value.logo && base + face.value.logo);
@@ -46,7 +47,8 @@ export function Header({ onLeave }: { onLeave(): void }): VNode {
         </div>
       </div>
       <div class="chat-tools">
-        <CallButton />
+        {!hasVideo.value && <CallButton />}
+        <VideoButton />
         {face.value.elder_mode !== false && <Button small id="elder" icon={ALargeSmall} onClick={toggleElder}>{t(isElder.value ? "elder-off" : "elder")}</Button>}
         {isBilingual && <Button small id="language" icon={Languages} onClick={toggleLanguage}>{t("language")}</Button>}
         {isUnderWay.value && <TranscriptButton />}

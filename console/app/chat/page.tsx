@@ -14,6 +14,7 @@ import { dueForm } from "./profile";
 import { isEmbedded, wantsFocus } from "./site";
 import { isElder, isPersonFirst, isUnderWay, newest, note, stage } from "./state";
 import { TranscriptForm } from "./transcript-mail";
+import { VideoPanel } from "./video";
 import "./chat.css";
 
 /** The message field, or the form that is due in its place. The focus moves along when one replaces the other. */
@@ -78,6 +79,7 @@ export function Page(): VNode {
       <Header onLeave={() => setLeaving(true)} />
       <OtherChats />
       <Notices />
+      <VideoPanel />
       <Conversation />
       {isLeaving && <ConfirmLeave onClose={() => setLeaving(false)} />}
       <TranscriptForm />

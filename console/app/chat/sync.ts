@@ -15,6 +15,7 @@ import { t } from "./messages";
 import { introduce, profile, sendProfile } from "./profile";
 import { isEmbedded, settings, site, tellSite } from "./site";
 import { agentNames, conversation, heading, isUnderWay, items, newest, outbox, saved, unreadAfter } from "./state";
+import { isOpenInvitation, videoNotice } from "./video";
 
 const RING_LATE_MS = 5_000;
 const PREVIEW_LETTERS = 120;
@@ -41,7 +42,9 @@ async function ring(): Promise<void> {
 }
 
 function previewOf(item?: Item): Preview | undefined {
-  if (!item || item.erased) return undefined;
+  const notice = videoNotice.peek();
+  if (notice && (!item || !isReply(item))) return { ...notice, dismiss: t("preview-dismiss") };
+  if (!item || item.erased || !isReply(item)) return undefined;
   const letters = [...visibleName(item.file?.name ?? (item.ai ? withoutMarks(itemText(item)) : item.text))];
   const text = letters.slice(0, PREVIEW_LETTERS).join("") + (letters.length > PREVIEW_LETTERS ? "…" : "");
   return { id: `${item.at}.${item.n}`, author: authorOf(item), text, dismiss: t("preview-dismiss") };
@@ -69,7 +72,7 @@ function sync(): void {
   if (site.peek().open || saved.get("active") || anonymousSaved.get("active")) connect();
   if (site.peek().open && !document.hidden) markSeen();
   const seen = mark("seen");
-  const unread = items.peek().filter((item) => item.n > seen && isReply(item));
+  const unread = items.peek().filter((item) => item.n > seen && (isReply(item) || isOpenInvitation(item)));
   const count = unread.length + others.peek().filter(hasNewReply).length;
   if (unread.length) unreadAfter.value = seen;
   sendProfile();
@@ -103,7 +106,7 @@ export function startSync(): void {
       sync();
     }, BURST_MS);
   }
-  onChange(() => [site, items, outbox.commands, link.state, others, profile, language, agentNames].map((one) => one.value), schedule);
+  onChange(() => [site, items, outbox.commands, link.state, others, profile, language, agentNames, videoNotice].map((one) => one.value), schedule);
   document.addEventListener("visibilitychange", schedule);
   onChange(() => link.state.value, (state) => state === "refused" && tellSite({ type: "error", detail: "session" }));
   // The site may renew an identity that was refused.

@@ -34,6 +34,8 @@ export interface Item {
   of?: number;
   due?: number;
   event?: string;
+  /** The number of the video request that it answers or ends. */
+  video?: number;
   offers?: string[];
   asks?: string[];
   question?: string;

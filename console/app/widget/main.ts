@@ -82,7 +82,7 @@ function create({ src, dataset }: HTMLScriptElement, ready: (api: Api) => void):
     const above = `bottom:88px;${side}:20px;border-radius:16px;`;
     if (!frame && host.isConnected && (open || isLookStale || isUnderWay())) {
       frame = add("iframe", panel, "display:block;width:100%;height:100%;border:0");
-      Object.assign(frame, { allow: "microphone; autoplay", src: url });
+      Object.assign(frame, { allow: "microphone; autoplay; camera; display-capture; fullscreen", src: url });
     }
     if (frame) frame.title = label;
     // Only a loaded chat has a button to close it, so only that may cover the page.
