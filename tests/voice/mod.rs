@@ -94,7 +94,12 @@ pub fn story(items: &[Value]) -> Vec<String> {
     let words = |item: &Value| {
         [item.get("event").unwrap_or(&item["item"]), &item["exit"], &item["text"]].map(|word| word.as_str().map(str::to_owned))
     };
-    items.iter().map(|item| words(item).into_iter().flatten().collect::<Vec<_>>().join(" ")).collect()
+    // A call's record has no content here; `records.rs` reads it.
+    items
+        .iter()
+        .filter(|item| item["item"] != "other")
+        .map(|item| words(item).into_iter().flatten().collect::<Vec<_>>().join(" "))
+        .collect()
 }
 
 struct Centre {

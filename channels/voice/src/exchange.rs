@@ -205,7 +205,7 @@ impl Exchange {
 
     /// Ends the registrations that no line has taken over. A binding that a line still uses stays at the carrier.
     fn end_registrations(&self, old: &Line) {
-        self.registrar.lines_changed();
+        registrar::lines_changed(self);
         for registration in old.registrations.values() {
             if self.has_line(|line| line.registrations.values().any(|own| Arc::ptr_eq(own, registration))) {
                 continue;

@@ -1,7 +1,7 @@
 //! A phone registers at one node, and its calls are on another.
 
 use super::stand::Stand;
-use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, until};
+use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, Program, tone, until, write_wav};
 use crate::voice::phone::Phone;
 use crate::voice::registrar::{PASSWORD, PHONE, desk_phone, listener, register, send};
 use crate::voice::{carrier, dial, line};
@@ -31,4 +31,27 @@ async fn a_phone_at_one_node_rings_and_consults_for_a_call_on_another() {
     expert.is_hung_up_on();
     caller.hangs_up();
     phone.is_hung_up_on();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn baresip_registers_over_tcp_and_answers_a_call_on_another_node() {
+    let stand = Stand::with(&line("weight = 3", PHONE), &[("phone.password", PASSWORD)]);
+    let (own, dir) = (stand.leader(), tempfile::tempdir().expect("a directory"));
+    write_wav(&dir.path().join("tone.wav"), &tone(AGENT, 0..8_000).repeat(100));
+    let config = format!(
+        "sip_listen 127.0.0.1:{}\nnet_interface 127.0.0.1\naudio_source aufile,tone.wav\nrtp_ports 61000-65000\n\
+         module_path /usr/lib/baresip/modules\nmodule g711.so\nmodule aufile.so\nmodule_tmp account.so\nmodule_app menu.so\n",
+        tidegate_harness::lease_ports(10)
+    );
+    let account = format!("<sip:101@{};transport=tcp>;auth_pass={PASSWORD};answermode=auto\n", listener(stand.node(own)));
+    for (name, text) in [("config", config), ("accounts", account)] {
+        std::fs::write(dir.path().join(name), text).expect("written");
+    }
+    let phone = Program::start(dir, "baresip", "-f DIR");
+    stand.until(own, "the registration", |status| status["accounts"][0]["peers"][0]["up"] == true);
+    let (_desk, other) = (stand.node(own).desk("Lin").await, stand.node((own + 1) % 3));
+    let (caller, _) = until("a call", || Some(dial(other, Phone::new(CALLER), "")).filter(|(_, answer)| answer.status() == 200));
+    caller.hears(&[AGENT]);
+    drop(phone);
+    stand.until(own, "the registration's end", |status| status["accounts"][0]["peers"][0]["up"] == false);
 }

@@ -67,10 +67,15 @@ impl Registrar {
     pub(crate) fn is_registered(&self, line: &Line, seat: SeatId) -> bool {
         line.phone_keys.get(&seat).is_some_and(|key| self.bindings.get(line, key).is_some())
     }
+}
 
-    pub(crate) fn lines_changed(&self) {
-        self.bindings.changed.notify_one();
+/// Ends the registrations whose login has changed or gone.
+pub(crate) fn lines_changed(exchange: &Exchange) {
+    let bindings = &exchange.registrar.bindings;
+    if !exchange.is_starting() {
+        bindings.prune(&exchange.lines_where(|line| !line.phone_keys.is_empty()));
     }
+    bindings.changed.notify_one();
 }
 
 /// Keeps NATs open, forgets what has expired, and saves the bindings.
