@@ -28,6 +28,8 @@ HOST, NUMBER = "127.0.0.1", "15550100"
 TOKEN = uuid.uuid4().hex
 CORES = sorted(os.sched_getaffinity(0))
 PATIENCE_S = 20
+# Larger loads test capacity, and are not compared with rtpengine.
+COMPARED_CALLS_MAX = 400
 SO_TIMESTAMPNS = 35
 CONFIG = f"""listen = "{HOST}:0"
 data_dir = "node"
@@ -40,6 +42,7 @@ name = "hotline"
 account = 50
 numbers = ["{NUMBER}"]
 sip.listen = "{HOST}:0"
+sip.calls_max = 4000
 trunk = [{{ addresses = ["{HOST}"] }}]
 """
 POLICY = """name = "voice"
@@ -278,13 +281,16 @@ def measure_audio(options: argparse.Namespace) -> None:
         subprocess.run(["cc", "-O2", "-Wall", "-Wextra", "-o", generator, Path(__file__).with_suffix(".c")], check=True)
         for calls in options.calls:
             with contextlib.ExitStack() as stack:
-                theirs = talk("rtpengine", generator, rtpengine_bridges(stack, calls), options.seconds)
-            with contextlib.ExitStack() as stack:
                 ours = talk("Tidegate", generator, tidegate_bridges(stack, options.tidegate, calls), options.seconds)
+            verdict("no loss, and added jitter at most 5 ms", ours.lost == 0 and ours.jitter_ms <= 5)
+            verdict("the load kept its pace, within 100 ms", ours.late_ms_max <= 100)
+            if calls > COMPARED_CALLS_MAX:
+                continue
+            with contextlib.ExitStack() as stack:
+                theirs = talk("rtpengine", generator, rtpengine_bridges(stack, calls), options.seconds)
             # Per delivered packet, so that dropping packets saves nothing.
             ratio = ours.cores / (ours.sent - ours.lost) / (theirs.cores / (theirs.sent - theirs.lost))
             verdict(f"CPU ratio {ratio:.2f}, target at most 1", ratio <= 1)
-            verdict("no loss, and added jitter at most 5 ms", ours.lost == 0 and ours.jitter_ms <= 5)
 
 
 def sustains(binary: Path, rate: int, seconds: int) -> bool:
@@ -319,7 +325,7 @@ def measure_setups(options: argparse.Namespace) -> None:
         if not sustains(options.tidegate, rate, options.rate_seconds):
             break
         best = rate
-    verdict(f"{best} set-ups/s sustained, target at least 300", best >= 300)
+    verdict(f"{best} set-ups/s sustained, target at least 500", best >= 500)
 
 
 def measure_rescind(options: argparse.Namespace) -> None:
@@ -354,9 +360,9 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     parser.add_argument("tidegate", type=Path, help="the binary, built with --release")
     parser.add_argument("--parts", nargs="+", choices=parts, default=list(parts), help="what to measure")
-    parser.add_argument("--calls", nargs="+", type=int, default=[100, 400], help="audio: concurrent bridged calls")
+    parser.add_argument("--calls", nargs="+", type=int, default=[100, 400, 1000], help="audio: concurrent bridged calls")
     parser.add_argument("--seconds", type=int, default=10, help="audio: length of one measurement")
-    parser.add_argument("--rates", nargs="+", type=int, default=[150, 300, 450, 600, 1000, 1500, 2000], help="setups: calls/s")
+    parser.add_argument("--rates", nargs="+", type=int, default=[250, 400, 500, 750, 1000, 1500], help="setups: calls/s")
     parser.add_argument("--rate-seconds", type=int, default=5, help="setups: time at each rate")
     parser.add_argument("--hang-ups", type=int, default=300, help="rescind: calls")
     options = parser.parse_args()

@@ -29,9 +29,22 @@ impl Law {
     }
 
     /// One byte as a sample.
+    #[inline]
     pub fn decode(self, byte: u8) -> i16 {
-        let bits = if self == Self::Mu { !byte } else { byte ^ 0xd5 };
-        let (segment, step) = (bits >> 4 & 7, i16::from(bits & 15));
+        static SAMPLES: [[i16; 256]; 2] = {
+            let (mut samples, mut byte) = ([[0; 256]; 2], 0);
+            while byte < 256 {
+                (samples[0][byte], samples[1][byte]) = (Law::Mu.expand(byte as u8), Law::A.expand(byte as u8));
+                byte += 1;
+            }
+            samples
+        };
+        SAMPLES[self as usize][usize::from(byte)]
+    }
+
+    const fn expand(self, byte: u8) -> i16 {
+        let bits = if matches!(self, Self::Mu) { !byte } else { byte ^ 0xd5 };
+        let (segment, step) = (bits >> 4 & 7, (bits & 15) as i16);
         let size = match (self, segment) {
             (Self::Mu, _) => ((step * 8 + 132) << segment) - 132,
             (Self::A, 0) => step * 16 + 8,

@@ -64,10 +64,12 @@ fn coefficient(hertz: f32) -> f32 {
 }
 
 /// A block's mean square at eight frequencies, by Goertzel's algorithm, and in all.
-fn powers(block: impl Iterator<Item = f32>, coefficients: [f32; 8]) -> ([f32; 8], f32) {
+fn powers(block: &[f32], coefficients: [f32; 8]) -> ([f32; 8], f32) {
     let (mut last, mut before, mut energy) = ([0.0; 8], [0.0; 8], 0.0);
     for sample in block {
-        (last, before) = (std::array::from_fn(|at| coefficients[at] * last[at] + (sample - before[at])), last);
+        for at in 0..8 {
+            (last[at], before[at]) = (coefficients[at] * last[at] + (sample - before[at]), last[at]);
+        }
         energy += sample * sample;
     }
     let power = |at: usize| last[at] * last[at] + before[at] * before[at] - coefficients[at] * last[at] * before[at];
@@ -77,7 +79,7 @@ fn powers(block: impl Iterator<Item = f32>, coefficients: [f32; 8]) -> ([f32; 8]
 /// The key in a block. The one that is `down` already may be noisier.
 fn key_in(block: &[f32], down: Option<char>) -> Option<char> {
     static COEFFICIENTS: LazyLock<[f32; 8]> = LazyLock::new(|| KEY_HERTZ.map(coefficient));
-    let (powers, total) = powers(block.iter().copied(), *COEFFICIENTS);
+    let (powers, total) = powers(block, *COEFFICIENTS);
     let [row, column] =
         [0, 4].map(|first| (first..first + 4).fold(first, |best, at| if powers[at] > powers[best] { at } else { best }));
     let (low, high, key) = (powers[row], powers[column], KEYPAD.as_bytes()[row * 4 + column - 4].into());
@@ -87,9 +89,9 @@ fn key_in(block: &[f32], down: Option<char>) -> Option<char> {
 
 /// A vowel can have two strong harmonics near a key's tones. A Hann window and the exact frequencies show its other ones.
 fn is_pure(block: &[f32], hertz: [f32; 2]) -> bool {
-    let windowed = block.iter().enumerate().map(|(at, sample)| sample * (1.0 - (TAU * at as f32 / BLOCK as f32).cos()));
-    let total = windowed.clone().zip(block).map(|(windowed, sample)| windowed * sample).sum::<f32>() / BLOCK as f32;
-    let (powers, _) = powers(windowed, std::array::from_fn(|at| coefficient(hertz[at / 4] * PITCHES[at % 4])));
+    let windowed: [f32; BLOCK] = std::array::from_fn(|at| block[at] * (1.0 - (TAU * at as f32 / BLOCK as f32).cos()));
+    let total = windowed.iter().zip(block).map(|(windowed, sample)| windowed * sample).sum::<f32>() / BLOCK as f32;
+    let (powers, _) = powers(&windowed, std::array::from_fn(|at| coefficient(hertz[at / 4] * PITCHES[at % 4])));
     powers.chunks(4).map(|near| near.iter().copied().fold(0.0, f32::max)).sum::<f32>() > PURITY.1 * total
 }
 
