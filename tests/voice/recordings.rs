@@ -3,7 +3,7 @@
 use super::path::played;
 use super::phone::Phone;
 use super::speech::{QUESTION, service};
-use super::{Centre, phones, prompt, site};
+use super::{Centre, append, phones, prompt, site};
 use crate::support::sip::{AGENT, CALLER, Listener, SUPERVISOR, frames_with, tone, until};
 use serde_json::json;
 use std::path::Path;
@@ -24,6 +24,8 @@ impl Centre {
         let mut agent = Phone::new(AGENT);
         let site = site(&format!("record = true\nroute.'*'.queue = 'billing'\n{keys}"), &phones(&[agent.uri()]));
         prompt(&site, "prompts/en/consent", 0.0, 20);
+        // A part of a stereo recording then ends after a minute.
+        append(&site, "tidegate.toml", "[files]\nlargest_mib = 1\n");
         let centre = Self::of(site);
         centre.ready(1);
         let caller = centre.call();
@@ -74,13 +76,14 @@ fn a_crash_leaves_one_stereo_recording_without_its_pause() {
 
 #[test]
 fn an_erasure_during_the_call_takes_what_was_recorded() {
-    let (centre, mut caller, _agent) = Centre::recording("");
+    let (centre, mut caller, mut agent) = Centre::recording("");
     centre.control(1, "pause_recording");
     centre.has_drafts(1..);
     let erased = centre.post(&format!("conversations/{}/erase", centre.conversation()), &json!({}));
     assert_eq!(erased.status, 200, "{}", erased.text);
     centre.has_drafts(..1);
     caller.hangs_up();
+    agent.is_hung_up_on();
     centre.is_clean();
     assert!(!centre.items(&centre.conversation()).iter().any(|item| item["item"] == "recording"));
 }
@@ -95,4 +98,23 @@ async fn a_voicemail_is_transcribed() {
     let _caller = centre.call();
     assert_eq!(centre.told(&format!("from_customer {QUESTION}"))[1..4], ["began", "voicemail", "queued"]);
     assert_eq!(centre.contacts().len(), 1);
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    fn a_crash_in_the_second_part_loses_at_most_ten_seconds_and_repeats_nothing() {
+        let (centre, caller, _agent) = Centre::recording("record_stereo = true");
+        let before = caller.samples().len();
+        centre.told("recording");
+        // The caller's own samples are the clock.
+        until("more of the call", || (caller.samples().len() - before > 79 * 8_000).then_some(()));
+        centre.node.kill();
+        let (heard, centre) = (caller.samples().len(), Centre::of(centre.site));
+        assert_eq!(centre.told("ended failed").iter().filter(|line| *line == "recording").count(), 2);
+        let kept = played(&centre, 1, "recording_started").expect("audio").len() / 2;
+        assert!((heard - before - 10 * 8_000..heard + 8_000).contains(&kept), "{kept} of {heard} samples");
+        centre.has_drafts(..1);
+    }
 }

@@ -66,22 +66,26 @@ async fn a_call_outlives_the_leader_and_the_leaders_waiting_caller_is_called_bac
     assert_eq!(metric(&stand.metrics(third), "tidegate_contacts_offered_total"), 2);
 }
 
-#[test]
-fn a_voicemail_and_its_call_record_outlive_a_node_that_never_returns() {
-    let mut stand = Stand::with(&line("weight = 3\nroute.'*'.voicemail = true\nvoicemail = {}", ""), &[]);
-    let leader = stand.leader();
-    let others = [(leader + 1) % 3, (leader + 2) % 3];
-    let _caller =
-        until("a call", || Some(dial(stand.node(leader), Phone::new(CALLER), "")).filter(|(_, answer)| answer.status() == 200));
-    let drafts = |stand: &Stand| others.iter().map(|at| crate::voice::recordings::drafts(&stand.directory(*at))).sum::<usize>();
-    until("a draft on another node", || (drafts(&stand) > 0).then_some(()));
-    stand.kill(leader);
-    let list = |path: &str, key: &str| rows(|path| stand.get(others[0], path), path, key);
-    let contact = until("the message", || list("contacts", "contacts").pop().filter(|contact| contact["state"] == "waiting"));
-    let items = list(&format!("conversations/{}/messages", contact["conversation"].as_str().expect("an id")), "items");
-    assert_eq!(story(&items)[1..4], ["began", "voicemail", "queued"]);
-    assert!(items[2]["file"]["bytes"].as_u64() > Some(8_000), "{items:?}");
-    let record = until("the call record", || stand.get(others[0], "/v1/tenants/1/calls")["calls"].get(0).cloned());
-    assert_eq!(json!([record["direction"], record["from"], record["cause"]]), json!(["inbound", "+15550123", "lost"]));
-    until("the drafts' removal", || (drafts(&stand) == 0).then_some(()));
+mod nightly {
+    use super::*;
+
+    #[test]
+    fn a_voicemail_and_its_call_record_outlive_a_node_that_never_returns() {
+        let mut stand = Stand::with(&line("weight = 3\nroute.'*'.voicemail = true\nvoicemail = {}", ""), &[]);
+        let leader = stand.leader();
+        let others = [(leader + 1) % 3, (leader + 2) % 3];
+        let _caller =
+            until("a call", || Some(dial(stand.node(leader), Phone::new(CALLER), "")).filter(|(_, answer)| answer.status() == 200));
+        let drafts = |stand: &Stand| others.iter().map(|at| crate::voice::recordings::drafts(&stand.directory(*at))).sum::<usize>();
+        until("a draft on another node", || (drafts(&stand) > 0).then_some(()));
+        stand.kill(leader);
+        let list = |path: &str, key: &str| rows(|path| stand.get(others[0], path), path, key);
+        let contact = until("the message", || list("contacts", "contacts").pop().filter(|contact| contact["state"] == "waiting"));
+        let items = list(&format!("conversations/{}/messages", contact["conversation"].as_str().expect("an id")), "items");
+        assert_eq!(story(&items)[1..4], ["began", "voicemail", "queued"]);
+        assert!(items[2]["file"]["bytes"].as_u64() > Some(8_000), "{items:?}");
+        let record = until("the call record", || stand.get(others[0], "/v1/tenants/1/calls")["calls"].get(0).cloned());
+        assert_eq!(json!([record["direction"], record["from"], record["cause"]]), json!(["inbound", "+15550123", "lost"]));
+        until("the drafts' removal", || (drafts(&stand) == 0).then_some(()));
+    }
 }
