@@ -121,7 +121,11 @@ impl Engine {
                 }
                 Err(error) => last = error,
             }
-            lock(&self.free).push_back(port);
+            // Another node on this machine has long runs of ports, so the next attempt is elsewhere.
+            let mut free = lock(&self.free);
+            let skipped = crate::random() as usize % free.len().div_ceil(2).max(1);
+            free.push_back(port);
+            free.rotate_left(skipped);
         }
         Err(last)
     }
@@ -179,6 +183,15 @@ impl Drop for Port {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_port_is_found_past_a_long_run_that_another_node_has() {
+        let host = IpAddr::from([127, 0, 0, 1]);
+        let [busy, own] = [(); 2].map(|()| Engine::start(host, host, 61_000..=65_000, Duration::MAX).expect("threads"));
+        lock(&own.free).clone_from(&lock(&busy.free));
+        let _taken: Vec<_> = (0..2 * ATTEMPTS_MAX).map(|_| busy.port().expect("a port")).collect();
+        assert!(own.port().is_ok());
+    }
 
     #[test]
     fn both_sockets_mark_their_packets() {
