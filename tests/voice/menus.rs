@@ -118,6 +118,7 @@ fn a_short_entry_is_asked_for_again_and_a_pause_ends_a_long_enough_one() {
     wrong.presses("12#1*");
     wrong.is_hung_up_on();
     assert!(!centre.told("ended menu").iter().any(|line| line.starts_with("collected") || line == "queued"));
+    assert_eq!(centre.told("ended menu")[2..], ["ended cancelled", "ended menu"]);
     let caller = centre.call();
     caller.presses("12#");
     caller.hears(&[MENU]);

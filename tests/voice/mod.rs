@@ -94,10 +94,10 @@ pub fn story(items: &[Value]) -> Vec<String> {
     let words = |item: &Value| {
         [item.get("event").unwrap_or(&item["item"]), &item["exit"], &item["text"]].map(|word| word.as_str().map(str::to_owned))
     };
-    // A call's record has no content here; `records.rs` reads it.
+    // `records.rs` reads a call's record.
     items
         .iter()
-        .filter(|item| item["item"] != "other")
+        .filter(|item| item["item"] != "other" && item["item"] != "call_record")
         .map(|item| words(item).into_iter().flatten().collect::<Vec<_>>().join(" "))
         .collect()
 }

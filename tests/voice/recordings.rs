@@ -3,12 +3,12 @@
 use super::path::played;
 use super::phone::Phone;
 use super::speech::{QUESTION, service};
-use super::{Centre, append, phones, prompt, site};
+use super::{Centre, append, carrier, phones, prompt, site};
 use crate::support::sip::{AGENT, CALLER, Listener, SUPERVISOR, frames_with, tone, until};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::path::Path;
 
-/// The drafts of recordings below a data directory.
+/// The drafts below a data directory: those of recordings, and one for each call's records.
 pub(crate) fn drafts(directory: &Path) -> usize {
     let entries = std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
     entries.map(|path| drafts(&path) + usize::from(path.extension().is_some_and(|end| end == "draft"))).sum()
@@ -33,6 +33,18 @@ impl Centre {
         caller.hears(&[AGENT]);
         agent.hears(&[CALLER]);
         (centre, caller, agent)
+    }
+
+    /// The newest call record that a query selects.
+    #[track_caller]
+    fn record(&self, query: &str) -> Value {
+        until(query, || self.get(&format!("/v1/tenants/1/calls?{query}"))["calls"].get(0).cloned())
+    }
+
+    #[track_caller]
+    fn erase(&self, body: &Value) {
+        let erased = self.post("customers/tel%3A%2B15550123/erase", body);
+        assert_eq!(erased.status, 200, "{}", erased.text);
     }
 
     #[track_caller]
@@ -61,7 +73,7 @@ fn a_crash_leaves_one_stereo_recording_without_its_pause() {
     until("the secret", || has(&agent.samples(), SUPERVISOR).then_some(()));
     agent.hears(&[CALLER]);
     centre.control(1, "resume_recording");
-    centre.has_drafts(2..);
+    centre.has_drafts(3..);
     centre.node.kill();
     let centre = Centre::of(centre.site);
     assert_eq!(centre.told("ended failed").iter().filter(|line| *line == "recording").count(), 1);
@@ -71,6 +83,9 @@ fn a_crash_leaves_one_stereo_recording_without_its_pause() {
         [CALLER, AGENT, SUPERVISOR].map(|hertz| has(&channel, hertz))
     });
     assert_eq!(heard, [[true, false, false], [false, true, false]]);
+    let lost = centre.record("cause=lost");
+    assert_eq!(json!([lost["to"], lost["trunk"], lost["call_id"]]), json!(["15550100", "trunk1", caller.call_id]));
+    assert!(lost["talk_ms"].as_u64() > Some(0), "{lost}");
     centre.has_drafts(..1);
 }
 
@@ -78,7 +93,7 @@ fn a_crash_leaves_one_stereo_recording_without_its_pause() {
 fn an_erasure_during_the_call_takes_what_was_recorded() {
     let (centre, mut caller, mut agent) = Centre::recording("");
     centre.control(1, "pause_recording");
-    centre.has_drafts(1..);
+    centre.has_drafts(2..);
     let erased = centre.post(&format!("conversations/{}/erase", centre.conversation()), &json!({}));
     assert_eq!(erased.status, 200, "{}", erased.text);
     centre.has_drafts(..1);
@@ -86,6 +101,66 @@ fn an_erasure_during_the_call_takes_what_was_recorded() {
     agent.is_hung_up_on();
     centre.is_clean();
     assert!(!centre.items(&centre.conversation()).iter().any(|item| item["item"] == "recording"));
+    let record = centre.record("cause=customer");
+    assert!(record["from"].is_null() && record["call_id"].is_null(), "{record}");
+}
+
+#[test]
+fn hanging_up_delivers_a_voicemail_unless_its_caller_was_erased() {
+    let site = site("voicemail = { key = '2' }", "");
+    prompt(&site, "prompts/en/voicemail-start", 0.0, 20);
+    let centre = Centre::of(site);
+    let mut waiting = centre.call();
+    centre.erase(&json!({ "cancel_contacts": true }));
+    waiting.is_hung_up_on();
+    for is_erased in [true, false] {
+        let mut caller = centre.call();
+        caller.presses("2");
+        centre.told("ended abandoned_waiting");
+        let before = caller.samples().len();
+        until("a message", || (caller.samples().len() > before + 4 * 8_000).then_some(()));
+        if is_erased {
+            centre.erase(&json!({}));
+        }
+        caller.hangs_up();
+        centre.is_clean();
+        let calls = centre.get("/v1/tenants/1/calls?number=5550123")["calls"].take();
+        let causes: Vec<_> = calls.as_array().expect("a list").iter().map(|call| &call["cause"]).collect();
+        assert_eq!(causes, if is_erased { vec![] } else { vec!["voicemail"] });
+        assert_eq!(centre.contacts().len(), causes.len());
+    }
+}
+
+#[test]
+fn an_erased_callers_callback_is_cancelled() {
+    let site = site(super::path::CALLBACK, &carrier(&Phone::new(0.0)));
+    ["callback-done", "goodbye"].iter().for_each(|name| prompt(&site, &format!("prompts/en/{name}"), 0.0, 20));
+    let centre = Centre::of(site);
+    let caller = centre.call();
+    caller.presses("1");
+    centre.told("ended callback");
+    centre.erase(&json!({}));
+    centre.ready(1);
+    centre.act(1, &json!({ "act": "accept", "offer": centre.first(1, "offers")["offer"] }));
+    centre.told("ended cancelled");
+}
+
+#[test]
+fn a_crash_leaves_a_record_of_each_leg_of_a_forwarded_call() {
+    let mut outside = Phone::new(AGENT);
+    let centre = Centre::open("dial = ['+1555*']\nroute.'*'.forward = '+15550199'", &carrier(&outside));
+    let (caller, invite) = (centre.call(), outside.answers());
+    caller.hears(&[AGENT]);
+    centre.has_drafts(1..);
+    // The first draft may be from before the outside call.
+    let before = caller.samples().len();
+    until("more of the call", || (caller.samples().len() > before + 2 * 8_000).then_some(()));
+    centre.node.kill();
+    let centre = Centre::of(centre.site);
+    let legs = ["inbound", "transfer"].map(|direction| centre.record(&format!("cause=lost&direction={direction}")));
+    let expected = [json!(["15550100", caller.call_id]), json!(["+15550199", invite.header("Call-ID")])];
+    assert_eq!(legs.map(|leg| json!([leg["to"], leg["call_id"]])), expected);
+    centre.has_drafts(..1);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -66,6 +66,12 @@ fn a_record_has_what_was_measured_and_nothing_else() {
     let number = |name: &str| calls[1][name].as_f64().expect(name);
     assert!(["talk_ms", "hold_ms", "loss_percent", "jitter_ms"].iter().all(|name| number(name) > 0.0), "{calls}");
     assert!(number("talk_ms") + number("hold_ms") <= number("duration_ms") && number("packets_lost") >= 7.0, "{calls}");
+    let export = ask(&centre, "GET", "1/export", Value::Null).text;
+    let lines: Vec<Value> = export.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect();
+    let exported: Vec<_> = lines.iter().filter(|line| line["type"] == "call").map(|line| &line["call_id"]).collect();
+    assert_eq!(exported, [&calls[0]["call_id"], &calls[1]["call_id"]]);
+    let items = centre.items(calls[1]["conversation"].as_str().expect("an id"));
+    assert!(items.iter().any(|row| row["item"] == "call_record" && row["call"]["hold_ms"] == calls[1]["hold_ms"]), "{items:?}");
     let trace = traced(&centre, "1/sip-trace", "486 Busy Here");
     assert!(trace.contains("INVITE sip:+15550142@") && !trace.contains("15550123"), "{trace}");
 }

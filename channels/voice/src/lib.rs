@@ -24,6 +24,7 @@ mod line;
 mod listener;
 mod log;
 mod lookup;
+mod lost;
 mod openapi;
 #[doc(hidden)]
 pub mod phone;

@@ -5,16 +5,19 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::channel::Host;
 use tidegate_channels::internal::Node;
+use tidegate_model::annotation::Annotation;
 use tidegate_model::call::{Call, CallEvent, CallView};
 use tidegate_model::input::{Inbound, InboundAct, SeatAct, SeatInput};
-use tidegate_model::internal::since;
+use tidegate_model::internal::{CallRecord, since};
 use tidegate_model::output::Outcome;
-use tidegate_model::port::{BoxFuture, PortError};
-use tidegate_model::{AccountId, CommandId, ConversationId, CustomerId, EventId, NodeId, SeatId, TenantId};
+use tidegate_model::port::{BoxFuture, PortError, TranscriptItem};
+use tidegate_model::{AccountId, CommandId, ConversationId, CustomerId, EventId, NodeId, ReasonName, SeatId, TenantId};
 use tokio::time::{Instant, sleep};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(50);
+/// The reason of a contact that an erasure has cancelled.
+pub(crate) const ERASED: ReasonName = ReasonName::of("erased");
 
 /// An id that nobody has used.
 pub fn fresh() -> u128 {
@@ -49,12 +52,14 @@ pub struct Log {
     pub customer: CustomerId,
     /// The node of its call.
     pub holder: NodeId,
+    /// The item that started its call; 0 if that is not known.
+    pub start: u32,
 }
 
 impl Log {
     pub fn new(exchange: &Exchange, tenant: TenantId, account: AccountId, conversation: ConversationId) -> Self {
         let (host, node) = (Arc::clone(&exchange.host), Arc::clone(&exchange.node));
-        Self { host, holder: node.id(), node, tenant, account, conversation, customer: CustomerId::NONE }
+        Self { host, holder: node.id(), start: 0, node, tenant, account, conversation, customer: CustomerId::NONE }
     }
 
     pub async fn inbound(&self, act: InboundAct<'_>) -> Result<Outcome, PortError> {
@@ -76,6 +81,25 @@ impl Log {
     /// False until every node can read outside legs and call records in the log.
     pub(crate) async fn takes_call_details(&self) -> Result<bool, PortError> {
         Ok(insist(|| self.host.ports.ingress.logic_version(self.tenant)).await? >= since::CALL_DETAILS)
+    }
+
+    /// Whether the customer was erased since the call began. What is logged after that gets a new key, and can be read.
+    pub(crate) async fn is_erased(&self) -> bool {
+        let Some(before) = self.start.checked_sub(1) else { return false };
+        let items = insist(|| self.host.ports.ingress.transcript(self.tenant, self.conversation, before, 1)).await;
+        items.is_ok_and(|items| items.iter().any(TranscriptItem::is_erased))
+    }
+
+    /// Logs a call record; an erased customer's without its numbers and its Call-ID.
+    pub(crate) async fn record(&self, mut record: CallRecord, is_erased: bool) -> Result<(), PortError> {
+        if is_erased {
+            (record.from, record.to, record.call_id) = (None, None, None);
+        }
+        if self.takes_call_details().await? {
+            let body = serde_json::to_vec(&record).unwrap_or_default();
+            self.inbound(InboundAct::Annotate { kind: Annotation::CallRecord, body: &body }).await?;
+        }
+        Ok(())
     }
 
     /// A command in an agent's name.

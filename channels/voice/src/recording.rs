@@ -128,9 +128,11 @@ impl Part {
         !self.track.is_worth_keeping(&self.audio)
     }
 
-    /// An erasure takes the drafts, and their audio must not come back from memory.
+    /// An erasure takes the drafts, and their audio must not come back from memory. The rest of the call is not kept either.
     async fn is_erased(&self) -> bool {
-        let Some((blobs, draft)) = self.log.host.ports.blobs.as_ref().zip(self.drafts.first()) else { return false };
+        let Some((blobs, draft)) = self.log.host.ports.blobs.as_ref().zip(self.drafts.first()) else {
+            return self.log.is_erased().await;
+        };
         blobs.granted(FileOwner::of_drafts(self.log.tenant, self.log.conversation), *draft).await == Err(BlobError::Unknown)
     }
 
@@ -150,15 +152,15 @@ impl Part {
 
     /// What cannot be saved now is in the next draft.
     async fn save_draft(&mut self) {
-        let Log { host, tenant, conversation, .. } = &self.log;
+        let Log { host, tenant, .. } = &self.log;
         if self.drafted_bytes == self.audio.len() || !has_drafts(host, *tenant).await {
             return;
         }
         let (offset, audio) = (self.offset + self.drafted_bytes as u64, self.audio[self.drafted_bytes..].to_vec());
         let draft = Draft { track: self.track, after: self.after, offset, audio }.encode();
-        match write(host, FileOwner::of_drafts(*tenant, *conversation), draft, "application/octet-stream", "draft").await {
-            Ok(file) => {
-                self.drafts.push(file.hash);
+        match write_draft(&self.log, draft).await {
+            Ok(hash) => {
+                self.drafts.push(hash);
                 self.drafted_bytes = self.audio.len();
             }
             Err(error) => self.line.health.note(format!("a recording could not be stored: {error:?}")),
@@ -176,7 +178,7 @@ impl Part {
         n
     }
 
-    fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         (self.offset, self.drafted_bytes) = (self.offset + self.audio.len() as u64, 0);
         self.audio.clear();
         discard(&self.log, std::mem::take(&mut self.drafts));
@@ -206,16 +208,31 @@ async fn has_drafts(host: &Host, tenant: TenantId) -> bool {
     host.ports.ingress.logic_version(tenant).await.is_ok_and(|version| version >= since::CALL_DETAILS)
 }
 
-/// A conversation's drafts: their addresses, and those that can be read, in order.
-async fn drafts(host: &Host, tenant: TenantId, conversation: ConversationId) -> Result<(Vec<FileHash>, Vec<Draft>), BlobError> {
+pub(crate) async fn write_draft(log: &Log, draft: Vec<u8>) -> Result<FileHash, BlobError> {
+    Ok(write(&log.host, FileOwner::of_drafts(log.tenant, log.conversation), draft, "application/octet-stream", "draft").await?.hash)
+}
+
+/// A conversation's drafts: their addresses, and those that can be read.
+pub(crate) async fn draft_files(
+    host: &Host,
+    tenant: TenantId,
+    conversation: ConversationId,
+) -> Result<(Vec<FileHash>, Vec<Vec<u8>>), BlobError> {
     let hashes = if has_drafts(host, tenant).await { blobs(host)?.drafts(tenant, conversation).await? } else { Vec::new() };
     let mut drafts = Vec::new();
     for hash in &hashes {
         match whole(blobs(host)?, tenant, *hash, u64::MAX).await {
             Err(BlobError::Unknown | BlobError::Damaged) => {}
-            bytes => drafts.extend(Draft::decode(&bytes?)),
+            bytes => drafts.push(bytes?),
         }
     }
+    Ok((hashes, drafts))
+}
+
+/// The addresses of all drafts, and those with audio, in order.
+async fn drafts(host: &Host, tenant: TenantId, conversation: ConversationId) -> Result<(Vec<FileHash>, Vec<Draft>), BlobError> {
+    let (hashes, files) = draft_files(host, tenant, conversation).await?;
+    let mut drafts: Vec<_> = files.into_iter().filter_map(|file| Draft::decode(&file)).collect();
     drafts.sort_by_key(|draft| draft.offset);
     Ok((hashes, drafts))
 }
@@ -232,7 +249,7 @@ fn unlogged(drafts: &[Draft], track: Track, items: &[TranscriptItem]) -> Vec<u8>
     audio
 }
 
-fn discard(log: &Log, drafts: Vec<FileHash>) {
+pub(crate) fn discard(log: &Log, drafts: Vec<FileHash>) {
     if let Some(blobs) = log.host.ports.blobs.as_ref().filter(|_| !drafts.is_empty()) {
         tokio::spawn(blobs.discard_drafts(log.tenant, log.conversation, drafts));
     }

@@ -6,16 +6,14 @@
 use crate::call::{self, Cause, Opening, Origin};
 use crate::exchange::{Exchange, Key};
 use crate::line::Line;
-use crate::log::Log;
-use crate::recording;
+use crate::log::{ERASED, Log};
+use crate::{lost, recording};
 use futures_util::StreamExt;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_model::annotation::Annotation;
 use tidegate_model::call::{CallEvent, CallView, party};
-use tidegate_model::input::{ContactRequest, InboundAct, SeatAct};
-use tidegate_model::internal::{CallDirection, CallRecord};
+use tidegate_model::input::{Closing, ContactRequest, InboundAct, SeatAct};
 use tidegate_model::output::{Item, Outcome, Presence, Refusal};
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::{AccountId, ConversationId, Millis, NodeId, QueueName, ReasonName, SeatId, TenantId};
@@ -200,13 +198,17 @@ async fn settle(exchange: Arc<Exchange>, tenant: TenantId, seen: CallView) -> Re
         (Some(holder), _) => {
             log.holder = holder;
             let is_own = holder == exchange.node.id();
-            let (number, items) = last_call(&log).await?;
+            let (_, items) = last_call(&log).await?;
+            let draft = lost::Draft::read(&log, &items).await;
             let has_message = recording::recover(&log, &view, &items).await?;
             rescue(&exchange, &log, line.as_deref(), &log.view(0).await?).await?;
             if let Some(line) = line.as_ref().filter(|_| has_message) {
                 recording::transcribe_voicemail(line, &log, line.config.settings.language);
             }
-            record_lost_call(&log, line.as_deref(), number, &items, is_own).await?;
+            // Nobody was dialled while an agent's phone only rang for an offer.
+            if !is_outgoing(&items) || items.len() > 1 || log.view(0).await?.owner().is_some() {
+                lost::record(&log, line.as_deref(), &items, &draft, is_own).await?;
+            }
             line.iter().for_each(|line| line.count(if is_own { "crashed" } else { "lost" }));
             log.event(CallEvent::Ended, SeatId::NONE, Cause::Failed.slug()).await.map(drop)
         }
@@ -215,38 +217,6 @@ async fn settle(exchange: Arc<Exchange>, tenant: TenantId, seen: CallView) -> Re
         }
         (None, _) => Ok(()),
     }
-}
-
-/// Logs what the transcript knows of a call whose actor is gone, unless the actor had logged its record.
-async fn record_lost_call(
-    log: &Log,
-    line: Option<&Line>,
-    number: String,
-    items: &[TranscriptItem],
-    is_own: bool,
-) -> Result<(), PortError> {
-    let kind = Annotation::CallRecord;
-    let has_record = items.iter().filter(|item| item.item == Item::Annotated { kind }).any(|item| {
-        serde_json::from_slice::<CallRecord>(&item.body).is_ok_and(|record| record.direction != CallDirection::Transfer)
-    });
-    let Some(start) = items.first().filter(|_| !has_record) else { return Ok(()) };
-    // Nobody was dialled while an agent's phone only rang for an offer.
-    let is_offer = is_outgoing(items) && items.len() == 1 && log.view(0).await?.owner().is_none();
-    if is_offer || !log.takes_call_details().await? {
-        return Ok(());
-    }
-    let number = Some(number).filter(|number| !number.is_empty());
-    let (direction, from, to) = match line {
-        _ if is_outgoing(items) => (CallDirection::Outbound, line.map(|line| line.config.caller_id().to_owned()), number),
-        None if number.is_none() => (CallDirection::Web, None, None),
-        _ => (CallDirection::Inbound, number, None),
-    };
-    // Another node's death is noticed within seconds. This node may have been down for long.
-    let end = if is_own { items.last().unwrap_or(start).at } else { log.host.seats.clock(log.tenant).await?.0 };
-    let duration_ms = end.since(start.at).0;
-    let record =
-        CallRecord { direction, account: log.account.0, from, to, cause: "lost".into(), duration_ms, ..CallRecord::default() };
-    log.inbound(InboundAct::Annotate { kind, body: &serde_json::to_vec(&record).unwrap_or_default() }).await.map(drop)
 }
 
 /// The number of the customer in a conversation's last call, and the items from that call's start on.
@@ -298,6 +268,10 @@ async fn call_back(exchange: &Arc<Exchange>, line: &Arc<Line>, log: &Log, view: 
     let since = items.iter().position(is_end).filter(|_| is_outgoing(&items)).unwrap_or(0);
     if !items[since..].iter().any(|item| item.item == Item::Assigned { seat: agent.seat }) {
         return Ok(());
+    }
+    if items.first().is_some_and(TranscriptItem::is_erased) && log.takes_call_details().await? {
+        let cancel = SeatAct::Close { claim: agent.offer.claim(), exit: Closing::Cancelled(ERASED) };
+        return log.command(agent.seat, cancel).await.map(drop);
     }
     if !line.config.may_dial(&number) {
         return log.command(agent.seat, SeatAct::CallbackMissed { claim: agent.offer.claim() }).await.map(drop);

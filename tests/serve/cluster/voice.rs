@@ -74,10 +74,11 @@ mod nightly {
         let mut stand = Stand::with(&line("weight = 3\nroute.'*'.voicemail = true\nvoicemail = {}", ""), &[]);
         let leader = stand.leader();
         let others = [(leader + 1) % 3, (leader + 2) % 3];
-        let _caller =
+        let (caller, _) =
             until("a call", || Some(dial(stand.node(leader), Phone::new(CALLER), "")).filter(|(_, answer)| answer.status() == 200));
         let drafts = |stand: &Stand| others.iter().map(|at| crate::voice::recordings::drafts(&stand.directory(*at))).sum::<usize>();
-        until("a draft on another node", || (drafts(&stand) > 0).then_some(()));
+        // Each has one for the call record.
+        until("audio on another node", || (drafts(&stand) > 2).then_some(()));
         stand.kill(leader);
         let list = |path: &str, key: &str| rows(|path| stand.get(others[0], path), path, key);
         let contact = until("the message", || list("contacts", "contacts").pop().filter(|contact| contact["state"] == "waiting"));
@@ -86,6 +87,7 @@ mod nightly {
         assert!(items[2]["file"]["bytes"].as_u64() > Some(8_000), "{items:?}");
         let record = until("the call record", || stand.get(others[0], "/v1/tenants/1/calls")["calls"].get(0).cloned());
         assert_eq!(json!([record["direction"], record["from"], record["cause"]]), json!(["inbound", "+15550123", "lost"]));
+        assert_eq!(json!([record["to"], record["trunk"], record["call_id"]]), json!(["15550100", "trunk1", caller.call_id]));
         until("the drafts' removal", || (drafts(&stand) == 0).then_some(()));
     }
 }

@@ -35,7 +35,10 @@ async fn an_export_has_everything_but_what_was_erased(centre: Centre) {
     let lines: Vec<Value> = export.lines().map(|line| serde_json::from_str(line).expect(line)).collect();
     let of = |kind: &str| lines.iter().filter(|line| line["type"] == kind).collect::<Vec<_>>();
     assert_eq!(lines[0], json!({ "type": "tenant", "format": 1, "tenant": 1, "name": "Acme" }));
-    assert_eq!(lines[lines.len() - 1], json!({ "type": "end", "customers": 1, "conversations": 213, "items": of("item").len() }));
+    assert_eq!(
+        lines[lines.len() - 1],
+        json!({ "type": "end", "customers": 1, "conversations": 213, "items": of("item").len(), "calls": 0 })
+    );
     let customer = of("customer")[0];
     assert_eq!(customer["customer"]["name"], "Wei");
     let is_weis = |line: &&&Value| line["contacts"][0]["customer"] == customer["customer_ids"][0];

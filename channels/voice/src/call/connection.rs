@@ -98,6 +98,10 @@ impl Stopwatch {
         }
     }
 
+    pub(crate) const fn is_running(&self) -> bool {
+        self.since.is_some()
+    }
+
     pub(crate) fn elapsed(&self) -> Duration {
         self.total + self.since.map_or(Duration::ZERO, |since| since.elapsed())
     }

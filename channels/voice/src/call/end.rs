@@ -9,6 +9,7 @@ use tidegate_model::call::CallEvent;
 use tidegate_model::input::{Closing, InboundAct, SeatAct};
 use tidegate_model::internal::{CallRecord, since};
 use tidegate_model::output::Item;
+use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::{ReasonName, SeatId};
 
 /// Why a call ended.
@@ -32,6 +33,8 @@ pub enum Cause {
     Outside,
     /// A forwarded call has lasted as long as it may.
     TimeLimit,
+    /// The customer was erased.
+    Erased,
     Shutdown,
     Failed,
 }
@@ -52,6 +55,7 @@ impl Cause {
             Self::Forwarded => "forwarded",
             Self::Outside => "outside",
             Self::TimeLimit => "time_limit",
+            Self::Erased => "erased",
             Self::Shutdown => "shutdown",
             Self::Failed => "failed",
         }
@@ -82,8 +86,11 @@ impl Call {
         let owner = self.parties.iter().map(|party| party.agent).find(|agent| agent.has_accepted && agent.role.is_none());
         // These two reasons say more than the cause does.
         let said = if matches!(unconnected, Failure::Rejected | Failure::Invalid) { unconnected.slug() } else { cause.slug() };
-        let records = self.hang_up_all(said, unconnected).await;
-        self.finish_recording().await?;
+        let mut records = self.hang_up_all(said, unconnected).await;
+        // Hanging up is the usual way to end a message.
+        if self.finish_recording().await? == super::voicemail::DELIVERED && cause == Cause::Customer {
+            records.iter_mut().for_each(|record| record.cause = Cause::Voicemail.slug().to_owned());
+        }
         let was_ringing = matches!(self.stage, Stage::Dialling(Dialling::Ringing | Dialling::EarlyMedia));
         match (cause, owner.filter(|agent| !agent.is_ai)) {
             (Cause::Shutdown | Cause::Failed, _) if !self.is_web => {
@@ -108,6 +115,11 @@ impl Call {
                 }
             }
             (Cause::Shutdown | Cause::Failed, _) => self.log.fail().await?,
+            // The line has hung up, so the caller has not abandoned the call.
+            (Cause::Menu | Cause::Erased, _) if self.view.owner().is_none() && self.log.takes_call_details().await? => {
+                let reason = if cause == Cause::Menu { ReasonName::of("no_reply_needed") } else { crate::log::ERASED };
+                self.log.inbound(InboundAct::Task(Task::new(TaskAction::Cancel { contact: self.view.contact, reason }, 0))).await?;
+            }
             // The queue had no room, so the caller was turned away from the menu.
             (Cause::Busy, _) if !self.view.is_waiting && self.view.owner().is_none() => self.log.fail().await?,
             _ => {

@@ -54,6 +54,8 @@ const CUSTOMER: LegId = LegId(0);
 const TICK: Duration = Duration::from_secs(1);
 /// Ticks between two looks at the contact, in case a notice was lost.
 const LOOK_EVERY: u32 = 10;
+/// The items that the start of a call may log.
+const START_ITEMS_MAX: u32 = 8;
 
 pub type Reply<T> = oneshot::Sender<Result<T, Problem>>;
 type Step = Result<(), PortError>;
@@ -175,6 +177,9 @@ struct Call {
     menu: menu::State,
     ticks: u32,
     is_over: bool,
+    /// The customer was erased during the call, or is being erased.
+    is_erased: bool,
+    saver: Option<crate::lost::Saver>,
     slot: Slot,
     _ticker: Task,
     _watch: Box<dyn Watch>,
@@ -237,6 +242,8 @@ impl Actor for CallActor {
             form: forms::State::default(),
             ticks: 0,
             is_over: false,
+            is_erased: false,
+            saver: None,
             is_web,
             number,
             slot,
@@ -255,6 +262,7 @@ impl Actor for CallActor {
             taken => taken.map_err(|error| format!("the log did not take an event: {error:?}"))?,
         }
         if call.is_over {
+            call.saver.iter().for_each(crate::lost::Saver::discard);
             me.stop(None);
         } else {
             *state = Some(call);
@@ -348,6 +356,10 @@ impl Call {
         };
         let Some(n) = number(outcome) else { return Ok(Err(Problem::of_outcome(outcome).unwrap_or_else(unavailable))) };
         (self.n, self.view) = (n, self.log.view(n).await?);
+        // An agent's dialling logs the contact's first items too.
+        let items = self.log.host.transcript(self.log.tenant, self.log.conversation, n.saturating_sub(START_ITEMS_MAX)).await;
+        let is_start = |item: &&TranscriptItem| matches!(item.item, Item::Call { event, .. } if event.starts());
+        self.log.start = items.unwrap_or_default().iter().rfind(is_start).map_or(n, |item| item.n);
         self.line.count(count);
         if let Some(route) = route {
             self.answer(&route).await?;
@@ -416,6 +428,11 @@ impl Call {
                 self.advise(String::from_utf8_lossy(&item.body).into_owned());
             }
             Item::FromCustomer if self.is_web && self.view.is_waiting => self.owns_contact = false,
+            // The keys are destroyed next.
+            Item::Ended { exit: tidegate_model::record::Exit::Cancelled(crate::log::ERASED) } => {
+                self.is_erased = true;
+                self.end(Cause::Erased).await?;
+            }
             Item::Ended { exit } => self.on_contact_ended(exit).await?,
             _ => {}
         }
@@ -429,7 +446,9 @@ impl Call {
         self.ticks += 1;
         if is_due {
             self.look(0).await?;
+            self.follow_erasure().await?;
         }
+        self.save_open_legs().await;
         let keyed = self.form.tick(Instant::now());
         self.on_keyed(keyed).await?;
         // On the web, a silent customer may be typing.
@@ -442,6 +461,16 @@ impl Call {
             self.on_due().await?;
         }
         Ok(())
+    }
+
+    /// After an erasure that left the contact open, the call goes on without its number, and takes no message.
+    async fn follow_erasure(&mut self) -> Step {
+        if self.is_erased || !self.log.is_erased().await {
+            return Ok(());
+        }
+        (self.is_erased, self.has_room_for_message, self.number) = (true, false, String::new());
+        let is_pointless = matches!(self.stage, Stage::Voicemail(_) | Stage::Dialling(caller::Dialling::AwaitsAgent));
+        if is_pointless { self.end(Cause::Erased).await } else { Ok(()) }
     }
 
     /// While a menu's outside number rings, the menu takes no keys and does not time out.

@@ -3,11 +3,13 @@
 use super::caller::Stage;
 use super::connection::{Connection, Progress};
 use super::{Call, Step};
+use crate::lost::{OpenLeg, Saver};
 use std::time::Duration;
 use tidegate_media::LegId;
-use tidegate_model::annotation::Annotation;
-use tidegate_model::input::InboundAct;
 use tidegate_model::internal::CallRecord;
+
+/// A shorter call costs no write.
+const SAVED_AFTER: Duration = Duration::from_millis(500);
 
 fn ms(duration: Duration) -> u64 {
     duration.as_millis().try_into().unwrap_or(u64::MAX)
@@ -27,9 +29,21 @@ impl Call {
 
     /// Hangs up. The leg must still be in the room, which has its statistics.
     pub(super) async fn close(&self, leg: LegId, connection: Connection, cause: &str) -> CallRecord {
-        let known = |text: &str| (!text.is_empty()).then(|| text.to_owned());
-        let (summary, duration, audio) = (connection.summary(), connection.began.elapsed(), self.room.statistics(leg).await);
+        let (record, audio) = (self.record_so_far(&connection), self.room.statistics(leg).await);
         let received = audio.filter(|audio| audio.packets_received() > 0);
+        CallRecord {
+            cause: cause.to_owned(),
+            codec: audio.map(|audio| audio.codec().name().to_owned()),
+            packets_received: audio.map(|audio| audio.packets_received()),
+            packets_lost: received.map(|audio| audio.packets_lost()),
+            jitter_us: received.and_then(|audio| audio.jitter().as_micros().try_into().ok()),
+            ..record
+        }
+    }
+
+    fn record_so_far(&self, connection: &Connection) -> CallRecord {
+        let known = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+        let (summary, duration) = (connection.summary(), connection.began.elapsed());
         CallRecord {
             direction: connection.direction,
             account: self.line.account.account.0,
@@ -37,24 +51,30 @@ impl Call {
             to: known(&connection.to),
             trunk: connection.trunk().map(|trunk| trunk.name.clone()),
             call_id: known(&summary.call_id),
-            cause: cause.to_owned(),
             sip_status: summary.status,
             duration_ms: ms(duration),
             ring_ms: Some(ms(if let Progress::Answered(at) = connection.progress { at - connection.began } else { duration })),
             talk_ms: Some(ms(connection.talk.elapsed())),
             hold_ms: Some(ms(connection.hold.elapsed())),
-            codec: audio.map(|audio| audio.codec().name().to_owned()),
-            packets_received: audio.map(|audio| audio.packets_received()),
-            packets_lost: received.map(|audio| audio.packets_lost()),
-            jitter_us: received.and_then(|audio| audio.jitter().as_micros().try_into().ok()),
+            ..CallRecord::default()
+        }
+    }
+
+    /// Saves what the records need if this node dies.
+    pub(super) async fn save_open_legs(&mut self) {
+        let open = || self.customer.iter().chain(self.outside.iter().map(|outside| &outside.connection));
+        if open().any(|own| own.began.elapsed() >= SAVED_AFTER) {
+            let leg = |own| OpenLeg {
+                record: self.record_so_far(own),
+                is_talking: own.talk.is_running(),
+                is_held: own.hold.is_running(),
+            };
+            let legs = open().map(leg).collect();
+            self.saver.get_or_insert_with(|| Saver::start(self.log.clone())).update(&self.log, legs).await;
         }
     }
 
     pub(super) async fn log_record(&self, record: &CallRecord) -> Step {
-        if self.log.takes_call_details().await? {
-            let body = serde_json::to_vec(record).unwrap_or_default();
-            self.log.inbound(InboundAct::Annotate { kind: Annotation::CallRecord, body: &body }).await?;
-        }
-        Ok(())
+        self.log.record(record.clone(), self.is_erased || self.log.is_erased().await).await
     }
 }

@@ -7,6 +7,9 @@ use crate::sweep;
 use tidegate_model::input::InboundAct;
 use tidegate_model::port::PortError;
 
+/// The script for a caller whose message has become a contact.
+pub(super) const DELIVERED: &str = "voicemail-done . goodbye";
+
 impl Call {
     pub(super) const fn takes_messages(&self) -> bool {
         self.has_room_for_message
@@ -34,6 +37,9 @@ impl Call {
     pub(super) async fn finish_recording(&mut self) -> Result<&'static str, PortError> {
         let Some(recorder) = self.audio.recorder.take() else { return Ok("goodbye") };
         let Some(mut part) = recorder.stop().await else { return Ok("busy . goodbye") };
+        if self.is_erased {
+            part.clear();
+        }
         if part.track != Track::Voicemail || part.is_empty() {
             part.store().await;
             return Ok("goodbye");
@@ -47,6 +53,6 @@ impl Call {
             return Ok("busy . goodbye");
         }
         recording::transcribe_voicemail(&self.line, &self.log, self.language);
-        Ok("voicemail-done . goodbye")
+        Ok(DELIVERED)
     }
 }

@@ -1,4 +1,4 @@
-//! Streams a tenant's customers and transcripts as JSON Lines, a page at a time.
+//! Streams a tenant's customers, transcripts and call records as JSON Lines, a page at a time.
 
 use super::conversations::id_text;
 use super::held_grant::HeldGrant;
@@ -16,7 +16,7 @@ use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::time::Duration;
 use tidegate_history::Contact;
-use tidegate_history::internal::conversations_after;
+use tidegate_history::internal::{CallKey, conversations_after};
 use tidegate_http::Problem;
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::{ConversationId, Millis, TenantId};
@@ -35,7 +35,8 @@ pub(super) fn operation() -> Op {
         .named("tenants", "exportTenant", "Export a tenant's customers and transcripts")
         .says(
             "One JSON object a line, each with a `type`: `tenant`, then each saved `customer`, then each `conversation` followed by \
-             its `item`s, and last `end` with the counts. An export whose last line is not `end` is incomplete; if the node knows \
+             its `item`s, then each `call` as in the list of calls, and last `end` with the counts. \
+             An export whose last line is not `end` is incomplete; if the node knows \
              why, that line is an `error` with the problem. Erased and expired items have no text.",
         )
         .needs(Permission::EraseCustomers)
@@ -47,6 +48,8 @@ pub(super) fn operation() -> Op {
 enum Stage {
     Customers { before: u64 },
     Conversations { after: ConversationId },
+    Calls { after: Option<CallKey> },
+    End,
     Over,
 }
 
@@ -62,6 +65,7 @@ struct Export {
     customers: u64,
     conversations: u64,
     items: u64,
+    calls: u64,
 }
 
 async fn export(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Problem> {
@@ -84,6 +88,7 @@ async fn export(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Pr
         customers: 0,
         conversations: 0,
         items: 0,
+        calls: 0,
     };
     let body = futures_util::stream::unfold((export, head), |(mut export, mut text)| async move {
         while text.is_empty() && !matches!(export.stage, Stage::Over) {
@@ -135,14 +140,22 @@ impl Export {
             Stage::Conversations { after } => {
                 let read = api.read_history(tenant, move |history| conversations_after(history, tenant, after, PAGE as u64));
                 self.listed = read.await?.into();
-                if let Some((last, _)) = self.listed.back() {
-                    self.stage = Stage::Conversations { after: *last };
-                    return Ok(String::new());
-                }
+                self.stage =
+                    self.listed.back().map_or(Stage::Calls { after: None }, |(last, _)| Stage::Conversations { after: *last });
+                Ok(String::new())
+            }
+            Stage::Calls { after } => {
+                let (calls, next) = super::history::calls::exported(&api, tenant, after).await?;
+                self.stage = if next.is_some() { Stage::Calls { after: next } } else { Stage::End };
+                self.calls += calls.len() as u64;
+                Ok(calls.into_iter().map(|call| line("call", call)).collect())
+            }
+            Stage::End => {
                 // A deletion that began meanwhile may have removed rows that were not read yet.
                 api.check_not_deleted(tenant)?;
                 self.stage = Stage::Over;
-                Ok(line("end", json!({ "customers": self.customers, "conversations": self.conversations, "items": self.items })))
+                let Self { customers, conversations, items, calls, .. } = self;
+                Ok(line("end", json!({ "customers": customers, "conversations": conversations, "items": items, "calls": calls })))
             }
             Stage::Over => Ok(String::new()),
         }

@@ -126,6 +126,25 @@ pub(super) struct TranscriptRow {
     /// With `choices`: the labels.
     #[serde(skip_serializing_if = "Option::is_none")]
     options: Option<Vec<String>>,
+    /// With `call_record`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    call: Option<TranscriptCall>,
+}
+
+/// A finished call in short. The list of calls has its whole record.
+#[derive(Serialize, Deserialize, ToSchema)]
+struct TranscriptCall {
+    /// `inbound`, `outbound`, `web`, or `transfer` for a call to an outside party.
+    direction: String,
+    /// The calling number.
+    from: Option<String>,
+    /// The called number.
+    to: Option<String>,
+    /// Why it ended.
+    cause: String,
+    duration_ms: u64,
+    talk_ms: Option<u64>,
+    hold_ms: Option<u64>,
 }
 
 /// What happened in a step, in English and Chinese.
@@ -240,6 +259,8 @@ pub(super) enum RowKind {
     Picture,
     /// A step of video or screen sharing; see `summary`.
     Video,
+    /// The record of a finished call; see `call`. Not for customers.
+    CallRecord,
     /// The next `from_seat` message ends with these `options` as a numbered list.
     Choices,
     /// The next message answers the message `of`.
@@ -372,6 +393,7 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         task: None,
         summary: None,
         options: None,
+        call: None,
     };
     let step = |kind| TranscriptRow { summary: member(item, "summary"), ..row(kind) };
     let file = || {
@@ -434,6 +456,9 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         Item::Annotated { kind: Annotation::Form } => step(RowKind::Form),
         Item::Annotated { kind: Annotation::Picture } => step(RowKind::Picture),
         Item::Annotated { kind: Annotation::Video | Annotation::VideoStarted } => step(RowKind::Video),
+        Item::Annotated { kind: Annotation::CallRecord } => {
+            TranscriptRow { call: serde_json::from_slice(&item.body).ok(), ..row(RowKind::CallRecord) }
+        }
         Item::Annotated { kind: Annotation::Choices } => {
             TranscriptRow { options: member(item, "options"), ..row(RowKind::Choices) }
         }

@@ -5,7 +5,7 @@ use crate::http::checks::Query;
 use crate::http::conversations::id_text;
 use crate::http::op::{Declare, Op, get};
 use crate::http::request::Asked;
-use crate::http::{checks, shape};
+use crate::http::{Api, checks, shape};
 use axum::Json;
 use axum::extract::Path;
 use axum::response::{IntoResponse, Response};
@@ -15,7 +15,7 @@ use serde_json::Value;
 use tidegate_history::internal::{CallKey, CallSearch, PastCall, list_calls};
 use tidegate_http::Problem;
 use tidegate_model::internal::CallDirection;
-use tidegate_model::{AccountId, ConversationId, Millis, Timestamp};
+use tidegate_model::{AccountId, ConversationId, Millis, TenantId, Timestamp};
 use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
 
@@ -133,6 +133,18 @@ async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Prob
         })
     });
     response.await?
+}
+
+/// A page of a tenant's export, and where the next one starts.
+pub(in crate::http) async fn exported(
+    api: &Api,
+    tenant: TenantId,
+    after: Option<CallKey>,
+) -> Result<(Vec<Value>, Option<CallKey>), Problem> {
+    let search = CallSearch { after, max: PAGE_MAX as usize, compared_max: COMPARED_MAX, ..CallSearch::default() };
+    let context = Context::read(api, tenant).await?;
+    let (calls, next) = api.read_history(tenant, move |history| list_calls(history, tenant, &search)).await?;
+    Ok((calls.into_iter().map(|call| serde_json::json!(row(call, &context, &TimeZone::UTC, true))).collect(), next))
 }
 
 fn search(query: &Query<'_>, zone: &TimeZone, context: &Context) -> Result<CallSearch, Problem> {

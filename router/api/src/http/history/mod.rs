@@ -1,7 +1,7 @@
 //! The history over HTTP: reports (`reports`, `table`), search and single contacts (`search`), call records (`calls`), and
 //! the parameters that they share.
 
-mod calls;
+pub(super) mod calls;
 mod reports;
 pub(super) mod search;
 mod table;
