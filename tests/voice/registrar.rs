@@ -11,6 +11,8 @@ use std::net::SocketAddr;
 use std::process::{Command, Stdio};
 use tidegate_harness::lease_ports;
 
+pub(crate) use super::transfers::{refer, result};
+
 pub(crate) const PASSWORD: &str = "the-first-password";
 const OTHER: &str = "the-second-password";
 pub(crate) const PHONE: &str = "[[tenant.voice.phone]]\nseat = 1\nusername = '101'\npassword_file = 'phone.password'\n";

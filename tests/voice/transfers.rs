@@ -24,7 +24,7 @@ impl Scene {
     /// Before the call.
     fn idle(keys: &str, trunk_keys: &str) -> Self {
         let [caller, mut agent, colleague, outside] = [CALLER, AGENT, COLLEAGUE, OUTSIDE].map(Phone::new);
-        let keys = format!("dial = ['+1555*']\nextensions.700 = 'billing'\n{keys}");
+        let keys = format!("dial = ['+1555*', '+4420*']\nextensions.700 = 'billing'\n{keys}");
         let site = site(&keys, &format!("{}{trunk_keys}\n", carrier(&outside)));
         let fixed = phones(&[colleague.uri().replace("phone@", "202@")]).replace("seat = 1", "seat = 2");
         append(
@@ -93,7 +93,7 @@ fn refuses(phone: &mut Phone, status: &str) {
 }
 
 #[track_caller]
-fn refer(phone: &mut Phone, user: &str, replaced: Option<&Phone>) -> u16 {
+pub(crate) fn refer(phone: &mut Phone, user: &str, replaced: Option<&Phone>) -> u16 {
     let tag = |address: &str| address.split("tag=").nth(1).expect("a tag").to_owned();
     let replaces = replaced.map_or_else(String::new, |call| {
         format!("?Replaces={}%3Bto-tag%3D{}%3Bfrom-tag%3D{}", call.call_id.replace('@', "%40"), tag(&call.remote), tag(&call.local))
@@ -103,7 +103,7 @@ fn refer(phone: &mut Phone, user: &str, replaced: Option<&Phone>) -> u16 {
 
 /// The status in the last NOTIFY of a transfer.
 #[track_caller]
-fn result(phone: &mut Phone) -> u16 {
+pub(crate) fn result(phone: &mut Phone) -> u16 {
     loop {
         let notify = phone.expect("NOTIFY");
         phone.reply(&notify, "200 OK", "");
@@ -162,6 +162,7 @@ fn an_outside_consultation_is_cancelled_swapped_merged_and_completed_and_has_a_t
     centre.control(1, "cancel_outside");
     outside.is_hung_up_on();
     agent.hears(&[CALLER]);
+    assert_eq!(records(&centre, 1), ["transfer agent"]);
     ask(&centre, "consult_outside", NUMBER);
     outside.answers();
     outside.hears(&[AGENT]);
@@ -212,6 +213,7 @@ fn a_phone_transfers_to_a_colleague_and_to_a_queue() {
     let Scene { centre, caller, mut agent, mut colleague, .. } = Scene::new("", "");
     assert_eq!(refer(&mut agent, "202", None), 480, "the colleague is signed out");
     centre.ready(2);
+    assert_eq!(refer(&mut agent, "201", None), 403, "its own extension");
     assert_eq!((refer(&mut agent, "202", None), result(&mut agent)), (202, 200));
     agent.is_hung_up_on();
     colleague.answers();
@@ -253,10 +255,10 @@ fn a_phone_consults_on_a_second_call_and_joins_the_two() {
 
 #[test]
 fn a_trunk_that_takes_refer_is_asked_first_and_a_refusal_falls_back_to_dialling() {
-    let Scene { centre, mut caller, mut agent, mut outside, .. } = Scene::new("", "send_refer = true");
+    let Scene { centre, mut caller, mut agent, mut outside, .. } = Scene::new("", "send_refer = true\ndomain = 'ims.test'");
     ask(&centre, "transfer_outside", NUMBER);
     let request = caller.expect("REFER");
-    assert!(request.header("Refer-To").starts_with("<sip:+15550177@"), "{}", request.0);
+    assert!(request.header("Refer-To").starts_with("<sip:+15550177@ims.test>"), "{}", request.0);
     caller.reply(&request, "405 Method Not Allowed", "");
     refuses(&mut outside, "486 Busy Here");
     for status in ["486 Busy Here", "200 OK"] {
@@ -274,9 +276,9 @@ fn a_trunk_that_takes_refer_is_asked_first_and_a_refusal_falls_back_to_dialling(
 
 #[test]
 fn a_trunk_that_may_refer_puts_another_number_in_the_callers_place() {
-    let Scene { centre, mut caller, mut agent, mut outside, .. } = Scene::new("", "accept_refer = true");
-    assert_eq!((refer(&mut caller, "+19005550177", None), refer(&mut caller, NUMBER, None)), (403, 202));
-    outside.answers();
+    let Scene { centre, mut caller, mut agent, mut outside, .. } = Scene::new("country = 'GB'", "accept_refer = true");
+    assert_eq!((refer(&mut caller, "+19005550177", None), refer(&mut caller, "02070000001", None)), (403, 202));
+    assert!(outside.answers().0.starts_with("INVITE sip:+442070000001@"));
     assert_eq!(result(&mut caller), 200);
     caller.is_hung_up_on();
     agent.hears(&[OUTSIDE]);

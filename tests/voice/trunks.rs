@@ -79,6 +79,8 @@ fn a_number_that_is_busy_unknown_or_has_rung_is_not_dialled_again() {
         agent.is_hung_up_on();
     }
     assert!(!second.has("INVITE"));
+    let shown = centre.get("/v1/status")["accounts"][0]["last_error"].to_string();
+    assert!(shown.contains("trunk a refused"), "{shown}");
 }
 
 #[test]
@@ -176,6 +178,22 @@ fn a_trunks_rules_make_one_customer_of_three_formats_and_the_block_list_sees_the
     let hidden = "Remote-Party-ID: <sip:+15550142@carrier.example>;privacy=full\r\n";
     assert_eq!(dial(&centre.node, caller("+15550142"), hidden).1.status(), 603);
     assert_eq!(counted(&centre, "refused_blocked"), Some(8));
+}
+
+#[test]
+fn a_number_is_blocked_and_found_in_any_format() {
+    let centre = Centre::open("country = 'GB'\nblock = ['+447700900666', '07700 900667', '0909*', '0033*']", "");
+    let (mut national, _) = dial(&centre.node, caller("07700900001"), "");
+    for number in ["07700900666", "00447700900666", "447700900666", "+447700900667", "+449098790000", "+33123456789"] {
+        assert_eq!(call(national.peer, "15550100", caller(number)).0, 603, "{number}");
+    }
+    let mut international = centre.call_from(caller("+447700900001"));
+    until("two contacts", || (centre.contacts().len() == 2).then_some(()));
+    national.hangs_up();
+    international.hangs_up();
+    let found = |number| centre.get(&format!("/v1/tenants/1/calls?number={number}"))["calls"].as_array().expect("calls").len();
+    until("two records", || (found("900001") == 2).then_some(()));
+    assert_eq!(["07700900001", "%2B447700900001", "00447700900001", "07700900002"].map(found), [2, 2, 2, 0]);
 }
 
 #[test]

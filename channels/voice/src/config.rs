@@ -116,6 +116,10 @@ impl Config {
         for numbers in [&mut settings.numbers, &mut settings.dial, &mut settings.block] {
             numbers.iter_mut().for_each(|number| *number = without_separators(number));
         }
+        let unify =
+            |number: &String| settings.standard_forms(number).map_or_else(|| number.clone(), |[international, _]| international);
+        settings.block =
+            settings.block.iter().map(|number| if number.starts_with('+') { number.clone() } else { unify(number) }).collect();
         choose_listener(&mut settings.sip, check);
         let trunks = Trunk::check_all(&settings.trunk, check);
         let sources = |number| trunks.iter().flat_map(move |trunk| trunk.settings.rewrite.called_in.sources(number));
@@ -173,7 +177,11 @@ impl Config {
     /// Whether the block list has a caller. A withheld number is empty.
     pub(crate) fn blocks(&self, caller: &str) -> bool {
         let has = |number: &str| self.settings.block.iter().any(|pattern| fit(pattern, number).is_some());
-        if caller.is_empty() { has(WITHHELD) } else { has(caller) || has(&self.settings.international(caller)) }
+        if caller.is_empty() || self.settings.block.is_empty() {
+            return has(WITHHELD);
+        }
+        let Some([international, dialled]) = self.settings.standard_forms(caller) else { return has(caller) };
+        has(caller) || has(&international) || matches(&self.settings.block, &dialled)
     }
 
     /// How closely the best of its numbers fits a dialled one.
@@ -182,7 +190,16 @@ impl Config {
     }
 
     pub(crate) fn may_dial(&self, number: &str) -> bool {
-        is_number(number) && matches(&self.settings.dial, number) && self.has_trunk_for(number)
+        self.allowed_form(number).is_some()
+    }
+
+    /// The first form of a number that the line may dial. Only that form is sent, so no conversion can evade the list.
+    pub(crate) fn allowed_form(&self, number: &str) -> Option<String> {
+        let is_allowed = |form: &str| is_number(form) && matches(&self.settings.dial, form) && self.has_trunk_for(form);
+        if is_allowed(number) {
+            return Some(number.to_owned());
+        }
+        self.settings.standard_forms(number)?.into_iter().find(|form| is_allowed(form))
     }
 
     pub(crate) fn caller_id(&self) -> &str {

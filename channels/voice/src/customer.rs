@@ -1,7 +1,8 @@
-//! The customer behind a phone number.
+//! The forms of a phone number, and the customer behind it.
 
 use crate::settings::Settings;
 use phonenumber::country::Id;
+use phonenumber::metadata::DATABASE;
 use phonenumber::{Mode, PhoneNumber};
 use tidegate_channels::ids;
 use tidegate_model::{CustomerId, TenantId};
@@ -17,6 +18,30 @@ impl Settings {
         let country = self.country().filter(|_| number.bytes().all(|byte| byte.is_ascii_digit()));
         let valid = country.and_then(|country| phonenumber::parse(Some(country), number).ok()).filter(PhoneNumber::is_valid);
         valid.map_or_else(|| number.to_owned(), |valid| valid.format().mode(Mode::E164).to_string())
+    }
+
+    /// A whole number in E.164 form, and as it is dialled in the line's country. Its range need not be known to be in use.
+    pub(crate) fn standard_forms(&self, number: &str) -> Option<[String; 2]> {
+        let country = self.country().filter(|_| number.trim_start_matches('+').bytes().all(|byte| byte.is_ascii_digit()))?;
+        let home = DATABASE.by_id(country.as_ref())?;
+        let parsed = phonenumber::parse((!number.starts_with('+')).then_some(country), number).ok()?;
+        let (code, length) = (parsed.code().value(), parsed.national().to_string().len().try_into().ok()?);
+        let plans = DATABASE.by_code(&code)?;
+        let is_whole =
+            plans.iter().filter_map(|plan| plan.descriptors().mobile()).any(|own| own.possible_length().contains(&length));
+        let international = (is_whole || parsed.is_valid()).then(|| parsed.format().mode(Mode::E164).to_string())?;
+        let dialled = if code == home.country_code() {
+            parsed.format().mode(Mode::National).to_string().replace(|c: char| !c.is_ascii_digit(), "")
+        } else {
+            let prefix = home.preferred_international_prefix().or_else(|| Some(home.international_prefix()?.as_str()));
+            international.replace('+', prefix.filter(|prefix| prefix.bytes().all(|byte| byte.is_ascii_digit())).unwrap_or("+"))
+        };
+        Some([international, dialled])
+    }
+
+    /// A number as it is given, and then in its standard forms.
+    pub(crate) fn forms(&self, number: &str) -> Vec<String> {
+        [number.to_owned()].into_iter().chain(self.standard_forms(number).into_iter().flatten()).collect()
     }
 
     /// Nobody for a withheld number. A national number counts as its E.164 form if the line has a country.

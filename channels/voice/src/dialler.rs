@@ -52,7 +52,7 @@ impl Dialler {
     /// It has no route for a number that the line may not dial.
     pub(crate) fn number(exchange: &Arc<Exchange>, line: &Arc<Line>, number: &str) -> Self {
         let dialler = Self::new(exchange, line);
-        if line.config.may_dial(number) { dialler.over_trunks(number) } else { dialler }
+        if let Some(number) = line.config.allowed_form(number) { dialler.over_trunks(&number) } else { dialler }
     }
 
     pub(crate) fn phone(exchange: &Arc<Exchange>, line: &Arc<Line>, seat: SeatId, from: &str) -> Self {

@@ -120,7 +120,7 @@ async fn call_out(
 }
 
 /// The call that an agent is in.
-async fn call_of(exchange: &Exchange, tenant: TenantId, seat: SeatId) -> Result<Option<CallView>, PortError> {
+pub(crate) async fn call_of(exchange: &Exchange, tenant: TenantId, seat: SeatId) -> Result<Option<CallView>, PortError> {
     for claim in exchange.host.seats.snapshot(tenant, seat).await?.claims {
         let view = exchange.node.call(tenant, claim.conversation).await?;
         if view.as_ref().is_some_and(|view| view.node.is_some() && view.agent(seat).is_some()) {

@@ -102,6 +102,18 @@ pub(crate) fn expire(db: &mut Db, tenant: TenantId, before: Timestamp) -> Result
     Ok(reached.is_some())
 }
 
+/// Whether a number has these digits. In either, leading zeros may stand for the other's `+` or country code.
+fn has_part(number: &str, part: &str) -> bool {
+    const CODE_DIGITS_MAX: usize = 3;
+    const NATIONAL_DIGITS_MIN: usize = 7;
+    let [own, wanted] = [number, part].map(|text| text.trim_start_matches(['+', '0']));
+    let follows_code =
+        |long: &str, short: &str| short.len() >= NATIONAL_DIGITS_MIN && long.find(short).is_some_and(|at| at <= CODE_DIGITS_MAX);
+    number.contains(part)
+        || follows_code(own, wanted)
+        || (!number.starts_with('+') && wanted.ends_with(own) && follows_code(wanted, own))
+}
+
 impl CallSearch {
     /// Selects the next rows, by all that is not encrypted.
     fn statement(&self, tenant: TenantId, after: Option<CallKey>, limit: u64) -> (String, Vec<Value>) {
@@ -143,7 +155,7 @@ impl CallSearch {
     }
 
     fn matches(&self, call: &CallRecord) -> bool {
-        let has_number = |part: &String| call.from.iter().chain(&call.to).any(|number| number.contains(part));
+        let has_number = |part: &String| call.from.iter().chain(&call.to).any(|number| has_part(number, part));
         self.number.as_ref().is_none_or(has_number) && (self.call_id.is_none() || self.call_id == call.call_id)
     }
 }

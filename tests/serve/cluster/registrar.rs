@@ -3,7 +3,7 @@
 use super::stand::Stand;
 use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, Program, tone, until, write_wav};
 use crate::voice::phone::Phone;
-use crate::voice::registrar::{PASSWORD, PHONE, desk_phone, listener, register, send};
+use crate::voice::registrar::{PASSWORD, PHONE, desk_phone, listener, refer, register, result, send};
 use crate::voice::{carrier, dial, line};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -15,13 +15,13 @@ async fn a_phone_at_one_node_rings_and_consults_for_a_call_on_another() {
     let mut phone = desk_phone("127.0.0.2", listener(own));
     assert_eq!(register(&mut phone, PASSWORD, 120), 200);
     let _desk = own.desk("Lin").await;
-    let (mut caller, _) =
-        until("a call", || Some(dial(other, Phone::new(CALLER), "")).filter(|(_, answer)| answer.status() == 200));
+    let (caller, _) = until("a call", || Some(dial(other, Phone::new(CALLER), "")).filter(|(_, answer)| answer.status() == 200));
     assert!(phone.answers().header("Contact").contains(&listener(own).to_string()));
     caller.hears(&[AGENT]);
     phone.hears(&[CALLER]);
     assert_eq!(phone.invite("", "sendonly").status(), 200);
     caller.hears_music();
+    let first = (phone.call_id.clone(), phone.local.clone(), phone.remote.clone());
     std::thread::scope(|scope| {
         scope.spawn(|| expert.answers());
         assert_eq!(send(&mut phone, ("INVITE", "+15550177"), PASSWORD, "").status(), 200);
@@ -29,8 +29,20 @@ async fn a_phone_at_one_node_rings_and_consults_for_a_call_on_another() {
     expert.hears(&[AGENT]);
     phone.hangs_up();
     expert.is_hung_up_on();
-    caller.hangs_up();
+    (phone.call_id, phone.local, phone.remote) = first;
+
+    // This node has neither the registration nor the call.
+    let mut second = desk_phone("127.0.0.2", listener(stand.node(leader)));
+    std::thread::scope(|scope| {
+        scope.spawn(|| expert.answers());
+        assert_eq!(send(&mut second, ("INVITE", "+15550177"), PASSWORD, "").status(), 200);
+    });
+    second.hears(&[COLLEAGUE]);
+    assert_eq!((refer(&mut phone, "+15550177", Some(&second)), result(&mut phone)), (202, 200));
     phone.is_hung_up_on();
+    second.is_hung_up_on();
+    caller.hears(&[COLLEAGUE]);
+    expert.hears(&[CALLER]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

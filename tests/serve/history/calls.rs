@@ -31,7 +31,8 @@ async fn calls_are_listed_and_their_numbers_are_erased_and_expire(centre: Centre
     let server = centre.start_at(&days(0)).await;
     let base = &server.base();
     for at in 1..=3 {
-        let (local, call_id) = (format!("<sip:+1555777{at}@carrier.example>;tag=1"), format!("+{at}@test"));
+        let prefix = if at == 3 { "0" } else { "+1" };
+        let (local, call_id) = (format!("<sip:{prefix}555777{at}@carrier.example>;tag=1"), format!("+{at}@test"));
         let (_, mut phone) =
             call(server.listener("sip").expect("a listener"), "15550100", Phone { local, call_id, ..Phone::new(0.0) });
         until("the contact", || (found(base, "").len() == at).then_some(()));
@@ -45,6 +46,7 @@ async fn calls_are_listed_and_their_numbers_are_erased_and_expire(centre: Centre
         (&after, &["1"]),
         (&format!("conversation={conversation}"), &["1"]),
         ("number=%2B1+555-7772", &["2"]),
+        ("number=05557772", &["2"]),
         ("call_id=%2B3@test", &["3"]),
         ("channel=hotline&trunk=trunk1&cause=customer&direction=inbound&from=2020-01-01&to=2099-01-01", &["3", "2", "1"]),
     ] {
@@ -58,6 +60,7 @@ async fn calls_are_listed_and_their_numbers_are_erased_and_expire(centre: Centre
         file.lines().count() == 4 && file.contains(",inbound,'+15557772,15550100,hotline,") && file.contains(",'+2@test,"),
         "{file}"
     );
+    assert!(file.contains(",inbound,'05557773,"), "{file}");
     let view = "SELECT channel, direction, trunk, cause, sip_status, count(*) FROM calls GROUP BY 1, 2, 3, 4, 5";
     assert_eq!(centre.query(view), "hotline|inbound|trunk1|customer|200|3");
 

@@ -141,7 +141,10 @@ impl Call {
                     _ => Cause::Refused,
                 };
                 if let (Cause::Refused, sip::End::Refused(status)) = (cause, end) {
-                    self.line.health.note(format!("the trunk refused an outgoing call with status {status}"));
+                    let trunk = self.customer.as_ref().and_then(Connection::trunk).map_or("", |trunk| &trunk.name);
+                    self.line.health.note(format!(
+                        "trunk {trunk} refused an outgoing call with status {status}; its call record has the number"
+                    ));
                 }
                 self.end_with(cause, failure).await?;
             }

@@ -64,14 +64,18 @@ pub(super) enum Ending {
 }
 
 fn is_same_number(line: &Line, one: &str, other: &str) -> bool {
-    let [first, second] = [one, other].map(|number| line.config.settings.international(number));
-    first == second || one.trim_start_matches('+') == other.trim_start_matches('+')
+    let [first, second] = [one, other].map(|number| line.config.settings.forms(number));
+    first.iter().any(|form| second.contains(form)) || one.trim_start_matches('+') == other.trim_start_matches('+')
 }
 
 /// Whether a call to this number would come back to the line. A line that takes every number cannot tell.
 fn is_own_number(line: &Line, number: &str) -> bool {
+    let international = line.config.settings.standard_forms(number).map(|[international, _]| international);
     line.config.settings.numbers.iter().any(|own| match own.trim_start_matches('+').strip_suffix('*') {
-        Some(prefix) => !prefix.is_empty() && number.trim_start_matches('+').starts_with(prefix),
+        Some(prefix) => {
+            !prefix.is_empty()
+                && international.as_deref().into_iter().chain([number]).any(|form| form.trim_start_matches('+').starts_with(prefix))
+        }
         None => is_same_number(line, own, number),
     })
 }
@@ -101,9 +105,11 @@ impl Call {
 
     pub(super) async fn call_outside(&mut self, number: &str, purpose: Purpose) -> Result<Result<(), Problem>, PortError> {
         let (line, is_agents) = (self.newest_line(), matches!(purpose, Purpose::Consult | Purpose::Transfer));
+        let allowed = line.config.allowed_form(number);
+        let number = allowed.as_deref().unwrap_or(number);
         let refusal = if self.outside.is_some() || self.second_call.is_some() {
             Some(("already-open", "this call already has a consultation or a transfer; end it first"))
-        } else if !line.config.may_dial(number) {
+        } else if allowed.is_none() {
             Some(("refused-by-rule", "this line may not dial this number; its dial list says which it may"))
         } else if is_own_number(&line, number) {
             Some(("refused-by-rule", "this is the line's own number; transfer the call to a queue instead"))
@@ -152,7 +158,7 @@ impl Call {
             return false;
         };
         let Some(number) = trunk.settings.rewrite.called_out.to_dial(number) else { return false };
-        dialog.refer(&number).await;
+        dialog.refer(&number, trunk.settings.domain.clone()).await;
         true
     }
 
@@ -269,7 +275,8 @@ impl Call {
         self.report_result(status).await;
         let Some(Outside { leg, connection, purpose, .. }) = self.outside.take() else { return Ok(()) };
         self.drop_second_call(status).await;
-        let record = self.close(leg, connection, cause).await;
+        let is_by_agent = matches!(ending, Ending::Cancelled) && purpose == Purpose::Consult && connection.is_answered();
+        let record = self.close(leg, connection, if is_by_agent { Cause::Agent.slug() } else { cause }).await;
         self.room.remove(leg).await;
         self.log.event(CallEvent::OutsideEnded, SeatId::NONE, cause).await?;
         self.log_record(&record).await?;

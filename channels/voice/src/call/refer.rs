@@ -65,9 +65,8 @@ impl Call {
         let status = match (serving, refer.replaces) {
             (Some((agent, first)), Some(call_id)) => return self.transfer_attended(agent, first, leg, &call_id).await,
             (Some((agent, first)), None) if first == leg => match self.target(&user) {
-                Target::Outside => {
-                    self.refer_outside(leg, &self.newest_line().config.number_from_keypad(&user), Purpose::Transfer).await?
-                }
+                Target::Outside => self.refer_outside(leg, &user, Purpose::Transfer).await?,
+                Target::Colleague(seat) if seat == agent.seat => 403,
                 Target::Colleague(seat) => self.transfer_inside(agent, TransferTo::Seat(seat)).await?,
                 Target::Queue(queue) => self.transfer_inside(agent, TransferTo::Queue(queue)).await?,
             },

@@ -58,8 +58,9 @@ impl Config {
 
     /// The seat whose phone has this username or number, or this user in its URI.
     pub(crate) fn seat_of(&self, user: &str) -> Option<SeatId> {
+        let forms = self.settings.forms(user);
         let has_it = |phone: &&Phone| {
-            phone.username.as_deref() == Some(user) || phone.address == user || message::user(&phone.address) == user
+            phone.username.as_deref() == Some(user) || forms.contains(&phone.address) || message::user(&phone.address) == user
         };
         self.settings.phone.iter().find(has_it).filter(|_| !user.is_empty()).map(|phone| SeatId(phone.seat))
     }
@@ -67,8 +68,7 @@ impl Config {
     /// A keypad has no `+`, so a number counts in the first of its forms that the line may dial.
     pub(crate) fn number_from_keypad(&self, dialled: &str) -> String {
         let is_internal = self.seat_of(dialled).is_some() || self.settings.extensions.contains_key(dialled);
-        let forms = [dialled.to_owned(), self.settings.international(dialled)];
-        forms.into_iter().find(|form| is_internal || self.may_dial(form)).unwrap_or_else(|| dialled.to_owned())
+        self.allowed_form(dialled).filter(|_| !is_internal).unwrap_or_else(|| dialled.to_owned())
     }
 
     /// For a call that the phone makes.

@@ -192,7 +192,10 @@ impl Sender {
             let (exchange, agent) = (Arc::clone(exchange), (line.account.tenant, seat));
             if exchange.registrar.dialling.lock().insert(agent) {
                 tokio::spawn(async move {
-                    routes::dial_from_phone(Arc::clone(&exchange), line, seat, number, invite).await;
+                    let current = routes::call_of(&exchange, agent.0, seat).await.ok().flatten();
+                    if relay::pass_on(&exchange, &line, seat, current.and_then(|view| view.node), &invite).await.is_none() {
+                        routes::dial_from_phone(Arc::clone(&exchange), line, seat, number, invite).await;
+                    }
                     exchange.registrar.dialling.lock().remove(&agent);
                 });
             }

@@ -1,4 +1,4 @@
-//! Reaches a phone that registered at another node.
+//! Reaches a phone that registered, or dialled a consultation, at another node.
 //!
 //! Only that node can pass the phone's NAT or use its connection. So the node of the call opens a tunnel over the cluster's
 //! transport, and the phone's node relays the SIP messages. Audio goes directly.
@@ -6,7 +6,7 @@
 use super::party;
 use crate::exchange::Exchange;
 use crate::line::{Line, LineId};
-use crate::sip::{Flow, Message, Outgoing, Transport, random_text};
+use crate::sip::{Flow, Invite, Message, Outgoing, Transport, random_text};
 use futures_util::future::join_all;
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
@@ -31,7 +31,7 @@ const QUEUE_MAX: usize = 64;
 /// Calls that a phone makes through one tunnel; older ones are forgotten.
 const CALLS_MAX: usize = 16;
 
-/// Both maps are keyed by the Call-ID of the call that opened the tunnel.
+/// Both maps are keyed by the tunnel's name. For a call to the phone, that is its Call-ID.
 #[derive(Default)]
 pub(super) struct Relays {
     /// For calls on this node: the phone's address, and where its messages go.
@@ -57,7 +57,7 @@ struct PhoneId {
     key: String,
 }
 
-/// Where a phone is registered.
+/// Where a phone is reached.
 #[derive(Deserialize, Serialize)]
 pub(crate) struct Location {
     phone: PhoneId,
@@ -79,6 +79,11 @@ enum Request {
     Unregister {
         key: String,
         contact: String,
+    },
+    /// Opens a tunnel for a call that the phone makes.
+    Open {
+        tunnel: String,
+        location: Location,
     },
     /// Opens or renews a relay.
     ToPhone {
@@ -124,16 +129,7 @@ fn locate_here(exchange: &Exchange, phone: PhoneId) -> Option<Location> {
     let line = exchange.last_version(phone.line)?;
     let binding = exchange.registrar.bindings.get(&line, &phone.key)?;
     let flow = binding.flow(&line.listener.stack);
-    Some(Location {
-        phone,
-        node: exchange.node.id(),
-        contact: binding.contact,
-        peer: flow.peer,
-        transport: flow.transport.name().to_owned(),
-        local: line.listener.stack.local_to(&flow),
-        registered_ms: binding.registered_ms,
-        flow: Some(flow),
-    })
+    Some(Location { contact: binding.contact, registered_ms: binding.registered_ms, ..Location::new(exchange, &line, phone, flow) })
 }
 
 /// Removes a binding at the other nodes. It expires at those that do not hear.
@@ -143,6 +139,20 @@ pub(super) fn unregister(exchange: &Exchange, key: &str, contact: &str) {
 }
 
 impl Location {
+    /// At this node, without a registration.
+    fn new(exchange: &Exchange, line: &Line, phone: PhoneId, flow: Flow) -> Self {
+        Self {
+            phone,
+            node: exchange.node.id(),
+            contact: String::new(),
+            peer: flow.peer,
+            transport: flow.transport.name().to_owned(),
+            local: line.listener.stack.local_to(&flow),
+            registered_ms: 0,
+            flow: Some(flow),
+        }
+    }
+
     /// A call to it, which shows the number `from`.
     pub(crate) fn outgoing(self, exchange: &Arc<Exchange>, line: &Line, from: &str) -> Outgoing {
         let call_id = random_text(24);
@@ -183,10 +193,31 @@ impl Location {
     }
 }
 
-fn open_relay(exchange: &Arc<Exchange>, tunnel: &str, node: NodeId, phone: PhoneId) -> Option<Relay> {
+/// Passes a phone's consultation to the node of its first call, which checks the login again. None if that node does not take it.
+pub(crate) async fn pass_on(
+    exchange: &Arc<Exchange>,
+    line: &Line,
+    seat: SeatId,
+    node: Option<NodeId>,
+    invite: &Invite,
+) -> Option<()> {
+    let (flow, tunnel) = (&invite.flow, random_text(24));
+    let node = node.filter(|node| *node != exchange.node.id() && !flow.is_tunnel())?;
+    let phone = PhoneId { line: line.id(), key: line.phone_keys.get(&seat)?.clone() };
+    let location = Location::new(exchange, line, phone.clone(), flow.clone());
+    ask::<bool>(exchange, node, &Request::Open { tunnel: tunnel.clone(), location }).await?;
+    let mut relays = exchange.registrar.relays.relays.lock();
+    let mut relay = open_relay(exchange, &tunnel, node, &phone, flow.clone())?;
+    relay.calls.push(invite.message.header("Call-ID").to_owned());
+    relay.to_node.try_send(invite.message.to_bytes()).ok()?;
+    relays.insert(tunnel, relay);
+    Some(())
+}
+
+fn open_relay(exchange: &Arc<Exchange>, tunnel: &str, node: NodeId, phone: &PhoneId, flow: Flow) -> Option<Relay> {
     let line = exchange.last_version(phone.line)?;
     let (username, _) = line.config.phone_logins.iter().find(|(_, (seat, _))| line.phone_keys[seat] == phone.key)?;
-    let (flow, (to_node, mut messages)) = (locate_here(exchange, phone)?.flow?, mpsc::channel(QUEUE_MAX));
+    let (to_node, mut messages) = mpsc::channel(QUEUE_MAX);
     let (exchange, tunnel) = (Arc::clone(exchange), tunnel.to_owned());
     tokio::spawn(async move {
         let relays = &exchange.registrar.relays.relays;
@@ -239,6 +270,11 @@ pub(crate) fn answer_node(exchange: &Arc<Exchange>, request: &[u8]) -> Option<Ve
     let Relays { tunnels, relays } = &exchange.registrar.relays;
     match serde_json::from_slice(request).ok()? {
         Request::Locate(phone) => return serde_json::to_vec(&locate_here(exchange, phone)?).ok(),
+        Request::Open { tunnel, location } => {
+            let line = exchange.last_version(location.phone.line)?;
+            location.open_tunnel(Arc::clone(exchange), &line, tunnel);
+            return serde_json::to_vec(&true).ok();
+        }
         Request::FromPhone { tunnel, message } => {
             let message = Message::read(&message)?;
             let is_open = tunnels.lock().get(&tunnel).map(|(_, inbox)| inbox.try_send(message).is_ok()).is_some();
@@ -246,7 +282,9 @@ pub(crate) fn answer_node(exchange: &Arc<Exchange>, request: &[u8]) -> Option<Ve
         }
         Request::ToPhone { tunnel, node, phone, message } => {
             let mut relays = relays.lock();
-            let mut relay = relays.remove(&tunnel).or_else(|| open_relay(exchange, &tunnel, node, phone.clone()))?;
+            let mut relay = relays
+                .remove(&tunnel)
+                .or_else(|| open_relay(exchange, &tunnel, node, &phone, locate_here(exchange, phone.clone())?.flow?))?;
             if relay.flow.is_closed() {
                 relay.flow = locate_here(exchange, phone).and_then(|location| location.flow).unwrap_or(relay.flow);
             }

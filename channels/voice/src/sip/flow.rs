@@ -142,6 +142,10 @@ pub(crate) struct Flow {
 }
 
 impl Flow {
+    pub(crate) fn is_tunnel(&self) -> bool {
+        matches!(self.writer, Writer::Tunnel(..))
+    }
+
     /// What cannot be queued is lost, like a packet.
     pub(crate) fn write(&self, bytes: &[u8]) {
         if let Some(tap) = self.tap()

@@ -55,7 +55,7 @@ pub(super) enum Command {
     /// To the first INVITE, with this status.
     Respond(u16),
     Key(char),
-    Refer(String),
+    Refer(String, Option<String>),
     ReferProgress(u16),
 }
 
@@ -89,9 +89,9 @@ impl Leg {
         self.send(Command::Key(key)).await;
     }
 
-    /// Asks the peer to transfer the call to a number.
-    pub(crate) async fn refer(&self, user: &str) {
-        self.send(Command::Refer(user.to_owned())).await;
+    /// Asks the peer to transfer the call to a number, by default in the peer's own domain.
+    pub(crate) async fn refer(&self, user: &str, domain: Option<String>) {
+        self.send(Command::Refer(user.to_owned(), domain)).await;
     }
 
     /// Reports on the peer's transfer. A first status from 300 on refuses it, and any from 200 on is the last.

@@ -368,7 +368,7 @@ impl Dialog {
                     format!("Signal={key}\r\nDuration=160\r\n"),
                 );
             }
-            Command::Refer(user) => self.refer(&user),
+            Command::Refer(user, domain) => self.refer(&user, domain.as_deref()),
             Command::ReferProgress(status) => self.refer_progress(status),
         }
     }

@@ -21,7 +21,7 @@ pub(super) struct Transfers {
 }
 
 impl Dialog {
-    pub(super) fn refer(&mut self, user: &str) {
+    pub(super) fn refer(&mut self, user: &str, domain: Option<&str>) {
         if self.state != State::Up || self.transfers.deadline.is_some() {
             return self.report(Event::Referred(491));
         }
@@ -29,8 +29,9 @@ impl Dialog {
         // A withheld caller's URI and a tel URI have no domain.
         let uris = [remote].into_iter().chain(self.route.contact.as_deref()).filter(|uri| uri.starts_with("sip"));
         let domains = uris.filter_map(|uri| uri.split_once(':')?.1.rsplit('@').next()?.split([';', '?']).next());
-        let domain = domains
+        let domain = domain
             .into_iter()
+            .chain(domains)
             .find(|domain| !domain.ends_with(".invalid"))
             .map_or_else(|| self.route.flow.peer.to_string(), str::to_owned);
         let extra =
