@@ -4,7 +4,6 @@ import { computed, signal } from "@preact/signals";
 import { Video } from "lucide-preact";
 import type { VNode } from "preact";
 import { ok } from "../api/client";
-import { microphone } from "../lib/softphone";
 import type { Item } from "../transcript/item";
 import { Button } from "../ui/button";
 import { openVideo } from "../video/items";
@@ -20,7 +19,6 @@ const party: Party = {
   side: "customer",
   items,
   problem: signal(undefined),
-  microphone,
   async post(body) {
     await renewSession();
     return ok(web.POST("/v1/web/video", { body, keepalive: body.action === "end" }));

@@ -8,6 +8,7 @@ import { chooseList } from "./list/filters";
 import { unreadMentions } from "./list/mentions";
 import { t } from "./list/messages";
 import { startLists } from "./list/sources";
+import { chime } from "./phone/ringer";
 import type { Chat } from "./state/chat";
 import { isInboxShown, isLookingAt, select } from "./state/screen";
 import { alerts, chatOf, chats } from "./state/store";
@@ -17,7 +18,6 @@ type Kind = "offer" | "message" | "mention";
 /** A conversation's items arrive together when it returns. Only what is still unread after this long is news. */
 const SETTLE_MS = 250;
 const SOUND_GAP_MS = 1_000;
-const SOUND_ENDS_MS = 1_500;
 const TONES_HZ = { offer: [660, 880], message: [587], mention: [784, 587] };
 
 export const hasSound = signal(browserStore.get("desk.sound") !== "0");
@@ -25,34 +25,13 @@ const wantsNotices = signal(browserStore.get("desk.notices") !== "0");
 export const permission = signal<NotificationPermission | "unsupported">(globalThis.Notification?.permission ?? "unsupported");
 export const hasNotices = (): boolean => permission.value === "granted" && wantsNotices.value;
 
-let audio: AudioContext | undefined;
-let silence: number | undefined;
 let soundedAt = -SOUND_GAP_MS;
 const shown = new Map<Kind, Notification>();
 
 function sound(kind: Kind): void {
   if (!hasSound.peek() || (kind !== "offer" && performance.now() - soundedAt < SOUND_GAP_MS)) return;
   soundedAt = performance.now();
-  try {
-    const context = (audio ??= new AudioContext());
-    // A running context mixes silence for ever, which costs more than the rest of an idle desk.
-    clearTimeout(silence);
-    silence = setTimeout(() => context.suspend(), SOUND_ENDS_MS);
-    // Tones that waited for the first click would all play at once.
-    if (context.state === "suspended" && !navigator.userActivation?.hasBeenActive) return;
-    context.resume();
-    TONES_HZ[kind].forEach((hz, at) => {
-      const [tone, gain, start] = [context.createOscillator(), context.createGain(), context.currentTime + at * 0.14];
-      tone.frequency.value = hz;
-      gain.gain.setValueAtTime(0.08, start);
-      gain.gain.exponentialRampToValueAtTime(0.0001, start + 0.35);
-      tone.connect(gain).connect(context.destination);
-      tone.start(start);
-      tone.stop(start + 0.4);
-    });
-  } catch {
-    // Without a sound device, the page still shows everything.
-  }
+  chime(TONES_HZ[kind]);
 }
 
 function notice(kind: Kind, chat?: Chat): void {

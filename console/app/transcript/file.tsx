@@ -3,6 +3,7 @@
 import { Download, FileText, Image, Play, X } from "lucide-preact";
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { playOn } from "../lib/devices";
 import { download } from "../lib/download";
 import { useAction } from "../lib/hooks";
 import { bytesText, visibleName } from "../lib/text";
@@ -79,12 +80,42 @@ function Picture({ name, load, onSave, isEager }: { name: string; load: Load; on
 
 const Failure = ({ text }: { text: string }): VNode => <small class="transcript-file-failure" role="alert">{text}</small>;
 
+interface AudioProps {
+  load: Load;
+  /** Given for audio that may grow. It is loaded again when this changes, when it is resumed, and when it runs out. */
+  revision?: number;
+}
+
+function Player({ first, load, revision }: AudioProps & { first: Blob }): VNode {
+  const element = useRef<HTMLAudioElement>(null);
+  const [part, setPart] = useState({ blob: first, from: 0, plays: true });
+  const known = useRef({ revision, size: first.size, isFresh: true }).current;
+  const address = useBlobAddress(part.blob);
+  useLayoutEffect(() => {
+    const audio = element.current;
+    if (!audio || !address) return;
+    audio.currentTime = part.from;
+    known.isFresh = part.plays;
+    return playOn(audio, "speaker", () => part.plays && audio.play().catch(() => {}));
+  }, [address]);
+  async function extend(hasRunOut = false): Promise<void> {
+    const blob = revision === undefined ? undefined : await load().catch(() => undefined);
+    const audio = element.current;
+    if (!audio || !blob || blob.size <= known.size) return;
+    known.size = blob.size;
+    audio.defaultPlaybackRate = audio.playbackRate;
+    setPart({ blob, from: audio.currentTime, plays: hasRunOut || !audio.paused });
+  }
+  useEffect(() => void (revision === known.revision || extend()), [revision]);
+  const onPlay = (): unknown => (known.isFresh ? (known.isFresh = false) : extend());
+  return <audio ref={element} class="transcript-audio" controls src={address} onPlay={onPlay} onEnded={() => extend(true)} />;
+}
+
 /** A button that becomes a player. */
-export function AudioButton({ load, label, failure }: { load: Load; label: string; failure: string }): VNode {
+export function AudioButton({ load, revision, label, failure }: AudioProps & { label: string; failure: string }): VNode {
   const [blob, setBlob] = useState<Blob>();
-  const address = useBlobAddress(blob);
   const { busy, error, run } = useAction();
-  if (address) return <audio class="transcript-audio" controls autoplay src={address} />;
+  if (blob) return <Player first={blob} load={load} revision={revision} />;
   return (
     <>
       <Button small icon={Play} class="play" data-open disabled={busy} onClick={() => run(() => load().then(setBlob))}>{label}</Button>

@@ -79,12 +79,14 @@ function entriesOf(props: StaffItemsProps): Entry[] {
 
   // A recording grows when its call comes back to the reader, so what was fetched before is dropped.
   const lastReturn = items.findLast(({ kind, seat, at }) => kind === "assigned" && seat && isOwn?.(seat, at))?.n;
+  const lastEnd = items.findLast(({ kind, event }) => kind === "ended" || (kind === "call" && event === "ended"))?.n ?? 0;
 
   function event(item: Item): Entry | undefined {
     const text = eventText(item, { agent, queue: queueName });
     const hasAudio = !item.erased && (item.kind === "voicemail" || (item.event === "recording_started" && !item.seat));
     const tone = FAILURES.includes(item.kind) ? "bad" : WARNINGS.includes(item.kind) ? "warn" : undefined;
-    const extra = hasAudio && fetchAudio && <AudioButton key={lastReturn} load={() => fetchAudio(item)} label={shared("play")} failure={t("no-audio")} />;
+    const revision = item.kind === "voicemail" ? undefined : lastEnd;
+    const extra = hasAudio && fetchAudio && <AudioButton key={lastReturn} revision={revision} load={() => fetchAudio(item)} label={shared("play")} failure={t("no-audio")} />;
     return text ? { type: "event", item, text, tone, extra, hasTime: true } : undefined;
   }
 

@@ -12,9 +12,7 @@ import type { Chat } from "../inbox/state/chat";
 import { isConnected } from "../inbox/state/connection";
 import { hrefOfConversation, isInboxShown, isPractising, selected } from "../inbox/state/screen";
 import { alerts, chats, nameOf } from "../inbox/state/store";
-import { playOn } from "../lib/devices";
 import { useLoad } from "../lib/hooks";
-import { microphone } from "../lib/softphone";
 import { isPracticeFrame } from "../lib/storage";
 import { IconButton } from "../ui/button";
 import { openVideo } from "./items";
@@ -28,7 +26,7 @@ const isChoosing = signal(false);
 function partyOf(chat: Chat): Party {
   const conversation = chat.conversation.padStart(32, "0");
   const post: Party["post"] = (command) => ok(desk.POST("/v1/desk/video", { body: { ...command, conversation }, keepalive: command.action === "end" }));
-  const party = parties.get(chat) ?? { side: "agent", items: chat.items, problem: signal(undefined), post, microphone };
+  const party = parties.get(chat) ?? { side: "agent", items: chat.items, problem: signal(undefined), post };
   parties.set(chat, party);
   return party;
 }
@@ -68,7 +66,6 @@ function start(): () => void {
   const stops = [
     effect(followScreen),
     effect(endOrphans),
-    effect(() => current.value && playOn(current.value.speaker, "speaker")),
     () => current.peek()?.end("lost"),
   ];
   return () => stops.forEach((stop) => stop());
@@ -91,7 +88,7 @@ function Reminder({ chat }: { chat: Chat }): VNode {
   return (
     <div class="video-card video-controls video-dock" data-reminder={state} hidden={state !== "holding" && isInboxShown.value && selected.value === chat}>
       <Video size={16} aria-hidden />
-      <p role="status">{t(state, { name: nameOf(chat) })}</p>
+      <p role="status">{t(state, { name: nameOf(chat) })}{isInVideo(chat) && current.value?.tracks.value.screen && <b> · {t("sharing")}</b>}</p>
       <a id="video-return" class="button small" href={hrefOfConversation(chat.conversation)}>{t("return")}</a>
     </div>
   );

@@ -54,8 +54,9 @@ function Picture({ track, kind, name }: { track: MediaStreamTrack; kind: string;
   return <video ref={element} data-picture={kind} aria-label={t(`picture-${kind}`, { name })} autoplay muted playsInline />;
 }
 
-function stateOf({ peer, stage }: Session): string {
+function stateOf({ peer, stage, isHeld }: Session): string {
   if (!peer.value?.isConnected.value || !peer.value.otherSends.value) return stage.value;
+  if (isHeld.value) return "holding";
   const sends = peer.value.otherSends.value;
   return sends.includes("held") ? "held" : sends.includes("microphone") ? "live" : "muted";
 }

@@ -2,6 +2,7 @@
 
 import { effect, type ReadonlySignal, signal, untracked } from "@preact/signals";
 import { ApiError, type Schemas } from "../api/client";
+import { type Microphone, openMicrophone, playOn } from "../lib/devices";
 import { freshId } from "../lib/text";
 import type { Item } from "../transcript/item";
 import { openVideo, type Side } from "./items";
@@ -19,7 +20,6 @@ export interface Party {
   /** The video whose end this page has reported, or is reporting. */
   ended?: number;
   post(command: Schemas["WebVideo"]): Promise<Status>;
-  microphone(): Promise<MediaStream>;
 }
 
 const CHECK_EVERY_MS = 3_000;
@@ -59,10 +59,11 @@ export class Session {
   readonly stage = signal<"devices" | "requested" | "accepted">("devices");
   /** Nothing is sent or played while the agent has another conversation on screen. */
   readonly isHeld = signal(false);
-  readonly speaker = Object.assign(new Audio(), { autoplay: true });
-  readonly #cleanUps: (() => void)[] = [];
+  readonly #speaker = Object.assign(new Audio(), { autoplay: true });
+  readonly #cleanUps = [playOn(this.#speaker, "speaker")];
   readonly #opening = new Set<Source>();
   readonly #timers: Partial<Record<"progress" | "node", number>> = {};
+  #microphone?: Microphone;
   #video?: number;
   #isOver = false;
   #isChecking = false;
@@ -99,6 +100,7 @@ export class Session {
   /** A device that is missing or refused leaves the rest of the session as it is. */
   async turnOn(source: Source): Promise<void> {
     if (this.#isOver || this.#opening.has(source)) return;
+    if (source === "microphone") return (this.#microphone ??= openMicrophone((track) => this.#takeMicrophone(track))).tried;
     this.#opening.add(source);
     try {
       const [track] = (await this.#capture(source)).getTracks();
@@ -114,6 +116,10 @@ export class Session {
   }
 
   turnOff(source: Source): void {
+    if (source === "microphone") {
+      this.#microphone?.close();
+      this.#microphone = undefined;
+    }
     const { [source]: track, ...others } = this.tracks.peek();
     track?.stop();
     if (track) this.tracks.value = others;
@@ -125,7 +131,7 @@ export class Session {
     this.#cleanUps.forEach((cleanUp) => cleanUp());
     Object.values(this.#timers).forEach((timer) => clearTimeout(timer));
     SOURCES.forEach((source) => this.turnOff(source));
-    this.speaker.srcObject = null;
+    this.#speaker.srcObject = null;
     // The connection, now silent, outlasts the report. Otherwise the other side would report it as lost first.
     const close = (): void => this.peer.peek()?.close();
     if (this.stage.peek() !== "devices") this.#report(why).then(close);
@@ -137,9 +143,15 @@ export class Session {
     if (this.#video) await reportEnd(this.party, this.#video, why);
   }
 
-  #capture(source: Source): Promise<MediaStream> {
+  #takeMicrophone(microphone?: MediaStreamTrack): void {
+    if (microphone) return void (this.tracks.value = { ...this.tracks.peek(), microphone });
+    this.turnOff("microphone");
+    this.party.problem.value = "problem-microphone";
+  }
+
+  #capture(source: "camera" | "screen"): Promise<MediaStream> {
     if (source === "screen") return navigator.mediaDevices.getDisplayMedia({ video: { frameRate: 10 }, ...SCREEN[this.party.side] });
-    return source === "camera" ? navigator.mediaDevices.getUserMedia({ video: CAMERA }) : this.party.microphone();
+    return navigator.mediaDevices.getUserMedia({ video: CAMERA });
   }
 
   #endAfter(timer: "progress" | "node", ms: number, why: Why): void {
@@ -157,12 +169,12 @@ export class Session {
     };
     const send = (): void => {
       if (this.peer.value?.isConnected.value) clearTimeout(this.#timers.progress);
-      this.speaker.muted = this.isHeld.value;
+      this.#speaker.muted = this.isHeld.value;
       this.peer.value?.send(this.tracks.value, this.isHeld.value).catch(() => this.end("lost"));
     };
     const play = (): void => {
       const track = this.peer.value?.received.value.microphone;
-      if (track) this.speaker.srcObject = new MediaStream([track]);
+      if (track) this.#speaker.srcObject = new MediaStream([track]);
     };
     return [followItems, send, play].map((run) => effect(run));
   }

@@ -16,6 +16,7 @@ stage-accepted = Connecting…
 stage-live = In a call with { $name }
 stage-muted = { $name } is muted
 stage-held = { $name } has put you on hold
+stage-holding = { $name } is on hold
 holding = Your video with { $name } is on hold. They cannot see or hear you.
 sharing = Sharing your screen
 elsewhere = This video call is open in another window.

@@ -16,6 +16,7 @@ stage-accepted = 正在连接…
 stage-live = 正在与 { $name } 通话
 stage-muted = { $name } 已静音
 stage-held = { $name } 已暂停视频
+stage-holding = 与 { $name } 的视频已暂停
 holding = 与 { $name } 的视频已暂停，对方看不到也听不到您。
 sharing = 正在共享您的屏幕
 elsewhere = 视频通话已在其他窗口中打开。

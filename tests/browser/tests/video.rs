@@ -1,6 +1,7 @@
 //! Video and screen sharing in Chromium, with its fake camera, microphone and screen.
 
-use crate::support::{AWAKE, LIVE, chat, desk, pictures, says, write};
+use crate::support::{AWAKE, ESCAPE, LIVE, chat, desk, pictures, says, write};
+use crate::voice::devices::{PLUG_IN, TRACK, UNPLUG, choose};
 use fantoccini::wd::WindowHandle;
 use serde_json::json;
 use std::process::Stdio;
@@ -22,7 +23,7 @@ const TAP: &str = "Object.assign(window, { tracks: [], peers: [] });
             return stream;
         };
     }
-    window.RTCPeerConnection = class extends RTCPeerConnection { constructor(config) { super(config); peers.push(this); } };
+    window.RTCPeerConnection = class extends RTCPeerConnection { constructor(config) { super(config); peers.push(window.peer = this); } };
     window.stats = async (type) => [...(await peers.at(-1).getStats()).values()].filter((one) => one.type === type);";
 const ALL_OFF: &str = "tracks.length && tracks.every((track) => track.readyState === 'ended')
     && peers.every((peer) => peer.signalingState === 'closed') && !document.querySelector('[data-video]')";
@@ -107,6 +108,25 @@ async fn plays(browser: &Browser, picture: &str) {
     browser.until(&format!("({sample})(document.querySelector('[data-picture={picture}]'))")).await;
 }
 
+/// The video follows the choice of a microphone, its loss and its return, and warns when none is left.
+async fn changes_microphone(browser: &Browser) {
+    browser.press("#devices").await;
+    let chosen = choose(browser, "microphone", 3).await;
+    let sends = |is| format!("{TRACK}?.readyState === 'live' && {TRACK}.getSettings().deviceId {is} {chosen}");
+    browser.keys("[name=volume]", ESCAPE).await;
+    browser.until(&sends("===")).await;
+    browser.run(&format!("window.tapped = navigator.mediaDevices.getUserMedia; {UNPLUG}"), vec![]).await;
+    browser.until(&sends("!==")).await;
+    let plug_in = format!("{PLUG_IN} all.getUserMedia = tapped;");
+    browser.run(&plug_in, vec![]).await;
+    browser.until(&sends("===")).await;
+    browser.run(&format!("navigator.mediaDevices.getUserMedia = () => Promise.reject(); {UNPLUG}"), vec![]).await;
+    browser.until(&says("[data-problem]", "Your microphone is off")).await;
+    browser.run(&plug_in, vec![]).await;
+    browser.press("#video-microphone").await;
+    browser.until(&sends("===")).await;
+}
+
 async fn look(browser: &Browser, name: &str) {
     browser.assert_accessible().await;
     pictures(browser, name).await;
@@ -147,6 +167,7 @@ async fn a_customer_shares_camera_and_screen_from_the_widget_and_a_transfer_ends
     browser.until(HEARS).await;
     browser.until(&says(".thread", "The customer consented")).await;
     look(browser, "video-desk").await;
+    changes_microphone(browser).await;
     browser.press("#video-size").await;
     browser.until("document.fullscreenElement?.offsetWidth === innerWidth").await;
     browser.press_when_ready("#video-size").await;
@@ -210,7 +231,9 @@ mod nightly {
         browser.press("#video-screen").await;
         plays(pair.at_customer().await, "screen").await;
 
-        pair.at_desk().await.ask(&open_other).await;
+        pair.at_desk().await.ask("void (location.hash = '#/reports')").await;
+        browser.until(&says("[data-reminder]", "Sharing your screen")).await;
+        browser.ask(&open_other).await;
         shows(browser, "[data-reminder=holding]").await;
         browser.until("peers[0].getSenders().every((sender) => !sender.track) && !document.querySelector('video')").await;
         look(browser, "video-desk-held").await;
@@ -248,6 +271,7 @@ mod nightly {
         browser.ask(&open_first).await;
         browser.until(&says(".thread", "I cannot find")).await;
         pair.connect("camera").await;
+        changes_microphone(browser).await;
 
         browser.switch(&caller).await;
         browser.press("#call").await;
@@ -258,6 +282,7 @@ mod nightly {
         browser.ask(&open_first).await;
         browser.until("peers[1]?.connectionState === 'connected'").await;
         shows(browser, "[data-reminder=holding]").await;
+        browser.until(&says("[data-video]", "is on hold")).await;
         assert_eq!(browser.ask(sent).await, 0);
         browser.switch(&caller).await;
         browser.press("#hang-up").await;

@@ -1,6 +1,6 @@
 //! Calls in Chromium, whose fake microphone plays a tone: the desk's softphone, and click-to-call.
 
-mod devices;
+pub(crate) mod devices;
 mod lines;
 mod outside;
 mod relay;
@@ -14,7 +14,7 @@ use sip::{AGENT, Baresip, CALLER, COLLEAGUE, Listener, SippCaller, tone, wav};
 use std::net::UdpSocket;
 use tidegate_browser::{Browser, CONFIG, Node, PATIENCE, patient};
 
-/// Sends what the page plays through an analyser, and keeps its speaker, its ringer and its connection.
+/// Sends what the page plays through an analyser, and keeps its speaker, its ringer, its last chime and its connection.
 const TAP: &str = "const own = Object.getOwnPropertyDescriptor(HTMLMediaElement.prototype, 'srcObject');
     Object.defineProperty(HTMLMediaElement.prototype, 'srcObject', { ...own, set(stream) {
         own.set.call(this, stream);
@@ -28,7 +28,7 @@ const TAP: &str = "const own = Object.getOwnPropertyDescriptor(HTMLMediaElement.
             return !this.paused && levels[Math.round(hertz * 512 / 8000)] > -55;
         };
     } });
-    window.Audio = class extends Audio { play() { if (this.loop) window.ringer = this; return super.play(); } };
+    window.Audio = class extends Audio { play() { window[this.loop ? 'ringer' : 'chime'] = this; return super.play(); } };
     window.RTCPeerConnection = class extends RTCPeerConnection { constructor(...given) { super(...given); window.peer = this; } };";
 const RINGS: &str = "window.ringer?.currentTime > 0 && !ringer.paused";
 const IN_CALL: &str = "document.querySelector('.call[data-state=live]')";

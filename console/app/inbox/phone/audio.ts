@@ -1,7 +1,8 @@
 // The softphone and the microphone. The transcript says whether a call is on, and the audio follows it, also after a reload.
 
 import { computed, effect, signal, untracked } from "@preact/signals";
-import { microphone, MicrophoneError, release, Softphone, type SoftphoneState } from "../../lib/softphone";
+import { hasMicrophone } from "../../lib/devices";
+import { MicrophoneError, Softphone, type SoftphoneState } from "../../lib/softphone";
 import { browserStore, tabStore } from "../../lib/storage";
 import { type Chat, supervises } from "../state/chat";
 import { chats, seat } from "../state/store";
@@ -50,7 +51,7 @@ export async function checkMicrophone(mayAsk = false): Promise<boolean> {
   const permission = await navigator.permissions?.query({ name: "microphone" }).catch(() => undefined);
   if (permission) permission.onchange = () => checkMicrophone();
   if (!mayAsk && permission?.state === "prompt") microphoneProblem.value = "ask";
-  else microphoneProblem.value = await microphone().then((stream) => (release(stream), null), () => "broken" as const);
+  else microphoneProblem.value = (await hasMicrophone()) ? null : "broken";
   return !microphoneProblem.peek();
 }
 

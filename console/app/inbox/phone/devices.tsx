@@ -3,9 +3,8 @@
 import { Volume2 } from "lucide-preact";
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { choose, chosen, type DeviceUse, followDevice } from "../../lib/devices";
+import { choose, chosen, type DeviceUse, openMicrophone } from "../../lib/devices";
 import { useLoad } from "../../lib/hooks";
-import { microphone, release } from "../../lib/softphone";
 import { Button } from "../../ui/button";
 import { Notice } from "../../ui/feedback";
 import { Field } from "../../ui/layout";
@@ -21,19 +20,7 @@ const LEVEL_EVERY_MS = 100;
 /** Undefined while it opens, and null if it does not work. */
 function useMicrophone(): MediaStream | null | undefined {
   const [stream, setStream] = useState<MediaStream | null>();
-  useEffect(() => {
-    let opening: Promise<MediaStream | undefined> | undefined;
-    const stop = followDevice("microphone", async () => {
-      opening?.then(release);
-      const own = (opening = microphone().catch(() => undefined));
-      const opened = await own;
-      if (opening === own) setStream(opened ?? null);
-    });
-    return () => {
-      stop();
-      opening?.then(release);
-    };
-  }, []);
+  useEffect(() => openMicrophone((track) => setStream(track ? new MediaStream([track]) : null)).close, []);
   return stream;
 }
 

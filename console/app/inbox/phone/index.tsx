@@ -7,6 +7,7 @@ import { ok } from "../../api/client";
 import { desk } from "../../api/session";
 import type { Item } from "../../transcript/item";
 import { Button, IconButton } from "../../ui/button";
+import { current as video } from "../../video/session";
 import { useDeskSetting } from "../compose/setting";
 import { isDeskTenantShown } from "../list/access";
 import { useCommands } from "../state/commands";
@@ -23,7 +24,7 @@ import { OUTSIDE, OutsideDialog } from "./outside";
 export { CallBar } from "./bar";
 
 const mayDial = (): boolean => lines.value.some((line) => line.dials);
-const hasSoftphone = (): boolean => lines.value.some((line) => !line.has_phone);
+const usesHeadset = (): boolean => !!video.value || lines.value.some((line) => !line.has_phone);
 
 /** A voicemail, or the recording that begins with this item. */
 export const fetchAudio = ({ conversation = "", n }: Item): Promise<Blob> =>
@@ -34,7 +35,7 @@ export function DialButton(): VNode | null {
 }
 
 export function DevicesButton(): VNode | null {
-  return hasSoftphone() ? <IconButton id="devices" icon={Headset} label={t("devices")} onClick={() => openDialog(DEVICES)} /> : null;
+  return usesHeadset() ? <IconButton id="devices" icon={Headset} label={t("devices")} onClick={() => openDialog(DEVICES)} /> : null;
 }
 
 export function MicrophoneBanner(): VNode | null {
@@ -55,7 +56,7 @@ export function Phone(): VNode {
   useEffect(watchIncoming, []);
   useCommands(() => [
     isDeskTenantShown() && mayDial() && { label: t("dial-title"), icon: PhoneIcon, run: () => openDialog(DIAL) },
-    hasSoftphone() && { label: t("devices"), icon: Headset, run: () => openDialog(DEVICES) },
+    usesHeadset() && { label: t("devices"), icon: Headset, run: () => openDialog(DEVICES) },
   ]);
   return (
     <>

@@ -5,25 +5,27 @@ use super::{IN_CALL, RINGS, TAP, accept, hears, ready_desk, start};
 use crate::support::{ESCAPE, desk, pictures, says};
 use tidegate_browser::Browser;
 
-const TRACK: &str = "peer.getSenders()[0].track";
+pub(crate) const TRACK: &str = "peer.getSenders()[0].track";
+const PLAYER: &str = "document.querySelector('.log audio')";
 
 /// Hides every device but the defaults, as if a headset were unplugged.
-const UNPLUG: &str = "const all = navigator.mediaDevices, open = all.getUserMedia.bind(all), { track } = peer.getSenders()[0];
+pub(crate) const UNPLUG: &str =
+    "const all = navigator.mediaDevices, open = all.getUserMedia.bind(all), { track } = peer.getSenders()[0];
     all.enumerateDevices = async () => [];
     all.getUserMedia = (wanted) => open(wanted.audio.deviceId ? { audio: { deviceId: { exact: 'gone' } } } : wanted);
     track.stop(); track.dispatchEvent(new Event('ended')); all.dispatchEvent(new Event('devicechange'));";
-const PLUG_IN: &str = "const all = navigator.mediaDevices;
+pub(crate) const PLUG_IN: &str = "const all = navigator.mediaDevices;
     delete all.enumerateDevices; delete all.getUserMedia; all.dispatchEvent(new Event('devicechange'));";
 
 /// Returns the device's id as JavaScript.
-async fn choose(browser: &Browser, name: &str, position: u8) -> String {
+pub(crate) async fn choose(browser: &Browser, name: &str, position: u8) -> String {
     browser.press(&format!("[name={name}] option:nth-child({position})")).await;
     browser.until(&format!("document.querySelector('[name={name}]').value")).await.to_string()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_call_rings_on_the_chosen_device_and_outlasts_a_change_and_the_loss_of_the_headset() {
-    let node = start("", "").await;
+    let node = start("record = true", "").await;
     let browser = ready_desk(&node).await;
     browser.press("#devices").await;
     browser.until("document.querySelector('#microphone-level')?.value > 0.05").await;
@@ -60,6 +62,16 @@ async fn a_call_rings_on_the_chosen_device_and_outlasts_a_change_and_the_loss_of
     browser.until(&format!("{has_headset} && peer === first")).await;
     caller.audio.hears(&[AGENT]);
     hears(&browser, CALLER).await;
+
+    // The first part of the recording may not be saved yet.
+    browser.until(&format!("(document.querySelector('.log .play')?.click(), {PLAYER}?.currentTime > 0)")).await;
+    let partial = browser.ask(&format!("({PLAYER}.pause(), {PLAYER}.duration)")).await;
+    assert_eq!(browser.ask(&format!("[{PLAYER}.sinkId, window.chime?.sinkId]")).await.to_string(), format!("[{speaker},{ringer}]"));
+    caller.audio.hears(&[AGENT]);
+    browser.press("#call-hang-up").await;
+    browser.until("document.querySelector('.wrapup')").await;
+    browser.ask(&format!("void {PLAYER}.play().catch(() => {{}})")).await;
+    browser.until(&format!("{PLAYER}.duration > {partial} && {PLAYER}.sinkId === {speaker}")).await;
     browser.end().await;
 }
 
