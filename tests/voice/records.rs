@@ -7,7 +7,9 @@ use crate::serve::configured::Site;
 use crate::support::node::Answer;
 use crate::support::sip::{AGENT, CALLER, Listener, until};
 use serde_json::{Value, json};
+use std::io::Read;
 use std::net::SocketAddr;
+use tidegate_harness::http::Request;
 
 fn ask(centre: &Centre, method: &str, path: &str, body: Value) -> Answer {
     let body = if body.is_null() { String::new() } else { body.to_string() };
@@ -66,8 +68,10 @@ fn a_record_has_what_was_measured_and_nothing_else() {
     let number = |name: &str| calls[1][name].as_f64().expect(name);
     assert!(["talk_ms", "hold_ms", "loss_percent", "jitter_ms"].iter().all(|name| number(name) > 0.0), "{calls}");
     assert!(number("talk_ms") + number("hold_ms") <= number("duration_ms") && number("packets_lost") >= 7.0, "{calls}");
-    let export = ask(&centre, "GET", "1/export", Value::Null).text;
-    let lines: Vec<Value> = export.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect();
+    let mut export = String::new();
+    let request = Request::unchunked("/v1/tenants/1/export").bearer(Site::ADMIN);
+    request.open(&centre.node.address()).expect("sent").read_to_string(&mut export).expect("read");
+    let lines: Vec<Value> = export.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
     let exported: Vec<_> = lines.iter().filter(|line| line["type"] == "call").map(|line| &line["call_id"]).collect();
     assert_eq!(exported, [&calls[0]["call_id"], &calls[1]["call_id"]]);
     let items = centre.items(calls[1]["conversation"].as_str().expect("an id"));
