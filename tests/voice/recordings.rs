@@ -35,6 +35,14 @@ impl Centre {
         (centre, caller, agent)
     }
 
+    fn delete_line(&self) {
+        let path = self.site.path("tidegate.toml");
+        let text = std::fs::read_to_string(&path).expect("read");
+        std::fs::write(path, text.rsplit_once("[[tenant.voice]]").expect("a line").0).expect("written");
+        crate::support::node::signal("HUP", &self.node.pid());
+        until("the reload", || (!self.get("/v1/status")["accounts"].to_string().contains("hotline")).then_some(()));
+    }
+
     /// The newest call record that a query selects.
     #[track_caller]
     fn record(&self, query: &str) -> Value {
@@ -113,6 +121,8 @@ fn hanging_up_delivers_a_voicemail_unless_its_caller_was_erased() {
     let mut waiting = centre.call();
     centre.erase(&json!({ "cancel_contacts": true }));
     waiting.is_hung_up_on();
+    let record = centre.record("cause=erased");
+    assert_eq!(json!([record["direction"], record["trunk"], record["from"]]), json!(["inbound", "trunk1", null]));
     for is_erased in [true, false] {
         let mut caller = centre.call();
         caller.presses("2");
@@ -143,6 +153,51 @@ fn an_erased_callers_callback_is_cancelled() {
     centre.ready(1);
     centre.act(1, &json!({ "act": "accept", "offer": centre.first(1, "offers")["offer"] }));
     centre.told("ended cancelled");
+}
+
+#[test]
+fn a_callback_that_cannot_be_dialled_leaves_a_phones_agent_free() {
+    for why in ["erased", "forbidden", "deleted"] {
+        let mut agent = Phone::new(AGENT);
+        let site = site(super::path::CALLBACK, &(carrier(&Phone::new(0.0)) + &phones(&[agent.uri()])));
+        ["callback-done", "goodbye"].iter().for_each(|name| prompt(&site, &format!("prompts/en/{name}"), 0.0, 20));
+        let mut centre = Centre::of(site);
+        let mut caller = centre.call();
+        caller.presses("1");
+        caller.is_hung_up_on();
+        centre.told("ended callback");
+        match why {
+            "erased" => centre.erase(&json!({})),
+            "forbidden" => {
+                centre.node.kill();
+                centre.site.edit("tidegate.toml", "+1555*", "+1666*");
+                centre = Centre::of(centre.site);
+            }
+            _ => centre.delete_line(),
+        }
+        assert_eq!(centre.record("cause=callback")["direction"], "inbound", "{why}");
+        centre.ready(1);
+        centre.told("ended cancelled");
+        let seat = centre.seat(1);
+        assert_eq!(json!([seat["offers"], seat["claims"]]), json!([[], []]), "{why}");
+        assert!(!agent.has("INVITE"), "{why}");
+    }
+}
+
+#[test]
+fn a_deleted_lines_waiting_caller_reaches_a_registered_phone() {
+    use super::registrar::{PASSWORD, PHONE, desk_phone, listener, register};
+    let site = site("", PHONE);
+    std::fs::write(site.path("phone.password"), PASSWORD).expect("written");
+    let centre = Centre::of(site);
+    let mut phone = desk_phone("127.0.0.2", listener(&centre.node));
+    assert_eq!(register(&mut phone, PASSWORD, 60), 200);
+    let caller = centre.call();
+    centre.delete_line();
+    centre.ready(1);
+    phone.answers();
+    caller.hears(&[AGENT]);
+    assert_eq!(register(&mut desk_phone("127.0.0.2", listener(&centre.node)), PASSWORD, 60), 200);
 }
 
 #[test]

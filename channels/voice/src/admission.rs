@@ -163,7 +163,8 @@ impl Owner for Admission {
     }
 
     fn takes_phones(&self, host: IpAddr) -> bool {
-        self.exchange.upgrade().is_some_and(|exchange| self.has_line(&exchange, |line| line.takes_phones(host)))
+        let lines = self.exchange.upgrade().map(|exchange| exchange.lines_with_logins()).unwrap_or_default();
+        lines.iter().any(|line| line.listener.stack.bound == self.bound && line.takes_phones(host))
     }
 
     fn relays(&self, message: &Message, flow: &Flow) -> bool {

@@ -45,7 +45,7 @@ pub struct Exchange {
     pub sweep: Arc<Notify>,
     /// The tenants for which it was rung.
     pub woken: Mutex<BTreeSet<TenantId>>,
-    /// Conversations that were just offered, in tenants whose agents have SIP phones.
+    /// Conversations that were just offered, in tenants with SIP phones or a deleted line.
     pub offered: Mutex<BTreeSet<Key>>,
     /// Set once the lines that it starts with are in force.
     is_started: AtomicBool,
@@ -60,6 +60,8 @@ struct Lines {
     in_force: BTreeMap<LineId, Arc<Line>>,
     /// Deleted lines that may still have calls, on this node or another.
     retired: BTreeMap<LineId, Arc<Line>>,
+    /// Lines deleted since the start, whose callbacks may still wait. A line that is only missing on this node is not among them.
+    deleted: BTreeSet<LineId>,
 }
 
 /// A call on this node.
@@ -185,6 +187,7 @@ impl Exchange {
         }
         let mut lines = self.lines.write();
         lines.retired.remove(&line.id());
+        lines.deleted.remove(&line.id());
         lines.in_force.insert(line.id(), Arc::clone(&line));
         drop(lines);
         self.serve(&line.listener);
@@ -197,6 +200,7 @@ impl Exchange {
     pub(crate) fn remove(&self, id: LineId) {
         let mut lines = self.lines.write();
         let Some(old) = lines.in_force.remove(&id) else { return };
+        lines.deleted.insert(id);
         lines.retired.insert(id, Arc::clone(&old));
         drop(lines);
         self.end_registrations(&old);
@@ -254,12 +258,13 @@ impl Exchange {
         self.node.on_engaged(Arc::new(move |tenant, conversation| {
             let Some(exchange) = engaging.upgrade() else { return };
             let lines = exchange.lines_of(tenant);
-            if lines.iter().any(|line| !line.config.settings.phone.is_empty()) && exchange.node.leads(tenant) {
+            let has_deleted = exchange.lines.read().deleted.range(ids_of(tenant)).next().is_some();
+            if (has_deleted || lines.iter().any(|line| !line.config.settings.phone.is_empty())) && exchange.node.leads(tenant) {
                 exchange.offered.lock().insert((tenant, conversation));
             }
             match exchange.actor((tenant, conversation)) {
                 Some(actor) => drop(actor.cast(Msg::Look)),
-                None if !lines.is_empty() => exchange.wake(tenant),
+                None if has_deleted || !lines.is_empty() => exchange.wake(tenant),
                 None => {}
             }
         }));
@@ -300,6 +305,16 @@ impl Exchange {
         lines.in_force.get(&id).or_else(|| lines.retired.get(&id)).cloned()
     }
 
+    pub(crate) fn is_deleted(&self, id: LineId) -> bool {
+        self.lines.read().deleted.contains(&id)
+    }
+
+    /// The lines at which phones register. A deleted one keeps its phones for the callers who still wait.
+    pub(crate) fn lines_with_logins(&self) -> Vec<Arc<Line>> {
+        let lines = self.lines.read();
+        in_order(lines.in_force.values().chain(lines.retired.values()).filter(|line| !line.phone_keys.is_empty()))
+    }
+
     pub(crate) fn lines_of(&self, tenant: TenantId) -> Vec<Arc<Line>> {
         in_order(self.lines.read().in_force.range(ids_of(tenant)).map(|(_, line)| line))
     }
@@ -334,6 +349,7 @@ impl Exchange {
         for line in self.retired_of(tenant) {
             if !has_calls(line.account.account) && !self.has_call(|own| own.id() == line.id()) {
                 self.lines.write().retired.remove(&line.id());
+                registrar::lines_changed(self);
             }
         }
     }

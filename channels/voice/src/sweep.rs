@@ -4,6 +4,7 @@
 //! It works from the log's state alone, so it picks up after any crash.
 
 use crate::call::{self, Cause, Opening, Origin};
+use crate::config::is_number;
 use crate::exchange::{Exchange, Key};
 use crate::line::Line;
 use crate::log::{ERASED, Log};
@@ -16,6 +17,7 @@ use tidegate_model::call::{CallEvent, CallView, party};
 use tidegate_model::input::{Closing, ContactRequest, InboundAct, SeatAct};
 use tidegate_model::output::{Item, Outcome, Presence, Refusal};
 use tidegate_model::port::{PortError, TranscriptItem};
+use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::{AccountId, ConversationId, Millis, NodeId, QueueName, ReasonName, SeatId, TenantId};
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -84,7 +86,7 @@ async fn sweep(exchange: &Arc<Exchange>, tenant: TenantId, silent: &mut BTreeMap
     views.retain(|view| match view.node {
         _ if exchange.holds((tenant, view.conversation)) => false,
         Some(holder) => holder == me || leads && silent.get(&holder).is_some_and(|since| since.elapsed() > SILENCE),
-        None => leads && exchange.line(tenant, view.account).is_some(),
+        None => leads && (exchange.line(tenant, view.account).is_some() || exchange.is_deleted((tenant, view.account))),
     });
     let settling = views.into_iter().map(|view| settle(Arc::clone(exchange), tenant, view)).collect::<Vec<_>>();
     let settled: Vec<_> = futures_util::stream::iter(settling).buffer_unordered(AT_ONCE).collect().await;
@@ -137,15 +139,29 @@ async fn release_seat(exchange: &Exchange, (tenant, account): (TenantId, Account
 async fn ring(exchange: &Arc<Exchange>, key @ (tenant, conversation): Key) {
     let rings = async {
         let Some(view) = exchange.node.call(tenant, conversation).await? else { return Ok(false) };
+        if view.is_callback && exchange.is_deleted((tenant, view.account)) {
+            if view.node.is_none() {
+                cancel(&Log::new(exchange, tenant, view.account, conversation), &view, ReasonName::NONE).await?;
+            }
+            return Ok(view.node.is_some());
+        }
         let Some(line) = exchange.line(tenant, view.account).filter(|_| view.owner().is_none()) else { return Ok(false) };
         let Some(agent) = view.agents.iter().find(|agent| line.has_phone(agent.seat)) else { return Ok(false) };
         if view.node.is_none() && !has_call(exchange, tenant, agent.seat).await? {
-            let (number, items) = last_call(&Log::new(exchange, tenant, view.account, conversation)).await?;
+            let log = Log::new(exchange, tenant, view.account, conversation);
+            let (number, items) = last_call(&log).await?;
             // A task has nothing to play or dial. Answering would accept it unseen.
             if items.is_empty() {
                 return Ok(false);
             }
-            let origin = Origin::Offer { seat: agent.seat, dials: view.is_callback && line.config.may_dial(&number) };
+            if view.is_callback && !line.config.may_dial(&number) {
+                // A number that cannot be read just now is no reason to give up.
+                if items[0].is_erased() || is_number(&number) {
+                    cancel(&log, &view, if items[0].is_erased() { ERASED } else { ReasonName::NONE }).await?;
+                }
+                return Ok(false);
+            }
+            let origin = Origin::Offer { seat: agent.seat, dials: view.is_callback };
             if let Some(slot) = exchange.reserve(&line, conversation) {
                 let _tried_again = call::open(Opening::new(slot, origin, number, String::new())).await;
             }
@@ -156,6 +172,20 @@ async fn ring(exchange: &Arc<Exchange>, key @ (tenant, conversation): Key) {
     if rings.await.unwrap_or(true) {
         exchange.offered.lock().insert(key);
     }
+}
+
+/// Ends a callback that cannot be dialled, which frees its agent.
+async fn cancel(log: &Log, view: &CallView, reason: ReasonName) -> Result<(), PortError> {
+    if !log.takes_call_details().await? {
+        return Ok(());
+    }
+    let outcome = match view.owner() {
+        Some(agent) => {
+            log.command(agent.seat, SeatAct::Close { claim: agent.offer.claim(), exit: Closing::Cancelled(reason) }).await
+        }
+        None => log.inbound(InboundAct::Task(Task::new(TaskAction::Cancel { contact: view.contact, reason }, 0))).await,
+    };
+    outcome.map(drop)
 }
 
 /// Whether any of an agent's offers and claims has a call.
@@ -215,6 +245,7 @@ async fn settle(exchange: Arc<Exchange>, tenant: TenantId, seen: CallView) -> Re
         (None, Some(line)) if view.is_callback && exchange.line(tenant, seen.account).is_some() => {
             call_back(&exchange, line, &log, &view).await
         }
+        (None, _) if view.is_callback && exchange.is_deleted((tenant, seen.account)) => cancel(&log, &view, ReasonName::NONE).await,
         (None, _) => Ok(()),
     }
 }
@@ -263,15 +294,14 @@ pub fn voicemail_request(line: &Line) -> ContactRequest {
 async fn call_back(exchange: &Arc<Exchange>, line: &Arc<Line>, log: &Log, view: &CallView) -> Result<(), PortError> {
     let Some(agent) = view.owner().filter(|agent| !agent.is_ai) else { return Ok(()) };
     let (number, items) = last_call(log).await?;
+    if items.first().is_some_and(TranscriptItem::is_erased) && log.takes_call_details().await? {
+        return cancel(log, view, ERASED).await;
+    }
     // Once for each assignment. An agent whose call was cut decides whether to dial again.
     let is_end = |item: &TranscriptItem| matches!(item.item, Item::Call { event: CallEvent::Ended, .. });
     let since = items.iter().position(is_end).filter(|_| is_outgoing(&items)).unwrap_or(0);
     if !items[since..].iter().any(|item| item.item == Item::Assigned { seat: agent.seat }) {
         return Ok(());
-    }
-    if items.first().is_some_and(TranscriptItem::is_erased) && log.takes_call_details().await? {
-        let cancel = SeatAct::Close { claim: agent.offer.claim(), exit: Closing::Cancelled(ERASED) };
-        return log.command(agent.seat, cancel).await.map(drop);
     }
     if !line.config.may_dial(&number) {
         return log.command(agent.seat, SeatAct::CallbackMissed { claim: agent.offer.claim() }).await.map(drop);

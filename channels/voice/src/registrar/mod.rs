@@ -73,7 +73,7 @@ impl Registrar {
 pub(crate) fn lines_changed(exchange: &Exchange) {
     let bindings = &exchange.registrar.bindings;
     if !exchange.is_starting() {
-        bindings.prune(&exchange.lines_where(|line| !line.phone_keys.is_empty()));
+        bindings.prune(&exchange.lines_with_logins());
     }
     bindings.changed.notify_one();
 }
@@ -91,7 +91,7 @@ pub(crate) async fn maintain(exchange: Arc<Exchange>) {
             _ = ticks.tick(), if !bindings.is_empty() => true,
             () = bindings.changed.notified() => false,
         };
-        let flows = bindings.prune(&exchange.lines_where(|line| !line.phone_keys.is_empty()));
+        let flows = bindings.prune(&exchange.lines_with_logins());
         flows.iter().filter(|_| is_due).for_each(sip::Flow::keep_alive);
         if let Err(error) = bindings.save().await
             && is_due
@@ -114,10 +114,16 @@ impl Sender {
         let (registrar, host, now_s) = (&exchange.registrar, request.flow.host(), (exchange.host.ports.clock)());
         let registers = request.message.method() == "REGISTER";
         let (user, domain) = party(&request.message, if registers { "To" } else { "From" });
-        let mut lines = exchange.lines_where(|line| line.listener.stack.bound == listener && line.takes_phones(host));
+        let mut lines = exchange.lines_with_logins();
+        lines.retain(|line| line.listener.stack.bound == listener && line.takes_phones(host));
         lines.retain(|line| line.config.settings.phone_domain.as_ref().is_none_or(|own| own.eq_ignore_ascii_case(&domain)));
         let mut phones: Vec<Phone> =
             lines.iter().filter_map(|line| Some((Arc::clone(line), line.config.phone_logins.get(&user)?.0))).collect();
+        // A deleted line places no calls, and gives way to its tenant's other lines.
+        let in_force: Vec<_> = phones.iter().map(|(line, _)| line.id()).filter(|id| !exchange.is_deleted(*id)).collect();
+        phones.retain(|(line, _)| {
+            in_force.contains(&line.id()) || registers && in_force.iter().all(|id| id.0 != line.account.tenant)
+        });
         let is_here = |(line, seat): &Phone| {
             let binding = registrar.bindings.get(line, &line.phone_keys[seat]);
             binding.is_some_and(|binding| binding.peer == request.flow.peer) || registrar.relays.has_tunnel_to(request.flow.peer)

@@ -18,8 +18,9 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
-use tidegate_history::internal::{chat_sender, conversations_with_mail_from};
+use tidegate_history::internal::{CallSearch, chat_sender, conversations_with_mail_from, list_calls};
 use tidegate_http::Problem;
+use tidegate_model::Timestamp;
 use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
 use tidegate_model::port::Ingress as _;
 use tidegate_node::node::{Erased, NodeHandle};
@@ -33,6 +34,8 @@ const BODY_BYTES_MAX: usize = 1_024;
 const PURGE_WAIT: std::time::Duration = std::time::Duration::from_secs(10);
 /// How long it waits for the search for the customer's e-mails in other conversations.
 const SEARCH_WAIT: std::time::Duration = std::time::Duration::from_secs(10);
+/// Longer than a working history takes to store an entry.
+const HISTORY_DELAY: std::time::Duration = std::time::Duration::from_millis(2_500);
 /// Conversations that the audit's record names.
 const NAMED: usize = 16;
 
@@ -170,6 +173,33 @@ async fn in_directory(
     if found.len() > 1 { Err(customers::ambiguous()) } else { Ok(found.pop()) }
 }
 
+/// Lets the history store the customer's newest call records, whose times it can read only while the key exists.
+async fn store_call_records(
+    api: &Api,
+    tenant: TenantId,
+    path: (Target<'_>, Option<customers::Form>),
+    ends_contacts: bool,
+) -> Option<()> {
+    let directory = api.directory(tenant).ok()?;
+    let customer = meant(&directory, tenant, path).await.ok()?.pop()?;
+    let conversations = directory.prepare_erasure(&customer, ends_contacts).await.ok()?;
+    let history = api.history().cloned()?;
+    let since = std::time::UNIX_EPOCH.elapsed().ok()?.saturating_sub(HISTORY_DELAY);
+    let from = Some(Timestamp(u64::try_from(since.as_millis()).ok()?));
+    let has_new = tokio::task::spawn_blocking(move || {
+        history.catch_up();
+        conversations.into_iter().any(|id| {
+            let search = CallSearch { from, conversation: Some(id), max: 1, compared_max: 1, ..CallSearch::default() };
+            list_calls(&history, tenant, &search).is_ok_and(|(calls, _)| !calls.is_empty())
+        })
+    });
+    if tokio::time::timeout(HISTORY_DELAY, has_new).await.ok()?.ok()? && api.node(tenant).cluster().is_some() {
+        // The other nodes may have histories of their own.
+        tokio::time::sleep(HISTORY_DELAY).await;
+    }
+    Some(())
+}
+
 async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Result<Response, Problem> {
     let (id, ready) = sent.json_at(tenant, BODY_BYTES_MAX).await?;
     let fields = Fields::read(if ready.body.is_empty() { b"{}" } else { &ready.body })?;
@@ -194,11 +224,16 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
     let mut named = Vec::new();
     let act = async {
         let senders = sender_ids(&ready.api, id, (target, form), with_linked).await;
-        let erased = match in_directory(&ready.api, id, (target, form), ends_contacts == Some(true)).await? {
+        let customer = in_directory(&ready.api, id, (target, form), ends_contacts == Some(true)).await?;
+        if customer.is_some() {
+            names::keep_reason(&ready.api, id, ERASED_REASON).await?;
+        }
+        let cancels = customer.is_some() && ends_contacts != Some(false);
+        let _erased_anyway = store_call_records(&ready.api, id, (target, form), cancels).await;
+        let erased = match customer {
             Some(customer) => {
-                names::keep_reason(&ready.api, id, ERASED_REASON).await?;
                 let directory = ready.api.directory(id)?;
-                match directory.erase(&customer, with_linked, ends_contacts != Some(false)).await {
+                match directory.erase(&customer, with_linked, cancels).await {
                     Err(Error::Erase(EraseError::Unknown)) => None,
                     erased => Some(erased.map_err(to_problem)?),
                 }

@@ -4,6 +4,7 @@
 use super::identity::Handle;
 use super::{Customer, Directory, RecordState};
 use crate::error::Error;
+use std::time::{Duration, Instant};
 use tidegate_model::input::{Closing, Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::Ingress;
@@ -16,6 +17,9 @@ use tidegate_store::keys::{EraseError, Whom};
 pub const ERASED_REASON: &str = "erased";
 /// How often a contact may change hands while it is being cancelled.
 const ATTEMPTS: usize = 4;
+/// How long a cancelled call may take to log its end.
+const HANG_UP_WAIT: Duration = Duration::from_secs(5);
+const HANG_UP_POLL: Duration = Duration::from_millis(20);
 
 impl Directory<'_> {
     /// Erases a customer. `with_linked` includes the conversations that a verified identity links to theirs. A block stays.
@@ -61,6 +65,36 @@ impl Directory<'_> {
         all.left.sort_unstable();
         all.left.dedup();
         Ok(all)
+    }
+
+    /// The conversations that an erasure will reach. With `ends_contacts`, their calls are ended first, and log their records.
+    pub async fn prepare_erasure(&self, customer: &Customer, ends_contacts: bool) -> Result<Vec<ConversationId>, Error> {
+        self.node().catch_up(self.tenant).await?;
+        let mut all = Vec::new();
+        for handle in self.handles(customer) {
+            all.extend(self.conversations(handle).await?);
+        }
+        if !ends_contacts || customer.records.iter().any(|record| record.state == RecordState::Unreadable) {
+            return Ok(all);
+        }
+        let calls = self.with_calls(all.clone()).await?;
+        if !calls.is_empty() {
+            self.cancel_contacts(calls.clone()).await?;
+            let until = Instant::now() + HANG_UP_WAIT;
+            while Instant::now() < until && !self.with_calls(calls.clone()).await?.is_empty() {
+                tokio::time::sleep(HANG_UP_POLL).await;
+            }
+        }
+        Ok(all)
+    }
+
+    async fn with_calls(&self, mut conversations: Vec<ConversationId>) -> Result<Vec<ConversationId>, Error> {
+        let node = self.node();
+        let found = node.query(self.tenant, move |machine| {
+            conversations.retain(|id| machine.call(*id).is_some_and(|call| call.node.is_some()));
+            conversations
+        });
+        Ok(found.await?)
     }
 
     async fn cancel_contacts(&self, conversations: Vec<ConversationId>) -> Result<(), Error> {
