@@ -125,6 +125,35 @@ fn a_phone_dials_allowed_numbers_as_its_seat() {
     centre.is_clean();
 }
 
+#[test]
+fn a_leavers_phone_is_not_their_successors() {
+    let trunk = Phone::new(CALLER);
+    let (centre, mut phone) = open("dial = ['+1555*']", &carrier(&trunk));
+    assert_eq!(register(&mut phone, PASSWORD, 120), 200);
+    for (method, body) in [("DELETE", Value::Null), ("PUT", json!({ "name": "Bo" }))] {
+        let answer = super::tenants::ask(&centre, method, "1/agents/1", &body);
+        assert!(answer.status < 300, "{}", answer.text);
+        assert_eq!(send(&mut phone, ("INVITE", "+15550177"), PASSWORD, "").status(), 403);
+    }
+    centre.ready(1);
+    let mut caller = centre.call();
+    centre.first(1, "offers");
+    caller.hears_music();
+    assert_eq!(register(&mut phone, PASSWORD, 120), 403);
+    assert!(!phone.has("INVITE"));
+    caller.hangs_up();
+    until("the call's end", || centre.contacts().is_empty().then_some(()));
+
+    centre.node.kill();
+    centre.site.edit("tidegate.toml", "username = '101'", "username = '101'\ntenure = 2");
+    let centre = Centre::of(centre.site);
+    assert_eq!(register(&mut phone, PASSWORD, 120), 200);
+    centre.ready(1);
+    let caller = centre.call();
+    phone.answers();
+    caller.hears(&[AGENT]);
+}
+
 fn with_phone(number: &str, password: &str) -> Value {
     let phone = json!({ "seat": 1, "username": "101", "password_file": "pw" });
     json!({ "settings": { "numbers": [number], "trunk": [{ "addresses": ["127.0.0.1"] }], "phone": [phone] }, "secrets": { "pw": password } })

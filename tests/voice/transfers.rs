@@ -224,6 +224,18 @@ fn a_phone_transfers_to_a_colleague_and_to_a_queue() {
 }
 
 #[test]
+fn a_transfer_does_not_wait_for_a_busy_colleague() {
+    let Scene { centre, caller, mut agent, mut colleague, .. } = Scene::new("", "");
+    centre.ready(2);
+    assert_eq!((refer(&mut agent, "202", None), result(&mut agent)), (202, 200));
+    agent.is_hung_up_on();
+    refuses(&mut colleague, "486 Busy Here");
+    agent.answers();
+    caller.hears(&[AGENT]);
+    assert_eq!(centre.seat(2)["presence"], "ready", "a decline, which ends the reservation");
+}
+
+#[test]
 fn a_phone_consults_on_a_second_call_and_joins_the_two() {
     for (user, hertz) in [(NUMBER, OUTSIDE), ("202", COLLEAGUE)] {
         let Scene { centre, mut caller, mut agent, colleague, outside } = Scene::new("", "");

@@ -174,7 +174,7 @@ impl Owner for Admission {
     fn register(self: Arc<Self>, request: Invite) {
         let host = request.flow.host();
         match self.exchange.upgrade().filter(|exchange| !exchange.is_finishing()) {
-            Some(exchange) if self.takes_phones(host) => Sender::of(&exchange, self.bound, &request).register(&exchange, &request),
+            Some(exchange) if self.takes_phones(host) => Sender::of(&exchange, self.bound, &request).register(exchange, request),
             Some(exchange) if !exchange.is_starting() => {
                 refusals::stray(host, Some(&request.message), Reason::Login);
                 if self.knows(host) { request.refuse(405, sip::ALLOW) } else { request.refuse(403, "") }

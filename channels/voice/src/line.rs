@@ -20,7 +20,8 @@ use tidegate_channels::channel::{Host, Status};
 use tidegate_channels::provider::health::Operation;
 use tidegate_channels::provider::{Account, Health};
 use tidegate_media::Port;
-use tidegate_model::call::CALLS_SINCE;
+use tidegate_model::call::{CALLS_SINCE, CallAgent};
+use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, SeatId, TenantId};
 
 /// What a line counts.
@@ -170,9 +171,25 @@ impl Line {
         (self.account.tenant, self.account.account)
     }
 
-    /// Whether the agent takes this line's calls on a SIP phone.
-    pub(crate) fn has_phone(&self, seat: SeatId) -> bool {
-        self.config.phone(seat).is_some()
+    /// Whether the seat's present agent takes this line's calls on a SIP phone. Nobody inherits a removed agent's.
+    pub(crate) async fn has_phone(&self, host: &Host, seat: SeatId) -> Result<bool, PortError> {
+        let Some(phone) = self.config.phone(seat) else { return Ok(false) };
+        let tenure = host.seats.status(self.account.tenant, seat).await?.removals.saturating_add(1);
+        let is_theirs = phone.tenure.map_or(1, u32::from) == tenure;
+        if !is_theirs {
+            self.health.note(format!("the phone of seat {} is another agent's; replace it and set its tenure to {tenure}", seat.0));
+        }
+        Ok(is_theirs)
+    }
+
+    /// The first of these agents who has a phone.
+    pub(crate) async fn first_with_phone(&self, host: &Host, agents: &[CallAgent]) -> Result<Option<CallAgent>, PortError> {
+        for agent in agents {
+            if self.has_phone(host, agent.seat).await? {
+                return Ok(Some(*agent));
+            }
+        }
+        Ok(None)
     }
 
     /// Whether one of its phones could register from a host.

@@ -23,6 +23,8 @@ pub(crate) enum Reason {
     Login,
     /// Phones of two tenants or seats have the same username and password.
     Ambiguous,
+    /// The phone is not that of its seat's present agent.
+    Tenure,
     Locked,
     Blocked,
     Dial,
@@ -49,6 +51,7 @@ impl Reason {
             Self::Number => ("refused_number", 404, "no line has this number; add it to numbers, or add a rewrite rule"),
             Self::Login => ("refused_login", 403, "the login is wrong; check username and password_file"),
             Self::Ambiguous => ("refused_login", 403, "two phones have this username and password; change one password"),
+            Self::Tenure => ("refused_login", 403, "the phone's agent does not have the seat; set a new password and tenure"),
             Self::Locked => ("refused_locked", 403, "too many wrong passwords; correct the phone's, and wait five minutes"),
             Self::Blocked => ("refused_blocked", 603, "the caller is blocked"),
             Self::Dial => ("refused_dial", 403, "a phone dialled a number that is not allowed; check the line's dial list"),

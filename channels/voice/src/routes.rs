@@ -67,17 +67,18 @@ async fn body<T: DeserializeOwned>(request: Request) -> Result<T, Problem> {
 
 async fn lines(State(exchange): Shared, headers: HeaderMap) -> Answer {
     let agent = exchange.host.agent(&headers).await?;
-    let describe = |line: &Line, is_in_force: bool| {
-        let settings = &line.config.settings;
-        let has_phone = settings.phone.iter().any(|phone| phone.seat == agent.seat.0);
-        json!({
-            "name": settings.name, "dials": is_in_force && !settings.dial.is_empty(), "has_phone": has_phone,
-            "records": line.config.keeps_calls(), "inboxes": settings.click_to_call, "speaks": settings.speech.is_some(),
-        })
-    };
-    let mut all: Vec<_> = exchange.lines_of(agent.tenant).iter().map(|line| describe(line, true)).collect();
     // A desk needs a deleted line for as long as it has calls.
-    all.extend(exchange.retired_of(agent.tenant).iter().map(|line| describe(line, false)));
+    let (mut lines, mut all) = (exchange.lines_of(agent.tenant), Vec::new());
+    let in_force = lines.len();
+    lines.extend(exchange.retired_of(agent.tenant));
+    for (at, line) in lines.iter().enumerate() {
+        let settings = &line.config.settings;
+        let has_phone = line.has_phone(&exchange.host, agent.seat).await.map_err(port)?;
+        all.push(json!({
+            "name": settings.name, "dials": at < in_force && !settings.dial.is_empty(), "has_phone": has_phone,
+            "records": line.config.keeps_calls(), "inboxes": settings.click_to_call, "speaks": settings.speech.is_some(),
+        }));
+    }
     Ok(Json(json!({ "lines": all })))
 }
 
@@ -135,6 +136,11 @@ pub(crate) async fn dial_from_phone(exchange: Arc<Exchange>, line: Arc<Line>, se
     let (tenant, account) = line.id();
     if exchange.host.ports.ingress.check_active(tenant).is_err() {
         return line.refuse(&invite, Reason::Suspended);
+    }
+    match line.has_phone(&exchange.host, seat).await {
+        Ok(true) => {}
+        Ok(false) => return line.refuse(&invite, Reason::Tenure),
+        Err(_) => return line.refuse(&invite, Reason::Unavailable),
     }
     let Ok(current) = call_of(&exchange, tenant, seat).await else { return line.refuse(&invite, Reason::Full) };
     if let Some(view) = current {

@@ -146,7 +146,7 @@ async fn ring(exchange: &Arc<Exchange>, key @ (tenant, conversation): Key) {
             return Ok(view.node.is_some());
         }
         let Some(line) = exchange.line(tenant, view.account).filter(|_| view.owner().is_none()) else { return Ok(false) };
-        let Some(agent) = view.agents.iter().find(|agent| line.has_phone(agent.seat)) else { return Ok(false) };
+        let Some(agent) = line.first_with_phone(&exchange.host, &view.agents).await? else { return Ok(false) };
         if view.node.is_none() && !has_call(exchange, tenant, agent.seat).await? {
             let log = Log::new(exchange, tenant, view.account, conversation);
             let (number, items) = last_call(&log).await?;

@@ -719,6 +719,7 @@ overflow-number-hint = It must be one that agents may dial.
 overflow-after = After waiting for
 overflow-closed = When the queue is closed
 overflow-refused = When the queue turns the caller away
+phone-tenure = Which agent of this seat (1 for the first)
 phone-username = Or a login with which it registers
 phone-confirm = The agent presses 1 to accept
 phone-confirm-hint = This keeps a mobile's mailbox from taking a call.

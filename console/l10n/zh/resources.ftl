@@ -716,6 +716,7 @@ overflow-number-hint = 必须是允许坐席拨打的号码。
 overflow-after = 等待超过
 overflow-closed = 技能组不在服务时间时
 overflow-refused = 技能组无法接纳来电时
+phone-tenure = 该坐席号的第几任坐席（首任为 1）
 phone-username = 或话机注册所用的账号
 phone-confirm = 坐席按 1 接听
 phone-confirm-hint = 避免来电被手机的语音信箱接走。

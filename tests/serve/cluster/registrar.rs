@@ -67,3 +67,28 @@ async fn baresip_registers_over_tcp_and_answers_a_call_on_another_node() {
     drop(phone);
     stand.until(own, "the registration's end", |status| status["accounts"][0]["peers"][0]["up"] == false);
 }
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_call_outlives_its_phones_node_and_ends_with_the_phones_audio() {
+        let mut stand = Stand::with(&line("weight = 3", PHONE), &[("phone.password", PASSWORD)]);
+        let leader = stand.leader();
+        let own = (leader + 1) % 3;
+        let mut phone = desk_phone("127.0.0.2", listener(stand.node(own)));
+        assert_eq!(register(&mut phone, PASSWORD, 120), 200);
+        let _desk = stand.node(leader).desk("Lin").await;
+        let (mut caller, _) =
+            until("a call", || Some(dial(stand.node(leader), Phone::new(CALLER), "")).filter(|(_, answer)| answer.status() == 200));
+        phone.answers();
+        caller.hears(&[AGENT]);
+        stand.kill(own);
+        caller.hears(&[AGENT]);
+        let sink = Phone::new(COLLEAGUE);
+        phone.audio.send_to(&sink.sdp("sendrecv"));
+        caller.is_hung_up_on();
+        let record = until("the call record", || stand.get(leader, "/v1/tenants/1/calls")["calls"].get(0).cloned());
+        assert_eq!(record["cause"], "agent");
+    }
+}

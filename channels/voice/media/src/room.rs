@@ -199,6 +199,13 @@ impl Room {
         answer.await.ok()?
     }
 
+    /// For how long a leg has sent neither RTP nor RTCP.
+    pub async fn silent_for(&self, id: LegId) -> Option<Duration> {
+        let (sender, answer) = oneshot::channel();
+        self.with_stream(id, move |stream| sender.send(stream.heard.elapsed()).unwrap_or_default()).await;
+        answer.await.ok()
+    }
+
     /// Sets whom a leg hears, and what is repeated to it while nothing else plays.
     pub async fn route(&self, id: LegId, hears: Vec<LegId>, background: Option<Clip>) {
         let route = move |leg: &mut Leg| {

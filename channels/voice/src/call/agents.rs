@@ -9,7 +9,7 @@ use crate::config::is_number;
 use crate::dialler::Dialler;
 use crate::line::Line;
 use crate::log::number;
-use crate::{bot, recording, sip};
+use crate::{bot, recording, registrar, sip};
 use serde_json::json;
 use std::time::Duration;
 use tidegate_media::{LegId, Link, Play};
@@ -29,6 +29,8 @@ const ACCEPT_KEY: char = '1';
 const ACCEPT_PROMPTS: usize = 4;
 /// A longer number is taken for one in the public network.
 const EXTENSION_DIGITS_MAX: usize = 6;
+/// Longer than the time between the RTCP reports of a muted phone.
+const CUT_OFF_SILENCE: Duration = Duration::from_secs(8);
 
 pub enum Kind {
     Browser,
@@ -92,10 +94,11 @@ impl Call {
         for leg in gone {
             self.room.remove(leg).await;
         }
-        let has_phone = |agent: &CallAgent| self.line.has_phone(agent.seat);
+        let has_phone = matches!(self.stage, Stage::Dialling(_))
+            && !matches!(self.line.first_with_phone(&self.log.host, &self.view.agents).await, Ok(None));
         let is_needed = match self.stage {
-            Stage::Dialling(Dialling::Playback) => self.view.agents.iter().any(has_phone),
-            Stage::Dialling(Dialling::AwaitsAgent) => self.view.owner().is_some() || self.view.agents.iter().any(has_phone),
+            Stage::Dialling(Dialling::Playback) => has_phone,
+            Stage::Dialling(Dialling::AwaitsAgent) => self.view.owner().is_some() || has_phone,
             Stage::Dialling(_) => self.view.owner().is_some(),
             _ => true,
         };
@@ -113,11 +116,13 @@ impl Call {
                 party.deadline = party.deadline.or(Some(deadline).filter(|_| agent.has_accepted && !party.is_connected));
                 continue;
             }
+            // The next look tries again.
+            let Ok(has_phone) = line.has_phone(&self.log.host, agent.seat).await else { continue };
             let (leg, settings) = (self.next_leg(), &line.config.settings);
             let kind = if let Some(bot) = settings.bot.iter().find(|bot| bot.seat == agent.seat.0) {
                 self.room.add(leg, Link::Virtual { listens: true }).await;
                 Kind::Bot(self.open_bot(&line, leg, agent.seat, &bot.url), None)
-            } else if line.has_phone(agent.seat) {
+            } else if has_phone {
                 let from = if is_number(&self.number) { &self.number } else { line.config.caller_id() };
                 self.find_route(leg, Dialler::phone(&self.slot.exchange, &line, agent.seat, from));
                 Kind::Phone { connection: Some(Box::new(Connection::new(&line, CallDirection::Outbound, from, ""))) }
@@ -262,6 +267,24 @@ impl Call {
         }
     }
 
+    /// A phone whose node has died cannot send its BYE, so the end of its audio stands for it. Nor can it end its hold.
+    pub(super) async fn follow_cut_off_phones(&mut self) -> Step {
+        let mut legs = Vec::new();
+        for party in &mut self.parties {
+            let Kind::Phone { connection: Some(phone) } = &mut party.kind else { continue };
+            let is_cut_off = registrar::is_cut_off(&self.slot.exchange, &phone.summary().call_id);
+            phone.cut_off = is_cut_off.then(|| phone.cut_off.unwrap_or_else(Instant::now));
+            legs.extend(phone.cut_off.filter(|since| since.elapsed() > CUT_OFF_SILENCE).map(|_| party.leg));
+        }
+        for leg in legs {
+            if !self.is_over && self.room.silent_for(leg).await > Some(CUT_OFF_SILENCE) {
+                let end = if self.audio.is_held_by_phone { sip::End::Failed } else { sip::End::HungUp };
+                self.on_phone(leg, sip::Event::Ended(end)).await?;
+            }
+        }
+        Ok(())
+    }
+
     pub(super) async fn give_up_on_agents(&mut self) -> Step {
         // The agent need not stay on the line for their transfer.
         if self.outside_purpose() == Some(Purpose::Transfer) {
@@ -287,7 +310,9 @@ impl Call {
             agent.role.is_none() && !agent.is_ai && self.connection(leg).is_some() && self.log.takes_call_details().await?;
         self.parties.retain(|party| party.leg != leg);
         self.room.remove(leg).await;
-        if !agent.has_accepted && !is_unreachable {
+        // A transfer stays reserved for a colleague who is unreachable, but not for one who declines.
+        let is_transfer = agent.role.is_none() && std::mem::take(&mut self.is_new_transfer);
+        if !agent.has_accepted && (is_transfer || !is_unreachable) {
             self.log.command(agent.seat, SeatAct::Decline { offer: agent.offer, reason: ReasonName::of("technical") }).await?;
         } else if agent.is_ai && agent.role.is_none() {
             self.hand_over(agent, None, HandOver::Failure).await?;

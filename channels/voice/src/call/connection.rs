@@ -24,6 +24,8 @@ pub(crate) struct Connection {
     pub to: String,
     pub progress: Progress,
     pub began: Instant,
+    /// Since when the node that relays its SIP messages has been silent.
+    pub cut_off: Option<Instant>,
     pub talk: Stopwatch,
     pub hold: Stopwatch,
 }
@@ -56,6 +58,7 @@ impl Connection {
             to: to.to_owned(),
             progress: Progress::Trying,
             began: Instant::now(),
+            cut_off: None,
             talk: Stopwatch::default(),
             hold: Stopwatch::default(),
         }

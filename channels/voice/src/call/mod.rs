@@ -177,6 +177,8 @@ struct Call {
     menu: menu::State,
     ticks: u32,
     is_over: bool,
+    /// The contact was transferred, and no agent has failed to take it since.
+    is_new_transfer: bool,
     /// The customer was erased during the call, or is being erased.
     is_erased: bool,
     saver: Option<crate::lost::Saver>,
@@ -241,6 +243,7 @@ impl Actor for CallActor {
             choices: choices::State::default(),
             form: forms::State::default(),
             ticks: 0,
+            is_new_transfer: false,
             is_over: false,
             is_erased: false,
             saver: None,
@@ -427,6 +430,7 @@ impl Call {
             Item::Explained { about: tidegate_model::output::About::Answer, .. } if self.waits_after_form() => {
                 self.advise(String::from_utf8_lossy(&item.body).into_owned());
             }
+            Item::Transferred => self.is_new_transfer = true,
             Item::FromCustomer if self.is_web && self.view.is_waiting => self.owns_contact = false,
             // The keys are destroyed next.
             Item::Ended { exit: tidegate_model::record::Exit::Cancelled(crate::log::ERASED) } => {
@@ -455,6 +459,7 @@ impl Call {
         let is_callers_turn = self.audio.is_bridged && !self.is_web && !self.is_assistant_speaking();
         let silence = self.form.wait(Instant::now(), is_callers_turn);
         self.on_keyed(silence).await?;
+        self.follow_cut_off_phones().await?;
         self.give_up_on_agents().await?;
         self.overflow_if_due().await?;
         if !self.is_over && !self.is_leaving_menu() && self.due.take_if(|due| *due <= Instant::now()).is_some() {

@@ -6,7 +6,7 @@ mod bindings;
 mod lockout;
 mod relay;
 
-pub(crate) use relay::{Location, REQUEST_MARK, answer_node, locate, relays};
+pub(crate) use relay::{Location, REQUEST_MARK, answer_node, is_cut_off, locate, relays};
 
 use crate::config::without_separators;
 use crate::exchange::Exchange;
@@ -209,8 +209,22 @@ impl Sender {
     }
 
     /// Answers a REGISTER, which makes, renews, removes or only lists a binding.
-    pub(crate) fn register(self, exchange: &Exchange, request: &Invite) {
-        let Some((line, seat)) = self.admit(exchange, request).into_iter().next() else { return };
+    pub(crate) fn register(self, exchange: Arc<Exchange>, request: Invite) {
+        let phones = self.admit(&exchange, &request);
+        let Some((first, seat)) = phones.first().cloned() else { return };
+        tokio::spawn(async move {
+            for (line, seat) in phones {
+                // A binding alone grants nothing, so it need not wait for a node that cannot tell yet.
+                if line.has_phone(&exchange.host, seat).await.unwrap_or(true) {
+                    return Self::bind(&exchange, (line, seat), &request);
+                }
+            }
+            exchange.registrar.bindings.remove(&first.phone_keys[&seat], "*");
+            first.refuse(&request, Reason::Tenure);
+        });
+    }
+
+    fn bind(exchange: &Exchange, (line, seat): Phone, request: &Invite) {
         let (bindings, key, contacts) = (&exchange.registrar.bindings, &line.phone_keys[&seat], request.message.contacts());
         let is_valid = |(uri, expires_s): &(String, Option<u32>)| {
             let is_plain =

@@ -34,11 +34,14 @@ const CALLS_MAX: usize = 16;
 /// Both maps are keyed by the tunnel's name. For a call to the phone, that is its Call-ID.
 #[derive(Default)]
 pub(super) struct Relays {
-    /// For calls on this node: the phone's address, and where its messages go.
-    tunnels: Mutex<HashMap<String, (SocketAddr, mpsc::Sender<Message>)>>,
+    /// For calls on this node.
+    tunnels: Mutex<HashMap<String, Tunnel>>,
     /// For phones on this node.
     relays: Mutex<HashMap<String, Relay>>,
 }
+
+/// The phone's address and node, and where its messages go.
+type Tunnel = (SocketAddr, NodeId, mpsc::Sender<Message>);
 
 struct Relay {
     node: NodeId,
@@ -103,8 +106,14 @@ enum Request {
 
 impl Relays {
     pub(super) fn has_tunnel_to(&self, peer: SocketAddr) -> bool {
-        self.tunnels.lock().values().any(|(own, _)| *own == peer)
+        self.tunnels.lock().values().any(|(own, ..)| *own == peer)
     }
+}
+
+/// Whether a call to a phone goes through a node that is not heard.
+pub(crate) fn is_cut_off(exchange: &Exchange, call_id: &str) -> bool {
+    let node = exchange.registrar.relays.tunnels.lock().get(call_id).map(|(_, node, _)| *node);
+    node.is_some_and(|node| !exchange.node.hears(node))
 }
 
 fn ask<T: DeserializeOwned>(exchange: &Exchange, node: NodeId, request: &Request) -> impl Future<Output = Option<T>> + use<T> {
@@ -166,7 +175,7 @@ impl Location {
         let stack = Arc::clone(&line.listener.stack);
         let (flow, mut sent) = stack.tunnel(self.peer, transport.unwrap_or(Transport::Udp), self.local);
         let ((inbox, mut received), own, node, phone) = (mpsc::channel(QUEUE_MAX), flow.clone(), self.node, self.phone.clone());
-        exchange.registrar.relays.tunnels.lock().insert(tunnel.clone(), (self.peer, inbox));
+        exchange.registrar.relays.tunnels.lock().insert(tunnel.clone(), (self.peer, node, inbox));
         tokio::spawn(async move {
             let mut renewed = Instant::now();
             loop {
@@ -277,7 +286,7 @@ pub(crate) fn answer_node(exchange: &Arc<Exchange>, request: &[u8]) -> Option<Ve
         }
         Request::FromPhone { tunnel, message } => {
             let message = Message::read(&message)?;
-            let is_open = tunnels.lock().get(&tunnel).map(|(_, inbox)| inbox.try_send(message).is_ok()).is_some();
+            let is_open = tunnels.lock().get(&tunnel).map(|(.., inbox)| inbox.try_send(message).is_ok()).is_some();
             return serde_json::to_vec(&is_open).ok();
         }
         Request::ToPhone { tunnel, node, phone, message } => {

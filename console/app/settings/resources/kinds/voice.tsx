@@ -48,6 +48,7 @@ function DeskPhone({ at }: { at: string }): VNode {
       <Setting at={`${at}/address`} label="phone-address" required={!registers} tidy={plain} />
       <Setting at={`${at}/username`} label="phone-username" tidy={plain} />
       {(registers || get(`${at}/password_file`) !== undefined) && <Setting at={`${at}/password_file`} label="password" required={registers} generate={20} />}
+      <Setting at={`${at}/tenure`} label="phone-tenure" />
       <Setting at={`${at}/confirm`} label="phone-confirm" assumed={/^\+?\d+$/.test(textOf(get(`${at}/address`)) ?? "")} wide />
     </>
   );
