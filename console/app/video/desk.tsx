@@ -10,14 +10,14 @@ import { isIncoming } from "../inbox/phone/audio";
 import { activeCall } from "../inbox/phone/lines";
 import type { Chat } from "../inbox/state/chat";
 import { isConnected } from "../inbox/state/connection";
-import { hrefOfConversation, isInboxShown, isPractising, selected } from "../inbox/state/screen";
+import { hrefOfConversation, isDetailsOpen, isInboxShown, isPractising, phonePane, selected } from "../inbox/state/screen";
 import { alerts, chats, nameOf } from "../inbox/state/store";
 import { useLoad } from "../lib/hooks";
 import { isPracticeFrame } from "../lib/storage";
-import { IconButton } from "../ui/button";
+import { Button, IconButton } from "../ui/button";
 import { openVideo } from "./items";
 import { t } from "./messages";
-import { Panel } from "./panel";
+import { Panel, SourceButton } from "./panel";
 import { client, current, type Party, reportEnd } from "./session";
 
 const parties = new WeakMap<Chat, Party>();
@@ -82,14 +82,23 @@ export function VideoButton({ chat }: { chat: Chat }): VNode | null {
 export const VideoPanel = ({ chat }: { chat: Chat }): VNode | null =>
   owns(chat) ? <Panel party={partyOf(chat)} name={nameOf(chat)} isChoosing={isChoosing} isBusy={!!current.value || chats.value.some(activeCall)} /> : null;
 
+function uncover(): void {
+  isDetailsOpen.value = false;
+  phonePane.value = "thread";
+}
+
 function Reminder({ chat }: { chat: Chat }): VNode {
-  const state = !isInVideo(chat) ? "invited" : current.value?.isHeld.value ? "holding" : "stage-live";
+  const session = isInVideo(chat) ? current.value : undefined;
+  const state = !session ? "invited" : session.isHeld.value ? "holding" : "stage-live";
+  const isSelected = state !== "holding" && isInboxShown.value && selected.value === chat;
   useEffect(() => void (state === "invited" && alerts.emit("message", chat)), [chat, state]);
   return (
-    <div class="video-card video-controls video-dock" data-reminder={state} hidden={state !== "holding" && isInboxShown.value && selected.value === chat}>
+    <div class="video-card video-controls video-dock" data-reminder={state} data-selected={isSelected || undefined}>
       <Video size={16} aria-hidden />
-      <p role="status">{t(state, { name: nameOf(chat) })}{isInVideo(chat) && current.value?.tracks.value.screen && <b> · {t("sharing")}</b>}</p>
-      <a id="video-return" class="button small" href={hrefOfConversation(chat.conversation)}>{t("return")}</a>
+      <p role="status">{t(state, { name: nameOf(chat) })}{session?.tracks.value.screen && <b> · {t("sharing")}</b>}</p>
+      <a id="video-return" class="button small" href={hrefOfConversation(chat.conversation)} onClick={() => isSelected && uncover()}>{t("return")}</a>
+      {session && <SourceButton id="video-dock-microphone" session={session} source="microphone" />}
+      {session && <Button id="video-dock-end" small kind="danger" onClick={() => session.end("stopped")}>{t("end")}</Button>}
     </div>
   );
 }

@@ -61,6 +61,17 @@ function stateOf({ peer, stage, isHeld }: Session): string {
   return sends.includes("held") ? "held" : sends.includes("microphone") ? "live" : "muted";
 }
 
+export function SourceButton({ id, session, source }: { id: string; session: Session; source: Source }): VNode {
+  const isOn = !!session.tracks.value[source];
+  function toggle(): void {
+    session.party.problem.value = undefined;
+    if (isOn) session.turnOff(source);
+    else session.turnOn(source);
+  }
+  const label = t(isOn ? `off-${source}` : `on-${source}`);
+  return <IconButton id={id} icon={ICONS[source][isOn ? 0 : 1]} data-on={isOn} disabled={stateOf(session) === "devices"} label={label} onClick={toggle} />;
+}
+
 function Stage({ session, name }: { session: Session; name: string }): VNode {
   const box = useRef<HTMLElement>(null);
   const [isLarge, setLarge] = useState(false);
@@ -70,11 +81,6 @@ function Stage({ session, name }: { session: Session; name: string }): VNode {
     setLarge(!isLarge);
     (isLarge ? document.exitFullscreen?.() : box.current?.requestFullscreen?.())?.catch(() => {});
   }
-  function toggle(source: Source): void {
-    session.party.problem.value = undefined;
-    if (own[source]) session.turnOff(source);
-    else session.turnOn(source);
-  }
   const [own, peer, state] = [session.tracks.value, session.peer.value, stateOf(session)];
   const theirs = (source: Source): MediaStreamTrack | undefined => (peer?.otherSends.value?.includes(source) ? peer.received.value[source] : undefined);
   const pictures = Object.entries({ screen: theirs("screen"), camera: theirs("camera"), own: own.camera });
@@ -83,12 +89,7 @@ function Stage({ session, name }: { session: Session; name: string }): VNode {
       <div class="video-pictures">{pictures.flatMap(([kind, track]) => (track ? <Picture key={kind} kind={kind} track={track} name={name} /> : []))}</div>
       <div class="video-controls">
         <p role="status">{t(`stage-${state}`, { name })}{own.screen && <b>{t("sharing")}</b>}</p>
-        {sources().map((source) => (
-          <IconButton
-            key={source} id={`video-${source}`} icon={ICONS[source][own[source] ? 0 : 1]} data-on={!!own[source]} disabled={state === "devices"}
-            label={t(own[source] ? `off-${source}` : `on-${source}`)} onClick={() => toggle(source)}
-          />
-        ))}
+        {sources().map((source) => <SourceButton key={source} id={`video-${source}`} session={session} source={source} />)}
         <IconButton id="video-size" icon={isLarge ? Minimize2 : Maximize2} label={t(isLarge ? "shrink" : "enlarge")} onClick={resize} />
         <Button id="video-end" kind="danger" onClick={() => session.end("stopped")}>{t("end")}</Button>
       </div>

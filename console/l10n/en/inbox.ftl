@@ -136,6 +136,7 @@ note-from = Note from { $name }
 role-advising = Consult
 role-joined = Joined
 guest-advising = You are advising { $name }. The customer does not see what you write.
+guest-on-call = This conversation is assigned to { $name }. The customer can hear you during the call.
 guest-joined = This conversation is assigned to { $name }. The customer also sees your replies.
 order-create = Create a ticket
 order-lead = The text in your reply field becomes the ticket's note.

@@ -54,6 +54,7 @@ call-ended-shutdown = The call was cut by a restart
 call-ended-failed = The call was cut by a fault
 dial = Dial
 dial-number = Phone number
+dial-in-video = End the video before you make a call.
 dial-refused = This number may not be dialled. Check it, with its country code, or ask your administrator.
 microphone-ask = Allow the microphone to take calls.
 microphone-broken = The microphone does not work, so calls go to other agents. Plug it in, allow it for this site, and open the desk over HTTPS.

@@ -136,6 +136,7 @@ note-from = { $name } 的备注
 role-advising = 咨询
 role-joined = 已加入
 guest-advising = 您正在为 { $name } 提供建议，客户看不到您写的内容。
+guest-on-call = 该会话由 { $name } 负责，通话中客户能听到您的声音。
 guest-joined = 该会话由 { $name } 负责，客户也能看到您的回复。
 order-create = 创建工单
 order-lead = 输入框中的文字将作为工单备注。

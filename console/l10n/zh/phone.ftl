@@ -54,6 +54,7 @@ call-ended-shutdown = 通话因服务重启而中断
 call-ended-failed = 通话因故障中断
 dial = 外呼
 dial-number = 电话号码
+dial-in-video = 请先结束视频，再拨打电话。
 dial-refused = 不允许拨打此号码。请检查号码和国家代码，或联系管理员。
 microphone-ask = 请允许使用麦克风，以便接听电话。
 microphone-broken = 麦克风不可用，来电会转给其他坐席。请连接麦克风，允许本站使用，并通过 HTTPS 打开工作台。

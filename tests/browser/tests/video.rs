@@ -233,6 +233,10 @@ mod nightly {
 
         pair.at_desk().await.ask("void (location.hash = '#/reports')").await;
         browser.until(&says("[data-reminder]", "Sharing your screen")).await;
+        browser.press("#video-dock-microphone").await;
+        shows(pair.at_customer().await, "[data-video=muted]").await;
+        pair.at_desk().await.press("#video-dock-microphone").await;
+        shows(browser, "#video-dock-microphone[data-on=true]").await;
         browser.ask(&open_other).await;
         shows(browser, "[data-reminder=holding]").await;
         browser.until("peers[0].getSenders().every((sender) => !sender.track) && !document.querySelector('video')").await;
@@ -245,6 +249,14 @@ mod nightly {
         browser.until(ALL_OFF).await;
         pair.at_desk().await.until(ALL_OFF).await;
         browser.until(&says(".thread", "The customer ended the video")).await;
+
+        invite(browser, "camera").await;
+        pair.at_customer().await.press_when_ready("#video-with-microphone").await;
+        shows(pair.at_desk().await, "[data-video=live]").await;
+        browser.ask("void (location.hash = '#/reports')").await;
+        browser.press_when_ready("[data-reminder]:not([data-selected]) #video-dock-end").await;
+        browser.until(ALL_OFF).await;
+        pair.at_customer().await.until(ALL_OFF).await;
         pair.browser.end().await;
     }
 

@@ -87,7 +87,7 @@ export function Calls(): VNode {
   const { data, error } = useLoad(() => ok(staff.GET(PATH, { params: { path, query: { ...query, after, max: ROWS } } })) as Promise<Schemas["CallPage"]>, [key, after]);
   const next = data?.next;
   function search(): void {
-    navigate(hrefOf(["conversations", "calls"], fields));
+    navigate(hrefOf(["conversations", "calls"], { ...fields, number: fields.number.normalize("NFKC") }));
     setTurn(turn + 1);
   }
   async function save(): Promise<void> {

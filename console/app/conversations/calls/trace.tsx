@@ -36,7 +36,7 @@ export function Trace({ call, onClose }: { call?: Schemas["CallRow"]; onClose():
   const trunk = line?.trunks.find((name) => name === fields.trunk);
   const messages = data?.messages.filter((message) => !callId || message.call_id === callId) ?? [];
   async function start(name: string): Promise<void> {
-    await ok(staff.PUT(PATH, { params, body: { line: name, trunk, number: fields.number.trim() || undefined } }));
+    await ok(staff.PUT(PATH, { params, body: { line: name, trunk, number: fields.number.normalize("NFKC").trim() || undefined } }));
     setCallId(undefined);
     reload();
   }

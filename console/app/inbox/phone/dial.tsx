@@ -10,6 +10,7 @@ import { freshId, visibleName } from "../../lib/text";
 import { Button, IconButton } from "../../ui/button";
 import { Field } from "../../ui/layout";
 import { Dialog } from "../../ui/overlay";
+import { current as video } from "../../video/session";
 import { expectConversation } from "../state/actions";
 import { closeDialog, dialog } from "../state/screen";
 import { Keypad } from "./keypad";
@@ -46,6 +47,7 @@ export function DialDialog(): VNode {
   const id = useMemo(freshId, [line, number]);
   const { busy, error, run } = useAction();
   const [tried, setTried] = useState("");
+  const isVideoInTheWay = !!video.value && error instanceof ApiError && error.slug === "unfit";
 
   async function dial(): Promise<void> {
     setTried(id);
@@ -66,7 +68,7 @@ export function DialDialog(): VNode {
           </Field>
         )}
         <NumberField number={number} setNumber={setNumber} />
-        {tried === id && <DialProblem error={error} />}
+        {tried === id && (isVideoInTheWay ? <p class="notice bad" role="alert">{t("dial-in-video")}</p> : <DialProblem error={error} />)}
         <Button type="submit" id="dial-call" class="phone-answer" icon={Phone} disabled={busy}>{t("dial")}</Button>
       </form>
     </Dialog>

@@ -180,7 +180,7 @@ function handOver(chat: Chat, type: string, fields: object): void {
 
 export function transfer(chat: Chat, to: Target): void {
   closeDialog();
-  if (!chat.isServed.peek()) return;
+  if (!chat.isServed.peek() || chat.role.peek()) return;
   if (chat === selected.peek()) intent.awaited = chat.claim.peek();
   handOver(chat, "transfer", { to });
 }

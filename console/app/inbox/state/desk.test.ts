@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { Schemas } from "../../api/client";
 import { deskGrant } from "../../api/session";
 import { navigate } from "../../lib/route";
+import { chatCommands } from "../thread/commands";
 import { accept, endChat, maySend, retryUnsent, sendNote, sendReply, transfer, wrote, writeTo } from "./actions";
 import type { Chat } from "./chat";
 import { connect, disconnect } from "./connection";
@@ -11,7 +12,8 @@ import { command, outbox, pendingOf, settle } from "./outbox";
 import { openConversation } from "./preview";
 import { firstUnread, isChoosing, isInboxShown, select, selected } from "./screen";
 import { statusOf } from "./status";
-import { chatOf, chats, claimed, knownName, offers } from "./store";
+import { catalogue, chatOf, chats, claimed, knownName, offers } from "./store";
+import { t } from "./text";
 
 interface Sent {
   type: string;
@@ -217,6 +219,15 @@ describe("the outbox", () => {
     tell({ type: "error", command_id: sent("whisper")[0].command_id, problem: { type: "/problems/busy" } });
     retryUnsent(chat(1), chat(1).unsent.value[0]);
     expect([sent("whisper").length, sent("send").length, chat(1).unsent.value]).toEqual([2, 0, []]);
+  });
+
+  it.each(["conference", "consult", "monitor", "whisper", "barge"])("offers a guest (%s) no transfer or ticket, and posts no note for one", (role) => {
+    catalogue.value = { ...catalogue.value, orders: ["refund"] };
+    tell({ type: "snapshot", at: 1_000, presence: "ready", offers: [], claims: [{ ...claim(1), role }] });
+    expect(chatCommands(chat(1)).filter(Boolean)).toMatchObject([{ label: t("copy-link") }]);
+    chat(1).handover.value = "Wants a refund";
+    transfer(chat(1), { queue: "support" });
+    expect([sent("whisper"), sent("transfer")]).toEqual([[], []]);
   });
 
   it("transfers only once the note is stored", () => {

@@ -8,6 +8,7 @@ import { useLoad } from "../../lib/hooks";
 import { richText } from "../../transcript/links";
 import { Button } from "../../ui/button";
 import type { Tone } from "../../ui/feedback";
+import { isOnTelephone } from "../phone/lines";
 import { dismiss } from "../state/actions";
 import { advises, type Chat } from "../state/chat";
 import { everyFiveSeconds } from "../state/clock";
@@ -76,7 +77,8 @@ function NoMail({ chat }: { chat: Chat }): VNode | null {
 function Guest({ chat }: { chat: Chat }): VNode {
   const owner = chat.items.value.findLast((item) => item.kind === "assigned");
   const name = owner?.seat && !owner.ai ? agentName(owner.seat, owner.at) : t("agent-other");
-  return <Banner name="guest" icon={Users} tone="accent" text={t(advises(chat.role.value) ? "guest-advising" : "guest-joined", { name })} />;
+  const joined = isOnTelephone(chat) ? "guest-on-call" : "guest-joined";
+  return <Banner name="guest" icon={Users} tone="accent" text={t(advises(chat.role.value) ? "guest-advising" : joined, { name })} />;
 }
 
 export const ServedBanners = ({ chat }: { chat: Chat }): VNode => (

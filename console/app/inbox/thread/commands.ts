@@ -32,13 +32,12 @@ const copyLink = (chat: Chat): Promise<void> => copyText(new URL(hrefOfConversat
 
 /** What the thread's menu offers. */
 export function chatCommands(chat: Chat): Commands {
-  const isServed = chat.isServed.value;
-  const isOwner = isServed && !chat.role.value;
+  const isOwner = chat.isServed.value && !chat.role.value;
   return [
     canSnooze(chat) && { label: t("snooze"), keys: "Alt S", icon: AlarmClock, run: () => openDialog("snooze") },
-    isServed && { label: t("transfer"), keys: "Alt T", icon: ArrowRightLeft, run: () => openDialog("transfer") },
+    isOwner && { label: t("transfer"), keys: "Alt T", icon: ArrowRightLeft, run: () => openDialog("transfer") },
     isOwner && { label: t("invite-to"), keys: "Alt I", icon: UserPlus, run: () => openDialog("invite") },
-    isServed && catalogue.value.orders.length > 0 && { label: t("order-create"), icon: Ticket, run: () => openDialog("order") },
+    isOwner && catalogue.value.orders.length > 0 && { label: t("order-create"), icon: Ticket, run: () => openDialog("order") },
     Boolean(chat.conversation) && { label: t("copy-link"), icon: Link, run: () => copyLink(chat) },
     isOwner && { label: t("close-no-reply"), icon: CircleSlash, run: () => closeAs(chat, "no_reply_needed") },
     isOwner && { label: t("close-spam"), icon: Ban, run: () => closeAs(chat, "spam") },

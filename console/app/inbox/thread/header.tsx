@@ -61,9 +61,9 @@ function Actions({ chat }: { chat: Chat }): VNode {
     <div class="thread-actions">
       <VideoButton chat={chat} />
       {canSnooze(chat) && <IconButton class="thread-wide" icon={AlarmClock} {...opener("snooze", t("snooze"), "Alt S")} />}
-      {isServed && catalogue.value.orders.length > 0 && <IconButton class="thread-wide" icon={Ticket} {...opener("order", t("order-create"))} />}
+      {isServed && !role && catalogue.value.orders.length > 0 && <IconButton class="thread-wide" icon={Ticket} {...opener("order", t("order-create"))} />}
       {isServed && !role && <IconButton class="thread-wide" icon={UserPlus} {...opener("invite", t("invite-to"), "Alt I")} />}
-      {isServed && <IconButton icon={ArrowRightLeft} {...opener("transfer", t("transfer"), "Alt T")} />}
+      {isServed && !role && <IconButton icon={ArrowRightLeft} {...opener("transfer", t("transfer"), "Alt T")} />}
       {isServed && (
         <Button id="end" icon={Check} title={`${endLabel} (Alt E)`} disabled={isEnding} onClick={() => endChat(chat)}><span>{endLabel}</span></Button>
       )}

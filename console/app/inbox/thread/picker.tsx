@@ -8,7 +8,7 @@ import type { Schemas } from "../../api/client";
 import { fitting, isComposing, visibleName } from "../../lib/text";
 import { Avatar } from "../../ui/avatar";
 import { Button } from "../../ui/button";
-import type { Tone } from "../../ui/feedback";
+import { toast, type Tone } from "../../ui/feedback";
 import { Field } from "../../ui/layout";
 import { OutsideButton } from "../phone/outside";
 import { invite, transfer } from "../state/actions";
@@ -16,7 +16,7 @@ import type { Chat } from "../state/chat";
 import { directory } from "../state/people";
 import { focusOn } from "../state/screen";
 import { catalogue, isOwn, queueName } from "../state/store";
-import { t } from "../state/text";
+import { t, whyText } from "../state/text";
 import { Chooser, type Option } from "./chooser";
 
 const REFRESH_MS = 2_000;
@@ -96,7 +96,12 @@ export function Picker({ chat, name, outdated }: { chat: Chat; name: "transfer" 
       detail: badge(presence, t(`presence-${presence}`)),
       data: { "data-to-seat": agent.seat },
       isUnnumbered: true,
-      run: () => (isInvite ? invite(chat, agent.seat, role) : transfer(chat, { seat: agent.seat })),
+      run() {
+        // The note is stored first, so it would outlast the node's refusal.
+        if (presence === "signed_out") toast(t("failed", { why: whyText("not-signed-in") }), "bad");
+        else if (isInvite) invite(chat, agent.seat, role);
+        else transfer(chat, { seat: agent.seat });
+      },
     };
   }
 

@@ -134,7 +134,7 @@ export function Thread({ chat }: { chat: Chat }): VNode {
         {phase === "wrap-up" && <WrapUp chat={chat} />}
         {!hasClaim(chat) && (chat.reading.value !== "loading" || chat.listed.value) && <Unclaimed chat={chat} />}
       </div>
-      {phase !== "preview" && <Composer chat={chat} />}
+      {phase !== "preview" && chat.role.value !== "monitor" && <Composer chat={chat} />}
     </section>
   );
 }
