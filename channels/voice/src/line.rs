@@ -171,10 +171,17 @@ impl Line {
         (self.account.tenant, self.account.account)
     }
 
-    /// Whether the seat's present agent takes this line's calls on a SIP phone. Nobody inherits a removed agent's.
+    /// Whether the seat's present agent takes this line's calls on a SIP phone.
     pub(crate) async fn has_phone(&self, host: &Host, seat: SeatId) -> Result<bool, PortError> {
         let Some(phone) = self.config.phone(seat) else { return Ok(false) };
         let tenure = host.seats.status(self.account.tenant, seat).await?.removals.saturating_add(1);
+        if phone.tenure.is_none() && !phone.address.is_empty() {
+            // Released configurations tie an address to the seat, whoever has it.
+            if tenure > 1 {
+                self.health.note(format!("seat {} has a new agent; check its phone and set its tenure to {tenure}", seat.0));
+            }
+            return Ok(true);
+        }
         let is_theirs = phone.tenure.map_or(1, u32::from) == tenure;
         if !is_theirs {
             self.health.note(format!("the phone of seat {} is another agent's; replace it and set its tenure to {tenure}", seat.0));

@@ -363,7 +363,8 @@ pub(crate) struct Rule {
 pub struct Phone {
     /// The agent's seat.
     pub seat: u64,
-    /// Whose phone it is: 1 for the seat's first agent (the default), 2 for the one after their removal, and so on.
+    /// Whose phone it is: 1 for the seat's first agent, 2 for the one after their removal, and so on. It defaults to 1 for a
+    /// phone that registers. Without it, an `address` rings for whoever has the seat.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) tenure: Option<std::num::NonZeroU32>,
     /// A SIP URI, or a number that is dialled over the trunks. Leave it out for a phone that registers.
