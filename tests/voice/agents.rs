@@ -189,6 +189,26 @@ fn a_phone_that_is_unavailable_is_called_once() {
 }
 
 #[test]
+fn an_address_rings_for_a_seats_next_agent_only_without_a_tenure() {
+    let (mut shared, mut personal) = (Phone::new(AGENT), Phone::new(COLLEAGUE));
+    let centre = Centre::open("", &(phones(&[shared.uri(), personal.uri()]) + "tenure = 1\n"));
+    for agent in ["1/agents/1", "1/agents/2"] {
+        for (method, body) in [("DELETE", json!(null)), ("PUT", json!({ "name": "Bo" }))] {
+            let answer = super::tenants::ask(&centre, method, agent, &body);
+            assert!(answer.status < 300, "{}", answer.text);
+        }
+    }
+    centre.ready(2);
+    let _first = centre.call();
+    centre.first(2, "offers");
+    centre.ready(1);
+    let second = centre.call();
+    shared.answers();
+    second.hears(&[AGENT]);
+    assert!(!personal.has("INVITE"));
+}
+
+#[test]
 fn a_mobile_takes_a_call_only_with_a_key() {
     let mut mobile = Phone::new(AGENT);
     let centre = Centre::open("", &(carrier(&mobile) + &phones(&["+15550188".to_owned()])));
