@@ -7,7 +7,7 @@
 use crate::attachment::FileFrame;
 use crate::chat_mail::ChatNote;
 use crate::names::NameTable;
-use crate::video::session::EventFrame;
+use crate::video_session::EventFrame;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::sync::Arc;

@@ -65,6 +65,7 @@ mod shared;
 mod socket;
 mod verified;
 mod video;
+mod video_session;
 mod wakeup;
 pub mod web;
 pub mod wechat;

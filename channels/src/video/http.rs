@@ -1,13 +1,13 @@
 //! `POST /v1/web/video` and `POST /v1/desk/video`, once their [`Caller`] is known: reads the conversation, and logs what the rules allow.
 
 use super::rules::{Action, Entry, Situation};
-use super::session::{Cause, Event, Session};
 use crate::config::SHORT_BYTES_MAX;
 use crate::ids;
 use crate::json::Object;
 use crate::problem::Problem;
 use crate::request::{Reply, json};
 use crate::shared::Shared;
+use crate::video_session::{Cause, Event, Session};
 use axum::http::StatusCode;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallView;

@@ -1,8 +1,8 @@
 //! Who may do what in a video session. A [`Situation`] turns an [`Action`] into annotations, and says what its caller may see.
 
-use super::session::{Cause, Event, Session, Side, Stage};
 use crate::ice::{Ice, IceConfig};
 use crate::problem::Problem;
+use crate::video_session::{Cause, Event, Session, Side, Stage};
 use serde::Serialize;
 use tidegate_model::SeatId;
 use tidegate_model::annotation::Annotation;

@@ -13,7 +13,7 @@ const PART_BYTES: usize = BODY_BYTES_MAX - 96;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Side {
+pub(crate) enum Side {
     Customer,
     Agent,
 }
@@ -21,7 +21,7 @@ pub(super) enum Side {
 /// Why a session ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Cause {
+pub(crate) enum Cause {
     Stopped,
     Unanswered,
     Lost,
@@ -35,7 +35,7 @@ pub(super) enum Cause {
 /// requests so far.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(tag = "event", rename_all = "snake_case")]
-pub(super) enum Event {
+pub(crate) enum Event {
     Requested { by: Side, client: String, seat: u64, offer: u64, count: u32 },
     Accepted { by: Side, client: String, video: u32 },
     Declined { by: Side, video: u32 },
@@ -64,48 +64,48 @@ struct Part {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Stage {
+pub(crate) enum Stage {
     Requested,
     Active,
     Ended,
 }
 
 #[derive(Default)]
-pub(super) struct Party {
-    pub(super) client: Option<String>,
+pub(crate) struct Party {
+    pub(crate) client: Option<String>,
     parts: Vec<String>,
     is_complete: bool,
 }
 
-pub(super) struct Session {
-    pub(super) video: u32,
-    pub(super) requester: Side,
+pub(crate) struct Session {
+    pub(crate) video: u32,
+    pub(crate) requester: Side,
     /// The agent, and the assignment for which the customer's consent holds.
-    pub(super) seat: SeatId,
-    pub(super) offer: OfferId,
-    pub(super) count: u32,
-    pub(super) stage: Stage,
-    pub(super) has_met_call: bool,
+    pub(crate) seat: SeatId,
+    pub(crate) offer: OfferId,
+    pub(crate) count: u32,
+    pub(crate) stage: Stage,
+    pub(crate) has_met_call: bool,
     parties: [Party; 2],
 }
 
 impl Side {
-    pub(super) fn other(self) -> Self {
+    pub(crate) fn other(self) -> Self {
         if self == Self::Agent { Self::Customer } else { Self::Agent }
     }
 }
 
 impl Event {
-    pub(super) fn read(item: &TranscriptItem) -> Option<Self> {
+    pub(crate) fn read(item: &TranscriptItem) -> Option<Self> {
         let is_event = matches!(item.item, Item::Annotated { kind: Annotation::Video | Annotation::VideoStarted });
         is_event.then(|| serde_json::from_slice(&item.body).ok())?
     }
 
-    pub(super) fn kind(&self) -> Annotation {
+    pub(crate) fn kind(&self) -> Annotation {
         if matches!(self, Self::Accepted { .. }) { Annotation::VideoStarted } else { Annotation::Video }
     }
 
-    pub(super) fn body(&self) -> String {
+    pub(crate) fn body(&self) -> String {
         let (mut body, (en, zh)) = (json!(self), self.summary());
         body["summary"] = json!({ "en": en, "zh": zh });
         body.to_string()
@@ -137,14 +137,14 @@ impl Event {
 }
 
 impl Party {
-    pub(super) fn sdp(&self) -> Option<String> {
+    pub(crate) fn sdp(&self) -> Option<String> {
         self.is_complete.then(|| self.parts.concat())
     }
 }
 
 impl Session {
     /// The last session among these items.
-    pub(super) fn read(items: &[TranscriptItem]) -> Option<Self> {
+    pub(crate) fn read(items: &[TranscriptItem]) -> Option<Self> {
         let mut last: Option<Self> = None;
         for item in items {
             match (Event::read(item), &mut last) {
@@ -167,12 +167,12 @@ impl Session {
         last
     }
 
-    pub(super) fn party(&self, side: Side) -> &Party {
+    pub(crate) fn party(&self, side: Side) -> &Party {
         &self.parties[side as usize]
     }
 
     /// The bodies that hold one side's SDP, which is ASCII.
-    pub(super) fn signal_bodies(&self, by: Side, sdp: &str) -> Vec<String> {
+    pub(crate) fn signal_bodies(&self, by: Side, sdp: &str) -> Vec<String> {
         let body = |(index, text): (usize, &[u8])| {
             let part = Part { video: self.video, by, index, is_last: (index + 1) * PART_BYTES >= sdp.len() };
             format!("{}\n{}", json!(part), String::from_utf8_lossy(text))
