@@ -2,7 +2,8 @@
 
 mod menu;
 
-pub use menu::{Choice, Collect, Lookup, Menu, Overflow, Voicemail};
+pub use menu::{Choice, Menu, Voicemail};
+pub(crate) use menu::{Collect, Lookup, Overflow};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,7 @@
 //! Shared with other Tidegate crates only; not covered by the compatibility promise.
 
 pub use crate::stores::documents::{Relay, Written, read_document_as_leader, relay_writes, write_document_as_leader};
+pub use crate::stores::files::{DraftStore, discard_drafts, drafts, share_drafts};
 pub use crate::stores::transfer::{Differing, Feed, Listing, Transfer};
 pub use crate::stores::webhooks::hooks_of;
 pub use crate::transfer::{Export, Residence, arrivals, follow_directory, was_only_in_first_shard};

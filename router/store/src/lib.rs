@@ -24,6 +24,7 @@ pub mod internal {
     pub use crate::audit::tenant::audit_of_tenant;
     pub use crate::blobs::store::bucket::{BlobObject, Bucket, Tenancy, attach_bucket, blobs_to_offload, bucket_backlog};
     pub use crate::blobs::store::bucket::{delete_object, objects_to_delete, offload_blob};
+    pub use crate::blobs::store::drafts::{discard_drafts, drafts};
     pub use crate::events::store::remove_events;
     pub use crate::keys::expiry::keys_after;
     pub use crate::keys::records::{Opened, customer_of, is_record_key, open_record, record_key, seal_record};

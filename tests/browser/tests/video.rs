@@ -345,7 +345,8 @@ mod nightly {
 
         pair.connect("camera").await;
         node.say("PUT", "/v1/tenants/1/agents/1", r#"{"name":"Lin","disabled":true}"#).await;
-        browser.until(ALL_OFF).await;
+        // The desk may already have left the page, which ends its tracks too.
+        browser.until(&format!("typeof tracks === 'undefined' ? !document.querySelector('[data-video]') : {ALL_OFF}")).await;
         pair.at_customer().await.until(ALL_OFF).await;
         pair.browser.end().await;
     }

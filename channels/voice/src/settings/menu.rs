@@ -30,7 +30,7 @@ pub struct Menu {
     pub otherwise: Option<Choice>,
     /// Ask for a number.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub collect: Option<Collect>,
+    pub(crate) collect: Option<Collect>,
 }
 
 /// What a key or a dialled number does. Without `menu`, `voicemail`, `forward` or `hang_up`, the caller goes to a queue.
@@ -89,7 +89,7 @@ pub struct Voicemail {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "VoiceCollect")]
 #[non_exhaustive]
-pub struct Collect {
+pub(crate) struct Collect {
     /// What agents and the back end know it by, such as `account`.
     pub name: String,
     /// The fewest digits.
@@ -114,7 +114,7 @@ pub struct Collect {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "VoiceLookup")]
 #[non_exhaustive]
-pub struct Lookup {
+pub(crate) struct Lookup {
     /// Where requests are posted.
     pub url: String,
     /// A file whose first line signs requests by Standard Webhooks: at least 32 characters of Base64.
@@ -129,7 +129,7 @@ pub struct Lookup {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "VoiceOverflow")]
 #[non_exhaustive]
-pub struct Overflow {
+pub(crate) struct Overflow {
     /// A number that `dial` allows.
     pub number: String,
     /// Call it once a caller has waited so many seconds.

@@ -82,21 +82,6 @@ pub trait Rack: Send + Sync + 'static {
     /// # Errors
     /// Of the disk.
     fn forget(&self, tenant: TenantId, conversation: ConversationId) -> io::Result<()>;
-
-    /// A conversation's drafts.
-    fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> Vec<FileHash> {
-        let _ = (tenant, conversation);
-        Vec::new()
-    }
-
-    /// Removes drafts.
-    ///
-    /// # Errors
-    /// Of the disk.
-    fn discard_drafts(&self, tenant: TenantId, conversation: ConversationId, drafts: &[FileHash]) -> io::Result<()> {
-        let _ = (tenant, conversation, drafts);
-        Ok(())
-    }
 }
 
 /// One node asks another.
@@ -149,6 +134,36 @@ impl Asked {
     }
 }
 
+/// One node's drafts: the durable pieces of files that are still being made. Blocking.
+pub trait DraftStore: Send + Sync + 'static {
+    /// A conversation's drafts.
+    fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> Vec<FileHash>;
+
+    /// Removes drafts.
+    fn discard_drafts(&self, tenant: TenantId, conversation: ConversationId, drafts: &[FileHash]) -> io::Result<()>;
+}
+
+/// Lets the other nodes list and remove this node's drafts.
+pub fn share_drafts(cluster: &Cluster, store: Arc<dyn DraftStore>) {
+    cluster.inner.depot.drafts.get_or_init(|| store);
+}
+
+/// A conversation's drafts; nothing without a majority.
+pub async fn drafts(cluster: &Cluster, tenant: TenantId, conversation: ConversationId) -> Option<Vec<FileHash>> {
+    let mut all = std::collections::BTreeSet::new();
+    for answer in cluster.ask_all(DepotAsked::File(Asked::Drafts(tenant, conversation)), false).await? {
+        let DepotTold::File(Told::Drafts(drafts)) = answer else { return None };
+        all.extend(drafts);
+    }
+    Some(all.into_iter().map(FileHash).collect())
+}
+
+/// Has every node remove drafts. Resolves once a majority has.
+pub async fn discard_drafts(cluster: &Cluster, tenant: TenantId, conversation: ConversationId, drafts: &[FileHash]) -> Option<()> {
+    let request = Asked::DiscardDrafts(tenant, conversation, drafts.iter().map(|hash| hash.0).collect());
+    cluster.ask_all(DepotAsked::File(request), false).await.map(drop)
+}
+
 #[doc(hidden)]
 impl Cluster {
     /// The files that this node has in common with the others; once.
@@ -173,22 +188,6 @@ impl Cluster {
     /// Has the others fetch a file that is durable here. True once a majority has it; the rest go on.
     pub async fn spread_file(&self, record: String, bytes: u64) -> bool {
         self.ask_all(DepotAsked::File(Asked::Take(self.inner.me, record, bytes)), false).await.is_some()
-    }
-
-    /// A conversation's drafts; nothing without a majority.
-    pub async fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> Option<Vec<FileHash>> {
-        let mut all = std::collections::BTreeSet::new();
-        for answer in self.ask_all(DepotAsked::File(Asked::Drafts(tenant, conversation)), false).await? {
-            let DepotTold::File(Told::Drafts(drafts)) = answer else { return None };
-            all.extend(drafts);
-        }
-        Some(all.into_iter().map(FileHash).collect())
-    }
-
-    /// Has every node remove drafts. Resolves once a majority has.
-    pub async fn discard_drafts(&self, tenant: TenantId, conversation: ConversationId, drafts: &[FileHash]) -> Option<()> {
-        let request = Asked::DiscardDrafts(tenant, conversation, drafts.iter().map(|hash| hash.0).collect());
-        self.ask_all(DepotAsked::File(request), false).await.map(drop)
     }
 
     /// Fetches an owner's record, and what it names, from whoever has it. The name may leave the conversation open. True when it is here now.
@@ -283,10 +282,15 @@ impl Cluster {
             }
             Asked::Part(record, at) => Told::Part(rack.lend(&record, at)?),
             Asked::Drafts(tenant, conversation) => {
-                Told::Drafts(rack.drafts(tenant, conversation).iter().map(|hash| hash.0).collect())
+                Told::Drafts(self.inner.depot.drafts.get()?.drafts(tenant, conversation).iter().map(|hash| hash.0).collect())
             }
             Asked::DiscardDrafts(tenant, conversation, drafts) => {
-                rack.discard_drafts(tenant, conversation, &Vec::from_iter(drafts.into_iter().map(FileHash))).ok()?;
+                self.inner
+                    .depot
+                    .drafts
+                    .get()?
+                    .discard_drafts(tenant, conversation, &Vec::from_iter(drafts.into_iter().map(FileHash)))
+                    .ok()?;
                 Told::Discarded
             }
             Asked::Digests => Told::Digests(rack.digests()),

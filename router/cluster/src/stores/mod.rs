@@ -140,6 +140,7 @@ pub(crate) struct Depot {
     documents: OnceLock<Arc<dyn Shelf>>,
     relay: OnceLock<documents::Relay>,
     pub(crate) files: OnceLock<Arc<dyn files::Rack>>,
+    pub(crate) drafts: OnceLock<Arc<dyn files::DraftStore>>,
     pub(crate) fetching: Semaphore,
     /// Whether its shelves were compared with a majority's, and how often with all.
     current: AtomicBool,
@@ -168,6 +169,7 @@ impl Default for Depot {
             documents: OnceLock::new(),
             relay: OnceLock::new(),
             files: OnceLock::new(),
+            drafts: OnceLock::new(),
             fetching: Semaphore::new(files::FETCHING_MAX),
             current: AtomicBool::new(false),
             compared: AtomicU64::new(0),

@@ -21,7 +21,7 @@ use std::time::Duration;
 use store::{Reading, Upload};
 use tidegate_cell::cell::LogError;
 use tidegate_cell::transcript::Transcripts;
-use tidegate_cluster::internal::Residence;
+use tidegate_cluster::internal::{DraftStore, Residence, share_drafts};
 use tidegate_cluster::{Cluster, Rack};
 use tidegate_journal::Disk;
 use tidegate_model::file::{BlobError, BlobPart, BlobReader, BlobWriter, Blobs, FileFacts, FileHash, FileOwner};
@@ -121,7 +121,9 @@ impl<D: Disk> Files<D> {
         let archive = node.archive().cloned();
         if let Some(cluster) = &cluster {
             let shown = Shown { store: Arc::clone(&store), transcripts: Arc::clone(&transcripts), archive: archive.clone() };
-            cluster.keep_files(Arc::new(shown));
+            let shown = Arc::new(shown);
+            share_drafts(cluster, Arc::<Shown<D>>::clone(&shown));
+            cluster.keep_files(shown);
         }
         let inner = Inner { store, transcripts, runtime: runtime.clone(), open, counts, cluster, archive };
         let files = Self { inner: Arc::new(inner) };
@@ -267,6 +269,16 @@ fn named(transcripts: &Transcripts, archive: Option<&Arc<dyn Archive>>, file: Re
     }
 }
 
+impl<D: Disk> DraftStore for Shown<D> {
+    fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> Vec<FileHash> {
+        tidegate_store::internal::drafts(&self.store, tenant, conversation)
+    }
+
+    fn discard_drafts(&self, tenant: TenantId, conversation: ConversationId, drafts: &[FileHash]) -> io::Result<()> {
+        tidegate_store::internal::discard_drafts(&self.store, tenant, conversation, drafts)
+    }
+}
+
 impl<D: Disk> Rack for Shown<D> {
     fn largest(&self) -> u64 {
         self.store.limits().file_bytes
@@ -305,14 +317,6 @@ impl<D: Disk> Rack for Shown<D> {
 
     fn take(&self, record: &str, next: &mut dyn FnMut(u64) -> Option<Lent>) -> Result<(), BlobError> {
         self.store.take(record, next)
-    }
-
-    fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> Vec<FileHash> {
-        self.store.drafts(tenant, conversation)
-    }
-
-    fn discard_drafts(&self, tenant: TenantId, conversation: ConversationId, drafts: &[FileHash]) -> io::Result<()> {
-        self.store.discard_drafts(tenant, conversation, drafts)
     }
 
     fn forget_erased(&self) -> io::Result<()> {
@@ -423,8 +427,10 @@ impl<D: Disk> Blobs for Files<D> {
 
     fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Vec<FileHash>, BlobError>> {
         match self.cluster().cloned() {
-            Some(cluster) => Box::pin(async move { cluster.drafts(tenant, conversation).await.ok_or(AGAIN) }),
-            None => self.blocking(move |inner| Ok(inner.store.drafts(tenant, conversation))),
+            Some(cluster) => {
+                Box::pin(async move { tidegate_cluster::internal::drafts(&cluster, tenant, conversation).await.ok_or(AGAIN) })
+            }
+            None => self.blocking(move |inner| Ok(tidegate_store::internal::drafts(&inner.store, tenant, conversation))),
         }
     }
 
@@ -435,10 +441,12 @@ impl<D: Disk> Blobs for Files<D> {
         drafts: Vec<FileHash>,
     ) -> BoxFuture<Result<(), BlobError>> {
         match self.cluster().cloned() {
-            Some(cluster) => Box::pin(async move { cluster.discard_drafts(tenant, conversation, &drafts).await.ok_or(AGAIN) }),
-            None => {
-                self.blocking(move |inner| inner.store.discard_drafts(tenant, conversation, &drafts).map_err(|_| BlobError::Failed))
-            }
+            Some(cluster) => Box::pin(async move {
+                tidegate_cluster::internal::discard_drafts(&cluster, tenant, conversation, &drafts).await.ok_or(AGAIN)
+            }),
+            None => self.blocking(move |inner| {
+                tidegate_store::internal::discard_drafts(&inner.store, tenant, conversation, &drafts).map_err(|_| BlobError::Failed)
+            }),
         }
     }
 

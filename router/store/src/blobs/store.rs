@@ -17,7 +17,7 @@
 
 pub(crate) mod bucket;
 mod copies;
-mod drafts;
+pub(crate) mod drafts;
 
 #[doc(hidden)]
 pub use copies::{Lent, Listed, record_name};

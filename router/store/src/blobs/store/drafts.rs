@@ -5,32 +5,34 @@ use std::io;
 use tidegate_model::file::{FileHash, FileOwner};
 use tidegate_model::ids::{ConversationId, TenantId};
 
-#[doc(hidden)]
-impl<D: Disk> Store<D> {
-    /// A conversation's drafts on this node.
-    pub fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> Vec<FileHash> {
-        self.book.lock().drafts(FileOwner::of_drafts(tenant, conversation))
-    }
+/// A conversation's drafts on this node.
+pub fn drafts<D: Disk>(store: &Store<D>, tenant: TenantId, conversation: ConversationId) -> Vec<FileHash> {
+    store.book.lock().drafts(FileOwner::of_drafts(tenant, conversation))
+}
 
-    /// Removes drafts. A power cut may bring them back.
-    ///
-    /// # Errors
-    /// What the disk says; what was removed before stays removed.
-    pub fn discard_drafts(&self, tenant: TenantId, conversation: ConversationId, drafts: &[FileHash]) -> io::Result<()> {
-        for &hash in drafts {
-            let (key, mut book) = (Key { hash, owner: FileOwner::of_drafts(tenant, conversation) }, self.book.lock());
-            if !book.forget(key, u64::MAX) {
-                continue;
-            }
-            self.gone(&name_of(key))?;
-            if !book.names_for(hash, tenant, conversation) && self.copies.lock().remove(&key.copy()) {
-                self.gone(&copy_name(key.copy()))?;
-            } else if !book.names(hash) {
-                self.gone(&hash.to_string())?;
-            }
+/// Removes drafts. A power cut may bring them back.
+///
+/// # Errors
+/// What the disk says; what was removed before stays removed.
+pub fn discard_drafts<D: Disk>(
+    store: &Store<D>,
+    tenant: TenantId,
+    conversation: ConversationId,
+    drafts: &[FileHash],
+) -> io::Result<()> {
+    for &hash in drafts {
+        let (key, mut book) = (Key { hash, owner: FileOwner::of_drafts(tenant, conversation) }, store.book.lock());
+        if !book.forget(key, u64::MAX) {
+            continue;
         }
-        Ok(())
+        store.gone(&name_of(key))?;
+        if !book.names_for(hash, tenant, conversation) && store.copies.lock().remove(&key.copy()) {
+            store.gone(&copy_name(key.copy()))?;
+        } else if !book.names(hash) {
+            store.gone(&hash.to_string())?;
+        }
     }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -54,11 +56,11 @@ mod tests {
         drafts.sort_unstable();
         disk.power_cut(1);
         let store = open();
-        assert_eq!((store.drafts(tenant, conversation), store.size()), (drafts.to_vec(), (3, 0)));
-        assert_eq!(store.drafts(TenantId(2), conversation), []);
-        store.discard_drafts(tenant, conversation, &drafts[1..]).expect("discarded");
-        assert_eq!((store.drafts(tenant, conversation), disk.list().expect("names").len()), (vec![drafts[0]], 2));
+        assert_eq!((drafts(&store, tenant, conversation), store.size()), (drafts.to_vec(), (3, 0)));
+        assert_eq!(drafts(&store, TenantId(2), conversation), []);
+        discard_drafts(&store, tenant, conversation, &drafts[1..]).expect("discarded");
+        assert_eq!((drafts(&store, tenant, conversation), disk.list().expect("names").len()), (vec![drafts[0]], 2));
         store.forget(tenant, &[conversation]).expect("erased");
-        assert_eq!((store.drafts(tenant, conversation), disk.list().expect("names")), (Vec::new(), Vec::new()));
+        assert_eq!((drafts(&store, tenant, conversation), disk.list().expect("names")), (Vec::new(), Vec::new()));
     }
 }
