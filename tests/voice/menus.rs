@@ -191,6 +191,20 @@ fn a_number_has_one_callback_and_its_caller_is_told() {
 }
 
 #[test]
+fn the_callback_key_works_soon_after_an_entry_of_full_length() {
+    let tables = format!("{}{MAIN}collect = {{ name = 'account', max = 2 }}", carrier(&Phone::new(0.0)));
+    let centre = Centre::open(CALLBACK, &tables);
+    let caller = centre.call();
+    caller.presses("47");
+    centre.told("queued");
+    // The caller's pause is the input: longer than between digits, and shorter than the wait for an end key.
+    let heard = caller.samples().len();
+    until("a second of audio", || (caller.samples().len() >= heard + 8_000).then_some(()));
+    caller.presses("1");
+    centre.told("callback_asked");
+}
+
+#[test]
 fn a_task_rings_no_phone() {
     let (mut idle, mut other) = (Phone::new(AGENT), Phone::new(COLLEAGUE));
     let centre = Centre::open(CALLBACK, &(carrier(&Phone::new(0.0)) + &phones(&[idle.uri(), other.uri()])));

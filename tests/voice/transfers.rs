@@ -233,6 +233,7 @@ fn a_transfer_does_not_wait_for_a_busy_colleague() {
     agent.answers();
     caller.hears(&[AGENT]);
     assert_eq!(centre.seat(2)["presence"], "ready", "a decline, which ends the reservation");
+    assert!(!colleague.has("INVITE"), "the busy phone rang again");
 }
 
 #[test]
@@ -283,6 +284,25 @@ fn a_trunk_that_takes_refer_is_asked_first_and_a_refusal_falls_back_to_dialling(
     }
     [&mut agent, &mut caller].into_iter().for_each(Phone::is_hung_up_on);
     assert!(centre.told("ended forwarded").contains(&"ended served".to_owned()) && !outside.has("INVITE"));
+    assert_eq!(records(&centre, 4), ["inbound forwarded", "transfer busy", "transfer busy", "transfer forwarded"]);
+    for call in centre.get("/v1/tenants/1/calls")["calls"].as_array().expect("a list") {
+        let status = if call["cause"] == "busy" { 486 } else { 200 };
+        assert!(call["trunk"].is_string() && call["sip_status"] == status, "{call}");
+    }
+    centre.is_clean();
+}
+
+#[test]
+fn a_trunk_that_hangs_up_before_the_result_of_a_refer_leaves_the_transfer_unconfirmed() {
+    let Scene { centre, mut caller, mut agent, .. } = Scene::new("", "send_refer = true");
+    assert_eq!(ask(&centre, "transfer_outside", NUMBER).status, 200);
+    let request = caller.expect("REFER");
+    caller.reply(&request, "202 Accepted", "");
+    caller.hangs_up();
+    agent.is_hung_up_on();
+    let story = centre.told("ended unconfirmed");
+    assert!(story.contains(&"ended served".to_owned()) && !story.iter().any(|line| line.contains("forwarded")), "{story:?}");
+    assert_eq!(records(&centre, 2), ["inbound unconfirmed", "transfer unconfirmed"]);
     centre.is_clean();
 }
 

@@ -31,6 +31,8 @@ const ACCEPT_PROMPTS: usize = 4;
 const EXTENSION_DIGITS_MAX: usize = 6;
 /// Longer than the time between the RTCP reports of a muted phone.
 const CUT_OFF_SILENCE: Duration = Duration::from_secs(8);
+/// Shorter than the router's pause after a second decline.
+const REFUSAL_STANDS: Duration = Duration::from_secs(4);
 
 pub enum Kind {
     Browser,
@@ -114,6 +116,13 @@ impl Call {
         for agent in self.wanted() {
             if let Some(party) = self.parties.iter_mut().find(|party| party.agent.seat == agent.seat) {
                 party.deadline = party.deadline.or(Some(deadline).filter(|_| agent.has_accepted && !party.is_connected));
+                continue;
+            }
+            // After a first decline, the router may offer the same agent the contact again at once. A second one makes it pause.
+            self.passed_over.take_if(|(seat, until)| *seat != agent.seat || agent.has_accepted || *until <= Instant::now());
+            if self.passed_over.is_some() {
+                self.log.command(agent.seat, SeatAct::Decline { offer: agent.offer, reason: ReasonName::of("technical") }).await?;
+                self.ticks = 0;
                 continue;
             }
             // The next look tries again.
@@ -313,6 +322,7 @@ impl Call {
         // A transfer stays reserved for a colleague who is unreachable, but not for one who declines.
         let is_transfer = agent.role.is_none() && std::mem::take(&mut self.is_new_transfer);
         if !agent.has_accepted && (is_transfer || !is_unreachable) {
+            self.passed_over = is_unreachable.then(|| (agent.seat, Instant::now() + REFUSAL_STANDS));
             self.log.command(agent.seat, SeatAct::Decline { offer: agent.offer, reason: ReasonName::of("technical") }).await?;
         } else if agent.is_ai && agent.role.is_none() {
             self.hand_over(agent, None, HandOver::Failure).await?;

@@ -264,7 +264,7 @@ impl Call {
     }
 
     /// The keys for a callback and for voicemail, if this caller can use them.
-    fn queue_keys(&self) -> [Option<char>; 2] {
+    pub(super) fn queue_keys(&self) -> [Option<char>; 2] {
         let (config, can_press) = (&self.line.config, !self.is_web && self.view.is_waiting && !self.view.is_callback);
         let voicemail = config.settings.voicemail.as_ref().filter(|_| self.takes_messages());
         let (callback_key, voicemail_key) = (config.settings.callback_key, voicemail.and_then(|voicemail| voicemail.key));

@@ -17,7 +17,7 @@ pub(crate) struct Connection {
     /// None for a browser, and while a route is being found.
     pub dialog: Option<sip::Leg>,
     pub dialler: Option<Dialler>,
-    /// Of the last route that failed.
+    /// Of the last route that failed, or of the call that a trunk made for a REFER.
     pub last_attempt: sip::Summary,
     pub direction: CallDirection,
     pub from: String,

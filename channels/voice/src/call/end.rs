@@ -29,6 +29,8 @@ pub enum Cause {
     Menu,
     /// The trunk has transferred the call.
     Forwarded,
+    /// The trunk hung up before it gave a REFER's result: it has transferred the call, or the caller has given up.
+    Unconfirmed,
     /// The outside party hung up on a forwarded call.
     Outside,
     /// A forwarded call has lasted as long as it may.
@@ -53,6 +55,7 @@ impl Cause {
             Self::Voicemail => "voicemail",
             Self::Menu => "menu",
             Self::Forwarded => "forwarded",
+            Self::Unconfirmed => "unconfirmed",
             Self::Outside => "outside",
             Self::TimeLimit => "time_limit",
             Self::Erased => "erased",
@@ -109,7 +112,7 @@ impl Call {
             // They can go on in writing.
             (_, Some(_)) if self.is_web => {}
             // It makes no difference to the service who hangs up first. A caller who gives up on hold has left.
-            (_, Some(agent)) if has_talked || cause == Cause::Agent => {
+            (_, Some(agent)) if has_talked || matches!(cause, Cause::Agent | Cause::Unconfirmed) => {
                 if crate::log::number(self.log.command(agent.seat, SeatAct::End { claim: agent.offer.claim() }).await?).is_none() {
                     self.log.inbound(InboundAct::Leave).await?;
                 }
@@ -119,6 +122,11 @@ impl Call {
             (Cause::Menu | Cause::Erased, _) if self.view.owner().is_none() && self.log.takes_call_details().await? => {
                 let reason = if cause == Cause::Menu { ReasonName::of("no_reply_needed") } else { crate::log::ERASED };
                 self.log.inbound(InboundAct::Task(Task::new(TaskAction::Cancel { contact: self.view.contact, reason }, 0))).await?;
+            }
+            // The caller is not known to be forwarded, nor to have abandoned the call.
+            (Cause::Unconfirmed, _) if self.view.owner().is_none() => {
+                let cancel = TaskAction::Cancel { contact: self.view.contact, reason: ReasonName::NONE };
+                self.log.inbound(InboundAct::Task(Task::new(cancel, 0))).await?;
             }
             // The queue had no room, so the caller was turned away from the menu.
             (Cause::Busy, _) if !self.view.is_waiting && self.view.owner().is_none() => self.log.fail().await?,
@@ -142,7 +150,12 @@ impl Call {
         }
         let mut records = Vec::new();
         if let Some(outside) = self.outside.take() {
-            let cause = if outside.connection.is_answered() { cause } else { "cancelled" };
+            let cause = match outside.connection.is_answered() {
+                true => cause,
+                // Hanging up does not take a REFER back.
+                false if outside.is_referred => Cause::Unconfirmed.slug(),
+                false => "cancelled",
+            };
             records.push(self.close(outside.leg, outside.connection, cause).await);
         }
         if let Some(customer) = self.customer.take() {

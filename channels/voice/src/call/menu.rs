@@ -24,6 +24,8 @@ const CHOICES_MAX: u32 = 100;
 const LOOKUPS_MAX: u32 = 10;
 /// A key this soon after an entry's last digit may still belong to the entry.
 const TRAILING: Duration = Duration::from_secs(2);
+/// The same for the callback and voicemail keys, which regular callers press without waiting for the offer.
+const TRAILING_QUEUE_KEY: Duration = Duration::from_millis(500);
 const MASK: &str = "••••";
 
 #[derive(Default)]
@@ -36,7 +38,7 @@ pub(super) struct State {
     digits: BTreeMap<String, String>,
     secrets: BTreeMap<String, String>,
     typed_ahead: VecDeque<char>,
-    /// The end key of an entry that ended without it, and until when it is expected.
+    /// The end key of an entry that ended without it, and when the last digit came.
     trailing: Option<(char, Instant)>,
     choices: u32,
     lookups: u32,
@@ -184,9 +186,11 @@ impl Call {
 
     /// Whether a key is the rest of an entry that had its full length: its end key, or a digit that no menu asks for.
     pub(super) fn is_trailing(&mut self, key: char) -> bool {
-        let Some((end_key, _)) = self.menu.trailing.take().filter(|(_, until)| Instant::now() < *until) else { return false };
+        let is_queue_key = self.stage == Stage::Queue && key.is_ascii_digit() && self.queue_keys().contains(&Some(key));
+        let pause = if is_queue_key { TRAILING_QUEUE_KEY } else { TRAILING };
+        let Some((end_key, _)) = self.menu.trailing.take().filter(|(_, last)| last.elapsed() < pause) else { return false };
         let is_surplus = key.is_ascii_digit() && !matches!(self.stage, Stage::Menu(..) | Stage::Deciding);
-        self.menu.trailing = is_surplus.then(|| (end_key, Instant::now() + TRAILING));
+        self.menu.trailing = is_surplus.then(|| (end_key, Instant::now()));
         is_surplus || key == end_key
     }
 
@@ -215,7 +219,7 @@ impl Call {
                         self.say("").await;
                         continue;
                     }
-                    self.menu.trailing = self.menu.typed_ahead.is_empty().then(|| (collect.end_key, Instant::now() + TRAILING));
+                    self.menu.trailing = self.menu.typed_ahead.is_empty().then(|| (collect.end_key, Instant::now()));
                     if self.menu.typed_ahead.front() == Some(&collect.end_key) {
                         self.menu.typed_ahead.pop_front();
                     }

@@ -179,6 +179,8 @@ struct Call {
     is_over: bool,
     /// The contact was transferred, and no agent has failed to take it since.
     is_new_transfer: bool,
+    /// The agent whose phone has just refused a transfer, and until when that answer stands.
+    passed_over: Option<(SeatId, Instant)>,
     /// The customer was erased during the call, or is being erased.
     is_erased: bool,
     saver: Option<crate::lost::Saver>,
@@ -244,6 +246,7 @@ impl Actor for CallActor {
             form: forms::State::default(),
             ticks: 0,
             is_new_transfer: false,
+            passed_over: None,
             is_over: false,
             is_erased: false,
             saver: None,

@@ -142,6 +142,9 @@ impl Call {
         let is_referred = may_refer && self.refer_customer(number).await;
         if is_referred {
             connection.progress = Progress::Ringing;
+            // The customer's line may be an older version, with its trunks in another order.
+            let trunk = self.customer.as_ref().and_then(Connection::trunk);
+            connection.trunk = trunk.and_then(|trunk| line.config.trunks.iter().position(|own| own.name == trunk.name));
         } else {
             self.find_route(leg, Dialler::number(&self.slot.exchange, &line, number));
         }
@@ -166,15 +169,19 @@ impl Call {
         let Some(outside) = self.outside.as_mut().filter(|outside| outside.is_referred) else { return Ok(()) };
         match status {
             200..300 => {
+                outside.connection.last_attempt.status = Some(status);
                 outside.connection.progress = Progress::Answered(Instant::now());
                 self.hand_outside().await?;
                 self.end(Cause::Forwarded).await
             }
             // The number itself has responded, so calling it again would not help.
-            480 | 486 | 487 | 600 => self.end_outside(Ending::Failed(Failure::of(sip::End::Refused(status)))).await,
+            480 | 486 | 487 | 600 => {
+                outside.connection.last_attempt.status = Some(status);
+                self.end_outside(Ending::Failed(Failure::of(sip::End::Refused(status)))).await
+            }
             _ => {
                 (outside.is_referred, outside.deadline) = (false, Some(Instant::now() + RINGING_MAX));
-                outside.connection.progress = Progress::Trying;
+                (outside.connection.progress, outside.connection.trunk) = (Progress::Trying, None);
                 let (leg, dialler) =
                     (outside.leg, Dialler::number(&self.slot.exchange, &outside.connection.line, &outside.connection.to));
                 self.find_route(leg, dialler);
@@ -186,7 +193,7 @@ impl Call {
     /// Either side of a REFER may hang up without waiting for its result.
     pub(super) async fn on_customer_hung_up(&mut self) -> Step {
         match &self.outside {
-            Some(outside) if outside.is_referred => self.on_referred(200).await,
+            Some(outside) if outside.is_referred => self.end(Cause::Unconfirmed).await,
             Some(Outside { purpose: Purpose::Replace, .. }) => self.release_customer().await,
             _ => self.end(Cause::Customer).await,
         }
