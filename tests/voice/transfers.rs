@@ -224,6 +224,22 @@ fn a_phone_transfers_to_a_colleague_and_to_a_queue() {
 }
 
 #[test]
+fn an_outside_legs_record_names_the_agent_who_dialled_it() {
+    let Scene { centre, mut caller, mut agent, mut colleague, mut outside } = Scene::new("", "");
+    ask(&centre, "consult_outside", NUMBER);
+    refuses(&mut outside, "486 Busy Here");
+    centre.told("outside_ended busy");
+    centre.ready(2);
+    assert_eq!((refer(&mut agent, "202", None), result(&mut agent)), (202, 200));
+    colleague.answers();
+    caller.hears(&[COLLEAGUE]);
+    caller.hangs_up();
+    let agent_of = |direction: &str| centre.get(&format!("/v1/tenants/1/calls?direction={direction}"))["calls"][0]["agent"].clone();
+    until("the caller's record", || (agent_of("inbound") == "2").then_some(()));
+    assert_eq!(agent_of("transfer"), "1");
+}
+
+#[test]
 fn a_transfer_does_not_wait_for_a_busy_colleague() {
     let Scene { centre, caller, mut agent, mut colleague, .. } = Scene::new("", "");
     centre.ready(2);

@@ -38,6 +38,7 @@ cause-voicemail = Voicemail
 cause-menu = Ended by the menu
 cause-erased = Customer erased
 cause-forwarded = Passed to the carrier
+cause-unconfirmed = Transfer not confirmed
 cause-time_limit = Time limit
 cause-silence = Connection lost
 cause-shutdown = Cut by a restart

@@ -145,6 +145,7 @@ call-item-forwarded = Call forwarded to
 call-item-collected = From the menu:
 call-ended-forwarded = The carrier took over the call
 call-ended-outside = The outside party ended the call
+call-ended-unconfirmed = The call ended before the carrier confirmed the transfer
 call-ended-time_limit = The call reached its time limit
 reason-forwarded = forwarded to an outside number
 call-ended-menu = The menu ended the call

@@ -38,6 +38,7 @@ cause-voicemail = 语音留言
 cause-menu = 语音菜单挂机
 cause-erased = 客户数据已删除
 cause-forwarded = 已交由运营商转接
+cause-unconfirmed = 转接未确认
 cause-time_limit = 达到时长上限
 cause-silence = 连接中断
 cause-shutdown = 因重启中断

@@ -145,6 +145,7 @@ call-item-forwarded = 来电已转至
 call-item-collected = 语音菜单信息：
 call-ended-forwarded = 通话已交由运营商接续
 call-ended-outside = 外线已结束通话
+call-ended-unconfirmed = 运营商确认转接前通话已结束
 call-ended-time_limit = 通话已达时长上限
 reason-forwarded = 已转至外线号码
 call-ended-menu = 语音菜单已结束通话

@@ -63,7 +63,7 @@ pub struct PastCall {
     pub contact: ContactId,
     /// The contact's last queue.
     pub queue: QueueName,
-    /// The contact's last agent.
+    /// The contact's last agent; for an outside leg, the one who dialled it.
     pub agent: SeatId,
     /// What was logged; none if it could never be read.
     pub record: Option<CallRecord>,
@@ -120,7 +120,9 @@ impl CallSearch {
         let mut sql = "SELECT r.ended_ms, r.conversation, r.n, r.contact, c.queue, c.agent, r.account, r.direction, r.trunk, r.cause,
               r.sip_status, r.duration_ms, r.ring_ms, r.talk_ms, r.hold_ms, r.codec, r.packets_received, r.packets_lost, r.jitter_us,
               (SELECT i.body FROM item i WHERE i.tenant = ?1 AND i.contact = r.contact AND i.at_ms = r.ended_ms AND i.n = r.n
-               AND i.conversation = CASE WHEN r.contact = 0 THEN r.conversation ELSE '' END)
+               AND i.conversation = CASE WHEN r.contact = 0 THEN r.conversation ELSE '' END),
+              COALESCE((SELECT i.item FROM item i WHERE r.direction = 'transfer' AND i.tenant = ?1 AND i.contact = c.id
+                        AND i.n < r.n AND i.item LIKE '%OutsideDialled%' ORDER BY i.n DESC LIMIT 1), '')
             FROM call_record r LEFT JOIN contact c ON c.tenant = ?1 AND c.id = r.contact WHERE r.tenant = ?1"
             .to_owned();
         let mut values = params![tenant.0, limit];
@@ -180,7 +182,11 @@ fn read(row: &dyn Row) -> (PastCall, TranscriptItem) {
         ..CallRecord::default()
     };
     let key @ (at, _, n) = (Timestamp(row.int(0)), conversation_of(row.text(1)), row.int(2) as u32);
-    let (contact, queue, agent) = (ContactId(row.int(3)), QueueName(row.int(4)), SeatId(row.int(5)));
+    let (contact, queue) = (ContactId(row.int(3)), QueueName(row.int(4)));
+    let agent = match serde_json::from_str(row.text(20)) {
+        Ok(Item::Call { seat, .. }) => seat,
+        _ => SeatId(row.int(5)),
+    };
     let item = TranscriptItem { n, at, item: RECORD, body: row.blob(19).into() };
     (PastCall { key, contact, queue, agent, record: row.optional(11).map(|_| record), numbers_missing: None }, item)
 }

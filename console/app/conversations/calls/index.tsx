@@ -29,7 +29,7 @@ const DIRECTIONS = ["inbound", "outbound", "web", "transfer"];
 const FAULTS = ["silence", "shutdown", "lost", "failed"];
 const CAUSES = [
   "customer", "agent", "outside", "hung_up", "cancelled", "busy", "no_answer", "rejected", "invalid", "refused", "closed", "callback",
-  "voicemail", "menu", "erased", "forwarded", "time_limit", ...FAULTS,
+  "voicemail", "menu", "erased", "forwarded", "unconfirmed", "time_limit", ...FAULTS,
 ];
 const ROWS = 25;
 

@@ -52,7 +52,7 @@ struct CallRow {
     trunk: Option<String>,
     /// The contact's last queue.
     queue: Option<String>,
-    /// The contact's last agent: decimal string.
+    /// The contact's last agent, or the one who dialled an outside leg: decimal string.
     agent: Option<String>,
     agent_name: Option<String>,
     /// `inbound`, `outbound`, `web`, or `transfer` for a call to an outside party.
