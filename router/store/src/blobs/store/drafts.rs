@@ -48,18 +48,18 @@ mod tests {
         let limits = BlobLimits { tenant_bytes: 8_192, conversation_bytes_per_hour: 8_192, ..BlobLimits::default() };
         let open = || Store::open(disk.clone(), limits, Arc::new(|| 1)).expect("opened").0;
         let store = open();
-        let mut drafts = [1, 2, 3].map(|byte| {
+        let mut hashes = [1, 2, 3].map(|byte| {
             let mut upload = store.begin(FileOwner::of_drafts(tenant, conversation), Some(1)).expect("room");
             upload.write(&[byte]).expect("written");
             upload.finish("audio/basic".into(), "draft".into()).expect("durable").hash
         });
-        drafts.sort_unstable();
+        hashes.sort_unstable();
         disk.power_cut(1);
         let store = open();
-        assert_eq!((drafts(&store, tenant, conversation), store.size()), (drafts.to_vec(), (3, 0)));
+        assert_eq!((drafts(&store, tenant, conversation), store.size()), (hashes.to_vec(), (3, 0)));
         assert_eq!(drafts(&store, TenantId(2), conversation), []);
-        discard_drafts(&store, tenant, conversation, &drafts[1..]).expect("discarded");
-        assert_eq!((drafts(&store, tenant, conversation), disk.list().expect("names").len()), (vec![drafts[0]], 2));
+        discard_drafts(&store, tenant, conversation, &hashes[1..]).expect("discarded");
+        assert_eq!((drafts(&store, tenant, conversation), disk.list().expect("names").len()), (vec![hashes[0]], 2));
         store.forget(tenant, &[conversation]).expect("erased");
         assert_eq!((drafts(&store, tenant, conversation), disk.list().expect("names")), (Vec::new(), Vec::new()));
     }
