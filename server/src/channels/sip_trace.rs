@@ -33,7 +33,8 @@ struct Start {
     line: String,
     trunk: Option<String>,
     number: Option<String>,
-    duration_s: Option<u64>,
+    /// JSON Schema counts `600.0` as an integer.
+    duration_s: Option<f64>,
 }
 
 /// Adds the routes to a document.
@@ -126,8 +127,9 @@ fn settings(body: &[u8], lines: &[TracedLine]) -> Result<TraceSettings, Problem>
     if number.as_ref().is_some_and(|number| number.len() > NUMBER_BYTES_MAX || !number.contains(|c| matches!(c, '1'..='9'))) {
         return Err(Problem::field("/number", "expected a telephone number"));
     }
-    let duration_s = duration_s.unwrap_or(DURATION_S);
-    if !(1..=DURATION_S_MAX).contains(&duration_s) {
+    let has_fraction = duration_s.is_some_and(|seconds| seconds.fract() != 0.0);
+    let duration_s = duration_s.map_or(DURATION_S, |seconds| seconds as u64);
+    if has_fraction || !(1..=DURATION_S_MAX).contains(&duration_s) {
         return Err(Problem::field("/duration_s", format!("expected 1 to {DURATION_S_MAX}")));
     }
     let began_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64;

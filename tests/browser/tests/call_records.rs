@@ -42,7 +42,7 @@ async fn an_administrator_traces_a_call_and_finds_its_record() {
     browser.until(&format!("{listed}.then((answer) => answer.json()).then((page) => page.calls?.length === 1)")).await;
     browser.keys("#call-filters [name=number]", "555 0123").await;
     browser.press("#search-calls").await;
-    browser.until(&says("#call-records", "Customer hung up")).await;
+    browser.until(&says("#call-records", "Customer ended the call")).await;
     // SIPp sent no audio.
     assert_eq!(browser.ask("document.querySelector('#call-records td:last-child').textContent").await, "–");
     browser.assert_accessible().await;
