@@ -92,16 +92,23 @@ async fn after_rolling_restarts_a_refilled_node_has_all_events_and_explains_a_wa
     let mut page = stand.node(0).customer().await;
     soon("begin", page.begin(&Begin::default())).await;
     soon("a message", page.send_text("first")).await;
-    for at in (0..3).cycle().take(9) {
-        assert!(stand.nodes[at].take().expect("it runs").terminate().0.success());
-        stand.restart(at);
+    // A leader that still has the log's beginning refills the node from there. This test needs a refill from a snapshot.
+    let mut explained = json!(null);
+    for _ in 0..4 {
+        for at in (0..3).cycle().take(9) {
+            assert!(stand.nodes[at].take().expect("it runs").terminate().0.success());
+            stand.restart(at);
+            stand.leader();
+        }
+        stand.kill(2);
+        stand.empty(2);
+        stand.restart(2);
         stand.leader();
+        explained = stand.get(2, "/v1/tenants/1/contacts/1/explanation");
+        if explained["whole"] == false {
+            break;
+        }
     }
-    stand.kill(2);
-    stand.empty(2);
-    stand.restart(2);
-    stand.leader();
-    let explained = stand.get(2, "/v1/tenants/1/contacts/1/explanation");
     assert!(explained["whole"] == false && explained.to_string().contains("signed_out"), "{explained}");
     let mut page = soon("a page", WebClient::connect(&stand.node(2).base(), page.token(), 0)).await;
     let last = soon("a message", page.send_text("last")).await.n;
