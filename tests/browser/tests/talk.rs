@@ -267,6 +267,7 @@ async fn a_desk_names_who_transferred_the_contact() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_desk_offers_the_choices_of_its_policy() {
     let node = Node::start().await;
+    let _colleague = DeskClient::sign_in(node.base(), node.agent(1)).await.expect("signed in");
     let browser = Browser::start(1280, 860, AWAKE).await;
     let (_, _agent) = served(&browser, &node, node.base()).await;
     let choices = "[...document.querySelectorAll('.sheet .choices span')].map((one) => one.textContent)";
