@@ -48,6 +48,7 @@ pub mod guard;
 mod index;
 pub mod ledger;
 mod liveness;
+mod pacer;
 pub mod payload;
 pub mod policy;
 #[cfg(feature = "rig")]
@@ -62,8 +63,11 @@ mod timers;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::compat::{NewerExits, exit_totals};
+    pub use crate::distributor::outbound::Dialling;
+    pub use crate::pacer::{Calls as PacedCalls, Pacer};
     pub use crate::policy::text::parse_with_desk;
     pub use crate::tenant::ai_changes::ai_timelines;
+    pub use crate::tenant::campaign::{attempt, campaign_pacer, campaigns, is_campaign_contact, whole_ledger};
     pub use crate::tenant::capacity::free_units;
 
     /// The latest entry that a tenant has begun to handle.

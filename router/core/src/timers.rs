@@ -20,6 +20,8 @@ pub(crate) enum Timed {
     Effect(u32),
     /// The market marks what a seat that leaves can no longer finish.
     Seat(u32),
+    /// The first deadline among campaigns' attempts.
+    Attempts,
 }
 
 /// A record's deadline and its entry in the heap.

@@ -43,6 +43,8 @@ pub enum Annotation {
     VideoStarted,
     /// A part of a WebRTC offer or answer. It is never shown or searched.
     VideoSignal,
+    /// What an outbound campaign sent to the customer, or learned from them, as a JSON object.
+    Campaign,
 }
 
 impl Annotation {
@@ -61,6 +63,7 @@ impl Annotation {
         Self::Video,
         Self::VideoStarted,
         Self::VideoSignal,
+        Self::Campaign,
     ];
 
     /// The first version of the deciding code that takes this kind. Older nodes cannot read it, so check before logging one.
@@ -70,12 +73,13 @@ impl Annotation {
             Self::Mail | Self::SignIn => crate::internal::since::OUTCOMES,
             Self::ToolCall | Self::Form | Self::Picture | Self::Choices | Self::Verified => crate::internal::since::AI_STEPS,
             Self::CallRecord | Self::Video | Self::VideoStarted | Self::VideoSignal => crate::internal::since::CALL_DETAILS,
+            Self::Campaign => crate::internal::since::CAMPAIGNS,
         }
     }
 
     /// Whether its body may have a member `summary` with the texts `en` and `zh`. Staff read and search only those.
     pub const fn has_summary(self) -> bool {
-        matches!(self, Self::ToolCall | Self::Form | Self::Picture | Self::Video | Self::VideoStarted)
+        matches!(self, Self::ToolCall | Self::Form | Self::Picture | Self::Video | Self::VideoStarted | Self::Campaign)
     }
 }
 

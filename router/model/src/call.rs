@@ -147,6 +147,8 @@ pub struct CallView {
     pub is_callback: bool,
     /// The agents who have the contact, are offered it, or take part.
     pub agents: Vec<CallAgent>,
+    /// The campaign's attempt that the conversation was made for, until it is settled.
+    pub attempt: Option<crate::internal::campaign::Attempt>,
 }
 
 /// An agent in a [`CallView`].

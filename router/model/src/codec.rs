@@ -11,6 +11,7 @@
 //! A follower can prefetch by the key at offset 24 and the id at offset 40 without decoding. [`decode`] is total: any bytes
 //! give an entry or a [`CodecError`] that names the offset; it allocates nothing and borrows bodies from the input.
 
+mod campaign;
 mod seat;
 mod task;
 
@@ -23,6 +24,7 @@ use crate::ids::{
 use crate::input::{
     Admin, ContactRequest, EffectOutcome, EffectResult, EffectResults, FirstOwner, Inbound, InboundAct, Input, MoveAct,
 };
+use crate::internal::campaign::CampaignId;
 use crate::limits::Limits;
 use crate::mail::{Mail, Origin};
 use crate::name::{ClassName, Level, QueueName, ReasonName, SkillName, TagName};
@@ -155,6 +157,7 @@ mod kind {
     pub const RELEASE: u8 = 71;
     pub const DELETE: u8 = 72;
     pub const CLOSE_ACCOUNT: u8 = 73;
+    pub const CAMPAIGN: u8 = 74;
     // Customers' acts go on here.
     pub const CALL: u8 = 80;
     pub const RECORDING: u8 = 81;
@@ -406,6 +409,10 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
             Admin::Clock { offset_ms } => w.head(tenant, kind::CLOCK, 0, 0, 0, *offset_ms as u64),
             Admin::Delete => w.head(tenant, kind::DELETE, 0, 0, 0, 0),
             Admin::CloseAccount { account } => w.head(tenant, kind::CLOSE_ACCOUNT, 0, 0, 0, u64::from(account.0)),
+            Admin::Campaign { campaign, act } => {
+                w.head(tenant, kind::CAMPAIGN, 0, 0, 0, campaign.0);
+                w.campaign(act);
+            }
             Admin::Names { names } => {
                 w.head(tenant, kind::NAMES, 0, 0, 0, 0);
                 w.out.extend_from_slice(names);
@@ -492,9 +499,11 @@ impl<'a> Reader<'a> {
         rest
     }
     fn role(&mut self) -> Result<Role, CodecError> {
+        self.one_of(&Role::ALL)
+    }
+    fn one_of<T: Copy>(&mut self, all: &[T]) -> Result<T, CodecError> {
         let offset = self.at;
-        let role = usize::from(self.u8()?);
-        Role::ALL.get(role).copied().ok_or(CodecError::Field { offset })
+        all.get(usize::from(self.u8()?)).copied().ok_or(CodecError::Field { offset })
     }
     fn file(&mut self) -> Result<FileRef<'a>, CodecError> {
         let offset = self.at;
@@ -576,6 +585,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
             let account = u32::try_from(argument).map_err(|_| CodecError::Field { offset: 56 })?;
             Input::Admin(Admin::CloseAccount { account: AccountId(account) })
         }
+        kind::CAMPAIGN => Input::Admin(Admin::Campaign { campaign: CampaignId(argument), act: r.campaign()? }),
         kind::NAMES => Input::Admin(Admin::Names { names: r.rest() }),
         kind::VERSION => {
             let version = u32::try_from(argument).map_err(|_| CodecError::Field { offset: 56 })?;

@@ -571,6 +571,13 @@ pub enum Admin<'a> {
         /// The account.
         account: AccountId,
     },
+    /// Changes an outbound campaign. Only the server logs it, from version 10 of the deciding code.
+    Campaign {
+        /// The campaign.
+        campaign: crate::internal::campaign::CampaignId,
+        /// The change.
+        act: crate::internal::campaign::CampaignAct<'a>,
+    },
 }
 
 /// An input with its tenant: what a producer hands to the cell.

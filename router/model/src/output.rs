@@ -235,6 +235,10 @@ pub enum LimitKind {
     Links,
     /// Pending contacts.
     Pending,
+    /// Outbound campaigns.
+    Campaigns,
+    /// Attempts of campaigns whose results are not stored yet.
+    Attempts,
 }
 
 /// A notice to a seat's desk.

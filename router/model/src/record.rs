@@ -37,7 +37,7 @@ pub enum Exit {
     Cancelled(ReasonName),
     /// The customer wrote, an agent had the contact, and it ended without a reply or a call. It counts against the service level.
     Missed,
-    /// An outbound call reached nobody, for one of [`NOT_CONNECTED`].
+    /// An outbound call reached nobody, for one of [`NOT_CONNECTED`] or by the result of a campaign's attempt.
     NotConnected(ReasonName),
     /// The caller hung up in a keypad menu. It counts towards no rate.
     AbandonedInMenu,
@@ -45,6 +45,8 @@ pub enum Exit {
 
 /// Why a call did not connect.
 pub const NOT_CONNECTED: &[&str] = &["busy", "no_answer", "rejected", "invalid", "failed"];
+/// Further reasons for which a campaign's contact is cancelled or not connected.
+const ENDED_BY_CAMPAIGN: &[&str] = &["abandoned", "machine", "message_left", "lost", "skipped", "cancelled", "opted_out"];
 /// Why an agent cancels a contact.
 pub const CANCELLED_BY_AGENT: &[&str] = &["spam", "no_reply_needed", "merged"];
 /// Why a contact is cancelled when its channel account is closed.
@@ -58,6 +60,7 @@ pub fn built_in_reasons() -> impl Iterator<Item = &'static str> {
         .into_iter()
         .chain(NOT_CONNECTED.iter().chain(CANCELLED_BY_AGENT).copied())
         .chain([ACCOUNT_CLOSED, FORWARDED])
+        .chain(ENDED_BY_CAMPAIGN.iter().copied())
 }
 
 /// Who began a contact.

@@ -56,6 +56,9 @@ impl<'a> Task<'a> {
 
     /// The first version of the deciding code that takes this command.
     pub const fn since(&self) -> u32 {
+        if matches!(self.action, TaskAction::Attempt(_)) {
+            return crate::internal::since::CAMPAIGNS;
+        }
         let is_plain = self.starts_at.is_none() && self.timeout.is_none() && self.expected_n.is_none();
         if is_plain { TASKS_SINCE } else { crate::internal::since::TASK_TIMES }
     }
@@ -93,6 +96,8 @@ pub enum TaskAction<'a> {
         /// Why.
         reason: ReasonName,
     },
+    /// A step of an outbound campaign's attempt. Only the server logs it, from version 10 of the deciding code.
+    Attempt(crate::internal::campaign::AttemptAct),
 }
 
 /// A packed list of agents with their scores.

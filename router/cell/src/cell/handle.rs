@@ -361,8 +361,10 @@ impl CellHandle {
     pub fn open_contacts(&self) -> impl Future<Output = Result<u64, PortError>> + Send + use<> {
         let (sender, receiver) = tokio::sync::oneshot::channel();
         let pushed = self.push(Query(Box::new(move |machines| {
-            let ledgers =
-                machines.iter().filter(|(_, machine)| machine.abode() == Abode::Here).map(|(_, machine)| machine.ledger());
+            let ledgers = machines
+                .iter()
+                .filter(|(_, machine)| machine.abode() == Abode::Here)
+                .map(|(_, machine)| tidegate_core::internal::whole_ledger(machine));
             let _gone = sender.send(ledgers.map(|ledger| ledger.offered.saturating_sub(ledger.exited())).sum::<u64>());
         })));
         async move {

@@ -23,6 +23,7 @@ use tidegate_matcher::watermark::{Covered, Watermark};
 use tidegate_model::codec::{self, Precedence};
 use tidegate_model::file::FILE_REF_BYTES_MAX;
 use tidegate_model::input::{Admin, Inbound, InboundAct, Input, MoveAct, SeatAct, SeatInput};
+use tidegate_model::internal::campaign::{AttemptAct, CampaignAct};
 use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
@@ -270,7 +271,11 @@ impl Front {
                 if matches!(
                     input,
                     Input::Inbound(Inbound {
-                        act: InboundAct::Begin { .. } | InboundAct::Task(Task { action: TaskAction::Create { .. }, .. }),
+                        act: InboundAct::Begin { .. }
+                            | InboundAct::Task(Task {
+                                action: TaskAction::Create { .. } | TaskAction::Attempt(AttemptAct::Begin { .. }),
+                                ..
+                            }),
                         ..
                     })
                 ) && [0, u64::from(tenant.0)].contains(&self.flooder.load(Ordering::Relaxed))
@@ -367,6 +372,7 @@ fn encode(tenant: TenantId, input: &Input<'_>) -> Result<Vec<u8>, PortError> {
         Input::Admin(Admin::Policy { plan, .. }) => plan.len(),
         Input::Admin(Admin::Agent { profile, .. } | Admin::Account { profile, .. }) => profile.len(),
         Input::Admin(Admin::Names { names }) => names.len(),
+        Input::Admin(Admin::Campaign { act: CampaignAct::Settle { serials }, .. }) => serials.len(),
         Input::Effects(results) => results.packed.len(),
         Input::Move(MoveAct::Import { part, .. }) => part.len(),
         Input::Admin(Admin::Version(version)) if *version > SEM_VERSION => {

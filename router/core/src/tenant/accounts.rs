@@ -24,6 +24,7 @@ impl Tenant {
     }
 
     pub(super) fn remove_account(&mut self, account: AccountId) {
+        self.give_up_attempts_of(account);
         self.accounts.retain(|row| row.id != account);
         self.beside.answerable.remove(&account);
         self.beside.answers.remove(&account);

@@ -13,6 +13,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use tidegate_matcher::market::check_cost;
 use tidegate_model::input::Admin;
+use tidegate_model::internal::campaign::CampaignId;
 use tidegate_model::internal::since;
 use tidegate_model::limits::{Limits, NAME_BYTES_MAX, REQUEST_SKILLS_MAX};
 use tidegate_model::output::{LimitKind, Outcome, Refusal};
@@ -28,6 +29,7 @@ pub(super) enum Change {
     Account { account: AccountId, profile: AccountProfile },
     RemoveAccount(AccountId),
     CloseAccount(AccountId),
+    Campaign(CampaignId, super::campaign::Change),
     Limits(Limits),
     Version(u32),
     Names(Vec<String>),
@@ -48,6 +50,9 @@ impl Tenant {
             Admin::Account { account, profile } => self.plan_account(*account, profile),
             Admin::CloseAccount { account } if self.version >= since::DELETION => {
                 self.account(*account).map(|_| Change::CloseAccount(*account)).ok_or(Refusal::UnknownAccount)
+            }
+            Admin::Campaign { campaign, act } if self.version >= since::CAMPAIGNS => {
+                self.plan_campaign(*campaign, act).map(|change| Change::Campaign(*campaign, change))
             }
             Admin::Limits(limits) => self.plan_limits(limits),
             Admin::Version(version) if *version >= self.version && *version <= crate::SEM_VERSION => Ok(Change::Version(*version)),
@@ -164,6 +169,7 @@ impl Tenant {
             }
             Change::RemoveAccount(account) => self.remove_account(account),
             Change::CloseAccount(account) => self.close_account(account),
+            Change::Campaign(campaign, change) => self.commit_campaign(campaign, change),
             Change::Limits(limits) => {
                 self.grow(limits);
                 self.place_is_free();

@@ -48,10 +48,13 @@ impl Change {
 }
 
 impl Tenant {
-    /// Whether the conversation is a call in progress or a callback, or has video.
+    /// Whether the conversation is a call in progress, a callback or a campaign's contact, or has video.
     pub(super) fn is_call(&self, slot: u32) -> bool {
         self.conversations.get(slot).is_some_and(|c| {
-            self.calls.has(c.id) || self.has_video(slot) || (self.is_called_back(slot) && !c.dialogue.is_written())
+            self.calls.has(c.id)
+                || self.has_video(slot)
+                || self.campaigns.has_contact(slot)
+                || (self.is_called_back(slot) && !c.dialogue.is_written())
         })
     }
 
@@ -60,8 +63,17 @@ impl Tenant {
     pub(super) fn is_on_call(&self, seat: &Seat) -> bool {
         let is_call =
             |slot: &u32| self.engagements.get(*slot).is_some_and(|e| e.stage != Stage::WrapUp && self.is_call(e.conversation));
-        let has_calls = !self.calls.0.is_empty() || !self.beside.callbacks.is_empty() || !self.videos.is_empty();
+        let has_calls = !self.calls.0.is_empty()
+            || !self.beside.callbacks.is_empty()
+            || !self.videos.is_empty()
+            || !self.campaigns.contacts.is_empty();
         has_calls && self.version >= since::WHOLE_AGENT && seat.engaged.iter().any(is_call) && !seat.is_ai()
+    }
+
+    /// Whether an agent has a call, or is held for one that rings.
+    #[inline]
+    pub(super) fn is_taken_by_call(&self, seat: &Seat) -> bool {
+        self.is_on_call(seat) || self.campaigns.holds(seat.id)
     }
 
     /// A person has joined this conversation. If it has a live call, they cannot answer their other offers, and must not miss them.
@@ -109,6 +121,7 @@ impl Tenant {
         let Call { event, node, seat, .. } = *call;
         match self.calls.0.get(&id) {
             Some(_) if event.starts() => return Err(Refusal::AlreadyOpen),
+            None if event == CallEvent::Started && self.bars_call(id) => return Err(Refusal::NotOpen),
             // A transcription may come after the end.
             holder if !event.starts() && event != CallEvent::Speech && holder != Some(&node) => return Err(Refusal::NotOpen),
             _ => {}
@@ -129,7 +142,7 @@ impl Tenant {
         let agent = self.seat_slot(seat).and_then(|slot| self.seats.get(slot)).ok_or(Refusal::UnknownSeat)?;
         if !agent.signed_in() {
             Err(Refusal::NotSignedIn)
-        } else if self.is_on_call(agent) {
+        } else if self.is_on_call(agent) || (agent.open && self.campaigns.holds(seat)) {
             Err(Refusal::Unfit)
         } else if !self.offer_fits() || agent.engaged.len() >= usize::from(UNITS_MAX) {
             Err(Refusal::Limit(LimitKind::Engagements))
@@ -154,7 +167,10 @@ impl Tenant {
         }
         match event {
             CallEvent::Started | CallEvent::Dialled => drop(self.calls.0.insert(id, node)),
-            CallEvent::Ended => drop(self.calls.0.remove(&id)),
+            CallEvent::Ended => {
+                self.calls.0.remove(&id);
+                self.attempt_call_ended(id);
+            }
             CallEvent::Answered => self.customer_answered(slot, 0),
             CallEvent::Forwarded if self.conversations.get(slot).is_some_and(|c| c.owner != Owner::Nobody) => {
                 let is_served = self.conversations.get(slot).is_some_and(|c| c.owner == Owner::Seat && !self.is_ai(c.seat));
@@ -230,6 +246,7 @@ impl Tenant {
         (view.conversation, view.account, view.n, view.contact) = (c.id, c.account, c.n, c.contact);
         view.node = self.calls.0.get(&c.id).copied();
         view.is_waiting = matches!(c.owner, Owner::Lane | Owner::Offer | Owner::Aside | Owner::Manual);
+        view.attempt = self.campaigns.attempt(c.id);
         view.is_callback = self.is_called_back(slot);
         view.agents = own.into_iter().chain(self.round_of(slot).skip(1)).chain(self.guests_of(slot)).filter_map(agent).collect();
         Some(view)

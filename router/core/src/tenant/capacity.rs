@@ -30,7 +30,7 @@ impl Tenant {
     fn is_ruled(&self, seat: u32) -> bool {
         let told = |seat: &Seat| {
             let market = SeatSlot(seat.market);
-            let is_reserved = || self.liveness.holds.is_holding(market) || self.is_on_call(seat);
+            let is_reserved = || self.liveness.holds.is_holding(market) || self.is_taken_by_call(seat);
             seat.market == NOWHERE || (self.market.seat_units(market) == seat.units && !is_reserved())
         };
         self.parks() || !self.seats.get(seat).is_none_or(told)
@@ -59,7 +59,7 @@ impl Tenant {
     /// Units of the seat that a contact of the queue finds free, whether or not they are held for another one.
     pub(super) fn free_for(&self, seat: &Seat, queue: QueueName) -> u16 {
         match self.capacity() {
-            _ if self.is_on_call(seat) => 0,
+            _ if self.is_taken_by_call(seat) => 0,
             Some(capacity) => capacity.free(seat.units, &self.held(seat), queue),
             None => seat.units.saturating_sub(self.units_taken(seat)),
         }
@@ -96,7 +96,7 @@ impl Tenant {
             }
             None => seat.units.saturating_sub(self.units_taken(seat)),
         };
-        let free = if self.is_on_call(seat) { 0 } else { free };
+        let free = if self.is_taken_by_call(seat) { 0 } else { free };
         let used = self.market.seat_used_units(market);
         let told = self.market.class_fits(&profile, cost_ms);
         if told {

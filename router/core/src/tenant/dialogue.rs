@@ -103,7 +103,7 @@ impl Tenant {
     #[inline]
     pub(super) fn start_dialogue(&mut self, slot: u32, start: Start) {
         let Some(c) = self.conversations.get_mut(slot).filter(|_| self.version >= since::OUTCOMES) else { return };
-        let (before, is_call) = (c.dialogue, self.calls.has(c.id));
+        let (before, is_call) = (c.dialogue, self.calls.has(c.id) || self.campaigns.has_contact(slot));
         let new = Dialogue { contact: c.contact, began_as_call: is_call, ..Dialogue::default() };
         c.dialogue = match start {
             Start::Inbound => new,

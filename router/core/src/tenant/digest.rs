@@ -72,6 +72,7 @@ impl Tenant {
         self.fold_peak(&mut chain);
         self.fold_clock(&mut chain);
         self.deskless.iter().for_each(|seat| chain.word(seat.0));
+        self.campaigns.fold(&mut chain);
         self.state_chain = chain;
         self.emit(Output::Digest { seq: self.seq, state: chain.0, outputs: self.output_chain.0 });
         let outcome = Outcome::Done { contact: ContactId::NONE, n: 0 };
@@ -151,6 +152,7 @@ impl Tenant {
             chain.word(seat.0);
             changes.iter().for_each(|at| chain.word(at.0));
         }
+        self.campaigns.fold(&mut chain);
         self.market.fold(&mut chain);
         chain.0
     }

@@ -46,7 +46,8 @@ impl Tenant {
 
     /// The contact leaves by this exit: its record is written, its conversation stays for what may come.
     pub(super) fn exit(&mut self, slot: u32, exit: Exit) {
-        let exit = self.true_exit(slot, exit);
+        let exit =
+            if self.campaigns.has_contact(slot) { self.end_campaign_contact(slot, exit) } else { self.true_exit(slot, exit) };
         self.settle_missed_start(slot, exit);
         let first_requested_at = self.end_assignment(slot);
         // The item first: while the seat still owns the contact, its desk sees the end.

@@ -24,6 +24,7 @@ use tidegate_model::output::{About, Gravity, Item, Life, LimitKind, Outcome, Out
 use tidegate_model::provider::Undelivered;
 use tidegate_model::record::Exit;
 use tidegate_model::survey::Word;
+use tidegate_model::task::TaskAction;
 use tidegate_model::{
     AccountId, ContactId, ConversationId, CustomerId, EventId, Millis, OfferId, QueueName, ReasonName, SeatId, Timestamp,
 };
@@ -57,6 +58,7 @@ enum Act {
         item: Item,
     },
     Task(super::task::Change),
+    Attempt(super::attempt::Change),
     Ask {
         asked: Asked,
     },
@@ -98,6 +100,12 @@ enum Act {
         gravity: Gravity,
         shows: [u32; 2],
     },
+}
+
+impl Act {
+    fn needs_conversation(&self) -> bool {
+        !matches!(self, Self::Attempt(change) if !change.needs_conversation())
+    }
 }
 
 /// A request as the active policy understands it.
@@ -151,7 +159,11 @@ impl Tenant {
                 asked(request, with == FirstOwner::Queue).map(|asked| Act::Begin { with, asked })
             }
             InboundAct::RequestAgent { request } => match owner {
-                Owner::Bot => asked(request, true).map(|asked| Act::Ask { asked }),
+                Owner::Bot => {
+                    let queue = self.campaign_queue(inbound.conversation).filter(|_| request.queue.is_none());
+                    asked(&ContactRequest { queue: queue.unwrap_or(request.queue), ..*request }, true)
+                        .map(|asked| Act::Ask { asked })
+                }
                 Owner::Nobody => Err(Refusal::NotOpen),
                 _ => Err(Refusal::AlreadyOpen),
             },
@@ -186,9 +198,10 @@ impl Tenant {
             InboundAct::Recording { is_voicemail, .. } if self.version >= since::CALLS => {
                 Ok(Act::Recording { is_voicemail: *is_voicemail })
             }
-            InboundAct::Task(task) if self.version >= task.since() => {
-                self.plan_task(plan, (account, resident), task, asked).map(Act::Task)
-            }
+            InboundAct::Task(task) if self.version >= task.since() => match task.action {
+                TaskAction::Attempt(act) => self.plan_attempt(inbound, resident, task, act).map(Act::Attempt),
+                _ => self.plan_task(plan, (account, resident), task, asked).map(Act::Task),
+            },
             InboundAct::Address { .. } => Ok(Act::Address),
             InboundAct::Annotate { kind, .. } if self.version >= kind.since() => Ok(Act::Annotate(*kind)),
             // Whether this contact was asked about is judged by whoever counts: it may have left memory long ago.
@@ -214,7 +227,9 @@ impl Tenant {
             }
             InboundAct::Flag { rule, gravity, shows } => Ok(Act::Flag { rule: *rule, gravity: *gravity, shows: *shows }),
             InboundAct::CallBack { .. }
-                if self.conversation_slot(inbound.conversation).is_some_and(|slot| self.starts_at(slot).is_some()) =>
+                if self
+                    .conversation_slot(inbound.conversation)
+                    .is_some_and(|slot| self.starts_at(slot).is_some() || self.is_preview(slot)) =>
             {
                 Err(Refusal::Unfit)
             }
@@ -237,7 +252,7 @@ impl Tenant {
             Ok(act) => act,
             Err(refusal) => return Delta::Refuse(refusal),
         };
-        let evicts = match if resident.is_none() { self.plan_room() } else { Ok(None) } {
+        let evicts = match if resident.is_none() && act.needs_conversation() { self.plan_room() } else { Ok(None) } {
             Ok(evicts) => evicts,
             Err(refusal) => return Delta::Refuse(refusal),
         };
@@ -278,7 +293,7 @@ impl Tenant {
             asked.preferred = self.last_seat_of(plan, customer);
         }
         if asked.refused.is_none() && waits {
-            let length = |queue: u16| self.queue_lengths.get(usize::from(queue)).copied().unwrap_or(0);
+            let length = |queue: u16| self.inbound_lengths().get(usize::from(queue)).copied().unwrap_or(0);
             match plan.door(queue, self.at, length) {
                 Ok(queue) => asked.queue = self.peak_queue(plan, &Asked { queue, ..asked }),
                 Err(reason) => asked.refused = Some(reason),
@@ -315,6 +330,7 @@ impl Tenant {
         }
         let slot = match self.conversation_slot(change.conversation) {
             Some(slot) => slot,
+            None if !change.act.needs_conversation() => NOWHERE,
             None => {
                 let slot = self.conversations.insert(Conversation::new(change.conversation, change.account, change.known_n));
                 self.conversation_index.insert(change.conversation.0, slot);
@@ -323,8 +339,8 @@ impl Tenant {
                 slot
             }
         };
-        self.dirty_conversations.mark(slot);
         if let Some(c) = self.conversations.get_mut(slot) {
+            self.dirty_conversations.mark(slot);
             c.customer = change.customer;
             c.account = change.account;
             // What the house notes by itself is no word of the customer's: it makes no silence shorter.
@@ -348,6 +364,7 @@ impl Tenant {
         match change.act {
             Act::Begin { with, asked } => self.begin(slot, with, &asked),
             Act::Task(task) => self.commit_task(slot, task),
+            Act::Attempt(attempt) => self.commit_attempt(change.conversation, change.account, attempt),
             Act::Open { opening, item } => {
                 self.commit_opening(slot, opening);
                 self.said(slot, item, change.late, change.reply_to);
@@ -524,7 +541,10 @@ impl Tenant {
             c.ticket = ticket;
         }
         self.ledger.waiting += 1;
-        self.peak.enters(name, self.queue_lengths[usize::from(asked.queue)], self.at);
+        if !self.peak.is_empty() && !self.campaigns.has_contact(slot) {
+            let length = self.inbound_lengths()[usize::from(asked.queue)];
+            self.peak.enters(name, length, self.at);
+        }
         self.queue_lengths[usize::from(asked.queue)] += 1;
         self.item(slot, Item::Queued { queue: name });
     }

@@ -12,6 +12,7 @@ use crate::routing::{Verdict, steps};
 use crate::timers::{Timed, Timer};
 use alloc::vec::Vec;
 use tidegate_matcher::market::{Choice, LaneId, LaneSpec, SeatSlot, TicketSlot};
+use tidegate_model::internal::campaign::CampaignId;
 use tidegate_model::output::{Effect, Output, Progress, SeatNotice};
 use tidegate_model::record::{DecisionRecord, Face};
 use tidegate_model::{ContactId, EffectId, OfferId, SeatId, Timestamp};
@@ -41,6 +42,16 @@ pub(super) enum Change {
         face: Face,
         choice: Choice,
         again: Option<Step>,
+    },
+    /// An answered call of a campaign gets its agent, and the search goes on.
+    Connect {
+        conversation: u32,
+        agent: super::attempt::Agent,
+        again: Step,
+    },
+    HoldAgents {
+        campaign: CampaignId,
+        seats: Vec<SeatId>,
     },
     LeaveMarket {
         seat: u32,
@@ -201,6 +212,8 @@ impl Tenant {
                     other => self.steps.extend(other),
                 }
             }
+            Change::Connect { conversation, agent, again } => self.commit_connection(conversation, &agent, again),
+            Change::HoldAgents { campaign, seats } => self.hold_agents(campaign, seats),
             Change::LeaveMarket { seat } => self.leave_market(seat),
             Change::Withhold { conversation, again } => {
                 self.set_aside(conversation);
@@ -232,11 +245,12 @@ impl Tenant {
         let slot = self.engagements.next_slot();
         let offer = OfferId(self.next_offer << 24 | u64::from(slot));
         self.next_offer += 1;
-        if c.owner == Owner::Lane {
+        if c.owner == Owner::Lane && !self.campaigns.has_contact(conversation) {
             self.peak.offered(queue_name, self.at);
         }
         self.market.ticket_hold(choice.ticket);
-        self.routing.rounds.offered(&mut self.market, choice, queue.offer_to, deadline);
+        let offer_to = if self.is_preview(conversation) { 1 } else { queue.offer_to };
+        self.routing.rounds.offered(&mut self.market, choice, offer_to, deadline);
         if self.market.seat_free_units(choice.seat) < units {
             self.market.seat_resize(choice.seat, self.market.seat_used_units(choice.seat) + units);
         }

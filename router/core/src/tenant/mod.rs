@@ -16,10 +16,12 @@ mod admin;
 pub(crate) mod ai_changes;
 mod assignment;
 mod assignment_view;
+mod attempt;
 mod beside;
 mod browse;
 mod call;
 mod callback;
+pub(crate) mod campaign;
 pub(crate) mod capacity;
 mod clock;
 mod content;
@@ -161,6 +163,7 @@ pub struct Tenant {
     deskless: BTreeSet<SeatId>,
     /// When each seat began or ceased to be an AI agent's.
     ai_changes: BTreeMap<SeatId, Vec<Timestamp>>,
+    campaigns: campaign::Campaigns,
     peak: Peak,
     clock_offset_ms: i64,
     steps: VecDeque<Step>,
@@ -258,6 +261,7 @@ impl Tenant {
             schedule: schedule::Schedule::default(),
             deskless: BTreeSet::new(),
             ai_changes: BTreeMap::new(),
+            campaigns: campaign::Campaigns::default(),
             peak: Peak::default(),
             clock_offset_ms: 0,
             steps: VecDeque::new(),
@@ -478,6 +482,7 @@ impl Tenant {
                 Some(shift) => (&mut shift.timer, Step::ShiftDue { seat: slot }),
                 None => return false,
             },
+            Timed::Attempts => (&mut self.campaigns.timer, Step::AttemptDue),
             Timed::Effect(slot) => match self.effects.get_mut(slot) {
                 Some(e) => (&mut e.timer, Step::EffectDue { effect: slot }),
                 None => return false,
@@ -583,6 +588,12 @@ impl Tenant {
 
     fn plan_step(&self, step: Step) -> (Delta, u32) {
         let vetted = |planned| self.unless_overtaking(self.unless_unanswerable(planned, step), step);
+        // A person who has answered a campaign's call gets the next free agent, before anybody who waits in a queue.
+        if !self.campaigns.waiting.is_empty() && matches!(step, Step::FindContact { .. } | Step::LookAgain { .. }) {
+            if let Some((conversation, agent)) = self.plan_connection() {
+                return (Delta::Matched(matching::Change::Connect { conversation, agent, again: step }), self.seats.len() / 64);
+            }
+        }
         match step {
             Step::FindSeat { conversation, contact } => vetted(self.plan_find_seat(conversation, contact)),
             Step::FindContact { seat } => vetted(self.plan_find_contact(seat)),
@@ -598,6 +609,10 @@ impl Tenant {
             Step::Fold { table, from } => (Delta::Fold { table, from }, digest::FOLD_BATCH),
             Step::Seats { from } => (Delta::Timed(timing::Change::Seats { from }), 0),
             Step::ShiftDue { seat } => (Delta::Timed(timing::Change::ShiftDue { seat }), 0),
+            Step::AttemptDue => (Delta::Timed(timing::Change::AttemptDue), 0),
+            Step::HoldAgents { campaign } => {
+                (Delta::Matched(matching::Change::HoldAgents { campaign, seats: self.plan_holds(campaign) }), self.seats.len() / 64)
+            }
             Step::Resume { seat } => (Delta::Timed(timing::Change::Resume { seat }), 0),
         }
     }
@@ -643,7 +658,12 @@ impl Tenant {
                 self.held_back.somebody = true;
                 ContactId::NONE
             }
+            Step::HoldAgents { campaign } => {
+                self.hold_agents(campaign, Vec::new());
+                ContactId::NONE
+            }
             Step::FindContact { .. }
+            | Step::AttemptDue
             | Step::EffectDue { .. }
             | Step::LeaveMarket { .. }
             | Step::Swap { .. }

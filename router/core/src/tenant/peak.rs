@@ -33,8 +33,8 @@ impl Tenant {
     /// The wait that peak plans expect for a contact that enters this queue at `now`. `None` unless a plan names the queue,
     /// or it takes part in an overflow by expected wait.
     pub fn expected_wait(&self, queue: QueueName, now: Timestamp) -> Option<Millis> {
-        let length = self.queue_lengths.get(usize::from(self.plan.as_ref()?.queue(queue)?))?;
-        self.peak.expected_wait(queue, *length, now)
+        let length = *self.inbound_lengths().get(usize::from(self.plan.as_ref()?.queue(queue)?))?;
+        self.peak.expected_wait(queue, length, now)
     }
 
     /// Whether a ready agent, busy or not, serves some step of the queue. While none does, peak plans take its wait to be endless.
@@ -49,7 +49,7 @@ impl Tenant {
         let request = Request { class: asked.class, weight: asked.weight, skills: &asked.extra };
         let knows_staff = self.version >= since::STAFFED_WAITS;
         let least_wait = |queue| if knows_staff { liveness::least_wait(self, plan, queue, request) } else { Some(Millis(0)) };
-        decide(&Queues { plan, lengths: &self.queue_lengths, least_wait: &least_wait })
+        decide(&Queues { plan, lengths: &self.inbound_lengths(), least_wait: &least_wait })
     }
 
     pub(super) fn plan_peak_switch(&self, name: ReasonName, lasts: Millis) -> Result<Change, Refusal> {
@@ -85,7 +85,10 @@ impl Tenant {
     }
 
     fn peak_offer(&self, slot: u32, asked: &Asked) -> Option<PeakOffer> {
-        let plan = self.plan.as_ref().filter(|_| !self.is_called_back(slot) && !self.is_order(slot))?;
+        let plan = self
+            .plan
+            .as_ref()
+            .filter(|_| !self.is_called_back(slot) && !self.is_order(slot) && !self.campaigns.has_contact(slot))?;
         self.with_queues(plan, asked, |queues| self.peak.offer(queues, asked.queue, self.at))
     }
 

@@ -228,7 +228,7 @@ impl Tenant {
 
     fn drop_state(&mut self) {
         let old = replace(self, Self::new(self.id, NO_ROOM, self.guard));
-        (self.outputs, self.ledger) = (old.outputs, old.ledger);
+        (self.ledger, self.outputs) = (old.inbound_ledger(), old.outputs);
         self.residence = Residence { abode: Abode::Away, moves: old.residence.moves, incoming: Vec::new() };
     }
 }

@@ -86,7 +86,7 @@ impl Tenant {
             return self.exit(slot, Exit::TimedOut);
         }
         let asked = Asked { queue: c.queue, class: c.class, weight: c.weight, extra: self.own_skills(c), preferred, refused: None };
-        let length = |queue: u16| self.queue_lengths.get(usize::from(queue)).copied().unwrap_or(0);
+        let length = |queue: u16| self.inbound_lengths().get(usize::from(queue)).copied().unwrap_or(0);
         let asked = match plan.door(c.queue, self.at, length) {
             Ok(queue) => Asked { queue: self.peak_queue(plan, &Asked { queue, ..asked }), ..asked },
             Err(reason) => return self.exit(slot, Exit::Refused(reason)),

@@ -49,7 +49,7 @@ enum Act {
     Decline { engagement: u32, progress: Progress },
     Send { engagement: u32, content: Content },
     End { engagement: u32 },
-    WrapUp { engagement: u32, progress: Progress },
+    WrapUp { engagement: u32, code: ReasonName, progress: Progress },
     Transfer { engagement: u32, asked: Asked, why: Option<HandOverReason> },
     TurnAway { engagement: u32, reason: ReasonName, why: Option<HandOverReason> },
     TimeOut { engagement: u32 },
@@ -182,7 +182,7 @@ impl Tenant {
             }
             SeatAct::WrapUp { claim, code } => {
                 let engagement = self.engagement_of(slot, claim.offer(), Stage::WrapUp).ok_or(Refusal::ClaimGone)?;
-                Act::WrapUp { engagement, progress: Progress::Disposition { seat: seat.id, claim, code } }
+                Act::WrapUp { engagement, code, progress: Progress::Disposition { seat: seat.id, claim, code } }
             }
             SeatAct::Transfer { claim, to } => self.plan_handing_on(seat, self.own(slot, claim)?, to, ClassName::NONE, None)?,
             SeatAct::HandOver { claim, queue, why } => {
@@ -262,10 +262,13 @@ impl Tenant {
         let plan = self.plan.as_ref().ok_or(Refusal::NoPolicy)?;
         let conversation = self.engagements.get(engagement).and_then(|e| self.conversations.get(e.conversation));
         let c = conversation.ok_or(Refusal::ClaimGone)?;
+        if self.engagements.get(engagement).is_some_and(|e| self.is_preview(e.conversation)) {
+            return Err(Refusal::Unfit);
+        }
         let (queue, preferred) = match to {
             TransferTo::Queue(name) => {
                 let named = plan.queue(name).ok_or(Refusal::UnknownQueue)?;
-                let length = |queue: u16| self.queue_lengths.get(usize::from(queue)).copied().unwrap_or(0);
+                let length = |queue: u16| self.inbound_lengths().get(usize::from(queue)).copied().unwrap_or(0);
                 let entered = if self.version < since::TRANSFER_RULES { Ok(named) } else { plan.door(named, self.at, length) };
                 (entered.map_err(Refusal::Rule)?, SeatId::NONE)
             }
@@ -322,9 +325,9 @@ impl Tenant {
             }
             Act::Send { engagement, content } => (contact, n) = self.send(engagement, content),
             Act::End { engagement } => contact = self.end(engagement, Exit::Served),
-            Act::WrapUp { engagement, progress } => {
+            Act::WrapUp { engagement, code, progress } => {
                 self.report_engagement(engagement, progress);
-                self.release(engagement);
+                self.release_with(engagement, code);
             }
             Act::Transfer { engagement, asked, why } => contact = self.transfer(engagement, &asked, why),
             Act::TurnAway { engagement, reason, why } => {
@@ -406,6 +409,9 @@ impl Tenant {
         let SeatSlot(market) = self.market.seat_insert(id, &profile, units, cost_ms);
         if let Some(seat) = self.seats.get_mut(slot) {
             seat.market = market;
+        }
+        if self.campaigns.holds(id) {
+            self.tell_market(slot);
         }
         self.present(slot, Presence::Paused { reason: ReasonName::NONE });
         self.review_assignments(id);
@@ -509,6 +515,9 @@ impl Tenant {
         if direction != Direction::Outbound && self.is_call(conversation) {
             self.customer_answered(conversation, 0);
         }
+        if self.campaigns.has_contact(conversation) {
+            self.attempt_accepted(conversation, seat_id);
+        }
         self.rearm(conversation);
         self.withdraw_offers_beside_call(seat, conversation_id);
         if self.parks() {
@@ -525,6 +534,9 @@ impl Tenant {
             return self.rescind(slot, why);
         }
         let (conversation, contact) = (engagement.conversation, engagement.contact);
+        if self.is_preview(conversation) {
+            return self.return_preview(conversation, why);
+        }
         let seat_id = self.seats.get(engagement.seat).map_or(SeatId::NONE, |s| s.id);
         let ticket = self.conversations.get(conversation).map_or(NOWHERE, |c| c.ticket);
         if why != Rescind::SeatGone && ticket != NOWHERE {
@@ -640,6 +652,13 @@ impl Tenant {
 
     /// The claim is over: its units are free and the seat looks for a contact in the same entry.
     pub(super) fn release(&mut self, slot: u32) {
+        self.release_with(slot, ReasonName::NONE);
+    }
+
+    fn release_with(&mut self, slot: u32, disposition: ReasonName) {
+        if !self.campaigns.index.is_empty() {
+            self.attempt_released(slot, disposition);
+        }
         let at = self.at;
         let Some(engagement) = self.engagements.remove(slot) else { return };
         self.beside.parked -= u32::from(engagement.stage.is_parked());
@@ -691,6 +710,10 @@ impl Tenant {
             return;
         }
         let Some((conversation, claim)) = self.engagements.get(slot).map(|e| (e.conversation, e.id.claim())) else { return };
+        if self.is_preview(conversation) {
+            self.exit(conversation, Exit::Failed);
+            return self.release(slot);
+        }
         let Some(c) = self.conversations.get(conversation) else { return self.release(slot) };
         let extra = self.lane_sets.get(c.lane_set as usize).map_or_else(Default::default, |set| set.extra);
         let asked = Asked { queue: c.queue, class: c.class, weight: c.weight, extra, preferred, refused: None };

@@ -47,6 +47,7 @@ const SCHEDULE: u8 = 16;
 const DESKLESS: u8 = 17;
 const AI_CHANGES: u8 = 18;
 const VIDEOS: u8 = 19;
+const CAMPAIGNS: u8 = 20;
 
 /// Why bytes are no snapshot of a tenant.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -106,6 +107,7 @@ impl Tenant {
         sections.value_if(!self.deskless.is_empty(), DESKLESS, &self.deskless);
         sections.value_if(!self.ai_changes.is_empty(), AI_CHANGES, &self.ai_changes);
         sections.value_if(!self.videos.is_empty(), VIDEOS, &self.videos);
+        sections.value_if(!self.campaigns.is_unused(), CAMPAIGNS, &self.campaigns);
         sections.end();
     }
 
@@ -143,6 +145,7 @@ impl Tenant {
         t.deskless = sections.value_or_default(DESKLESS)?;
         t.ai_changes = sections.value_or_default(AI_CHANGES)?;
         t.videos = sections.value_or_default(VIDEOS)?;
+        t.campaigns = sections.value_or_default(CAMPAIGNS)?;
         sections.end().map_err(|_| unreadable("cut short, or an unknown section"))?;
         if records.0.is_empty() { Ok(t) } else { Err(unreadable("records")) }
     }

@@ -12,6 +12,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::Skill;
 use tidegate_matcher::primitive::prefetch_whole;
+use tidegate_model::internal::campaign::CampaignId;
 use tidegate_model::limits::REQUEST_SKILLS_MAX;
 use tidegate_model::name::symbol;
 use tidegate_model::output::{Effect, Outcome, Presence};
@@ -354,4 +355,8 @@ pub(crate) enum Step {
     Review { conversation: u32 },
     /// The tenant has reached version 7: older exclusions get deadlines, from this conversation on.
     Upgrade { from: u32 },
+    /// A campaign's calls have changed, and so may the agents who are held for them.
+    HoldAgents { campaign: CampaignId },
+    /// The deadline of a campaign's attempt has come.
+    AttemptDue,
 }

@@ -84,7 +84,8 @@ impl Tenant {
             }
             TaskAction::Update { contact, queue, class, skills } => {
                 let c = named(contact)?;
-                if !matches!(c.owner, Owner::Lane | Owner::Offer | Owner::Aside) {
+                let is_preview = self.conversation_slot(c.id).is_some_and(|slot| self.is_preview(slot));
+                if !matches!(c.owner, Owner::Lane | Owner::Offer | Owner::Aside) || is_preview {
                     return Err(Refusal::Unfit);
                 }
                 let queue = match queue {
@@ -129,7 +130,7 @@ impl Tenant {
         class: u16,
         skills: Option<Skills>,
     ) -> Result<Option<Asked>, Refusal> {
-        let others = |queue: u16| self.queue_lengths[usize::from(queue)].saturating_sub(u32::from(queue == c.queue));
+        let others = |queue: u16| self.inbound_lengths()[usize::from(queue)].saturating_sub(u32::from(queue == c.queue));
         // A scheduled contact meets opening hours and queue limits at its start.
         let is_scheduled = self.conversation_slot(c.id).is_some_and(|slot| self.starts_at(slot).is_some());
         let queue =

@@ -36,6 +36,7 @@ pub(super) enum Change {
     FallsQuiet { engagement: u32 },
     ShiftDue { seat: u32 },
     Resume { seat: u32 },
+    AttemptDue,
 }
 
 impl Tenant {
@@ -144,6 +145,7 @@ impl Tenant {
             Change::Seats { from } => self.settle_seats(from),
             Change::FallsQuiet { engagement } => self.falls_quiet(engagement),
             Change::ShiftDue { seat } => self.settle_shift(seat),
+            Change::AttemptDue => self.attempt_is_due(),
             Change::Resume { seat } => self.settle_room(seat),
             Change::EffectInDoubt { effect } => {
                 let id = self.effects.get(effect).map_or(EffectId::NONE, |row| row.id);

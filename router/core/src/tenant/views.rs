@@ -147,12 +147,13 @@ impl Tenant {
 
     /// Contacts that left, by exit. Those cancelled before version 9 of the deciding code count as refused.
     pub fn exit_totals(&self) -> ExitTotals {
-        crate::compat::exit_totals(&self.ledger.exits, self.newer_exits)
+        let newer = core::array::from_fn(|place| self.newer_exits.0[place].saturating_sub(self.campaigns.newer_exits.0[place]));
+        crate::compat::exit_totals(&self.ledger().exits, crate::compat::NewerExits(newer))
     }
 
-    /// The ledger.
+    /// The ledger. Like [`Self::exit_totals`], it leaves out the contacts of outbound campaigns.
     pub fn ledger(&self) -> Ledger {
-        self.ledger
+        self.inbound_ledger()
     }
 
     /// BLAKE3 of the active policy's text, if one is active.
@@ -230,7 +231,9 @@ impl Tenant {
     /// Queues of the active policy with their lengths.
     pub fn queues(&self) -> Vec<QueueView> {
         let plan = self.plan.iter().flat_map(|p| &p.queues);
-        plan.zip(&self.queue_lengths).map(|(q, n)| QueueView { queue: q.name, waiting: *n, length_max: q.length_max }).collect()
+        // A campaign's contact counts only once an agent has passed it on.
+        let lengths = self.lengths_without(|c| c.segments == 0);
+        plan.zip(lengths.iter()).map(|(q, n)| QueueView { queue: q.name, waiting: *n, length_max: q.length_max }).collect()
     }
 
     /// Seats of the roster.
@@ -332,6 +335,7 @@ impl Tenant {
         if !self.are_assignments_sound() {
             return Err("a pending contact holds capacity or has no end, or assignees are not those that were indexed");
         }
+        self.check_campaigns()?;
         if !self.is_schedule_sound() {
             return Err("a start time or a timeout has outlasted its contact");
         }

@@ -13,6 +13,8 @@ mod burst;
 mod callbacks;
 
 mod calls;
+mod campaigns;
+mod campaigns_random;
 mod deletion;
 mod effects;
 mod embed;

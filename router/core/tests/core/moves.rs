@@ -57,6 +57,15 @@ fn floor(seats: u64) -> Floor {
     floor
 }
 
+/// The tenant after a move to another cell.
+pub(crate) fn moved(mut machine: Tenant) -> Tenant {
+    let (number, mut next) = (machine.moves().len() as u32 + 1, nobody());
+    assert_eq!(step(&mut machine, export(number, number, number + 1)), DONE);
+    import(&mut next, number, &bytes(&machine));
+    assert_eq!(step(&mut next, MoveAct::Arrive { number }), DONE);
+    next
+}
+
 #[test]
 fn a_tenant_that_is_moved_again_and_again_says_what_one_says_that_stays() {
     // So little fuel that work often waits.

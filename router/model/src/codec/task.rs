@@ -8,6 +8,7 @@ use crate::{ContactId, Millis, ReasonName, Timestamp};
 const CREATE: u8 = 0;
 const CREATE_WITH_BOT: u8 = 1;
 const CANCEL: u8 = 2;
+const ATTEMPT: u8 = 3;
 /// Its three low bits say whether the queue, the class and the skills change.
 const UPDATE: u8 = 8;
 // Each optional field that is set follows its tag, in this order. No action has these numbers.
@@ -45,6 +46,10 @@ impl Writer<'_> {
                 let (queue, class, skills) = (queue.unwrap_or_default(), class.unwrap_or_default(), skills.unwrap_or_default());
                 self.request(&ContactRequest { queue, class, skills, ..ContactRequest::default() });
             }
+            TaskAction::Attempt(act) => {
+                self.out.push(ATTEMPT);
+                self.attempt(act);
+            }
             TaskAction::Cancel { contact, reason } => {
                 self.out.push(CANCEL);
                 self.u64(contact.0);
@@ -69,6 +74,7 @@ impl<'a> Reader<'a> {
                 let packed = self.bytes.get(offset..self.at).ok_or(CodecError::Short { needed: self.at })?;
                 TaskAction::Create { with, request, preferred: PreferredAgents::read(packed).ok_or(CodecError::Field { offset })? }
             }
+            ATTEMPT => TaskAction::Attempt(self.attempt()?),
             CANCEL => TaskAction::Cancel { contact: ContactId(self.u64()?), reason: ReasonName(self.u64()?) },
             number if number & !7 == UPDATE => {
                 let (contact, request) = (ContactId(self.u64()?), self.request()?);

@@ -1,6 +1,7 @@
 //! Items that Tidegate's crates share only with each other.
 
 mod call_record;
+pub mod campaign;
 mod desk_state;
 pub mod pool;
 mod shard;

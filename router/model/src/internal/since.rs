@@ -98,3 +98,5 @@ pub const AI_STEPS: u32 = 10;
 /// Calls have records, outside parties and collected digits, and can be forwarded. An agent may be unreachable during an offer.
 /// A caller has one callback at a time. Chats can have video.
 pub const CALL_DETAILS: u32 = 10;
+/// Outbound campaigns: their attempts are inputs, and queues may keep agents free for inbound contacts.
+pub const CAMPAIGNS: u32 = 10;

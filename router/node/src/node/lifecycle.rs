@@ -7,8 +7,10 @@ use super::{Cells, NodeHandle};
 use std::sync::Arc;
 use tidegate_core::Tenant;
 use tidegate_model::input::{Inbound, InboundAct, Input, SeatAct, SeatInput};
+use tidegate_model::internal::campaign::AttemptAct;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, PortError};
+use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::{ClaimId, ConversationId, Millis, SeatId, TenantId, codec};
 
 /// How long an AI agent waits before it tries a chat's command again.
@@ -37,6 +39,9 @@ impl NodeHandle {
     pub(super) fn check_inbound_allowed(&self, tenant: TenantId, act: &InboundAct<'_>) -> Result<(), PortError> {
         let winds_down = match act {
             InboundAct::Call(call) => !call.event.starts(),
+            InboundAct::Task(Task { action: TaskAction::Attempt(act), .. }) => {
+                !matches!(act, AttemptAct::Begin { .. } | AttemptAct::Dial { .. })
+            }
             InboundAct::Leave | InboundAct::Fail | InboundAct::Recording { .. } | InboundAct::Undelivered { .. } => true,
             // These follow a message that was acknowledged, or a reply that was sent. Nobody would give them again.
             InboundAct::File { .. }

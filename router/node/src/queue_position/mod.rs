@@ -31,6 +31,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_cell::cell::CellHandle;
 use tidegate_cell::gauge::Gauges;
+use tidegate_core::internal::is_campaign_contact;
 use tidegate_core::tenant::ContactState;
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::input::Inbound;
@@ -319,15 +320,16 @@ impl Inner {
                         .is_some_and(|of| matches!(of.state(), ContactState::Pending | ContactState::Snoozed))
                 };
                 let pending: Vec<_> = rows.iter().map(|row| row.conversation).filter(is_pending).collect();
-                (rows, pending, next)
+                let outbound: Vec<_> = rows.iter().map(|row| is_campaign_contact(machine, row.conversation)).collect();
+                (rows.into_iter().zip(outbound).collect::<Vec<_>>(), pending, next)
             });
             let Some((rows, pending, next)) = question.await else { return };
             for rows in rows.chunks(64) {
                 let mut view = view.lock();
                 let before = view.len();
                 let room = CONTACTS_MAX.saturating_sub(self.contacts.load(Ordering::Relaxed));
-                for row in rows.iter().take(room) {
-                    view.rebuild(row, now);
+                for (row, is_outbound) in rows.iter().take(room) {
+                    view.rebuild(row, *is_outbound, now);
                 }
                 self.count(before, view.len());
             }

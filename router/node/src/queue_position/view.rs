@@ -14,6 +14,7 @@ use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::limits::REQUEST_SKILLS_MAX;
 use tidegate_model::name::{ClassName, Level, QueueName, SkillName};
 use tidegate_model::output::{Item, Moved, Output, Progress, Rescind, SeatNotice};
+use tidegate_model::record::Direction;
 use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::time::{Millis, Timestamp};
 
@@ -24,6 +25,8 @@ pub(crate) enum Event {
     Asked { conversation: ConversationId, account: AccountId, request: Option<(ClassName, Skills)> },
     /// A change of what it asks for. During wrap-up, it comes after the contact's end.
     Updated { conversation: ConversationId, class: ClassName, skills: Skills },
+    /// The contact that has just begun is outbound.
+    Outbound { conversation: ConversationId },
     /// An item that moves its contact.
     Item { conversation: ConversationId, n: u32, at: Timestamp, item: Item },
     /// An offer is out.
@@ -75,6 +78,9 @@ impl Event {
             Output::Progress { conversation, progress: Progress::FollowUp { account, class, .. }, .. } => {
                 Self::Asked { conversation, account, request: Some((class, Skills::default())) }
             }
+            Output::Progress { conversation, progress: Progress::Opened { direction: Direction::Outbound, .. }, .. } => {
+                Self::Outbound { conversation }
+            }
             Output::Moved(Moved::Left) => Self::Gone,
             _ => return None,
         })
@@ -119,6 +125,8 @@ struct Contact {
     entered_at: Option<Timestamp>,
     n: u32,
     stage: Stage,
+    /// An outbound contact stands in no line before its first agent.
+    is_outbound: bool,
     /// It is pending or snoozed.
     is_pending: bool,
     /// It has waited for a seat, and not only for the acceptance of one that was free.
@@ -278,6 +286,11 @@ impl View {
                     (contact.class, contact.skills) = (class, if_any(skills));
                 }
             }
+            Event::Outbound { conversation } => {
+                if let Some(contact) = self.contacts.get_mut(&conversation) {
+                    contact.is_outbound = true;
+                }
+            }
             Event::Item { conversation, n, at, item } => self.item(conversation, n, at, item, room),
             Event::Offered { conversation, offer, at } => self.offered(conversation, offer, at),
             Event::Rescinded { offer } => {
@@ -316,7 +329,10 @@ impl View {
             Item::Began { contact: id } => {
                 (contact.contact, contact.seniority, contact.stage) = (id, None, Stage::Apart);
                 (contact.offers, contact.segments, contact.offer) = (0, 0, OfferId::NONE);
-                contact.entered_at = None;
+                (contact.entered_at, contact.is_outbound) = (None, false);
+            }
+            Item::Queued { queue } if contact.is_outbound && contact.segments == 0 => {
+                (contact.queue, contact.seniority) = (queue, Some(at));
             }
             Item::Queued { queue } => {
                 if matches!(contact.stage, Stage::Served(_)) {
@@ -439,9 +455,10 @@ impl View {
     }
 
     /// Takes a row of the machine.
-    pub(crate) fn rebuild(&mut self, row: &OpenContact, now: Timestamp) {
+    pub(crate) fn rebuild(&mut self, row: &OpenContact, is_outbound: bool, now: Timestamp) {
         let stage = match row.stage {
             OpenStage::WithBot => Stage::Apart,
+            OpenStage::Waiting if is_outbound && row.segments == 0 => Stage::Apart,
             OpenStage::Waiting => Stage::Waiting,
             OpenStage::Served(seat) => Stage::Served(seat),
         };
@@ -454,6 +471,7 @@ impl View {
             seniority: row.requested_at,
             n: row.n,
             stage,
+            is_outbound,
             offer: row.offer,
             offers: row.offers,
             segments: row.segments,
@@ -624,7 +642,7 @@ mod tests {
             segments: 1,
             stage: OpenStage::Served(SeatId(4)),
         };
-        told.view.rebuild(&row, Timestamp(150_000));
+        told.view.rebuild(&row, false, Timestamp(150_000));
         told.n = 7;
         told.item(1, 140_000, Item::Queued { queue: RETAIL });
         assert_eq!((told.place(1), told.view.served_by(ConversationId(1))), (None, Some(SeatId(4))), "an item of before");
