@@ -251,6 +251,7 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         }
         Item::Annotated { kind } if kind.has_summary() && conversation.is_some() => {
             frame.kind = match kind {
+                Annotation::Campaign => "campaign",
                 Annotation::Form => "form",
                 Annotation::Picture => "picture",
                 _ => "tool_call",

@@ -3,11 +3,15 @@
 //! [`ProviderConfig`] is the checked settings of one account, and [`ProviderAccounts`] runs them. Each account has its own token,
 //! limits and counts, so that none can slow down another.
 
+use crate::campaign_message::content::MessageKind;
+use crate::campaign_message::recipients::Recipients;
 use crate::channel::{Egress, Host, LiveAccounts, Running, Status, Terms, TestStep};
 use crate::gauges::Gauge;
 use crate::kit::receipts::Receipts;
 use crate::kit::{self, KitAccount, KitConfig, Sending};
 use crate::markdown::Markup;
+use crate::outbound::{Dispatched, NotStarted, OutboundAttempt, Outreach};
+use crate::provider::campaign::{CampaignSender, Campaigns, CurrentCampaigns};
 use crate::provider::replaceable::Replaceable;
 use crate::provider::{self, Account, BUSY_PAUSE, Handle, Outward, Peers, Ports, Provider};
 use crate::wechat::{self, Bells, Kefu, KefuConfig, Official, OfficialConfig};
@@ -23,7 +27,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::port::{BoxFuture, Delivery, Promise, PushAnswer, PushChannel};
 use tidegate_model::survey::Questions;
-use tidegate_model::{AccountId, ContactId, ConversationId, TenantId};
+use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, TenantId};
 
 /// The settings of one account, and where it may connect.
 #[derive(Clone, Debug, PartialEq)]
@@ -116,6 +120,7 @@ struct Served {
 struct Memory {
     peers: Arc<Peers>,
     receipts: Arc<Receipts>,
+    campaigns: CurrentCampaigns,
 }
 
 impl ProviderAccounts {
@@ -132,11 +137,40 @@ impl ProviderAccounts {
         match kind {
             Kind::Official(config) => {
                 let (host, tenant) = (Arc::clone(&self.host), config.account.tenant);
-                Official::within(config, ports, egress, peers, move |seat| host.is_ai(tenant, seat))
+                let official = Official::within(config, ports.clone(), egress, peers, move |seat| host.is_ai(tenant, seat));
+                *memory.campaigns.lock() = self.open_campaigns(&official, MessageKind::WeChat, &ports);
+                official
             }
             Kind::Kefu(config) => Kefu::within(config, ports, self.bells.clone(), egress, peers),
-            Kind::Profile(config) => KitAccount::within(config, ports, egress, peers, Arc::clone(&memory.receipts)),
+            Kind::Profile(config) => {
+                let kit = KitAccount::within(
+                    config,
+                    ports.clone(),
+                    egress,
+                    peers,
+                    Arc::clone(&memory.receipts),
+                    Some(self.host.signing_key),
+                );
+                *memory.campaigns.lock() = kit.message_kind().and_then(|kind| self.open_campaigns(&kit, kind, &ports));
+                kit
+            }
         }
+    }
+
+    fn open_campaigns(
+        &self,
+        sender: &Arc<impl Provider + CampaignSender>,
+        kind: MessageKind,
+        ports: &Ports,
+    ) -> Option<Arc<Campaigns>> {
+        let &Account { tenant, account, .. } = sender.account();
+        let recipients = Recipients { tenant, account, kind, ingress: Arc::clone(&ports.ingress), node: self.host.node.clone()? };
+        Some(Arc::new(Campaigns::new(sender.clone(), recipients, sender.rate().per_second)))
+    }
+
+    fn campaigns(&self, account: &Account) -> Result<Arc<Campaigns>, NotStarted> {
+        let campaigns = self.with(account, |served| served.memory.campaigns.lock().clone()).flatten();
+        campaigns.ok_or_else(|| NotStarted::Unavailable("This account cannot send campaign messages".to_owned()))
     }
 
     fn serve(&self, account: &Account, config: &ProviderConfig, ports: &Ports) {
@@ -168,7 +202,7 @@ impl ProviderAccounts {
         known.retain(|provider| provider.strong_count() > 0);
         known.push(Arc::downgrade(&outer));
         drop(known);
-        let callbacks = self.common.beside(Arc::clone(&outer), ports.clone());
+        let callbacks = self.common.beside(Arc::clone(&outer), ports.clone(), Arc::clone(&memory.campaigns));
         let replies = Arc::new(Outward::new(outer, ports.clone()));
         accounts.insert(key, Served { config: config.clone(), provider, memory, callbacks, replies });
     }
@@ -199,7 +233,31 @@ impl LiveAccounts for ProviderAccounts {
     }
 }
 
+impl Outreach for ProviderAccounts {
+    fn prepare(&self, account: &Account, attempt: &OutboundAttempt) -> Result<CustomerId, NotStarted> {
+        let customer = self.campaigns(account)?.prepare(attempt)?;
+        match self.with(account, |served| served.replies.admit()) {
+            Some(Err(wait)) => Err(NotStarted::Limited(Duration::from_millis(wait.0))),
+            _ => Ok(customer),
+        }
+    }
+
+    fn start(&self, account: &Account, attempt: OutboundAttempt) -> BoxFuture<Result<Dispatched, NotStarted>> {
+        let campaigns = self.campaigns(account);
+        Box::pin(async move { campaigns?.start(attempt).await })
+    }
+
+    fn address(&self, account: &Account, conversation: ConversationId) -> BoxFuture<Option<String>> {
+        let campaigns = self.campaigns(account);
+        Box::pin(async move { campaigns.ok()?.address(conversation).await })
+    }
+}
+
 impl Running for ProviderAccounts {
+    fn outreach(&self) -> Option<&dyn Outreach> {
+        Some(self)
+    }
+
     fn live(&self) -> Option<&dyn LiveAccounts> {
         Some(self)
     }

@@ -203,7 +203,7 @@ impl Leader {
                 }
                 return Ok(None);
             }
-            Err(Held::Failed(NotSent { failure, permanent })) if is_over || permanent.is_some() => {
+            Err(Held::Failed(NotSent { failure, permanent, .. })) if is_over || permanent.is_some() => {
                 (permanent.unwrap_or_default(), failure.cause)
             }
             Err(Held::Rate(pause)) if !is_over => return Ok(Some(pause)),

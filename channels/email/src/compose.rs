@@ -38,6 +38,8 @@ pub struct Draft<'a> {
     pub quote: Option<Quote>,
     /// A program wrote it.
     pub is_automatic: bool,
+    /// The URL that unsubscribes the recipient of a campaign's message.
+    pub(crate) unsubscribe: Option<String>,
 }
 
 /// The words of an earlier message under a reply.
@@ -151,6 +153,15 @@ pub fn write(draft: Draft<'_>, settings: &Settings, token: &str, now_s: u64) -> 
     }
     html = format!("<div>{html}</div>");
     let is_chinese = draft.text.chars().any(|c| ('\u{4e00}'..='\u{9fff}').contains(&c));
+    let mut raw = Vec::new();
+    if let Some(url) = draft.unsubscribe {
+        let label = if is_chinese { "退订" } else { "Unsubscribe" };
+        html = format!("{html}\n<p><a href=\"{}\">{label}</a></p>", escape(&url));
+        text = format!("{text}\n\n{label}: {url}");
+        // Written by hand: some receivers ignore this header if it is folded.
+        raw.extend(format!("List-Unsubscribe: <{url}>\r\nList-Unsubscribe-Post: List-Unsubscribe=One-Click\r\n").bytes());
+        message = message.header("Precedence", Raw::new("bulk")).header("X-Auto-Response-Suppress", Raw::new("OOF, AutoReply"));
+    }
     if let Some(earlier) = draft.forwarded {
         let head = format!("---------- {} ----------{}", if is_chinese { "转发的邮件" } else { "Forwarded message" }, earlier.head);
         html = format!("{html}\n<p>{}</p>\n<div>{}</div>", escape(&head), earlier.html);
@@ -164,7 +175,6 @@ pub fn write(draft: Draft<'_>, settings: &Settings, token: &str, now_s: u64) -> 
         text = format!("{text}\n\n{attribution}\n> {}", quoted.replace('\n', "\n> "));
     }
     let body = body(&text, &html, draft.pictures, draft.attachments);
-    let mut raw = Vec::new();
     drop(message.body(body).write_to(&mut raw));
     raw
 }

@@ -186,6 +186,10 @@ impl Mailbox {
         }
         let own = message.id.clone().unwrap_or_else(|| format!("{key:x}"));
         let (tenant, thread) = (self.account.tenant, self.thread(message, &own, &customer, &recipients).await?);
+        let new_text = || incoming.new_text(&self.quoting(message));
+        if self.settles_campaign_mail(message, &thread, envelope.has_null_sender, new_text).await? {
+            return Ok(true);
+        }
         let original = self.original(message, &thread).await.map_err(Deferred::Files)?;
         // A delivery report stays with the message that it is about.
         let is_report = message.automatic == Some(Automatic::Report) && original.is_some();
@@ -243,7 +247,9 @@ impl Mailbox {
             }
             written => written,
         };
-        let (file, conversation, is_first) = (file.map_err(Deferred::Files)?, thread.conversation, thread.items.is_empty());
+        let (file, conversation) = (file.map_err(Deferred::Files)?, thread.conversation);
+        let is_first =
+            thread.items.is_empty() || thread.answers_campaign() && thread.items.iter().all(|item| key_of(item).is_none());
         let new_text = incoming.new_text(&self.quoting(message).after(&thread.items));
         let text = incoming.text(&new_text, is_first);
         // Whoever joins by a token may be a colleague in Cc.
@@ -272,7 +278,7 @@ impl Mailbox {
             });
             request.preferred = agents.into_iter().find(|seat| !self.host.is_ai(self.account.tenant, *seat)).unwrap_or_default();
         }
-        let known = address.as_deref().filter(|_| thread.token.is_none());
+        let known = address.as_deref().filter(|address| thread.token.is_none() || is_first && thread.is_campaign_to(address));
         let is_sender = message.from.as_ref().is_some_and(|from| Some(from.address.to_lowercase()) == address);
         let link = self.link(conversation, known.filter(|_| is_first && is_sender && !results.is_forged()));
         if let Some(who) = author.filter(|_| matches!(origin, Origin::Person | Origin::Program) && !is_third_party) {

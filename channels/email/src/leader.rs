@@ -31,6 +31,7 @@ use tokio::time::Instant;
 
 /// Connections to the submission server at once. Microsoft 365 allows three.
 const CONNECTIONS: usize = 3;
+pub(crate) const CAMPAIGN_CONNECTIONS: usize = CONNECTIONS - 1;
 /// Less than the outbox waits for an answer. A longer attempt goes on, and the next call gets its result.
 const ANSWER_WITHIN: Duration = Duration::from_secs(8);
 /// Answers of AI agents to one address, each within an hour of the last.
@@ -49,7 +50,9 @@ pub struct Leader {
     pub mailbox: Arc<Mailbox>,
     pub state: State,
     pub login: Login,
-    connections: Arc<Semaphore>,
+    pub(crate) connections: Arc<Semaphore>,
+    /// Those of them that campaigns may use.
+    pub(crate) campaign_connections: Arc<Semaphore>,
     /// When the last minute's attempts began.
     minute: Arc<Mutex<VecDeque<Instant>>>,
     attempts: Arc<Mutex<HashMap<EffectId, Attempts>>>,
@@ -91,11 +94,11 @@ struct Outgoing {
 
 fn unreadable(error: BlobError) -> NotSent {
     let permanent = matches!(error, BlobError::Unknown | BlobError::Damaged).then_some(Undelivered::Content);
-    NotSent { failure: Step::Store.failed(format!("a stored message cannot be read: {}", of_files(&error))), permanent }
+    NotSent { permanent, ..Step::Store.failed(format!("a stored message cannot be read: {}", of_files(&error))).into() }
 }
 
 fn no_recipient() -> NotSent {
-    NotSent { failure: Step::Send.failed("the thread has no address to reply to"), permanent: Some(Undelivered::Recipient) }
+    NotSent { permanent: Some(Undelivered::Recipient), ..Step::Send.failed("the thread has no address to reply to").into() }
 }
 
 /// Notes what became of the recipients that were `tried`. Returns those who will never get the reply, or why it is tried again.
@@ -126,7 +129,8 @@ impl Leader {
     pub fn new(mailbox: Arc<Mailbox>) -> Self {
         let state = State::new(&mailbox.host, &mailbox.account);
         let (login, minute, attempts) = Default::default();
-        Self { mailbox, state, login, connections: Arc::new(Semaphore::new(CONNECTIONS)), minute, attempts }
+        let [connections, campaign_connections] = [CONNECTIONS, CAMPAIGN_CONNECTIONS].map(|count| Arc::new(Semaphore::new(count)));
+        Self { mailbox, state, login, connections, campaign_connections, minute, attempts }
     }
 
     /// Its successor, which goes on from the same position and rates, and collects the results of the attempts under way.
@@ -246,7 +250,7 @@ impl Leader {
         Ok(())
     }
 
-    fn count_failure(&self, NotSent { failure, permanent }: &NotSent) {
+    fn count_failure(&self, NotSent { failure, permanent, .. }: &NotSent) {
         let health = &self.mailbox.shared.health;
         match (permanent, failure.step) {
             (Some(Undelivered::Account), _) | (_, Step::Login | Step::Token) => health.broken(Operation::Send, failure),
@@ -257,7 +261,7 @@ impl Leader {
     }
 
     /// Counts them against `send.per_day`.
-    async fn count_recipients(&self, count: usize) {
+    pub(crate) async fn count_recipients(&self, count: usize) {
         if self.mailbox.settings.send.per_day.is_some() && count > 0 {
             let quarter = self.mailbox.now_s() / QUARTER_S;
             // It has left, so a failure to count it must not send it again.
@@ -281,23 +285,37 @@ impl Leader {
 
     /// Takes one attempt from the rates.
     async fn admit(&self) -> Result<(), Held> {
-        let (send, now_s) = (&self.mailbox.settings.send, self.mailbox.now_s());
-        if let Some(most) = send.per_day {
+        let send = &self.mailbox.settings.send;
+        if let Some(pause) = self.daily_pause(send.per_day).await? {
+            self.mailbox.shared.health.note("replies wait: send.per_day is used up");
+            return Err(Held::Rate(pause));
+        }
+        self.admit_in_minute(send.per_minute.into()).map_err(Held::Rate)
+    }
+
+    /// How long to wait, if the last 24 hours had `most` recipients.
+    pub(crate) async fn daily_pause(&self, most: Option<u32>) -> Result<Option<Duration>, NotSent> {
+        let now_s = self.mailbox.now_s();
+        if let Some(most) = most {
             let today = |saved: &mut crate::state::Saved| {
                 saved.sent.retain(|quarter, _| quarter + 96 >= now_s / QUARTER_S);
                 saved.sent.values().sum::<u32>()
             };
             if self.state.change(today).await? >= most {
-                self.mailbox.shared.health.note("replies wait: send.per_day is used up");
-                return Err(Held::Rate(Duration::from_secs(QUARTER_S - now_s % QUARTER_S)));
+                return Ok(Some(Duration::from_secs(QUARTER_S - now_s % QUARTER_S)));
             }
         }
+        Ok(None)
+    }
+
+    /// Counts an attempt unless the last minute had `most`, and otherwise says how long to wait.
+    pub(crate) fn admit_in_minute(&self, most: u32) -> Result<(), Duration> {
         let (mut minute, span) = (self.minute.lock(), Duration::from_secs(60));
         while minute.front().is_some_and(|at| at.elapsed() >= span) {
             minute.pop_front();
         }
         match minute.front() {
-            Some(first) if minute.len() >= send.per_minute.into() => Err(Held::Rate(span.saturating_sub(first.elapsed()))),
+            Some(first) if minute.len() >= most as usize => Err(span.saturating_sub(first.elapsed())),
             _ => {
                 minute.push_back(Instant::now());
                 Ok(())

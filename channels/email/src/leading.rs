@@ -19,11 +19,11 @@ use std::future::{pending, ready};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use tidegate_channels::channel::{Host, LiveAccounts, Running, Status};
-use tidegate_channels::internal::TRANSCRIPT_QUERY;
+use tidegate_channels::internal::{Dispatched, NotStarted, OutboundAttempt, Outreach, TRANSCRIPT_QUERY};
 use tidegate_channels::provider::Account;
 use tidegate_channels::provider::health::Operation;
 use tidegate_model::port::{BoxFuture, Delivery, PushAnswer};
-use tidegate_model::{AccountId, TenantId};
+use tidegate_model::{AccountId, ConversationId, CustomerId, TenantId};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -147,7 +147,35 @@ impl LiveAccounts for Leading {
     }
 }
 
+fn not_running() -> NotStarted {
+    NotStarted::Unavailable("The mailbox is not running".to_owned())
+}
+
+impl Outreach for Leading {
+    fn prepare(&self, account: &Account, attempt: &OutboundAttempt) -> Result<CustomerId, NotStarted> {
+        self.of(account).ok_or_else(not_running)?.admit_campaign(attempt)
+    }
+
+    fn start(&self, account: &Account, attempt: OutboundAttempt) -> BoxFuture<Result<Dispatched, NotStarted>> {
+        let leader = self.of(account);
+        Box::pin(async move { leader.ok_or_else(not_running)?.send_campaign(&attempt).await })
+    }
+
+    fn address(&self, account: &Account, conversation: ConversationId) -> BoxFuture<Option<String>> {
+        let mailbox = self.of(account).map(|leader| Arc::clone(&leader.mailbox));
+        Box::pin(async move {
+            let mailbox = mailbox?;
+            let items = mailbox.host.transcript(mailbox.account.tenant, conversation, 0).await.ok()?;
+            mailbox.customer(&items).await.ok()?
+        })
+    }
+}
+
 impl Running for Leading {
+    fn outreach(&self) -> Option<&dyn Outreach> {
+        Some(self)
+    }
+
     fn live(&self) -> Option<&dyn LiveAccounts> {
         Some(self)
     }
@@ -160,6 +188,9 @@ impl Running for Leading {
     }
 
     fn callback(&self, account: &Account, request: Request) -> BoxFuture<Response> {
+        if let Some(leader) = self.of(account).filter(|_| crate::unsubscribe::token(request.uri()).is_some()) {
+            return Box::pin(async move { leader.mailbox.unsubscribe(request.into_parts().0).await });
+        }
         match self.of(account).filter(|_| request.method() == Method::POST && request.uri().query() == Some(TRANSCRIPT_QUERY)) {
             Some(leader) => Box::pin(leader.answer_transcript(request)),
             None => Box::pin(ready(StatusCode::NOT_FOUND.into_response())),

@@ -13,6 +13,8 @@
 
 mod access;
 mod account_mail;
+mod campaign;
+mod campaign_reply;
 mod charset;
 mod chat;
 mod chat_answer;
@@ -58,6 +60,7 @@ mod stored;
 mod submit;
 mod thread;
 mod token;
+mod unsubscribe;
 mod verify;
 
 pub use message::{Attachment, Automatic, Message, Person, Unreadable};

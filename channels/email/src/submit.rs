@@ -42,11 +42,15 @@ pub struct NotSent {
     pub failure: Failure,
     /// Set when the server refused it for good.
     pub permanent: Option<Undelivered>,
+    /// The server's reply code, if it replied.
+    pub(crate) code: Option<u16>,
+    /// The message itself was being transmitted. Without a code, the server may have taken it.
+    pub(crate) is_after_data: bool,
 }
 
 impl From<Failure> for NotSent {
     fn from(failure: Failure) -> Self {
-        Self { failure, permanent: None }
+        Self { failure, permanent: None, code: None, is_after_data: false }
     }
 }
 
@@ -59,7 +63,13 @@ pub fn sign(settings: &Settings, raw: &[u8]) -> Result<String, String> {
     // version of the library with a last line of spaces.
     let fields = ["From", "To", "Cc", "Reply-To", "Subject", "Date", "In-Reply-To", "References", "MIME-Version", "Content-Type"];
     let signer = DkimSigner::from_key(key).domain(dkim.domain.as_deref().unwrap_or(settings.domain())).selector(&dkim.selector);
-    signer.headers(fields).sign(raw).map(|signature| signature.to_header()).map_err(|error| error.to_string())
+    // RFC 8058 asks for these two. In other mail, signing their absence would break when a mailing list adds them.
+    let list = ["List-Unsubscribe", "List-Unsubscribe-Post"].into_iter().filter(|_| raw.starts_with(b"List-Unsubscribe:"));
+    signer
+        .headers(fields.into_iter().chain(list))
+        .sign(raw)
+        .map(|signature| signature.to_header())
+        .map_err(|error| error.to_string())
 }
 
 /// A connection that is logged in.
@@ -140,7 +150,7 @@ pub async fn submit(
         let taken = match address.parse::<Address>().ok().filter(|_| takes_utf8 || address.is_ascii()) {
             Some(address) => answer(Step::Send, PATIENCE, connection.command(Rcpt::new(address, Vec::new()))).await.map(drop),
             None => {
-                Err(NotSent { failure: Step::Send.failed("it cannot take this address"), permanent: Some(Undelivered::Recipient) })
+                Err(NotSent { permanent: Some(Undelivered::Recipient), ..Step::Send.failed("it cannot take this address").into() })
             }
         };
         match taken {
@@ -151,7 +161,9 @@ pub async fn submit(
     }
     if refused.len() < to.len() {
         answer(Step::Send, PATIENCE, connection.command(Data)).await?;
-        answer(Step::Send, SEND_WITHIN, connection.message(&signed)).await?;
+        answer(Step::Send, SEND_WITHIN, connection.message(&signed))
+            .await
+            .map_err(|error| NotSent { is_after_data: true, ..error })?;
     }
     // The message is taken, whatever becomes of the goodbye.
     drop(tokio::time::timeout(Duration::from_secs(1), connection.quit()).await);
@@ -178,6 +190,6 @@ pub async fn answer<T>(
         // A server's text repeats the customer's address, which does not belong in a log.
         let words: Vec<_> = text.split(' ').map(|word| if word.contains('@') { "<address>" } else { word }).collect();
         let is_final = (error.is_permanent() || error.is_client()) && step != Step::Connect && !says(&QUOTA_SIGNS);
-        NotSent { failure: step.failed(words.join(" ")), permanent: is_final.then_some(why) }
+        NotSent { failure: step.failed(words.join(" ")), permanent: is_final.then_some(why), code, is_after_data: false }
     })
 }

@@ -20,6 +20,9 @@ pub struct Token {
 }
 
 impl Token {
+    /// The number of a campaign's message, which comes before its thread's first item.
+    pub(crate) const CAMPAIGN: u32 = 0;
+
     /// The top bit is set for a message to the customer, and only the next one for a message to third parties alone.
     pub const fn number_of(key: u128, is_to_others: bool) -> u32 {
         if is_to_others { key as u32 >> 2 | 1 << 30 } else { key as u32 | 1 << 31 }

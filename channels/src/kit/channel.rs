@@ -4,12 +4,16 @@
 //! conversation, so that a restart, or another node, answers as well. A long text goes out part by part; when a part behind the
 //! first is not taken, the whole is in doubt, because half of it is there. It refuses to know any provider.
 
+mod campaign;
+mod file;
+
 use super::events::Entry;
 use super::machine::{Event, Machine, Reading, Refused};
 use super::profile::{Means, Sending};
 use super::receipts::{self, Receipts};
 use super::request::Request;
 use super::send::{ApiRequest, Judged, Outcome, Outgoing};
+use super::template::Condition;
 use crate::provider::event::{conversation, id_in};
 use crate::provider::health::Operation;
 use crate::provider::http::{Answered, Caller, NoAnswer, made};
@@ -68,6 +72,8 @@ struct Inner {
     caller: Caller,
     health: Health,
     receipts: Arc<Receipts>,
+    /// Signs links to files; none without a server that answers them.
+    link_key: Option<[u8; 32]>,
     ports: Ports,
 }
 
@@ -95,15 +101,22 @@ impl Address {
 impl KitAccount {
     /// An account with what the router gives to it.
     pub fn new(config: KitConfig, ports: Ports) -> Arc<Self> {
-        Self::within(config, ports, Egress::default(), Arc::default(), Arc::default())
+        Self::within(config, ports, Egress::default(), Arc::default(), Arc::default(), None)
     }
 
     /// An account that connects only within `egress`, and goes on with these customers and sent replies.
-    pub(crate) fn within(config: KitConfig, ports: Ports, egress: Egress, peers: Arc<Peers>, receipts: Arc<Receipts>) -> Arc<Self> {
+    pub(crate) fn within(
+        config: KitConfig,
+        ports: Ports,
+        egress: Egress,
+        peers: Arc<Peers>,
+        receipts: Arc<Receipts>,
+        link_key: Option<[u8; 32]>,
+    ) -> Arc<Self> {
         let KitConfig { account, machine } = config;
         let (tokens, caller) = (Tokens::default(), Caller::within(PATIENCE, egress));
         let health = Health::new(&account.name, &ports.clock, machine.account().uses_https());
-        Arc::new(Self { inner: Arc::new(Inner { account, machine, peers, tokens, caller, health, receipts, ports }) })
+        Arc::new(Self { inner: Arc::new(Inner { account, machine, peers, tokens, caller, health, receipts, link_key, ports }) })
     }
 }
 
@@ -176,43 +189,60 @@ impl Inner {
 
     async fn send(&self, delivery: &Delivery) -> PushAnswer {
         let Some(sending) = self.sending() else { return self.not_taken(Undelivered::Account) };
-        let Some(Outbound::Text(whole)) = Outbound::of(delivery) else { return self.not_taken(Undelivered::Content) };
+        let Some(outbound) = Outbound::of(delivery) else { return self.not_taken(Undelivered::Content) };
         let now_s = (self.ports.clock)();
         let address = match self.peers.find(&*self.ports.ingress, delivery, self.allowance(), now_s).await {
             Ok(address) => address,
             Err(answer) => return answer,
         };
         let Ok(address) = serde_json::from_str::<Address>(&address) else { return self.not_taken(Undelivered::Recipient) };
-        let parts = text::parts(whole, sending.text_bytes_max());
+        let parts = match outbound {
+            Outbound::Text(whole) => text::parts(whole, sending.text_bytes_max()).into_iter().map(Outbound::Text).collect(),
+            Outbound::File(_) => vec![outbound],
+        };
         let one = |at, part| {
             // The same on every attempt, and unlike that of any other message.
             let id = format!("{:x}-{:x}-{at}", delivery.tenant.0, delivery.effect.0);
             let address = &address;
-            async move { self.one(delivery, address, part, &id).await }
+            async move {
+                let sent = match part {
+                    Outbound::Text(text) => self.send_text(delivery, address, text, &id).await,
+                    Outbound::File(file) => self.send_file(delivery, address, file, &id).await,
+                };
+                sent.err().unwrap_or(PushAnswer::Sent)
+            }
         };
         self.peers.send(delivery.conversation, parts, self.promise(), now_s, one).await
     }
 
-    /// One call; once more with a new token when the provider refused the old one.
-    async fn one(&self, delivery: &Delivery, address: &Address, text: &str, id: &str) -> PushAnswer {
-        let receipt = receipts::receipt(delivery.n);
+    async fn send_text(&self, delivery: &Delivery, address: &Address, text: &str, id: &str) -> Result<(), PushAnswer> {
+        let (Address { customer, kept }, receipt) = (address, receipts::receipt(delivery.n));
+        let prepare = |token: &str| self.machine.prepare(&Outgoing { customer, kept, text, id, token }, Some(&receipt));
+        self.call(delivery, prepare).await.map(drop)
+    }
+
+    /// One call, which `prepare` makes from a token; once more with a new token when the provider refused the old one.
+    async fn call<'t>(
+        &self,
+        delivery: &Delivery,
+        prepare: impl Fn(&str) -> Option<(ApiRequest, &'t [Condition])>,
+    ) -> Result<Answered, PushAnswer> {
         for _ in 0..2 {
             let token = match self.token().await {
                 Ok(token) => token,
                 Err(error @ (TokenError::Refused { .. } | TokenError::Call(NoAnswer::Malformed { .. }))) => {
-                    return self.broken(error);
+                    return Err(self.broken(error));
                 }
-                Err(error) => return self.stumbled(error, PushAnswer::Later { after: BUSY_PAUSE }),
+                Err(error) => return Err(self.stumbled(error, PushAnswer::Later { after: BUSY_PAUSE })),
             };
-            let message = Outgoing { customer: &address.customer, kept: &address.kept, text, id, token: &token };
-            let Some((call, taken)) = self.machine.prepare(&message, Some(&receipt)) else {
-                return self.not_taken(Undelivered::Recipient);
+            let Some((call, taken)) = prepare(&token) else {
+                return Err(self.not_taken(Undelivered::Recipient));
             };
             let Answered { status, headers, body } = match self.ask(call).await {
                 Ok(answered) => answered,
-                Err(error @ NoAnswer::NotSent { .. }) => return self.stumbled(error, PushAnswer::Later { after: BUSY_PAUSE }),
-                Err(error @ NoAnswer::Malformed { .. }) => return self.broken(error),
-                Err(error @ NoAnswer::Unknown { .. }) => return self.stumbled(error, PushAnswer::Unknown),
+                Err(error @ NoAnswer::NotSent { .. }) => return Err(self.stumbled(error, PushAnswer::Later { after: BUSY_PAUSE })),
+                Err(error @ NoAnswer::Malformed { .. }) => return Err(self.broken(error)),
+                Err(error @ NoAnswer::Unknown { .. }) => return Err(self.stumbled(error, PushAnswer::Unknown)),
             };
             let Judged { outcome, code, sent_id } = self.machine.judge_by(taken, status.as_u16(), &headers, &body);
             // The provider's own wording is left out: it may quote the customer's number or the reply.
@@ -226,23 +256,25 @@ impl Inner {
                     if let Some(sent_id) = &sent_id {
                         self.receipts.insert(sent_id, delivery.conversation, delivery.n);
                     }
-                    return PushAnswer::Sent;
+                    return Ok(Answered { status, headers, body });
                 }
                 Outcome::Not { means: Means::Token, .. } => self.tokens.refused(&token),
-                Outcome::Not { means: Means::Account, .. } => return self.broken(error()),
+                Outcome::Not { means: Means::Account, .. } => return Err(self.broken(error())),
                 Outcome::Not { means: Means::Busy, after_ms } => {
-                    return self.stumbled(error(), PushAnswer::Later { after: Millis(after_ms).max(BUSY_PAUSE) });
+                    return Err(self.stumbled(error(), PushAnswer::Later { after: Millis(after_ms).max(BUSY_PAUSE) }));
                 }
-                Outcome::Unknown => return self.stumbled(error(), PushAnswer::Unknown),
+                Outcome::Unknown => return Err(self.stumbled(error(), PushAnswer::Unknown)),
                 // Nobody knows what this error is about; several in a row point at the account.
-                Outcome::Not { means: Means::Refused, .. } => return self.stumbled(error(), self.not_taken(Undelivered::Refused)),
+                Outcome::Not { means: Means::Refused, .. } => {
+                    return Err(self.stumbled(error(), self.not_taken(Undelivered::Refused)));
+                }
                 Outcome::Not { means, .. } => {
                     self.health.note(error());
-                    return self.not_taken(means.undelivered());
+                    return Err(self.not_taken(means.undelivered()));
                 }
             }
         }
-        self.broken("the provider rejected a fresh access token; check the account's permissions")
+        Err(self.broken("the provider rejected a fresh access token; check the account's permissions"))
     }
 
     fn stumbled(&self, error: impl std::fmt::Display, answer: PushAnswer) -> PushAnswer {

@@ -8,6 +8,8 @@ use super::machine::{EVENT_TEXT_BYTES_MAX, EVENTS_MAX, Event, ID_BYTES_MAX, Refu
 use super::profile::{Act, Content, EventRule, PartList, PartRule, Profile};
 use super::receipts;
 use super::template::{Scope, Template, first_text};
+use crate::outbound::OptOutBy;
+use crate::provider::campaign::ReportKind;
 use crate::provider::{Said, label};
 use tidegate_model::port::Undelivered;
 
@@ -24,6 +26,8 @@ pub(super) struct Entry {
 #[derive(Default)]
 pub(super) struct Found {
     pub entries: Vec<Entry>,
+    /// What concerns campaigns, by customer.
+    pub(super) reports: Vec<(String, ReportKind)>,
     pub ignored: usize,
     pub unreadable: usize,
 }
@@ -61,10 +65,27 @@ pub(super) fn read(profile: &Profile, scope: &Scope<'_>) -> Result<Found, Refuse
         }
     }
     match found.entries.len() {
-        0 if found.unreadable > 0 => Err(Refused::Event),
+        _ if found.reports.len() > EVENTS_MAX => Err(Refused::TooMany),
+        0 if found.unreadable > 0 && found.reports.is_empty() => Err(Refused::Event),
         0 => Ok(Found { ignored: found.ignored.max(1), ..found }),
         count if count > EVENTS_MAX => Err(Refused::TooMany),
         _ => Ok(found),
+    }
+}
+
+/// What an event means for campaigns.
+fn report(profile: &Profile, rule: &EventRule, code: Option<&String>, scope: &Scope<'_>) -> Option<ReportKind> {
+    let rules = profile.sending()?.campaign.as_ref()?;
+    let is_among = |codes: &[String]| code.is_some_and(|code| codes.contains(code));
+    match rule.act {
+        Act::OptsIn => Some(ReportKind::OptedIn),
+        Act::OptsOut => Some(ReportKind::OptedOut(OptOutBy::Provider)),
+        Act::Undelivered if is_among(&rules.opted_out) => Some(ReportKind::OptedOut(OptOutBy::Provider)),
+        Act::Undelivered => {
+            let attempt = receipts::attempt_of(&first_text(&rule.receipt, scope)?)?;
+            Some(ReportKind::Undelivered { attempt, is_invalid: is_among(&rules.invalid) })
+        }
+        Act::Says | Act::Leaves | Act::Ignores => None,
     }
 }
 
@@ -97,7 +118,11 @@ impl Found {
             return None;
         }
         let code = first_text(&rule.code, scope).map(|code| crate::problem::clip(&code));
+        if let Some(kind) = report(profile, rule, code.as_ref(), scope) {
+            self.reports.push((customer.clone(), kind));
+        }
         match rule.act {
+            Act::OptsOut | Act::OptsIn => said.clear(),
             Act::Leaves => said = vec![(Said::Leave, None)],
             Act::Undelivered => {
                 // Without a receipt the number is 0, and the account looks the message up by its id.

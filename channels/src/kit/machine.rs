@@ -56,6 +56,7 @@ pub enum Verdict {
 /// An accepted callback.
 pub(super) struct Reading {
     pub entries: Vec<Entry>,
+    pub(super) reports: Vec<(String, crate::provider::campaign::ReportKind)>,
     pub ignored: usize,
     /// Entries of a batch that had no usable id or customer.
     pub unreadable: usize,
@@ -157,7 +158,7 @@ impl Machine {
     /// # Errors
     /// [`Refused`]; the caller gets its status and no word.
     pub fn receive(&self, request: &Request<'_>) -> Result<Verdict, Refused> {
-        let Reading { entries, ignored, unreadable, answer, is_challenge } = self.read(request)?;
+        let Reading { entries, ignored, unreadable, answer, is_challenge, .. } = self.read(request)?;
         if is_challenge {
             return Ok(Verdict::Answered(answer));
         }
@@ -189,7 +190,14 @@ impl Machine {
         for challenge in &profile.challenges {
             if (signed || !challenge.signed) && holds(&challenge.when, &scope) {
                 let answer = filled(&challenge.answer, &scope).ok_or(Refused::Body)?;
-                return Ok(Reading { entries: Vec::new(), ignored: 0, unreadable: 0, answer, is_challenge: true });
+                return Ok(Reading {
+                    entries: Vec::new(),
+                    reports: Vec::new(),
+                    ignored: 0,
+                    unreadable: 0,
+                    answer,
+                    is_challenge: true,
+                });
             }
         }
         if (profile.signature.is_some() && !signed) || !holds(&profile.checks, &scope) {
@@ -202,9 +210,9 @@ impl Machine {
         if outer.is_err() {
             return Err(Refused::Body);
         }
-        let Found { entries, ignored, unreadable } = events::read(profile, &scope)?;
+        let Found { entries, reports, ignored, unreadable } = events::read(profile, &scope)?;
         let answer = filled(&profile.answer, &scope).ok_or(Refused::Body)?;
-        Ok(Reading { entries, ignored, unreadable, answer, is_challenge: false })
+        Ok(Reading { entries, reports, ignored, unreadable, answer, is_challenge: false })
     }
 
     /// The body as JSON, where it should be that: nothing for forms and for questions without a body.

@@ -43,6 +43,7 @@ pub(crate) fn hosts(machine: &Machine) -> Vec<String> {
             [Some(&sending.call), sending.token.as_ref().map(|token| &token.call), sending.test.as_ref()].into_iter().flatten(),
         );
         calls.extend(sending.routes.iter().map(|route| &route.call));
+        calls.extend(sending.files.iter().flat_map(|rule| &rule.calls).map(|step| &step.call));
     }
     let host = |call| Some(machine.account().redact(address(machine, call)?.host()?));
     let mut hosts: Vec<_> = calls.into_iter().filter_map(host).collect();
@@ -53,7 +54,9 @@ pub(crate) fn hosts(machine: &Machine) -> Vec<String> {
 
 /// Where a call goes, unless a callback or a response decides that.
 fn address(machine: &Machine, call: &CallForm) -> Option<Uri> {
-    let words = ["customer", "text", "id", "receipt", "token", "media", "next"].map(|word| (word, "0"));
+    let words =
+        ["customer", "text", "id", "receipt", "token", "media", "next", "file_kind", "file_name", "file_type", "file_extension"]
+            .map(|word| (word, "0"));
     let url: Uri = call.url.text(&Scope { words: &words, ..Scope::of(machine.account()) })?.parse().ok()?;
     url.scheme().is_some().then_some(url)
 }

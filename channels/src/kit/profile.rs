@@ -5,8 +5,9 @@
 
 use super::json::Path;
 use super::template::{Condition, Source, Template};
+use crate::campaign_message::content::MessageKind;
 use crate::markdown::Markup;
-use tidegate_model::port::Undelivered;
+use tidegate_model::port::{FileRef, Undelivered};
 
 /// See the module head.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -171,6 +172,10 @@ pub(super) enum Act {
     Ignores,
     /// A delivery report: a reply that the provider accepted did not arrive.
     Undelivered,
+    /// The customer has told the provider to stop campaigns' messages.
+    OptsOut,
+    /// They have withdrawn that.
+    OptsIn,
 }
 
 /// How an event is read out of a callback.
@@ -299,6 +304,55 @@ pub struct Sending {
     pub(super) token: Option<TokenCall>,
     /// A call that changes nothing and fails if the secrets are wrong.
     pub(super) test: Option<CallForm>,
+    /// The first that takes a file sends it.
+    pub(super) files: Vec<FileRule>,
+    pub(super) campaign: Option<CampaignRules>,
+}
+
+/// One way to send an agent's file.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct FileRule {
+    pub(super) when: Vec<Condition>,
+    pub(super) kinds: Vec<FileKind>,
+    pub(super) calls: Vec<FileCall>,
+}
+
+/// Files that the provider takes under one name, such as `image`.
+#[derive(Clone, PartialEq, Eq, Debug, serde::Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct FileKind {
+    pub(super) name: String,
+    /// Media types, of which a final `*` stands for any ending. Empty for all.
+    #[serde(default)]
+    types: Vec<String>,
+    mib: u16,
+}
+
+impl FileKind {
+    pub(super) fn takes(&self, file: &FileRef<'_>) -> bool {
+        let fits = |own: &String| own.strip_suffix('*').map_or(own == file.media_type, |start| file.media_type.starts_with(start));
+        file.bytes <= u64::from(self.mib) << 20 && (self.types.is_empty() || self.types.iter().any(fits))
+    }
+}
+
+/// An upload, or without `next` the call that sends the file.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct FileCall {
+    pub(super) call: CallForm,
+    /// The field of a multipart form that holds the file.
+    pub(super) attach: Option<String>,
+    pub(super) next: Option<Template>,
+    pub(super) taken: Option<Vec<Condition>>,
+}
+
+/// How a campaign writes, and the error codes that mean something else for it than for a reply.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct CampaignRules {
+    pub(super) kind: MessageKind,
+    pub(super) replies_from: Option<Template>,
+    pub(super) opted_out: Vec<String>,
+    pub(super) invalid: Vec<String>,
+    pub(super) unavailable: Vec<String>,
 }
 
 impl Sending {

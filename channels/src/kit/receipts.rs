@@ -42,3 +42,13 @@ pub(super) fn receipt(n: u32) -> String {
 pub(super) fn number_of(receipt: &str) -> Option<u32> {
     receipt.strip_prefix("tidegate-")?.parse().ok()
 }
+
+/// The value of `{receipt}` for a campaign's attempt.
+pub(super) fn campaign_receipt(attempt: ConversationId) -> String {
+    format!("tidegate-attempt-{:x}", attempt.0)
+}
+
+/// The attempt in an echoed [`campaign_receipt`].
+pub(super) fn attempt_of(receipt: &str) -> Option<ConversationId> {
+    u128::from_str_radix(receipt.strip_prefix("tidegate-attempt-")?, 16).ok().map(ConversationId)
+}

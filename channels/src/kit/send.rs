@@ -9,11 +9,13 @@ use super::machine::{Machine, holds};
 use super::profile::{BodyForm, CallForm, ErrorRule, JsonForm, Means};
 use super::request::Request;
 use super::template::{Condition, Scope, Template, first_text};
+use crate::provider::http::multipart;
 use axum::http::HeaderMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use std::fmt;
+use tidegate_model::port::FileRef;
 
 /// What forms leave as it is.
 const FORM: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'*');
@@ -185,7 +187,7 @@ impl Machine {
         self.answered(status, headers, body, |scope| next.text(scope)).filter(|_| (200..=299).contains(&status))
     }
 
-    fn answered<T>(&self, status: u16, headers: &HeaderMap, body: &[u8], read: impl FnOnce(&Scope<'_>) -> T) -> T {
+    pub(super) fn answered<T>(&self, status: u16, headers: &HeaderMap, body: &[u8], read: impl FnOnce(&Scope<'_>) -> T) -> T {
         let (status, json) = (status.to_string(), Json::parse(body).ok());
         let words = [("status", &*status)];
         let request = Request { method: "", query: "", headers, body, now_s: 0 };
@@ -222,25 +224,35 @@ fn members<T>(members: &[(String, T)], fill: impl Fn(&T) -> Option<String>) -> O
 
 impl CallForm {
     pub(super) fn fill(&self, scope: &Scope<'_>) -> Option<ApiRequest> {
+        self.fill_with(scope, None)
+    }
+
+    /// With a field's name, a file and its bytes, the body is a multipart form.
+    pub(super) fn fill_with(&self, scope: &Scope<'_>, attached: Option<(&str, FileRef<'_>, &[u8])>) -> Option<ApiRequest> {
         let pairs = |pairs: &[(String, Template)]| members(pairs, |template| template.text(scope));
         let mut headers = pairs(&self.headers)?;
-        let (kind, body) = match &self.body {
-            BodyForm::None => (None, String::new()),
-            BodyForm::Json(json) => (Some("application/json; charset=utf-8"), json.fill(scope)?),
-            BodyForm::Form(fields) => {
+        let (kind, body) = match (&self.body, attached) {
+            (body, Some((field, file, bytes))) => {
+                let fields = if let BodyForm::Form(fields) = body { pairs(fields)? } else { Vec::new() };
+                let (kind, body) = multipart(&fields, (field, file.name, ""), file.media_type, bytes);
+                (Some(kind), body)
+            }
+            (BodyForm::None, _) => (None, Vec::new()),
+            (BodyForm::Json(json), _) => (Some("application/json; charset=utf-8".to_owned()), json.fill(scope)?.into_bytes()),
+            (BodyForm::Form(fields), _) => {
                 let field = |(name, value): &(String, String)| {
                     format!("{}={}", utf8_percent_encode(name, FORM), utf8_percent_encode(value, FORM))
                 };
                 let fields: Vec<String> = pairs(fields)?.iter().map(field).collect();
-                (Some("application/x-www-form-urlencoded"), fields.join("&"))
+                (Some("application/x-www-form-urlencoded".to_owned()), fields.join("&").into_bytes())
             }
         };
         if let Some((user, password)) = &self.basic {
             let pair = format!("{}:{}", user.text(scope)?, password.text(scope)?);
             headers.push(("authorization".to_owned(), format!("Basic {}", STANDARD.encode(pair))));
         }
-        headers.extend(kind.map(|kind| ("content-type".to_owned(), kind.to_owned())));
-        Some(ApiRequest { method: self.method, url: self.url.text(scope)?, headers, body: body.into_bytes() })
+        headers.extend(kind.map(|kind| ("content-type".to_owned(), kind)));
+        Some(ApiRequest { method: self.method, url: self.url.text(scope)?, headers, body })
     }
 }
 

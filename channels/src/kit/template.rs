@@ -35,6 +35,8 @@ pub(super) enum Place {
     Token,
     /// In a call for a file.
     Media,
+    /// In a call that sends an agent's file.
+    File,
 }
 
 /// A root: its name, whether a name follows, and where it has a value.
@@ -42,7 +44,7 @@ type Root = (&'static str, bool, &'static [Place]);
 
 const ROOTS: &[Root] = &[
     ("method", false, &[Place::Callback, Place::Event]),
-    ("url", false, &[Place::Callback, Place::Event, Place::Send]),
+    ("url", false, &[Place::Callback, Place::Event, Place::Send, Place::File]),
     ("body", false, &[Place::Callback, Place::Event]),
     ("fields", false, &[Place::Callback, Place::Event]),
     ("query", true, &[Place::Callback, Place::Event]),
@@ -53,16 +55,23 @@ const ROOTS: &[Root] = &[
     ("up", true, &[Place::Event]),
     ("part", true, &[Place::Event]),
     ("status", false, &[Place::Answer]),
-    ("customer", false, &[Place::Send]),
+    ("customer", false, &[Place::Send, Place::File]),
     ("text", false, &[Place::Send]),
-    ("id", false, &[Place::Send]),
-    ("receipt", false, &[Place::Send]),
-    ("token", false, &[Place::Send, Place::Media]),
-    ("kept", true, &[Place::Send]),
+    ("id", false, &[Place::Send, Place::File]),
+    ("receipt", false, &[Place::Send, Place::File]),
+    ("token", false, &[Place::Send, Place::File, Place::Media]),
+    ("kept", true, &[Place::Send, Place::File]),
     ("media", false, &[Place::Media]),
-    ("next", false, &[Place::Media]),
-    ("secret", true, &[Place::Callback, Place::Event, Place::Send, Place::Token, Place::Media]),
-    ("setting", true, &[Place::Callback, Place::Event, Place::Send, Place::Token, Place::Media]),
+    ("next", false, &[Place::Media, Place::File]),
+    ("uploaded", true, &[Place::File]),
+    ("file_name", false, &[Place::File]),
+    ("file_extension", false, &[Place::File]),
+    ("file_type", false, &[Place::File]),
+    ("file_kind", false, &[Place::File]),
+    ("file_url", false, &[Place::File]),
+    ("file_base64", false, &[Place::File]),
+    ("secret", true, &[Place::Callback, Place::Event, Place::Send, Place::Token, Place::Media, Place::File]),
+    ("setting", true, &[Place::Callback, Place::Event, Place::Send, Place::Token, Place::Media, Place::File]),
 ];
 
 /// What a profile declares, and where a template stands.

@@ -66,7 +66,14 @@ pub(super) fn event(raw: &Spanned<RawEvent>, names: &Names<'_>, found: &mut Foun
     });
     let when = conditions("event.when", &raw.when, names, found);
     let group_when = conditions("event.group_when", &raw.group_when, names, found);
-    let acts = [("says", Act::Says), ("leaves", Act::Leaves), ("ignores", Act::Ignores), ("undelivered", Act::Undelivered)];
+    let acts = [
+        ("says", Act::Says),
+        ("leaves", Act::Leaves),
+        ("ignores", Act::Ignores),
+        ("undelivered", Act::Undelivered),
+        ("opts-out", Act::OptsOut),
+        ("opts-in", Act::OptsIn),
+    ];
     let act = raw.act.as_ref().map_or(Some(Act::Says), |text| found.one_of("event.act", text, &acts));
     let mut field = |field: &str, texts: &[Text]| templates(&format!("event.{field}"), texts, names, found);
     let (id, customer, conversation) =

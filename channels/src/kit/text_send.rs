@@ -1,9 +1,13 @@
 //! The part of a profile's text that says how the provider is called: `[send]`, its errors, `[token]` and `[[media]]`.
 
 use super::faults::Found;
-use super::profile::{BodyForm, CallForm, ErrorRule, JsonForm, Means, MediaStep, Route, Sending, TokenCall};
+use super::profile::{
+    BodyForm, CallForm, CampaignRules, ErrorRule, FileCall, FileKind, FileRule, JsonForm, Means, MediaStep, Route, Sending,
+    TokenCall,
+};
 use super::template::{Names, Place, Source, Template};
 use super::text::{LIST_MAX, Text, conditions, template, templates, whole};
+use crate::campaign_message::content::MessageKind;
 use crate::markdown::Markup;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -11,6 +15,8 @@ use toml::{Spanned, Value};
 
 /// Nesting of a JSON body in a profile.
 const JSON_DEPTH_MAX: usize = 8;
+/// Calls that send one file.
+const FILE_CALLS_MAX: usize = 4;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -40,6 +46,46 @@ pub(super) struct RawSend {
     #[serde(default)]
     route: Vec<Spanned<RawRoute>>,
     test: Option<Spanned<RawTest>>,
+    #[serde(default)]
+    file: Vec<Spanned<RawFile>>,
+    campaign: Option<RawCampaign>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RawFile {
+    #[serde(default)]
+    when: Vec<Text>,
+    kinds: Vec<FileKind>,
+    call: Vec<Spanned<RawFileCall>>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RawFileCall {
+    method: Option<Text>,
+    url: Text,
+    basic: Option<[Text; 2]>,
+    #[serde(default)]
+    headers: BTreeMap<Text, Text>,
+    json: Option<Spanned<Value>>,
+    form: Option<BTreeMap<String, Text>>,
+    attach: Option<String>,
+    next: Option<Text>,
+    taken: Option<Vec<Text>>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RawCampaign {
+    kind: Text,
+    replies_from: Option<Text>,
+    #[serde(default)]
+    opted_out: Vec<i64>,
+    #[serde(default)]
+    invalid: Vec<i64>,
+    #[serde(default)]
+    unavailable: Vec<i64>,
 }
 
 #[derive(Deserialize)]
@@ -194,6 +240,8 @@ pub(super) fn sending<'n>(
     let routes = send.route.iter().map(|raw| route(raw, names, found)).collect();
     let token = token.map(|token| token_call(token, names, found));
     let test = send.test.as_ref().map(|test| test_call(test, &names(Place::Token), found));
+    let files = send.file.iter().map(|raw| file_rule(raw, names, found)).collect();
+    let campaign = send.campaign.as_ref().map(|raw| campaign_rules(raw, &answers, found));
     Some(Sending {
         call: call?,
         at_least_once: at_least_once?,
@@ -209,7 +257,38 @@ pub(super) fn sending<'n>(
         errors: whole(errors)?,
         token: optional(token)?,
         test: optional(test)?,
+        files: whole(files)?,
+        campaign: optional(campaign)?,
     })
+}
+
+fn file_rule<'n>(raw: &Spanned<RawFile>, names: &impl Fn(Place) -> Names<'n>, found: &mut Found<'_>) -> Option<FileRule> {
+    let (at, RawFile { when, kinds, call: calls }) = (raw.span().start, raw.get_ref());
+    let (here, answers) = (names(Place::File), names(Place::Answer));
+    let first_without_next = calls.iter().position(|call| call.get_ref().next.is_none());
+    if calls.len() > FILE_CALLS_MAX || first_without_next.map(|at| at + 1) != Some(calls.len()) {
+        found.add(at, "send.file.call", format!("needs 1 to {FILE_CALLS_MAX} calls, with `next` in all but the last"), "");
+    }
+    let when = conditions("send.file.when", when, &here, found);
+    let calls = calls.iter().map(|raw| {
+        let (at, raw) = (raw.span().start, raw.get_ref());
+        if raw.attach.is_some() && raw.json.is_some() {
+            found.add(at, "send.file.call", "has both attach and json", "put the other fields into form");
+        }
+        let call = call_form(&raw_call!(raw, at, "send.file.call", false), &here, found);
+        let taken = raw.taken.as_ref().map(|taken| conditions("send.file.call.taken", taken, &answers, found));
+        let next = optional(raw.next.as_ref().map(|next| template("send.file.call.next", next, &answers, found)))?;
+        Some(FileCall { call: call?, attach: raw.attach.clone(), next, taken })
+    });
+    Some(FileRule { when, kinds: kinds.clone(), calls: whole(calls.collect())? })
+}
+
+fn campaign_rules(raw: &RawCampaign, names: &Names<'_>, found: &mut Found<'_>) -> Option<CampaignRules> {
+    let kind = found.one_of("send.campaign.kind", &raw.kind, &[("sms", MessageKind::Sms), ("whatsapp", MessageKind::WhatsApp)]);
+    let replies_from = optional(raw.replies_from.as_ref().map(|from| template("send.campaign.replies_from", from, names, found)))?;
+    let [opted_out, invalid, unavailable] =
+        [&raw.opted_out, &raw.invalid, &raw.unavailable].map(|codes| codes.iter().map(i64::to_string).collect());
+    Some(CampaignRules { kind: kind?, replies_from, opted_out, invalid, unavailable })
 }
 
 fn test_call(raw: &Spanned<RawTest>, names: &Names<'_>, found: &mut Found<'_>) -> Option<CallForm> {

@@ -106,17 +106,25 @@ pub fn post_json(url: &str, body: &serde_json::Value) -> Result<Request<Full<Byt
 /// # Errors
 /// As [`get`].
 pub fn post_file(url: &str, field: &str, name: &str, media_type: &str, bytes: &[u8]) -> Result<Request<Full<Bytes>>, NoAnswer> {
+    let length = format!("; filelength={}", bytes.len());
+    let (content_type, body) = multipart(&[], (field, name, &length), media_type, bytes);
+    made(Request::post(url).header(header::CONTENT_TYPE, content_type), body)
+}
+
+/// The content type and the body of a form with one file. `parameters` end the file's `Content-Disposition`.
+pub(crate) fn multipart(
+    fields: &[(String, String)],
+    (field, name, parameters): (&str, &str, &str),
+    media_type: &str,
+    bytes: &[u8],
+) -> (String, Vec<u8>) {
     let boundary = format!("tidegate-{:032x}", crate::ids::derive("tidegate/boundary/1", &[name.as_bytes(), bytes]));
-    let plain: String = name.chars().map(|c| if c == '"' || c == '\\' || c.is_control() { '_' } else { c }).collect();
-    let mut body = format!(
-        "--{boundary}\r\nContent-Disposition: form-data; name=\"{field}\"; filename=\"{plain}\"; filelength={}\r\n\
-         Content-Type: {media_type}\r\n\r\n",
-        bytes.len()
-    )
-    .into_bytes();
-    body.extend_from_slice(bytes);
-    body.extend_from_slice(format!("\r\n--{boundary}--\r\n").as_bytes());
-    made(Request::post(url).header(header::CONTENT_TYPE, format!("multipart/form-data; boundary={boundary}")), body)
+    let plain = |name: &str| name.replace(|c: char| c == '"' || c == '\\' || c.is_control(), "_");
+    let part = |field: &str| format!("--{boundary}\r\nContent-Disposition: form-data; name=\"{}\"", plain(field));
+    let texts: String = fields.iter().map(|(field, value)| format!("{}\r\n\r\n{value}\r\n", part(field))).collect();
+    let head = format!("{texts}{}; filename=\"{}\"{parameters}\r\nContent-Type: {media_type}\r\n\r\n", part(field), plain(name));
+    let body = [head.as_bytes(), bytes, format!("\r\n--{boundary}--\r\n").as_bytes()].concat();
+    (format!("multipart/form-data; boundary={boundary}"), body)
 }
 
 /// A request as it was begun, with this body and our name.

@@ -13,8 +13,10 @@
 //! Drive it: make [`Ports`], one `Arc<dyn Provider>` an account, and give them to [`rim::serve`]; register each
 //! [`Outward`] with the router's outbox.
 
+pub(crate) mod campaign;
 mod deferred;
 pub mod event;
+pub(crate) mod file_link;
 pub mod health;
 pub mod http;
 pub(crate) mod label;
@@ -27,6 +29,7 @@ mod survey;
 pub mod text;
 pub mod token;
 
+pub use crate::account::Account;
 pub use event::{Event, Said};
 pub use health::{Health, HealthReport};
 pub use outward::{BUSY_PAUSE, Outbound, Outward, PATIENCE, Rate};
@@ -38,19 +41,8 @@ use axum::http::{HeaderMap, Method, StatusCode};
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_model::ConversationId;
 use tidegate_model::port::{Blobs, BoxFuture, Delivery, Ingress, Notes, Promise, PushAnswer};
-use tidegate_model::{AccountId, ConversationId, TenantId};
-
-/// A channel account as a provider has it.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Account {
-    /// The tenant.
-    pub tenant: TenantId,
-    /// The account.
-    pub account: AccountId,
-    /// Its public name, the last part of its callback's path: unlike any other of the node.
-    pub name: String,
-}
 
 /// What the router gives to providers.
 #[derive(Clone)]

@@ -130,6 +130,11 @@ impl Outward {
         answer == PushAnswer::Sent
     }
 
+    /// Counts a campaign's message against the account's rate, or says how long to wait.
+    pub(crate) fn admit(&self) -> Result<(), Millis> {
+        self.sender.admit()
+    }
+
     /// The account that it sends for.
     pub fn provider(&self) -> &dyn Provider {
         &*self.sender.provider

@@ -7,6 +7,7 @@
 //! other, as they arrived; a file that is being copied holds back what follows it, for two seconds at most. It refuses to know
 //! signatures and formats.
 
+use super::campaign::CurrentCampaigns;
 use super::event::{bodies, following};
 use super::media::CopyError;
 use super::survey::Survey;
@@ -84,6 +85,7 @@ struct Shared {
     late: Arc<Level>,
     asking: Arc<Level>,
     typists: Arc<Typists>,
+    campaigns: CurrentCampaigns,
     /// By account name.
     counts: HashMap<String, Counts>,
     /// Callbacks for an account that does not exist.
@@ -123,8 +125,8 @@ impl Handle {
     }
 
     /// Serves one more account, with limits and a stop of its own. Only the limit on typing indicators is shared.
-    pub(crate) fn beside(&self, provider: Arc<dyn Provider>, ports: Ports) -> Self {
-        start(vec![provider], ports, Arc::clone(&self.shared.typists))
+    pub(crate) fn beside(&self, provider: Arc<dyn Provider>, ports: Ports, campaigns: CurrentCampaigns) -> Self {
+        start(vec![provider], ports, Arc::clone(&self.shared.typists), campaigns)
     }
 
     /// Stops passing on agents' typing for an account.
@@ -193,11 +195,11 @@ impl Intake {
 
 /// The routes of callbacks, `/v1/callbacks/{account}`, and what each account does on its own, on the current runtime.
 pub fn serve(providers: Vec<Arc<dyn Provider>>, ports: Ports) -> (axum::Router, Handle) {
-    let handle = start(providers, ports, Arc::default());
+    let handle = start(providers, ports, Arc::default(), Arc::default());
     (axum::Router::new().route("/v1/callbacks/{account}", any(callback)).with_state(Arc::clone(&handle.shared)), handle)
 }
 
-fn start(providers: Vec<Arc<dyn Provider>>, ports: Ports, typists: Arc<Typists>) -> Handle {
+fn start(providers: Vec<Arc<dyn Provider>>, ports: Ports, typists: Arc<Typists>, campaigns: CurrentCampaigns) -> Handle {
     let shared = Arc::new(Shared {
         providers: providers.iter().map(|provider| (provider.account().name.clone(), Arc::clone(provider))).collect(),
         ports,
@@ -206,6 +208,7 @@ fn start(providers: Vec<Arc<dyn Provider>>, ports: Ports, typists: Arc<Typists>)
         late: Level::new(LATE_COPIES_MAX),
         asking: Level::new(ASKING_MAX),
         typists,
+        campaigns,
         counts: providers.iter().map(|provider| (provider.account().name.clone(), Counts::default())).collect(),
         strays: Counts::default(),
         drain: watch::Sender::new(false),
@@ -257,6 +260,12 @@ async fn callback(State(shared): State<Arc<Shared>>, Path(name): Path<String>, r
             respond(answer)
         }
         Received::Taken { mut events, kept, answer } => {
+            // Before admission: an opt-out counts under overload too.
+            let campaigns = shared.campaigns.lock().clone();
+            let is_recorded = match campaigns {
+                Some(campaigns) => campaigns.receive(&call, provider.peers(), &mut events, until - provider.patience() / 3).await,
+                None => true,
+            };
             let retry_after = keep_admitted(&shared.ports, provider.account(), &mut events);
             let all = async {
                 for event in events {
@@ -265,7 +274,7 @@ async fn callback(State(shared): State<Arc<Shared>>, Path(name): Path<String>, r
                     }
                 }
                 match kept {
-                    _ if retry_after.is_some() => false,
+                    _ if retry_after.is_some() || !is_recorded => false,
                     Some(kept) => kept.await,
                     None => true,
                 }

@@ -5,6 +5,8 @@
 //! got lost is in doubt, and the desk is told. Answers are counted before they are sent (five within 48 hours of a customer's
 //! word, fewer after other acts), long texts are cut, and every part costs one. It refuses to know who answers.
 
+mod campaign;
+
 use super::api::{Api, ApiError, Credentials, Download};
 use super::crypto::Key;
 use super::door::{Door, Knock, Mode};

@@ -586,10 +586,11 @@ impl Inner {
         let messages = match outbound {
             Outbound::Text(text) => texts(text),
             Outbound::File(file) => {
+                // What is too large for its own kind still goes as a file.
                 let kind = match file.media_type {
-                    "image/png" | "image/jpeg" => "image",
-                    "audio/amr" => "voice",
-                    "video/mp4" => "video",
+                    "image/png" | "image/jpeg" if file.bytes <= 2 << 20 => "image",
+                    "audio/amr" if file.bytes <= 2 << 20 => "voice",
+                    "video/mp4" if file.bytes <= 10 << 20 => "video",
                     _ => "file",
                 };
                 match upload(&self.api, &self.health, &self.ports, &file, kind, FILE_BYTES_MAX, &self.config.account).await {
