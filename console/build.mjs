@@ -114,16 +114,21 @@ async function buildSection(/** @type {string} */ name, /** @type {(path: string
 }
 
 /**
- * Bundles the workplace with Settings in it, for two results: the modules that it needs without Settings, and its style sheet.
+ * Bundles the workplace with Settings and Campaigns in it, for two results: its style sheet, and the modules that it must hold
+ * because it needs them itself or both sections do.
  * The rules of Settings lie between those of other sections, so a sheet of their own would change the cascade.
  */
 async function surveyWorkplace(/** @type {import("esbuild").Plugin} */ workforce) {
-  const settings = link("settings", `export { default as modules } from "./app/settings"; export const version = "";`);
-  const { metafile, outputFiles } = await build({ ...options, entryPoints: { app: "app/main.tsx" }, plugins: [workforce, settings, chinese, trim] });
-  const needed = new Set(["app/main.tsx"]);
-  for (const path of needed) {
-    if (path !== "settings:link") for (const one of metafile.inputs[path]?.imports ?? []) needed.add(one.path);
-  }
+  const sections = ["settings", "campaigns"].map((name) => link(name, `export { default as modules } from "./app/${name}"; export const version = "";`));
+  const { metafile, outputFiles } = await build({ ...options, entryPoints: { app: "app/main.tsx" }, plugins: [workforce, ...sections, chinese, trim] });
+  const [needed, settings, campaigns] = ["app/main.tsx", "app/settings/index.tsx", "app/campaigns/index.tsx"].map((entry) => {
+    const reached = new Set([entry]);
+    for (const path of reached) {
+      if (!["settings:link", "campaigns:link"].includes(path)) for (const one of metafile.inputs[path]?.imports ?? []) reached.add(one.path);
+    }
+    return reached;
+  });
+  for (const path of settings) if (campaigns.has(path)) needed.add(path);
   return { needed, style: outputFiles.find(({ path }) => path.endsWith(".css")) };
 }
 
@@ -162,15 +167,16 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const workforce = await buildSection("workforce", (path) => /^app\/(?!workforce\/)|node_modules\/@?preact\//.test(path));
   const { needed, style } = await surveyWorkplace(workforce.lend);
   const settings = await buildSection("settings", (path) => needed.has(path), { ".css": "empty" });
+  const campaigns = await buildSection("campaigns", (path) => needed.has(path), { ".css": "empty" });
   const entryPoints = { app: "app/main.tsx", zh: "chinese:files", chat: "app/chat/main.tsx", widget: "app/widget/main.ts" };
-  const { metafile, outputFiles } = await build({ ...options, entryPoints, plugins: [workforce.lend, settings.lend, chinese, trim] });
-  checkDisjoint(Object.keys(metafile.outputs["dist/app.js"].inputs), workforce.inputs, settings.inputs);
+  const { metafile, outputFiles } = await build({ ...options, entryPoints, plugins: [workforce.lend, settings.lend, campaigns.lend, chinese, trim] });
+  checkDisjoint(Object.keys(metafile.outputs["dist/app.js"].inputs), workforce.inputs, settings.inputs, campaigns.inputs);
   const missing = Object.keys(metafile.outputs["dist/chat.js"].inputs).filter(isMoved);
   if (missing.length) throw new Error(`The chat needs ${missing}: add it to CHAT_FILES`);
   await rm(`${here}dist`, { recursive: true, force: true });
   await cp(`${here}static`, `${here}dist`, { recursive: true });
-  const files = [...workforce.files, ...settings.files, ...outputFiles.filter(({ path }) => path !== style.path), style];
+  const files = [...workforce.files, ...settings.files, ...campaigns.files, ...outputFiles.filter(({ path }) => path !== style.path), style];
   for (const { path, contents } of files) await writeFile(path, contents);
   await linkVersions("chat.html");
-  await writeFile(`${here}dist/licences.txt`, await licences([...workforce.inputs, ...settings.inputs, ...Object.keys(metafile.inputs)]));
+  await writeFile(`${here}dist/licences.txt`, await licences([...workforce.inputs, ...settings.inputs, ...campaigns.inputs, ...Object.keys(metafile.inputs)]));
 }

@@ -71,6 +71,7 @@ pub const FILES: &[File] = files! {
     Module "app.js";
     Module "zh.js";
     Module "settings.js";
+    Module "campaigns.js";
     Module "workforce.js";
     Module "chat.js";
     Module "widget.js";

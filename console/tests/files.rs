@@ -48,6 +48,7 @@ fn pages_stay_within_their_size_limits() {
     }
     assert!(gzip_size("app.js") <= 300_000, "the application's script has {} bytes", gzip_size("app.js"));
     assert!(gzip_size("settings.js") <= 100_000, "the settings' script has {} bytes", gzip_size("settings.js"));
+    assert!(gzip_size("campaigns.js") <= 50_000, "the campaigns' script has {} bytes", gzip_size("campaigns.js"));
     assert!(gzip_size("workforce.js") <= 100_000, "the workforce pages' script has {} bytes", gzip_size("workforce.js"));
     assert!(gzip_size("widget.js") <= 3_000, "the widget's loader has {} bytes", gzip_size("widget.js"));
 }

@@ -23,6 +23,7 @@ import { Empty, Loading, Problem, Toasts } from "../ui/feedback";
 import { failure, hasInbox, inboxElsewhere, isSwitchPending, me, openInbox, stage, startAccess } from "./access";
 import { LeaveQuestion, leavingFor } from "./account";
 import { Boundary } from "./boundary";
+import { Campaigns } from "./campaigns";
 import { useShellCommands } from "./commands";
 import { t } from "./messages";
 import { InboxElsewhere, TakeConversations } from "./own-seat";
@@ -33,7 +34,8 @@ import { Workforce } from "./workforce";
 import "./shell.css";
 
 const VIEWS: Record<string, FunctionComponent> = {
-  live: Live, approvals: Approvals, peak: Peak, reports: Reports, workforce: Workforce, training: Training, conversations: Conversations, customers: Customers, settings: Settings,
+  live: Live, approvals: Approvals, peak: Peak, reports: Reports, campaigns: Campaigns, workforce: Workforce,
+  training: Training, conversations: Conversations, customers: Customers, settings: Settings,
 };
 
 // Computed, so that a renewed token or a new message does not redraw the section.

@@ -1,7 +1,7 @@
 // The sections of the workplace, who may open each, and which one is on screen.
 
 import { computed } from "@preact/signals";
-import { Activity, BadgeCheck, CalendarClock, ChartColumn, GraduationCap, Inbox, type LucideIcon, MessagesSquare, Settings, Users, Waves } from "lucide-preact";
+import { Activity, BadgeCheck, CalendarClock, ChartColumn, GraduationCap, Inbox, type LucideIcon, Megaphone, MessagesSquare, Settings, Users, Waves } from "lucide-preact";
 import { may, staffGrant } from "../api/session";
 import { hasApprovals } from "../approvals/waiting";
 import { route } from "../lib/route";
@@ -22,6 +22,7 @@ const SECTIONS: Section[] = [
   { name: "approvals", icon: BadgeCheck, isAllowed: () => may("act_at_any_seat") && (hasApprovals.value || isAtApprovals.value) },
   { name: "peak", icon: Waves, isAllowed: () => may("simulate") },
   { name: "reports", icon: ChartColumn, isAllowed: () => may("read_figures") },
+  { name: "campaigns", icon: Megaphone, isAllowed: () => ["viewer", ...PLANNING_ROLES].includes(staffGrant.value?.me.role ?? "") },
   { name: "workforce", icon: CalendarClock, isAllowed: () => hasInbox.value || PLANNING_ROLES.includes(staffGrant.value?.me.role ?? "") },
   { name: "training", icon: GraduationCap, isAllowed: () => hasInbox.value || may("act_at_any_seat") },
   { name: "conversations", icon: MessagesSquare, isAllowed: () => may("read_transcripts") },

@@ -44,7 +44,7 @@ export interface Item {
   by?: string;
   late_ms?: number;
   profile?: Profile;
-  task?: { reference: string | null; attributes: Record<string, unknown> };
+  task?: { reference: string | null; attributes: Record<string, unknown>; campaign?: unknown };
   tags?: string[];
   /** What happened in an AI agent's step. */
   summary?: { en: string; zh: string };

@@ -80,6 +80,7 @@ export function eventText(item: Item, names: Names): string | undefined {
     case "form":
     case "picture":
       return item.summary && t(`step-${kind}`, { summary: visible(item.summary[language.value]) });
+    case "campaign":
     case "video":
       return item.summary && visible(item.summary[language.value]);
     case "tags":

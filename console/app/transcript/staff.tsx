@@ -82,7 +82,8 @@ function entriesOf(props: StaffItemsProps): Entry[] {
   const lastEnd = items.findLast(({ kind, event }) => kind === "ended" || (kind === "call" && event === "ended"))?.n ?? 0;
 
   function event(item: Item): Entry | undefined {
-    const text = eventText(item, { agent, queue: queueName });
+    const isRefusedFile = item.kind === "undelivered" && item.why === "content" && items.some(({ n, file }) => n === item.of && file);
+    const text = isRefusedFile ? t("undelivered-file") : eventText(item, { agent, queue: queueName });
     const hasAudio = !item.erased && (item.kind === "voicemail" || (item.event === "recording_started" && !item.seat));
     const tone = FAILURES.includes(item.kind) ? "bad" : WARNINGS.includes(item.kind) ? "warn" : undefined;
     const revision = item.kind === "voicemail" ? undefined : lastEnd;

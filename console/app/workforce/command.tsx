@@ -7,7 +7,7 @@ import { visibleName } from "../lib/text";
 import { Copy } from "../settings/form";
 import { Button } from "../ui/button";
 import { api, type Schemas } from "./api";
-import { Failure } from "./failure";
+import { Failure } from "../ui/failure";
 import { shared } from "./messages";
 
 export function EqualCommand({ command, title, label, id = "command" }: { command?: Schemas["WorkforceCommand"] | null; title?: string; label?: string; id?: string }): VNode | null {

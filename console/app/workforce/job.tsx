@@ -8,7 +8,7 @@ import { tabStore } from "../lib/storage";
 import { visible } from "../lib/text";
 import { Button } from "../ui/button";
 import { api, path, type Schemas } from "./api";
-import { Failure } from "./failure";
+import { Failure } from "../ui/failure";
 import { shared } from "./messages";
 
 export type Job = Schemas["WorkforceJob"];

@@ -72,3 +72,7 @@ trace-no-lines = There is no telephone line to trace.
 sent = to { $peer }
 received = from { $peer }
 all = All
+cause-machine = Answering machine
+cause-abandoned = Abandoned by the campaign
+cause-completed = Automated call completed
+cause-opted_out = Customer opted out

@@ -791,3 +791,7 @@ refusal-busy = The phone's agent was not free
 refusal-request = Invalid SIP request
 refusal-unavailable = Server starting or stopping
 srtp-default = Default (off)
+trunk-rate = Calls per second
+trunk-rate-hint = The most calls that your carrier lets you start. Empty means no limit.
+voice-recordings = Recordings for campaigns
+voice-recordings-hint = WAV files, such as your organisation's name or a reminder. A campaign chooses them by name.

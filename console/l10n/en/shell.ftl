@@ -6,6 +6,7 @@ section-live = Live
 section-approvals = Approvals
 section-peak = Peak
 section-reports = Reports
+section-campaigns = Campaigns
 section-training = Training
 section-workforce = Workforce
 section-conversations = Conversations

@@ -72,3 +72,7 @@ trace-no-lines = 没有可跟踪的电话线路。
 sent = 发往 { $peer }
 received = 来自 { $peer }
 all = 全部
+cause-machine = 答录机
+cause-abandoned = 呼损
+cause-completed = 自动外呼已完成
+cause-opted_out = 客户已退订

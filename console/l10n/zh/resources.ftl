@@ -788,3 +788,7 @@ refusal-busy = 话机所属坐席无法发起通话
 refusal-request = SIP 请求无效
 refusal-unavailable = 服务器正在启动或停止
 srtp-default = 默认（关闭）
+trunk-rate = 每秒呼叫数
+trunk-rate-hint = 运营商允许每秒发起的最大呼叫数。留空表示不限。
+voice-recordings = 外呼录音
+voice-recordings-hint = WAV 文件，例如机构名称或提醒内容。外呼任务按名称选用。

@@ -6,6 +6,7 @@ section-live = 实时监控
 section-approvals = 审批
 section-peak = 高峰
 section-reports = 报表
+section-campaigns = 外呼
 section-training = 培训
 section-workforce = 排班
 section-conversations = 历史会话

@@ -431,10 +431,10 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
     let browser = Browser::start(390, 844, &[AWAKE, &["--force-dark-mode"]].concat()).await;
     let controls = "['watch', 'act', 'switch'].filter((name) => document.querySelector(`[data-${name}]`))";
     let roles = [
-        ("viewer", "live reports settings", ""),
-        ("planner", "live peak reports workforce settings", ""),
-        ("supervisor", "live peak reports workforce training conversations customers settings", "watch act"),
-        ("operator", "live peak reports workforce training conversations customers settings", "watch act switch"),
+        ("viewer", "live reports campaigns settings", ""),
+        ("planner", "live peak reports campaigns workforce settings", ""),
+        ("supervisor", "live peak reports campaigns workforce training conversations customers settings", "watch act"),
+        ("operator", "live peak reports campaigns workforce training conversations customers settings", "watch act switch"),
         ("agent", "inbox workforce training", ""),
     ];
     for (role, allowed, expected) in roles {

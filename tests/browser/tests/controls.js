@@ -267,6 +267,7 @@ async function attach(field) {
   canvas.getContext("2d").fillRect(0, 0, 8, 8);
   const files = new DataTransfer();
   if (field.accept.startsWith(".md,")) files.items.add(new File(["Brew tea for two minutes."], "tea.md"));
+  else if (field.closest("#upload-dialog")) files.items.add(new File([`Name,Phone\nAnn,+1212555${1000 + state.presses}\nBo,none`], "tea.csv"));
   else files.items.add(new File([await canvas.convertToBlob()], "tea.png", { type: "image/png" }));
   field.files = files.files;
   tell(field);

@@ -3,6 +3,7 @@
 //!
 //! `controls.js` does the pressing; each test here gives it one part of the product.
 
+mod campaigns;
 pub(crate) mod shop;
 mod workforce;
 
@@ -12,7 +13,8 @@ use shop::Shop;
 use tidegate_channels::client::http::send;
 
 /// The sections of the workplace. Each has a test here, or in `training.rs`.
-const SECTIONS: [&str; 9] = ["inbox", "live", "peak", "reports", "workforce", "training", "conversations", "customers", "settings"];
+const SECTIONS: [&str; 10] =
+    ["inbox", "live", "peak", "reports", "campaigns", "workforce", "training", "conversations", "customers", "settings"];
 /// The pages of Settings for two of its three tests. The third takes all others.
 const ACCOUNT_PAGES: [&str; 2] = ["email", "messaging"];
 const RESOURCE_PAGES: [&str; 9] = ["cards", "forms", "tools", "widget", "voice", "ai", "review", "retention", "quotas"];

@@ -11,6 +11,7 @@ use tidegate_channels::client::DeskClient;
 
 mod ai_replay;
 mod call_records;
+mod campaigns;
 mod cards;
 mod choices;
 mod clocks;

@@ -26,7 +26,7 @@ pub async fn tab(browser: &Browser, name: &str) {
 }
 
 /// Replaces a field's value, and waits until the page has drawn the change.
-async fn set(browser: &Browser, selector: &str, value: &str) {
+pub(crate) async fn set(browser: &Browser, selector: &str, value: &str) {
     browser.until(&there(selector)).await;
     let body = "const field = document.querySelector(arguments[0]); field.value = arguments[1];
         for (const type of ['input', 'change']) field.dispatchEvent(new Event(type, { bubbles: true }));
@@ -45,7 +45,7 @@ async fn value(browser: &Browser, selector: &str) -> String {
     value.as_str().expect("a text").to_owned()
 }
 
-async fn save(browser: &Browser) {
+pub(crate) async fn save(browser: &Browser) {
     browser.press("#save").await;
     browser.until("!document.querySelector('#editor')").await;
 }

@@ -30,6 +30,7 @@ const FAULTS = ["silence", "shutdown", "lost", "failed"];
 const CAUSES = [
   "customer", "agent", "outside", "hung_up", "cancelled", "busy", "no_answer", "rejected", "invalid", "refused", "closed", "callback",
   "voicemail", "menu", "erased", "forwarded", "unconfirmed", "time_limit", ...FAULTS,
+  "machine", "abandoned", "completed", "opted_out",
 ];
 const ROWS = 25;
 

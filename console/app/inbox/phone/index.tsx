@@ -14,6 +14,7 @@ import { useCommands } from "../state/commands";
 import { dialog, openDialog } from "../state/screen";
 import { checkMicrophone, microphoneProblem, startAudio } from "./audio";
 import { CallDock } from "./bar";
+import { showCampaignCalls } from "./campaign";
 import { DEVICES, DevicesDialog } from "./devices";
 import { DIAL, DialDialog } from "./dial";
 import { watchIncoming } from "./incoming";
@@ -54,6 +55,7 @@ export function Phone(): VNode {
   useDeskSetting(loadLines);
   useEffect(startAudio, []);
   useEffect(watchIncoming, []);
+  useEffect(showCampaignCalls, []);
   useCommands(() => [
     isDeskTenantShown() && mayDial() && { label: t("dial-title"), icon: PhoneIcon, run: () => openDialog(DIAL) },
     usesHeadset() && { label: t("devices"), icon: Headset, run: () => openDialog(DEVICES) },

@@ -92,6 +92,7 @@ export class Chat {
   readonly isUndecided = computed(() => this.internal.value === undefined && inConsult(this.items.value));
   /** Whether it is the task for a customer who left a form. The customer is not in its conversation. */
   readonly isFollowUp = computed(() => this.items.value.some((item) => item.task?.reference?.startsWith("form-follow-up-")));
+  readonly isCampaignCall = computed(() => Boolean(this.items.value.findLast((item) => item.kind === "task" || item.kind === "began")?.task?.campaign));
   readonly owedSince = computed(() => (this.isServed.value ? owedSince(this.items.value) : null));
   /** Whether its claim ended because it waits for the customer, or is snoozed. */
   readonly isKept = computed(() =>

@@ -9,7 +9,7 @@ const DOUBLE_CLICK_MS = 300;
 /** For so long after an offer has vanished, a click on the next offer or on End below it was meant for it. */
 const SHIFT_MS = 1_000;
 /** Buttons whose first click puts something else in their place. */
-const GUARDED = ".desk-bar button, .thread-actions button, .thread-footer button, #send";
+const GUARDED = ".desk-bar button, .thread-actions button, .thread-footer button, .phone-campaign button, #send";
 
 /** Returns the function that stops guarding. */
 export function guardClicks(): () => void {

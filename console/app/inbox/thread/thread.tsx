@@ -19,6 +19,7 @@ import { MailItem } from "../mail";
 import { withMerged } from "../mail/thread";
 import { Linked } from "../panel/linked";
 import { CallBar, fetchAudio } from "../phone";
+import { CampaignBar } from "../phone/campaign";
 import { discardUnsent, lastClosed, reopenLast, retryUnsent } from "../state/actions";
 import { type Chat, sameId } from "../state/chat";
 import { pendingOf } from "../state/outbox";
@@ -126,6 +127,7 @@ export function Thread({ chat }: { chat: Chat }): VNode {
     <section class="chat thread" data-conversation={chat.conversation} data-phase={phase} aria-labelledby="customer-name">
       <Header chat={chat} />
       <CallBar chat={chat} />
+      <CampaignBar chat={chat} />
       <Handover chat={chat} />
       <VideoPanel chat={chat} />
       <Body chat={chat} />

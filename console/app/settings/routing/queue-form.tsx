@@ -67,6 +67,7 @@ function Availability({ policy, queue, set }: PartProps): VNode {
         />
         {queue.overflow && <DurationField label={t("field-overflow_wait_over")} placeholder={t("never")} {...bind("overflow_wait_over")} />}
         <NumberField label={t("field-length_max")} min={1} placeholder="100000" {...bind("length_max")} />
+        <NumberField label={t("field-outbound_reserve")} hint={t("hint-outbound_reserve")} min={0} placeholder="0" {...bind("outbound_reserve")} />
       </div>
     </Section>
   );

@@ -44,7 +44,7 @@ export const Pending = ({ title, error }: { title: string; error?: unknown }): V
   <Page title={title}>{error ? <Problem error={error} /> : <Loading />}</Page>;
 
 /** The page around an entry's form. Without children it says that the entry is gone. */
-export function FormPage({ title, back, place, children }: { title: string; back: string; place: Place; children?: ComponentChildren }): VNode {
+export function FormPage({ title, back, place, children }: { title: string; back: string; place: Pick<Place, "href">; children?: ComponentChildren }): VNode {
   return (
     <div class="page stack entry-page">
       <header class="heading">

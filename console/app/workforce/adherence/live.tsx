@@ -14,7 +14,7 @@ import { labelOf, term } from "../../ui/names";
 import { Segments } from "../../ui/segments";
 import { StateDot } from "../../ui/states";
 import { api, can, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { href } from "../registry";
 import { times } from "../time";
 import { length, t } from "./messages";

@@ -6,7 +6,7 @@ import { navigate } from "../../lib/route";
 import { Loading, Notice } from "../../ui/feedback";
 import { Page } from "../../ui/layout";
 import { mine, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { href } from "../registry";
 import { t } from "./messages";
 import { OneDay, Totals } from "./report";

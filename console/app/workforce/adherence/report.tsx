@@ -13,7 +13,7 @@ import { Badge, Loading, Notice } from "../../ui/feedback";
 import { Card, type Column, Field, Table, Tile, Tiles } from "../../ui/layout";
 import { Segments } from "../../ui/segments";
 import { api, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { addDays, dayLabel, times, today } from "../time";
 import { type Bar, Legend, Timeline } from "../timeline";
 import { NothingPublished } from "./live";

@@ -7,7 +7,7 @@ import { Button } from "../../ui/button";
 import { Notice, toast } from "../../ui/feedback";
 import { Card, Tile, Tiles } from "../../ui/layout";
 import { api, can, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { dayLabel } from "../time";
 import { length, t } from "./messages";
 

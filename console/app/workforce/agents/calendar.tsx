@@ -9,7 +9,7 @@ import { Button } from "../../ui/button";
 import { Card } from "../../ui/layout";
 import { Confirm } from "../../ui/overlay";
 import { mine, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { dayLabel, dayOf } from "../time";
 import { t } from "./messages";
 

@@ -10,7 +10,7 @@ import { Field } from "../../ui/layout";
 import { Dialog } from "../../ui/overlay";
 import { Segments } from "../../ui/segments";
 import { mine, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { today } from "../time";
 import { t } from "./messages";
 import { NOTE_CHARS_MAX, periodText } from "./parts";

@@ -13,7 +13,7 @@ import { Badge, Loading } from "../../ui/feedback";
 import { Card, Page } from "../../ui/layout";
 import { Confirm } from "../../ui/overlay";
 import { mine, path, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { href } from "../registry";
 import { addDays, clock, dayLabel, hours, times, today } from "../time";
 import { Calendar } from "./calendar";

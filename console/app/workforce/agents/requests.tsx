@@ -11,7 +11,7 @@ import { Empty, toast } from "../../ui/feedback";
 import { Card, type Column, Field, Page, Pager, Table, Tabs } from "../../ui/layout";
 import { Dialog } from "../../ui/overlay";
 import { api, path } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { href } from "../registry";
 import { dayTime } from "../time";
 import { type Effect, EffectView } from "./effect";

@@ -9,7 +9,7 @@ import { Button } from "../../ui/button";
 import { Badge, toast } from "../../ui/feedback";
 import { Card } from "../../ui/layout";
 import { api, path, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { dayTime } from "../time";
 import { t } from "./messages";
 

@@ -11,7 +11,7 @@ import { Badge, Empty, Loading, Notice, type Tone } from "../../ui/feedback";
 import { Card, Field, Page, Table, Tile, Tiles } from "../../ui/layout";
 import { queueName, useCatalog } from "../../ui/names";
 import { api, can, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { href } from "../registry";
 import { clock, dayLabel, times } from "../time";
 import { AppliedList } from "./applied";

@@ -12,7 +12,7 @@ import { Badge, Loading, Notice, toast } from "../../ui/feedback";
 import { Card, Field } from "../../ui/layout";
 import { Dialog } from "../../ui/overlay";
 import { api, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { IntervalChart } from "../interval-chart";
 import { type Job, JobProgress, useJob } from "../job";
 import { hours } from "../time";

@@ -10,7 +10,7 @@ import { paletteColor } from "../../ui/chart";
 import { Empty, Loading, Notice } from "../../ui/feedback";
 import { Card, type Column, Page, Table, Tile, Tiles } from "../../ui/layout";
 import { api, isLocal, path, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { IntervalChart } from "../interval-chart";
 import { href } from "../registry";
 import { dayLabel } from "../time";

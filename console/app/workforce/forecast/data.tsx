@@ -16,7 +16,7 @@ import { Card, Page, Table } from "../../ui/layout";
 import { Confirm, Dialog } from "../../ui/overlay";
 import { api, isLocal, path, type Schemas } from "../api";
 import { EqualCommand } from "../command";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { IntervalChart } from "../interval-chart";
 import { type Job, JobProgress, useJob } from "../job";
 import { href } from "../registry";

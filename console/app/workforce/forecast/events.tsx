@@ -9,7 +9,7 @@ import { Button, IconButton } from "../../ui/button";
 import { Loading, toast } from "../../ui/feedback";
 import { Card, Page, Table } from "../../ui/layout";
 import { api, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { addDays, shortDay } from "../time";
 import { t } from "./messages";
 import { Name } from "./parts";

@@ -16,7 +16,7 @@ import { Card, Page, Table, Tile, Tiles } from "../../ui/layout";
 import { Confirm, Dialog, MenuButton } from "../../ui/overlay";
 import { api, path, type Schemas } from "../api";
 import { EqualCommand } from "../command";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { IntervalChart } from "../interval-chart";
 import { type Job, JobProgress, useJob } from "../job";
 import { href } from "../registry";

@@ -13,7 +13,7 @@ import { toast } from "../../ui/feedback";
 import { Card, Field, Table } from "../../ui/layout";
 import { Dialog } from "../../ui/overlay";
 import { api, path, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { href } from "../registry";
 import { t } from "./messages";
 import { dayRange, lastDay, Name, signedPercent, type Version } from "./parts";

@@ -11,7 +11,7 @@ import { Button } from "../../ui/button";
 import { Empty, Loading } from "../../ui/feedback";
 import { Page } from "../../ui/layout";
 import { api, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { href } from "../registry";
 import { addDays, dayLabel, dayOf, dayTime } from "../time";
 import { t } from "./messages";

@@ -15,7 +15,7 @@ import { Badge, Loading, Notice, toast } from "../../ui/feedback";
 import { Card, Page, Table, Tile, Tiles } from "../../ui/layout";
 import { api, path, type Schemas } from "../api";
 import { EqualCommand } from "../command";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { IntervalChart } from "../interval-chart";
 import { type Job, JobProgress, useJob } from "../job";
 import { href } from "../registry";

@@ -11,7 +11,7 @@ import { Button } from "../../ui/button";
 import { Notice, problemText, toast } from "../../ui/feedback";
 import { Confirm, Dialog, MenuButton, type MenuItems } from "../../ui/overlay";
 import { api, can, isLocal, path } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { href } from "../registry";
 import type { Simulation } from "./editing";
 import { t } from "./messages";

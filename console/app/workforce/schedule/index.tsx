@@ -9,7 +9,7 @@ import { navigate, route } from "../../lib/route";
 import { Empty, Loading } from "../../ui/feedback";
 import { Card, Page } from "../../ui/layout";
 import { api, can, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { href } from "../registry";
 import { today } from "../time";
 import { t } from "./messages";

@@ -11,7 +11,7 @@ import { Button } from "../../ui/button";
 import { Empty, Loading, Notice } from "../../ui/feedback";
 import { Card, Page } from "../../ui/layout";
 import { api, isLocal, path, type Schemas } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { type Job, JobProgress, useJob } from "../job";
 import { href } from "../registry";
 import { addDays, dayLabel, dayTime, mondayOf, shortDay } from "../time";

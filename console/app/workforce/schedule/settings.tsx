@@ -6,7 +6,7 @@ import { useLoad } from "../../lib/hooks";
 import { Refusal } from "../../settings/form";
 import { Loading } from "../../ui/feedback";
 import { api } from "../api";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { t } from "./messages";
 import type { Settings, SettingsView } from "./model";
 

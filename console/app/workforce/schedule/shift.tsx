@@ -9,7 +9,7 @@ import { binder, CheckField, NumberField, type Option, SelectField } from "../..
 import { Button } from "../../ui/button";
 import { Notice } from "../../ui/feedback";
 import { Dialog } from "../../ui/overlay";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { dayLabel, hours, times } from "../time";
 import { barsOf } from "./day";
 import { namedOptions, Rows, TimeField } from "./fields";

@@ -12,7 +12,7 @@ import { Card, Page } from "../../ui/layout";
 import { Segments } from "../../ui/segments";
 import { isLocal } from "../api";
 import { EqualCommand } from "../command";
-import { Failure } from "../failure";
+import { Failure } from "../../ui/failure";
 import { href } from "../registry";
 import { dayTime, shortDay } from "../time";
 import { Actions, WeekPicker } from "./actions";

@@ -121,6 +121,11 @@ pub(crate) struct Shop {
 impl Shop {
     /// `None` for the run outside the network, once the run inside has passed.
     pub(crate) async fn open(has_microphone: bool) -> Option<Self> {
+        Self::with(has_microphone, "", &[]).await
+    }
+
+    /// The same with further tables of the tenant, and their files.
+    pub(crate) async fn with(has_microphone: bool, tables: &str, files: &[(&str, &str)]) -> Option<Self> {
         if !is_isolated() {
             return None;
         }
@@ -132,13 +137,13 @@ impl Shop {
             .replace("sales = 8", "sales = 8, support = 5")
             .replace("sales = 4", "sales = 6");
         let policy = patient().replace("[[queue]]\nname = \"support\"", "[[queue]]\nname = \"support\"\nasync = true");
-        let mut texts = [config + &channels, policy + FEATURES];
+        let mut texts = [config + tables + &channels, policy + FEATURES];
         for word in ["Harbour Shop", "Hello! How can we help?", "Lin", "Chen", "Sales", "Support", "Sold", "Lunch"] {
             texts = texts.map(|text| {
                 text.replace(&format!("\"{word}\""), &format!("'{}'", marked(word.split([' ', '!']).next().unwrap_or(word))))
             });
         }
-        let node = Node::with("127.0.0.1:0", &texts[0], &texts[1], &[("post.token", POST_TOKEN)]).await;
+        let node = Node::with("127.0.0.1:0", &texts[0], &texts[1], &[&[("post.token", POST_TOKEN)], files].concat()).await;
         let microphone =
             ["--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream", "--allow-loopback-in-peer-connection"];
         let browser = Browser::start(1280, 800, &[AWAKE, if has_microphone { &microphone } else { &[] }].concat()).await;

@@ -11,7 +11,7 @@ import { type Form, useForm } from "../context";
 import { type Draft, draftOf, type FileBody } from "../draft";
 import { FileChip, FileFrame, Picker } from "../files";
 import { AddButton, Box, Choices, Entries, Part, Question, Rows, structureOf, Switched } from "../groups";
-import { type Table, tableOf, textOf, textsOf } from "../json";
+import { below, freeName, getAt, setAt, type Table, tableOf, textOf, textsOf } from "../json";
 import type { Listing } from "../list";
 import { t } from "../messages";
 import { Setting } from "../setting";
@@ -105,6 +105,22 @@ function Prompts(): VNode {
   );
 }
 
+/** What campaigns can play. Each is named after its file, and replaces its namesake. */
+function Recordings(): VNode {
+  const form = useForm();
+  function take(draft: Draft, given: string, body: FileBody): Draft {
+    const at = below("/recordings", given.replace(/\.wav$/i, ""));
+    const file = textOf(getAt(draft.settings, at)) ?? freeName("recording.wav", Object.keys({ ...form.saved?.files, ...draft.files }));
+    return { ...draft, settings: setAt(draft.settings, at, file), files: { ...draft.files, [file]: body } };
+  }
+  return (
+    <FileFrame at="/recordings" label={t("voice-recordings")} hint={t("voice-recordings-hint")}>
+      {Object.keys(tableOf(form.get("/recordings"))).map((name) => <FileChip key={name} name={name} remove={() => form.set(below("/recordings", name), undefined)} />)}
+      <Picker id="recordings" multiple accept=".wav" label={t("file-choose")} take={take} />
+    </FileFrame>
+  );
+}
+
 const needsQueue = (policy: Table): boolean => !callQueueOf(policy) && may("write_policy");
 
 const start = ({ policy }: Surroundings): Draft =>
@@ -144,6 +160,7 @@ function Fields(): VNode {
               <Setting at={`${at}/password_file`} label="password" />
               <Setting at={`${at}/domain`} label="trunk-domain" tidy={plain} />
               <Setting at={`${at}/srtp`} label="key-srtp" unset={t("srtp-default")} />
+              <Setting at={`${at}/calls_per_second`} label="trunk-rate" />
               <Setting at={`${at}/register`} label="trunk-register" wide />
               <Setting at={`${at}/addresses`} label="trunk-addresses" placeholder="192.0.2.0/24" tidy={plain} />
             </>
@@ -173,6 +190,7 @@ function Fields(): VNode {
           <Setting at="/overflow/refused" label="overflow-refused" wide />
         </Switched>
         <Prompts />
+        <Recordings />
       </Part>
       <Part id="voice-phones">
         <Rows at="/phone" title={(number) => t("phone", { number })} addLabel={t("phone-add")}>

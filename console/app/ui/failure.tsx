@@ -1,10 +1,10 @@
-// Why an operation failed. The workforce operations explain themselves in the reader's language.
+// Why an operation failed. Those of the workforce and of campaigns explain themselves in the reader's language.
 
 import type { VNode } from "preact";
 import { ApiError } from "../api/client";
 import { language } from "../lib/language";
 import { visible } from "../lib/text";
-import { Problem } from "../ui/feedback";
+import { Problem } from "./feedback";
 
 const EXPLAINED_BY_PAGE = [401, 403, 421, 429, 500];
 

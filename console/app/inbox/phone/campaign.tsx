@@ -1,0 +1,97 @@
+// A campaign's call on the desk: its script, Dial and Skip for a preview, and the customer's wish not to be called again.
+
+import { effect, untracked } from "@preact/signals";
+import { Ban, Megaphone, Phone, SkipForward } from "lucide-preact";
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import type { Schemas } from "../../api/client";
+import { operations } from "../../api/operations";
+import { desk, deskGrant } from "../../api/session";
+import { useAction, useLoad } from "../../lib/hooks";
+import { navigate } from "../../lib/route";
+import { visible, visibleName } from "../../lib/text";
+import { Button } from "../../ui/button";
+import { Failure } from "../../ui/failure";
+import { Badge } from "../../ui/feedback";
+import { Confirm } from "../../ui/overlay";
+import type { Chat } from "../state/chat";
+import { hrefOfConversation, intent, isInboxShown, selected, show } from "../state/screen";
+import { chats, hasClaim } from "../state/store";
+import { checkMicrophone } from "./audio";
+import { activeCall, callOf, lineOf } from "./lines";
+import { t } from "./messages";
+
+const api = operations("campaign-calls/", () => [desk, deskGrant.peek()?.me.tenant]);
+
+function Bar({ chat }: { chat: Chat }): VNode | null {
+  const conversation = chat.conversation.padStart(32, "0");
+  const loaded = useLoad(() => (hasClaim(chat) ? api.get<Schemas["CampaignCall"]>(conversation) : undefined), []);
+  const { busy, error, run } = useAction();
+  const [optOut, setOptOut] = useState<"asking" | "done">();
+  const call = loaded.data;
+  if (!call) {
+    if (!loaded.error || !hasClaim(chat)) return null;
+    return <div class="phone-campaign"><Failure error={loaded.error} /><div><Button small onClick={loaded.reload}>{t("retry")}</Button></div></div>;
+  }
+  async function dial(): Promise<void> {
+    if (lineOf(chat)?.has_phone || (await checkMicrophone(true))) await api.post(`${conversation}/dial`).then(loaded.reload);
+  }
+  function skip(): Promise<unknown> {
+    intent.awaited = chat.claim.peek();
+    return api.post(`${conversation}/skip`);
+  }
+  return (
+    <section class="phone-campaign" aria-label={t("campaign")}>
+      <div class="row">
+        <Megaphone size={16} aria-hidden />
+        <span class="grow"><b><bdi>{visibleName(call.campaign)}</bdi></b> <span class="hint">{visibleName(call.address)} · {t("campaign-attempt", { number: call.attempt })}</span></span>
+        {optOut === "done" || call.opted_out
+          ? <Badge id="campaign-opted-out" tone="warn">{t("campaign-opted-out")}</Badge>
+          : hasClaim(chat) && <Button small id="campaign-opt-out" icon={Ban} onClick={() => setOptOut("asking")}>{t("campaign-opt-out")}</Button>}
+      </div>
+      {call.script && <p class="phone-script" role="note" tabindex={0}><bdi>{visible(call.script)}</bdi></p>}
+      {call.can_dial && chat.isServed.value && !callOf(chat) && (
+        <div class="row">
+          <Button id="campaign-dial" kind="primary" icon={Phone} disabled={busy || optOut === "done"} onClick={() => run(dial)}>{t("campaign-dial")}</Button>
+          <Button id="campaign-skip" icon={SkipForward} disabled={busy} onClick={() => run(skip)}>{t("campaign-skip")}</Button>
+        </div>
+      )}
+      <Failure error={error} />
+      {optOut === "asking" && (
+        <Confirm
+          title={t("campaign-opt-out")} action={t("campaign-opt-out")} onClose={() => setOptOut((now) => (now === "done" ? now : undefined))}
+          onConfirm={() => api.post(`${conversation}/opt-out`).then(() => setOptOut("done"))}
+        >
+          <p>{t("campaign-opt-out-text")}</p>
+        </Confirm>
+      )}
+    </section>
+  );
+}
+
+export const CampaignBar = ({ chat }: { chat: Chat }): VNode | null => (chat.isCampaignCall.value && !chat.role.value ? <Bar chat={chat} /> : null);
+
+/** Whether the screen shows only the campaign's previous call, with which the agent is done. */
+function isBetweenCalls(): boolean {
+  const chat = selected.peek();
+  const isBusy = intent.opening || intent.taking || document.querySelector("dialog[open], :popover-open, :is(input, select, textarea):focus:not(#field)");
+  return !isBusy && isInboxShown.peek() && chat?.phase.peek() === "ended" && chat.isCampaignCall.peek() && !chat.hasLeftovers.peek();
+}
+
+/**
+ * A campaign's call comes without Accept. It replaces the previous one on the screen, but never takes the focus; beside any other
+ * work it stays in the dock. Runs until the returned function is called.
+ */
+export function showCampaignCalls(): () => void {
+  const seen = new WeakSet<Chat>();
+  return effect(() => {
+    for (const chat of chats.value.filter((one) => one.isCampaignCall.value && activeCall(one) && !seen.has(one))) {
+      seen.add(chat);
+      untracked(() => {
+        if (!isBetweenCalls()) return;
+        show(chat);
+        navigate(hrefOfConversation(chat.conversation), "replace");
+      });
+    }
+  });
+}
