@@ -46,6 +46,7 @@ pub struct Config {
     pub(crate) prompts: Prompts,
     /// The prompts of menus that have a file.
     pub(crate) menus: BTreeMap<String, Clip>,
+    pub(crate) recordings: BTreeMap<String, Clip>,
     pub(crate) speech_key: Option<Secret>,
     pub(crate) bot_tokens: BTreeMap<SeatId, Secret>,
     /// Whether it came over the API.
@@ -126,14 +127,20 @@ impl Config {
         let aliases = settings.numbers.iter().map(String::as_str).flat_map(sources).collect();
         let (phone_logins, lookup_key) = (phone::logins(&settings, check), menu::lookup_key(&settings, check));
         let ice = settings.ice.as_ref().map(|ice| ice.check("ice", check)).unwrap_or_default();
-        // Menus that name one file share its audio.
-        let (mut menus, mut clips) = (BTreeMap::new(), BTreeMap::new());
-        for (name, path) in settings.menu.iter().filter_map(|(name, menu)| Some((name, menu.prompt.as_ref()?))) {
-            let key = format!("menu.{name}.prompt");
-            let Some(file) = check.file(&key, path) else { continue };
+        // Menus and recordings that name one file share its audio.
+        let mut clips = BTreeMap::new();
+        let mut read = |key: String, name: &String, path: &PathBuf| {
+            let file = check.file(&key, path)?;
             let clip = clips.entry(path.clone()).or_insert_with(|| prompts::read(check, path, &file)).clone();
-            menus.extend(clip.map_err(|error| check.error(&key, error)).map(|clip| (name.clone(), clip)));
-        }
+            Some((name.clone(), clip.map_err(|error| check.error(&key, error)).ok()?))
+        };
+        let menus = settings
+            .menu
+            .iter()
+            .filter_map(|(name, menu)| read(format!("menu.{name}.prompt"), name, menu.prompt.as_ref()?))
+            .collect();
+        let recordings =
+            settings.recordings.iter().filter_map(|(name, path)| read(format!("recordings.{name}"), name, path)).collect();
         let prompts = settings.prompts.as_ref().map(|directory| Prompts::read(check, directory));
         let prompts = prompts.and_then(|read| read.map_err(|error| check.error("prompts", error)).ok()).unwrap_or_default();
         let key_file = settings.speech.as_ref().and_then(|speech| speech.key_file.as_ref());
@@ -154,6 +161,7 @@ impl Config {
             lookup_key,
             prompts,
             menus,
+            recordings,
             speech_key,
             bot_tokens,
             is_confined,
@@ -235,6 +243,7 @@ impl Config {
             ("trunk", trunk.len(), TRUNKS_MAX),
             ("bot", bot.len(), TRUNKS_MAX),
             ("menu", menu.len(), MENUS_MAX),
+            ("recordings", self.settings.recordings.len(), MENUS_MAX),
             ("numbers", numbers.len(), LIST_MAX),
             ("route", route.len(), LIST_MAX),
             ("dial", dial.len(), LIST_MAX),

@@ -25,6 +25,8 @@ pub(crate) struct Dialler {
     steps: VecDeque<Step>,
     /// The trunk of the last route, and whether any of its addresses has responded.
     trunk: Option<(usize, bool)>,
+    is_at_most_once: bool,
+    asks_auto_answer: bool,
 }
 
 pub(crate) struct Route {
@@ -45,8 +47,18 @@ enum Step {
 
 impl Dialler {
     fn new(exchange: &Arc<Exchange>, line: &Arc<Line>) -> Self {
-        let (number, from, steps) = Default::default();
-        Self { exchange: Arc::clone(exchange), line: Arc::clone(line), number, seat: SeatId::NONE, from, steps, trunk: None }
+        let (number, from, steps, is_at_most_once, asks_auto_answer) = Default::default();
+        Self {
+            exchange: Arc::clone(exchange),
+            line: Arc::clone(line),
+            number,
+            seat: SeatId::NONE,
+            from,
+            steps,
+            trunk: None,
+            is_at_most_once,
+            asks_auto_answer,
+        }
     }
 
     /// It has no route for a number that the line may not dial.
@@ -65,17 +77,30 @@ impl Dialler {
         }
     }
 
-    /// Trunks that are out of service come last, because a server that ignores OPTIONS may still take the call.
+    /// Tries another route only when the number cannot have been rung.
+    pub(crate) fn at_most_once(self) -> Self {
+        Self { is_at_most_once: true, ..self }
+    }
+
+    pub(crate) fn with_auto_answer(self, asks_auto_answer: bool) -> Self {
+        Self { asks_auto_answer, ..self }
+    }
+
     fn over_trunks(self, number: &str) -> Self {
-        let trunks = &self.line.config.trunks;
-        let mut order: Vec<_> = (0..trunks.len()).filter(|at| trunks[*at].uri_of(number).is_some()).collect();
-        order.sort_by_cached_key(|at| self.line.is_trunk_up(*at) == Some(false));
+        let order = self.line.trunks_for(number);
         Self { number: number.to_owned(), steps: order.into_iter().map(Step::Trunk).collect(), ..self }
     }
 
     /// The next route. Resolving and connecting may take seconds.
     pub(crate) async fn next(&mut self) -> Option<Route> {
         let mut route = self.find().await?;
+        while let Some(pace) = route.trunk.and_then(|at| self.line.paces.get(&at))
+            && !pace.take_turn().await
+        {
+            self.steps.retain(|step| !matches!(step, Step::Address(..)));
+            route = self.find().await?;
+        }
+        route.outgoing.asks_auto_answer = self.asks_auto_answer;
         let trunk = route.trunk.map_or("", |at| &self.line.config.trunks[at].name);
         self.exchange.traces.follow(&self.line, trunk, route.outgoing.call_id.get_or_insert_with(|| sip::random_text(24)));
         Some(route)
@@ -117,7 +142,7 @@ impl Dialler {
     }
 
     /// Takes the end of an unanswered attempt. True if another route is worth trying: the fault was the route's, and no phone rang.
-    pub(crate) fn failed(&mut self, end: End, has_rung: bool) -> bool {
+    pub(crate) fn failed(&mut self, end: End, has_rung: bool, provisional: Option<u16>) -> bool {
         match end {
             End::Unreachable if !has_rung => self.unreachable("a call got no response"),
             End::Refused(status @ (401 | 407 | 408 | 500..600)) if !has_rung => {
@@ -127,6 +152,10 @@ impl Dialler {
                 }
             }
             _ => self.steps.clear(),
+        }
+        // Silence may be a lost response, and a timeout or a server's error may come after the call was passed on.
+        if self.is_at_most_once && (provisional > Some(100) || !matches!(end, End::Refused(401 | 407 | 503))) {
+            self.steps.clear();
         }
         if !self.steps.is_empty() && self.trunk.is_some() {
             self.line.count("failovers");

@@ -399,6 +399,11 @@ impl Exchange {
         load(&self.calls.lock(), line).all(|(used, most)| used * 2 < most)
     }
 
+    /// Campaigns leave a fifth of the places to customers who call.
+    pub(crate) fn has_room_for_campaign(&self, line: &Line) -> bool {
+        load(&self.calls.lock(), line).all(|(used, most)| used * 5 < most * 4)
+    }
+
     pub fn holds(&self, key: Key) -> bool {
         self.calls.lock().contains_key(&key)
     }

@@ -14,6 +14,7 @@
 mod admission;
 mod bot;
 mod call;
+mod campaign;
 mod config;
 mod customer;
 mod dialler;
@@ -26,6 +27,7 @@ mod log;
 mod lookup;
 mod lost;
 mod openapi;
+mod outreach;
 #[doc(hidden)]
 pub mod phone;
 mod probe;
@@ -56,6 +58,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use tidegate_channels::channel::{Channel, Check, Host, LiveAccounts, Running, Started, Status, TestStep};
 use tidegate_channels::gauges::Gauge;
+use tidegate_channels::internal::Outreach;
 use tidegate_channels::provider::Account;
 use tidegate_model::policy::Delivery;
 use tidegate_model::port::BoxFuture;
@@ -89,10 +92,10 @@ impl Channel for Voice {
 async fn start_lines(accounts: Vec<(Account, Config)>, host: Host) -> Started {
     let exchange = Exchange::start(accounts, host).await?;
     routes::offer_web_calls(&exchange);
-    Ok(Box::new(Lines(exchange)))
+    Ok(Box::new(Lines(Arc::clone(&exchange), outreach::Calls(exchange))))
 }
 
-struct Lines(Arc<Exchange>);
+struct Lines(Arc<Exchange>, outreach::Calls);
 
 impl Running for Lines {
     fn routes(&self) -> axum::Router {
@@ -101,6 +104,10 @@ impl Running for Lines {
 
     fn live(&self) -> Option<&dyn LiveAccounts> {
         Some(self)
+    }
+
+    fn outreach(&self) -> Option<&dyn Outreach> {
+        Some(&self.1)
     }
 
     fn listeners(&self) -> Vec<(&'static str, SocketAddr)> {

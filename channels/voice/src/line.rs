@@ -9,7 +9,7 @@ use crate::refusals::{self, Reason};
 use crate::registration::Registration;
 use crate::sip::{self, Invite, Message, Peers};
 use crate::speech::Speech;
-use crate::trunk::{Monitor, Pings};
+use crate::trunk::{Monitor, Pace, Pings};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -65,6 +65,7 @@ pub(crate) struct Line {
     /// By the trunk's position.
     pub registrations: BTreeMap<usize, Arc<Registration>>,
     pub monitors: BTreeMap<usize, Arc<Monitor>>,
+    pub paces: BTreeMap<usize, Arc<Pace>>,
     /// Names the login of each phone that registers, on every node. It changes with the password, which ends the registration.
     pub phone_keys: BTreeMap<SeatId, String>,
     refusals: Arc<Refusals>,
@@ -104,6 +105,16 @@ fn monitors(config: &Config, listener: &Arc<Listener>, health: &Arc<Health>, old
         Some((at, known.unwrap_or_else(|| Monitor::start(&listener.stack, pings, Arc::clone(health)))))
     };
     config.trunks.iter().enumerate().filter_map(monitor).collect()
+}
+
+/// A pace for each trunk with a limit. An unchanged limit goes on counting.
+fn paces(config: &Config, old: Option<&Line>) -> BTreeMap<usize, Arc<Pace>> {
+    let pace = |(at, trunk): (usize, &Trunk)| {
+        let interval = Duration::from_secs(1).checked_div(trunk.settings.calls_per_second?.into())?;
+        let known = old.and_then(|old| old.paces.get(&at)).filter(|known| known.interval == interval).cloned();
+        Some((at, known.unwrap_or_else(|| Arc::new(Pace::new(interval)))))
+    };
+    config.trunks.iter().enumerate().filter_map(pace).collect()
 }
 
 fn phone_keys(tenant: TenantId, config: &Config, host: &Host) -> BTreeMap<SeatId, String> {
@@ -152,6 +163,7 @@ impl Line {
             counts: old.map_or_else(|| Arc::new(Mutex::new(COUNTS.map(|name| (name, 0)).into())), |old| Arc::clone(&old.counts)),
             back_end: BackEnd::of(&config),
             monitors: monitors(&config, &listener, &health, old),
+            paces: paces(&config, old),
             phone_keys: phone_keys(account.tenant, &config, host),
             refusals: old.map_or_else(
                 || Arc::new(Refusals { log: refusals::Log::new(), last: Mutex::default() }),
@@ -210,6 +222,14 @@ impl Line {
         self.monitors.get(&at)?.is_up().into_iter().chain(is_registered).min()
     }
 
+    /// The trunks that carry a number. Those out of service come last, because a server that ignores OPTIONS may still take the call.
+    pub(crate) fn trunks_for(&self, number: &str) -> Vec<usize> {
+        let trunks = &self.config.trunks;
+        let mut order: Vec<_> = (0..trunks.len()).filter(|at| trunks[*at].uri_of(number).is_some()).collect();
+        order.sort_by_cached_key(|at| self.is_trunk_up(*at) == Some(false));
+        order
+    }
+
     /// Whether a host is in a trunk's addresses, or is where it has registered.
     pub(crate) fn is_source(&self, at: usize, host: IpAddr) -> bool {
         self.config.trunks[at].networks.iter().any(|network| network.contains(&host))
@@ -251,7 +271,7 @@ impl Line {
         let text = reason.describe(
             host,
             Some(request),
-            reason == Reason::Number || is_own && !matches!(reason, Reason::Dial | Reason::Busy),
+            reason == Reason::Number || is_own && !matches!(reason, Reason::Dial | Reason::DoNotCall | Reason::Busy),
         );
         self.count(reason.counter());
         self.refusals.log.write(Some(&self.account.name), reason, &text);

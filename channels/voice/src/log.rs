@@ -1,21 +1,26 @@
 //! A call's writes to the log. Each is repeated under one id while the cluster has no leader.
 
 use crate::exchange::Exchange;
+use crate::line::Line;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::channel::Host;
-use tidegate_channels::internal::Node;
+use tidegate_channels::internal::{CampaignRecords, Node, OptOutBy};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::{Call, CallEvent, CallView};
 use tidegate_model::input::{Inbound, InboundAct, SeatAct, SeatInput};
+use tidegate_model::internal::campaign::AttemptAct;
 use tidegate_model::internal::{CallRecord, since};
-use tidegate_model::output::Outcome;
+use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::{BoxFuture, PortError, TranscriptItem};
 use tidegate_model::{AccountId, CommandId, ConversationId, CustomerId, EventId, NodeId, ReasonName, SeatId, TenantId};
 use tokio::time::{Instant, sleep};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(50);
+/// Emergency numbers and extensions never wait for the do-not-call list.
+const SHORT_NUMBER_DIGITS_MAX: usize = 6;
 /// The reason of a contact that an erasure has cancelled.
 pub(crate) const ERASED: ReasonName = ReasonName::of("erased");
 
@@ -29,6 +34,11 @@ pub fn fresh() -> u128 {
 /// The transcript number of an input that was taken.
 pub const fn number(outcome: Outcome) -> Option<u32> {
     if let Outcome::Done { n, .. } | Outcome::Duplicate { n } = outcome { Some(n) } else { None }
+}
+
+/// Whether a campaign made the call with these items. Its attempt may have been settled already.
+pub(crate) fn is_campaign_call(view: &CallView, items: &[TranscriptItem]) -> bool {
+    view.attempt.is_some() || items.iter().any(|item| item.item == Item::Annotated { kind: Annotation::Campaign })
 }
 
 async fn insist<T>(attempt: impl Fn() -> BoxFuture<Result<T, PortError>>) -> Result<T, PortError> {
@@ -100,6 +110,43 @@ impl Log {
             self.inbound(InboundAct::Annotate { kind: Annotation::CallRecord, body: &body }).await?;
         }
         Ok(())
+    }
+
+    pub(crate) async fn attempt(&self, act: AttemptAct) -> Result<Outcome, PortError> {
+        self.inbound(act.with_data(b"")).await
+    }
+
+    async fn campaigns<T: Send + 'static>(
+        &self,
+        ask: impl Fn(&dyn CampaignRecords) -> BoxFuture<Result<T, PortError>>,
+    ) -> Result<T, PortError> {
+        insist(|| match self.node.campaigns() {
+            Some(records) => ask(&*records),
+            None => Box::pin(std::future::ready(Err(PortError::AskAgain { leader: None }))),
+        })
+        .await
+    }
+
+    pub(crate) async fn opt_out(&self, number: &str, by: OptOutBy) -> Result<(), PortError> {
+        self.campaigns(|records| records.opt_out(self.tenant, number.to_owned(), by, Some(self.conversation))).await
+    }
+
+    pub(crate) async fn answers(&self, answers: &BTreeMap<String, String>) -> Result<(), PortError> {
+        self.campaigns(|records| records.answers(self.tenant, self.conversation, answers.clone())).await
+    }
+
+    /// Whether the do-not-call list has a number, however it was dialled. There is no list until every node is upgraded.
+    pub(crate) async fn is_listed(&self, line: &Line, number: &str) -> Result<bool, PortError> {
+        if number.len() <= SHORT_NUMBER_DIGITS_MAX
+            || self.node.campaigns().is_none()
+            || insist(|| self.host.ports.ingress.logic_version(self.tenant)).await? < since::CAMPAIGNS
+        {
+            return Ok(false);
+        }
+        let guess = || format!("+{}", number.strip_prefix("00").unwrap_or(number).trim_start_matches('+'));
+        let international = line.config.settings.standard_forms(number).map_or_else(guess, |[international, _]| international);
+        let has = |form: String| self.campaigns(move |records| records.is_blocked(self.tenant, form.clone()));
+        Ok((international != number && has(number.to_owned()).await?) || has(international).await?)
     }
 
     /// A command in an agent's name.

@@ -130,6 +130,7 @@ pub(crate) async fn record(
     items: &[TranscriptItem],
     draft: &Draft,
     is_own: bool,
+    is_campaigns: bool,
 ) -> Result<(), PortError> {
     let Some((start, last)) = items.first().zip(items.last()) else { return Ok(()) };
     // Another node's death is noticed within seconds. This node may have been down for long.
@@ -140,7 +141,7 @@ pub(crate) async fn record(
         let caller_id = line.map(|line| line.config.caller_id().to_owned());
         let (direction, from, to) = match began.item {
             Item::Call { event: CallEvent::OutsideDialled, .. } => (CallDirection::Transfer, caller_id, number),
-            Item::Call { seat, .. } if !seat.is_none() => (CallDirection::Outbound, caller_id, number),
+            Item::Call { seat, .. } if is_campaigns || !seat.is_none() => (CallDirection::Outbound, caller_id, number),
             _ if line.is_none() && number.is_none() => (CallDirection::Web, None, None),
             _ => (CallDirection::Inbound, number, None),
         };

@@ -26,6 +26,7 @@ static BUILT_IN: LazyLock<BTreeMap<(Language, String), Clip>> = LazyLock::new(||
         "greeting" "consent" "closed" "busy" "hold" "position" "position-end" "position-far" "wait" "minute" "minutes" "callback-offer"
         "callback-done" "voicemail-offer" "voicemail-start" "voicemail-done" "invalid" "assistant" "goodbye" "star" "hash"
         "callback-exists" "accept" "0" "1" "2" "3" "4" "5" "6" "7" "8" "9" "10"
+        "call-from" "ai-call" "no-agent" "call-us" "person-offer" "opt-out-offer" "opt-out-done" "thanks"
     );
     let english = built_in!(En "en": "11" "12" "13" "14" "15" "16" "17" "18" "19" "20" "30" "40" "50" "60" "70" "80" "90");
     let all = both.chain(english).chain(built_in!(Zh "zh": "two"));

@@ -28,6 +28,7 @@ pub(crate) enum Reason {
     Locked,
     Blocked,
     Dial,
+    DoNotCall,
     Busy,
     /// The stack has refused it with this status.
     Request(u16),
@@ -55,6 +56,7 @@ impl Reason {
             Self::Locked => ("refused_locked", 403, "too many wrong passwords; correct the phone's, and wait five minutes"),
             Self::Blocked => ("refused_blocked", 603, "the caller is blocked"),
             Self::Dial => ("refused_dial", 403, "a phone dialled a number that is not allowed; check the line's dial list"),
+            Self::DoNotCall => ("refused_dial", 403, "a phone dialled a number that is on the do-not-call list"),
             Self::Busy => ("refused_busy", 486, "the phone's agent cannot begin a call now"),
             Self::Request(status) => ("refused_request", status, "the request is malformed or not supported; take a SIP trace"),
             Self::Offer => {

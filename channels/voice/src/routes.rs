@@ -6,7 +6,7 @@ use crate::call::{self, Action, Msg, Opening, Origin, PhoneCall, unavailable};
 use crate::config::without_separators;
 use crate::exchange::Exchange;
 use crate::line::Line;
-use crate::log::{Log, fresh};
+use crate::log::{Log, fresh, is_campaign_call};
 use crate::refusals::Reason;
 use crate::{recording, sip, sweep};
 use axum::extract::{Path, Request, State};
@@ -21,9 +21,9 @@ use tidegate_channels::ids;
 use tidegate_channels::internal::{current_customer, offer_calls};
 use tidegate_http::Problem;
 use tidegate_media::webrtc::Browser;
-use tidegate_model::call::CallView;
+use tidegate_model::call::{CallEvent, CallView};
 use tidegate_model::input::SeatAct;
-use tidegate_model::output::Presence;
+use tidegate_model::output::{Item, Presence};
 use tidegate_model::port::{AgentGrant, BlobError, CustomerGrant, PortError};
 use tidegate_model::{ConversationId, SeatId, TenantId};
 
@@ -113,11 +113,22 @@ async fn call_out(
     if !line.config.may_dial(&number) {
         return Err(Problem::of("refused-by-rule", "this line may not dial this number; its dial list says which it may"));
     }
+    let log = Log::new(exchange, agent.tenant, line.account.account, conversation);
+    if (is_new || is_unsolicited(&log).await.map_err(port)?) && log.is_listed(line, &number).await.map_err(port)? {
+        return Err(Problem::of("refused-by-rule", "this number is on the do-not-call list"));
+    }
     if call_of(exchange, agent.tenant, agent.seat).await.map_err(port)?.is_some() {
         return Err(Problem::of("already-open", "this agent is in a call; end it first"));
     }
     let slot = exchange.reserve(line, conversation).ok_or_else(unavailable)?;
     call::open(Opening::new(slot, Origin::Agent { seat: agent.seat, is_new }, number, String::new())).await
+}
+
+/// Whether an agent or a campaign began a conversation. A customer who has called may be called back, even from the list.
+async fn is_unsolicited(log: &Log) -> Result<bool, PortError> {
+    let items = log.host.transcript(log.tenant, log.conversation, 0).await?;
+    let is_dialled = items.iter().any(|item| matches!(item.item, Item::Call { event: CallEvent::Dialled, .. }));
+    Ok(is_dialled || is_campaign_call(&log.view(0).await?, &items))
 }
 
 /// The call that an agent is in.
@@ -154,10 +165,16 @@ pub(crate) async fn dial_from_phone(exchange: Arc<Exchange>, line: Arc<Line>, se
         return line.refuse(&invite, Reason::Dial);
     }
     let conversation = ids::conversation(account, &format!("phone {}", fresh()), true);
+    let log = Log::new(&exchange, tenant, account, conversation);
+    match log.is_listed(&line, &number).await {
+        Ok(false) => {}
+        Ok(true) => return line.refuse(&invite, Reason::DoNotCall),
+        Err(_) => return line.refuse(&invite, Reason::Unavailable),
+    }
     let Some(slot) = exchange.reserve(&line, conversation) else { return line.refuse(&invite, Reason::Full) };
     let Some(call) = take_invite(&line, seat, &number, invite) else { return };
     let opened = async {
-        sign_in(&Log::new(&exchange, tenant, account, conversation), seat).await.map_err(port)?;
+        sign_in(&log, seat).await.map_err(port)?;
         call::open(Opening::new(slot, Origin::Phone(call), number, String::new())).await
     };
     if let Err(problem) = opened.await {

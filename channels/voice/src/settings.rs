@@ -55,7 +55,7 @@ pub struct Settings {
     /// Announce and record calls.
     #[serde(default)]
     pub record: bool,
-    /// The numbers that agents and callbacks may dial. A final `*` matches any rest. Without any, nothing is dialled.
+    /// The numbers that agents, callbacks and campaigns may dial. A final `*` matches any rest. Without any, nothing is dialled.
     #[serde(default)]
     pub dial: Vec<String>,
     /// The number that outgoing calls show; defaults to the first of `numbers`.
@@ -109,6 +109,9 @@ pub struct Settings {
     /// An outside number for callers whom no agent takes.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) overflow: Option<Overflow>,
+    /// WAV files that campaigns can play, by name.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) recordings: BTreeMap<String, PathBuf>,
 }
 
 impl Settings {
@@ -239,6 +242,9 @@ pub struct Trunk {
     /// Seconds to wait for a first response before the next address or trunk is tried; defaults to 4.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) timeout_s: Option<u16>,
+    /// The most outgoing calls that a node starts over it in a second; by default unlimited.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) calls_per_second: Option<u16>,
     /// Whether audio is encrypted (SDES).
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) srtp: Srtp,

@@ -19,12 +19,14 @@ const RESPONSE_BYTES_MAX: usize = 16 << 20;
 const UPLOAD_RATE: usize = 16_000;
 /// A long voicemail gets more time.
 const SAMPLES_PER_TIMEOUT: usize = 30 * RATE;
+/// Edited campaigns bring ever new texts, so the kept audio starts anew at an hour.
+const KEPT_SAMPLES_MAX: usize = 3_600 * RATE;
 
 pub struct Speech {
     pub settings: settings::Speech,
     key: Option<Secret>,
     client: Client,
-    /// The menus' texts.
+    /// The texts of menus and campaigns.
     kept: Mutex<HashMap<String, Clip>>,
 }
 
@@ -97,7 +99,13 @@ impl Speech {
         if let Some(clip) = self.kept.lock().get(text) {
             return Ok(Clip::clone(clip));
         }
-        self.synthesise(text).await.inspect(|clip| drop(self.kept.lock().insert(text.to_owned(), Clip::clone(clip))))
+        let clip = self.synthesise(text).await?;
+        let mut kept = self.kept.lock();
+        if kept.values().map(|clip| clip.len()).sum::<usize>() > KEPT_SAMPLES_MAX {
+            kept.clear();
+        }
+        kept.insert(text.to_owned(), Clip::clone(&clip));
+        Ok(clip)
     }
 }
 

@@ -7,7 +7,7 @@ use crate::call::{self, Cause, Opening, Origin};
 use crate::config::is_number;
 use crate::exchange::{Exchange, Key};
 use crate::line::Line;
-use crate::log::{ERASED, Log};
+use crate::log::{ERASED, Log, is_campaign_call};
 use crate::{lost, recording};
 use futures_util::StreamExt;
 use std::collections::{BTreeMap, BTreeSet};
@@ -151,7 +151,7 @@ async fn ring(exchange: &Arc<Exchange>, key @ (tenant, conversation): Key) {
             let log = Log::new(exchange, tenant, view.account, conversation);
             let (number, items) = last_call(&log).await?;
             // A task has nothing to play or dial. Answering would accept it unseen.
-            if items.is_empty() {
+            if items.is_empty() || is_campaign_call(&view, &items) {
                 return Ok(false);
             }
             if view.is_callback && !line.config.may_dial(&number) {
@@ -237,7 +237,7 @@ async fn settle(exchange: Arc<Exchange>, tenant: TenantId, seen: CallView) -> Re
             }
             // Nobody was dialled while an agent's phone only rang for an offer.
             if !is_outgoing(&items) || items.len() > 1 || log.view(0).await?.owner().is_some() {
-                lost::record(&log, line.as_deref(), &items, &draft, is_own).await?;
+                lost::record(&log, line.as_deref(), &items, &draft, is_own, is_campaign_call(&view, &items)).await?;
             }
             line.iter().for_each(|line| line.count(if is_own { "crashed" } else { "lost" }));
             log.event(CallEvent::Ended, SeatId::NONE, Cause::Failed.slug()).await.map(drop)
@@ -268,6 +268,8 @@ pub async fn rescue(exchange: &Exchange, log: &Log, line: Option<&Line>, view: &
     let may_dial = exchange.line(log.tenant, line.account.account).is_some_and(|now| now.config.may_dial(&number));
     let act = match view.owner() {
         Some(agent) if !agent.is_ai => return Ok(()),
+        // Only the campaign's rules may call this customer again.
+        _ if is_campaign_call(view, &items) => return log.fail().await,
         _ if has_message => InboundAct::RequestAgent { request: voicemail_request(line) },
         _ if view.is_callback => return Ok(()),
         // No customer was on the line.

@@ -192,6 +192,11 @@ impl State {
         self.is_optional && matches!(self.awaits, Awaits::Answer { .. })
     }
 
+    /// The answers so far as text, by question. Skipped questions are left out.
+    pub fn answers(&self) -> BTreeMap<String, String> {
+        self.answers.iter().filter_map(|(id, (_, value))| Some((id.clone(), value.word()?.into_owned()))).collect()
+    }
+
     /// Keeps a message for the summary without reading it as an answer.
     pub fn remember(&mut self, text: &str) {
         let remark = wording::line(text, REMARKS_BYTES_MAX);

@@ -60,6 +60,11 @@ impl Call {
         self.parties.iter_mut().find(|party| party.leg == leg)
     }
 
+    /// Whether a human agent has taken the call.
+    pub(super) fn has_person(&self) -> bool {
+        self.parties.iter().any(|party| self.faces_customer(party) && !party.agent.is_ai)
+    }
+
     pub(super) const fn next_leg(&mut self) -> LegId {
         self.legs += 1;
         LegId(self.legs)
@@ -133,7 +138,10 @@ impl Call {
                 Kind::Bot(self.open_bot(&line, leg, agent.seat, &bot.url), None)
             } else if has_phone {
                 let from = if is_number(&self.number) { &self.number } else { line.config.caller_id() };
-                self.find_route(leg, Dialler::phone(&self.slot.exchange, &line, agent.seat, from));
+                self.find_route(
+                    leg,
+                    Dialler::phone(&self.slot.exchange, &line, agent.seat, from).with_auto_answer(self.wants_auto_answer()),
+                );
                 Kind::Phone { connection: Some(Box::new(Connection::new(&line, CallDirection::Outbound, from, ""))) }
             } else if !agent.has_accepted || self.stage == Stage::Dialling(Dialling::Playback) {
                 continue;

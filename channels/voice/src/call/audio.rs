@@ -41,7 +41,7 @@ pub(super) enum Background {
 pub(super) struct Plan {
     pub routes: Vec<(LegId, Vec<LegId>, Option<Background>)>,
     pub recorded: Vec<LegId>,
-    transcribed: Vec<LegId>,
+    pub transcribed: Vec<LegId>,
 }
 
 impl Call {
@@ -57,7 +57,8 @@ impl Call {
         };
         let is_live = self.audio.is_bridged && !self.audio.is_held;
         let heard = talkers(&|party| is_live && self.faces_customer(party));
-        let music = (self.stage == Stage::Queue && !is_live && !self.audio.is_in_intro).then_some(Background::Music);
+        let music = (self.stage == Stage::Queue && !is_live && !self.audio.is_in_intro && !self.awaits_first_agent())
+            .then_some(Background::Music);
         let mut plan = Plan { routes: vec![(CUSTOMER, heard.clone(), music)], ..Plan::default() };
         for party in self.parties.iter().filter(|party| party.is_connected && party.agent.has_accepted) {
             let mut hears =
@@ -92,7 +93,9 @@ impl Call {
         if self.is_over {
             return Ok(());
         }
-        let is_open = matches!(self.stage, Stage::Queue | Stage::Leaving(Cause::Agent)) && !self.audio.is_in_intro;
+        let is_open = matches!(self.stage, Stage::Queue | Stage::Leaving(Cause::Agent))
+            && !self.audio.is_in_intro
+            && !self.awaits_first_agent();
         let is_bridged = is_open && self.parties.iter().any(|party| self.faces_customer(party));
         if !std::mem::replace(&mut self.audio.is_bridged, is_bridged) && is_bridged {
             drop(self.talk.advice.take());
@@ -102,6 +105,7 @@ impl Call {
             self.introduce_assistant();
         }
         let mut plan = self.plan();
+        self.route_announcer(&mut plan);
         self.route_outside(&mut plan);
         for (leg, hears, background) in plan.routes.iter().filter(|route| !self.audio.told.routes.contains(route)) {
             let clip =

@@ -7,6 +7,7 @@ use crate::settings::{Choice, Overflow, Voicemail};
 use crate::{prompts, recording};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_channels::internal::OptOutBy;
 use tidegate_media::Play;
 use tidegate_model::input::{FirstOwner, InboundAct};
 use tidegate_model::output::{Item, Outcome, Refusal};
@@ -31,6 +32,8 @@ pub enum Stage {
     /// Whether the recording has begun.
     Voicemail(bool),
     Dialling(Dialling),
+    /// A campaign's call without an agent.
+    Campaign(Phase),
     /// The caller talks to an outside party, and the contact is over.
     Forwarded,
     /// The last words are being played.
@@ -46,6 +49,23 @@ pub enum Dialling {
     EarlyMedia,
     /// Nobody is dialled: an agent's SIP phone rings, and plays them a voicemail.
     Playback,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Phase {
+    Ringing,
+    /// It is not yet known who has answered.
+    Greeting,
+    /// A message is left after it.
+    MachineGreeting,
+    /// No agent came, and the customer hears who called.
+    Abandoned,
+    Message,
+    Survey,
+    /// The last words before the queue.
+    HandingOver,
+    /// The last words of the call.
+    Closing(Cause),
 }
 
 impl Call {
@@ -243,7 +263,7 @@ impl Call {
             }
             Stage::Deciding => return self.resume_choice().await,
             Stage::Leaving(cause) => return self.end(*cause).await,
-            Stage::Connecting | Stage::Dialling(_) | Stage::Forwarded => return Ok(()),
+            Stage::Connecting | Stage::Dialling(_) | Stage::Campaign(_) | Stage::Forwarded => return Ok(()),
         };
         self.due = Some(Instant::now() + Duration::from_secs(wait_s.into()));
         Ok(())
@@ -256,6 +276,7 @@ impl Call {
                 self.announce().await;
                 Ok(())
             }
+            Stage::Campaign(phase) => self.on_phase_due(phase).await,
             Stage::Dialling(_) => self.end(Cause::NoAnswer).await,
             Stage::Leaving(cause) => self.end(cause).await,
             Stage::Voicemail(true) => self.end_message().await,
@@ -275,7 +296,7 @@ impl Call {
         // A callback is dialled later, by the line as it is then.
         let (tenant, account) = self.line.id();
         let may_dial = self.slot.exchange.line(tenant, account).is_some_and(|line| line.config.may_dial(&self.number));
-        [callback.filter(|_| may_dial), message].map(|key| key.filter(|_| can_press))
+        [callback.filter(|_| may_dial && self.campaign.is_none()), message].map(|key| key.filter(|_| can_press))
     }
 
     /// Looks for a peak plan's offer, which follows the item that queued the caller.
@@ -309,6 +330,10 @@ impl Call {
     pub(super) async fn on_key(&mut self, key: char) -> Step {
         match self.stage.clone() {
             _ if self.is_trailing(key) => Ok(()),
+            Stage::Campaign(phase) => self.on_campaign_key(phase, key).await,
+            Stage::Queue | Stage::Leaving(_) if self.is_opt_out_key(key) && !self.audio.is_bridged => {
+                self.opt_out(OptOutBy::Key).await
+            }
             Stage::Menu(..) | Stage::Deciding => self.on_menu_key(key).await,
             Stage::Queue if self.queue_keys()[0] == Some(key) => {
                 let outcome = self.log.inbound(InboundAct::CallBack { after: Millis(0) }).await?;
@@ -335,6 +360,8 @@ impl Call {
 
     pub(super) async fn on_contact_ended(&mut self, exit: Exit) -> Step {
         match (&self.stage, exit) {
+            _ if self.awaits_first_agent() => self.abandon().await,
+            (Stage::Campaign(Phase::Message | Phase::Survey | Phase::HandingOver), _) => self.end(Cause::Agent).await,
             // An AI agent's hand-over is refused while it is still on the line.
             (Stage::Queue | Stage::Menu(..) | Stage::Deciding, Exit::Refused(reason)) => {
                 self.hush().await;

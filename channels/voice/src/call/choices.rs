@@ -70,7 +70,7 @@ impl Call {
     }
 }
 
-fn spoken(labels: &[String], keys: usize, language: Language) -> String {
+pub(super) fn spoken(labels: &[String], keys: usize, language: Language) -> String {
     let line = |(number, label): (usize, &String)| match (number <= keys, language == Language::Zh) {
         (true, true) => format!("{}，请按{number}。", label.trim_end_matches(['。', '？', '！'])),
         (true, false) => format!("Press {number} for: {label}"),

@@ -1,7 +1,7 @@
 //! A call's SIP legs: dials each over one route after another, passes their events on, and follows the customer's dialog.
 
 use super::agents::Kind;
-use super::caller::{Dialling, Stage};
+use super::caller::{Dialling, Phase, Stage};
 use super::connection::{Connection, Failure, Progress};
 use super::{CUSTOMER, Call, Cause, Msg, PhoneCall, Step};
 use crate::dialler::{Dialler, Route};
@@ -11,6 +11,7 @@ use tidegate_media::{LegId, Link, Port};
 use tidegate_model::SeatId;
 use tidegate_model::call::CallEvent;
 use tidegate_model::internal::CallDirection;
+use tidegate_model::internal::campaign::AttemptAct;
 use tokio::time::Instant;
 
 /// How long a customer's phone rings.
@@ -80,8 +81,8 @@ impl Call {
             sip::Event::Media(_) => connection.progress = Progress::EarlyMedia,
             sip::Event::Answered => connection.progress = Progress::Answered(Instant::now()),
             sip::Event::Ended(end) => {
-                let has_rung = connection.progress != Progress::Trying;
-                if let Some(dialler) = connection.dialler.take_if(|dialler| dialler.failed(*end, has_rung)) {
+                let (has_rung, provisional) = (connection.progress != Progress::Trying, connection.summary().provisional);
+                if let Some(dialler) = connection.dialler.take_if(|dialler| dialler.failed(*end, has_rung, provisional)) {
                     (connection.last_attempt, connection.dialog, connection.progress) =
                         (connection.summary(), None, Progress::Trying);
                     self.room.remove(leg).await;
@@ -109,14 +110,26 @@ impl Call {
     }
 
     pub(super) fn dial(&mut self) {
-        (self.stage, self.due) = (Stage::Dialling(Dialling::Ringing), Some(Instant::now() + RINGING_MAX));
+        let ring = self.campaign.as_ref().map_or(RINGING_MAX, |campaign| campaign.script.attempt.ring);
+        (self.stage, self.due) = (Stage::Dialling(Dialling::Ringing), Some(Instant::now() + ring));
         self.customer = Some(Connection::new(&self.line, CallDirection::Outbound, self.line.config.caller_id(), &self.number));
-        self.find_route(CUSTOMER, Dialler::number(&self.slot.exchange, &self.line, &self.number));
+        let dialler = Dialler::number(&self.slot.exchange, &self.line, &self.number);
+        self.find_route(CUSTOMER, if self.campaign.is_some() { dialler.at_most_once() } else { dialler });
+    }
+
+    /// Whether the customer has yet to answer our call.
+    pub(super) const fn is_dialling(&self) -> bool {
+        matches!(self.stage, Stage::Dialling(_) | Stage::Campaign(Phase::Ringing))
     }
 
     async fn on_customer(&mut self, event: sip::Event) -> Step {
-        let is_dialling = matches!(self.stage, Stage::Dialling(_));
+        let is_dialling = self.is_dialling();
+        if is_dialling && matches!(event, sip::Event::Media(_) | sip::Event::Ringing) {
+            self.start_ring_time();
+        }
         match event {
+            sip::Event::Media(_) | sip::Event::Ringing if self.stage == Stage::Campaign(Phase::Ringing) => {}
+            sip::Event::Answered if self.stage == Stage::Campaign(Phase::Ringing) => self.on_picked_up().await?,
             sip::Event::Media(_) if is_dialling => self.stage = Stage::Dialling(Dialling::EarlyMedia),
             sip::Event::Ringing if is_dialling => self.stage = Stage::Dialling(Dialling::Ringing),
             sip::Event::Answered if is_dialling => {
@@ -131,6 +144,9 @@ impl Call {
                 }
                 self.route().await?;
                 self.log.event(CallEvent::Answered, SeatId::NONE, "").await?;
+                if self.campaign.is_some() {
+                    self.log.attempt(AttemptAct::Answered).await?;
+                }
             }
             sip::Event::Referred(status) => self.on_referred(status).await?,
             sip::Event::Ended(end) if is_dialling => {

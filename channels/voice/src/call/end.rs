@@ -1,10 +1,11 @@
 //! The end of a call: hangs up on everybody, settles the contact, and logs the recording and the cause.
 
 use super::agents::Kind;
-use super::caller::{Dialling, Stage};
+use super::caller::{Dialling, Phase, Stage};
 use super::connection::Failure;
 use super::{CUSTOMER, Call, Step};
 use crate::sweep;
+use tidegate_answers::internal::form::Ending;
 use tidegate_model::call::CallEvent;
 use tidegate_model::input::{Closing, InboundAct, SeatAct};
 use tidegate_model::internal::{CallRecord, since};
@@ -37,6 +38,13 @@ pub enum Cause {
     TimeLimit,
     /// The customer was erased.
     Erased,
+    /// An answering machine took a campaign's call.
+    Machine,
+    /// No agent was connected to a campaign's call in time.
+    Abandoned,
+    /// A campaign's message or survey is over.
+    Completed,
+    OptedOut,
     Shutdown,
     Failed,
 }
@@ -59,6 +67,10 @@ impl Cause {
             Self::Outside => "outside",
             Self::TimeLimit => "time_limit",
             Self::Erased => "erased",
+            Self::Machine => "machine",
+            Self::Abandoned => "abandoned",
+            Self::Completed => "completed",
+            Self::OptedOut => "opted_out",
             Self::Shutdown => "shutdown",
             Self::Failed => "failed",
         }
@@ -69,6 +81,15 @@ impl Call {
     pub(super) async fn end(&mut self, cause: Cause) -> Step {
         self.end_with(cause, if matches!(cause, Cause::NoAnswer | Cause::Agent) { Failure::NoAnswer } else { Failure::Failed })
             .await
+    }
+
+    /// Hanging up during the last words does not change why a call ends.
+    pub(super) const fn decided(&self, cause: Cause) -> Cause {
+        match self.stage {
+            Stage::Leaving(decided) | Stage::Campaign(Phase::Closing(decided)) => decided,
+            Stage::Campaign(Phase::Abandoned) => Cause::Abandoned,
+            _ => cause,
+        }
     }
 
     /// Whether this call began its contact, which can then end as not connected. Dialling from an open contact never ends it.
@@ -84,7 +105,8 @@ impl Call {
         if std::mem::replace(&mut self.is_over, true) {
             return Ok(());
         }
-        let cause = if let Stage::Leaving(decided) = self.stage { decided } else { cause };
+        let cause = self.decided(cause);
+        let result = self.result_at_end(cause, unconnected);
         let has_talked = self.audio.is_bridged && !self.audio.is_held;
         let owner = self.parties.iter().map(|party| party.agent).find(|agent| agent.has_accepted && agent.role.is_none());
         // These two reasons say more than the cause does.
@@ -93,6 +115,10 @@ impl Call {
         // Hanging up is the usual way to end a message.
         if self.finish_recording().await? == super::voicemail::DELIVERED && cause == Cause::Customer {
             records.iter_mut().for_each(|record| record.cause = Cause::Voicemail.slug().to_owned());
+        }
+        self.leave_survey(Ending::Cancelled).await?;
+        if let Some(result) = result {
+            self.end_attempt(result).await?;
         }
         let was_ringing = matches!(self.stage, Stage::Dialling(Dialling::Ringing | Dialling::EarlyMedia));
         match (cause, owner.filter(|agent| !agent.is_ai)) {

@@ -2,12 +2,14 @@
 //!
 //! After every message it derives who hears whom from its state (`audio`), so no order of events leaves a wrong bridge.
 //! `caller` is the way through menu and queue, `agents` connects whoever has the contact, `commands` is what desks ask, and `talk`
-//! is speech. `dial` makes SIP legs, and `outside` and `refer` transfer calls.
+//! is speech. `dial` makes SIP legs, and `outside` and `refer` transfer calls. `campaign` is a campaign's call.
 //! The actor may wait for the log; SIP and audio go on in their own tasks meanwhile.
 
+mod agentless;
 mod agents;
 mod audio;
 mod caller;
+mod campaign;
 mod choices;
 mod commands;
 mod connection;
@@ -18,12 +20,15 @@ mod menu;
 mod outside;
 mod record;
 mod refer;
+mod survey;
 mod talk;
 mod voicemail;
 
+pub(crate) use campaign::Campaign;
 pub use commands::Action;
 pub use end::Cause;
 
+use crate::campaign::opts_out;
 use crate::dialler::{Dialler, Route};
 use crate::exchange::Slot;
 use crate::line::Line;
@@ -37,6 +42,7 @@ use ractor::{Actor, ActorProcessingErr, ActorRef};
 use serde_json::Value;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_channels::internal::OptOutBy;
 use tidegate_http::Problem;
 use tidegate_media::webrtc::Browser;
 use tidegate_media::{Event, LegId, Link, Port, Room};
@@ -75,6 +81,8 @@ pub enum Origin {
         seat: SeatId,
         dials: bool,
     },
+    /// With the agent of a preview.
+    Campaign(Box<Campaign>, SeatId),
 }
 
 /// How a trunk's call came in.
@@ -116,6 +124,8 @@ pub enum Msg {
     Media(Event),
     Bot(LegId, bot::Event),
     SpeechFailed(String),
+    /// What a campaign's customer said, and the survey's question that was open then.
+    Understood(Option<u32>, String),
     /// From an agent's desk; with no seat, from the customer's page. Without an action it asks for the call's state.
     Command(SeatId, Option<Action>, Reply<Value>),
     End(Cause),
@@ -175,6 +185,9 @@ struct Call {
     choices: choices::State,
     form: forms::State,
     menu: menu::State,
+    campaign: Option<Box<Campaign>>,
+    agentless: agentless::State,
+    survey: survey::State,
     ticks: u32,
     is_over: bool,
     /// The contact was transferred, and no agent has failed to take it since.
@@ -233,6 +246,9 @@ impl Actor for CallActor {
             outside: None,
             second_call: None,
             menu: menu::State::default(),
+            campaign: None,
+            agentless: agentless::State::default(),
+            survey: survey::State::default(),
             owns_contact: false,
             has_room_for_message: false,
             stage: Stage::Connecting,
@@ -294,6 +310,8 @@ impl Call {
             Msg::Routed(leg, found) => self.on_routed(leg, *found).await?,
             Msg::SecondCall(call) => self.on_second_call(*call).await?,
             Msg::Menu(cue, outcome) => self.on_menu(cue, *outcome).await?,
+            Msg::Understood(question, text) => self.on_understood(question, &text).await?,
+            Msg::Media(Event::Audio(campaign::DETECTOR, frame)) => self.on_greeting(&frame).await?,
             Msg::Media(Event::Audio(leg, bytes)) => {
                 self.tell_bot(leg, bot::Outgoing::Audio(bytes));
                 return Ok(());
@@ -309,6 +327,7 @@ impl Call {
             }
             Msg::End(cause) => self.end(cause).await?,
         }
+        self.follow_first_agent().await?;
         self.follow_outside().await?;
         self.follow_second_call().await;
         self.route().await?;
@@ -343,6 +362,11 @@ impl Call {
                 self.stage = Stage::Dialling(caller::Dialling::AwaitsAgent);
                 (if is_new { CallEvent::Dialled } else { CallEvent::Started }, seat, "dialled")
             }
+            Origin::Campaign(campaign, seat) => {
+                (self.stage, self.language) = (Stage::Dialling(caller::Dialling::AwaitsAgent), campaign.script.language);
+                self.campaign = Some(campaign);
+                (CallEvent::Started, seat, "dialled")
+            }
             Origin::Offer { seat, dials } => {
                 self.stage = Stage::Dialling(if dials { caller::Dialling::AwaitsAgent } else { caller::Dialling::Playback });
                 (CallEvent::Started, seat, "dialled")
@@ -373,6 +397,7 @@ impl Call {
         if let Some((leg, connection)) = phone {
             self.add_dialling_phone(leg, connection).await?;
         }
+        self.begin_attempt().await?;
         self.look(n).await.map(Ok)
     }
 
@@ -435,6 +460,15 @@ impl Call {
             }
             Item::Transferred => self.is_new_transfer = true,
             Item::FromCustomer if self.is_web && self.view.is_waiting => self.owns_contact = false,
+            // A person who is told so uses the desk.
+            Item::FromCustomer
+                if self.campaign.is_some()
+                    && self.stage == Stage::Queue
+                    && !self.has_person()
+                    && opts_out(&String::from_utf8_lossy(&item.body)) =>
+            {
+                self.opt_out(OptOutBy::Word).await?;
+            }
             // The keys are destroyed next.
             Item::Ended { exit: tidegate_model::record::Exit::Cancelled(crate::log::ERASED) } => {
                 self.is_erased = true;
@@ -449,7 +483,7 @@ impl Call {
     async fn on_tick(&mut self) -> Step {
         // Nothing tells of an offer's end, and a phone must stop ringing.
         let is_ringing = self.parties.iter().any(|party| !party.agent.has_accepted);
-        let is_due = is_ringing || self.ticks.is_multiple_of(LOOK_EVERY);
+        let is_due = is_ringing || matches!(self.stage, Stage::Campaign(_)) || self.ticks.is_multiple_of(LOOK_EVERY);
         self.ticks += 1;
         if is_due {
             self.look(0).await?;
@@ -477,7 +511,8 @@ impl Call {
             return Ok(());
         }
         (self.is_erased, self.has_room_for_message, self.number) = (true, false, String::new());
-        let is_pointless = matches!(self.stage, Stage::Voicemail(_) | Stage::Dialling(caller::Dialling::AwaitsAgent));
+        let is_pointless =
+            matches!(self.stage, Stage::Voicemail(_) | Stage::Campaign(_) | Stage::Dialling(caller::Dialling::AwaitsAgent));
         if is_pointless { self.end(Cause::Erased).await } else { Ok(()) }
     }
 
@@ -505,6 +540,9 @@ impl Call {
             Event::Key(CUSTOMER, key) => self.on_key(key).await?,
             Event::Key(leg, key) => self.on_agent_key(leg, key).await?,
             Event::Mark(CUSTOMER, name) => self.on_played(&name).await?,
+            Event::Mark(agentless::ANNOUNCER, name) => self.on_announced(&name).await?,
+            Event::Speaking(CUSTOMER) if self.takes_words() => self.on_customer_speaking(),
+            Event::Utterance(CUSTOMER, samples) if matches!(self.stage, Stage::Campaign(_)) => self.understand(samples),
             Event::Mark(leg, name) => self.on_said(leg, &name).await?,
             Event::Speaking(CUSTOMER) => {
                 self.form.hear_speech(Instant::now());

@@ -194,14 +194,15 @@ impl Call {
     pub(super) async fn on_customer_hung_up(&mut self) -> Step {
         match &self.outside {
             Some(outside) if outside.is_referred => self.end(Cause::Unconfirmed).await,
-            Some(Outside { purpose: Purpose::Replace, .. }) => self.release_customer().await,
+            Some(Outside { purpose: Purpose::Replace, .. }) => self.release_customer(Cause::Forwarded).await,
+            _ if self.takes_words() => self.await_last_words().await,
             _ => self.end(Cause::Customer).await,
         }
     }
 
-    async fn release_customer(&mut self) -> Step {
+    pub(super) async fn release_customer(&mut self, cause: Cause) -> Step {
         let Some(customer) = self.customer.take() else { return Ok(()) };
-        let record = self.close(CUSTOMER, customer, Cause::Forwarded.slug()).await;
+        let record = self.close(CUSTOMER, customer, cause.slug()).await;
         self.log_record(&record).await
     }
 
@@ -258,7 +259,7 @@ impl Call {
     async fn replace_customer(&mut self) -> Step {
         self.report_result(200).await;
         let Some(Outside { leg, connection, .. }) = self.outside.take() else { return Ok(()) };
-        self.release_customer().await?;
+        self.release_customer(Cause::Forwarded).await?;
         (self.customer, self.customer_dialog) = (Some(connection), leg);
         self.room.replace(CUSTOMER, leg).await;
         // They have not heard that the call is recorded.

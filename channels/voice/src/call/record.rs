@@ -1,6 +1,6 @@
 //! Call records: one for the customer's leg, and one for each leg to an outside number.
 
-use super::caller::Stage;
+use super::caller::{Phase, Stage};
 use super::connection::{Connection, Progress};
 use super::{Call, Step};
 use crate::lost::{OpenLeg, Saver};
@@ -18,7 +18,8 @@ fn ms(duration: Duration) -> u64 {
 impl Call {
     pub(super) fn measure_times(&mut self) {
         if let Some(customer) = &mut self.customer {
-            customer.talk.set_running(self.stage == Stage::Forwarded || (self.audio.is_bridged && !self.audio.is_held));
+            let needs_no_agent = matches!(self.stage, Stage::Forwarded | Stage::Campaign(Phase::Message | Phase::Survey));
+            customer.talk.set_running(needs_no_agent || (self.audio.is_bridged && !self.audio.is_held));
             customer.hold.set_running(self.audio.is_held);
         }
         if let Some(outside) = self.outside.as_mut().filter(|outside| outside.connection.is_answered()) {

@@ -113,6 +113,7 @@ fn check_values(trunk: &settings::Trunk, at: &str, check: &mut Check<'_>) {
     require("domain", trunk.domain.as_deref().is_none_or(is_domain), "expected a domain such as ims.example.net");
     require("dial", trunk.dial.iter().all(|text| is_number_pattern(text)), "expected numbers, or beginnings such as \"+1555*\"");
     require("options_s", trunk.options_s <= Some(3_600), "must be 0 to 3600");
+    require("calls_per_second", trunk.calls_per_second.is_none_or(|calls| (1..=1_000).contains(&calls)), "must be 1 to 1000");
     require("timeout_s", trunk.timeout_s.is_none_or(|seconds| (1..=32).contains(&seconds)), "must be 1 to 32");
     for (key, is_set) in
         [("domain", trunk.domain.is_some()), ("dial", !trunk.dial.is_empty()), ("options_s", trunk.options_s > Some(0))]

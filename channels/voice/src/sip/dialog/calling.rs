@@ -34,6 +34,8 @@ pub(crate) struct Outgoing {
     pub is_pinned: bool,
     /// What its session is to offer.
     pub media: Options,
+    /// The phone is asked to pick up by itself.
+    pub asks_auto_answer: bool,
 }
 
 /// The caller's URI for a carrier (RFC 3325).
@@ -67,7 +69,7 @@ pub(super) struct Fork {
 impl Outgoing {
     pub(crate) fn new(flow: Flow, from: String, to: String, peers: Peers) -> Self {
         let (login, call_id, route, identity, patience, is_pinned, media) = Default::default();
-        Self { flow, from, to, login, call_id, peers, route, identity, patience, is_pinned, media }
+        Self { flow, from, to, login, call_id, peers, route, identity, patience, is_pinned, media, asks_auto_answer: false }
     }
 }
 
@@ -89,6 +91,12 @@ impl Stack {
             Identity::Asserted(uri) => format!("P-Asserted-Identity: <{uri}>\r\n"),
             Identity::Preferred(uri) => format!("P-Preferred-Identity: <{uri}>\r\n"),
         }));
+        if call.asks_auto_answer {
+            // Few phones know RFC 5373, and each maker reads one of the other two.
+            let uri = &call.from;
+            extra +=
+                &format!("Answer-Mode: Auto\r\nCall-Info: <{uri}>;answer-after=0\r\nAlert-Info: <{uri}>;info=alert-autoanswer\r\n");
+        }
         let mut invite = dialog.route.clone().request("INVITE", extra, dialog.session.offer());
         if let Some(patience) = call.patience {
             (invite.repeat_for, dialog.attempt.deadline) = (patience, Some(Instant::now() + patience));
@@ -121,6 +129,8 @@ impl Dialog {
             self.state = State::Calling;
         }
         (self.attempt.deadline, self.attempt.number, self.attempt.cancellable) = (None, number, Some(invite));
+        let highest = self.summary.lock().provisional.max(response.status());
+        self.summary.lock().provisional = highest;
         let forks = &mut self.attempt.forks;
         if response.status() == Some(100) || forks.len() >= FORKS_MAX && !forks.contains_key(&tag) {
             return;

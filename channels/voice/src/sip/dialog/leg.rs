@@ -47,6 +47,8 @@ pub(crate) struct Summary {
     pub call_id: String,
     /// The final status of the first INVITE.
     pub status: Option<u16>,
+    /// Its highest provisional status.
+    pub provisional: Option<u16>,
     /// The Reason header (RFC 3326) with which the peer ended it.
     pub reason: String,
 }
