@@ -84,6 +84,15 @@ pub mod internal {
     pub use crate::scenario::spread_kind::SpreadKind;
     pub use crate::twin::recorded::WholeRecording;
 
+    /// Outbound campaigns in scenarios, and their results.
+    pub mod campaigns {
+        pub use crate::floor::dialler::CampaignOutcome;
+        pub use crate::floor::setup::replicate;
+        pub use crate::run::campaigns::{CampaignReport, CampaignRuns};
+        pub use crate::scenario::campaign::{Campaign, Mode, Retries, Threshold, Window};
+        pub use crate::scenario::whole::{campaigns, set_campaigns};
+    }
+
     /// The look-ahead.
     pub mod ahead {
         pub use crate::ahead::*;

@@ -126,6 +126,7 @@ impl Centre {
             queues: QUEUES.into_iter().enumerate().map(queue).collect(),
             shifts: Vec::new(),
             scheduled: None,
+            campaigns: Vec::new(),
         }
     }
 }

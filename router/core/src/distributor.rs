@@ -13,6 +13,7 @@
 
 mod assignees;
 mod callbacks;
+pub(crate) mod outbound;
 mod routing;
 
 use crate::liveness::{self, Agents, Holds, Request};
@@ -127,8 +128,10 @@ pub struct Distributor {
     peak: Peak,
     watches: Watches,
     rounds: Rounds,
-    /// The callback that each seat is busy with.
+    /// The callback or campaign call that each seat is busy with.
     calls: BTreeMap<u32, ContactId>,
+    /// Agents who are held for the ringing calls of a campaign.
+    dialled_for: BTreeSet<SeatId>,
     /// Queues whose agents the driver models by itself.
     staffed_elsewhere: BTreeSet<u16>,
 }
@@ -183,6 +186,7 @@ impl Distributor {
             watches,
             rounds,
             calls: BTreeMap::new(),
+            dialled_for: BTreeSet::new(),
             staffed_elsewhere: BTreeSet::new(),
         })
     }
@@ -318,6 +322,9 @@ impl Distributor {
             let (contacts, held) = (Vec::new(), Vec::new());
             self.desks[at] = Some(Desk { skills, units: profile.units, cost_ms: profile.cost_ms, contacts, held, parked: 0 });
         }
+        if self.dialled_for.contains(&seat) {
+            self.resize(slot);
+        }
         slot
     }
 
@@ -395,6 +402,7 @@ impl Distributor {
         let (used, all) = (self.market.seat_used_units(seat), self.units_of(seat));
         let units = match self.capacity() {
             _ if self.holds.is_holding(seat) || self.calls.contains_key(&seat.0) => used,
+            _ if self.market.seat_id(seat).is_some_and(|agent| self.dialled_for.contains(&agent)) => used,
             Some(capacity) => used + capacity.room(all, &self.claims_of(seat)).0,
             None => all,
         };

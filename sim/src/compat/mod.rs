@@ -16,7 +16,7 @@ use tidegate_core::policy::{FileFaults, Options, PeakPlan, QueueRouting, WholePo
 use tidegate_model::TenantId;
 use tidegate_model::policy::{Policy, Queue};
 
-/// As [`WholeScenario::parse`], without the peak periods and turns.
+/// As [`WholeScenario::parse`], without the peak periods, turns and campaigns.
 ///
 /// # Errors
 /// Every fault found.
@@ -93,15 +93,15 @@ pub(crate) struct ReleasedParts {
 }
 
 impl Setup {
-    /// As [`Self::from_policy_text`]. The peak periods and turns are read from `text`.
+    /// As [`Self::from_policy_text`]. The peak periods, turns and campaigns are read from `text`.
     ///
     /// # Errors
     /// [`SetupError`], with every fault of the part that is wrong.
     pub fn new(scenario: Scenario, file: &str, text: &str, policy_file: &str, policy_text: &str) -> Result<Self, SetupError> {
         let mut whole = WholeScenario::from(scenario.clone());
-        let has_more = text.contains("peak_plan") || text.contains("turns");
+        let has_more = text.contains("peak_plan") || text.contains("turns") || text.contains("campaign");
         if let Some(read) = has_more.then(|| WholeScenario::read(text).ok()).flatten() {
-            (whole.peak_periods, whole.turns) = (read.peak_periods, read.turns);
+            (whole.peak_periods, whole.turns, whole.campaigns) = (read.peak_periods, read.turns, read.campaigns);
         }
         let mut setup = Self::from_policy_text(whole, file, text, policy_file, policy_text)?;
         setup.released.scenario = scenario.into();

@@ -267,6 +267,9 @@ impl Floor<'_> {
     pub(super) fn looks(&mut self, agent: u32, now: u64) {
         let Agent { open, seat, group } = self.view(agent);
         let (true, Some(seat)) = (open, seat) else { return };
+        if !self.outbound.waiting.is_empty() {
+            self.connect_waiting(now);
+        }
         if self.searches_in_full {
             while self.looks_once(agent, now) {}
             return;
@@ -511,6 +514,7 @@ impl Floor<'_> {
     /// An agent's claim on a contact is over. They look for the next one, or leave.
     #[inline(always)]
     pub(super) fn frees_units(&mut self, id: u32, number: u64, units: u16, now: u64) {
+        self.outbound.has_agent_finished = true;
         let agent = &mut self.agents[id as usize];
         agent.held -= 1;
         if let Some(seat) = agent.seat {
@@ -556,9 +560,11 @@ impl Floor<'_> {
             }
             return;
         }
+        // An agent for whom a call rings goes last.
+        let is_held = |id: u32| self.diallers.iter().any(|dialler| dialler.pacer.held().contains(&SeatId(u64::from(id) + 1)));
         let mut go: Vec<(bool, u32)> =
             range.rev().filter(|id| self.agents[*id as usize].there).map(|id| (self.agents[id as usize].held > 0, id)).collect();
-        go.sort_by_key(|(held, _)| *held);
+        go.sort_by_key(|(is_busy, id)| (is_held(*id), *is_busy));
         for (_, id) in go.into_iter().take((there - wanted) as usize) {
             self.agents[id as usize].there = false;
             self.settle(id, now);

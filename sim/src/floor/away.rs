@@ -32,7 +32,7 @@ impl Floor<'_> {
         let agent = &mut self.agents[id as usize];
         let Some((share, _)) = &self.setup.groups[usize::from(agent.group)].steps_away else { return };
         let Some(steps) = agent.steps.as_mut().filter(|_| agent.held == 0) else { return };
-        if steps.next_u01() < *share {
+        if steps.next_u01() < *share && !self.diallers.iter().any(|dialler| dialler.keeps_at_desk(agent.group.into())) {
             agent.desk = Desk::Left;
             self.left.insert(id);
             self.settle(id, now);
@@ -42,22 +42,28 @@ impl Floor<'_> {
     /// A contact is left waiting: whoever is away and might get it is on his way back.
     #[inline]
     pub(super) fn calls_to_desks(&mut self, demand: usize, now: u64) {
-        if self.left.is_empty() {
-            return;
+        if !self.left.is_empty() {
+            self.calls_back_to_desks(|floor, group| floor.setup.groups[group].serves[demand], now);
         }
-        let (agents, groups, agenda) = (&mut self.agents, &self.setup.groups, &mut self.agenda);
-        self.left.retain(|id| {
-            let agent = &mut agents[*id as usize];
-            let group = &groups[usize::from(agent.group)];
-            if agent.desk != Desk::Left || !group.serves[demand] {
+    }
+
+    /// Calls back the agents of the groups that are needed.
+    pub(super) fn calls_back_to_desks(&mut self, needs: impl Fn(&Self, usize) -> bool, now: u64) {
+        let mut left = std::mem::take(&mut self.left);
+        left.retain(|id| {
+            let is_needed = needs(self, self.agents[*id as usize].group.into());
+            let agent = &mut self.agents[*id as usize];
+            let group = &self.setup.groups[usize::from(agent.group)];
+            if agent.desk != Desk::Left || !is_needed {
                 return agent.desk == Desk::Left;
             }
             if let (Some((_, back_after)), Some(steps)) = (&group.steps_away, &mut agent.steps) {
                 let after = whole_ms(back_after.sample(steps.as_mut()));
-                agent.desk = Desk::Called(agenda.schedule(Timestamp(now.saturating_add(after)), kind::AT_DESK, *id));
+                agent.desk = Desk::Called(self.agenda.schedule(Timestamp(now.saturating_add(after)), kind::AT_DESK, *id));
             }
             false
         });
+        self.left = left;
     }
 
     /// An agent is at his desk again; whether that is a moment of the day: it is when he finds somebody to serve.
@@ -68,6 +74,6 @@ impl Floor<'_> {
         }
         agent.desk = Desk::At;
         self.settle(id, now);
-        self.agents[id as usize].held > 0
+        self.agents[id as usize].held > 0 || self.diallers.iter().any(|dialler| dialler.running_from.is_some())
     }
 }

@@ -9,6 +9,7 @@
 //! - `contact`: one customer's state and the draws that came with it;
 //! - `play`: the loop over three sources of time; `acts`: what each event does; `away`: agents who leave their desk; `pools`: AI
 //!   agents; `trunks`: limited lines; `peak`: peak plans; `turns`: conversations of several turns;
+//! - `dialler`: an outbound campaign's list and counts; `outbound`: its calls;
 //! - `resume`: a run that starts from a live state;
 //! - `outcome`: what is counted; `waits`: how long people waited, by day; `fair`: how evenly agents were busy.
 //!
@@ -17,8 +18,10 @@
 mod acts;
 mod away;
 mod contact;
+pub(crate) mod dialler;
 mod fair;
 mod hours;
+mod outbound;
 mod outcome;
 mod peak;
 mod people;
@@ -27,11 +30,12 @@ mod pools;
 mod resume;
 mod roster;
 mod routing;
-mod setup;
+pub(crate) mod setup;
 mod trunks;
 mod turns;
 mod waits;
 
+pub(crate) use dialler::CampaignOutcome;
 pub use outcome::{DemandOutcome, FairnessOutcome, GroupOutcome, IntervalOutcome, Replication};
 pub use play::Happened;
 pub(crate) use resume::{Resumed, Stopped};

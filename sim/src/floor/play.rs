@@ -6,7 +6,9 @@
 
 use super::away::Desk;
 use super::contact::{Coming, Contact, Draws, State};
+use super::dialler::{CAMPAIGNS, CampaignOutcome, Dialler};
 use super::fair::Windows;
+use super::outbound::Outbound;
 use super::outcome::{Area, DemandOutcome, GroupOutcome, IntervalOutcome, Replication};
 use super::people::{Agent, Areas};
 use super::pools::Pool;
@@ -141,6 +143,24 @@ pub enum Happened {
         /// Who.
         agent: u32,
     },
+    /// A campaign begins an attempt. If it gets an agent, it meets, ends and releases like a contact.
+    Dials {
+        /// When.
+        at_ms: u64,
+        /// Its number among the contacts.
+        contact: u64,
+        /// The campaign's place in the scenario.
+        campaign: u32,
+    },
+    /// A campaign's call is answered, or fails.
+    StopsRinging {
+        /// When.
+        at_ms: u64,
+        /// Which.
+        contact: u64,
+        /// Whether a person answered.
+        by_person: bool,
+    },
 }
 
 /// Kinds of entries in the agenda.
@@ -158,6 +178,10 @@ pub(super) mod kind {
     pub(in crate::floor) const ASIDE: u8 = 12;
     /// Of an agent,
     pub(in crate::floor) const AT_DESK: u8 = 9;
+    /// of a campaign,
+    pub(in crate::floor) const PACE: u8 = 13;
+    /// of its call,
+    pub(in crate::floor) const CALL: u8 = 14;
     /// of an AI pool; all others are of a contact.
     pub(in crate::floor) const TURN: u8 = 10;
 }
@@ -172,6 +196,8 @@ pub(super) struct Floor<'s> {
     /// Whether an agent's search covers more than the lanes: routing settings, or turns of their own.
     pub searches_in_full: bool,
     pub conversations: Conversations,
+    pub diallers: Vec<Dialler<'s>>,
+    pub outbound: Outbound,
     pub agenda: Agenda,
     pub contacts: Vec<Contact>,
     pub free: Vec<u32>,
@@ -326,6 +352,8 @@ impl<'s> Floor<'s> {
             from: vec![0; setup.demands.len() + 3 * setup.groups.len()],
             until: None,
             ticked: [0; 3],
+            diallers: (0..setup.campaigns.len()).map(|at| Dialler::new(setup, at, stream(Purpose::Fate, CAMPAIGNS + at))).collect(),
+            outbound: Outbound::default(),
             agenda: Agenda::new(),
             contacts: Vec::new(),
             free: Vec::new(),
@@ -345,7 +373,7 @@ impl<'s> Floor<'s> {
         }
     }
 
-    pub(super) fn run(mut self) -> Replication {
+    pub(super) fn run(mut self) -> (Replication, Vec<CampaignOutcome>) {
         let stop = if self.setup.scenario.base().at_end == AtEnd::Stop { self.setup.length_ms } else { u64::MAX };
         for d in 0..self.setup.demands.len() {
             let backlog = self.setup.scenario.base().demand[d].arrivals.as_ref().map_or(0, |arrivals| arrivals.backlog);
@@ -353,7 +381,8 @@ impl<'s> Floor<'s> {
             (0..backlog).for_each(|_| self.arrives(d, 0));
         }
         let now = self.play_until(stop);
-        self.finish(now)
+        let campaigns = self.campaign_outcomes(now);
+        (self.finish(now), campaigns)
     }
 
     /// Plays on to `stop`, and gives the time of the last event.
@@ -378,9 +407,11 @@ impl<'s> Floor<'s> {
                     break;
                 }
                 // What was left over is no moment of the day.
-                if self.entry() {
-                    now = at_entry;
+                if !self.entry() {
+                    self.others_look(now);
+                    continue;
                 }
+                now = at_entry;
             } else {
                 if at_coming >= stop {
                     break;
@@ -392,6 +423,10 @@ impl<'s> Floor<'s> {
                 (coming, at_coming) = self.next_arrival();
             }
             self.others_look(now);
+            // Agents who come or go together all do so before anybody dials.
+            if !self.diallers.is_empty() && self.changes.get(self.changed).is_none_or(|(at, _)| *at > now) {
+                self.pace(now);
+            }
         }
         now
     }
@@ -412,11 +447,12 @@ impl<'s> Floor<'s> {
     fn entry(&mut self) -> bool {
         let Some(entry) = self.agenda.pop() else { return false };
         let (now, slot) = (entry.at.0, entry.place);
-        if entry.kind == kind::AT_DESK {
-            return self.is_back(slot, entry.id, now);
-        }
-        if entry.kind == kind::TURN {
-            return self.turn_comes(slot as usize, entry.id, now);
+        match entry.kind {
+            kind::AT_DESK => return self.is_back(slot, entry.id, now),
+            kind::TURN => return self.turn_comes(slot as usize, entry.id, now),
+            kind::PACE => return self.wakes_dialler(slot, entry.id),
+            kind::CALL => return self.call_goes_on(slot, entry.id, now),
+            _ => {}
         }
         let contact = &mut self.contacts[slot as usize];
         let counts = match entry.kind {
@@ -448,7 +484,7 @@ impl<'s> Floor<'s> {
 
     /// Sheds entries that no longer count when they outnumber the contacts.
     fn shed(&mut self) {
-        let live = self.contacts.len() - self.free.len();
+        let live = self.contacts.len() - self.free.len() + self.outbound.calls.len();
         if self.agenda.len() > 4_096 && self.agenda.len() > 4 * live {
             let (contacts, agents, pools) = (&self.contacts, &self.agents, &self.pools);
             self.agenda.retain(|entry| {
@@ -457,6 +493,12 @@ impl<'s> Floor<'s> {
                 }
                 if entry.kind == kind::TURN {
                     return pools[entry.place as usize].turn == entry.id;
+                }
+                if entry.kind == kind::PACE {
+                    return self.diallers[entry.place as usize].wake.0 == entry.id;
+                }
+                if entry.kind == kind::CALL {
+                    return self.outbound.calls[entry.place as usize].entry == entry.id;
                 }
                 contacts[entry.place as usize].awaits(entry.id)
             });

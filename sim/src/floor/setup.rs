@@ -3,6 +3,7 @@
 //! Names have become places and spreads samplers, so that the loop compares numbers only. Everything that can be wrong with a
 //! scenario is told when a setup is made; a replication cannot fail.
 
+use super::dialler::{CampaignOutcome, CampaignSetup};
 use super::outcome::Replication;
 use super::play::{Floor, Happened};
 use super::roster::Roster;
@@ -49,7 +50,7 @@ pub(super) struct Factors {
 }
 
 impl Factors {
-    fn new(profile: &Profile) -> Self {
+    pub(super) fn new(profile: &Profile) -> Self {
         Self { grid_ms: profile.grid.whole_ms(), factors: profile.factors.clone() }
     }
 
@@ -173,6 +174,7 @@ pub struct Setup {
     pub(super) demands: Vec<DemandSetup>,
     pub(super) groups: Vec<GroupSetup>,
     pub(super) pools: Vec<PoolSetup>,
+    pub(super) campaigns: Vec<CampaignSetup>,
     pub(super) roster: Roster,
     pub(super) limits: MarketLimits,
     pub(super) length_ms: u64,
@@ -245,6 +247,7 @@ impl Setup {
         let grid_ms = scenario.grid.whole_ms();
         let intervals = length_ms.div_ceil(grid_ms) as usize;
         let mut setup = Self {
+            campaigns: whole.campaigns.iter().enumerate().map(CampaignSetup::new).collect::<Result<_, _>>()?,
             scenario: whole,
             policy,
             released: ReleasedParts::default(),
@@ -326,6 +329,17 @@ impl Setup {
     /// Plays replication `number` of `seed`, counts its contacts in `tallies` (one a demand) and gives what happened.
     /// `antithetic` mirrors the draws of every second replication: numbers 2k and 2k + 1 have one set of streams.
     pub fn replicate(&self, seed: u64, number: u64, antithetic: bool, tallies: &mut [Tally]) -> Replication {
+        self.replicate_whole(seed, number, antithetic, tallies).0
+    }
+
+    /// As [`Self::replicate`], with the outcome of each campaign.
+    pub(crate) fn replicate_whole(
+        &self,
+        seed: u64,
+        number: u64,
+        antithetic: bool,
+        tallies: &mut [Tally],
+    ) -> (Replication, Vec<CampaignOutcome>) {
         Floor::new(self, seed, number, antithetic, tallies, None).run()
     }
 
@@ -337,14 +351,25 @@ impl Setup {
         tallies: &mut [Tally],
         observer: &mut dyn FnMut(Happened),
     ) -> Replication {
-        Floor::new(self, seed, number, false, tallies, Some(observer)).run()
+        Floor::new(self, seed, number, false, tallies, Some(observer)).run().0
     }
+}
+
+/// As [`Setup::replicate_observed`], with the outcome of each campaign.
+pub fn replicate<'s>(
+    setup: &'s Setup,
+    seed: u64,
+    number: u64,
+    tallies: &'s mut [Tally],
+    observer: Option<&'s mut dyn FnMut(Happened)>,
+) -> (Replication, Vec<CampaignOutcome>) {
+    Floor::new(setup, seed, number, false, tallies, observer).run()
 }
 
 /// Most tickets of a replication's market.
 const TICKETS_MAX: u64 = 1 << 22;
 
-fn sampler(field: String, spread: &Spread) -> Result<Sampler, SetupError> {
+pub(super) fn sampler(field: String, spread: &Spread) -> Result<Sampler, SetupError> {
     Sampler::new(spread).map_err(|cause| SetupError::Spread { field, cause })
 }
 

@@ -109,6 +109,13 @@ impl Agenda {
         self.put_later(entry, now, at)
     }
 
+    /// As [`Self::schedule`], but before all other entries of its millisecond.
+    pub(crate) fn schedule_first(&mut self, at: Timestamp, kind: u8, place: u32) -> EntryId {
+        let (id, key) = self.key(at, 0, kind, place);
+        self.heap.push(key);
+        id
+    }
+
     /// Whether the next entry is a deadline.
     #[inline]
     pub(crate) fn is_deadline_next(&self) -> bool {

@@ -10,6 +10,7 @@
 
 mod bands;
 mod blocking;
+pub(crate) mod campaigns;
 mod fairness;
 mod figure;
 mod outcome;
@@ -33,6 +34,7 @@ pub use waits::{StepSums, WaitSums};
 
 use crate::floor::{Replication, Setup};
 use crate::report::Tally;
+use campaigns::CampaignRuns;
 use std::collections::BTreeSet;
 
 /// How a run is to be made.
@@ -66,6 +68,14 @@ pub struct Part {
     together: Vec<Vec<usize>>,
     waits: Vec<WaitSums>,
     rows: Vec<Replication>,
+    campaigns: CampaignRuns,
+}
+
+impl CampaignRuns {
+    /// Those of a run.
+    pub fn of(part: &Part) -> &Self {
+        &part.campaigns
+    }
 }
 
 /// The demands whose waits are told together: all, each by itself, those of each class in the order of names.
@@ -89,14 +99,17 @@ impl Part {
         let series = SeriesSums::new(setup.intervals());
         let together = told_together(&classes(setup));
         let waits = vec![WaitSums::default(); together.len()];
-        Self { tallies: setup.tallies(), series, by_demand: Vec::new(), fairness, together, waits, rows: Vec::new() }
+        let names = setup.scenario.campaigns.iter().map(|campaign| campaign.name.clone()).collect();
+        let campaigns = CampaignRuns { names, ..CampaignRuns::default() };
+        Self { tallies: setup.tallies(), series, by_demand: Vec::new(), fairness, together, waits, rows: Vec::new(), campaigns }
     }
 
     /// Plays the replication of this number and adds it; with `antithetic` the one that mirrors it, too, if the run has it.
     pub fn play(&mut self, setup: &Setup, config: &RunConfig, number: u64) {
         let last = if config.antithetic && number + 1 < config.replications { number | 1 } else { number };
-        let mut rows: Vec<Replication> =
-            (number..=last).map(|number| setup.replicate(config.seed, number, config.antithetic, &mut self.tallies)).collect();
+        let (mut rows, campaigns): (Vec<Replication>, Vec<_>) =
+            (number..=last).map(|number| setup.replicate_whole(config.seed, number, config.antithetic, &mut self.tallies)).unzip();
+        self.campaigns.replications.extend((number..).zip(campaigns).filter(|(_, campaigns)| !campaigns.is_empty()));
         let series: Vec<_> = rows.iter_mut().map(|row| std::mem::take(&mut row.series)).collect();
         self.series.add(&series);
         for (group, sums) in self.fairness.iter_mut().enumerate() {
@@ -132,6 +145,7 @@ impl Part {
         } else {
             self.by_demand.iter_mut().zip(&other.by_demand).for_each(|(mine, theirs)| mine.merge(theirs));
         }
+        self.campaigns.merge(other.campaigns);
         self.rows.extend(other.rows);
         self.rows.sort_by_key(|row| row.number);
     }

@@ -4,6 +4,7 @@
 //! judges it beside the policy it names (queues, classes, skills that nobody has). What passes both can be run: no later code finds a
 //! fault of the file. Limits are stated where they are checked; each is tested at it, one above and ten times above.
 
+use super::campaign;
 use super::channel::{self, TRUNKS_MAX};
 use super::file::{Arrivals, Busyness, Callback, Demand, Profile, Repeat, Scenario};
 use super::groups::{Group, Shrinkage, Staffing};
@@ -124,6 +125,7 @@ impl WholeScenario {
         if let Some(goals) = &scenario.fairness {
             goals.check_against(scenario, policy, &mut faults);
         }
+        campaign::check_against(&self.campaigns, &scenario.group, whole_policy, &mut faults);
         peak_plans::check_against(self, whole_policy, &mut faults);
         faults.done()
     }
@@ -215,6 +217,7 @@ impl<'a> Faults<'a> {
 
 fn whole(whole: &WholeScenario, faults: &mut Faults<'_>) {
     let scenario = whole.base();
+    campaign::check(&whole.campaigns, scenario.length, faults);
     peak_plans::check(whole.peak_periods(), faults);
     faults.span_above_zero("length", scenario.length);
     if scenario.warm_up.ms() + scenario.cool_down.ms() >= scenario.length.ms() && scenario.length.whole_ms() > 0 {
@@ -229,7 +232,7 @@ fn whole(whole: &WholeScenario, faults: &mut Faults<'_>) {
         (Some(_), Some(_)) => faults.add("policy_text", "both policy and policy_text are set", "remove one of them"),
         _ => {}
     }
-    faults.count("demand", scenario.demand.len() as u64, 1, ROWS_MAX as u64);
+    faults.count("demand", scenario.demand.len() as u64, whole.campaigns.is_empty().into(), ROWS_MAX as u64);
     faults.count("group", scenario.group.len() as u64, 0, ROWS_MAX as u64);
     faults.count("ai", scenario.ai.len() as u64, 0, ROWS_MAX as u64);
     faults.count("channel", scenario.channel.len() as u64, 0, ROWS_MAX as u64);
@@ -270,7 +273,7 @@ fn whole(whole: &WholeScenario, faults: &mut Faults<'_>) {
         work::check(plan, scenario, faults);
     }
     let comes = |demand: &Demand| demand.arrivals.is_some();
-    if !scenario.demand.iter().any(comes) {
+    if !scenario.demand.iter().any(comes) && whole.campaigns.is_empty() {
         faults.add("demand", "no demand has arrivals", "add an arrivals table to a demand");
     }
 }
@@ -400,7 +403,7 @@ fn arrivals_alone(at: &str, arrivals: &Arrivals, length: Span, faults: &mut Faul
     faults.count(&path("backlog"), arrivals.backlog.into(), 0, 10_000_000);
 }
 
-fn profile(at: &str, profile: &Profile, length: Span, faults: &mut Faults<'_>) {
+pub(super) fn profile(at: &str, profile: &Profile, length: Span, faults: &mut Faults<'_>) {
     grid(&format!("{at}.grid"), profile.grid, length, faults);
     faults.count(&format!("{at}.factors"), profile.factors.len() as u64, 1, INTERVALS_MAX);
     profile.factors.iter().for_each(|factor| faults.positive(&format!("{at}.factors"), *factor));

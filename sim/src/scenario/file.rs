@@ -70,7 +70,7 @@ pub struct Scenario {
     #[serde(default = "one")]
     pub seed: u64,
     /// The contact types.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub demand: Vec<Demand>,
     /// The agent groups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

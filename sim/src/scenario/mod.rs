@@ -7,6 +7,7 @@
 //! The policy is a file of its own and the very one that a live router loads. Nothing here draws a number or knows an event:
 //! `workload` turns a checked scenario into streams of contacts, `floor` drives the deciding core with them.
 
+pub(crate) mod campaign;
 mod channel;
 mod check;
 mod fair;
@@ -25,7 +26,7 @@ pub(crate) mod serving;
 mod spread;
 pub(crate) mod spread_kind;
 mod turns;
-mod whole;
+pub(crate) mod whole;
 mod work;
 
 pub use crate::compat::{parse, peak_periods};
@@ -51,6 +52,7 @@ pub use work::{BREAKS_MAX, KINDS_MAX, PEOPLE_MAX};
 /// The JSON Schema of a scenario file.
 pub fn schema() -> serde_json::Value {
     let mut schema = schemars::schema_for!(Scenario).to_value();
+    campaign::add_to_schema(&mut schema);
     peak_plans::add_to_schema(&mut schema);
     turns::add_to_schema(&mut schema);
     schema

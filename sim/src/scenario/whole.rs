@@ -1,5 +1,6 @@
 //! [`WholeScenario`]: a scenario with all its settings, as one value, and how it is read and written.
 
+use super::campaign::{self, Campaign};
 use super::channel::{ChannelSettings, ChannelTable, PreferredAgent};
 use super::fair::FairnessGoals;
 use super::file::Scenario;
@@ -14,7 +15,7 @@ use toml::de::{DeTable, DeValue};
 
 /// Everything that a scenario file says.
 ///
-/// Pass this value on, and not its [`base`](Self::base): the base alone has no trunks, preferred agents, turns or peak periods.
+/// Pass this value on, and not its [`base`](Self::base): the base alone has no trunks, preferred agents, turns, peak periods or campaigns.
 #[derive(Clone, Debug, PartialEq)]
 pub struct WholeScenario {
     pub(crate) base: Scenario,
@@ -22,6 +23,17 @@ pub struct WholeScenario {
     pub(crate) peak_periods: Vec<PeakPeriod>,
     /// By the demand's name.
     pub(crate) turns: BTreeMap<String, Turns>,
+    pub(crate) campaigns: Vec<Campaign>,
+}
+
+/// A scenario's outbound campaigns.
+pub fn campaigns(scenario: &WholeScenario) -> &[Campaign] {
+    &scenario.campaigns
+}
+
+/// Replaces a scenario's outbound campaigns.
+pub fn set_campaigns(scenario: &mut WholeScenario, campaigns: Vec<Campaign>) {
+    scenario.campaigns = campaigns;
 }
 
 impl WholeScenario {
@@ -38,7 +50,13 @@ impl WholeScenario {
     /// The same settings with a changed copy of the [`base`](Self::base).
     #[must_use]
     pub fn with_base(&self, base: Scenario) -> Self {
-        Self { base, channels: self.channels.clone(), peak_periods: self.peak_periods.clone(), turns: self.turns.clone() }
+        Self {
+            base,
+            channels: self.channels.clone(),
+            peak_periods: self.peak_periods.clone(),
+            turns: self.turns.clone(),
+            campaigns: self.campaigns.clone(),
+        }
     }
 
     /// The number of trunks of a channel; `None` for no limit.
@@ -116,13 +134,21 @@ impl WholeScenario {
         let mut take = |key: &str| document.get_mut().remove(key).map(|tables| tables.into_deserializer());
         let periods = take(peak_plans::KEY).map(Vec::deserialize).transpose()?;
         let channels = take("channel").map(Vec::deserialize).transpose()?;
-        Ok(Self::of_tables(Scenario::deserialize(toml::de::Deserializer::from(document))?, channels, periods, turns))
+        let campaigns = take(campaign::KEY).map(Vec::deserialize).transpose()?.unwrap_or_default();
+        let base = Scenario::deserialize(toml::de::Deserializer::from(document))?;
+        Ok(Self { campaigns, ..Self::of_tables(base, channels, periods, turns) })
     }
 
     fn of_tables(base: Scenario, channels: Option<Vec<ChannelTable>>, periods: Option<Vec<PeakPeriod>>, turns: Vec<Turns>) -> Self {
         let turns = turns::by_name(&base.demand, turns);
         let (channel, channels) = ChannelSettings::split(channels.unwrap_or_default());
-        Self { base: Scenario { channel, ..base }, channels, peak_periods: periods.unwrap_or_default(), turns }
+        Self {
+            base: Scenario { channel, ..base },
+            channels,
+            peak_periods: periods.unwrap_or_default(),
+            turns,
+            campaigns: Vec::new(),
+        }
     }
 }
 
@@ -131,10 +157,12 @@ impl<'de> Deserialize<'de> for WholeScenario {
         let read = |mut document: serde_json::Map<String, serde_json::Value>| {
             let periods = document.remove(peak_plans::KEY).map(Vec::deserialize).transpose()?;
             let channels = document.remove("channel").map(Vec::deserialize).transpose()?;
+            let campaigns = document.remove(campaign::KEY).map(Vec::deserialize).transpose()?.unwrap_or_default();
             let demands = document.get_mut("demand").and_then(serde_json::Value::as_array_mut).into_iter().flatten();
             let tables = demands.filter_map(serde_json::Value::as_object_mut);
             let turns = tables.map(|table| Turns::take(|key| table.remove(key))).collect::<Result<Vec<_>, _>>()?;
-            serde_json::from_value(document.into()).map(|base| Self::of_tables(base, channels, periods, turns))
+            serde_json::from_value(document.into())
+                .map(|base| Self { campaigns, ..Self::of_tables(base, channels, periods, turns) })
         };
         read(Deserialize::deserialize(deserializer)?).map_err(D::Error::custom)
     }
@@ -156,6 +184,8 @@ impl Serialize for WholeScenario {
             channel: Vec<ChannelTable>,
             #[serde(skip_serializing_if = "<[_]>::is_empty")]
             peak_plan: &'a [PeakPeriod],
+            #[serde(skip_serializing_if = "<[_]>::is_empty")]
+            campaign: &'a [Campaign],
             #[serde(skip_serializing_if = "Option::is_none")]
             plan: Option<Plan>,
             #[serde(skip_serializing_if = "Option::is_none")]
@@ -172,6 +202,7 @@ impl Serialize for WholeScenario {
             ai,
             channel,
             peak_plan: &self.peak_periods,
+            campaign: &self.campaigns,
             plan: base.plan.take(),
             fairness: base.fairness.take(),
             base,

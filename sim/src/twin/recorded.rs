@@ -7,14 +7,14 @@
 
 use super::follow::TenantReport;
 use super::replay::ReplayReport;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tidegate_core::payload;
 use tidegate_core::policy::WholePolicy;
 use tidegate_model::codec::Entry;
 use tidegate_model::input::{Admin, ContactRequest, Inbound, InboundAct, Input, SeatAct, SeatInput};
-use tidegate_model::output::{Outcome, Output, Presence, Rescind, SeatNotice};
+use tidegate_model::output::{Outcome, Output, Presence, Progress, Rescind, SeatNotice};
 use tidegate_model::policy::{AgentProfile, Policy};
-use tidegate_model::record::ContactRecord;
+use tidegate_model::record::{ContactRecord, Direction};
 use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::{AccountId, ClaimId, ContactId, Level, ReasonName, SeatId, SkillName, TenantId, Timestamp};
 
@@ -39,7 +39,7 @@ impl Witness for () {
 pub struct SignedIn {
     /// The seat.
     pub seat: SeatId,
-    /// When it was ready, in order; never empty. What lies between are breaks.
+    /// When it was ready, in order; never empty. What lies between are breaks and outbound calls.
     pub ready: Vec<(Timestamp, Timestamp)>,
 }
 
@@ -103,6 +103,7 @@ struct Tenant {
     seats: BTreeMap<SeatId, Seat>,
     offered: BTreeMap<ClaimId, Timestamp>,
     claims: BTreeMap<ClaimId, (ContactId, Option<Timestamp>)>,
+    outbound_calls: BTreeSet<ContactId>,
     /// Skills of the request that the next answer is for.
     asked: Vec<(SkillName, Level)>,
 }
@@ -111,6 +112,8 @@ struct Tenant {
 struct Seat {
     presence: Presence,
     unlinked: bool,
+    /// The outbound call that it is offered, has or wraps up.
+    calling: Option<ClaimId>,
     since: Option<Timestamp>,
     ready: Vec<(Timestamp, Timestamp)>,
 }
@@ -182,6 +185,12 @@ impl Witness for Recorder {
                 tenant.recorded.policy_changes += u64::from(tenant.hash.is_some_and(|known| known != *hash));
                 tenant.hash = Some(*hash);
             }
+            Output::Progress {
+                contact, progress: Progress::Opened { direction: Direction::Outbound, is_call: true, .. }, ..
+            } => {
+                tenant.outbound_calls.insert(*contact);
+            }
+            Output::Contact(record) => _ = tenant.outbound_calls.remove(&record.contact),
             Output::Seat { seat, notice } => tenant.notice(*seat, notice, entry.at),
             _ => {}
         }
@@ -195,7 +204,18 @@ impl Tenant {
     }
 
     fn notice(&mut self, seat: SeatId, notice: &SeatNotice, at: Timestamp) {
+        let calling = self.seats.get(&seat).and_then(|seat| seat.calling);
         match *notice {
+            SeatNotice::Offered { offer, contact, .. } if self.outbound_calls.contains(&contact) => {
+                self.change(seat, at, |seat| seat.calling = Some(offer.claim()));
+            }
+            SeatNotice::Assigned { claim, contact, .. } if self.outbound_calls.contains(&contact) => {
+                self.change(seat, at, |seat| seat.calling = Some(claim));
+            }
+            SeatNotice::Rescinded { offer, .. } if calling == Some(offer.claim()) => {
+                self.change(seat, at, |seat| seat.calling = None);
+            }
+            SeatNotice::Released { claim } if calling == Some(claim) => self.change(seat, at, |seat| seat.calling = None),
             SeatNotice::Presence { presence } => self.change(seat, at, |seat| seat.presence = presence),
             SeatNotice::Offered { offer, .. } => {
                 self.offered.insert(offer.claim(), at);
@@ -228,7 +248,7 @@ impl Tenant {
     fn change(&mut self, id: SeatId, at: Timestamp, change: impl FnOnce(&mut Seat)) {
         let seat = self.seats.entry(id).or_default();
         change(seat);
-        let ready = seat.presence == Presence::Ready && !seat.unlinked;
+        let ready = seat.presence == Presence::Ready && !seat.unlinked && seat.calling.is_none();
         match seat.since {
             None if ready => seat.since = Some(at),
             Some(since) if !ready => {

@@ -4,6 +4,7 @@
 //! - `peers`: limited trunks, uniform distributions and random choice of agent, against closed forms;
 //! - `parity`: the fast mode decides as the whole tenant does;
 //! - `peak_plans`: a scenario switches the policy's peak plans on;
+//! - `campaigns`: outbound pacing, blending and lists;
 //! - `away`: agents who leave their desk are passed over and come back;
 //! - `digest`: one result whoever plays, and pairs that pay;
 //! - `pairs`: intervals of mirrored replications cover at their rate;
@@ -22,6 +23,7 @@
 
 mod away;
 mod bad_input;
+mod campaigns;
 mod digest;
 mod exact;
 mod examples;

@@ -7,16 +7,21 @@
 
 use tidegate_core::guard::Guard;
 use tidegate_core::{SEM_VERSION, Tenant, payload};
+use tidegate_model::call::{Call, CallEvent};
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput};
+use tidegate_model::internal::campaign::{
+    AttemptAct, AttemptKey, AttemptResult, AttemptStage, CampaignAct, CampaignId, CampaignView, Mode, Pacing, pack_serials,
+};
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Item, Output, SeatNotice};
 use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Policy, Requirement};
 use tidegate_model::task::{PreferredAgents, Task, TaskAction};
 use tidegate_model::{
-    AccountId, ClaimId, ClassName, CommandId, ConversationId, CustomerId, EventId, Level, Millis, OfferId, QueueName, ReasonName,
-    SeatId, Seq, TenantId, Timestamp,
+    AccountId, ClaimId, ClassName, CommandId, ConversationId, CustomerId, EventId, Level, Millis, NodeId, OfferId, QueueName,
+    ReasonName, SeatId, Seq, TenantId, Timestamp,
 };
 use tidegate_sim::floor::{Happened, Setup};
+use tidegate_sim::internal::campaigns;
 use tidegate_sim::scenario::parse;
 
 const POLICY: &str = r#"
@@ -161,6 +166,10 @@ struct Twin {
     tenant: Tenant,
     seq: u64,
     command: u64,
+    /// The time of the latest event.
+    now: u64,
+    /// Calls that the tenant wanted and the simulator did not dial.
+    undialled: u32,
     /// By contact of the floor: what the tenant decided, (agent, when, offer).
     met: std::collections::BTreeMap<u64, (u32, u64, OfferId)>,
     /// Decisions for a turn that already had one.
@@ -179,6 +188,8 @@ impl Twin {
             tenant,
             seq: 0,
             command: 0,
+            now: 0,
+            undialled: 0,
             met: Default::default(),
             repeated: 0,
             inner: Default::default(),
@@ -208,7 +219,33 @@ impl Twin {
                 twin.put(0, Input::Admin(Admin::Agent { seat: SeatId(agent), profile: &payload::agent(&profile) }));
             }
         }
+        for (id, campaign) in (1..).zip(campaigns::campaigns(setup.whole_scenario())) {
+            let pacing = Pacing {
+                mode: if campaign.mode == campaigns::Mode::Predictive { Mode::Predictive } else { Mode::Progressive },
+                is_running: true,
+                queue: QueueName::of(&campaign.queue),
+                abandon_cap_ppm: (campaign.abandon_cap * 1e6) as u32,
+                ..Pacing::default()
+            };
+            twin.put(0, Input::Admin(Admin::Campaign { campaign: CampaignId(id), act: CampaignAct::Put(pacing) }));
+        }
         twin
+    }
+
+    fn campaigns(&self) -> Vec<CampaignView> {
+        tidegate_core::internal::campaigns(&self.tenant, Timestamp(self.now))
+    }
+
+    /// Settles a campaign's finished attempts and begins another. Returns whether the tenant allowed it.
+    fn dial(&mut self, at: u64, contact: u64, campaign: usize) -> bool {
+        let view = self.campaigns().remove(campaign);
+        let finished = view.attempts.iter().filter(|attempt| attempt.stage == AttemptStage::Finished);
+        let serials = &pack_serials(finished.map(|attempt| attempt.key.serial));
+        self.put(at, Input::Admin(Admin::Campaign { campaign: view.id, act: CampaignAct::Settle { serials } }));
+        let key = AttemptKey { campaign: view.id, serial: view.serial, row: contact as u32, ..AttemptKey::default() };
+        self.inner.insert(contact, AccountId(1));
+        self.inbound(at, contact, AttemptAct::Begin { key, node: NodeId(1), reserves_agent: false }.with_data(b""));
+        tidegate_core::internal::attempt(&self.tenant, ConversationId(contact.into())).is_some()
     }
 
     fn put(&mut self, at: u64, input: Input<'_>) {
@@ -270,6 +307,10 @@ impl Twin {
 
     /// Deadlines up to a moment, each at its own.
     fn until(&mut self, at: u64) {
+        if at > self.now {
+            self.undialled += self.campaigns().iter().map(|campaign| campaign.wanted).sum::<u32>();
+            self.now = at;
+        }
         while let Some(deadline) = self.tenant.next_deadline().filter(|deadline| deadline.0 <= at) {
             self.put(deadline.0, Input::Tick);
         }
@@ -309,6 +350,18 @@ fn compare_under(setup: &Setup, plan: &[u8]) -> (usize, usize) {
                 let act =
                     if packed.is_empty() { InboundAct::Begin { with, request } } else { InboundAct::Task(Task::new(create, 0)) };
                 twin.inbound(at_ms, contact, act);
+            }
+            Happened::Dials { at_ms, contact, campaign } => {
+                twin.until(at_ms);
+                differences += usize::from(!twin.dial(at_ms, contact, campaign as usize));
+            }
+            Happened::StopsRinging { at_ms, contact, by_person } => {
+                twin.until(at_ms);
+                if by_person {
+                    twin.inbound(at_ms, contact, InboundAct::Call(Call::new(CallEvent::Started, NodeId(1), SeatId::NONE, b"")));
+                }
+                let act = if by_person { AttemptAct::Answered } else { AttemptAct::End(AttemptResult::NoAnswer) };
+                twin.inbound(at_ms, contact, act.with_data(b""));
             }
             Happened::Prefers { agent, score, .. } => preferred.push((SeatId(u64::from(agent) + 1), score)),
             Happened::Offers { at_ms, contact, agent } => {
@@ -384,7 +437,7 @@ fn compare_under(setup: &Setup, plan: &[u8]) -> (usize, usize) {
             _ => {}
         }
     }
-    differences += twin.repeated + (earlier_met + twin.met.len()).abs_diff(decisions);
+    differences += twin.undialled as usize + twin.repeated + (earlier_met + twin.met.len()).abs_diff(decisions);
     differences += twin.out.map_or(0, |out| (earlier_offers + out.len()).abs_diff(offers));
     (differences, decisions)
 }
@@ -648,5 +701,43 @@ fn a_scenario_keeps_and_checks_its_preferred_agents() {
     for (good, bad) in [("score = 90", "score = 101"), ("group = \"juniors", "group = \"junors"), ("channel = \"", "#")] {
         let faults = parse("bad.toml", &written.replace(good, bad)).expect_err(bad);
         assert!(faults.to_string().contains("preferred_agents"), "{faults}");
+    }
+}
+
+/// Two campaigns that share agents with each other and with inbound contacts.
+const CAMPAIGNS: &str = r#"
+[[group]]
+name = "callers"
+skills = { sales = 6, support = 3 }
+units = 2
+staffing = { agents = 30 }
+[[campaign]]
+name = "offers"
+queue = "sales"
+mode = "predictive"
+abandon_cap = 0.1
+answers = 0.3
+busy = 0.1
+answers_profile = { grid = "40min", factors = [1, 2] }
+talk = { kind = "log-normal", mean = "60s", cv = 0.8 }
+wrap_up = { kind = "exponential", mean = "8s" }
+[[campaign]]
+name = "surveys"
+queue = "support"
+answers = 0.4
+talk = { kind = "exponential", mean = "40s" }
+"#;
+
+#[test]
+fn every_dialling_decision_is_the_tenants() {
+    for policy in [POLICY, MIXED] {
+        let policy = policy.replace("name = \"sales\"", "name = \"sales\"\noutbound_reserve = 2");
+        let setup = crate::floor::kit::setup(&(SCENARIO.replace("\"3h\"", "\"70min\"") + CAMPAIGNS), &policy);
+        let (_, outcomes) = campaigns::replicate(&setup, 5, 0, &mut setup.tallies(), None);
+        assert!(outcomes[0].abandoned > 0 && outcomes.iter().all(|outcome| outcome.attempts > 200), "{outcomes:?}");
+        let mut policy = setup.whole_policy().clone();
+        assert_eq!(compare_under(&setup, &policy.encode(SEM_VERSION)).0, 0);
+        policy.set_outbound_reserve("sales", 1);
+        assert!(compare_under(&setup, &policy.encode(SEM_VERSION)).0 > 0, "another reserve went unnoticed");
     }
 }

@@ -282,6 +282,7 @@ pub(crate) fn snapshot(lines: &[Line], now: u64, observed_ms: u64) -> Snapshot {
         queues,
         shifts: (1..=4).map(|week| lines.iter().flat_map(|line| line.shifts(now - 7 * week * DAY)).collect()).collect(),
         scheduled: None,
+        campaigns: Vec::new(),
     }
 }
 

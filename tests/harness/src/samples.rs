@@ -50,6 +50,7 @@ overflow = "spare"
 ?takes = "90s"
 ?selection = "<random|longest-idle|least-loaded|least-skilled>"
 ?offer_to = <2|3>
+?outbound_reserve = <1|2>
 ?follow_up_within = "<0|30>s"
 ?replaces = ["orders"]
 ?interrupted_by = ["support"]
@@ -210,6 +211,8 @@ name = "accounts"
 ?preferred_agents = [{ group = "seniors", score = 90 }, { group = "juniors", score = 40 }]
 
 ?[[peak_plan]]\nname = "rush"\nfrom = "<0|2>min"\nlasts = "<12|30>min"\naccepts = <0.4|0.9>
+
+?[[campaign]]\nname = "calls"\nqueue = "spare"\nrows = 20\nanswers = 0.4\ntalk = { kind = "exponential", mean = "30s" }<|\nmode = "preview">
 
 ?[fairness]\njain = 0.9
 

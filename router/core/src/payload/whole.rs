@@ -18,6 +18,7 @@ const EXCLUDE_FOR: u8 = 4;
 const DEADLINES_IN_OPENING_HOURS: u8 = 5;
 const PEAK_PLANS: u8 = 6;
 const ASYNC_QUEUES: u8 = 7;
+const OUTBOUND_RESERVES: u8 = 8;
 
 pub(crate) fn whole_policy(policy: &WholePolicy, version: u32) -> Vec<u8> {
     if version < since::SECTIONS {
@@ -31,6 +32,7 @@ pub(crate) fn whole_policy(policy: &WholePolicy, version: u32) -> Vec<u8> {
         options: Options { exclude_for, deadlines_in_opening_hours },
         peak_plans,
         async_queues,
+        outbound_reserves,
     } = policy;
     let mut bytes = alloc::vec![FORMAT];
     let mut sections = Writer(&mut bytes);
@@ -41,6 +43,7 @@ pub(crate) fn whole_policy(policy: &WholePolicy, version: u32) -> Vec<u8> {
     sections.value_if(*deadlines_in_opening_hours, DEADLINES_IN_OPENING_HOURS, deadlines_in_opening_hours);
     sections.value_if(!peak_plans.is_empty(), PEAK_PLANS, peak_plans);
     sections.value_if(!async_queues.is_empty(), ASYNC_QUEUES, async_queues);
+    sections.value_if(!outbound_reserves.is_empty(), OUTBOUND_RESERVES, outbound_reserves);
     sections.end();
     bytes
 }
@@ -75,6 +78,7 @@ fn read_sections(bytes: &[u8]) -> Result<WholePolicy, Malformed> {
         },
         peak_plans: sections.value_or_default(PEAK_PLANS)?,
         async_queues: sections.value_or_default(ASYNC_QUEUES)?,
+        outbound_reserves: sections.value_or_default(OUTBOUND_RESERVES)?,
     };
     sections.end().map(|()| policy)
 }

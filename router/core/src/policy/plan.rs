@@ -67,6 +67,7 @@ pub(crate) struct QueuePlan {
     pub(crate) offer_to: u8,
     pub(crate) follow_up_within: Option<Millis>,
     pub(crate) asynchronous: Option<AsyncQueue>,
+    pub(crate) outbound_reserve: u16,
     pub(crate) takes: Option<Millis>,
     /// By which mark its lanes tell a seat without room; none where units are all there is to it.
     pub(crate) marked_as: Option<QueueName>,
@@ -180,6 +181,7 @@ impl Plan {
                 marked_as: capacity.as_ref().map(|capacity| capacity.marked_as(plan.name)),
                 follow_up_within: plan.follow_up_within.or(asynchronous.map(|_| super::asynchronous::FOLLOW_UP_WITHIN)),
                 asynchronous,
+                outbound_reserve: whole.outbound_reserve(&q.name),
                 ..plan
             }
         };
@@ -365,6 +367,7 @@ fn queue_plan(queue: &tidegate_model::policy::Queue, routing: &QueueRouting, pol
         offer_to: routing.offer_to.unwrap_or(1),
         follow_up_within: routing.follow_up_within,
         asynchronous: None,
+        outbound_reserve: 0,
         takes: queue.takes,
         marked_as: None,
         callback_attempts: queue.callback_attempts,

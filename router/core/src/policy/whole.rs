@@ -37,6 +37,8 @@ pub struct WholePolicy {
     pub(crate) peak_plans: Vec<PeakPlan>,
     /// By the queue's name.
     pub(crate) async_queues: BTreeMap<String, AsyncQueue>,
+    /// By the queue's name; none is zero.
+    pub(crate) outbound_reserves: BTreeMap<String, u16>,
 }
 
 impl WholePolicy {
@@ -49,6 +51,7 @@ impl WholePolicy {
             options: Options::default(),
             peak_plans: Vec::new(),
             async_queues: BTreeMap::new(),
+            outbound_reserves: BTreeMap::new(),
         }
     }
 
@@ -88,6 +91,10 @@ impl WholePolicy {
         let routed = self.base.queues.iter().find(|queue| self.routing.contains_key(&queue.name));
         let asynchronous = self.base.queues.iter().find(|queue| self.async_queues.contains_key(&queue.name));
         let settings = [
+            self.outbound_reserves
+                .keys()
+                .next()
+                .map(|queue| (since::CAMPAIGNS, alloc::format!("queue \"{queue}\".outbound_reserve"))),
             asynchronous.map(|queue| (since::ASYNC_QUEUES, alloc::format!("queue \"{}\".async", queue.name))),
             (!self.peak_plans.is_empty()).then(|| (since::PEAK_PLANS, "peak_plan".into())),
             self.is_random.then(|| (since::POLICY_OPTIONS, "selection".into())),
@@ -157,6 +164,17 @@ impl WholePolicy {
             Some(settings) => self.async_queues.insert(queue.into(), settings),
             None => self.async_queues.remove(queue),
         };
+    }
+
+    /// How many of a queue's agents outbound campaigns leave free.
+    pub fn outbound_reserve(&self, queue: &str) -> u16 {
+        self.outbound_reserves.get(queue).copied().unwrap_or(0)
+    }
+
+    /// Changes [`Self::outbound_reserve`]. Set it again after renaming the queue.
+    pub fn set_outbound_reserve(&mut self, queue: &str, agents: u16) {
+        self.outbound_reserves.remove(queue);
+        self.outbound_reserves.extend((agents > 0).then(|| (queue.into(), agents)));
     }
 
     /// `exclude_for` and `deadlines_in_opening_hours`.

@@ -64,6 +64,12 @@ pub fn from_records(
     sorted.sort_by_key(|record| (record.requested_at.unwrap_or(record.began_at), record.contact));
     for record in sorted {
         report.rows += 1;
+        // A customer who never asks for an agent leaves in a menu or with a bot. These others were outbound or internal.
+        let was_ours = record.offers > 0 || matches!(record.exit, Exit::Served | Exit::AbandonedWaiting | Exit::NotConnected(_));
+        if record.requested_at.is_none() && was_ours {
+            report.ignored += 1;
+            continue;
+        }
         let universal = |at: Timestamp| i64::try_from(at.0).unwrap_or(i64::MAX);
         let wall = match zone.wall(universal(record.requested_at.unwrap_or(record.began_at))) {
             Ok(wall) => wall,

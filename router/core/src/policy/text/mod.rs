@@ -249,6 +249,7 @@ fn build(raw: &RawPolicy, faults: &mut Faults<'_>) -> WholePolicy {
     let mut policy = WholePolicy { is_random, ..WholePolicy::with_base(base) };
     for queue in &raw.queue {
         policy.set_routing(queue.name.get_ref(), queue::routing(queue, &names, faults));
+        policy.set_outbound_reserve(queue.name.get_ref(), queue.outbound_reserve);
         policy.set_async_queue(queue.name.get_ref(), queue::async_queue(queue, faults));
     }
     policy

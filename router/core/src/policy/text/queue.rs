@@ -69,6 +69,8 @@ pub(super) struct RawQueue {
     #[serde(default)]
     callback_again_after: Option<Spanned<String>>,
     #[serde(default)]
+    pub(super) outbound_reserve: u16,
+    #[serde(default)]
     step: Vec<RawStep>,
 }
 
