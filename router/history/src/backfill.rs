@@ -19,10 +19,10 @@ use tidegate_model::input::Input;
 use tidegate_model::output::{Item, Presence, Progress, SeatNotice};
 use tidegate_model::policy::AI_SKILL;
 use tidegate_model::port::TranscriptItem;
-use tidegate_model::record::{ContactRecord, Direction};
+use tidegate_model::record::{ContactRecord, Direction, Exit};
 use tidegate_model::{
-    AccountId, ClaimId, ClassName, ContactId, ConversationId, CustomerId, QueueName, SeatId, Seq, SkillName, TenantId, Timestamp,
-    codec,
+    AccountId, ClaimId, ClassName, ContactId, ConversationId, CustomerId, QueueName, ReasonName, SeatId, Seq, SkillName, TenantId,
+    Timestamp, codec,
 };
 
 /// Conversations in one transaction.
@@ -165,12 +165,24 @@ fn reconcile(db: &mut Db, seed: &Seed, from: Timestamp, until: Timestamp) -> Res
     db.run("UPDATE agent SET presence = '', state = '' WHERE tenant = ?1", params![tenant])
 }
 
+/// A campaign's contact is the first of its conversation. It begins after its call was answered, or as a preview before any call.
+fn is_campaign_call(items: &[TranscriptItem], place: usize) -> bool {
+    let (before, after) = items.split_at(place);
+    let has =
+        |items: &[TranscriptItem], wanted| items.iter().any(|of| matches!(of.item, Item::Call { event, .. } if event == wanted));
+    let is_skipped = after.iter().any(|of| of.item == Item::Ended { exit: Exit::Cancelled(ReasonName::of("skipped")) });
+    let is_preview = place == 0 && matches!(after.get(1).map(|of| of.item), Some(Item::TaskData { .. }));
+    let is_first = !before.iter().any(|of| matches!(of.item, Item::Began { .. }));
+    (is_first && has(before, CallEvent::Answered)) || (is_preview && (is_skipped || has(after, CallEvent::Started)))
+}
+
 /// Who began the contact whose first item is at `place`, as far as the items of the same moment tell.
 fn direction_at(items: &[TranscriptItem], place: usize) -> Direction {
     let at = items[place].at;
     let before = place.checked_sub(1).map(|place| &items[place]).filter(|item| item.at == at).map(|item| item.item);
     let after: Vec<Item> = items[place + 1..].iter().take_while(|item| item.at == at).map(|item| item.item).collect();
     match (before, after.first()) {
+        _ if is_campaign_call(items, place) => Direction::Outbound,
         (Some(Item::Call { event: CallEvent::Dialled, .. }), _) | (_, Some(Item::Pending { .. })) => Direction::Outbound,
         _ if after.contains(&Item::FromCustomer) => Direction::Inbound,
         (Some(Item::Undelivered { .. }), _) => Direction::Internal,

@@ -204,8 +204,10 @@ impl Open {
                 self.by_conversation.remove(&record.conversation);
                 changed.contacts.insert(record.contact);
                 changed.ended.insert(record.contact);
-                let hour = hour_of(record.ended_at);
-                *changed.hourly.entry((hour, exit.slug(), record.queue.0, reason_of(Some(exit)))).or_default() += 1;
+                if contact.direction != Direction::Outbound {
+                    let hour = hour_of(record.ended_at);
+                    *changed.hourly.entry((hour, exit.slug(), record.queue.0, reason_of(Some(exit)))).or_default() += 1;
+                }
             }
             What::Disposition(claim, code) => {
                 self.segment(claim.0, at, changed, |segment, contact| {
@@ -314,6 +316,8 @@ impl Open {
         };
         changed.stays.extend(self.stays.remove(&id).map(|stay| Stay { ended_at: Some(at), result: result.into(), ..stay }));
         if let Some((queue, cause)) = next {
+            // An outbound call stays one, however it is passed on.
+            let cause = if contact.direction == Direction::Outbound && contact.is_call { Cause::Outbound } else { cause };
             self.stays
                 .insert(id, Stay { contact: id, n, queue, account: contact.account, cause, entered_at: at, ..Stay::default() });
         }

@@ -138,6 +138,21 @@ fn always() -> ReportQuery {
 }
 
 #[test]
+fn campaign_calls_are_neither_demand_nor_contained() {
+    let mut script = Script::new();
+    script.begin(0, Direction::Outbound, true).end(50, Exit::Served);
+    script.begin(100, Direction::Outbound, true).queue(100, &[], SALES).accept(120).release(130);
+    script.queue(130, &[Item::Transferred], SUPPORT).end(150, Exit::AbandonedWaiting);
+    assert_eq!(script.lines("SELECT automation FROM contacts WHERE automation <> ''"), [""; 0]);
+    assert_eq!(script.lines("SELECT cause FROM stays"), ["outbound"; 2]);
+    assert_eq!(crate::planning::demand(&script.history, TENANT, &always().boundaries, |_| Millis(20)), Ok([].into()));
+    assert_eq!(crate::stays::levels_at(&script.history, TENANT, &[Timestamp(110)]).expect("read")[0].waiting, 0);
+    for until in [1_000, 1 << 30] {
+        assert_eq!(script.history.totals(TENANT, Timestamp(until)).expect("read").ended, []);
+    }
+}
+
+#[test]
 fn dialled_calls_and_menus_change_no_rate_of_the_callers() {
     let (mut script, busy) = (Script::new(), ReasonName::of("busy"));
     script.begin(0, Direction::Inbound, true).queue(50, &[], SALES).end(90, Exit::AbandonedWaiting);

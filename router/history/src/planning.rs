@@ -123,12 +123,14 @@ impl Demand {
     }
 }
 
-/// The queue and the account of the latest stays. Blocking.
+/// The queue and the account of the latest stays, without outbound ones. Blocking.
 ///
 /// # Errors
 /// The database cannot be read.
 pub fn recent_stays(history: &History, tenant: TenantId) -> Result<Vec<(QueueName, AccountId)>, Error> {
-    let sql = format!("SELECT queue, account FROM stay WHERE tenant = ?1 ORDER BY entered_ms DESC LIMIT {RECENT_MAX}");
+    let sql = format!(
+        "SELECT queue, account FROM stay WHERE tenant = ?1 AND cause <> 'outbound' ORDER BY entered_ms DESC LIMIT {RECENT_MAX}"
+    );
     history.read(|db| db.all(&sql, params![tenant.0], |row| (QueueName(row.int(0)), AccountId(row.int(1) as u32))))
 }
 

@@ -111,6 +111,33 @@ impl Shared {
         db.bulk(sql, &sets, &mut |place, row| found[place] = item_of(row)).map(|()| found)
     }
 
+    /// What campaigns sent to each contact's customer since the contact before it, decrypted.
+    pub(crate) fn campaign_messages(
+        &self,
+        db: &mut Db,
+        tenant: TenantId,
+        contacts: &[(ContactId, ConversationId)],
+    ) -> Result<Vec<Vec<TranscriptItem>>, Error> {
+        let before = "FROM contact WHERE tenant = ?1 AND conversation = ?2 AND id + 0 < ?3";
+        let sql = format!(
+            "SELECT n, at_ms, item, body FROM (SELECT id, ended_ms {before} ORDER BY id DESC LIMIT 1) c
+             CROSS JOIN item i WHERE i.tenant = ?1 AND i.contact = c.id AND i.item = ?4 AND i.at_ms >= c.ended_ms
+             UNION ALL SELECT n, at_ms, item, body FROM item
+             WHERE tenant = ?1 AND contact = 0 AND conversation = ?2 AND item = ?4 AND NOT EXISTS (SELECT 1 {before})
+             ORDER BY at_ms, n"
+        );
+        let sent = serde_json::to_string(&Item::Annotated { kind: Annotation::Campaign }).unwrap_or_default();
+        let sets: Vec<_> = contacts
+            .iter()
+            .map(|(contact, conversation)| params![tenant.0, conversation_text(*conversation), contact.0, &*sent])
+            .collect();
+        let mut found = vec![Vec::new(); contacts.len()];
+        db.bulk(&sql, &sets, &mut |place, row| {
+            found[place].extend(item_of(row).map(|item| self.open(tenant, contacts[place].1, item)))
+        })?;
+        Ok(found)
+    }
+
     /// The decrypted items of each contact.
     pub fn items_of(
         &self,
@@ -297,7 +324,7 @@ impl History {
                 Some(exit) => totals.ended.push((Timestamp(row.int(3)), QueueName(row.int(1)), exit, row.int(4))),
                 None => totals.dispositions.push((ReasonName(row.int(1)), row.int(4))),
             })?;
-            let sql = format!("SELECT {} FROM contact WHERE tenant = ?1 AND ended_ms BETWEEN ?2 AND ?3", *CONTACT);
+            let sql = format!("SELECT {} FROM contact WHERE tenant = ?1 AND ended_ms BETWEEN ?2 AND ?3 AND direction <> 'outbound'", *CONTACT);
             db.scan(&sql, range.clone(), |row| {
 let contact = Contact::read(row);
 totals.recent.extend(contact.record().zip(contact.counted_exit()).map(|(record, exit)| ContactRecord { exit, ..record }));

@@ -18,6 +18,8 @@ use tidegate_outcomes::{Counts, Judged, Known, Passage};
 const CONTACTS_MAX: u64 = 10_000_000;
 /// Rows of one report.
 pub(crate) const ROWS_MAX: usize = 100_000;
+/// Why a campaign's preview ends without a call.
+const UNDIALLED: [ReasonName; 2] = [ReasonName::of("skipped"), ReasonName::of("cancelled")];
 /// When a contact's last agent accepted it.
 pub(crate) const ACCEPTED: &str = "COALESCE((SELECT max(s.accepted_ms) FROM segment s
                                   WHERE s.tenant = ?1 AND s.contact = contact.id AND s.agent = contact.agent), began_ms)";
@@ -113,7 +115,7 @@ pub struct Metrics {
     pub missed: u64,
     /// Calls abandoned in a keypad menu.
     pub abandoned_in_menu: u64,
-    /// Contacts that agents began.
+    /// Contacts that agents or campaigns began.
     pub outbound: u64,
     /// Those that were calls, unless they were cancelled.
     pub dialled: u64,
@@ -163,7 +165,8 @@ impl Metrics {
     }
 
     fn add_outbound_handling(&mut self, exit: Option<Exit>, time: Millis) {
-        if !matches!(exit, Some(Exit::NotConnected(_))) {
+        let is_undialled = UNDIALLED.iter().any(|reason| exit == Some(Exit::Cancelled(*reason)));
+        if !is_undialled && !matches!(exit, Some(Exit::NotConnected(_))) {
             self.outbound_handled += 1;
             self.outbound_handle_time.0 += time.0;
         }

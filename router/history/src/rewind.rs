@@ -14,6 +14,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use tidegate_model::internal::ShardId;
 use tidegate_model::output::Presence;
+use tidegate_model::record::Direction;
 use tidegate_model::{CellId, Millis, ReasonName, Seq, TenantId, Timestamp};
 use tidegate_outcomes::WEEK;
 
@@ -153,7 +154,7 @@ fn rewind_contacts(db: &mut Db, tenant: TenantId, ids: &str, until: Timestamp) -
     let codes = sql("SELECT released_ms, disposition FROM segment WHERE tenant = ?1 AND contact = @ AND released_ms + 0 > ?3");
     let mut counted =
         db.all(&codes, given(), |row| params![tenant.0, hour(Timestamp(row.int(0))), "disposition", row.int(1), 0_u64])?;
-    counted.extend(ended.iter().filter_map(|contact| {
+    counted.extend(ended.iter().filter(|contact| contact.direction != Direction::Outbound).filter_map(|contact| {
         let exit = contact.counted_exit()?;
         Some(params![tenant.0, hour(contact.ended_at?), exit.slug(), contact.queue.0, reason_of(Some(exit))])
     }));

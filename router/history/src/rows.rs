@@ -194,7 +194,8 @@ impl Contact {
     /// `contained`, `handed_over` or `unserved`, for an ended contact that a bot or an AI agent had.
     pub fn automation(&self) -> Option<&'static str> {
         let classify = if self.is_call { Automation::of_call } else { Automation::of };
-        let found = classify(&self.record()?, self.by_ai, self.by_human, self.is_waiting);
+        let record = self.record().filter(|_| self.direction == Direction::Inbound)?;
+        let found = classify(&record, self.by_ai, self.by_human, self.is_waiting);
         AUTOMATIONS.into_iter().find(|(automation, _)| *automation == found).map(|(_, name)| name)
     }
 

@@ -351,6 +351,10 @@ impl History {
                 let needs_items = search.with_items || query.is_some() || search.tag.is_some();
                 let bodies_only = !search.with_items && search.tag.is_none();
                 let mut items = self.shared.items_of(db, tenant, if needs_items { &places } else { &[] }, bodies_only)?.into_iter();
+                // A contact that is read by itself begins with the messages that it replies to.
+                let is_alone =
+                    search.with_items && search.ids.as_ref().is_some_and(|only| only.end.saturating_sub(only.start) == 1);
+                let mut sent = self.shared.campaign_messages(db, tenant, if is_alone { &places } else { &[] })?.into_iter();
                 let data = self.shared.task_data_of(db, tenant, &places)?;
                 let mut profiles =
                     self.shared.earlier_profiles(db, tenant, if query.is_some() { &places } else { &[] })?.into_iter();
@@ -360,7 +364,7 @@ impl History {
                         break;
                     }
                     (ids.end, checked) = (contact.id.0, checked + 1);
-                    let items = items.next().unwrap_or_default();
+                    let items: Vec<_> = sent.next().into_iter().chain(items.next()).flatten().collect();
                     let profile = profiles.next().flatten().map(|item| self.shared.open(tenant, contact.conversation, item));
                     let snippet =
                         query.as_ref().and_then(|query| self.shared.snippet(tenant, query, &items, profile.as_ref(), &mut checked));

@@ -121,7 +121,7 @@ pub fn stay_report(history: &History, tenant: TenantId, query: &ReportQuery) -> 
 /// A tenant at one past time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Levels {
-    /// Contacts that waited for an agent.
+    /// Contacts that waited for an agent, without outbound ones.
     pub waiting: u64,
     /// How long the first of them had waited.
     pub longest_wait: Option<Millis>,
@@ -141,11 +141,11 @@ pub fn levels_at(history: &History, tenant: TenantId, times: &[Timestamp]) -> Re
         times.partition_point(|at| *at < from)..until.map_or(times.len(), |until| times.partition_point(|at| *at < until))
     };
     history.read(|db| {
-        let stays = "SELECT entered_ms, accepted_ms, ended_ms FROM stay WHERE tenant = ?1";
+        let stays = "SELECT entered_ms, accepted_ms, ended_ms, cause FROM stay WHERE tenant = ?1";
         let sql = format!("{stays} AND ended_ms > ?2 UNION ALL {stays} AND ended_ms IS NULL");
         db.scan(&sql, params![tenant.0, first], |row: &dyn Row| {
             let (entered, accepted, ended) = (Timestamp(row.int(0)), row.time(1), row.time(2));
-            for at in places(entered, accepted.or(ended)) {
+            for at in places(entered, accepted.or(ended)).filter(|_| row.text(3) != Cause::Outbound.slug()) {
                 levels[at].waiting += 1;
                 levels[at].longest_wait = levels[at].longest_wait.max(Some(times[at].since(entered)));
             }

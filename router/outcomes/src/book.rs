@@ -42,6 +42,7 @@ struct Thread {
     person: bool,
     /// Whether it began as a call.
     is_call: bool,
+    is_outbound: bool,
     /// Whether it stands in a queue, or waits for a callback.
     waits: bool,
     /// The deadline, if the thread is an order's own.
@@ -197,7 +198,8 @@ impl Book {
             }
             Output::EffectOpened { effect: Effect::Deliver { account, .. }, .. } => _ = self.provider_accounts.insert(*account),
             Output::Progress { conversation, progress: Progress::Opened { direction, is_call, .. }, .. } => {
-                self.threads.entry(*conversation).or_default().is_call = *is_call;
+                let thread = self.threads.entry(*conversation).or_default();
+                (thread.is_call, thread.is_outbound) = (*is_call, *direction == Direction::Outbound);
                 // The customer has not come again.
                 while let Some((number, before)) = self.overwritten.pop().filter(|_| *direction != Direction::Inbound) {
                     self.at(number).into_iter().for_each(|kept| kept.again_after = before);
@@ -265,7 +267,7 @@ impl Book {
                 let by_machine = thread.has.is_some_and(|(machine, _)| machine);
                 let why = thread.why.take();
                 thread.until(at);
-                if by_machine {
+                if by_machine && !thread.is_outbound {
                     thread.had.why = why;
                     self.hand_overs.take(why);
                 }
@@ -369,7 +371,7 @@ impl Book {
         let sums = self.classes.entry(record.class).or_insert_with(|| Sums::new(self.within));
         sums.tally.record_as(&Passage::of(record), counted_exit(record.exit, record.assigned_at.is_some() && !thread.waits));
         sums.judged.explained.add(&thread.explained);
-        if !is_inbound(record, thread.waits) {
+        if thread.is_outbound || !is_inbound(record, thread.waits) {
             return;
         }
         // Who he is may have come out on the way.

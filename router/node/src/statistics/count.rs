@@ -153,10 +153,14 @@ impl Tally {
         self.desk = desk;
     }
 
-    /// A contact left.
+    /// A contact left. An outbound one counts for no queue.
     pub(crate) fn left(&mut self, record: &ContactRecord) {
         self.since.get_or_insert(record.ended_at);
+        let was_outbound = self.recent.was_outbound(record);
         self.recent.left(record);
+        if was_outbound {
+            return;
+        }
         refusal_of(record.exit).into_iter().for_each(|place| self.refused[place] += 1);
         let queue = self.measure(record);
         queue.served += u64::from(record.exit.was_served());

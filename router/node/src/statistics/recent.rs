@@ -2,14 +2,15 @@
 //!
 //! Each stay in a queue is one wait, so a transfer is a new arrival. A handle time runs from acceptance to the end of wrap-up, without
 //! the time for which the contact was parked. All lists are bounded; a full one covers less than the hour, and says from when.
+//! Outbound calls are left out: they are no demand.
 
 use super::WINDOW;
 use std::collections::{HashMap, VecDeque};
 use tidegate_model::hours::QUEUE_FULL;
 use tidegate_model::ids::{AccountId, ClaimId, ConversationId, SeatId};
 use tidegate_model::name::{ClassName, QueueName};
-use tidegate_model::output::{Item, Output, SeatNotice};
-use tidegate_model::record::{ContactRecord, Exit};
+use tidegate_model::output::{Item, Output, Progress, SeatNotice};
+use tidegate_model::record::{ContactRecord, Direction, Exit};
 use tidegate_model::time::{Millis, Timestamp};
 
 /// Waits, and handle times, that are kept of one queue.
@@ -35,7 +36,17 @@ pub struct Recent {
     pub claims: HashMap<ClaimId, Claim>,
     /// Times from an offer to its acceptance.
     pub accepts: VecDeque<(SeatId, Millis)>,
+    /// Open contacts that no customer began.
+    own: HashMap<ConversationId, Opening>,
     pruned: Timestamp,
+}
+
+/// How a contact began.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Opening {
+    is_outbound: bool,
+    is_call: bool,
+    at: Timestamp,
 }
 
 /// What has ended in one queue.
@@ -91,6 +102,7 @@ pub struct Claim {
 /// What the history needs of an output.
 #[derive(Clone, Copy)]
 pub(super) enum Change {
+    Opened(ConversationId, Opening),
     Queued(ConversationId, QueueName),
     SetAside(ConversationId),
     Assigned(ConversationId, ClaimId, SeatId),
@@ -104,6 +116,11 @@ impl Change {
     /// The change, if the output is one.
     pub(super) fn of(output: &Output) -> Option<Self> {
         Some(match *output {
+            Output::Progress { conversation, at, progress: Progress::Opened { direction, is_call, .. }, .. }
+                if direction != Direction::Inbound =>
+            {
+                Self::Opened(conversation, Opening { is_outbound: direction == Direction::Outbound, is_call, at })
+            }
             Output::Transcript { conversation, item: Item::Queued { queue }, .. } => Self::Queued(conversation, queue),
             Output::Transcript { conversation, item: Item::CallbackAsked { .. }, .. } => Self::SetAside(conversation),
             Output::Seat { seat, notice } => match notice {
@@ -120,8 +137,25 @@ impl Change {
 }
 
 impl Recent {
+    /// Whether an ended contact was outbound. If its beginning was not seen, one counts as such that had an agent without asking.
+    pub(super) fn was_outbound(&self, record: &ContactRecord) -> bool {
+        let opening = || self.own.get(&record.conversation);
+        record.requested_at.is_none() && opening().map_or(record.assigned_at.is_some(), |opening| opening.is_outbound)
+    }
+
+    fn is_outbound_call(&self, conversation: ConversationId) -> bool {
+        self.own.get(&conversation).is_some_and(|opening| opening.is_outbound && opening.is_call)
+    }
+
     pub(super) fn change(&mut self, change: Change, at: Timestamp) {
         match change {
+            Change::Opened(conversation, opening) => {
+                self.prune(at);
+                if self.own.len() < OPEN_MAX {
+                    self.own.insert(conversation, opening);
+                }
+            }
+            Change::Queued(conversation, _) if self.is_outbound_call(conversation) => {}
             Change::Queued(conversation, queue) => {
                 self.since.get_or_insert(at);
                 self.prune(at);
@@ -155,8 +189,12 @@ impl Recent {
 
     /// A contact has ended.
     pub(super) fn left(&mut self, record: &ContactRecord) {
-        let at = record.ended_at;
+        let (at, was_outbound) = (record.ended_at, self.was_outbound(record));
+        self.own.remove(&record.conversation);
         let waited = self.end_wait(record.conversation, SeatId::NONE, record.exit == Exit::AbandonedWaiting, at).is_some();
+        if was_outbound {
+            return;
+        }
         if let (1, Some(offered), Some(assigned)) = (record.offers, record.offered_at, record.assigned_at) {
             sample(&mut self.accepts, (record.seat, assigned.since(offered)));
         }
@@ -194,6 +232,7 @@ impl Recent {
         let is_recent = |spells: &Spells| spells.ended.back().is_some_and(|last| now.since(last.ended) < WINDOW);
         self.queues.retain(|_, queue| is_recent(&queue.waits) || is_recent(&queue.work));
         self.waiting.retain(|_, (_, began)| now.since(*began) < OPEN_FOR);
+        self.own.retain(|_, opening| now.since(opening.at) < OPEN_FOR);
         self.claims.retain(|_, claim| now.since(claim.began) < OPEN_FOR);
     }
 }
