@@ -138,7 +138,8 @@ pub enum Shape {
 }
 
 impl Shape {
-    fn of<T: ToSchema>() -> Self {
+    /// That of a type.
+    pub fn of<T: ToSchema>() -> Self {
         let mut schemas = vec![(T::name().into_owned(), T::schema())];
         T::schemas(&mut schemas);
         Self::Json { name: T::name().into_owned(), schemas }
@@ -191,12 +192,19 @@ impl<T: DeserializeOwned + ToSchema + 'static> Body for T {
     }
 
     fn read(bytes: Vec<u8>) -> Result<Self> {
-        let mut reader = serde_json::Deserializer::from_slice(&bytes);
-        let value =
-            serde_path_to_error::deserialize(&mut reader).map_err(|error| json_error(error.path().iter(), error.inner()))?;
-        reader.end().map_err(|error| json_error(std::iter::empty(), &error))?;
-        Ok(value)
+        read_json(&bytes)
     }
+}
+
+/// Reads a JSON body.
+///
+/// # Errors
+/// It is invalid. The error names the field.
+pub fn read_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
+    let mut reader = serde_json::Deserializer::from_slice(bytes);
+    let value = serde_path_to_error::deserialize(&mut reader).map_err(|error| json_error(error.path().iter(), error.inner()))?;
+    reader.end().map_err(|error| json_error(std::iter::empty(), &error))?;
+    Ok(value)
 }
 
 fn json_error<'a>(path: impl Iterator<Item = &'a Segment>, error: &serde_json::Error) -> Error {

@@ -88,3 +88,13 @@ fn mapped_name(role: &str) -> &str {
         _ => role,
     }
 }
+
+/// The line of a table's header, and its cells by the numbers of their columns. A table without a header has no cells.
+pub fn header(table: &Table<'_>) -> (u64, Vec<String>) {
+    (table.header.number, table.header.cells.iter().map(|cell| cell.text.clone()).collect())
+}
+
+/// The first lines that were skipped so far as titles, totals or comments.
+pub fn skipped_lines(table: &Table<'_>) -> Vec<u64> {
+    table.skipped.0.clone()
+}
