@@ -199,6 +199,11 @@ fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
         Erased::Conversation(conversation) => Whom::Conversation(*conversation),
         Erased::Named(name) => Whom::Customer(customer_of(tenant, name)),
     };
+    if tidegate_server::internal::has_campaigns(dir, tenant) {
+        let problem =
+            "this tenant has used campaigns, whose lists may hold the customer; start the node and erase them there (--at URL)";
+        return Err(Failure::Input(anyhow!("{shown}: {problem}")));
+    }
     if is_saved(dir, &keys, tenant, whom).map_err(Failure::Input)? {
         let problem = "this customer is saved in the customer directory; start the node and erase them there (--at URL)";
         return Err(Failure::Input(anyhow!("{shown}: {problem}")));
