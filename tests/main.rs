@@ -27,6 +27,7 @@ mod security;
 mod serve;
 mod shifts;
 mod simulate;
+mod simulate_campaigns;
 mod staff;
 mod support;
 mod tutorials;

@@ -5,7 +5,7 @@
 //! `tidegate_plan::compare`'s; here stand names, files and words.
 
 use super::crew::Threads;
-use super::simulate::read_with;
+use super::simulate::{self, read_with};
 use super::{heard, print_json};
 use crate::cli::{Compare, Goal as Named};
 use crate::failure::Failure;
@@ -13,10 +13,13 @@ use crate::results;
 use crate::say::Lang;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use tidegate_plan::compare::{Comparison, Contender, Figures, Question, Selection, compare};
+use tidegate_plan::compare::{Comparison, Contender, Figures, Question, Selection};
+use tidegate_plan::internal::compare_with_campaigns;
 use tidegate_plan::merit::{Goal, Objective};
 use tidegate_plan::tune::Change;
 use tidegate_report::ComparisonPage;
+use tidegate_report::internal::comparison_page;
+use tidegate_sim::internal::campaigns::CampaignReport;
 use tidegate_sim::run::Figure;
 
 pub fn run(args: &Compare, lang: Lang) -> Result<(), Failure> {
@@ -34,23 +37,38 @@ pub fn run(args: &Compare, lang: Lang) -> Result<(), Failure> {
     let expected = question.replications * contenders.len() as u64;
     let crew = Threads::new(args.threads, expected, None);
     crew.announce(expected, lang);
-    let compared = compare(&contenders, &question, &crew);
+    let compared = compare_with_campaigns(&contenders, &question, &crew);
     crew.done();
-    let comparison = compared.map_err(|error| Failure::Input(error.into()))?;
+    let (comparison, campaigns) = compared.map_err(|error| Failure::Input(error.into()))?;
+    let each = contenders.iter().zip(&campaigns).flat_map(|(of, own)| own.iter().map(move |campaign| (&of.name, campaign)));
+    let named: Vec<_> =
+        each.map(|(of, campaign)| CampaignReport { name: format!("{of}: {}", campaign.name), ..campaign.clone() }).collect();
     // A page that cannot be written costs no figures: they are printed all the same.
-    let written = args.report.as_deref().map(|page| write_page(page, &title, &comparison, None, lang)).transpose();
+    let written = args.report.as_deref().map(|page| write_page(page, &title, &comparison, &named, None, lang)).transpose();
     if args.json {
-        print_json(&serde_json::to_value(&comparison).map_err(anyhow::Error::from)?)?;
+        let mut json = serde_json::to_value(&comparison).map_err(anyhow::Error::from)?;
+        for (at, own) in campaigns.iter().enumerate().filter(|(_, own)| !own.is_empty()) {
+            json["policies"][at]["campaigns"] = serde_json::json!(own);
+        }
+        print_json(&json)?;
     } else {
         let mut out = std::io::BufWriter::new(std::io::stdout().lock());
-        heard(table(&title, &comparison, lang, &mut out).and_then(|()| out.flush()))?;
+        heard(table(&title, &comparison, &named, lang, &mut out).and_then(|()| out.flush()))?;
     }
     written.map(|_| ())
 }
 
 /// Writes the page of a comparison, with what a search has changed where there was one.
-pub fn write_page(page: &Path, title: &str, found: &Comparison, changes: Option<&[Change]>, lang: Lang) -> Result<(), Failure> {
-    results::put(page, &ComparisonPage { title, comparison: found, changes, language: results::language(lang) }.to_html())
+pub fn write_page(
+    page: &Path,
+    title: &str,
+    found: &Comparison,
+    campaigns: &[CampaignReport],
+    changes: Option<&[Change]>,
+    lang: Lang,
+) -> Result<(), Failure> {
+    let content = ComparisonPage { title, comparison: found, changes, language: results::language(lang) };
+    results::put(page, &comparison_page(&content, campaigns))
 }
 
 /// The goal that an argument names.
@@ -91,7 +109,13 @@ pub fn short(path: &Path, all: &[PathBuf]) -> String {
 }
 
 /// All figures, and the selection.
-pub fn table(title: &str, comparison: &Comparison, lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
+pub fn table(
+    title: &str,
+    comparison: &Comparison,
+    campaigns: &[CampaignReport],
+    lang: Lang,
+    out: &mut impl Write,
+) -> std::io::Result<()> {
     let Comparison { policies, replications, seed, .. } = comparison;
     let (n, first) = (policies.len(), &policies[0].name);
     match lang {
@@ -116,8 +140,10 @@ pub fn table(title: &str, comparison: &Comparison, lang: Lang, out: &mut impl Wr
         let level = words(Goal::ServiceLevel, lang);
         part(&format!("{}: {level}", demand.name), Goal::ServiceLevel, rows, out)?;
     }
+    simulate::campaigns(campaigns, lang, out)?;
     match &comparison.selection {
         Some(selection) => ranking(&comparison.by, selection, lang, out)?,
+        None if policies.iter().all(|of| of.demands.is_empty()) => {}
         None => writeln!(out, "\n{}", lang.say("stopped before the ranking", "已中止：未完成排名"))?,
     }
     writeln!(out)?;

@@ -62,6 +62,7 @@ const SCENARIOS: &[Scenario] = &[
         "policies/double-11-shared.toml" = "policies/double-11-shared.toml",
         "policies/double-11-refunds-first.toml" = "policies/double-11-refunds-first.toml"
     ),
+    example!("reminders", "A predictive campaign beside an inbound queue"),
     example!("night", "A night shift with two shift changes"),
     example!("overseas", "Chat in three languages with an 8-second response target"),
     example!("elders", "Older callers go straight to an agent; others meet an AI agent first"),
@@ -80,6 +81,7 @@ const SCENARIOS: &[Scenario] = &[
     example!("n-model", "Reference model: two contact types, one shared agent group"),
     example!("w-model", "Reference model: three contact types, two agent groups"),
     example!("simple-msk", "Reference model: multi-skill routing with time-varying rates"),
+    example!("blend", "Reference model: inbound calls blended with a dialler"),
 ];
 
 pub fn run(args: &Example, lang: Lang) -> Result<(), Failure> {

@@ -57,7 +57,7 @@ pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
     let mut out = std::io::BufWriter::new(std::io::stdout().lock());
     heard(says(&facts, lang, &mut out).and_then(|()| held(&envelope, lang, &mut out)))?;
     let title = lang.say("the recorded day under other policies", "记录日换用其他策略");
-    heard(table(title, &comparison, lang, &mut out).and_then(|()| out.flush()))
+    heard(table(title, &comparison, &[], lang, &mut out).and_then(|()| out.flush()))
 }
 
 /// The one tenant that is meant.

@@ -20,7 +20,9 @@ use tidegate_core::ledger::exit_place;
 use tidegate_model::ReasonName;
 use tidegate_model::policy::{Closed, Policy, Queue};
 use tidegate_model::record::Exit;
+use tidegate_plan::internal::WholeOutcome;
 use tidegate_sim::floor::{DemandOutcome, Replication, Setup};
+use tidegate_sim::internal::campaigns::CampaignReport;
 use tidegate_sim::run::{
     Crew, DemandReport, FairnessGoal, Figure, GoalReport, Outcome, RunConfig, Steady, WaitReport, observations, simulate,
 };
@@ -38,7 +40,7 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
         precision: args.precision,
         shard: args.shard.unwrap_or((1, 1)),
     };
-    if let Some(known) = known.as_ref().map(|known| &known.outcome) {
+    if let Some(known) = known.as_ref().map(|known| &known.outcome.base) {
         if known.config_sha256 != config_sha256 {
             let what = "the scenario or its policy does not match the report: config_sha256 is";
             return Err(Failure::check(format!("{what} {config_sha256}, in the report {}", known.config_sha256)));
@@ -46,7 +48,7 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
         let replications = known.replications.last().map_or(0, |row| row.number + 1);
         config = RunConfig { seed: known.seed, replications, antithetic: known.antithetic, precision: None, shard: (1, 1) };
     }
-    let rows = known.as_ref().map(|known| known.outcome.replications.as_slice());
+    let rows = known.as_ref().map(|known| known.outcome.base.replications.as_slice());
     let length = rows.map_or(config.replications.div_ceil(config.shard.1), |rows| rows.len() as u64);
     // The first of each pair stands for both.
     let numbers = rows.map(|rows| observations(rows, config.antithetic).map(|rows| rows[0].number).collect());
@@ -58,24 +60,25 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
     if part.rows().is_empty() {
         return Err(Failure::check("nothing was simulated: this shard has no replication"));
     }
-    let outcome = Outcome::new(&setup, config_sha256, config.seed, config.antithetic, part);
+    let whole = WholeOutcome::new(&setup, config_sha256, config.seed, config.antithetic, part);
+    let outcome = &whole.base;
     if crew.stopped() {
         let stopped = lang.say("stopped: a valid result of", "已中止，结果有效：共");
         eprintln!("{stopped} {} {}", outcome.replications.len(), lang.say("replications", "次重复"));
     }
     let steady = args.steady.then(|| {
         let same = RunConfig { replications: outcome.replications.len() as u64, precision: None, ..config };
-        Steady::of(&setup, &outcome, |pools| simulate(pools, &same, &crew))
+        Steady::of(&setup, outcome, |pools| simulate(pools, &same, &crew))
     });
     let into_book = known.is_none() && args.shard.is_none() && workbook::is_one(&args.scenario);
     if let Some(known) = known {
-        known.verify(&outcome, setup.whole_scenario())?;
+        known.verify(&whole, setup.whole_scenario())?;
     }
     // A page or a workbook that cannot be written costs no figures: they are printed all the same.
-    let in_book = if into_book { workbook::put(&args.scenario, &outcome, lang) } else { Ok(()) };
+    let in_book = if into_book { workbook::put(&args.scenario, outcome, lang) } else { Ok(()) };
     let page = args.report.as_deref();
-    let written = page.map(|page| results::write_page(page, &outcome, setup.whole_scenario(), &args.scenario, lang)).transpose();
-    print_with(&outcome, Some(setup.whole_policy().base()), steady.as_ref(), args.json, lang)?;
+    let written = page.map(|page| results::write_page(page, &whole, setup.whole_scenario(), &args.scenario, lang)).transpose();
+    print_with(&whole, Some(setup.whole_policy().base()), steady.as_ref(), args.json, lang)?;
     written?;
     in_book?;
     let missed = outcome.goals.iter().filter(|goal| goal.held == Some(false)).count();
@@ -179,15 +182,21 @@ pub fn policy_text(path: &Path) -> anyhow::Result<(String, String)> {
 }
 
 /// Prints an outcome, for programs or for people.
-pub fn print(outcome: &Outcome, json: bool, lang: Lang) -> Result<(), Failure> {
+pub fn print(outcome: &WholeOutcome, json: bool, lang: Lang) -> Result<(), Failure> {
     print_with(outcome, None, None, json, lang)
 }
 
-fn print_with(outcome: &Outcome, policy: Option<&Policy>, steady: Option<&Steady>, json: bool, lang: Lang) -> Result<(), Failure> {
+fn print_with(
+    outcome: &WholeOutcome,
+    policy: Option<&Policy>,
+    steady: Option<&Steady>,
+    json: bool,
+    lang: Lang,
+) -> Result<(), Failure> {
     #[derive(serde::Serialize)]
     struct Both<'a> {
         #[serde(flatten)]
-        outcome: &'a Outcome,
+        outcome: &'a WholeOutcome,
         #[serde(skip_serializing_if = "Option::is_none")]
         steady: Option<&'a Steady>,
         #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -195,7 +204,7 @@ fn print_with(outcome: &Outcome, policy: Option<&Policy>, steady: Option<&Steady
     }
     let mut out = std::io::BufWriter::new(std::io::stdout().lock());
     if json {
-        let both = Both { outcome, steady, blocking: outcome.blocking() };
+        let both = Both { outcome, steady, blocking: outcome.base.blocking() };
         let written = serde_json::to_writer_pretty(&mut out, &both).map_err(std::io::Error::from);
         return heard(written.and_then(|()| writeln!(out)).and_then(|()| out.flush()));
     }
@@ -203,13 +212,13 @@ fn print_with(outcome: &Outcome, policy: Option<&Policy>, steady: Option<&Steady
 }
 
 fn table(
-    outcome: &Outcome,
+    whole: &WholeOutcome,
     policy: Option<&Policy>,
     steady: Option<&Steady>,
     lang: Lang,
     out: &mut impl Write,
 ) -> std::io::Result<()> {
-    let report = &outcome.report;
+    let (outcome, report) = (&whole.base, &whole.base.report);
     let run = lang.say("replications, seed", "次重复，种子");
     writeln!(out, "{}: {} {run} {}", outcome.scenario, outcome.replications.len(), outcome.seed)?;
     let alone = report.demands.len() == 1;
@@ -218,7 +227,7 @@ fn table(
         _ => lang.say("mean and 95 % confidence interval", "均值与 95 % 置信区间"),
     };
     let each = report.demands.iter().enumerate().map(|(at, demand)| (at..at + 1, demand));
-    for (demands, demand) in each.chain((!alone).then_some((0..report.demands.len(), &report.all))) {
+    for (demands, demand) in each.chain((report.demands.len() > 1).then_some((0..report.demands.len(), &report.all))) {
         writeln!(out, "\n{} ({intervals})", demand.name)?;
         // Only later turns make more later waits than transfers.
         let mut counts = outcome.replications.iter().flat_map(|row| &row.demands[demands.clone()]);
@@ -237,6 +246,7 @@ fn table(
         line(out, &format!("{}: {}", row.name, lang.say("blocked calls", "呼损量")), &row.blocked, 1.0, "")?;
         line(out, &format!("{}: {}", row.name, lang.say("blocking rate", "呼损率")), &row.blocked_share, 100.0, "%")?;
     }
+    campaigns(&whole.campaigns(), lang, out)?;
     for group in &report.groups {
         writeln!(out, "\n{}", group.name)?;
         line(out, lang.say("agents staffed", "在岗坐席"), &group.staffed, 1.0, "")?;
@@ -258,6 +268,24 @@ fn table(
     }
     steady.into_iter().try_for_each(|steady| steady_state(steady, lang, out))?;
     writeln!(out, "\nconfig_sha256 {}\ndigest {}", outcome.config_sha256, outcome.digest)
+}
+
+/// Prints each campaign's metrics.
+pub fn campaigns(campaigns: &[CampaignReport], lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
+    for of in campaigns {
+        writeln!(out, "\n{} ({})", of.name, lang.say("outbound campaign", "外呼任务"))?;
+        line(out, lang.say("attempts", "拨打次数"), &of.attempts, 1.0, "")?;
+        line(out, lang.say("answered by a person", "真人接听"), &of.answered, 1.0, "")?;
+        line(out, lang.say("connected to an agent", "接通坐席"), &of.connected, 1.0, "")?;
+        line(out, lang.say("abandoned, of answered calls", "放弃率（占真人接听）"), &of.abandonment, 100.0, "%")?;
+        let worst = Figure { mean: of.abandonment_max, ..Figure::default() };
+        line(out, lang.say("  in the worst run", "  最差的一次"), &worst, 100.0, "%")?;
+        line(out, lang.say("occupancy while it runs", "外呼期间的占用率"), &of.occupancy, 100.0, "%")?;
+        line(out, lang.say("rows finished", "已完成的名单行"), &of.rows_done, 1.0, "")?;
+        line(out, lang.say("runs that finish the list", "打完名单的仿真占比"), &of.finished, 100.0, "%")?;
+        line(out, lang.say("  their time to finish", "  其完成用时"), &of.finish_s, 1.0 / 3_600.0, "h")?;
+    }
+    Ok(())
 }
 
 fn steady_state(steady: &Steady, lang: Lang, out: &mut impl Write) -> std::io::Result<()> {

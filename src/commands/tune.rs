@@ -50,7 +50,7 @@ pub fn run(args: &Tune, lang: Lang) -> Result<(), Failure> {
     let output = args.output.display();
     std::fs::write(&args.output, written).with_context(|| format!("{output} cannot be written"))?;
     let page = args.report.as_deref();
-    let paged = page.map(|page| write_page(page, &scenario.base().name, tuned.finals(), Some(&changes), lang)).transpose();
+    let paged = page.map(|page| write_page(page, &scenario.base().name, tuned.finals(), &[], Some(&changes), lang)).transpose();
     if args.json {
         print_json(&json!({
             "output": args.output, "changes": changes, "looks": tuned.looks(), "simple": tuned.simple(), "finals": tuned.finals(),
@@ -88,7 +88,7 @@ fn says(title: &str, tuned: &WholeTuned, changes: &[Change], lang: Lang, out: &m
         Lang::En => writeln!(out, "{looks} policies evaluated; the best of {simple} simple policies is \"{best}\"\n")?,
         Lang::Zh => writeln!(out, "共考察 {looks} 个策略；{simple} 个简单策略中最佳为“{best}”\n")?,
     }
-    table(title, tuned.finals(), lang, out)?;
+    table(title, tuned.finals(), &[], lang, out)?;
     if changes.is_empty() {
         return writeln!(
             out,

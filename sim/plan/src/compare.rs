@@ -8,10 +8,12 @@
 //! depend on it.
 
 use crate::merit::{Goal, Judged, Objective, Prices};
+use crate::whole_outcome::WholeOutcome;
 use serde::Serialize;
 use std::convert::Infallible;
 use thiserror::Error;
 use tidegate_sim::floor::{Replication, Setup};
+use tidegate_sim::internal::campaigns::CampaignReport;
 use tidegate_sim::output::{Kn, KnError, select_kn};
 use tidegate_sim::run::{Crew, Figure, Outcome, Part, RunConfig};
 
@@ -161,7 +163,7 @@ pub struct Comparison {
     pub replications: u64,
     /// The contenders, in the order given.
     pub policies: Vec<Compared>,
-    /// The selection; none when it was stopped.
+    /// The selection; none when it was stopped, or no scenario has inbound contacts.
     pub selection: Option<Selection>,
 }
 
@@ -175,13 +177,23 @@ const ROUND: u64 = 20;
 /// # Errors
 /// [`CompareError`].
 pub fn compare(contenders: &[Contender], question: &Question, crew: &dyn Crew) -> Result<Comparison, CompareError> {
+    with_campaigns(contenders, question, crew).map(|(comparison, _)| comparison)
+}
+
+pub(crate) fn with_campaigns(
+    contenders: &[Contender],
+    question: &Question,
+    crew: &dyn Crew,
+) -> Result<(Comparison, Vec<Vec<CampaignReport>>), CompareError> {
     if contenders.len() < 2 {
         return Err(CompareError::Few(contenders.len()));
     }
     if question.replications < 2 {
         return Err(CompareError::FewReplications(question.replications));
     }
-    let outcomes = outcomes(contenders, question, crew)?;
+    let (campaigns, outcomes): (Vec<_>, Vec<_>) =
+        outcomes(contenders, question, crew)?.into_iter().map(|whole| (whole.campaigns(), whole.base)).unzip();
+    let has_inbound = outcomes.iter().any(|outcome| !outcome.report.demands.is_empty());
     let judged: Vec<All<'_>> = contenders.iter().zip(&outcomes).map(|(of, outcome)| All::new(of, &outcome.replications)).collect();
     let policies = contenders.iter().zip(&outcomes).zip(&judged).enumerate();
     let policies = policies.map(|(place, ((contender, outcome), all))| Compared {
@@ -192,17 +204,18 @@ pub fn compare(contenders: &[Contender], question: &Question, crew: &dyn Crew) -
         less_first: (place > 0).then(|| all.less(None, &judged[0], None)),
         demands: all.demands((place > 0).then_some(&judged[0])),
     });
-    Ok(Comparison {
+    let comparison = Comparison {
         by: question.by.clone(),
         seed: question.seed,
         replications: outcomes[0].replications.len() as u64,
         policies: policies.collect(),
-        selection: selection(contenders, &outcomes, question, crew)?,
-    })
+        selection: if has_inbound { selection(contenders, &outcomes, question, crew)? } else { None },
+    };
+    Ok((comparison, campaigns))
 }
 
 /// The same replications of each, in whole rounds: who stops the run gets those that all have played.
-fn outcomes(contenders: &[Contender], question: &Question, crew: &dyn Crew) -> Result<Vec<Outcome>, CompareError> {
+fn outcomes(contenders: &[Contender], question: &Question, crew: &dyn Crew) -> Result<Vec<WholeOutcome>, CompareError> {
     let mut parts: Vec<Part> = contenders.iter().map(|contender| Part::new(&contender.setup)).collect();
     let mut from = 0;
     while from < question.replications && !crew.stopped() {
@@ -217,7 +230,8 @@ fn outcomes(contenders: &[Contender], question: &Question, crew: &dyn Crew) -> R
     if from < 2 {
         return Err(CompareError::Stopped);
     }
-    let outcome = |(of, part): (&Contender, Part)| Outcome::new(&of.setup, of.config_sha256.clone(), question.seed, false, part);
+    let outcome =
+        |(of, part): (&Contender, Part)| WholeOutcome::new(&of.setup, of.config_sha256.clone(), question.seed, false, part);
     Ok(contenders.iter().zip(parts).map(outcome).collect())
 }
 

@@ -5,11 +5,27 @@ pub use crate::by_agent::{
     Violation, counted_hours, evaluate, evaluate_by_demand, evaluated_scenario, evaluation_replications, read_people, read_shifts,
     roster_of, rostering_flags, solve_by_agent, violations, write_people, write_shifts,
 };
+pub use crate::whole_outcome::WholeOutcome;
 
+use crate::compare::{CompareError, Comparison, Contender, Question};
 use crate::day::{Day, DayError};
 use tidegate_core::policy::WholePolicy;
 use tidegate_sim::internal::WholeRecording;
+use tidegate_sim::internal::campaigns::CampaignReport;
+use tidegate_sim::run::Crew;
 use tidegate_sim::scenario::{Span, WholeScenario};
+
+/// A comparison, and each contender's campaigns. Campaigns without inbound contacts are compared but not ranked.
+///
+/// # Errors
+/// [`CompareError`].
+pub fn compare_with_campaigns(
+    contenders: &[Contender],
+    question: &Question,
+    crew: &dyn Crew,
+) -> Result<(Comparison, Vec<Vec<CampaignReport>>), CompareError> {
+    crate::compare::with_campaigns(contenders, question, crew)
+}
 
 /// A recorded day with its whole policy and its peak periods. `within` is the threshold of its service levels.
 ///

@@ -25,6 +25,7 @@ mod minimum;
 mod coming;
 mod thumb;
 mod trial;
+mod whole_outcome;
 
 mod choice;
 mod judge;

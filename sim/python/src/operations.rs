@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use tidegate_exchange::row::{IntervalRow, series_names};
 use tidegate_plan::exchange::write_roster;
+use tidegate_plan::internal::WholeOutcome;
 use tidegate_plan::{Planner, backtest, solve, staff};
 use tidegate_sim::calibrate::scenario::ordinary_day;
 use tidegate_sim::calibrate::{DayNumber, History};
@@ -18,7 +19,7 @@ use tidegate_sim::forecast::ahead::{self, Ahead};
 use tidegate_sim::forecast::aht::AhtModel;
 use tidegate_sim::forecast::series::written;
 use tidegate_sim::kernel::Streams;
-use tidegate_sim::run::{Crew, Outcome, RunConfig, simulate};
+use tidegate_sim::run::{Crew, RunConfig, simulate};
 use tidegate_sim::scenario::{Arrivals, ClockTime, Scenario, Span, WholeScenario};
 
 /// Sample paths behind a forecast's quantiles, as on the command line.
@@ -113,11 +114,11 @@ pub fn run(request: &str, bytes: Vec<u8>, crew: &dyn Crew) -> Result<String> {
             let (seed, replications) = (scenario.base().seed, u64::from(scenario.base().replications));
             let setup = setup(&scenario)?;
             let part = simulate(&setup, &RunConfig { seed, replications, antithetic: false, precision: None, shard }, crew);
-            serde_json::to_string(&Outcome::new(&setup, sha256, seed, false, part))?
+            serde_json::to_string(&WholeOutcome::new(&setup, sha256, seed, false, part))?
         }
-        Operation::Merge { shards } => {
-            serde_json::to_string(&Outcome::merge(shards.iter().map(|shard| Outcome::read(shard)).collect::<Result<_, _>>()?)?)?
-        }
+        Operation::Merge { shards } => serde_json::to_string(&WholeOutcome::merge(
+            shards.iter().map(|shard| WholeOutcome::read(shard)).collect::<Result<_, _>>()?,
+        )?)?,
         Operation::Plan { scenario, shrinkage, max_occupancy, fte_hours } => {
             let (setup, mut options) = (setup(&scenario)?, solve::Options::default());
             (options.shrinkage, options.max_occupancy, options.fte_hours) = (shrinkage, max_occupancy, fte_hours);

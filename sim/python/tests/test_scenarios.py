@@ -4,6 +4,7 @@ import copy
 import datetime
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import tidegate
@@ -16,6 +17,14 @@ def test_simulate_has_the_commands_digest(cli, root, name):
     run, expected = tidegate.simulate(file, replications=2), cli("simulate", file, "--reps", 2)
     assert run.digest == expected["digest"]
     assert run.summary["abandonment"].iloc[-1] == expected["report"]["all"]["abandoned_share"]["mean"]
+
+
+def test_campaigns_are_the_commands_also_in_shards(cli, root):
+    file = root / "examples/scenarios/reminders.toml"
+    with ThreadPoolExecutor(1) as client:
+        run, (expected,) = tidegate.simulate(file, replications=2, client=client), cli("simulate", file, "--reps", 2)["campaigns"]
+    assert list(run.campaigns["campaign"]) == ["reminders"]
+    assert run.campaigns["attempts"][0] == expected["attempts"]["mean"] > 2000
 
 
 def test_volumes_replace_arrivals_and_handle_times(library, one_queue):

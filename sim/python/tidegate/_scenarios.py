@@ -19,6 +19,7 @@ Scenario: TypeAlias = Mapping[str, Any] | str | os.PathLike[str]
 
 _FIGURES = ("service_level", "abandonment", "asa_s", "mean_wait_s")
 _SUMMARY = ("demand", "offered", "answered", *(name + end for name in _FIGURES for end in ("", "_low", "_high")), "wait_p95_s")
+_CAMPAIGN = ("attempts", "answered", "connected", "abandonment", "occupancy", "rows_done", "finished", "finish_s")
 
 
 class Executor(Protocol):
@@ -39,6 +40,8 @@ class Simulation:
     """A hash of every replication: equal digests mean identical runs."""
     result: Row = field(repr=False)
     """Everything that ``tidegate simulate --json`` prints."""
+    campaigns: Frame = field(default=None, repr=False)
+    """One row for each outbound campaign. ``finished`` is the share of runs that finish its list, after ``finish_s`` on average."""
 
 
 @dataclass(frozen=True)
@@ -125,6 +128,18 @@ def _run(scenarios: list[Row], client: Executor | None, shards: int, threads: in
         raise
 
 
+def _with_limits(name: str, figure: Row) -> Row:
+    low, high = figure["ci95"] or (None, None)
+    return {name: figure["mean"], f"{name}_low": low, f"{name}_high": high}
+
+
+def _campaigns(result: Row) -> list[Row]:
+    return [
+        {"campaign": row["name"]} | {key: value for name in _CAMPAIGN for key, value in _with_limits(name, row[name]).items()}
+        for row in result.get("campaigns", [])
+    ]
+
+
 def _summary(result: Row) -> list[Row]:
     rows = []
     for demand in [*result["report"]["demands"], result["report"]["all"]]:
@@ -133,8 +148,7 @@ def _summary(result: Row) -> list[Row]:
         for name, figure in zip(
             _FIGURES, (level, demand["abandoned_share"], demand["answer_s"]["mean"], waits["mean"]), strict=True
         ):
-            low, high = figure["ci95"] or (None, None)
-            row |= {name: figure["mean"], f"{name}_low": low, f"{name}_high": high}
+            row |= _with_limits(name, figure)
         rows.append(row | {"wait_p95_s": waits["p95"]})
     return rows
 
@@ -172,12 +186,14 @@ def simulate(
     groups = [
         {"group": row["name"], "agents": row["staffed"]["mean"], "occupancy": row["occupancy"]["mean"]} for row in report["groups"]
     ]
+    campaign_columns = ["campaign", *(name + end for name in _CAMPAIGN for end in ("", "_low", "_high"))]
     return Simulation(
         summary=to_frame(_summary(result), _SUMMARY, library),
         intervals=to_frame(intervals, ["from_s", *metrics], library),
         groups=to_frame(groups, ["group", "agents", "occupancy"], library),
         digest=result["digest"],
         result=result,
+        campaigns=to_frame(_campaigns(result), campaign_columns, library),
     )
 
 

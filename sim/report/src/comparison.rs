@@ -3,6 +3,7 @@
 //! Figures, differences and the selection are a [`Comparison`]'s; the page puts the answer first and computes none of it.
 
 use crate::blocks::{Table, cell, facts, paragraph, section};
+use crate::campaigns::campaigns_section;
 use crate::html::{Html, visible_name};
 use crate::number::{Unit, difference, value, whole};
 use crate::page::{Page, VERSION};
@@ -10,6 +11,7 @@ use crate::words::{Language, Words};
 use tidegate_plan::compare::{Comparison, Figures, Selection};
 use tidegate_plan::merit::Goal;
 use tidegate_plan::tune::Change;
+use tidegate_sim::internal::campaigns::CampaignReport;
 
 /// A comparison's page.
 #[derive(Clone, Copy, Debug)]
@@ -27,21 +29,35 @@ pub struct ComparisonPage<'a> {
 /// A table's row: one figure of all runs, each with its difference to the first.
 type Row<'a> = (Html, Unit, Vec<(&'a Figures, Option<&'a Figures>)>, Goal);
 
+/// The page with the campaigns of all that were compared.
+///
+/// # Panics
+/// When nothing is compared.
+pub fn comparison_page(page: &ComparisonPage<'_>, campaigns: &[CampaignReport]) -> String {
+    page.with(campaigns)
+}
+
 impl ComparisonPage<'_> {
     /// The file.
     ///
     /// # Panics
     /// When nothing is compared.
     pub fn to_html(&self) -> String {
+        self.with(&[])
+    }
+
+    fn with(&self, campaigns: &[CampaignReport]) -> String {
         let words = Words::new(self.language);
         let mut header = Html::tag("p", &[("class", "brand")], words.say("brand", &[]));
         header.push(Html::tag("h1", &[], Html::name(self.title)));
         let reps = Html::text(&whole(self.comparison.replications));
         header.push(Html::tag("p", &[("class", "soft")], words.say("comparison-reps", &[("reps", &reps)])));
+        let has_inbound = self.comparison.policies.iter().any(|of| !of.demands.is_empty());
+        let inbound = has_inbound.then(|| [self.ranking(&words), self.side_by_side(&words)]).into_iter().flatten();
         Page {
             title: &words.text("comparison-title", &[("scenario", &visible_name(self.title))]),
             header,
-            main: [self.ranking(&words), self.side_by_side(&words), self.changed(&words), self.run(&words)].into_iter().collect(),
+            main: inbound.chain([campaigns_section(campaigns, &words), self.changed(&words), self.run(&words)]).collect(),
             footer: words.say("footer", &[("version", &Html::text(VERSION))]),
             data: None,
         }

@@ -20,6 +20,7 @@ pub mod page;
 pub mod picture;
 pub mod words;
 
+mod campaigns;
 mod comparison;
 mod compat;
 mod plan;
@@ -34,6 +35,7 @@ pub use words::Language;
 /// What the binary needs. It is no part of the stable API.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::comparison::comparison_page;
     pub use crate::plan::plan_page;
-    pub use crate::simulation::simulation_page;
+    pub use crate::simulation::{read_whole_simulation, simulation_page};
 }

@@ -4,6 +4,7 @@
 //! computes nothing of it: it draws the agents, the steps as a waterfall, and the outcome as a simulation's page does.
 
 use crate::blocks::{Table, cell, figure, paragraph, section};
+use crate::campaigns::campaigns_section;
 use crate::clock::Clock;
 use crate::html::{Html, visible_name};
 use crate::number::{Unit, span, value, whole};
@@ -11,9 +12,11 @@ use crate::page::{Page, VERSION};
 use crate::picture::{Day, Extreme, Line, Look, Step, waterfall};
 use crate::simulation::View;
 use crate::words::{Language, Words};
+use tidegate_plan::internal::WholeOutcome;
 use tidegate_plan::roster::Repaired;
 use tidegate_plan::solve::Solution;
 use tidegate_plan::{Held, Planned, Standing, worst};
+use tidegate_sim::internal::campaigns::CampaignReport;
 use tidegate_sim::run::{Figure, Outcome};
 use tidegate_sim::scenario::{Over, Scenario, WholeScenario};
 
@@ -52,13 +55,17 @@ pub struct Reason {
 ///
 /// # Panics
 /// When the outcome is of another scenario: their groups or demands differ in number.
-pub fn plan_page(solution: &Solution, reasons: &[Reason], proof: &Outcome, language: Language) -> String {
+pub fn plan_page(solution: &Solution, reasons: &[Reason], proof: &WholeOutcome, language: Language) -> String {
     let (whole, shifts) = (solution.whole_staffed(), solution.shifts.as_ref());
-    PlanPage { staffed: whole.base(), plan: &solution.plan, shifts, reasons, proof, language }.page(whole, Some(solution))
+    PlanPage { staffed: whole.base(), plan: &solution.plan, shifts, reasons, proof: &proof.base, language }.page(
+        whole,
+        Some(solution),
+        &proof.campaigns(),
+    )
 }
 
 impl PlanPage<'_> {
-    pub(crate) fn page(&self, scenario: &WholeScenario, solution: Option<&Solution>) -> String {
+    pub(crate) fn page(&self, scenario: &WholeScenario, solution: Option<&Solution>, campaigns: &[CampaignReport]) -> String {
         let (words, staffed) = (Words::new(self.language), self.staffed);
         assert_eq!(self.proof.report.demands.len(), staffed.demand.len(), "an outcome of another scenario");
         assert_eq!(self.proof.report.groups.len(), staffed.group.len(), "an outcome of another scenario");
@@ -77,6 +84,7 @@ impl PlanPage<'_> {
             view.summary(),
             view.day(),
             view.waits(),
+            campaigns_section(campaigns, &words),
             view.validity(None),
         ];
         Page {

@@ -27,6 +27,7 @@ use tidegate_plan::solve::{Solution, SolveError};
 use tidegate_plan::{PlanError, Planner, Stage, Standing};
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::floor::Setup;
+use tidegate_sim::internal::campaigns::{CampaignReport, campaigns};
 use tidegate_sim::scenario::{Scenario, WholeScenario, fault_at};
 
 /// What the command answers.
@@ -41,6 +42,9 @@ struct Answer {
     why: Option<why::Why>,
     #[serde(flatten)]
     by_agent: Option<ByAgent>,
+    /// What the scenario's campaigns achieve with this staffing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    campaigns: Vec<CampaignReport>,
 }
 
 /// What rostering by agent adds to the answer.
@@ -142,7 +146,10 @@ fn make(args: &Plan, setup: &Setup, terms: &Terms, config_sha256: String, crew: 
         Ok(why) => (why, None),
         Err(failure) => (None, Some(failure)),
     };
-    let answer = Answer { config_sha256, solution, why, by_agent };
+    let mut answer = Answer { config_sha256, solution, why, by_agent, campaigns: Vec::new() };
+    let needs_run = args.report.is_some() || !campaigns(setup.whole_scenario()).is_empty();
+    let proof = needs_run.then(|| page::play(args, &answer, setup, crew, lang)).transpose();
+    answer.campaigns = proof.iter().flatten().flat_map(|proof| proof.campaigns()).collect();
     let Solution { plan, shifts: made, .. } = &answer.solution;
     if made.is_none() && !options.shifts.is_empty() {
         let words =
@@ -153,7 +160,8 @@ fn make(args: &Plan, setup: &Setup, terms: &Terms, config_sha256: String, crew: 
     let written = [
         args.output.iter().try_for_each(|path| write_staffed(&args.scenario, path, answer.solution.whole_staffed().clone())),
         args.workbook.iter().try_for_each(|path| sheets::write(path, scenario, &answer.solution, lang)),
-        args.report.iter().try_for_each(|page| page::write(args, page, &answer, setup, crew, lang)),
+        proof
+            .and_then(|proof| args.report.iter().zip(proof).try_for_each(|(page, proof)| page::write(page, &answer, &proof, lang))),
         shifts::files(args, &plan.slotted(scenario), setup, Some(&plan.staffing()), made.as_ref().map(|made| &made.roster), crew),
         Some(&args.scenario)
             .into_iter()
@@ -162,6 +170,7 @@ fn make(args: &Plan, setup: &Setup, terms: &Terms, config_sha256: String, crew: 
     ];
     print(args.json, &answer, |out| {
         text::print(scenario, &answer.solution, lang, out)?;
+        simulate::campaigns(&answer.campaigns, lang, &mut &mut *out)?;
         answer.why.iter().try_for_each(|why| why::print(why, lang, out))?;
         shifts::print(scenario, &answer.solution, lang, out)?;
         if let Some(counts) = answer.by_agent.as_ref().filter(|counts| counts.shifts_with_preferences > 0) {

@@ -12,10 +12,11 @@ use anyhow::{Context, anyhow};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::path::Path;
+use tidegate_plan::internal::WholeOutcome;
 use tidegate_report::Reason;
 use tidegate_report::internal::plan_page;
 use tidegate_sim::floor::Setup;
-use tidegate_sim::run::{Figure, Outcome, RunConfig, simulate};
+use tidegate_sim::run::{Figure, RunConfig, simulate};
 
 /// Fewest replications of the run, so that a day's lines have bands.
 const REPLICATIONS_MIN: u32 = 20;
@@ -29,8 +30,8 @@ struct Why {
     planned: f64,
 }
 
-/// Plays the staffed scenario and writes the page.
-pub fn write(args: &Plan, page: &Path, answer: &Answer, setup: &Setup, crew: &Threads, lang: Lang) -> Result<(), Failure> {
+/// Plays the staffed scenario.
+pub fn play(args: &Plan, answer: &Answer, setup: &Setup, crew: &Threads, lang: Lang) -> Result<WholeOutcome, Failure> {
     let (solution, staffed) = (&answer.solution, answer.solution.whole_staffed().clone());
     let replications = u64::from(staffed.base().replications.max(REPLICATIONS_MIN));
     let seed = solution.plan.seed.wrapping_add(1);
@@ -39,9 +40,13 @@ pub fn write(args: &Plan, page: &Path, answer: &Answer, setup: &Setup, crew: &Th
     crew.expects(lang.say("simulation for the report: ", "报告仿真：").into(), replications);
     let part = simulate(&played, &RunConfig { seed, replications, antithetic: false, precision: None, shard: (1, 1) }, crew);
     crew.done();
+    Ok(WholeOutcome::new(&played, answer.config_sha256.clone(), seed, false, part))
+}
+
+/// Writes the page, with the run that [`play`] gave.
+pub fn write(page: &Path, answer: &Answer, proof: &WholeOutcome, lang: Lang) -> Result<(), Failure> {
     let reasons = answer.why.as_ref().map(|why| reasons(why, lang)).transpose()?.unwrap_or_default();
-    let proof = Outcome::new(&played, answer.config_sha256.clone(), seed, false, part);
-    results::put(page, &plan_page(solution, &reasons, &proof, results::language(lang)))
+    results::put(page, &plan_page(&answer.solution, &reasons, proof, results::language(lang)))
 }
 
 /// The steps from the load to the plan's people, as a planner adds them up.

@@ -9,6 +9,7 @@ mod summary;
 mod validity;
 mod waits;
 
+use crate::campaigns::campaigns_section;
 use crate::clock::Clock;
 use crate::html::Html;
 use crate::number::{span, whole};
@@ -17,6 +18,7 @@ use crate::words::{Language, Words};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use thiserror::Error;
+use tidegate_plan::internal::WholeOutcome;
 use tidegate_sim::run::{self, DemandReport, Outcome};
 use tidegate_sim::scenario::{Scenario, WholeScenario};
 
@@ -78,13 +80,22 @@ pub enum ReadError {
 /// # Errors
 /// [`ReadError`].
 pub fn read_simulation(page: &str) -> Result<ReadSimulation, ReadError> {
+    read_whole_simulation(page).map(|(read, _)| read)
+}
+
+/// As [`read_simulation`], and the outcome with its campaigns.
+///
+/// # Errors
+/// [`ReadError`].
+pub fn read_whole_simulation(page: &str) -> Result<(ReadSimulation, WholeOutcome), ReadError> {
     let data = data_of(page)?;
     let bad = |what: &dyn ToString| ReadError::Head(what.to_string());
     let (head, outcome) = data.split_once('\n').ok_or_else(|| bad(&"the result is missing"))?;
     let head: Head<'_> = serde_json::from_str(head).map_err(|error| bad(&error))?;
     let language = Language::of_tag(&head.language).ok_or_else(|| bad(&"its language is neither en nor zh-CN"))?;
-    let outcome = Outcome::read(outcome)?;
-    Ok(ReadSimulation { outcome, file: head.file.into_owned(), language, version: head.version.into_owned() })
+    let whole = WholeOutcome::read(outcome)?;
+    let outcome = whole.base.clone();
+    Ok((ReadSimulation { outcome, file: head.file.into_owned(), language, version: head.version.into_owned() }, whole))
 }
 
 /// What every section looks at.
@@ -102,25 +113,24 @@ pub(crate) struct View<'a> {
 ///
 /// # Panics
 /// When the outcome is of another scenario: their demands or groups differ in number.
-pub fn simulation_page(outcome: &Outcome, scenario: &WholeScenario, file: &str, language: Language) -> String {
-    let (whole, scenario) = (scenario, scenario.base());
+pub fn simulation_page(result: &WholeOutcome, scenario: &WholeScenario, file: &str, language: Language) -> String {
+    let (outcome, whole, scenario) = (&result.base, scenario, scenario.base());
     let (report, words) = (&outcome.report, Words::new(language));
     assert_eq!(report.demands.len(), scenario.demand.len(), "an outcome of another scenario");
     assert_eq!(report.groups.len(), scenario.group.len(), "an outcome of another scenario");
     let view = View { outcome, whole, scenario, file, words: &words, clock: Clock::of(scenario) };
+    let inbound = |section: &dyn Fn() -> Html| if report.demands.is_empty() { Html::new() } else { section() };
     let sections = [
-        view.summary(),
-        view.day(),
-        view.waits(),
-        view.demands(),
+        inbound(&|| [view.summary(), view.day(), view.waits(), view.demands()].into_iter().collect()),
+        campaigns_section(&result.campaigns(), &words),
         view.agents(),
         view.ai(),
-        view.exits(),
+        inbound(&|| view.exits()),
         view.validity(Some(view.commands())),
     ];
     let head = Head { version: PAGE_VERSION.into(), language: language.tag().into(), file: file.into() };
     let json = "integers, floats and names are JSON";
-    let data = serde_json::to_string(&head).expect(json) + "\n" + &serde_json::to_string(outcome).expect(json);
+    let data = serde_json::to_string(&head).expect(json) + "\n" + &serde_json::to_string(result).expect(json);
     Page {
         title: &words.text("title", &[("scenario", &crate::html::visible_name(&scenario.name))]),
         header: view.header(),

@@ -8,6 +8,7 @@ use crate::blocks::{Table, facts, paragraph, section};
 use crate::html::Html;
 use crate::number::{span, whole};
 use tidegate_sim::internal::SpreadKind;
+use tidegate_sim::internal::campaigns::campaigns;
 use tidegate_sim::scenario::{Arrivals, AtEnd, Demand, Group, Spread};
 
 /// Where an input comes from, the best known first.
@@ -108,7 +109,11 @@ impl View<'_> {
 
     fn left_out(&self) -> Vec<Html> {
         let (words, scenario) = (self.words, self.scenario);
-        let lines = if self.whole.has_trunks() { "out-blocked" } else { "out-lines" };
+        let lines = match campaigns(self.whole) {
+            [] if self.whole.has_trunks() => "out-blocked",
+            [] => "out-lines",
+            _ => "out-campaigns",
+        };
         let mut items: Vec<Html> =
             ["out-offers", "out-affinity", "out-policy", lines].into_iter().map(|key| words.say(key, &[])).collect();
         let steady = |demand: &Demand| demand.arrivals.as_ref().is_some_and(|a| a.busyness.is_none() && a.recorded.is_none());
