@@ -1,7 +1,7 @@
 //! A tenant's live state and recent history, copied in short queries and then put into the simulator's terms.
 //!
 //! The tenant says what is open; the node's history says since when. AI agents and what they answer are left out, so that the
-//! forecast is of the work that reaches people.
+//! forecast is of the work that reaches people. So are campaigns' calls, which the simulator dials anew.
 
 use super::diverted::{self, Period, Switches};
 use super::scheduled::{self, Attendance};
@@ -9,6 +9,7 @@ use super::stored::{Cache, Past, Wanted};
 use crate::workforce::person_id;
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
+use tidegate_core::internal::{campaigns, is_campaign_contact};
 use tidegate_core::policy::WholePolicy;
 use tidegate_core::tenant::SeatView;
 use tidegate_core::{AgentView, ConversationView, OwnerRole, Tenant};
@@ -32,7 +33,7 @@ const MIX_MAX: usize = 256;
 const ABANDONED_MIN: usize = 5;
 
 /// What was copied, as it was found.
-pub(super) struct Copied {
+pub(crate) struct Copied {
     now: Timestamp,
     /// When this process began to watch.
     started: Timestamp,
@@ -61,6 +62,7 @@ struct Setup {
     entrances: HashSet<QueueName>,
     /// Real time minus log time.
     clock_offset_ms: i64,
+    has_running_campaign: bool,
 }
 
 /// The accounts whose contacts cannot abandon, by queue.
@@ -85,6 +87,7 @@ impl Setup {
             tickets: tenant.orders().iter().map(|ticket| ticket.contact).collect(),
             entrances: tenant.accounts().iter().map(|account| account.queue).collect(),
             clock_offset_ms: tenant.clock_offset_ms(),
+            has_running_campaign: campaigns(tenant, Timestamp(0)).iter().any(|campaign| campaign.pacing.is_running),
         })
     }
 }
@@ -99,7 +102,11 @@ impl Copied {
                 let mut page = Vec::new();
                 let next = tenant.browse(from, SLOTS, |view| {
                     let counts = |role| matches!(role, OwnerRole::Waiting | OwnerRole::Offered | OwnerRole::InService);
-                    page.extend(view.contact.filter(|contact| counts(contact.role)).map(|_| view));
+                    page.extend(
+                        view.contact
+                            .filter(|contact| counts(contact.role) && !is_campaign_contact(tenant, view.conversation))
+                            .map(|_| view),
+                    );
                     true
                 });
                 (page, next)
@@ -120,6 +127,14 @@ impl Copied {
         let now = node.cell().log_time();
         let periods = switches.observe(tenant, now, &setup.peak_plans_until);
         Ok(Self { now, started: now.before(Millis(uptime.as_millis() as u64)), setup, open, recent, within, periods })
+    }
+
+    pub(super) fn is_dialling(&self) -> bool {
+        self.setup.has_running_campaign
+    }
+
+    pub(super) fn real_now(&self) -> Timestamp {
+        self.real(self.now)
     }
 
     fn real(&self, at: Timestamp) -> Timestamp {
@@ -172,6 +187,7 @@ impl Copied {
             agents: self.profiles(&people),
             accept_ms: recent.accepts.iter().filter(|(seat, _)| !ai.contains(seat)).map(|(_, after)| after.0).collect(),
             queues,
+            campaigns: Vec::new(),
             policy: self.setup.policy,
         }
     }

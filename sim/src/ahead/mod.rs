@@ -5,6 +5,7 @@
 //! the error of the estimates (`summary`). All variants of a run meet the same customers. Where earlier days are `stored`, arrivals follow
 //! their `pattern`, agents their `shifts`, and `durations` start from theirs.
 
+mod campaign;
 mod durations;
 mod estimate;
 mod pattern;
@@ -13,13 +14,17 @@ mod stored;
 mod summary;
 mod variant;
 
+pub use campaign::{CampaignRun, campaign_agents, forecast_campaign};
 pub use shifts::Member;
 pub use stored::{SHIFT_TIMES, SLOT_MS, SLOTS, STORED_DAYS, Shift, Slot, Stored, same_time, shift_times, window_start};
 pub use summary::{Basis, Figures, Forecast, Outlook, PlanOutlook, QueueBasis, QueueFigures, Range, Step};
 
+use crate::scenario::campaign::Campaign;
 use estimate::Model;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use thiserror::Error;
+use tidegate_core::internal::Pacer;
 use tidegate_core::policy::WholePolicy;
 use tidegate_model::policy::{AgentProfile, Policy};
 use tidegate_model::{ClassName, Timestamp};
@@ -68,6 +73,17 @@ pub struct Snapshot {
     pub shifts: Vec<Vec<Shift>>,
     /// The hour's working periods by the published schedule, which replace `shifts`. Each ready agent has one that starts at zero.
     pub scheduled: Option<Vec<Member>>,
+    /// The outbound campaigns that are running.
+    pub campaigns: Vec<LiveCampaign>,
+}
+
+/// An outbound campaign from now on.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct LiveCampaign {
+    /// Its hours count from now.
+    pub campaign: Campaign,
+    /// What its pacer has learnt.
+    pub pacer: Pacer,
 }
 
 /// One queue's present and recent past.
@@ -177,6 +193,8 @@ pub struct Proposal {
     pub agents: BTreeMap<String, i64>,
     /// Peak plans to switch on for so long, or off for zero.
     pub peak_plans_ms: BTreeMap<String, u64>,
+    /// A campaign to start.
+    pub campaign: Option<LiveCampaign>,
 }
 
 /// Why there is no forecast.
@@ -243,6 +261,9 @@ pub fn forecast(snapshot: &Snapshot, question: &Question, goes_on: &dyn Fn() -> 
     at_most("open and expected contacts", contacts as usize, CONTACTS_MAX)?;
     // Every agent signs in anew in each run, and intervals are exact for one run less than a multiple of 20.
     let affordable = BUDGET / ((contacts + snapshot.agents.len() as f64 + 1.0) * variants.len() as f64);
+    // A campaign keeps every agent busy, and its pacer looks at all of them for each call.
+    let affordable =
+        affordable.min(BUDGET / (snapshot.campaigns.len() * snapshot.agents.len().pow(2) * 10 * variants.len()) as f64);
     let most = if model.is_learnt() { RUNS_MAX_LEARNT } else { RUNS_MAX };
     let runs = (affordable as usize / 20 * 20).clamp(RUNS_MIN + 1, most + 1) - 1;
     let mut played = Vec::with_capacity(runs);

@@ -66,6 +66,8 @@ pub struct Basis {
     pub shift_days: usize,
     /// Whether agents start, pause and stop by the published schedule instead.
     pub uses_schedule: bool,
+    /// Running outbound campaigns that are played.
+    pub campaigns: usize,
     /// The queues with traffic.
     pub queues: Vec<QueueBasis>,
     /// Queues whose `relax` or `preferred_score` the forecast leaves out: its contacts have no own skills or preferred agents.
@@ -235,6 +237,7 @@ impl Forecast {
                 stored_days: queues.iter().map(|queue| queue.stored_days).max().unwrap_or(0),
                 shift_days: model.shifts.len(),
                 uses_schedule: snapshot.scheduled.is_some(),
+                campaigns: snapshot.campaigns.len(),
                 queues,
                 simplified_queues: simplified.into_iter().collect(),
             },
@@ -291,7 +294,7 @@ fn ratio(part: u64, whole: u64) -> Option<f64> {
 
 impl Range {
     /// With equal tails.
-    fn of(mut values: Vec<f64>) -> Option<Self> {
+    pub fn of(mut values: Vec<f64>) -> Option<Self> {
         values.sort_by(f64::total_cmp);
         let last = values.len().checked_sub(1)?;
         let outside = ((values.len() + 1) / 20).saturating_sub(1);

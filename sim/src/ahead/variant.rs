@@ -7,12 +7,16 @@ use super::durations::span;
 use super::estimate::{Drawn, Model};
 use super::shifts::{self, Member, likeness};
 use super::stored::Shift;
-use super::{AGENTS_MAX, CONTACTS_MAX, ForecastError, HORIZON_MS, Proposal, STEP_MS, Snapshot, at_most, unknown, unknown_queue};
-use crate::floor::{Resumed, Setup, Stopped};
+use super::{
+    AGENTS_MAX, CONTACTS_MAX, ForecastError, HORIZON_MS, LiveCampaign, Proposal, STEP_MS, Snapshot, at_most, unknown, unknown_queue,
+};
+use crate::floor::{CampaignOutcome, Resumed, Setup, Stopped};
 use crate::report::Tally;
+use crate::scenario::campaign::{Campaign, Window};
 use crate::scenario::{Arrivals, PeakPeriod, Phase, Rate, Spread, WholeScenario};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+use tidegate_core::internal::Pacer;
 use tidegate_core::policy::{PeakAction, WholePolicy};
 use tidegate_model::ClassName;
 use tidegate_model::policy::{AgentProfile, Policy, Queue, Step};
@@ -23,6 +27,8 @@ pub(super) struct Played {
     pub queues: Vec<Stopped>,
     /// All queues together, at the start and after each step.
     pub course: Vec<Stopped>,
+    /// The running campaigns, and then the proposed one.
+    pub campaigns: Vec<CampaignOutcome>,
 }
 
 pub(super) struct Variant {
@@ -34,6 +40,7 @@ pub(super) struct Variant {
 struct Day {
     setup: Setup,
     tallies: Vec<Tally>,
+    pacers: Vec<Pacer>,
     /// The time of the snapshot on the run's clock.
     now_ms: u64,
     /// Open contacts, each with its index in the model.
@@ -99,9 +106,12 @@ impl Day {
         let mut scenario: WholeScenario = serde_json::from_value(scenario).map_err(|error| invalid(error.to_string()))?;
         let profiles = staff.chunk_by(is_alike).map(|group| group[0].agent.clone());
         scenario.set_peak_periods(peak_periods(snapshot, proposal, policy, now_ms, model.traffic.accepts)?);
+        let campaigns = snapshot.campaigns.iter().chain(&proposal.campaign).filter_map(|live| resumed(live, policy.base(), now_ms));
+        let pacers;
+        (scenario.campaigns, pacers) = campaigns.unzip();
         let setup = Setup::for_resuming(scenario, policy.clone(), profiles).map_err(|error| invalid(error.to_string()))?;
         let open = place(model, &queues, &staff, now_ms);
-        Ok(Self { tallies: setup.tallies(), setup, now_ms, open, agents })
+        Ok(Self { tallies: setup.tallies(), setup, pacers, now_ms, open, agents })
     }
 
     fn play(&mut self, model: &Model<'_>, drawn: &Drawn, seed: u64, run: u64, goes_on: &dyn Fn() -> bool) -> Option<Played> {
@@ -122,11 +132,11 @@ impl Day {
         }
         let open = self.open.iter().map(|(index, contact)| (*contact, drawn.lasts_ms[*index]));
         let stops_ms = (0..=HORIZON_MS / STEP_MS).map(|step| self.now_ms + step * STEP_MS);
-        let stops = self.setup.resume(seed, run, &mut self.tallies, open, stops_ms, goes_on)?;
+        let (stops, campaigns) = self.setup.resume((seed, run), &mut self.tallies, &self.pacers, open, stops_ms, goes_on)?;
         let mut queues = vec![Stopped::default(); model.queues.len()];
         model.demands.iter().zip(stops.last()?).for_each(|(demand, outcome)| queues[demand.queue].add(outcome));
         queues.iter_mut().zip(&model.queues).for_each(|(outcome, queue)| decide_backlog(outcome, queue.state.within_ms));
-        Some(Played { queues, course: stops.iter().map(|demands| Stopped::sum(demands)).collect() })
+        Some(Played { queues, campaigns, course: stops.iter().map(|demands| Stopped::sum(demands)).collect() })
     }
 }
 
@@ -136,6 +146,18 @@ fn decide_backlog(outcome: &mut Stopped, within_ms: u64) {
         let answered = outcome.offered.saturating_sub(outcome.waiting + outcome.abandoned);
         outcome.undecided = outcome.undecided.min(answered.saturating_mul(within_ms).div_ceil(HORIZON_MS));
     }
+}
+
+/// A campaign on the run's clock; none if the policy has no queue for it.
+fn resumed(live: &LiveCampaign, policy: &Policy, now_ms: u64) -> Option<(Campaign, Pacer)> {
+    let LiveCampaign { mut campaign, mut pacer } = live.clone();
+    campaign.queue = successor(policy, &campaign.queue).ok()?.name.clone();
+    if campaign.hours.is_empty() {
+        campaign.hours.push(Window { from: span(0.0), lasts: span(HORIZON_MS as f64) });
+    }
+    campaign.hours.iter_mut().for_each(|window| window.from = span(window.from.ms() + now_ms as f64));
+    pacer.set_held(Vec::new());
+    Some((campaign, pacer))
 }
 
 fn is_alike(one: &Member, other: &Member) -> bool {
@@ -297,6 +319,7 @@ mod tests {
                 queues: vec![QueueState { name: "sales".into(), ..QueueState::default() }],
                 shifts: Vec::new(),
                 scheduled: None,
+                campaigns: Vec::new(),
             };
             let model = Model::new(&snapshot, &traffic).expect("a model");
             let other = Proposal { policy: Some(read(tidegate_harness::sample_policy(!seed))), ..Proposal::default() };

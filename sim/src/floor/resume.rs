@@ -3,11 +3,13 @@
 //! Open contacts are placed during the scenario's warm-up, each at its own time, while all agents are signed in but not yet ready.
 
 use super::contact::{Contact, State};
+use super::dialler::CampaignOutcome;
 use super::play::Floor;
 use super::setup::{Setup, SetupError};
 use crate::report::Tally;
 use crate::scenario::{Arrivals, Spread, WholeScenario};
 use crate::workload::Sampler;
+use tidegate_core::internal::Pacer;
 use tidegate_core::policy::{Unavailable, WholePolicy};
 use tidegate_matcher::market::Choice;
 use tidegate_model::policy::{AgentProfile, SkipIf};
@@ -86,20 +88,21 @@ impl Setup {
     }
 
     /// Plays one run, and counts it by demand at each of `stops_ms`; none if `goes_on` said no. `open` is in order of time, each with its
-    /// whole patience or handle time.
+    /// whole patience or handle time. The campaigns start with `pacers`, and are counted at the last stop.
     pub(crate) fn resume(
         &self,
-        seed: u64,
-        number: u64,
+        (seed, number): (u64, u64),
         tallies: &mut [Tally],
+        pacers: &[Pacer],
         open: impl Iterator<Item = (Resumed, f64)>,
         stops_ms: impl Iterator<Item = u64>,
         goes_on: &dyn Fn() -> bool,
-    ) -> Option<Vec<Vec<Stopped>>> {
+    ) -> Option<(Vec<Vec<Stopped>>, Vec<CampaignOutcome>)> {
         let mut floor = Floor::new(self, seed, number, false, tallies, None);
         for (id, agent) in floor.agents.iter_mut().enumerate() {
             agent.seat = Some(floor.distributor.sign_in(SeatId(id as u64 + 1), &self.groups[usize::from(agent.group)].profile));
         }
+        floor.diallers.iter_mut().zip(pacers).for_each(|(dialler, pacer)| dialler.pacer.clone_from(pacer));
         let mut now = 0;
         let mut advance = |floor: &mut Floor<'_>, until: u64| {
             while now < until {
@@ -112,7 +115,8 @@ impl Setup {
             advance(&mut floor, contact.at_ms)?;
             floor.place_open(contact, lasts_ms);
         }
-        stops_ms.map(|at_ms| advance(&mut floor, at_ms).map(|()| floor.stopped(at_ms))).collect()
+        let stops = stops_ms.map(|at_ms| advance(&mut floor, at_ms).map(|()| floor.stopped(at_ms))).collect::<Option<_>>()?;
+        Some((stops, floor.campaign_outcomes(now)))
     }
 }
 

@@ -1,0 +1,123 @@
+//! Forecasts of campaigns: the route that predicts one, and the running ones for the look-ahead.
+
+mod answer;
+mod estimate;
+mod predict;
+mod sample;
+
+use super::accounts::Accounts;
+use super::data::{Campaign, Data, State};
+use super::error::{Error, Result, text};
+use super::leader::Leader;
+use super::operation::{Operation, Request, internal, reads, route};
+use super::store::Store;
+use crate::look_ahead::{self, Sources};
+use answer::{Answer, Stated};
+use predict::Subject;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use tidegate_core::internal::{Pacer, campaign_pacer};
+use tidegate_model::TenantId;
+use tidegate_model::internal::campaign::CampaignId;
+use tidegate_router::http::{Api, Forecaster};
+use tidegate_router::node::Cells;
+use tidegate_sim::internal::ahead::LiveCampaign;
+use tokio::sync::Semaphore;
+
+const RUNNING: &str = "runningCampaigns";
+
+pub(super) struct Forecasts {
+    store: Arc<Store>,
+    accounts: Arc<Accounts>,
+    cells: Cells,
+    sources: Arc<Sources>,
+    turn: Arc<Semaphore>,
+}
+
+/// A tenant's campaigns at one instant.
+struct Copied {
+    tenant: TenantId,
+    data: Arc<Data>,
+    accounts: Arc<Accounts>,
+    pacers: BTreeMap<u32, Pacer>,
+}
+
+pub(super) fn operations() -> Vec<Operation<Forecasts>> {
+    let (path, summary) = (
+        "/v1/tenants/{tenant}/campaigns/{campaign}/forecast",
+        "Predict a campaign's finish time and its effect on inbound contacts",
+    );
+    vec![route("POST", path, "forecastCampaign", summary, forecast).admits(reads), internal(RUNNING, running)]
+}
+
+/// Adds the route, and returns the what-if route's forecaster.
+pub(super) fn mount(
+    api: &Api,
+    leader: &Arc<Leader>,
+    store: &Arc<Store>,
+    accounts: &Arc<Accounts>,
+    cells: &Cells,
+    sources: Arc<Sources>,
+) -> Forecaster {
+    let (store, accounts, turn) = (Arc::clone(store), Arc::clone(accounts), Arc::new(Semaphore::new(1)));
+    let state = Arc::new(Forecasts { store, accounts, cells: cells.clone(), sources: Arc::clone(&sources), turn });
+    leader.mount(api, &state, operations());
+    let leader = Arc::clone(leader);
+    look_ahead::forecaster(sources, move |tenant, now| {
+        // The leader holds the state only weakly.
+        let (leader, _kept) = (Arc::clone(&leader), &state);
+        Box::pin(async move {
+            let running = leader.call(tenant, RUNNING, &now.0).await;
+            running.inspect_err(|error| tracing::warn!("the forecast lacks the running campaigns: {error}")).unwrap_or_default()
+        })
+    })
+}
+
+async fn forecast(state: Arc<Forecasts>, request: Request, stated: Stated) -> Result<Answer> {
+    let (tenant, id) = (request.tenant, request.required("campaign")?);
+    stated.check()?;
+    let copied = state.copy(tenant).await?;
+    copied.data.campaign(id)?;
+    let busy = |_| Error::busy(text("Another forecast is running. Try again in a moment.", "正在进行另一项预测，请稍后重试。"));
+    let permit = Arc::clone(&state.turn).try_acquire_owned().map_err(busy)?;
+    let live = state.sources.copy(state.cells.of(tenant), tenant).await.map_err(unavailable)?;
+    let answer = Arc::clone(&state.sources).simulate(tenant, live, permit, move |mut snapshot, goes_on| {
+        snapshot.campaigns = copied.running(Some(id), snapshot.now.0);
+        copied.subject(copied.data.campaign(id)?).predict(snapshot, &stated, goes_on)
+    });
+    answer.await.map_err(unavailable)?
+}
+
+async fn running(state: Arc<Forecasts>, request: Request, now_ms: u64) -> Result<Vec<LiveCampaign>> {
+    let copied = state.copy(request.tenant).await?;
+    tokio::task::spawn_blocking(move || copied.running(None, now_ms)).await.map_err(Error::internal)
+}
+
+fn unavailable(cause: impl std::fmt::Debug) -> Error {
+    tracing::warn!(?cause, "a campaign cannot be forecast");
+    Error::busy(text("The forecast is not available now. Try again later.", "暂时无法预测，请稍后重试。"))
+}
+
+impl Forecasts {
+    async fn copy(&self, tenant: TenantId) -> Result<Copied> {
+        let data = self.store.read(tenant).await?;
+        let ids: Vec<u32> = data.campaigns().map(|campaign| campaign.id).collect();
+        let pacers = self.cells.of(tenant).query(tenant, move |tenant| {
+            ids.iter().filter_map(|id| Some((*id, campaign_pacer(tenant, CampaignId((*id).into()))?))).collect()
+        });
+        Ok(Copied { tenant, data, accounts: Arc::clone(&self.accounts), pacers: pacers.await.map_err(unavailable)? })
+    }
+}
+
+impl Copied {
+    fn subject<'a>(&'a self, campaign: &'a Campaign) -> Subject<'a> {
+        let account = self.accounts.find(self.tenant, &campaign.settings.account);
+        let throughput = account.map(|account| account.throughput).unwrap_or_default();
+        Subject { data: &self.data, campaign, pacer: self.pacers.get(&campaign.id).cloned().unwrap_or_default(), throughput }
+    }
+
+    fn running(&self, except: Option<u32>, now_ms: u64) -> Vec<LiveCampaign> {
+        let running = self.data.campaigns().filter(|campaign| campaign.state == State::Running && Some(campaign.id) != except);
+        running.filter_map(|campaign| self.subject(campaign).next_hour(now_ms)).collect()
+    }
+}

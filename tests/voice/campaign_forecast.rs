@@ -1,0 +1,246 @@
+//! A campaign's forecast, and the inbound metrics that its calls must leave alone.
+
+use super::phone::Phone;
+use super::{Centre, carrier, metric, phones, prompt, site};
+use crate::serve::configured::Site;
+use crate::serve::look_ahead::make_history;
+use crate::support::run::tidegate;
+use crate::support::sip::{AGENT, CALLER, Listener, until};
+use serde_json::{Value, json};
+use std::io::BufRead;
+use std::time::UNIX_EPOCH;
+use tidegate_harness::http::Request;
+
+const HOUR_MS: f64 = 3_600_000.0;
+
+/// The centre, its carrier, and the phone of seat 1.
+fn centre() -> (Centre, Phone, Phone) {
+    let (customer, agent) = (Phone::new(CALLER), Phone::new(AGENT));
+    let site = site(
+        "dial = ['+1*']\nrecordings = { name = 'name.wav', long = 'menu.wav' }",
+        &(carrier(&customer) + &phones(&[agent.uri()])),
+    );
+    for name in ["name", "prompts/en/call-from", "prompts/en/consent"] {
+        prompt(&site, name, 0.0, 20);
+    }
+    (Centre::of(site), customer, agent)
+}
+
+#[track_caller]
+fn send(centre: &Centre, path: &str, body: &Value) -> Value {
+    let answer = centre.post(path, body);
+    assert!(answer.status < 300, "{path}: {}", answer.text);
+    answer.json()
+}
+
+/// Creates a campaign with numbers of its own, and returns its path. By default it calls each row once, at any hour.
+fn campaign(centre: &Centre, mode: &str, queue: Option<&str>, rows: u64, own_rules: &Value) -> String {
+    let id = centre.get("/v1/tenants/1/campaigns")["campaigns"].as_array().expect("a list").len() + 1;
+    let mut rules = json!({ "hours": { "mon-sun": "00:00-24:00" }, "attempts_max": 1, "ring_s": 25 });
+    own_rules.as_object().into_iter().flatten().for_each(|(key, value)| rules[key] = value.clone());
+    let call = json!({ "caller": { "recording": "name" }, "message": { "recording": "long" }, "on_machine": "connect" });
+    send(
+        centre,
+        "campaigns",
+        &json!({ "name": format!("No. {id}"), "account": "hotline", "queue": queue, "mode": mode, "call": call, "rules": rules }),
+    );
+    let rows: Vec<_> = (0..rows).map(|row| json!({ "addresses": [format!("+121266{id}{row:04}")], "zone": "UTC" })).collect();
+    assert_eq!(send(centre, &format!("campaigns/{id}/rows"), &json!({ "rows": rows }))["added"], rows.len());
+    format!("campaigns/{id}")
+}
+
+fn start(centre: &Centre, campaign: &str) {
+    send(centre, &format!("{campaign}/start"), &json!({}));
+}
+
+#[track_caller]
+fn forecast(centre: &Centre, campaign: &str, stated: &Value) -> Value {
+    send(centre, &format!("{campaign}/forecast"), stated)
+}
+
+fn assumption(forecast: &Value, name: &str) -> Value {
+    let found = forecast["assumptions"].as_array().into_iter().flatten().find(|one| one["name"] == name);
+    found.map_or(Value::Null, |one| json!([one["value"], one["source"]]))
+}
+
+fn now_h() -> f64 {
+    UNIX_EPOCH.elapsed().expect("a time").as_millis() as f64 / HOUR_MS
+}
+
+/// In hours since 1970.
+#[track_caller]
+fn finish_h(forecast: &Value) -> [f64; 3] {
+    ["low", "median", "high"].map(|end| forecast["finish"][end].as_f64().unwrap_or_else(|| panic!("{forecast}")) / HOUR_MS)
+}
+
+#[test]
+fn the_finish_follows_agents_hours_and_retries() {
+    let (centre, ..) = centre();
+    let calls = campaign(&centre, "progressive", Some("phone"), 2_000, &Value::Null);
+    let nobody = forecast(&centre, &calls, &json!({}));
+    assert!(nobody["finish"].is_null() && nobody["finish_unknown"] == "no_agents" && nobody["inbound"].is_null(), "{nobody}");
+    assert_eq!(assumption(&nobody, "answer_percent"), json!([30.0, "guessed"]));
+    assert_eq!(forecast(&centre, &calls, &json!({ "agents": 2, "outbound_reserve": 2 }))["finish_unknown"], "no_free_agents");
+    assert_eq!(centre.post(&format!("{calls}/forecast"), &json!({ "agents": 0 })).problem(422, "bad-field")["field"], "/agents");
+    assert_eq!(centre.post("campaigns/9/forecast", &json!({})).status, 404);
+
+    // An attempt holds its agent for 0.3 × (12 s + 150 s) + 0.7 × 25 s.
+    let expected = now_h() + 2_000.0 * 66.1 / 10.0 / 3_600.0;
+    let stated = forecast(&centre, &calls, &json!({ "agents": 10, "answer_percent": 30, "handle_s": 150 }));
+    let ([low, median, high], guessed) = (finish_h(&stated), finish_h(&forecast(&centre, &calls, &json!({ "agents": 10 }))));
+    assert!(low < expected && expected < high && (median - expected).abs() < 0.2, "{expected}: {stated}");
+    assert!(guessed[2] - guessed[0] > 2.0 * (high - low), "a guess is less certain: {guessed:?}");
+    assert_eq!((&stated["inbound_unknown"], &stated["attempts"]["median"]), (&json!("no_traffic"), &json!(2_000.0)));
+
+    // Sixty calls in the one hour of each day.
+    let opens = now_h() as u64 + 2;
+    let hours = json!({ "mon-sun": format!("{:02}:00-{:02}:00", opens % 24, opens % 24 + 1) });
+    let slow = campaign(&centre, "message", None, 150, &json!({ "hours": hours, "attempts_per_minute": 1 }));
+    let slow = forecast(&centre, &slow, &json!({}));
+    assert!((finish_h(&slow)[1] - opens as f64 - 48.5).abs() < 0.05 && slow["inbound_unknown"] == "uses_no_agents", "{slow}");
+
+    let (rules, now) = (json!({ "attempts_max": 3, "retry_after_s": { "no_answer": 7_200 } }), now_h());
+    let retried = forecast(&centre, &campaign(&centre, "message", None, 100, &rules), &json!({ "answer_percent": 50 }));
+    assert!((4.0..4.1).contains(&(finish_h(&retried)[1] - now)), "{retried}");
+    assert!(retried["attempts"]["low"].as_f64() < Some(175.0) && retried["attempts"]["high"].as_f64() > Some(175.0), "{retried}");
+}
+
+#[test]
+fn results_replace_the_guess() {
+    let (centre, mut customer, _agent) = centre();
+    let calls = campaign(&centre, "message", None, 30, &json!({ "attempts_max": 2, "retry_after_s": { "busy": 3_600 } }));
+    let began = now_h();
+    start(&centre, &calls);
+    for _ in 0..30 {
+        let invite = customer.expect("INVITE");
+        customer.reply(&invite, "486 Busy", "");
+    }
+    until("all results", || (centre.get(&format!("/v1/tenants/1/{calls}"))["counts"]["attempts"] == 30).then_some(()));
+    let seen = forecast(&centre, &calls, &json!({}));
+    assert_eq!((assumption(&seen, "answer_percent"), &seen["attempts"]["high"]), (json!([0.0, "measured"]), &json!(30.0)));
+    assert!((1.0..1.1).contains(&(finish_h(&seen)[1] - began)), "{seen}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_look_ahead_plays_a_running_campaign() {
+    let (centre, ..) = centre();
+    let mut desk = centre.node.desk("Lin").await;
+    let _served = make_history(&centre.node, &mut desk).await;
+    let what_if = || {
+        let body = json!({ "traffic": { "per_hour": { "sales": 60 } } });
+        until("a forecast", || Some(send(&centre, "what-if", &body)["forecast"].take()).filter(|hour| !hour.is_null()))
+    };
+    let (calls, before) = (campaign(&centre, "progressive", Some("sales"), 500, &Value::Null), what_if());
+    start(&centre, &calls);
+    let after = until("the campaign", || Some(what_if()).filter(|hour| hour["basis"]["campaigns"] == 1));
+    let [before, after] = [&before, &after].map(|hour| &hour["current"]["total"]);
+    assert!(after["service_level"]["high"].as_f64() < before["service_level"]["low"].as_f64(), "{before} {after}");
+    assert!(after["contacts"]["high"].as_f64() < Some(90.0), "{after}");
+}
+
+fn wall(centre: &Centre) -> Value {
+    let stream = Request::new("a", "GET", "/v1/wall/events").bearer(Site::ADMIN).open(&centre.node.address()).expect("sent");
+    let frame = stream.lines().find_map(|line| line.expect("text").strip_prefix("data:").map(str::to_owned));
+    serde_json::from_str(&frame.expect("a frame")).expect("JSON")
+}
+
+/// Waits until the wall has counted the one inbound call, which came last.
+#[track_caller]
+fn wall_has_one_call(centre: &Centre) {
+    let sum = |frame: &Value, of: &str| {
+        frame["queues"].as_array().into_iter().flatten().filter_map(|row| row.pointer(of)?.as_u64()).sum::<u64>()
+    };
+    let frame = until("the inbound call", || Some(wall(centre)).filter(|frame| sum(frame, "/service_level/offered") > 0));
+    assert_eq!(["/service_level/offered", "/served", "/abandoned"].map(|of| sum(&frame, of)), [1, 1, 0], "{frame}");
+    assert_eq!(["offered", "served", "abandoned"].map(|of| frame["totals"][of].clone()), [1, 1, 0], "{frame}");
+}
+
+#[test]
+fn no_campaign_call_enters_an_inbound_metric() {
+    let (centre, mut customer, mut agent) = centre();
+    let run = |mode: &str, call: &mut dyn FnMut()| {
+        centre.ready(1);
+        let path = campaign(&centre, mode, Some("phone"), 1, &Value::Null);
+        start(&centre, &path);
+        call();
+        until("a result", || centre.get(&format!("/v1/tenants/1/{path}/rows/1"))["attempts"][0].get("result").cloned())
+    };
+    let skipped = run("preview", &mut || {
+        let offer = centre.first(1, "offers");
+        assert_eq!((metric(&centre.metrics(), "tidegate_queue_waiting{"), &wall(&centre)["totals"]["waiting"]), (0, &json!(0)));
+        centre.act(1, &json!({ "act": "accept", "offer": offer["offer"] }));
+        let path = format!("/v1/tenants/1/campaign-calls/{}/skip", offer["conversation"].as_str().expect("an id"));
+        assert_eq!(centre.node.admin_request("POST", &path, centre.token(1), "", "").status, 204);
+    });
+    let asked_for_a_person = run("message", &mut || {
+        customer.answers();
+        customer.hears(&[super::MENU]);
+        customer.presses("0");
+        agent.answers();
+        customer.hears(&[AGENT]);
+        customer.hangs_up();
+        agent.is_hung_up_on();
+    });
+    let left_after_a_transfer = run("progressive", &mut || {
+        customer.answers();
+        agent.answers();
+        customer.hears(&[AGENT]);
+        centre.act(1, &json!({ "act": "pause", "reason": "break" }));
+        centre.act(1, &json!({ "act": "transfer", "claim": centre.first(1, "claims")["claim"], "to": { "queue": "billing" } }));
+        agent.is_hung_up_on();
+        customer.hangs_up();
+    });
+    let abandoned = run("progressive", &mut || {
+        let invite = customer.rings();
+        centre.act(1, &json!({ "act": "pause", "reason": "break" }));
+        customer.picks_up(&invite);
+        until("its contact", || centre.contacts().pop());
+        customer.hangs_up();
+    });
+    assert_eq!([skipped, asked_for_a_person, left_after_a_transfer, abandoned], ["skipped", "connected", "connected", "abandoned"]);
+    centre.ready(1);
+    let mut caller = centre.call();
+    agent.answers();
+    caller.hears(&[AGENT]);
+    caller.hangs_up();
+
+    wall_has_one_call(&centre);
+    let counters = ["queue_served", "queue_abandoned", "contacts_offered", "contacts_exited"];
+    assert_eq!(counters.map(|name| metric(&centre.metrics(), &format!("tidegate_{name}_total{{"))), [1, 0, 1, 1]);
+    let total = |report: &str| centre.get(&format!("/v1/tenants/1/reports/{report}?from=2020-01-01&to=2099-12-31"))["total"].take();
+    for report in ["queues", "stays"] {
+        let total = until("the stored call", || Some(total(report)).filter(|total| total["handled"].as_u64() > Some(0)));
+        assert_eq!(["offered", "answered", "abandoned", "handled"].map(|of| total[of].clone()), [1, 1, 0, 1], "{report}: {total}");
+    }
+    assert_eq!([&total("queues")["outbound"], &total("agents")["outbound_handled"]], [4, 2]);
+    let what_if = send(&centre, "what-if", &json!({}));
+    assert!(what_if["detail"].as_str().is_some_and(|detail| detail.contains("finish 1 contacts")), "{what_if}");
+
+    let Centre { node, site } = centre;
+    node.kill();
+    let outcomes = tidegate(["outcomes", site.path("data").to_str().expect("UTF-8"), "--json"]).ends(0, &[]).out;
+    let all = serde_json::from_str::<Value>(&outcomes).expect("JSON")["tenants"][0]["all"].take();
+    assert_eq!([&all["offered"], &all["containment"]["had"]], [1, 0], "{all}");
+    wall_has_one_call(&Centre::of(site));
+}
+
+mod nightly {
+    use super::*;
+
+    /// A node estimates arrival rates only after a minute.
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_reserve_protects_the_forecast_service_level() {
+        let (centre, ..) = centre();
+        let mut desk = centre.node.desk("Lin").await;
+        let _served = make_history(&centre.node, &mut desk).await;
+        let calls = campaign(&centre, "predictive", Some("sales"), 1_000, &Value::Null);
+        let with = |reserve: u16| forecast(&centre, &calls, &json!({ "agents": 3, "outbound_reserve": reserve }));
+        while with(0)["inbound_unknown"] == "too_little_history" {
+            tokio::time::sleep(std::time::Duration::from_secs(5)).await;
+        }
+        let (none, one) = (with(0), with(1));
+        let change = |of: &Value, end: &str| of["inbound"]["change"]["total"]["service_level"][end].as_f64().expect("a change");
+        assert!(change(&none, "high") < -0.05 && change(&one, "median") > -0.02, "{none} {one}");
+        assert!(finish_h(&one)[1] > finish_h(&none)[1] && none["abandonment"]["high"].as_f64().is_some_and(|share| share <= 0.03));
+    }
+}
