@@ -93,6 +93,7 @@ pub mod internal {
     pub use tidegate_api::internal::shards;
     pub use tidegate_api::internal::tool_and_form;
     pub use tidegate_api::internal::training;
+    pub use tidegate_api::internal::{Country, EraseRows, Identity, erase_rows_with};
     pub use tidegate_api::internal::{Lifecycle, carry_out_deletions, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_api::internal::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
     pub use tidegate_api::internal::{Mail, Mailbox, Mailer, attach_mailer};
@@ -105,6 +106,7 @@ pub mod internal {
     pub use tidegate_node::internal::{NodeBuilder, grow_tenant, watch_desk};
     pub use tidegate_node::internal::{create_tenant_in, has_contact, recall_statistics, report_sent_to, set_admission_share};
     pub use tidegate_store::internal::{Bucket, Tenancy, attach_bucket, blobs_to_offload, bucket_backlog};
+    pub use tidegate_store::internal::{Opened, open_record, record_key, seal_record};
     pub use tidegate_store::internal::{delete_object, objects_to_delete, offload_blob};
     pub use tidegate_store::internal::{document_kind, document_name, documents_of_kinds};
     pub use tidegate_store::internal::{is_record_key, know_absent_tenants, know_deleted_tenants};

@@ -47,6 +47,7 @@ pub mod ai;
 #[doc(hidden)]
 pub mod backup;
 mod bucket;
+mod campaigns;
 #[doc(hidden)]
 pub mod channels;
 #[doc(hidden)]
@@ -103,6 +104,12 @@ pub mod internal {
     /// The documents that a configuration gives a tenant.
     pub fn library_of(checked: &crate::config::Checked, tenant: tidegate_model::TenantId) -> tidegate_ai::internal::Library {
         checked.knowledge.get(&tenant).map(|documents| tidegate_ai::internal::Library::new(documents)).unwrap_or_default()
+    }
+
+    /// Whether a tenant in a data directory ever had a campaign or a do-not-call list.
+    pub fn has_campaigns(dir: &std::path::Path, tenant: tidegate_model::TenantId) -> bool {
+        let root = crate::workforce::Family::Campaigns.root_name(tenant);
+        crate::data_dir::meant(dir).0.join(crate::backup::document_path(root)).exists()
     }
 
     /// The shard of a cluster's data node.

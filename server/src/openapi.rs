@@ -1,6 +1,6 @@
 //! The routes that the server adds to the API document.
 
-/// The routes of the built-in channels, workforce management, tools, forms and cards.
+/// The routes of the built-in channels, workforce management, campaigns, tools, forms and cards.
 pub fn openapi() -> utoipa::openapi::OpenApi {
     let mut document = crate::channels::openapi();
     crate::tools::describe(&mut document);
@@ -8,5 +8,6 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
     crate::ai::cards::describe(&mut document);
     crate::channels::sip_trace::describe(&mut document);
     crate::workforce::describe(&mut document);
+    crate::campaigns::describe(&mut document);
     document
 }

@@ -126,6 +126,8 @@ fn unaudited_writes() -> Vec<(String, String)> {
             let is_audited = is_audited || path.ends_with("/sip-trace");
             // `tests/serve/workforce` walks these.
             let is_audited = is_audited || path.contains("/workforce/");
+            // `tests/serve/campaigns` walks these.
+            let is_audited = is_audited || path.contains("/campaign") || path.contains("/do-not-call");
             if path.starts_with("/v1/tenants/") && operations[method.to_lowercase()].is_object() && !is_audited {
                 writes.push((method.to_owned(), path.clone()));
             }

@@ -17,9 +17,11 @@ pub use tidegate_people::oidc;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::http::deletion::carry_out_deletions;
+    pub use crate::http::erase::{EraseRows, erase_rows_with};
     pub use crate::http::mail_sign_in::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
     pub use crate::http::mounted::{MountedCaller, MountedRequest, MountedRoute, mount};
     pub use crate::http::workplace::tool_and_form;
+    pub use tidegate_people::internal::{Country, Identity};
     pub use tidegate_people::internal::{Lifecycle, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_people::internal::{Mail, Mailbox, Mailer};
     pub use tidegate_people::internal::{enforce_blocks, first_administrator_code, has_record};

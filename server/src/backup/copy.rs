@@ -134,8 +134,8 @@ impl Copier<'_> {
         (self.manifest.node, self.manifest.entries) = (checked.node, checked.entries);
         let mut last_pieces = BTreeMap::new();
         for path in files(self.from, "")? {
-            if let Some((tenant, piece)) = workforce::document(&path) {
-                let last = last_pieces.entry(tenant).or_insert(0);
+            if let Some((family, tenant, piece)) = workforce::document(&path) {
+                let last = last_pieces.entry((family, tenant)).or_insert(0);
                 *last = piece.unwrap_or(0).max(*last);
                 continue;
             }
@@ -147,8 +147,8 @@ impl Copier<'_> {
                 self.file(&path)?;
             }
         }
-        for (tenant, last_piece) in last_pieces {
-            workforce::read(self.from, tenant, last_piece)?.iter().try_for_each(|(path, bytes)| self.bytes(path, bytes))?;
+        for ((family, tenant), last_piece) in last_pieces {
+            workforce::read(self.from, family, tenant, last_piece)?.iter().try_for_each(|(path, bytes)| self.bytes(path, bytes))?;
         }
         if self.manifest.holds == Holds::AllButKeys { Ok(()) } else { self.keys() }
     }

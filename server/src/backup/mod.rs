@@ -18,6 +18,8 @@ mod restore;
 mod taken;
 mod workforce;
 
+pub(crate) use workforce::document_path;
+
 pub use copy::{copy, copy_log, needed, standing};
 pub(crate) use epoch::token_epoch;
 pub use keys::{check_keys, check_replaceable};

@@ -50,6 +50,12 @@ impl Running {
         Self { history, host, dir, directory: None, account_names: Arc::default(), upkeep: None }
     }
 
+    /// Gives the time by which data may expire.
+    pub(crate) fn retention_clock(&self) -> impl Fn() -> tidegate_model::Timestamp + use<> {
+        let host = Arc::clone(&self.host);
+        move || tidegate_model::Timestamp(host.trusted_ms.load(std::sync::atomic::Ordering::Relaxed).min(crate::system::wall_ms()))
+    }
+
     /// Lets other shards use the same database. Call it before [`Self::start`].
     pub(crate) fn join_shard(&mut self, directory: Option<Arc<Directory>>) {
         self.directory.clone_from(&directory);

@@ -18,6 +18,7 @@ pub use builder::Builder;
 pub use reload::ReloadError;
 
 use crate::ai::{Agents, AiConfig};
+use crate::campaigns::{self, Campaigns};
 use crate::channels::web::Web;
 use crate::channels::{self, Accounts, Channels, Registry};
 use crate::cluster;
@@ -145,6 +146,7 @@ pub struct Server {
     channels: Arc<Channels>,
     resources: Arc<Resources>,
     tools: Arc<Tools>,
+    campaigns: Arc<Campaigns>,
     closer: Arc<Closer>,
     ai: Arc<Agents>,
     reviews: Vec<LiveReview>,
@@ -247,7 +249,9 @@ impl Server {
         history.erase_in(&host);
         host.ai_seats.clone_from(&machines);
         host.inboxes = accounts.of::<Web>().into_iter().map(|(inbox, _)| ((inbox.tenant, inbox.account), inbox.name)).collect();
+        let campaign_records = Arc::new(std::sync::OnceLock::new());
         let node = channels::node::ThisNode {
+            campaigns: Arc::clone(&campaign_records),
             cells: cells.clone(),
             directory: dir.to_owned(),
             answers: std::sync::OnceLock::new(),
@@ -333,11 +337,24 @@ impl Server {
         cards.mount(&api);
         followers.push(cards.clone());
         clocks.spawn(cards.run());
+        let campaign_store = campaigns::Store::new(&cells, &workplace.documents, &secret, Box::new(keeps.clone()));
         let workforce = Workforce::new(&cells, history.history.clone(), &workplace.documents, Box::new(keeps));
         workforce.mount(&api);
         channels.plan_with(&workforce);
         clocks.spawn(Arc::clone(&workforce).run());
-        let api = api.forecasting(crate::look_ahead::forecaster(history.history.clone(), workforce));
+        let (campaigns, forecaster) = Campaigns::mount(campaigns::Parts {
+            store: campaign_store,
+            cells: cells.clone(),
+            api: &api,
+            channels: &channels,
+            forms: forms.clone(),
+            public_url: parts.http.public_url.as_deref().map(|url| url.trim_end_matches('/').to_owned()),
+            look_ahead: crate::look_ahead::Sources::new(history.history.clone(), workforce),
+            epoch: Arc::clone(&epoch),
+        });
+        let api = api.forecasting(forecaster);
+        campaign_records.get_or_init(|| campaigns.records());
+        followers.push(campaigns.clone());
         api.attach_history(history.history.clone());
         let documents = Arc::clone(&workplace.documents);
         tidegate_router::internal::knowledge::attach(&api, ai.knowledge());
@@ -392,6 +409,7 @@ impl Server {
         resources.start(followers).await;
         ai.provide(services);
         clocks.spawn(Arc::clone(&tools).run(caught_up.clone()));
+        clocks.spawn(Arc::clone(&campaigns).run(caught_up.clone(), history.retention_clock()));
         clocks.spawn(Arc::clone(&resources).follow_directory());
         let closer = Closer::open(&resources, wire.as_ref().map(|link| link.carrier.clone() as _), dir);
         if applier.is_some() {
@@ -452,6 +470,7 @@ impl Server {
             channels,
             resources,
             tools,
+            campaigns,
             closer,
             ai,
             reviews,
@@ -502,6 +521,7 @@ impl Server {
     /// Refuses new calls and waits for those in progress, for at most their `drain_s`. It waits only once, so dropping the future
     /// lets [`Self::drain`] end them at once.
     pub async fn finish_calls(&self) {
+        self.campaigns.finish().await;
         self.channels.finish().await;
     }
 

@@ -14,18 +14,19 @@ mod store;
 mod store_tests;
 
 pub(crate) use centre::person_id;
-pub(crate) use openapi::describe;
-pub(crate) use pieces::{piece_name, piece_number, root_name};
-pub(crate) use routes::PASSED;
+pub(crate) use openapi::{describe, described, with_bodies};
+pub(crate) use pieces::{Family, deflate, inflate};
+pub(crate) use replicas::{Deciding, KeepsTenant, no_leader};
+pub(crate) use routes::{PASSED, PASSED_BYTES_MAX, pass_to_leader, problem, refusal, reply_of, response_of};
+pub(crate) use store::{Replicas, TenantStore};
 
 use centre::NodeCentre;
 use parking_lot::Mutex;
 use receipts::Receipts;
-use replicas::{Deciding, KeepsTenant, Reading};
+use replicas::Reading;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
-use store::{Replicas, TenantStore};
 use tidegate_history::History;
 use tidegate_model::TenantId;
 use tidegate_router::documents::Documents;
@@ -66,7 +67,7 @@ struct Tenant {
     public: Arc<Semaphore>,
 }
 
-fn text(en: impl Into<String>, zh: impl Into<String>) -> Text {
+pub(crate) fn text(en: impl Into<String>, zh: impl Into<String>) -> Text {
     Text { en: en.into(), zh: zh.into() }
 }
 
@@ -107,7 +108,9 @@ impl Workforce {
 
     /// There is one for each tenant, since two stores would not wait for each other's writes.
     fn tenant(&self, id: TenantId) -> Arc<Tenant> {
-        let store = |replicas: Arc<dyn Replicas>| Arc::new(TenantStore::new(id, Arc::clone(&self.deciding.shelf), replicas));
+        let store = |replicas: Arc<dyn Replicas>| {
+            Arc::new(TenantStore::new(Family::Workforce, id, Arc::clone(&self.deciding.shelf), replicas))
+        };
         let new = || {
             let [staff, agents, public] = [(); 3].map(|()| Arc::new(Semaphore::new(LANE_MAX)));
             let (store, own_copy) = (store(self.deciding.clone()), store(Arc::new(Reading)));

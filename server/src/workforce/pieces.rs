@@ -1,4 +1,4 @@
-//! How a tenant's workforce records lie in replicated documents, which hold 64 kB each.
+//! How a tenant's records of one [`Family`] lie in replicated documents, which hold 64 kB each.
 //!
 //! ```text
 //! root ─► pages of the index ─► records          a page or a record is a blob: compressed, and cut into numbered pieces
@@ -17,13 +17,17 @@ use tidegate_model::TenantId;
 use tidegate_router::internal::document_name;
 use tidegate_router::replicated::{BODY_BYTES_MAX, Name, Shelf, Version};
 
-/// The kinds of document.
-const ROOT: u8 = 80;
-const PIECE: u8 = 81;
 /// A change rewrites only the pages of its records.
 const PAGES: u8 = 32;
 /// What a record counts for at least: it takes a file.
 const RECORD_BYTES_MIN: u64 = 4 << 10;
+
+/// Records that share a root.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Family {
+    Workforce,
+    Campaigns,
+}
 
 /// Bytes in pieces.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -60,16 +64,38 @@ pub(super) struct Index {
     pub(super) pages: BTreeMap<u8, Arc<Page>>,
 }
 
-pub(crate) fn root_name(tenant: TenantId) -> Name {
-    document_name(tenant, ROOT, 0)
+impl Family {
+    pub(crate) const ALL: [Self; 2] = [Self::Workforce, Self::Campaigns];
+
+    /// The kind of its roots' documents. Its pieces have the next: 81 and 83.
+    pub(crate) fn root_kind(self) -> u8 {
+        match self {
+            Self::Workforce => 80,
+            Self::Campaigns => 82,
+        }
+    }
+
+    pub(crate) fn root_name(self, tenant: TenantId) -> Name {
+        document_name(tenant, self.root_kind(), 0)
+    }
+
+    pub(crate) fn piece_name(self, tenant: TenantId, piece: u32) -> Name {
+        document_name(tenant, self.root_kind() + 1, piece.into())
+    }
+
+    pub(crate) fn piece_number(self, name: Name) -> Option<u32> {
+        name.of.checked_sub(self.piece_name(name.tenant, 0).of)?.try_into().ok()
+    }
 }
 
-pub(crate) fn piece_name(tenant: TenantId, piece: u32) -> Name {
-    document_name(tenant, PIECE, piece.into())
+pub(crate) fn deflate(bytes: &[u8]) -> io::Result<Vec<u8>> {
+    let mut packed = Vec::new();
+    DeflateEncoder::new(bytes, Compression::fast()).read_to_end(&mut packed).map(|_| packed)
 }
 
-pub(crate) fn piece_number(name: Name) -> Option<u32> {
-    name.of.checked_sub(piece_name(name.tenant, 0).of)?.try_into().ok()
+pub(crate) fn inflate(packed: &[u8]) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    DeflateDecoder::new(packed).read_to_end(&mut bytes).map(|_| bytes)
 }
 
 pub(super) fn page_of(name: &str) -> u8 {
@@ -79,34 +105,31 @@ pub(super) fn page_of(name: &str) -> u8 {
 impl Blob {
     /// Compresses `bytes` into the next free pieces, whose bodies it adds to `bodies`.
     pub(super) fn new(bytes: &[u8], free: &mut impl Iterator<Item = u32>, bodies: &mut Vec<(u32, Vec<u8>)>) -> io::Result<Self> {
-        let mut packed = Vec::new();
-        DeflateEncoder::new(bytes, Compression::fast()).read_to_end(&mut packed)?;
+        let packed = deflate(bytes)?;
         let first = bodies.len();
         bodies.extend(packed.chunks(BODY_BYTES_MAX).zip(free).map(|(body, piece)| (piece, body.to_vec())));
         let pieces = bodies[first..].iter().map(|(piece, _)| *piece).collect();
         Ok(Self { pieces, bytes: packed.len() as u64, hash: blake3::hash(&packed).to_string() })
     }
 
-    pub(super) fn read(&self, shelf: &dyn Shelf, tenant: TenantId) -> io::Result<Vec<u8>> {
-        let names: Vec<Name> = self.pieces.iter().map(|piece| piece_name(tenant, *piece)).collect();
+    pub(super) fn read(&self, shelf: &dyn Shelf, family: Family, tenant: TenantId) -> io::Result<Vec<u8>> {
+        let names: Vec<Name> = self.pieces.iter().map(|piece| family.piece_name(tenant, *piece)).collect();
         let packed = shelf.read(&names).into_iter().map(|object| object.body).collect::<Vec<_>>().concat();
         if blake3::hash(&packed).to_hex().as_str() != self.hash {
             return Err(io::Error::other(format!("the pieces {:?} are missing or damaged", self.pieces)));
         }
-        let mut bytes = Vec::new();
-        DeflateDecoder::new(&packed[..]).read_to_end(&mut bytes)?;
-        Ok(bytes)
+        inflate(&packed)
     }
 }
 
 impl Index {
-    pub(super) fn read(shelf: &dyn Shelf, tenant: TenantId) -> io::Result<Self> {
-        let Some(object) = shelf.read(&[root_name(tenant)]).pop() else { return Ok(Self::default()) };
+    pub(super) fn read(shelf: &dyn Shelf, family: Family, tenant: TenantId) -> io::Result<Self> {
+        let Some(object) = shelf.read(&[family.root_name(tenant)]).pop() else { return Ok(Self::default()) };
         // A tenant that has left this shard leaves an empty root.
         let root: Root = if object.body.is_empty() { Root::default() } else { serde_json::from_slice(&object.body)? };
         let mut pages = BTreeMap::new();
         for (number, blob) in &root.pages {
-            pages.insert(*number, Arc::new(serde_json::from_slice::<Page>(&blob.read(shelf, tenant)?)?));
+            pages.insert(*number, Arc::new(serde_json::from_slice::<Page>(&blob.read(shelf, family, tenant)?)?));
         }
         Ok(Self { version: Some(object.version), root, pages })
     }

@@ -1,6 +1,5 @@
 //! The [`Replicas`] of a running node: its own documents, and those of its shard's other nodes.
 
-use super::pieces::root_name;
 use super::store::Replicas;
 use super::text;
 use futures_util::{StreamExt, stream};
@@ -8,7 +7,7 @@ use std::sync::Arc;
 use tidegate_model::TenantId;
 use tidegate_router::cluster::Cluster;
 use tidegate_router::internal::{read_document_as_leader, write_document_as_leader};
-use tidegate_router::replicated::{Object, Shelf};
+use tidegate_router::replicated::{Name, Object, Shelf};
 use tidegate_workforce::internal::{Error, Result};
 use tokio::runtime::Handle;
 
@@ -19,18 +18,18 @@ const WRITES_AT_ONCE: usize = 4;
 pub(crate) type KeepsTenant = Box<dyn Fn(TenantId) -> bool + Send + Sync>;
 
 /// For the node that decides.
-pub(super) struct Deciding {
-    pub(super) shelf: Arc<dyn Shelf>,
+pub(crate) struct Deciding {
+    pub(crate) shelf: Arc<dyn Shelf>,
     /// That of the first cell, which replicates documents.
-    pub(super) cluster: Option<Cluster>,
-    pub(super) keeps: KeepsTenant,
-    pub(super) runtime: Handle,
+    pub(crate) cluster: Option<Cluster>,
+    pub(crate) keeps: KeepsTenant,
+    pub(crate) runtime: Handle,
 }
 
 /// For a node that only reads its own copy, which may be a moment old.
 pub(super) struct Reading;
 
-pub(super) fn no_leader() -> Error {
+pub(crate) fn no_leader() -> Error {
     Error::busy(text("The cluster is choosing a leader. Try again in a moment.", "集群正在选举主节点，请稍后重试。"))
 }
 
@@ -51,10 +50,10 @@ impl Replicas for Deciding {
         (status.leader == Some(cluster.me())).then_some(status.term.0).ok_or_else(no_leader)
     }
 
-    fn catch_up(&self, tenant: TenantId) -> Result<()> {
+    fn catch_up(&self, root: Name) -> Result<()> {
         let Some(cluster) = &self.cluster else { return Ok(()) };
         // The root first: its pieces were on a majority before it.
-        let (_, root) = self.runtime.block_on(read_document_as_leader(cluster, root_name(tenant))).ok_or_else(no_leader)?;
+        let (_, root) = self.runtime.block_on(read_document_as_leader(cluster, root)).ok_or_else(no_leader)?;
         if !self.runtime.block_on(cluster.catch_up_on_documents(true)) {
             return Err(no_leader());
         }
@@ -65,9 +64,7 @@ impl Replicas for Deciding {
         let Some(cluster) = &self.cluster else {
             // One at a time, so that other documents can be written between them.
             let kept = objects.chunks(1).try_for_each(|object| self.shelf.keep(object));
-            return kept
-                .inspect_err(|error| tracing::error!("workforce data cannot be written: {error}"))
-                .map_err(|_| not_confirmed());
+            return kept.inspect_err(|error| tracing::error!("records cannot be written: {error}")).map_err(|_| not_confirmed());
         };
         let writes = stream::iter(objects).map(|object| write_document_as_leader(cluster, term, object));
         // All are awaited: one that ended later could overwrite the next change.
@@ -81,7 +78,7 @@ impl Replicas for Reading {
         Ok(0)
     }
 
-    fn catch_up(&self, _: TenantId) -> Result<()> {
+    fn catch_up(&self, _: Name) -> Result<()> {
         Ok(())
     }
 

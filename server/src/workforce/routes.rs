@@ -13,7 +13,7 @@ use std::time::Duration;
 use tidegate_http::Problem;
 use tidegate_model::{Millis, TenantId};
 use tidegate_router::auth::{Permission, Role};
-use tidegate_router::cluster::Passed;
+use tidegate_router::cluster::{Cluster, Passed};
 use tidegate_router::http::Api;
 use tidegate_router::internal::{MountedCaller, MountedRequest, MountedRoute, mount};
 use tidegate_workforce::internal::{self as library, Access, Caller, Context, Error, ErrorKind, Language, Operation, PersonId};
@@ -22,7 +22,7 @@ use tokio::time::{Instant, sleep};
 /// The method of a request that is passed to the leader. No HTTP method has a space, so no callback can pose as one.
 pub(crate) const PASSED: &str = "CALL WORKFORCE";
 /// The largest body of a request or a response between two nodes, whose messages hold 8 MiB.
-const PASSED_BYTES_MAX: usize = 7 << 20;
+pub(crate) const PASSED_BYTES_MAX: usize = 7 << 20;
 /// How long a leader is looked for.
 const PATIENCE: Duration = Duration::from_secs(8);
 /// How long it may take, within the API's own limit.
@@ -127,40 +127,17 @@ impl Workforce {
         let body = request.body.to_vec();
         let call = Call::new(operation, request);
         let reply = self.at_leader(operation, call, body).await?;
-        let status: u16 = reply.line.0.parse().unwrap_or(500);
-        if status >= 400 {
-            return Err(Problem::told(serde_json::from_slice(&reply.body).unwrap_or_default()));
-        }
-        let head =
-            reply.headers.into_iter().fold(Response::builder().status(status), |head, (name, value)| head.header(name, value));
-        head.body(Body::from(reply.body)).map_err(|_| Problem::internal("the response has an invalid header"))
+        response_of(reply)
     }
 
     async fn at_leader(self: &Arc<Self>, operation: &'static Operation, call: Call, body: Vec<u8>) -> Result<Passed, Problem> {
         let Some(cluster) = &self.deciding.cluster else { return Ok(self.run_here(operation, call, body).await) };
         let head = serde_json::to_vec(&call).map_err(|_| Problem::internal("the request cannot be passed to the leader"))?;
         let passed = Passed { line: (PASSED.to_owned(), String::new()), headers: vec![("call".to_owned(), head)], body };
-        let (began, language) = (Instant::now(), call.language());
-        while began.elapsed() < PATIENCE {
-            match cluster.leader_elsewhere() {
-                Some(leader) => match cluster.pass_on(leader, &passed, began + ANSWER).await {
-                    Some(reply) => return Ok(reply),
-                    // It may have been done, so nobody repeats it.
-                    None if operation.method != "GET" => {
-                        let lost = text(
-                            "The cluster's leader did not answer. Reload to see whether the change was saved.",
-                            "集群主节点没有响应，请刷新查看修改是否已保存。",
-                        );
-                        return Err(Problem::of("timeout", lost.get(language).to_owned()));
-                    }
-                    None => {}
-                },
-                None if cluster.reign().is_some() => return Ok(self.run_here(operation, call, passed.body).await),
-                None => {}
-            }
-            sleep(PAUSE).await;
+        match pass_to_leader(cluster, &passed, operation.method == "GET", call.language()).await? {
+            Some(reply) => Ok(reply),
+            None => Ok(self.run_here(operation, call, passed.body).await),
         }
-        Err(problem(&no_leader(), language))
     }
 
     /// Answers a request that another node has admitted.
@@ -228,9 +205,48 @@ impl Workforce {
     }
 }
 
-fn problem(error: &Error, language: Language) -> Problem {
+/// The leader's reply, or none if this node leads.
+pub(crate) async fn pass_to_leader(
+    cluster: &Cluster,
+    passed: &Passed,
+    may_repeat: bool,
+    language: Language,
+) -> Result<Option<Passed>, Problem> {
+    let began = Instant::now();
+    while began.elapsed() < PATIENCE {
+        match cluster.leader_elsewhere() {
+            Some(leader) => match cluster.pass_on(leader, passed, began + ANSWER).await {
+                Some(reply) => return Ok(Some(reply)),
+                // It may have been done, so nobody repeats it.
+                None if !may_repeat => {
+                    let lost = text(
+                        "The cluster's leader did not answer. Reload to see whether the change was saved.",
+                        "集群主节点没有响应，请刷新查看修改是否已保存。",
+                    );
+                    return Err(Problem::of("timeout", lost.get(language).to_owned()));
+                }
+                None => {}
+            },
+            None if cluster.reign().is_some() => return Ok(None),
+            None => {}
+        }
+        sleep(PAUSE).await;
+    }
+    Err(problem(&no_leader(), language))
+}
+
+pub(crate) fn response_of(reply: Passed) -> Result<Response, Problem> {
+    let status: u16 = reply.line.0.parse().unwrap_or(500);
+    if status >= 400 {
+        return Err(Problem::told(serde_json::from_slice(&reply.body).unwrap_or_default()));
+    }
+    let head = reply.headers.into_iter().fold(Response::builder().status(status), |head, (name, value)| head.header(name, value));
+    head.body(Body::from(reply.body)).map_err(|_| Problem::internal("the response has an invalid header"))
+}
+
+pub(crate) fn problem(error: &Error, language: Language) -> Problem {
     if error.kind == ErrorKind::Internal {
-        tracing::error!("a workforce request failed: {error}");
+        tracing::error!("a request failed: {error}");
     }
     let mut problem = Problem::of(error.kind.slug(), error.text.get(language).to_owned());
     problem.field = error.field.as_deref().map(Into::into);
@@ -238,7 +254,7 @@ fn problem(error: &Error, language: Language) -> Problem {
     problem
 }
 
-fn refusal(problem: &Problem) -> Passed {
+pub(crate) fn refusal(problem: &Problem) -> Passed {
     Passed {
         line: (problem.status.as_u16().to_string(), String::new()),
         headers: Vec::new(),
@@ -246,7 +262,7 @@ fn refusal(problem: &Problem) -> Passed {
     }
 }
 
-fn reply_of(response: library::Response) -> Passed {
+pub(crate) fn reply_of(response: library::Response) -> Passed {
     let content_type = |kind: &str| (CONTENT_TYPE.to_string(), kind.as_bytes().to_vec());
     let (status, headers, body) = match response {
         library::Response::Json(body) => ("200", vec![content_type("application/json")], body),

@@ -1,9 +1,9 @@
-//! The workforce [`Store`] of a tenant, on replicated documents (`pieces`).
+//! The [`Store`] of a tenant's workforce records or campaigns, on replicated documents (`pieces`).
 //!
 //! Documents merge by the later write, which cannot refuse a stale revision. So one node decides, the leader: it reads the root from
 //! a majority once in each term, and writes to a majority under that term, which a deposed leader cannot do.
 
-use super::pieces::{Blob, Entry, Index, page_of, piece_name, root_name};
+use super::pieces::{Blob, Entry, Family, Index, page_of};
 use super::text;
 use parking_lot::{Mutex, RwLock};
 use std::collections::BTreeSet;
@@ -12,22 +12,23 @@ use tidegate_model::TenantId;
 use tidegate_router::replicated::{AT_ONCE, Name, Object, Shelf, Version};
 use tidegate_workforce::internal::{Action, Change, Error, ErrorKind, Record, Result, Store};
 
-/// The most that a tenant may store, compressed. Every node keeps all of it in memory.
+/// The most workforce data that a tenant may store, compressed. Every node keeps all of it in memory.
 pub(super) const BYTES_MAX: u64 = 64 << 20;
 
 /// The nodes that keep the documents. Every method may block.
-pub(super) trait Replicas: Send + Sync {
+pub(crate) trait Replicas: Send + Sync {
     /// The term in which this node decides for the tenant. It is an error if another node does.
     fn term(&self, tenant: TenantId) -> Result<u64>;
 
-    /// Gives this node everything of the tenant that a majority has.
-    fn catch_up(&self, tenant: TenantId) -> Result<()>;
+    /// Gives this node everything under a root that a majority has.
+    fn catch_up(&self, root: Name) -> Result<()>;
 
     /// Writes on this node and on a majority. After an error, any node may have any of the objects.
     fn write(&self, term: u64, objects: Vec<Object>) -> Result<()>;
 }
 
-pub(super) struct TenantStore {
+pub(crate) struct TenantStore {
+    family: Family,
     tenant: TenantId,
     shelf: Arc<dyn Shelf>,
     replicas: Arc<dyn Replicas>,
@@ -38,8 +39,8 @@ pub(super) struct TenantStore {
 }
 
 impl TenantStore {
-    pub(super) fn new(tenant: TenantId, shelf: Arc<dyn Shelf>, replicas: Arc<dyn Replicas>) -> Self {
-        Self { tenant, shelf, replicas, known: RwLock::default(), writing: Mutex::default() }
+    pub(crate) fn new(family: Family, tenant: TenantId, shelf: Arc<dyn Shelf>, replicas: Arc<dyn Replicas>) -> Self {
+        Self { family, tenant, shelf, replicas, known: RwLock::default(), writing: Mutex::default() }
     }
 
     /// What the tenant stores, as far as it has been read.
@@ -52,13 +53,23 @@ impl TenantStore {
         *self.known.write() = None;
     }
 
+    /// Whether nobody else has written since the index was read in this term.
+    pub(crate) fn is_unchanged(&self, term: u64) -> bool {
+        self.cached(term).is_some()
+    }
+
+    /// That of a record, or 0 if there is none.
+    pub(crate) fn revision(&self, kind: &str, key: &str) -> Result<u64> {
+        Ok(self.index()?.entry(&format!("{kind}/{key}")).map_or(0, |entry| entry.revision))
+    }
+
     fn version(&self, name: Name) -> Option<Version> {
         self.shelf.read(&[name]).pop().map(|object| object.version)
     }
 
     fn cached(&self, term: u64) -> Option<Arc<Index>> {
         let (known_term, index) = self.known.read().clone()?;
-        (known_term == term && index.version == self.version(root_name(self.tenant))).then_some(index)
+        (known_term == term && index.version == self.version(self.family.root_name(self.tenant))).then_some(index)
     }
 
     fn index(&self) -> Result<Arc<Index>> {
@@ -71,19 +82,19 @@ impl TenantStore {
             return Ok(index);
         }
         *generation = None;
-        self.replicas.catch_up(self.tenant)?;
-        let index = Arc::new(Index::read(&*self.shelf, self.tenant).map_err(|error| self.unreadable(&error))?);
+        self.replicas.catch_up(self.family.root_name(self.tenant))?;
+        let index = Arc::new(Index::read(&*self.shelf, self.family, self.tenant).map_err(|error| self.unreadable(&error))?);
         *self.known.write() = Some((term, Arc::clone(&index)));
         Ok(index)
     }
 
     fn unreadable(&self, error: &std::io::Error) -> Error {
-        tracing::warn!(tenant = %self.tenant, "workforce data cannot be read: {error}");
+        tracing::warn!(tenant = %self.tenant, family = ?self.family, "stored records cannot be read: {error}");
         Error::new(
             ErrorKind::Internal,
             text(
-                "The stored workforce data cannot be read on this node. If this lasts, restore the node from a backup.",
-                "本节点无法读取已保存的排班数据。如果持续出现，请从备份恢复节点。",
+                "The stored data cannot be read on this node. If this lasts, restore the node from a backup.",
+                "本节点无法读取已保存的数据。如果持续出现，请从备份恢复节点。",
             ),
         )
     }
@@ -98,14 +109,14 @@ impl TenantStore {
 
     fn write_root(&self, under: (u32, u64), index: &mut Index) -> Result<()> {
         let body = serde_json::to_vec(&index.root).map_err(Error::internal)?;
-        index.version = self.write(under, [(root_name(self.tenant), body)].into_iter())?;
+        index.version = self.write(under, [(self.family.root_name(self.tenant), body)].into_iter())?;
         Ok(())
     }
 
     /// Empties pieces that nothing names. If that fails, the next [`Self::take_over`] does it.
     fn empty(&self, under: (u32, u64), pieces: impl Iterator<Item = u32>) {
-        if self.write(under, pieces.map(|piece| (piece_name(self.tenant, piece), Vec::new()))).is_err() {
-            tracing::debug!(tenant = %self.tenant, "unused pieces of workforce data are emptied later");
+        if self.write(under, pieces.map(|piece| (self.family.piece_name(self.tenant, piece), Vec::new()))).is_err() {
+            tracing::debug!(tenant = %self.tenant, "unused pieces of records are emptied later");
         }
     }
 
@@ -121,7 +132,7 @@ impl TenantStore {
         for first in (0..).step_by(AT_ONCE) {
             let mut is_end = used.range(first..).next().is_none();
             for piece in first..first + AT_ONCE as u32 {
-                let Some(object) = self.shelf.read(&[piece_name(self.tenant, piece)]).pop() else { continue };
+                let Some(object) = self.shelf.read(&[self.family.piece_name(self.tenant, piece)]).pop() else { continue };
                 (is_end, generation) = (false, generation.max(outranking(object.version)));
                 unused.extend((!object.body.is_empty() && !used.contains(&piece)).then_some(piece));
             }
@@ -140,7 +151,7 @@ impl Store for TenantStore {
         let mut index = self.index()?;
         loop {
             let Some(entry) = index.entry(&format!("{kind}/{key}")) else { return Ok(None) };
-            let error = match entry.blob.read(&*self.shelf, self.tenant) {
+            let error = match entry.blob.read(&*self.shelf, self.family, self.tenant) {
                 Ok(bytes) => return Ok(Some(Record { revision: entry.revision, bytes: bytes.into() })),
                 Err(error) => error,
             };
@@ -161,16 +172,26 @@ impl Store for TenantStore {
     }
 
     fn commit(&self, changes: Vec<Change>) -> Result<u64> {
+        self.commit_in(None, changes)
+    }
+}
+
+impl TenantStore {
+    /// Commits, if this node's term is still the one in which the caller read what it changes.
+    pub(crate) fn commit_in(&self, read_in: Option<u64>, changes: Vec<Change>) -> Result<u64> {
         let mut generation = self.writing.lock();
         let term = self.replicas.term(self.tenant)?;
+        if read_in.is_some_and(|read_in| read_in != term) {
+            return Err(Error::busy(text("The cluster's leader has changed. Try again.", "集群主节点已变更，请重试。")));
+        }
         let before = self.load(term, &mut generation)?;
-        let (mut after, bodies) = changed(&before, changes)?;
+        let (mut after, bodies) = changed(self.family, &before, changes)?;
         // Taken until the end, so that the change after a failed one takes over again.
         let under = match generation.take() {
             Some(generation) => (generation, term),
             None => (self.take_over(term, &mut Index::clone(&before))?, term),
         };
-        self.write(under, bodies.into_iter().map(|(piece, body)| (piece_name(self.tenant, piece), body)))?;
+        self.write(under, bodies.into_iter().map(|(piece, body)| (self.family.piece_name(self.tenant, piece), body)))?;
         if let Err(error) = self.write_root(under, &mut after) {
             self.forget();
             return Err(error);
@@ -187,7 +208,7 @@ impl Store for TenantStore {
 type Bodies = Vec<(u32, Vec<u8>)>;
 
 /// The index after the changes, and the pieces to write for it. It uses none of `before`'s for something else.
-fn changed(before: &Index, changes: Vec<Change>) -> Result<(Index, Bodies)> {
+fn changed(family: Family, before: &Index, changes: Vec<Change>) -> Result<(Index, Bodies)> {
     let (used, mut after, mut bodies, mut pages) = (before.pieces(), before.clone(), Vec::new(), BTreeSet::new());
     let mut free = (0..).filter(|piece| !used.contains(piece));
     after.root.revision += 1;
@@ -208,7 +229,8 @@ fn changed(before: &Index, changes: Vec<Change>) -> Result<(Index, Bodies)> {
             None => page.remove(&name),
         };
     }
-    if after.bytes() > BYTES_MAX.max(before.bytes()) {
+    // Campaigns limit what is added, because a result or an opt-out must never be refused.
+    if family == Family::Workforce && after.bytes() > BYTES_MAX.max(before.bytes()) {
         let mib = BYTES_MAX >> 20;
         return Err(Error::limit(text(
             format!("Workforce data may take at most {mib} MiB. Delete old uploads, forecasts or schedules first."),

@@ -1,6 +1,6 @@
 //! The store under failed writes, changes of leader, moves and its limit.
 
-use super::pieces::{Index, piece_number, root_name};
+use super::pieces::{Family::Workforce, Index};
 use super::receipts::{Outcome, Receipts};
 use super::replicas::no_leader;
 use super::store::{BYTES_MAX, Replicas, TenantStore};
@@ -55,7 +55,7 @@ impl Replicas for Node {
         Ok(self.term.load(Relaxed))
     }
 
-    fn catch_up(&self, _: TenantId) -> Result<()> {
+    fn catch_up(&self, _: Name) -> Result<()> {
         Ok(())
     }
 
@@ -76,7 +76,7 @@ impl Replicas for Node {
 fn lead(node: &Arc<Node>, term: u64) -> TenantStore {
     node.term.store(term, Relaxed);
     node.writes_left.store(u64::MAX, Relaxed);
-    TenantStore::new(TENANT, node.clone(), node.clone())
+    TenantStore::new(Workforce, TENANT, node.clone(), node.clone())
 }
 
 fn change(key: &str, expected: u64, action: Action) -> Change {
@@ -107,7 +107,7 @@ fn large_records_are_read_back_and_their_pieces_used_again() {
     }
     assert_eq!(read(&lead(&node, 2), "a"), Some(noise(5, 150_000)));
     assert_eq!(node.owned(TENANT, 0).len(), 1 + 2 * (3 + 1), "the root, and twice a record and its page");
-    assert_eq!(TenantStore::new(TenantId(8), node.clone(), node.clone()).keys("note"), Ok(Vec::new()));
+    assert_eq!(TenantStore::new(Workforce, TenantId(8), node.clone(), node.clone()).keys("note"), Ok(Vec::new()));
 
     let stale = store.commit(vec![put("b", 0, b"new"), change("a", revision - 1, Action::Check)]);
     assert_eq!((stale.map_err(|error| error.kind), store.keys("note")), (Err(ErrorKind::Stale), Ok(vec!["a".to_owned()])));
@@ -137,8 +137,8 @@ fn a_change_is_whole_or_absent_wherever_it_or_the_next_leaders_breaks_off() {
         assert!(!has_third || read(&last, "c") == Some(b"third".into()), "{first} {second}");
         last.commit(vec![put("d", 0, b"fourth")]).expect("stored");
         let filled = node.owned(TENANT, 0).into_iter().filter(|object| !object.body.is_empty());
-        let used = Index::read(&*node, TENANT).expect("an index").pieces();
-        assert_eq!(filled.filter_map(|object| piece_number(object.name)).collect::<Vec<_>>(), Vec::from_iter(used));
+        let used = Index::read(&*node, Workforce, TENANT).expect("an index").pieces();
+        assert_eq!(filled.filter_map(|object| Workforce.piece_number(object.name)).collect::<Vec<_>>(), Vec::from_iter(used));
     }
 }
 
@@ -156,7 +156,7 @@ fn a_shard_in_an_earlier_term_goes_on_with_a_tenant() {
 fn a_lost_piece_is_an_error_and_not_an_absent_record() {
     let node = Arc::new(Node::default());
     lead(&node, 1).commit(vec![put("a", 0, b"text")]).expect("stored");
-    node.objects.lock().retain(|name, _| *name == root_name(TENANT) || piece_number(*name) != Some(0));
+    node.objects.lock().retain(|name, _| *name == Workforce.root_name(TENANT) || Workforce.piece_number(*name) != Some(0));
     assert_eq!(lead(&node, 1).get("note", "a").map_err(|error| error.kind), Err(ErrorKind::Internal));
 }
 
@@ -166,15 +166,15 @@ fn a_full_store_takes_deletions_and_then_records_again() {
     let store = lead(&node, 1);
     let revision = store.commit(vec![put("small", 0, b"text")]).expect("stored");
     // The rest of the limit, as one record that is never read.
-    let mut index = Index::read(&*node, TENANT).expect("an index");
+    let mut index = Index::read(&*node, Workforce, TENANT).expect("an index");
     let (number, page) = index.pages.pop_first().expect("a page");
     let mut page = serde_json::json!(*page);
     page["note/large"] = serde_json::json!({ "revision": 1, "blob": { "pieces": [], "bytes": BYTES_MAX - 4_096, "hash": "" } });
     let mut bodies = Vec::new();
     let blob = super::pieces::Blob::new(page.to_string().as_bytes(), &mut (9..), &mut bodies).expect("a blob");
     index.root.pages.insert(number, blob);
-    let named = bodies.into_iter().map(|(piece, body)| (super::piece_name(TENANT, piece), body));
-    for (name, body) in named.chain([(root_name(TENANT), serde_json::to_vec(&index.root).expect("JSON"))]) {
+    let named = bodies.into_iter().map(|(piece, body)| (Workforce.piece_name(TENANT, piece), body));
+    for (name, body) in named.chain([(Workforce.root_name(TENANT), serde_json::to_vec(&index.root).expect("JSON"))]) {
         node.keep(&[Object { name, owner: 0, version: index.version.expect("a root").next(1), body }]).expect("kept");
     }
 

@@ -63,6 +63,16 @@ fn change_target(stand: &Stand, at: &str, from_s: f64, to_s: f64) {
     ok(stand, at, "PUT", "1/workforce/targets", &json!({ "revision": saved["revision"], "targets": saved["targets"] }));
 }
 
+/// Adds to tenant 1's campaign and do-not-call list, which must still have the addresses of the earlier calls.
+fn list_one_more(stand: &Stand, at: &str, earlier: usize) {
+    let addresses: Vec<_> = (0..=earlier).map(|n| format!("+861380013800{n}")).collect();
+    let rows: Vec<_> = addresses.iter().map(|address| json!({ "addresses": [address] })).collect();
+    for (path, body) in [("1/do-not-call", json!({ "addresses": addresses })), ("1/campaigns/1/rows", json!({ "rows": rows }))] {
+        let import = ok(stand, at, "POST", path, &body);
+        assert_eq!((&import["added"], &import["duplicates"]), (&json!(1), &json!(earlier)), "{path}");
+    }
+}
+
 /// The files that a node has in the directory of one cell.
 fn files_in(stand: &Stand, cell: &str) -> usize {
     std::fs::read_dir(stand.path(cell).join("blobs")).expect("a directory").flatten().map(|entry| count(&entry.path())).sum()
@@ -76,7 +86,8 @@ fn count(path: &std::path::Path) -> usize {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_tenant_goes_to_another_shard_and_back_with_its_chats_files_webhooks_and_erasures() {
     let server = block_in_place(Postgres::new);
-    let mut stand = block_in_place(|| Stand::start(Plan { cells: 2, ..plan(&server, &[1, 1], 0) }));
+    let tenants = [(1, crate::serve::campaigns::LINE.to_owned())].into();
+    let mut stand = block_in_place(|| Stand::start(Plan { cells: 2, tenants, ..plan(&server, &[1, 1], 0) }));
     let (receiver, url) = Receiver::open().await;
     // It is paused, so the new shard must read the old one's events.
     let hook = json!({ "url": url, "types": ["message.from_customer"], "include_bodies": true, "paused": true });
@@ -84,6 +95,8 @@ async fn a_tenant_goes_to_another_shard_and_back_with_its_chats_files_webhooks_a
     assert_eq!(ok(&stand, "s2a", "POST", "2/webhooks", &hook)["id"], id, "another tenant has that number in the target");
     ok(&stand, "s1a", "PUT", "1/replies/hello", &json!({ "title": "Hello", "text": "How can I help?" }));
     change_target(&stand, "s2a", 20.0, 30.0);
+    ok(&stand, "s2a", "POST", "1/campaigns", &json!({ "name": "May", "account": "hotline", "queue": "sales" }));
+    list_one_more(&stand, "s2a", 0);
     let erased_before = erased_customer(&stand, "s1a").await;
     let (mut page, mut desk) = (stand.customer("s1a", 1).await, stand.desk("s2a", 1, 1).await);
     let claim = meet(&mut page, &mut desk).await;
@@ -132,11 +145,13 @@ async fn a_tenant_goes_to_another_shard_and_back_with_its_chats_files_webhooks_a
     assert_eq!(ok(&stand, "s2a", "GET", &format!("2/webhooks/{id}"), &Value::Null)["url"], hook["url"]);
     let erased_abroad = erased_customer(&stand, "s2a").await;
     change_target(&stand, "s1a", 30.0, 40.0);
+    list_one_more(&stand, "s1a", 1);
 
     cluster(&stand, "s2a", "move --tenant 1 --shard 1").ends(0, &[]);
     let last = soon("an answer", desk.send_text(&claim.claim, "back")).await.n;
     page_items(&mut page, last).await;
     change_target(&stand, "s2a", 40.0, 50.0);
+    list_one_more(&stand, "s2a", 2);
     // Its three contacts of the last ten minutes count, wherever they began.
     let plan = cluster(&stand, "s2a", "rebalance").ends(0, &[]).out;
     assert!(plan.contains("shard 1: 18 -> 18 ") && plan.contains("shard 2: 0 -> 0 ") && plan.contains("no move"), "{plan}");

@@ -22,9 +22,10 @@ use tidegate_history::internal::{CallSearch, chat_sender, conversations_with_mai
 use tidegate_http::Problem;
 use tidegate_model::Timestamp;
 use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
-use tidegate_model::port::Ingress as _;
+use tidegate_model::port::{BoxFuture, Ingress as _};
 use tidegate_node::node::{Erased, NodeHandle};
 use tidegate_people::internal::{Customer, Directory, ERASED_REASON, Error, Identity};
+use tidegate_store::internal::is_record_key;
 use tidegate_store::keys::{EraseError, Whom};
 use utoipa::ToSchema;
 
@@ -44,13 +45,59 @@ const NAMED: usize = 16;
 pub(super) struct Erasure {
     /// The erased conversations, each 32 hexadecimal digits. Their transcripts keep their items, without text.
     conversations: Vec<String>,
-    /// Conversations linked by a verified identity that were not erased; empty if `linked` was set.
+    /// Conversations linked by a verified identity or a campaign's row that were not erased; empty if `linked` was set.
     linked: Vec<String>,
     /// Other conversations that hold an e-mail from this customer or an answer to one of the erased chats, and chats whose replies
     /// were e-mailed to this customer's address. They are not erased, whatever `linked` says.
     wrote_in: Vec<String>,
     /// False if `wrote_in` may lack some, because the history is behind or cannot be read.
     wrote_in_complete: bool,
+    /// How many rows of campaigns were erased, with their survey answers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    campaign_rows: Option<usize>,
+}
+
+/// Erases the rows of campaigns that belong to these customers or conversations. It gives the conversations of each row.
+pub type EraseRows = Box<
+    dyn Fn(TenantId, Vec<CustomerId>, Vec<ConversationId>) -> BoxFuture<Result<Vec<Vec<ConversationId>>, Problem>> + Send + Sync,
+>;
+
+/// Makes it part of every erasure. Only the first call counts.
+pub fn erase_rows_with(api: &Api, erase: EraseRows) {
+    api.inner.erase_rows.get_or_init(|| erase);
+}
+
+async fn erase_rows(api: &Api, tenant: TenantId, whose: &[Whom]) -> Result<Vec<Vec<ConversationId>>, Problem> {
+    let Some(erase) = api.inner.erase_rows.get() else { return Ok(Vec::new()) };
+    let (mut customers, mut conversations) = (Vec::new(), Vec::new());
+    for whom in whose {
+        match *whom {
+            Whom::Customer(id) => customers.push(id),
+            Whom::Conversation(id) => conversations.push(id),
+        }
+    }
+    erase(tenant, customers, conversations).await
+}
+
+/// A row links its customer to the conversations with all its addresses. They are erased or named like other linked ones.
+async fn follow_rows(
+    (api, tenant): (&Api, TenantId),
+    conversations: Vec<ConversationId>,
+    with_linked: bool,
+    erased: &mut Erased,
+) -> Result<(), Problem> {
+    for id in conversations {
+        if erased.conversations.contains(&id) || erased.left.contains(&id) {
+            continue;
+        }
+        if with_linked {
+            let more = erase_one_of(api.node(tenant), tenant, vec![Whom::Conversation(id)], true).await?;
+            erased.conversations.extend(more.into_iter().flat_map(|more| more.conversations));
+        } else if api.directory(tenant)?.find(&Identity::Conversation(id.0)).await.map_err(to_problem)?.is_some() {
+            erased.left.push(id);
+        }
+    }
+    Ok(())
 }
 
 /// POST the end of a customer.
@@ -205,7 +252,7 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
     let fields = Fields::read(if ready.body.is_empty() { b"{}" } else { &ready.body })?;
     let with_linked = fields.flag("linked")?.unwrap_or(false);
     let (ends_contacts, mut form) = (fields.flag("cancel_contacts")?, None);
-    let readings = match target {
+    let readings: Vec<_> = match target {
         Target::Customer(text) => {
             form = fields.word(customers::FORM, &customers::FORMS.map(|(word, form)| (word, Some(form))), Some(None))?;
             customers::readings(id, text, form)?.into_iter().map(Whom::Customer).collect()
@@ -213,6 +260,9 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
         Target::Conversation(text) => vec![Whom::Conversation(checks::conversation(text)?)],
     };
     fields.end()?;
+    if readings.iter().any(|whom| matches!(whom, Whom::Conversation(id) if is_record_key(*id))) {
+        return Err(problem(EraseError::Unknown));
+    }
     let node = ready.api.node(id);
     if node.keys().is_none() {
         return Err(Problem::of(
@@ -228,9 +278,12 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
         if customer.is_some() {
             names::keep_reason(&ready.api, id, ERASED_REASON).await?;
         }
+        // First, so that nothing more is dialled, and because the keys are the way to the customer's other ids.
+        let mut whose: Vec<_> = senders.iter().flatten().copied().map(Whom::Customer).chain(readings.clone()).collect();
+        let mut rows = erase_rows(&ready.api, id, &whose).await?;
         let cancels = customer.is_some() && ends_contacts != Some(false);
         let _erased_anyway = store_call_records(&ready.api, id, (target, form), cancels).await;
-        let erased = match customer {
+        let mut erased = match customer {
             Some(customer) => {
                 let directory = ready.api.directory(id)?;
                 match directory.erase(&customer, with_linked, cancels).await {
@@ -240,6 +293,15 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
             }
             None => erase_one_of(node, id, readings, with_linked).await?,
         };
+        if let Some(erased) = &erased {
+            whose.extend(erased.conversations.iter().copied().map(Whom::Conversation));
+            rows.extend(erase_rows(&ready.api, id, &whose).await?);
+        }
+        let campaign_rows = Some(rows.len()).filter(|count| *count > 0);
+        if campaign_rows.is_some() {
+            let erased = erased.get_or_insert_with(|| Erased { conversations: Vec::new(), left: Vec::new() });
+            follow_rows((&ready.api, id), rows.concat(), with_linked, erased).await?;
+        }
         let mut chats = erased.as_ref().map(|erased| erased.conversations.clone()).unwrap_or_default();
         // A node that never had the key is not told of its end, but may have the name.
         chats.iter().for_each(|conversation| node.introduce(id, *conversation, ""));
@@ -260,7 +322,10 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
         let (conversations, linked) = (named_all(&erased.conversations), named_all(&erased.left));
         named = vec![("count", conversations.len().to_string())];
         named.push(("conversations", conversations.iter().take(NAMED).cloned().collect::<Vec<_>>().join(" ")));
-        Ok(Answer::of(StatusCode::OK, &Erasure { conversations, linked, wrote_in: named_all(&others), wrote_in_complete }))
+        Ok(Answer::of(
+            StatusCode::OK,
+            &Erasure { conversations, linked, wrote_in: named_all(&others), wrote_in_complete, campaign_rows },
+        ))
     };
     let mut response = ready.once(&format!("{tenant}/{path}/erase"), act).await?;
     response.extensions_mut().insert(Details(named));

@@ -19,7 +19,7 @@ pub(crate) mod deletion;
 mod directory;
 mod document;
 mod edge;
-mod erase;
+pub(crate) mod erase;
 mod errors;
 mod explain;
 mod export;
@@ -127,6 +127,7 @@ struct Inner {
     mail_sign_in: OnceLock<Arc<dyn mail_sign_in::MailSignIn>>,
     knowledge: OnceLock<Arc<dyn knowledge::KnowledgeService>>,
     mounted: parking_lot::Mutex<Vec<Arc<mounted::MountedRoute>>>,
+    erase_rows: OnceLock<erase::EraseRows>,
     moves: OnceLock<Arc<dyn moves::TenantMoves>>,
     drills: OnceLock<Vec<TenantId>>,
     /// Those whose quotas allow drills now.
@@ -169,6 +170,7 @@ impl Api {
             mail_sign_in: OnceLock::new(),
             knowledge: OnceLock::new(),
             mounted: parking_lot::Mutex::default(),
+            erase_rows: OnceLock::new(),
             moves: OnceLock::new(),
             drills: OnceLock::new(),
             drills_allowed: Mutex::default(),

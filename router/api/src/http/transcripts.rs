@@ -257,6 +257,8 @@ pub(super) enum RowKind {
     Form,
     /// What a customer's picture shows; see `summary`. Not for customers.
     Picture,
+    /// What a campaign sent or recorded; see `summary`. Not for customers.
+    Campaign,
     /// A step of video or screen sharing; see `summary`.
     Video,
     /// The record of a finished call; see `call`. Not for customers.
@@ -455,6 +457,7 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         Item::Annotated { kind: Annotation::ToolCall } => step(RowKind::ToolCall),
         Item::Annotated { kind: Annotation::Form } => step(RowKind::Form),
         Item::Annotated { kind: Annotation::Picture } => step(RowKind::Picture),
+        Item::Annotated { kind: Annotation::Campaign } => step(RowKind::Campaign),
         Item::Annotated { kind: Annotation::Video | Annotation::VideoStarted } => step(RowKind::Video),
         Item::Annotated { kind: Annotation::CallRecord } => {
             TranscriptRow { call: serde_json::from_slice(&item.body).ok(), ..row(RowKind::CallRecord) }

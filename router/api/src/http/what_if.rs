@@ -255,6 +255,9 @@ struct ForecastBasis {
     /// Whether agents start, pause and stop by the published schedule instead.
     #[serde(default)]
     uses_schedule: bool,
+    /// Running outbound campaigns that are played.
+    #[serde(default)]
+    campaigns: u64,
     /// The queues with traffic.
     queues: Vec<ForecastQueueBasis>,
     /// Queues whose `relax` or `preferred_score` the forecast leaves out: its contacts have no own skills or preferred agents.

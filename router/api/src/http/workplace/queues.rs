@@ -88,6 +88,7 @@ fn queue_schema() -> RefOr<Schema> {
             &text,
         ),
         optional(&["offer_to"], &shape::integer(1, 50)),
+        optional(&["outbound_reserve"], &shape::integer(0, u16::MAX.into())),
         optional(&["closed"], &shape::words(&["refuse", "wait", "overflow"])),
         optional(
             &["length_max", "share", "per_agent_max", "quiet_keeps", "callback_attempts"],

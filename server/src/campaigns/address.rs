@@ -1,0 +1,108 @@
+//! A campaign's [`Channel`], and the one form of an address in which rows and the do-not-call list compare it.
+
+use super::error::{Error, Result, Text, shown, text};
+use icu_normalizer::ComposingNormalizerBorrowed;
+use serde::{Deserialize, Serialize};
+use tidegate_router::internal::{Country, Identity};
+use utoipa::ToSchema;
+
+/// No address is longer, however it is written.
+const WRITTEN_BYTES_MAX: usize = 400;
+
+/// How a campaign reaches customers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[schema(as = CampaignChannel)]
+pub(crate) enum Channel {
+    #[default]
+    Voice,
+    Email,
+    Sms,
+    Whatsapp,
+    Wechat,
+}
+
+impl Channel {
+    /// A channel whose addresses look like this one.
+    pub(crate) fn of_address(written: &str) -> Self {
+        match written.trim() {
+            written if written.contains(['@', '＠']) => Self::Email,
+            written if written.starts_with('o') && written.len() > 20 => Self::Wechat,
+            _ => Self::Voice,
+        }
+    }
+}
+
+pub(crate) fn check_country(field: &str, country: Option<&str>) -> Result<()> {
+    let message = || text("Enter a country code of two capital letters, such as GB or CN.", "请输入两位大写的国家代码，例如 CN。");
+    country.map(Country::of).transpose().map(drop).map_err(|_| Error::invalid(field, message()))
+}
+
+/// A number in E.164, an e-mail address in lower case, or an OpenID.
+pub(crate) fn normalise(channel: Channel, written: &str, country: Option<&str>) -> Result<String, Text> {
+    let wrong = |(en, zh): Fault| text(format!("“{}” {en}", shown(written)), format!("“{}”{zh}", shown(written)));
+    if written.len() > WRITTEN_BYTES_MAX {
+        return Err(wrong(("is too long for an address.", "过长，不是有效的地址。")));
+    }
+    // Address books put invisible marks around a number, and spreadsheets an apostrophe or ="…".
+    let is_mark = |c| matches!(c, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{feff}');
+    let plain = ComposingNormalizerBorrowed::new_nfkc().normalize(written).replace(is_mark, "");
+    let plain = plain.trim().trim_start_matches(['\'', '=']).trim_matches('"');
+    let address = match channel {
+        Channel::Voice | Channel::Sms | Channel::Whatsapp => number(plain.trim_start_matches("tel:"), country),
+        Channel::Email => {
+            let bracketed = plain.strip_suffix('>').and_then(|rest| rest.split_once('<')).map(|(_, address)| address);
+            let address = Identity::email(bracketed.unwrap_or(plain).trim_start_matches("mailto:"));
+            address.map(|address| address.text()).map_err(|_| ("is not an e-mail address.", "不是有效的邮箱地址。"))
+        }
+        Channel::Wechat => {
+            let is_id = (1..=64).contains(&plain.len()) && plain.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
+            is_id.then(|| plain.to_owned()).ok_or(("is not a WeChat OpenID.", "不是有效的微信 OpenID。"))
+        }
+    };
+    address.map_err(wrong)
+}
+
+/// The end of a sentence about an address, in English and Chinese.
+type Fault = (&'static str, &'static str);
+
+fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+fn number(written: &str, country: Option<&str>) -> Result<String, Fault> {
+    let plain = without_number_format(written)?;
+    // Parsing is slow, and could only remove a 0 after the country code.
+    let digits = plain.strip_prefix('+').filter(|digits| is_digits(digits) && (7..=15).contains(&digits.len()));
+    if digits.is_some_and(|digits| digits.starts_with('1') || !digits[..4].contains('0')) {
+        return Ok(plain);
+    }
+    let read = |number: &str| Identity::phone(number, country.and_then(|code| Country::of(code).ok())).map(|it| it.text());
+    read(&plain).map_err(|_| match country {
+        _ if plain.contains('+') || plain.contains(char::is_alphabetic) => ("is not a phone number.", "不是有效的电话号码。"),
+        None => ("has no country code. Begin it with +, or set the country.", "缺少国家码。请以 + 开头，或设置国家。"),
+        Some(_) => (
+            "is not a valid number in the chosen country. Begin a foreign number with +.",
+            "在所选国家不是有效号码。国外号码请以 + 开头。",
+        ),
+    })
+}
+
+/// Undoes what a spreadsheet does to digits that it takes for an amount.
+fn without_number_format(written: &str) -> Result<String, Fault> {
+    if let Some((mantissa, exponent)) = written.split_once(['E', 'e'])
+        && let (digits, Ok(exponent)) = (mantissa.replacen(['.', ','], "", 1), exponent.parse::<u8>())
+        && is_digits(&digits)
+    {
+        let whole = digits.split_at_checked(usize::from(exponent) + 1).filter(|(_, rest)| rest.bytes().all(|byte| byte == b'0'));
+        return whole.map(|(whole, _)| whole.to_owned()).ok_or((
+            "has lost digits in a spreadsheet. Format the column as text, and save it again from the original.",
+            "已被电子表格截去部分数字。请将该列设为文本格式，再从原始数据重新保存。",
+        ));
+    }
+    // 01.23.45.67.00 is a French number.
+    let unpadded = [".0", ".00", ",0", ",00"].iter().find_map(|end| written.strip_suffix(end).filter(|it| !it.contains(&end[..1])));
+    let whole = unpadded.unwrap_or(written);
+    let is_grouped = whole.split([',', '\'']).skip(1).all(|group| group.len() == 3) && whole.find([',', '\'']) <= Some(3);
+    Ok(if is_grouped { whole.replace([',', '\''], "") } else { whole.to_owned() })
+}

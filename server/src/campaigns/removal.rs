@@ -1,0 +1,121 @@
+//! Removes personal data from campaigns: the rows of an erased customer, and rows whose retention has ended.
+
+use super::accounts::Accounts;
+use super::address::Channel;
+use super::data::Data;
+use super::error::{Language, Result};
+use super::leader::Leader;
+use super::operation::{Operation, Request, internal};
+use super::routes::Routes;
+use super::row::Row;
+use super::store::Store;
+use crate::system::wall_ms;
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tidegate_channels::ids;
+use tidegate_model::{ConversationId, Millis, TenantId, Timestamp};
+use tidegate_router::internal::EraseRows;
+
+const ERASE: &str = "eraseRows";
+const DAY_MS: u64 = 86_400_000;
+const RETENTION: Millis = Millis(365 * DAY_MS);
+/// How soon a node drops the rows of a tenant that it no longer leads.
+const SWEEP: Duration = Duration::from_secs(1);
+const EXPIRE_EVERY: Millis = Millis(600_000);
+
+/// Customer ids, and conversations in hexadecimal.
+type Whose = (HashSet<u64>, HashSet<String>);
+
+pub(super) fn operations() -> Vec<Operation<Routes>> {
+    vec![internal(ERASE, erase)]
+}
+
+/// What the API calls during an erasure, on any node.
+pub(super) fn eraser(store: &Arc<Store>, leader: &Arc<Leader>) -> EraseRows {
+    let (store, leader) = (Arc::clone(store), Arc::clone(leader));
+    Box::new(move |tenant, customers, conversations| {
+        let (has_data, leader) = (store.has_data(tenant), Arc::clone(&leader));
+        let whose: Whose =
+            (customers.iter().map(|id| id.0).collect(), conversations.iter().map(|id| format!("{:032x}", id.0)).collect());
+        Box::pin(async move {
+            let rows: Result<Vec<Vec<String>>> = if has_data { leader.call(tenant, ERASE, &whose).await } else { Ok(Vec::new()) };
+            let rows = rows.map_err(|error| crate::workforce::problem(&error, Language::English))?;
+            Ok(rows
+                .iter()
+                .map(|row| row.iter().flat_map(|id| u128::from_str_radix(id, 16)).map(ConversationId).collect())
+                .collect())
+        })
+    })
+}
+
+fn conversations(row: &Row) -> impl Iterator<Item = &String> {
+    row.attempts.iter().flat_map(|attempt| &attempt.conversation)
+}
+
+fn is_theirs(tenant: TenantId, channel: Channel, row: &Row, whose: &Whose) -> bool {
+    let is_named = |subject: &String| whose.0.contains(&ids::customer(tenant, subject).0);
+    // What the channels put before an address to make a customer's id.
+    let prefix = if channel == Channel::Wechat { "wechat" } else { "tel" };
+    row.customer.iter().chain(&row.addresses).any(is_named)
+        || row.addresses.iter().any(|address| is_named(&format!("{prefix}:{address}")))
+        || !row.addresses.is_empty() && conversations(row).chain(&row.source_conversation).any(|id| whose.1.contains(id))
+}
+
+/// Returns the conversations of each erased row.
+async fn erase(routes: Arc<Routes>, Request { tenant, .. }: Request, whose: Whose) -> Result<Vec<Vec<String>>> {
+    let find = move |data: &Data| {
+        let rows = data.campaigns().flat_map(|campaign| campaign.rows().map(move |row| (campaign, row)));
+        let theirs = rows.filter(|(campaign, row)| is_theirs(tenant, campaign.settings.channel, row, &whose));
+        Ok(theirs.map(|(campaign, row)| (campaign.id, row.number)).collect::<Vec<_>>())
+    };
+    let found = routes.store.compute(tenant, find).await?;
+    // An attempt is in its row only once it has ended.
+    let under_way =
+        routes.cells.of(tenant).query(tenant, |machine| tidegate_core::internal::campaigns(machine, Timestamp(0))).await;
+    let under_way: Vec<_> = under_way.map_err(|_| crate::workforce::no_leader())?.into_iter().flat_map(|it| it.attempts).collect();
+    let erase = move |data: &mut Data| {
+        let mut erased = Vec::new();
+        for (id, number) in found {
+            let Ok(campaign) = data.campaign_mut(id) else { continue };
+            campaign.update(number, |row| {
+                let own = under_way.iter().filter(|attempt| (attempt.key.campaign.0, attempt.key.row) == (id.into(), number));
+                erased.push(conversations(row).cloned().chain(own.map(|it| format!("{:032x}", it.conversation.0))).collect());
+                row.erase(wall_ms());
+            });
+        }
+        Ok(erased)
+    };
+    routes.store.change(tenant, erase).await
+}
+
+pub(super) fn expire(data: &mut Data, tenants_retention: Option<Millis>, now: Timestamp) -> Result<()> {
+    for campaign in data.clone().campaigns() {
+        let own = campaign.settings.retention_days.map(|days| Millis(u64::from(days) * DAY_MS));
+        let kept = own.or(tenants_retention).unwrap_or(RETENTION);
+        let mut old = campaign.rows().filter(|row| row.ended_at.is_some_and(|at| now.since(Timestamp(at)) > kept)).peekable();
+        if old.peek().is_some() {
+            let changed = data.campaign_mut(campaign.id)?;
+            old.for_each(|row| changed.expire(row.number));
+        }
+    }
+    Ok(())
+}
+
+/// Runs until it is dropped. `clock` gives the time by which data expires.
+pub(super) async fn run(store: Arc<Store>, accounts: Arc<Accounts>, clock: impl Fn() -> Timestamp) {
+    let mut expired_at = HashMap::new();
+    loop {
+        for tenant in store.tenants() {
+            let (now, retention) = (clock(), accounts.of(tenant).retention);
+            let leads = store.cached(tenant).is_some() || store.deciding_term(tenant).is_ok();
+            if leads && expired_at.get(&tenant).is_none_or(|at| now.since(*at) >= EXPIRE_EVERY) {
+                expired_at.insert(tenant, now);
+                if let Err(error) = store.change(tenant, move |data| expire(data, retention, now)).await {
+                    tracing::debug!(%tenant, "old rows of campaigns are removed later: {error}");
+                }
+            }
+        }
+        tokio::time::sleep(SWEEP).await;
+    }
+}

@@ -1,0 +1,81 @@
+//! The limits and the retention of a tenant's data, which take too long on a node.
+
+use super::data::{BYTES_MAX, CAMPAIGNS_MAX, Data, ROWS_MAX};
+use super::do_not_call::{ENTRIES_MAX, List, Source};
+use super::error::ErrorKind;
+use super::removal::expire;
+use super::row::{Outcome, Row, Status};
+use super::settings::Settings;
+use std::sync::Arc;
+use tidegate_model::{Millis, Timestamp};
+
+const DAY: u64 = 86_400_000;
+
+fn data_with(retention_days: &[Option<u32>]) -> Data {
+    let mut data = Data::default();
+    for days in retention_days {
+        data.create(Settings { retention_days: *days, ..Settings::default() }, 0).expect("room");
+    }
+    data
+}
+
+fn append(data: &mut Data, id: u32, keys: std::ops::Range<usize>, like: &Row) -> Result<(), ErrorKind> {
+    let rows = keys.map(|key| Row { key: Some(key.to_string()), ..like.clone() }).collect();
+    data.campaign_mut(id).and_then(|campaign| campaign.append(rows)).map(drop).map_err(|error| error.kind)
+}
+
+#[test]
+fn finished_rows_expire_by_their_campaigns_retention_or_the_tenants_and_stay_counted() {
+    let mut data = data_with(&[Some(1), None, Some(100)]);
+    for id in 1..=3 {
+        append(&mut data, id, 0..300, &Row::default()).expect("room");
+        (1..300).for_each(|row| data.campaign_mut(id).expect("known").update(row, |row| row.finish(Outcome::Busy, DAY)));
+    }
+    for (day, left) in [(2, [300, 300, 300]), (3, [1, 300, 300]), (32, [1, 1, 300]), (102, [1, 1, 1])] {
+        expire(&mut data, Some(Millis(30 * DAY)), Timestamp(day * DAY)).expect("done");
+        assert_eq!(data.campaigns().map(|campaign| campaign.rows().count()).collect::<Vec<_>>(), left, "day {day}");
+    }
+    append(&mut data, 1, 0..1, &Row::default()).expect("room");
+    let campaign = data.campaign(1).expect("known");
+    assert_eq!(campaign.rows().map(|row| row.number).collect::<Vec<_>>(), [300, 301]);
+    assert_eq!((campaign.counts().results[&Outcome::Busy], campaign.pages.len(), data.held().0), (299, 1, 4));
+}
+
+#[test]
+fn a_late_answer_does_not_return_to_an_erased_row() {
+    let mut data = data_with(&[None]);
+    append(&mut data, 1, 0..1, &Row::default()).expect("room");
+    let campaign = data.campaign_mut(1).expect("known");
+    campaign.update(1, |row| row.erase(5));
+    campaign.update(1, |row| {
+        row.answers.insert("score".to_owned(), "9".to_owned());
+        row.finish(Outcome::Completed, 6);
+    });
+    let row = campaign.row(1).expect("known");
+    assert_eq!((row.status, row.values().count(), campaign.counts().done), (Status::Erased, 0, 1));
+}
+
+#[test]
+fn a_full_tenant_takes_more_after_a_deletion() {
+    let large = Row { addresses: vec!["x".repeat(BYTES_MAX / 64 - 100)], ..Row::default() };
+    for (fitting, like) in [(ROWS_MAX, Row::default()), (64, large)] {
+        let mut data = data_with(&[None; CAMPAIGNS_MAX]);
+        assert_eq!(data.create(Settings::default(), 0).err().map(|error| error.kind), Some(ErrorKind::Limit));
+        assert_eq!(append(&mut data, 1, 0..fitting, &like), Ok(()));
+        assert_eq!(append(&mut data, 2, 0..1, &like), Err(ErrorKind::Limit));
+        data.campaigns.remove(&1);
+        assert_eq!(append(&mut data, 2, 0..1, &like), Ok(()));
+        assert_eq!(data.create(Settings::default(), 0).expect("room").id as usize, CAMPAIGNS_MAX + 1);
+    }
+}
+
+#[test]
+fn a_full_list_still_takes_an_opt_out() {
+    let bucket = (0..ENTRIES_MAX as u64).map(|hash| (hash, (Source::Import, 0))).collect();
+    let mut list = List::new([7; 32], [(0, Arc::new(bucket))].into());
+    assert_eq!(list.add("+12025550100", Source::Api, 1).map_err(|error| error.kind), Err(ErrorKind::Limit));
+    assert_eq!(list.add("+12025550100", Source::Word, 2), Ok(true));
+    // START must not withdraw what an operator has added too.
+    assert_eq!([Source::Api, Source::Word].map(|source| list.add("+12025550100", source, 3)), [Ok(false), Ok(false)]);
+    assert_eq!(list.get("+12025550100"), Some((Source::Api, 2)));
+}

@@ -1,0 +1,154 @@
+//! Campaigns, their rows and the do-not-call list over the API, without a call.
+
+use super::{Client, LINE, site_with};
+use crate::serve::configured::Site;
+use crate::serve::workplace::{ok, text};
+use crate::support::node::{PATIENCE, signal};
+use serde_json::{Value, json};
+use tidegate_exchange::internal::workbook::{self, Cell, Sheet};
+use tidegate_harness::http::Request;
+
+pub(super) fn settings(name: &str) -> Value {
+    json!({ "name": name, "account": "hotline", "queue": "sales" })
+}
+
+/// The response is in Chinese.
+fn upload(api: &Client, path: &str, file: impl AsRef<[u8]>) -> Value {
+    let request = Request::new(&api.address, "POST", &format!("/v1/tenants/1/{path}")).bearer(&api.token).close().timeout(PATIENCE);
+    request.header("accept-language", "zh-CN").body(file).send(&api.address).expect("a response").json()
+}
+
+fn each(list: &Value, key: &str) -> Value {
+    list.as_array().unwrap_or_else(|| panic!("{list} is no list")).iter().map(|item| item[key].clone()).collect()
+}
+
+#[test]
+fn every_route_admits_its_roles_and_every_write_is_audited() {
+    let site = Site::new();
+    let node = site.start();
+    ok(&node, Site::ADMIN, "PUT", "tenants/2", json!({ "size": "small" }));
+    let with = |path, body| Client { token: text(&ok(&node, Site::ADMIN, "POST", path, body)["token"]), ..Client::of(&node) };
+    let client =
+        |role: &str, tenant: u32| with("tokens", json!({ "name": format!("{role}{tenant}"), "role": role, "tenant": tenant }));
+    let mut callers = Vec::from(["viewer", "planner", "supervisor", "operator", "admin"].map(|role| (role, client(role, 1))));
+    callers.push(("agent", with("~/seats/1/token", json!({}))));
+    let (stranger, document) = (client("admin", 2), ok(&node, Site::ADMIN, "GET", "openapi.json", Value::Null));
+    let audited =
+        || std::fs::read_to_string(site.path("data/audit/audit-000001.ndjson")).expect("a log").matches("\"asked\"").count();
+    let mut walked = 0;
+    for (path, methods) in document["paths"].as_object().expect("paths") {
+        for (method, _) in methods.as_object().expect("methods").iter().filter(|(_, it)| it["tags"][0] == "campaigns") {
+            let (method, path) = (method.to_uppercase(), path.trim_start_matches("/v1/tenants/{tenant}/").replace(['{', '}'], ""));
+            let only_reads = method == "GET" && !path.ends_with("export") || path.ends_with("forecast");
+            let roles = match path.as_str() {
+                "do-not-call/remove" => "admin",
+                path if path.starts_with("campaign-calls") => "agent",
+                path if only_reads && !path.contains("rows") && path != "do-not-call" => "viewer planner supervisor operator admin",
+                _ => "supervisor operator admin",
+            };
+            // The unknown parameter stops whoever is admitted before anything is done.
+            let (send, before) = (|api: &Client| api.ask(&method, &format!("{path}?unknown=1"), Value::Null), audited());
+            send(&stranger).problem(404, "unknown-tenant");
+            for (role, api) in &callers {
+                assert_eq!(send(api).status, if roles.contains(role) { 400 } else { 403 }, "{role}: {method} {path}");
+            }
+            assert_eq!(audited() - before, if only_reads { 0 } else { roles.split(' ').count() }, "{method} {path}");
+            walked += 1;
+        }
+    }
+    assert!(walked >= 20, "{walked}");
+}
+
+#[test]
+fn settings_are_checked_and_a_removed_line_is_named() {
+    let site = site_with(LINE);
+    let node = site.start();
+    let api = Client::of(&node);
+    for (key, value, field) in [
+        ("account", json!("nowhere"), "/account"),
+        ("queue", json!("nowhere"), "/queue"),
+        ("queue", Value::Null, "/queue"),
+        ("name", json!(" "), "/name"),
+        ("mode", json!("ai"), "/call/form"),
+        ("rules", json!({ "ring_s": 0 }), "/rules/ring_s"),
+        ("colour", json!("red"), "/colour"),
+    ] {
+        let mut wrong = settings("May");
+        wrong[key] = value;
+        assert_eq!(api.ask("POST", "campaigns", wrong).problem(422, "bad-field")["field"], field);
+    }
+    let campaign = api.create(settings("May"), json!([{ "addresses": ["13800138000"] }]));
+    api.ask("POST", "campaigns", settings("May")).problem(409, "wrong-state");
+    let (read, first) = (api.get(&campaign)["settings"].take(), format!("{campaign}?revision=1"));
+    assert_eq!(api.ok("PUT", &first, read.clone())["settings"], read);
+    api.ask("PUT", &first, read).problem(409, "stale-revision");
+
+    site.edit("tidegate.toml", LINE, "");
+    signal("HUP", &node.pid());
+    api.until(&campaign, |it| it["problem"].as_str().is_some_and(|problem| problem.contains("hotline")));
+    api.ask("POST", &format!("{campaign}/start"), Value::Null).problem(422, "bad-field");
+    api.act(&campaign, "stop");
+    api.until(&campaign, |it| it["counts"]["results"] == json!({ "cancelled": 1 }));
+    api.ask("POST", &format!("{campaign}/rows"), json!({ "rows": [] })).problem(409, "wrong-state");
+    api.ok("DELETE", &campaign, Value::Null);
+    api.ask("GET", &campaign, Value::Null).problem(404, "unknown-item");
+}
+
+#[test]
+fn lists_are_read_as_people_save_them() {
+    let site = site_with(LINE);
+    let node = site.start();
+    let api = Client::of(&node);
+    let campaign = api.create(settings("May"), json!([]));
+    let (import, dry_run) = (format!("{campaign}/import"), format!("{campaign}/import?dry_run=true"));
+    let rows = vec![vec![Cell::Text("Wei".into()), Cell::Count(13_800_138_000.0)]];
+    let sheet = Sheet { title: vec!["May".into()], ..Sheet::new("List", &["Name", "Mobile No."], rows) };
+    let mut files = vec![
+        workbook::write(&[sheet]).expect("a workbook"),
+        "\u{feff}name\tphone\r\nWei\t13800138000\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        // 姓名,手机号 and 张三 in GBK.
+        b"\xd0\xd5\xc3\xfb,\xca\xd6\xbb\xfa\xba\xc5\n\xd5\xc5\xc8\xfd,13800138000\n".into(),
+        b"+86 138 0013 8000\n".into(),
+        b"Wei,13800138000\n".into(),
+        b"who,reach\nWei,13800138000\n".into(),
+    ];
+    let numbers = ["8613800138000", "008613800138000", "13800138000.0", "1.3800138000E+10", "13,800,138,000", "'+8613800138000"];
+    let typed = ["１３８００１３８０００", "\u{202d}138-0013-8000\u{202c}", "=\"13800138000\""];
+    files.extend(numbers.iter().chain(&typed).map(|number| format!("name;phone\nWei;{number}\n").into_bytes()));
+    for file in files {
+        let read = upload(&api, &dry_run, &file);
+        assert_eq!(read["sample"][0]["addresses"], json!(["+8613800138000"]), "{}: {read}", String::from_utf8_lossy(&file));
+    }
+    assert!(text(&upload(&api, &dry_run, "a,b\n13800138000,13900139000\n")["detail"]).contains("address_columns"));
+    assert_eq!(api.get(&campaign)["counts"]["rows"], 0);
+
+    assert_eq!(upload(&api, "do-not-call/import", "Li@Example.com\n139 0013 9000\n")["added"], 2);
+    assert!(api.is_listed("li@example.com") && api.is_listed("+8613900139000") && !api.is_listed("13800138000"));
+    let file = "五月回访名单\n姓名,手机号,备用电话,是否同意,时区,备注\n\
+        张三,13800138000,13900139000/13700137000,是,asia/shanghai,=1+1\n李四,1.38E+10,,是,,\n张三,+86 138 0013 8000,,是,,\n\
+        王五,13600136000,无,不同意,,\n赵六,13500135000,,,Mars/Base,\n钱七,13400134000,,,,\n";
+    let read = upload(&api, &format!("{import}?consent=contract"), file);
+    assert_eq!(
+        json!([read["added"], read["duplicates"], read["do_not_call"], each(&read["errors"], "line")]),
+        json!([3, 1, 1, [4, 7]])
+    );
+    assert!(text(&read["errors"][0]["message"]).contains("文本格式"), "{read}");
+    assert_eq!(upload(&api, &import, file)["added"], 0, "a retry");
+    let rows = json!(api.rows(&campaign));
+    assert_eq!(rows[0]["addresses"], json!(["+8613800138000", "+8613900139000", "+8613700137000"]));
+    assert_eq!((&rows[0]["zone"], &rows[0]["attributes"]["name"]), (&json!("Asia/Shanghai"), &json!("张三")));
+    assert_eq!(each(&each(&rows, "consent"), "source"), json!(["contract", null, null]));
+
+    for (query, expected) in [
+        ("limit=2", json!([[1, 2], 2])),
+        ("limit=2&after=2", json!([[3], null])),
+        ("result=no_consent", json!([[2], null])),
+        ("status=pending&search=137-0013-7000", json!([[1], null])),
+    ] {
+        let page = api.get(&format!("{campaign}/rows?{query}"));
+        assert_eq!(json!([each(&page["rows"], "number"), page["next"]]), expected, "{query}");
+    }
+    let export = api.ask("GET", &format!("{campaign}/export?status=pending"), Value::Null).text;
+    assert!(export.contains(",'=1+1") && export.contains(",'+8613400134000,") && export.lines().count() == 3, "{export}");
+    assert_eq!(upload(&api, &dry_run, export)["duplicates"], 2, "an export can be imported");
+}
