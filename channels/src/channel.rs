@@ -118,6 +118,12 @@ pub trait Running: Send + Sync + 'static {
         Box::pin(ready(()))
     }
 
+    /// How campaigns call or write through it.
+    #[doc(hidden)]
+    fn outreach(&self) -> Option<&dyn crate::outbound::Outreach> {
+        None
+    }
+
     /// An account's health and counts, for status and metrics.
     fn health(&self, _account: &Account) -> Option<Status> {
         None

@@ -26,10 +26,13 @@
 //! ```
 #![forbid(unsafe_code)]
 
+mod account;
 pub mod allow;
 mod assistant;
 mod attachment;
 pub mod auth;
+mod call_script;
+mod campaign_message;
 pub mod channel;
 mod chat_mail;
 #[cfg(feature = "client")]
@@ -51,10 +54,12 @@ pub mod internal;
 pub mod item;
 pub mod json;
 pub mod kit;
+mod linked_file;
 mod markdown;
 pub mod names;
 mod node;
 pub mod openapi;
+mod outbound;
 pub mod problem;
 pub mod provider;
 mod provider_accounts;

@@ -75,6 +75,11 @@ pub trait Node: Send + Sync + 'static {
     /// Sets who answers those requests here.
     fn answer_with(&self, answer: Box<dyn Fn(Vec<u8>) -> BoxFuture<Vec<u8>> + Send + Sync>);
 
+    /// Where opt-outs and survey answers go; none while the server starts or stops.
+    fn campaigns(&self) -> Option<Arc<dyn crate::outbound::CampaignRecords>> {
+        None
+    }
+
     /// None outside a cluster.
     fn other_shards(&self) -> Option<Arc<dyn OtherShards>> {
         None

@@ -10,7 +10,8 @@
 
 use super::desk::Desk;
 use super::files::Files;
-use super::group::{Failures, Group, register};
+use super::group::{Failures, Group, Key, register};
+use super::outreach;
 use super::web::Web;
 use super::{Accounts, Configured, Kind, Registry, Sockets};
 use crate::data_dir;
@@ -31,6 +32,7 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 use tidegate_channels::channel::{Channel, Host, Running, RunsOn, Terms};
+use tidegate_channels::internal::{answer_file_link, is_file_link};
 use tidegate_channels::provider::{Account, BUSY_PAUSE};
 use tidegate_email::Email;
 use tidegate_email::internal::send_account_mail;
@@ -61,6 +63,8 @@ const ACCOUNT_MAIL_WITHIN: Duration = Duration::from_secs(15);
 
 type Committer = Box<dyn Fn(Vec<u8>) -> BoxFuture<Option<Vec<u8>>> + Send + Sync>;
 
+type Answerer = Box<dyn Fn(Passed) -> BoxFuture<Option<Passed>> + Send + Sync>;
+
 /// The channels of a node.
 pub struct Channels {
     shared: Arc<Shared>,
@@ -81,6 +85,8 @@ struct Shared {
     committer: OnceLock<Committer>,
     tools: OnceLock<Weak<Tools>>,
     workforce: OnceLock<Weak<Workforce>>,
+    /// With the method of their forwarded requests.
+    campaigns: OnceLock<(&'static str, Answerer)>,
 }
 
 /// The accounts of all cells, wherever they run.
@@ -109,6 +115,17 @@ impl Senders {
     /// Nothing for a web inbox, or while another node leads.
     pub fn get(&self, key: OutboxKey) -> Option<(Account, Arc<dyn Running>)> {
         self.0.iter().find_map(|cell| cell.upgrade()?.find(key))
+    }
+
+    /// How campaigns reach an account of the tenant whose cell `node` is.
+    pub(crate) fn outreach(&self, node: &NodeHandle, key: Key) -> outreach::Route {
+        outreach::Route::new(key, self.0.iter().find_map(|cell| cell.upgrade()?.find_any(key)), node.cluster())
+    }
+
+    /// The name of an account of any channel, wherever it runs.
+    pub(crate) fn account_name(&self, key: Key) -> Option<String> {
+        let accounts = self.0.first()?.upgrade()?.shared.accounts(&[key.0]);
+        accounts.0.into_iter().find(|one| one.key() == key).map(|one| one.account.name)
     }
 }
 
@@ -156,9 +173,8 @@ impl Channels {
         for kind in here.iter().chain(&led) {
             local.add(Arc::clone(kind), true, &accounts).await?;
         }
-        let (wanted, committer, workforce) = Default::default();
-        let shared =
-            Arc::new(Shared { local, kinds, host, wanted, tools: OnceLock::new(), is_open: true.into(), committer, workforce });
+        let (wanted, committer, workforce, campaigns, tools) = Default::default();
+        let shared = Arc::new(Shared { local, kinds, host, wanted, tools, is_open: true.into(), committer, workforce, campaigns });
         let mut tenants = BTreeMap::<_, Accounts>::new();
         accounts.0.into_iter().for_each(|one| tenants.entry(one.account.tenant).or_default().0.push(one));
         tenants.iter().for_each(|(tenant, accounts)| shared.want(*tenant, accounts));
@@ -219,6 +235,15 @@ impl Channels {
     /// Answers the workforce requests that other nodes forward to this one.
     pub(crate) fn plan_with(&self, workforce: &Arc<Workforce>) {
         self.shared.workforce.get_or_init(|| Arc::downgrade(workforce));
+    }
+
+    /// Answers the requests about campaigns that other nodes forward to this one. `answer` must not keep the channels alive.
+    pub(crate) fn run_campaigns_with(
+        &self,
+        method: &'static str,
+        answer: impl Fn(Passed) -> BoxFuture<Option<Passed>> + Send + Sync + 'static,
+    ) {
+        self.shared.campaigns.get_or_init(|| (method, Box::new(answer)));
     }
 
     /// The mailboxes of all tenants, wherever they run.
@@ -333,8 +358,12 @@ impl Cell {
     }
 
     fn find(&self, key: OutboxKey) -> Option<(Account, Arc<dyn Running>)> {
-        let key = (key.tenant, key.account);
-        self.shared.local.find(key, false).or_else(|| self.led.lock().as_ref()?.find(key, false)).and_then(sender)
+        self.find_any((key.tenant, key.account)).and_then(sender)
+    }
+
+    /// Telephone lines too.
+    fn find_any(&self, key: Key) -> Option<(Configured, Arc<dyn Running>)> {
+        self.shared.local.find(key, false).or_else(|| self.led.lock().as_ref()?.find(key, false))
     }
 
     /// Connects a resident tenant's accounts to the cell's outbox.
@@ -402,11 +431,17 @@ impl Cell {
             let sent = self.send_account_mail(&passed)?.await;
             return Some(Passed { body: serde_json::to_vec(&sent).ok()?, ..Passed::default() });
         }
+        if passed.line.0 == outreach::PASSED {
+            return outreach::answer(&passed, |key| self.find_any(key)).await;
+        }
         if passed.line.0 == tools::PASSED {
             return self.shared.tools.get()?.upgrade()?.answer(passed).await;
         }
         if passed.line.0 == workforce::PASSED {
             return self.shared.workforce.get()?.upgrade()?.answer(passed).await;
+        }
+        if let Some((_, answer)) = self.shared.campaigns.get().filter(|(method, _)| passed.line.0 == *method) {
+            return answer(passed).await;
         }
         if passed.line.0 == COMMIT {
             let body = self.shared.committer.get()?(passed.body).await?;
@@ -495,6 +530,9 @@ async fn callback(
     request: Request,
 ) -> Response {
     let Some((key, terms)) = all[0].shared.known(&name) else { return StatusCode::NOT_FOUND.into_response() };
+    if is_file_link(request.uri()) {
+        return answer_file_link(&all[0].shared.host, key.tenant, request.uri().clone()).await;
+    }
     if let Some((account, channel)) = all[0].shared.local.find((key.tenant, key.account), false).and_then(sender) {
         return channel.callback(&account, request).await;
     }

@@ -10,6 +10,7 @@ mod files;
 mod group;
 mod leader;
 pub(crate) mod node;
+pub(crate) mod outreach;
 pub mod providers;
 pub(crate) mod sip_trace;
 mod sockets;

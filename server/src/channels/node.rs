@@ -1,8 +1,8 @@
 //! The node as channels that hold calls see it.
 
 use std::path::PathBuf;
-use std::sync::{Arc, OnceLock};
-use tidegate_channels::internal::{Node, OtherShards};
+use std::sync::{Arc, OnceLock, Weak};
+use tidegate_channels::internal::{CampaignRecords, Node, OtherShards};
 use tidegate_core::Tenant;
 use tidegate_model::call::CallView;
 use tidegate_model::input::ContactRequest;
@@ -27,6 +27,8 @@ pub struct ThisNode {
     pub caught_up: watch::Receiver<bool>,
     pub other_shards: Option<Arc<dyn OtherShards>>,
     pub answers: OnceLock<Arc<Answers>>,
+    /// Set once the campaigns have started. Weak, because they hold the node.
+    pub campaigns: Arc<OnceLock<Weak<dyn CampaignRecords>>>,
 }
 
 /// Where the account's usual queue asks an AI agent first: a queue without one that the agent serves, best one with the same steps.
@@ -156,6 +158,10 @@ impl Node for ThisNode {
         if let Some(transport) = &self.transport {
             transport.serve(ServiceId::Channel, Arc::clone(answers) as _);
         }
+    }
+
+    fn campaigns(&self) -> Option<Arc<dyn CampaignRecords>> {
+        self.campaigns.get()?.upgrade()
     }
 
     fn other_shards(&self) -> Option<Arc<dyn OtherShards>> {
