@@ -3,7 +3,7 @@
 use super::failure::Checked;
 use super::tenant::Tenant;
 use super::world::World;
-use super::{agents, calls, customers, lifecycle, managers, resources, tasks, workforce, workplace};
+use super::{agents, calls, campaigns, customers, lifecycle, managers, resources, tasks, workforce, workplace};
 use Run::{Agent, Customer, Global, Timed};
 
 /// An action's function. It gets a free `choice`, which it reduces to one of the things that are there.
@@ -41,7 +41,9 @@ pub(crate) static ACTIONS: &[Action] = &[
     action("hang_up_in_menu", 2, Timed(calls::hang_up_in_menu)),
     action("abandon_call", 3, Timed(calls::abandon_call)),
     action("answer_call", 5, Timed(calls::answer_call)),
-    action("dial", 5, Timed(calls::dial)),
+    action("dial", 3, Timed(calls::dial)),
+    action("run_campaign", 1, Timed(campaigns::run_campaign)),
+    action("run_campaign_over_restart", 1, Timed(campaigns::run_campaign_over_restart)),
     action("accept", 4, Agent(agents::accept)),
     action("decline", 3, Agent(agents::decline)),
     action("reply", 18, Agent(agents::reply)),
@@ -78,7 +80,8 @@ pub(crate) static ACTIONS: &[Action] = &[
     action("block", 2, Customer(managers::block)),
     action("unblock", 3, Customer(managers::unblock)),
     action("erase", 3, Customer(managers::erase)),
-    action("schedule_task", 9, Customer(tasks::schedule_task)),
+    action("schedule_task", 7, Customer(tasks::schedule_task)),
+    action("opt_out", 2, Customer(campaigns::opt_out)),
     action("merge_attributes", 5, Agent(tasks::merge_attributes)),
     action("change_resource", 6, Customer(resources::change_resource)),
     action("replace_resource", 2, Customer(resources::replace_resource)),

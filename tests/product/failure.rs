@@ -25,6 +25,8 @@ pub(crate) enum Check {
     Tasks,
     /// Requests for leave and calendars are as their agents and approvers left them.
     Workforce,
+    /// A campaign calls each number once, and none after its opt-out.
+    Campaigns,
     /// Nothing grows with time, and nothing expires while it is in use.
     Lifetime,
     /// The server starts, stops and answers.

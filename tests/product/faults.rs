@@ -26,6 +26,8 @@ pub(crate) enum Fault {
     AnybodyMerges,
     IndexStaysBehind,
     ApprovalRejects,
+    OptOutIsDropped,
+    RepeatedRowsAreAdded,
 }
 
 impl Fault {
@@ -36,6 +38,7 @@ impl Fault {
             Self::AnybodyMerges => Check::Directory,
             Self::IndexStaysBehind => Check::Search,
             Self::ApprovalRejects => Check::Workforce,
+            Self::OptOutIsDropped | Self::RepeatedRowsAreAdded => Check::Campaigns,
             Self::SnoozeCloses => Check::Visibility,
             Self::SpamIsAnOrdinaryEnd => Check::Reports,
             Self::ErasureIsDropped | Self::DeletionIsDropped => Check::Removal,
@@ -51,11 +54,13 @@ impl Fault {
 pub(crate) struct Proxy {
     fault: Option<Fault>,
     first_used_ms: HashMap<String, u64>,
+    /// How many lists of rows have passed.
+    lists: u32,
 }
 
 impl Proxy {
     pub(crate) fn new(fault: Option<Fault>) -> Self {
-        Self { fault, first_used_ms: HashMap::new() }
+        Self { fault, first_used_ms: HashMap::new(), lists: 0 }
     }
 
     /// May change a request's body, or answer it with a status instead of passing it on.
@@ -88,6 +93,11 @@ impl Proxy {
             Fault::AnybodyMerges if path.ends_with("/customer/merge") => return Some(200),
             Fault::IndexStaysBehind if path.contains("/history?q=") => return Some(200),
             Fault::ApprovalRejects if body["action"] == "approve" => body["action"] = json!("reject"),
+            Fault::OptOutIsDropped if path.ends_with("/do-not-call") => return Some(200),
+            Fault::RepeatedRowsAreAdded if body["rows"].is_array() => {
+                self.lists += 1;
+                body["rows"][0]["key"] = json!(self.lists.to_string());
+            }
             _ => {}
         }
         None

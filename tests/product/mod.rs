@@ -6,6 +6,7 @@ mod actions;
 mod agents;
 mod assistant;
 mod calls;
+mod campaigns;
 mod checks;
 mod customers;
 mod failure;
@@ -67,7 +68,15 @@ fn assert_passes(name: &str, script: &[Step]) -> BTreeSet<&'static str> {
 fn assert_found(fault: Fault) -> Vec<Step> {
     let failing = |script: Vec<Step>| run(&script, Some(fault)).err().map(|(count, failure)| (script[..count].to_vec(), failure));
     // These take seconds and remove evidence. A guest's note that is sent as a reply is refused by the server itself.
-    let left_out = ["delete_tenant", "replace_resource", "suspend", "suspend_over_restart", "consult"];
+    let left_out = [
+        "delete_tenant",
+        "replace_resource",
+        "suspend",
+        "suspend_over_restart",
+        "run_campaign",
+        "run_campaign_over_restart",
+        "consult",
+    ];
     let script_of = |seed| week(seed).into_iter().filter(|step| !left_out.contains(&step.action.name)).collect();
     let (script, failure) = (1..=10).map(script_of).find_map(failing).expect("a seed finds the fault");
     assert_eq!(failure.check, fault.check(), "{}", failure.detail);
@@ -100,7 +109,8 @@ fn every_action_has_an_effect() {
          finish; finish 1 2; finish 1 3; hang_up_in_menu; abandon_call; answer_call; dial; dial 1 1 1; sign_out 1 2; sign_out 1 3
          finish; finish; write 1 6; reply_past_limit; finish; write 1 7; merge_threads; finish; bounce; write 1 1; sign_in_to_site
          merge 1 6; unmerge; audit; change_policy_part; schedule_task 1 1 2; merge_attributes; change_resource; replace_resource 1 1 1
-         suspend; suspend_over_restart; catch_up; wait 1 0 1500; shorten_retention; write 1 9; end_in_peak; delete_tenant; audit",
+         suspend; suspend_over_restart; catch_up; wait 1 0 1500; shorten_retention; write 1 9; end_in_peak
+         opt_out; run_campaign; run_campaign_over_restart; delete_tenant; audit",
     );
     let effective = assert_passes("the tour", &script);
     let idle = actions::ACTIONS.iter().filter(|action| action.weight > 0 && !effective.contains(action.name));
@@ -163,6 +173,13 @@ fn leave_survives_a_restart_and_stays_with_its_agent() {
 }
 
 #[test]
+fn campaigns_call_nobody_twice_or_after_an_opt_out() {
+    let script = "opt_out 1 1 3; run_campaign 1 1 1; run_campaign 2 1 2; restart; run_campaign_over_restart 1 1 5; opt_out 1 1 3
+        run_campaign 1 1 0; audit; delete_tenant; run_campaign 1 1 2; audit";
+    assert_passes("the campaigns", &parse(script));
+}
+
+#[test]
 fn what_ends_in_a_peak_is_found_later_unless_it_is_erased_or_has_expired() {
     let script = "write 1 0; end_in_peak; wait 1 0 1500; write 1 3; end_in_peak; shorten_retention; write 1 9; write 1 2; reply
         end_in_peak; end_in_peak; erase 1 9; write 1 10; end_in_peak; restart; audit";
@@ -185,6 +202,8 @@ fn faults_in_resources_tenants_tasks_and_desks_are_found() {
         (Fault::MentionIsDropped, "write 1 0; mention"),
         (Fault::IndexStaysBehind, "write 1 0; audit"),
         (Fault::ApprovalRejects, "request_leave; decide_leave"),
+        (Fault::OptOutIsDropped, "run_campaign 1 1 1"),
+        (Fault::RepeatedRowsAreAdded, "run_campaign 1 1 2"),
         (Fault::AnybodyMerges, "write 1 2; write 1 7; merge_served"),
     ] {
         let failure = run(&parse(script), Some(fault)).err().map(|(_, failure)| failure);

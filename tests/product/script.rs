@@ -115,7 +115,9 @@ pub(crate) fn year() -> Vec<Step> {
     let weeks =
         (0..52).flat_map(|week| [seven_days(1_000 + u64::from(week % 13), week), parse("catch_up; audit; measure")].concat());
     weeks
-        .filter(|step| !["restart", "suspend_over_restart", "delete_tenant"].contains(&step.action.name))
+        .filter(|step| {
+            !["restart", "suspend_over_restart", "run_campaign_over_restart", "delete_tenant"].contains(&step.action.name)
+        })
         .chain(parse("compare_sizes; rest"))
         .collect()
 }

@@ -143,8 +143,9 @@ impl Setup {
                 "answer_hours": 720, "per_second": 10_000 - edition % 100,
             }),
             Channel::Phone => json!({
-                "numbers": [format!("+1555010{label}")], "dial": ["+1555*"], "connect_s": 120 - edition % 10,
+                "numbers": [format!("+1555010{label}")], "dial": ["+1555*", "+1202*"], "connect_s": 120 - edition % 10,
                 "trunk": [{ "addresses": ["127.0.0.1"], "server": format!("sip:{switchboard}") }],
+                "recordings": { "notice": "menu.wav" },
                 "phone": Vec::from_iter((1..=SEATS).map(phone)),
                 "menu": { "main": { "prompt": "menu.wav", "timeout_s": 60, "keys": { "1": { "queue": channel.queue() } } } },
             }),

@@ -5,9 +5,14 @@
 use super::failure::Checked;
 use super::wait::wait_for;
 use crate::voice::phone::Sip;
+use std::collections::BTreeMap;
 use std::net::{SocketAddr, UdpSocket};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
+
+/// The numbers that only campaigns call.
+pub(crate) const CAMPAIGN_PREFIX: &str = "+120255501";
+pub(crate) const RINGING: u16 = 180;
 
 pub(crate) struct Switchboard {
     pub address: SocketAddr,
@@ -24,6 +29,8 @@ struct State {
     customer_status: u16,
     ringing: Vec<(Sip, SocketAddr)>,
     responses: Vec<Sip>,
+    /// Each campaign call's number, by its `Call-ID`.
+    campaign_calls: BTreeMap<String, String>,
 }
 
 /// A caller's side of a call.
@@ -72,9 +79,14 @@ impl State {
         match message.0.split(' ').next().unwrap_or_default() {
             "SIP/2.0" => self.responses.push(message),
             "ACK" => {}
+            "INVITE" if user(&message).starts_with(CAMPAIGN_PREFIX) => {
+                self.campaign_calls.insert(message.header("Call-ID").to_owned(), user(&message).to_owned());
+                self.respond(&message, self.customer_status, from);
+                self.ringing.extend((self.customer_status == RINGING).then_some((message, from)));
+            }
             "INVITE" if user(&message).starts_with('+') => self.respond(&message, self.customer_status, from),
             "INVITE" if self.picks_up.as_deref() != Some(user(&message)) => {
-                self.respond(&message, 180, from);
+                self.respond(&message, RINGING, from);
                 self.ringing.push((message, from));
             }
             "CANCEL" => {
@@ -91,7 +103,15 @@ impl Switchboard {
         let [socket, audio] = [(); 2].map(|()| UdpSocket::bind("127.0.0.1:0").expect("a free port"));
         let (address, reader) = (socket.local_addr().expect("bound"), socket.try_clone().expect("a handle"));
         reader.set_read_timeout(Some(Duration::from_millis(200))).expect("a limit");
-        let state = State { socket, audio, picks_up: None, customer_status: 486, ringing: Vec::new(), responses: Vec::new() };
+        let state = State {
+            socket,
+            audio,
+            picks_up: None,
+            customer_status: 486,
+            ringing: Vec::new(),
+            responses: Vec::new(),
+            campaign_calls: BTreeMap::new(),
+        };
         let state = Arc::new(Mutex::new(state));
         let shared = Arc::downgrade(&state);
         std::thread::spawn(move || {
@@ -118,6 +138,19 @@ impl Switchboard {
 
     pub(crate) fn set_customer_status(&self, status: u16) {
         self.state().customer_status = status;
+    }
+
+    pub(crate) fn campaign_calls(&self) -> Vec<String> {
+        self.state().campaign_calls.values().cloned().collect()
+    }
+
+    pub(crate) fn forget_campaign_calls(&self) {
+        self.state().campaign_calls.clear();
+    }
+
+    /// Gives those that ring their final status.
+    pub(crate) fn stop_campaign_calls(&self, status: u16) {
+        self.state().stop_ringing(status, |invite| user(invite).starts_with(CAMPAIGN_PREFIX));
     }
 
     /// Returns the final status too.

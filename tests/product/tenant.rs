@@ -45,6 +45,7 @@ pub(crate) struct Tenant {
     pub removed: Vec<(u32, String)>,
     /// The calendar addresses that were replaced, and those of removed agents.
     pub old_calendars: Vec<String>,
+    pub do_not_call: BTreeSet<String>,
     pub sockets: BTreeMap<Owner, Socket>,
 }
 
@@ -69,9 +70,19 @@ fn task_is_as_it_was_made(task: &Contact, row: &Value, now_ms: u64) -> Checked {
 
 impl Tenant {
     pub(crate) fn new(id: u32, label: u32, site: Rc<Site>) -> Checked<Self> {
-        let (ledger, agents, removed, old_calendars, sockets) = Default::default();
-        let mut tenant =
-            Self { id, site, ledger, setup: Setup::new(id, label), is_suspended: false, agents, removed, old_calendars, sockets };
+        let (ledger, agents, removed, old_calendars, do_not_call, sockets) = Default::default();
+        let mut tenant = Self {
+            id,
+            site,
+            ledger,
+            setup: Setup::new(id, label),
+            is_suspended: false,
+            agents,
+            removed,
+            old_calendars,
+            do_not_call,
+            sockets,
+        };
         (1..=SEATS).try_for_each(|seat| tenant.hire(seat))?;
         Ok(tenant)
     }

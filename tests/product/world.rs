@@ -8,7 +8,7 @@ use super::removal::Deleted;
 use super::setup::{FIRST_TENANTS, node_files};
 use super::site::{ADMIN, AI_QUEUE, DAY_MS, HOUR_MS, MINUTE_MS, Policy, SEATS, Site};
 use super::tenant::Tenant;
-use super::{agents, assistant, checks, reports, resources, search, secrets, tasks, workforce};
+use super::{agents, assistant, campaigns, checks, reports, resources, search, secrets, tasks, workforce};
 use serde_json::{Value, json};
 use std::rc::Rc;
 
@@ -87,6 +87,7 @@ impl World {
         self.pass(MINUTE_MS)?;
         checks::texts_reach_their_parties(&self.tenants, &self.deleted)?;
         self.deleted.iter().try_for_each(|tenant| tenant.is_nowhere(&self.site))?;
+        campaigns::nobody_else_is_called(&self.site)?;
         secrets::are_in_no_file(&self.site.path("data"))?;
         self.tenants.iter_mut().try_for_each(|tenant| {
             tenant.audit_sockets()?;

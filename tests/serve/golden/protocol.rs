@@ -16,6 +16,7 @@ use tidegate_model::input::{
     Admin, Closing, ContactRequest, EffectOutcome, EffectResult, EffectResults, FirstOwner, Inbound, InboundAct, Input, MoveAct,
     SeatAct, SeatInput, TransferTo,
 };
+use tidegate_model::internal::campaign::{AttemptAct, AttemptKey, AttemptResult, CampaignAct, CampaignId, Mode, Pacing};
 use tidegate_model::limits::Limits;
 use tidegate_model::mail::{Mail, Origin};
 use tidegate_model::output::{About, Gravity, HandOver, HandOverReason, Role};
@@ -194,6 +195,17 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
     let [mut timed, mut conditional, _] = tasks.map(|action| Task::new(action, 58).with_data(59, BODY));
     (timed.starts_at, timed.timeout, conditional.expected_n) = (Some(Timestamp(60)), Some(Millis(61)), Some(62));
     actions.extend([timed, conditional].map(A::Task));
+    let (key, seat, node) =
+        (AttemptKey { campaign: CampaignId(63), serial: 64, row: 65, attempt: 66, address: 67 }, SeatId(68), NodeId(69));
+    let steps = [
+        AttemptAct::Begin { key, node, reserves_agent: true },
+        AttemptAct::Dial { seat, node },
+        AttemptAct::Skip { seat },
+        AttemptAct::Answered,
+        AttemptAct::Late,
+    ];
+    actions.extend(steps.map(|step| step.with_data(BODY)));
+    actions.extend(AttemptResult::ALL.iter().map(|&result| AttemptAct::End(result).with_data(b"")));
     actions.extend(Evidence::KNOWN.iter().map(|&by| A::Prove { identity, by, witness: Witness::Channel }));
     actions.extend(Undelivered::ALL.map(|why| A::Undelivered { n: 46, why }));
     actions.extend(About::ALL.map(|about| A::Explain { of: 47, about, body: BODY }));
@@ -307,6 +319,19 @@ fn log_entries() {
         ("move release", Input::Move(MoveAct::Release { number: 21 })),
     ] {
         add(name.to_owned(), input);
+    }
+    let put = |&mode: &Mode| {
+        CampaignAct::Put(Pacing {
+            mode,
+            is_running: true,
+            queue: QueueName(22),
+            abandon_cap_ppm: 23,
+            concurrent_max: 24,
+            ring: Millis(25),
+        })
+    };
+    for act in Mode::ALL.iter().map(put).chain([CampaignAct::Settle { serials: &[26; 8] }, CampaignAct::Remove]) {
+        add(format!("campaign {act:?}"), Input::Admin(Admin::Campaign { campaign: CampaignId(21), act }));
     }
     assert_recorded("entries", &samples);
 
