@@ -434,6 +434,7 @@ import-skipped = 以下行被视为标题、合计或注释而略过：{ $lines 
 assume-preview_s = 预览时长（秒）
 assume-attempts_per_minute = 每分钟最多尝试次数
 inbound-no_rows = 没有名单，任务不会产生影响。
+result-unavailable = 渠道不可用
 `,"@card-rules.ftl":`
 page-cards = 推荐操作
 page-cards-hint = 坐席最多看到三张卡片，来自 FAQ 和这里的规则，效果好的排在前面。

@@ -4,7 +4,6 @@ import { ArrowLeft, Copy, Pause, Play, Settings, Square, Trash2, TrendingUp } fr
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { useAction, useLoad } from "../lib/hooks";
-import { language } from "../lib/language";
 import { hrefOf, navigate } from "../lib/route";
 import { visibleName } from "../lib/text";
 import { Pending } from "../settings/team/list";
@@ -20,7 +19,7 @@ import { Rows } from "./rows";
 
 export function Detail({ id }: { id: string }): VNode {
   const path = `campaigns/${id}`;
-  const { data: campaign, error, reload } = useLoad(() => api.get<Campaign>(path), [language.value], REFRESH_MS);
+  const { data: campaign, error, reload } = useLoad(() => api.get<Campaign>(path), [], REFRESH_MS);
   const [catalog, action] = [useCatalog(), useAction()];
   const [dialog, open] = useState<"forecast" | "start" | "stop" | "delete">();
   if (!campaign) return <Pending title={t("title")} error={error} />;
@@ -35,7 +34,7 @@ export function Detail({ id }: { id: string }): VNode {
         <div class="grow heading">
           <a class="entry-back" href={hrefOf(["campaigns"])}><ArrowLeft size={14} aria-hidden />{t("title")}</a>
           <h1><bdi>{name}</bdi></h1>
-          <p class="hint"><State campaign={campaign} /> {[kindOf(campaign), visibleName(settings.account), queueName(catalog, settings.queue)].filter(Boolean).join(" · ")}</p>
+          <p class="hint"><State campaign={campaign} /> {[kindOf(campaign), visibleName(settings.account), settings.queue && queueName(catalog, settings.queue)].filter(Boolean).join(" · ")}</p>
         </div>
         <Button id="edit" icon={Settings} onClick={() => navigate(hrefOf(["campaigns", id, "edit"]))}>{t("settings")}</Button>
         {!isOver && <Button id="forecast" icon={TrendingUp} onClick={() => open("forecast")}>{t("forecast")}</Button>}

@@ -39,7 +39,7 @@ function Effect({ inbound, catalog }: { inbound: Inbound; catalog?: Catalog }): 
     number: true,
     cell: ({ metric, queue }) => <Ranged range={(queue ? inbound[name].queues.find((one) => one.name === queue) : inbound[name].total)?.[metric]} text={METRICS[metric]} />,
   });
-  const label = ({ metric, queue }: Line): string => [t(`metric-${metric}`), queueName(catalog, queue)].filter(Boolean).join(" · ");
+  const label = ({ metric, queue }: Line): string => [t(`metric-${metric}`), queue && queueName(catalog, queue)].filter(Boolean).join(" · ");
   return <Table id="inbound" caption={t("inbound")} columns={[{ label: t("metric"), cell: label }, side("without"), side("with")]} rows={lines} />;
 }
 

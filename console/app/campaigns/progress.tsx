@@ -25,7 +25,7 @@ function Abandonment({ live }: { live: Campaign["live"] }): VNode {
   const tone = share === undefined ? undefined : share > cap ? "bad" : live.fallback ? "warn" : "good";
   return (
     <Tile name="abandonment" label={t("abandonment")} value={percent(share)} tone={tone}>
-      {t("abandoned-of", { abandoned, answered })} · {t("cap", { cap: percent(cap) })}
+      {t("abandoned-of", { abandoned, answered })}<p>{t("cap", { cap: percent(cap) })}</p>
     </Tile>
   );
 }

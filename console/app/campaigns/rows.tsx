@@ -43,7 +43,7 @@ function RowDialog({ row, close }: { row: Row; close(): void }): VNode {
     { label: t("address"), cell: ({ address }) => visibleName(row.addresses[address]) },
     { label: t("result"), cell: ({ result, detail }) => <>{word("result", result)} <small class="hint">{visibleName(detail)}</small></> },
     { label: t("agent"), cell: ({ agent }) => (agent ? <bdi>{agentName(names?.[agent], String(agent))}</bdi> : UNKNOWN) },
-    { label: t("disposition"), cell: ({ disposition }) => labelOf(dispositions?.find(({ code }) => code === disposition), disposition) || UNKNOWN },
+    { label: t("disposition"), cell: ({ disposition }) => labelOf(dispositions?.find(({ code }) => code === disposition), disposition) },
   ];
   const facts: [string, unknown][] = [
     [t("result"), resultOf(row)], [t("addresses"), row.addresses.join(", ")], [t("column-key"), row.key], [t("column-customer"), row.customer], [t("column-zone"), row.zone],
@@ -75,13 +75,13 @@ export function Rows({ campaign: { id, state, counts, settings }, changed }: { c
   const close = (): void => open({});
   const refresh = (): Promise<unknown> => Promise.all([changed(), reload()]);
   const options = (prefix: string, codes: string[]): Option[] => [["", t("all")], ...codes.map((code): Option => [code, word(prefix, code)])];
-  const brief = (values: Record<string, string>): VNode => <bdi class="entry-text">{visibleName(Object.values(values).join(" · "))}</bdi>;
+  const brief = (values: Iterable<string>): VNode => <bdi class="entry-text">{visibleName([...values].join(" · "))}</bdi>;
   const columns: Column<Row>[] = [
     { label: t("row"), cell: (row) => <Button small data-row={row.number} aria-label={t("row-number", { number: row.number })} onClick={() => open({ row })}>{row.number}</Button> },
     { label: t("addresses"), cell: (row) => visibleName(row.addresses.join(", ")) },
-    { label: t("attributes"), cell: (row) => brief(row.attributes) },
+    { label: t("attributes"), cell: (row) => brief(new Set(Object.values(row.attributes))) },
     { label: t("result"), cell: resultOf },
-    ...(data?.rows.some((row) => Object.keys(row.answers).length) ? [{ label: t("answers"), cell: (row: Row) => brief(row.answers) }] : []),
+    ...(data?.rows.some((row) => Object.keys(row.answers).length) ? [{ label: t("answers"), cell: (row: Row) => brief(Object.values(row.answers)) }] : []),
     { label: t("attempts"), number: true, cell: (row) => row.attempts.length },
     {
       label: t("erase"),

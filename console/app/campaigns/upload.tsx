@@ -35,8 +35,8 @@ export function ImportReport({ report }: { report: Import }): VNode {
 
 function Sample({ rows }: { rows: Import["sample"] }): VNode | null {
   const columns: Column<Import["sample"][number]>[] = [
-    { label: t("addresses"), cell: (row) => visibleName(row.addresses.join(", ")) },
-    { label: t("attributes"), cell: (row) => <bdi>{visibleName(Object.values(row.attributes ?? {}).join(" · "))}</bdi> },
+    { label: t("addresses"), cell: (row) => visibleName(row.addresses?.join(", ")) },
+    { label: t("attributes"), cell: (row) => <bdi>{visibleName([...new Set(Object.values(row.attributes ?? {}))].join(" · "))}</bdi> },
     { label: t("consent"), cell: (row) => <bdi>{visibleName(row.consent?.source) || t("no-consent")}</bdi> },
   ];
   return rows.length ? <><h3>{t("sample")}</h3><Table id="import-sample" caption={t("sample")} columns={columns} rows={rows} /></> : null;

@@ -4,7 +4,7 @@ mod desk;
 
 use crate::controls::shop::{Shop, marked};
 use crate::settings::{confirm, save, save_is_refused, set};
-use crate::support::{picture, pictures, says};
+use crate::support::{ENTER, picture, pictures, says};
 use serde_json::{Value, json};
 use tidegate_browser::{Browser, Site};
 
@@ -104,7 +104,7 @@ async fn a_spreadsheet_is_checked_sent_and_exported() {
     fill(browser, &[("name", "Tea club"), ("account", "support"), ("message-subject", "Tea"), ("message-text", "Hello {Name}")])
         .await;
     fill(browser, &[("mon", "0-24"), ("rules-zone", "Nowhere")]).await;
-    browser.press("#copy-monday").await;
+    browser.keys("#copy-monday", ENTER).await;
     save_is_refused(browser, "Nowhere").await;
     has(browser, "[name=rules-zone][aria-invalid]").await;
     fill(browser, &[("rules-zone", "")]).await;
@@ -217,7 +217,7 @@ mod nightly {
     use crate::settings::save;
     use crate::support::pictures;
     use crate::voice::sip::wav;
-    use serde_json::{Value, json};
+    use serde_json::json;
     use std::time::{Duration, Instant};
     use tidegate_browser::PATIENCE;
 
@@ -231,7 +231,7 @@ mod nightly {
         go(browser, "settings/queues/edit/sales").await;
         fill(browser, &[("outbound_reserve", "2")]).await;
         save(browser).await;
-        assert_eq!(shop.call("GET", "~/policy/queues/sales", Value::Null).await["outbound_reserve"], 2);
+        assert_eq!(shop.call("POST", "~/policy/edit", json!({})).await["document"]["queue"][0]["outbound_reserve"], 2);
         go(browser, "settings/voice/voice/second").await;
         fill(browser, &[("trunk-0-calls_per_second", "7")]).await;
         browser.keys("[data-upload=recordings]", &shop.node.file("reminder.wav", &wav(&[0; 800]))).await;
@@ -265,8 +265,8 @@ mod nightly {
                 browser.press("#add-message-parameters").await;
                 fill(browser, &[("message-parameters-0-key", "thing1"), ("message-parameters-0-value", "{name}")]).await;
             }
-            browser.press("#add-trigger").await;
-            browser.press("[data-choice=sold]").await;
+            browser.keys("#add-trigger", " ").await;
+            browser.keys("[data-choice=sold]", " ").await;
             fill(browser, &[("triggers-0-delay_s", "2h")]).await;
             pictures(browser, &format!("campaign-form-{index}")).await;
             save(browser).await;

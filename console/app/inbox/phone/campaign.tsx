@@ -3,7 +3,7 @@
 import { effect, untracked } from "@preact/signals";
 import { Ban, Megaphone, Phone, SkipForward } from "lucide-preact";
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import type { Schemas } from "../../api/client";
 import { operations } from "../../api/operations";
 import { desk, deskGrant } from "../../api/session";
@@ -16,7 +16,7 @@ import { Badge } from "../../ui/feedback";
 import { Confirm } from "../../ui/overlay";
 import type { Chat } from "../state/chat";
 import { hrefOfConversation, intent, isInboxShown, selected, show } from "../state/screen";
-import { chats, hasClaim } from "../state/store";
+import { chats, hasClaim, rememberName } from "../state/store";
 import { checkMicrophone } from "./audio";
 import { activeCall, callOf, lineOf } from "./lines";
 import { t } from "./messages";
@@ -29,6 +29,7 @@ function Bar({ chat }: { chat: Chat }): VNode | null {
   const { busy, error, run } = useAction();
   const [optOut, setOptOut] = useState<"asking" | "done">();
   const call = loaded.data;
+  useEffect(() => rememberName(conversation, call?.name ?? call?.address ?? ""), [call]);
   if (!call) {
     if (!loaded.error || !hasClaim(chat)) return null;
     return <div class="phone-campaign"><Failure error={loaded.error} /><div><Button small onClick={loaded.reload}>{t("retry")}</Button></div></div>;

@@ -1,9 +1,10 @@
 // The desk's state against a scripted node: who gets a text, the outbox, and what a reload keeps.
 
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Schemas } from "../../api/client";
 import { deskGrant } from "../../api/session";
 import { navigate } from "../../lib/route";
+import { showCampaignCalls } from "../phone/campaign";
 import { chatCommands } from "../thread/commands";
 import { accept, endChat, maySend, retryUnsent, sendNote, sendReply, transfer, wrote, writeTo } from "./actions";
 import type { Chat } from "./chat";
@@ -78,6 +79,23 @@ beforeEach(async () => {
 afterEach(() => {
   disconnect();
   vi.useRealTimers();
+});
+
+describe("a campaign's call", () => {
+  function call(id: number): void {
+    assign(id);
+    item(id, 1, "call", { event: "started" });
+    item(id, 2, "task", { task: { reference: null, attributes: {}, campaign: { id: 1 } } });
+  }
+
+  it.each([["released", "", 2], ["released", "A note", 1], ["wrap_up", "", 1]])("after a call that is %s with the draft '%s', call %i is on screen", (type, draft, shown) => {
+    onTestFinished(showCampaignCalls());
+    call(1);
+    wrote(chat(1), draft);
+    tell({ type, claim: "c1", until: 9_000 });
+    call(2);
+    expect([selected.value?.conversation, selected.value?.draft.value, chat(2).draft.value]).toEqual([`a${shown}`, draft, ""]);
+  });
 });
 
 describe("a form's follow-up task", () => {

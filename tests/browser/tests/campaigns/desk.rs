@@ -58,42 +58,12 @@ async fn a_preview_is_skipped_and_the_next_is_dialled_and_opts_out() {
     shop.browser.end().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_call_connects_without_accept_and_takes_no_draft_or_key() {
-    let Some((shop, _provider)) = shop(true).await else { return };
-    let browser = &shop.browser;
-    shop.load("desk", shop.node.agent(0)).await;
-    shop.clear(1).await;
-    let chat = shop.chat("sales").await;
-    shop.serve(1, &chat).await;
-    browser.keys("#field", "For the ").await;
-    shop.clear(1).await;
-    let path = start(&shop, calls("progressive"), &["+15552220101"]).await;
-    shop.act(1, json!({ "act": "ready" })).await;
-    browser.until(CONNECTED).await;
-    browser.type_keys("chat").await;
-    assert_eq!(
-        browser.ask(&format!("document.querySelector('.thread[data-conversation=\"{chat}\"] #field').value")).await,
-        "For the chat"
-    );
-    pictures(browser, "campaign-docked").await;
-    browser.press(".phone-dock [data-control=open]").await;
-    sees(browser, ".phone-script", "Is the tea fresh?").await;
-    assert_eq!(browser.ask("document.querySelector('#field').value").await, "");
-
-    // A call that has ended by itself gives way to the next, which does not get the keys.
-    shop.clear(1).await;
-    add_rows(&shop, &path, &["+15552220102"]).await;
-    shop.act(1, json!({ "act": "ready" })).await;
-    browser.until(&format!("{CONNECTED} && document.querySelector('.phone-campaign')?.textContent.includes('+15552220102')")).await;
-    assert_eq!(browser.ask("document.activeElement.localName").await, "body");
-    shop.browser.end().await;
-}
-
 mod nightly {
-    use super::{SECRET, has, result, sees, shop, start};
-    use crate::support::pictures;
+    use super::{CONNECTED, SECRET, add_rows, calls, has, result, sees, shop, start};
+    use crate::support::{ENTER, pictures};
     use serde_json::json;
+    use tidegate_browser::PATIENCE;
+    use tokio::time::timeout;
 
     const POST_SIGNED: &str = "const [secret, body] = [...arguments].map((text) => new TextEncoder().encode(text));
         return crypto.subtle.importKey('raw', secret, { name: 'HMAC', hash: 'SHA-256' }, false, ['sign'])
@@ -102,9 +72,44 @@ mod nightly {
             .then((hex) => fetch('/v1/callbacks/whatsapp', { method: 'POST', body, headers: { 'X-Hub-Signature-256': `sha256=${hex}` } }))
             .then((response) => response.status)";
 
+    /// It needs a machine that connects audio within two seconds now and then.
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_call_connects_without_accept_and_takes_no_draft_or_key() {
+        let Some((shop, _provider)) = shop(true).await else { return };
+        let browser = &shop.browser;
+        shop.load("desk", shop.node.agent(0)).await;
+        shop.clear(1).await;
+        let chat = shop.chat("sales").await;
+        shop.serve(1, &chat).await;
+        browser.keys("#field", "For the ").await;
+        shop.clear(1).await;
+        let path = start(&shop, calls("progressive"), &["+15552220101"]).await;
+        shop.act(1, json!({ "act": "ready" })).await;
+        browser.until(CONNECTED).await;
+        browser.type_keys("chat").await;
+        assert_eq!(
+            browser.ask(&format!("document.querySelector('.thread[data-conversation=\"{chat}\"] #field').value")).await,
+            "For the chat"
+        );
+        pictures(browser, "campaign-docked").await;
+        browser.press(".phone-dock [data-control=open]").await;
+        sees(browser, ".phone-script", "Is the tea fresh?").await;
+        assert_eq!(browser.ask("document.querySelector('#field').value").await, "");
+
+        // A call that has ended by itself gives way to the next, which does not get the keys.
+        shop.clear(1).await;
+        add_rows(&shop, &path, &["+15552220102"]).await;
+        shop.act(1, json!({ "act": "ready" })).await;
+        browser
+            .until(&format!("{CONNECTED} && document.querySelector('.phone-campaign')?.textContent.includes('+15552220102')"))
+            .await;
+        assert_eq!(browser.ask("document.activeElement.localName").await, "body");
+        shop.browser.end().await;
+    }
+
     #[tokio::test(flavor = "multi_thread")]
     async fn a_reply_shows_the_campaigns_message_and_takes_files() {
-        let Some((shop, _provider)) = shop(false).await else { return };
+        let Some((shop, provider)) = shop(false).await else { return };
         let browser = &shop.browser;
         let message = json!({ "template": "reminder", "language": "en", "text": "Your tea is ready" });
         let path = start(&shop, json!({ "name": "Tea club", "account": "whatsapp", "message": message }), &["+12125550123"]).await;
@@ -118,15 +123,17 @@ mod nightly {
         assert_eq!(browser.run(POST_SIGNED, vec![json!(SECRET), json!(body.to_string())]).await, 200);
         browser.press_when_ready(".offer .accept").await;
         sees(browser, ".log [data-kind=campaign]", "Your tea is ready").await;
-        let files: [(_, &[u8], _); 2] = [
-            ("tea.png", include_bytes!("../pixel.png"), "Sent"),
-            ("tea.gif", b"GIF89a\x01\0\x01\0\0\0\0;", "does not accept files"),
-        ];
-        for (name, bytes, outcome) in files {
+        let send = async |name: &str, bytes: &[u8]| {
             browser.keys(".attach input", &shop.node.file(name, bytes)).await;
-            browser.press_when_ready("#send").await;
-            sees(browser, ".log", outcome).await;
-        }
+            browser.keys("#field", ENTER).await;
+        };
+        let mut requests = provider.requests();
+        send("tea.png", include_bytes!("../pixel.png")).await;
+        timeout(PATIENCE, requests.changed()).await.expect("an upload").expect("the provider runs");
+        let is_message = |line: &String| line.starts_with("POST /1/messages");
+        timeout(PATIENCE, requests.wait_for(is_message)).await.expect("a message").expect("the provider runs");
+        send("tea.gif", b"GIF89a\x01\0\x01\0\0\0\0;").await;
+        sees(browser, ".log", "does not accept files").await;
         pictures(browser, "campaign-reply").await;
         shop.clear(1).await;
         let contact = shop.until("~/history", |page| page.pointer("/contacts/0/contact")).await;
