@@ -4,6 +4,7 @@ mod access;
 mod ai;
 mod any_node;
 mod call_records;
+mod campaign_run;
 mod cells;
 mod clocks;
 mod conversations;
