@@ -1,6 +1,7 @@
 //! E-mail on the real binary, with Postfix, Dovecot, swaks and dkimpy as peers.
 
 mod bounces;
+mod campaign;
 pub(super) mod chat;
 mod erasure;
 mod formatting;
