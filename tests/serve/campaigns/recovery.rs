@@ -71,7 +71,7 @@ mod nightly {
         api.until("campaign-options", |it| it["accounts"][0]["name"] == "hotline");
         let campaign = start(&api, notice("May", json!({ "ring_s": 5 })), rows(1_000));
         trunk.has_calls(100);
-        api.ok("POST", "move", json!({ "cell": 2 }));
+        assert_eq!(cluster.ask(2, "PUT", "/v1/cells/2/tenants/1", &json!({})).status, 200);
         trunk.has_calls(trunk.calls().len() + 200);
         signal("STOP", &cluster.node(0).pid());
         trunk.has_calls(trunk.calls().len() + 100);

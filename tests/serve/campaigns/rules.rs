@@ -1,7 +1,9 @@
 //! The rules of a campaign, judged by the calls that reach its trunk.
 
-use super::Client;
-use super::trunk::{BUSY, RINGS, accept, centre, idles, notice, number, post, results, rows, sign_in, start};
+use super::trunk::{BUSY, RINGS, Trunk, accept, centre, idles, notice, number, post, results, rows, sign_in, start};
+use super::{Client, site_with};
+use crate::voice::phone::Phone;
+use crate::voice::phones;
 use serde_json::{Value, json};
 use std::time::UNIX_EPOCH;
 
@@ -76,7 +78,10 @@ fn a_dead_trunk_does_not_use_up_the_list() {
 
 #[test]
 fn a_preview_is_checked_again_at_dial_and_belongs_to_its_agent() {
-    let (trunk, _site, node, api) = centre();
+    let (trunk, mut phone) = (Trunk::new(), Phone::new(0.0));
+    let site = site_with(&(trunk.line() + &phones(&[phone.uri()])));
+    let node = site.start();
+    let api = Client::of(&node);
     let (mut settings, mut all) = (notice("May", json!({})), rows(3));
     (settings["mode"], settings["queue"], settings["script"]) = (json!("preview"), json!("sales"), json!("{name} owes {amount}"));
     all[0]["attributes"] = json!({ "name": "Wei" });
@@ -103,6 +108,7 @@ fn a_preview_is_checked_again_at_dial_and_belongs_to_its_agent() {
     trunk.answers("+", RINGS);
     own.act(&call, "dial");
     assert!(own.ask("POST", &format!("{call}/dial"), Value::Null).text.contains("already dialled"));
+    phone.answers();
     trunk.has_calls(1);
     own.act(&call, "opt-out");
     assert!(api.is_listed(&number(3)));

@@ -33,8 +33,10 @@ fn has_rows(api: &Client, campaign: &str, expected: &[usize]) {
 fn each_matching_ending_adds_one_row_also_across_a_kill() {
     let (trunk, site, node, api) = centre();
     sign_in(&api);
+    let earlier = listening(&api, "Earlier", json!({ "on": "contact_ended", "dispositions": ["sold"], "delay_s": 3_600 }));
     finish(&api, &take_task(&api, 9), "sold");
-    api.until("events?after=0", |it| it.to_string().contains("claim.disposition"));
+    has_rows(&api, &earlier, &[9]);
+    api.act(&earlier, "stop");
     let daily = listening(&api, "Daily", json!({ "on": "contact_ended", "delay_s": 3_600 }));
     let sold =
         listening(&api, "Sold", json!({ "on": "contact_ended", "dispositions": ["sold"], "once_per_days": 0, "delay_s": 3_600 }));
@@ -74,8 +76,9 @@ fn a_campaigns_own_contact_adds_no_row() {
         (json!("preview"), json!("sales"), json!({ "phone": number(1) }));
     let preview = start(&api, settings, list);
     sign_in(&api);
-    agent(&api, json!({ "act": "end", "claim": accept(&api)["claim"] }));
+    finish(&api, &accept(&api)["claim"], "sold");
     api.until(&preview, |it| it["state"] == "finished");
+    assert_eq!(api.rows(&preview)[0]["attempts"][0]["disposition"], "sold");
     finish(&api, &take_task(&api, 2), "sold");
     has_rows(&api, &all, &[2]);
 }

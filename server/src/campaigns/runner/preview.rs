@@ -160,6 +160,7 @@ async fn place(worker: Arc<Worker>, conversation: ConversationId, seat: SeatId) 
             Err(why) => return Ok(Some(why)),
             Ok(launch) if launch.thread.account != attempt.account || run.pacing.mode != attempt.mode => next = None,
             Ok(launch) => {
+                tenant.confirm_lead().await?;
                 step(tenant, &attempt, "dial", AttemptAct::Dial { seat, node: tenant.me() }).await?;
                 run.start(tenant, &dialler.ledger, launch);
                 return Ok(None);

@@ -168,8 +168,11 @@ impl Run {
                 }
             }
         }
-        let has_picked = !picked.is_empty();
-        self.begin(tenant, ledger, campaign, picked).await.map(|()| has_picked)
+        if picked.is_empty() {
+            return Ok(false);
+        }
+        tenant.confirm_lead().await?;
+        self.begin(tenant, ledger, campaign, picked).await.map(|()| true)
     }
 
     /// Looks at the first row. Gives it, its address and whether it needs an agent of its own; or nothing if it was put aside.

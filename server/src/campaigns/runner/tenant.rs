@@ -106,6 +106,11 @@ impl Tenant {
         Ok(read_document_as_leader(cluster, Family::Campaigns.root_name(self.id)).await.ok_or_else(no_leader)?.0)
     }
 
+    /// Another cell's log would take the attempts of a deposed leader, which does not see the newest opt-outs.
+    pub(super) async fn confirm_lead(&self) -> Result<()> {
+        if self.parts.cells.place_of(self.id) == 0 { Ok(()) } else { self.confirmed_term().await.map(drop) }
+    }
+
     pub(super) async fn views(&self) -> Result<Vec<CampaignView>> {
         let now = self.node().cell().log_time();
         self.node().query(self.id, move |machine| tidegate_core::internal::campaigns(machine, now)).await.map_err(busy)
