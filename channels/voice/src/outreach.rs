@@ -71,7 +71,7 @@ async fn place(exchange: Arc<Exchange>, line: Arc<Line>, attempt: OutboundAttemp
     // Nobody is called before there is something to say to them.
     let clips = tokio::time::timeout(SYNTHESIS_MAX, script.clips(&line)).await;
     let clips = clips.map_err(|_| unavailable("the speech service is too slow"))??;
-    let has_waited = script.settings.audio().any(|(_, audio)| matches!(audio, Audio::Text(_)));
+    let has_waited = script.mode == Mode::Ai || script.settings.audio().any(|(_, audio)| matches!(audio, Audio::Text(_)));
     if has_waited && log.is_listed(&line, &number).await.map_err(|_| unavailable("the do-not-call list cannot be read"))? {
         return Err(NotStarted::OptedOut);
     }

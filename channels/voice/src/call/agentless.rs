@@ -27,6 +27,8 @@ const INTRODUCED: &str = "introduced";
 const DELIVERED: &str = "delivered";
 pub(super) const ASKING: &str = "asking";
 const DONE: &str = "done";
+/// Stands for a text that could not be spoken, so that what comes before it is still heard.
+const FAILED: &str = "failed";
 const KEY_TIME: Duration = Duration::from_secs(4);
 const ANSWER_TIME: Duration = Duration::from_secs(8);
 /// How long speech or noise can put off the end of either.
@@ -80,17 +82,24 @@ impl Call {
         }
         self.room.clear(ANNOUNCER).await;
         (self.stage, self.due, self.cue) = (Stage::Campaign(phase), None, self.cue + 1);
-        let (line, room, me, cue) = (Arc::clone(&self.line), self.room.clone(), self.me.clone(), self.cue);
+        let (line, room, cue) = (Arc::clone(&self.line), self.room.clone(), self.cue);
+        let mark = move |name: &str| vec![Play::Mark(format!("{cue} {name}"))];
         self.agentless.speaker = Some(Task::spawn(async move {
             for part in parts.into_iter().chain([Part::Mark(DONE)]) {
                 match (part, &line.speech) {
                     (Part::Audio(entries), _) => room.play(ANNOUNCER, entries).await,
-                    (Part::Mark(name), _) => room.play(ANNOUNCER, vec![Play::Mark(format!("{cue} {name}"))]).await,
+                    (Part::Mark(name), _) => room.play(ANNOUNCER, mark(name)).await,
                     (Part::Text(text), Some(service)) => {
                         for sentence in speech::sentences(&text) {
                             match service.synthesise(sentence).await {
-                                Ok(clip) => room.play(ANNOUNCER, vec![Play::Clip(clip)]).await,
-                                Err(error) => return drop(me.cast(Msg::SpeechFailed(error))),
+                                Ok(clip) => {
+                                    line.health.worked(Operation::Send);
+                                    room.play(ANNOUNCER, vec![Play::Clip(clip)]).await;
+                                }
+                                Err(error) => {
+                                    line.health.stumbled(Operation::Send, &error);
+                                    return room.play(ANNOUNCER, mark(FAILED)).await;
+                                }
                             }
                         }
                     }
@@ -167,6 +176,8 @@ impl Call {
             (DELIVERED, _) => self.campaign.iter_mut().for_each(|campaign| campaign.result = Some(AttemptResult::Completed)),
             (ASKING, _) => self.survey.open(),
             (_, Phase::HandingOver) => self.reach_person().await?,
+            (FAILED, Phase::Survey) if self.has_own_queue() => self.reach_person().await?,
+            (FAILED, _) => self.take_leave(self.prompts("thanks")).await,
             _ => {
                 let wait = match phase {
                     Phase::Survey => ANSWER_TIME,
@@ -266,17 +277,6 @@ impl Call {
         self.end_number().await?;
         self.agentless.pending += 1;
         let _ended = self.me.cast(Msg::Understood(None, String::new()));
-        Ok(())
-    }
-
-    pub(super) async fn on_announcer_failed(&mut self, phase: Phase, error: &str) -> Step {
-        self.line.health.stumbled(Operation::Send, error);
-        match phase {
-            Phase::HandingOver => self.reach_person().await?,
-            Phase::Survey if self.has_own_queue() => self.reach_person().await?,
-            Phase::Survey | Phase::Closing(Cause::Completed) => self.take_leave(self.prompts("thanks")).await,
-            _ => {}
-        }
         Ok(())
     }
 

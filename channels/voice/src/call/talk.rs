@@ -167,9 +167,6 @@ impl Call {
 
     /// An AI agent that cannot hear or speak gives the caller to a person. People talk on without a transcript.
     pub(super) async fn on_speech_failed(&mut self, error: &str) -> Step {
-        if let Stage::Campaign(phase) = self.stage {
-            return self.on_announcer_failed(phase, error).await;
-        }
         self.line.health.stumbled(Operation::Send, error);
         self.silence_assistant().await;
         match (self.assistant().map(|(leg, ..)| leg), self.stage.clone()) {

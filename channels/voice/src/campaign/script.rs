@@ -108,6 +108,10 @@ impl Script {
     }
 
     pub(crate) async fn clips(&self, line: &Line) -> Result<Clips, NotStarted> {
+        // The questions are spoken later, so this shows that the service is up.
+        if let Some((form, speech)) = self.form.as_ref().zip(line.speech.as_ref()) {
+            speech.synthesise(form.title().get(self.language == Language::Zh)).await.map_err(NotStarted::Unavailable)?;
+        }
         let CallScript { caller, message, machine_message, .. } = &self.settings;
         let is_same = machine_message == message;
         let (caller, message) = (self.clip(line, caller.as_ref()).await?, self.clip(line, message.as_ref()).await?);
