@@ -2,6 +2,8 @@
 
 mod agents;
 mod audio;
+mod campaign_calls;
+mod campaign_forecast;
 mod carriers;
 pub(crate) mod changes;
 mod golden;

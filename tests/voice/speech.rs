@@ -15,8 +15,14 @@ use std::sync::{Arc, Mutex};
 use tokio_tungstenite::tungstenite::{self, WebSocket};
 
 pub(super) const QUESTION: &str = "When will my order ship?";
-const SENTENCES: [(f32, &str); 4] =
-    [(1_100.0, "Is Jupiter striped?"), (CALLER, QUESTION), (SUPERVISOR, "Agent, please."), (AGENT, "Hello, this is Lin.")];
+const SENTENCES: [(f32, &str); 6] = [
+    (1_100.0, "Is Jupiter striped?"),
+    (CALLER, QUESTION),
+    (SUPERVISOR, "Agent, please."),
+    (AGENT, "Hello, this is Lin."),
+    (500.0, "Yes."),
+    (700.0, "别再打了。"),
+];
 const ASSISTANT: &str = "\n[[queue]]\nname = 'assistant'\n[[queue.step]]\nname = 'ai'\nwho = 'ai'\n\
                          [[queue]]\nname = 'people'\noffer_timeout = '60s'\n[[queue.step]]\nname = 'people'\nwho = 'not ai'\n";
 
@@ -59,7 +65,7 @@ fn with_assistant(url: &str, agent: &Phone) -> Site {
     ai_site(&speech, "[[tenant.ai]]\nseat = 9\nname = 'Assistant'\nfaq = ['faq.toml']\npeople = 'people'\n")
 }
 
-fn says(phone: &Phone, hertz: f32) {
+pub(super) fn says(phone: &Phone, hertz: f32) {
     phone.audio.wire().speech = tone(hertz, 0..3_200);
 }
 
