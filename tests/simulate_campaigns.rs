@@ -69,13 +69,18 @@ fn modes_are_compared_without_inbound_contacts() {
     assert!(tidegate(["compare", &slow, &fast]).ends(0, &[]).out.contains("predictive: bills"));
 }
 
-#[test]
-fn a_plan_makes_up_for_a_campaign() {
-    let dir = tempdir().expect("a temporary directory");
-    let (both, page) = (format!("{OUTBOUND}{INBOUND}"), put(&dir, "page.html", ""));
-    let [without, with] =
-        [both.replace("\ncampaign", "\n#"), both].map(|text| json(&["plan", &put(&dir, "calls.toml", &text), "--report", &page]));
-    let agents = |answer: &Value| answer["groups"][0]["agents"][0].as_u64().unwrap_or_else(|| panic!("{answer}"));
-    assert!(agents(&with) > agents(&without) && without["campaigns"].is_null());
-    assert!(with["campaigns"][0]["attempts"]["mean"].as_f64() > Some(300.0) && has_campaigns(&page));
+mod nightly {
+    use super::*;
+
+    #[test]
+    fn a_plan_makes_up_for_a_campaign() {
+        let dir = tempdir().expect("a temporary directory");
+        let short = OUTBOUND.replace("2h", "10min").replace("600, answers = 0.3", "40, answers = 1.0");
+        let (both, page) = (short + INBOUND, put(&dir, "page.html", ""));
+        let [without, with] = [both.replace("\ncampaign", "\n#"), both]
+            .map(|text| json(&["plan", &put(&dir, "calls.toml", &text), "--report", &page]));
+        let agents = |answer: &Value| answer["groups"][0]["agents"][0].as_u64().unwrap_or_else(|| panic!("{answer}"));
+        assert!(agents(&with) > agents(&without) && without["campaigns"].is_null());
+        assert!(with["campaigns"][0]["attempts"]["mean"].as_f64() > Some(30.0) && has_campaigns(&page));
+    }
 }

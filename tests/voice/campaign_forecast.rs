@@ -1,7 +1,7 @@
 //! A campaign's forecast, and the inbound metrics that its calls must leave alone.
 
 use super::phone::Phone;
-use super::{Centre, carrier, metric, phones, prompt, site};
+use super::{Centre, append, carrier, metric, phones, prompt, site};
 use crate::serve::configured::Site;
 use crate::serve::look_ahead::make_history;
 use crate::support::run::tidegate;
@@ -103,6 +103,27 @@ fn the_finish_follows_agents_hours_and_retries() {
     let retried = forecast(&centre, &campaign(&centre, "message", None, 100, &rules), &json!({ "answer_percent": 50 }));
     assert!((4.0..4.1).contains(&(finish_h(&retried)[1] - now)), "{retried}");
     assert!(retried["attempts"]["low"].as_f64() < Some(175.0) && retried["attempts"]["high"].as_f64() > Some(175.0), "{retried}");
+}
+
+#[test]
+fn mail_finishes_within_its_share_of_the_mailbox_limits() {
+    let site = site("", "");
+    let mailbox = "[[tenant.email]]\nname = 'news'\naccount = 25\naddress = 'news@shop.example'\npost_token_file = 'post.token'\n\
+                   send = { directory = 'sent', per_minute = 10, per_day = 100 }\nverify.trusted_header = 'mx.shop.example'\n";
+    append(&site, "tidegate.toml", mailbox);
+    std::fs::write(site.path("post.token"), "a-token-of-this-test-that-is-long-enough").expect("written");
+    let (centre, rules) = (Centre::of(site), json!({ "hours": { "mon-sun": "00:00-24:00" } }));
+    send(
+        &centre,
+        "campaigns",
+        &json!({ "name": "News", "account": "news", "message": { "subject": "Hi", "text": "Hi" }, "rules": rules }),
+    );
+    assert_eq!(forecast(&centre, "campaigns/1", &json!({}))["finish_unknown"], "no_rows");
+    let rows: Vec<_> = (0..200).map(|row| json!({ "addresses": [format!("c{row}@example.org")] })).collect();
+    send(&centre, "campaigns/1/rows", &json!({ "rows": rows }));
+    let (now, mail) = (now_h(), forecast(&centre, "campaigns/1", &json!({})));
+    assert_eq!(mail["assumptions"], json!([{ "name": "attempts_per_minute", "value": 8.0, "source": "policy" }]));
+    assert!((48.07..48.15).contains(&(finish_h(&mail)[1] - now)), "80, 80 and then 40 in five minutes: {mail}");
 }
 
 #[test]
@@ -226,6 +247,31 @@ fn no_campaign_call_enters_an_inbound_metric() {
 
 mod nightly {
     use super::*;
+
+    #[test]
+    fn predictive_dialling_finishes_a_long_list_sooner() {
+        let (centre, ..) = centre();
+        let stated = json!({ "agents": 50, "answer_percent": 30, "handle_s": 150 });
+        let [slow, fast] = ["progressive", "predictive"]
+            .map(|mode| forecast(&centre, &campaign(&centre, mode, Some("phone"), 10_000, &Value::Null), &stated));
+        assert!(finish_h(&fast)[2] < finish_h(&slow)[0], "{slow} {fast}");
+    }
+
+    #[test]
+    fn a_call_that_an_agent_dials_is_not_served_for_a_queue() {
+        let (mut customer, mut agent) = (Phone::new(CALLER), Phone::new(AGENT));
+        let centre = Centre::open("dial = ['+1*']", &(carrier(&customer) + &phones(&[agent.uri()])));
+        centre.ready(1);
+        assert_eq!(centre.desk(1, "lines/hotline/calls", &json!({ "id": "a", "number": "+15550142" })).status, 200);
+        agent.answers();
+        customer.answers();
+        customer.hears(&[AGENT]);
+        customer.hangs_up();
+        until("its end", || wall(&centre)["counted_since"].as_u64());
+        let frame = wall(&centre);
+        let phone = frame["queues"].as_array().into_iter().flatten().find(|row| row["name"] == "phone").expect("its row");
+        assert_eq!(phone["served"], 0);
+    }
 
     /// A node estimates arrival rates only after a minute.
     #[tokio::test(flavor = "multi_thread")]

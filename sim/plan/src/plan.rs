@@ -17,6 +17,7 @@ use crate::trial::{APART, Halt, Trial};
 use std::cell::{Cell, RefCell};
 use thiserror::Error;
 use tidegate_sim::floor::SetupError;
+use tidegate_sim::internal::campaigns::CampaignRuns;
 use tidegate_sim::output::student::t_quantile;
 use tidegate_sim::scenario::Plan;
 
@@ -83,6 +84,9 @@ pub struct Effort {
     /// Contacts of a judgement, at most.
     pub judgement: u64,
 }
+
+/// A campaign's attempt takes about as long to simulate as so many contacts.
+const ATTEMPT_EFFORT: u64 = 4;
 
 impl Default for Effort {
     fn default() -> Self {
@@ -308,7 +312,8 @@ impl Work<'_> {
     fn see(&mut self) -> Result<Coming, Halt> {
         let pilot = self.trial.part(self.planner.scenario.base().clone(), self.trial.planner.seed, 2)?;
         let offered: u64 = pilot.rows().iter().flat_map(|row| &row.demands).map(|demand| demand.counts.contacts).sum();
-        let contacts = (offered / 2).max(1);
+        let attempts: u64 = CampaignRuns::of(&pilot).replications.values().flatten().map(|campaign| campaign.attempts).sum();
+        let contacts = ((offered + ATTEMPT_EFFORT * attempts) / 2).max(1);
         let effort = self.planner.effort;
         self.trial.looks.set((effort.look / contacts).clamp(8, 400));
         let most = (effort.judgement / contacts).clamp(32, 20_000);

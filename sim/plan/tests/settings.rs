@@ -126,9 +126,10 @@ fn a_scenario_is_written_and_converted_without_loss() {
         let by_parts =
             ok(Setup::with_policy(setup.scenario().clone(), "", "", setup.policy().clone())).with_options(setup.options());
         let by_parts = ok(by_parts.with_peak_plans(setup.peak_plans().to_vec(), setup.peak_periods().to_vec()));
-        // The released parts have no place for turns.
+        // The released parts have no place for turns or campaigns.
         let mut single = whole.clone();
         single.set_turns("support", None);
+        tidegate_sim::internal::campaigns::set_campaigns(&mut single, Vec::new());
         let single = ok(Setup::from_whole(single, "", "", setup.whole_policy().clone()));
         assert_eq!(run(&by_parts, seed, 1).digest, run(&single, seed, 1).digest, "seed {seed}");
     }

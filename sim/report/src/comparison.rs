@@ -52,7 +52,7 @@ impl ComparisonPage<'_> {
         header.push(Html::tag("h1", &[], Html::name(self.title)));
         let reps = Html::text(&whole(self.comparison.replications));
         header.push(Html::tag("p", &[("class", "soft")], words.say("comparison-reps", &[("reps", &reps)])));
-        let has_inbound = self.comparison.policies.iter().any(|of| !of.demands.is_empty());
+        let has_inbound = campaigns.is_empty() || self.comparison.policies.iter().any(|of| !of.demands.is_empty());
         let inbound = has_inbound.then(|| [self.ranking(&words), self.side_by_side(&words)]).into_iter().flatten();
         Page {
             title: &words.text("comparison-title", &[("scenario", &visible_name(self.title))]),
