@@ -2,6 +2,7 @@
 
 use super::error::{Error, Result, Text, shown, text};
 use icu_normalizer::ComposingNormalizerBorrowed;
+use phonenumber::metadata::DATABASE;
 use serde::{Deserialize, Serialize};
 use tidegate_router::internal::{Country, Identity};
 use utoipa::ToSchema;
@@ -71,11 +72,14 @@ fn is_digits(text: &str) -> bool {
 }
 
 fn number(written: &str, country: Option<&str>) -> Result<String, Fault> {
-    let plain = without_number_format(written)?;
+    let plain = without_number_format(written)?.replace([' ', '-', '(', ')'], "");
     // Parsing is slow, and could only remove a 0 after the country code.
     let digits = plain.strip_prefix('+').filter(|digits| is_digits(digits) && (7..=15).contains(&digits.len()));
     if digits.is_some_and(|digits| digits.starts_with('1') || !digits[..4].contains('0')) {
         return Ok(plain);
+    }
+    if let Some(number) = country.and_then(|country| usual_national(&plain, country)) {
+        return Ok(number);
     }
     let read = |number: &str| Identity::phone(number, country.and_then(|code| Country::of(code).ok())).map(|it| it.text());
     read(&plain).map_err(|_| match country {
@@ -86,6 +90,20 @@ fn number(written: &str, country: Option<&str>) -> Result<String, Fault> {
             "在所选国家不是有效号码。国外号码请以 + 开头。",
         ),
     })
+}
+
+/// Most of a list is mobile and fixed-line numbers, which need no parser.
+fn usual_national(digits: &str, country: &str) -> Option<String> {
+    let plan = DATABASE.by_id(country).filter(|_| is_digits(digits))?;
+    let national = plan.national_prefix().and_then(|prefix| digits.strip_prefix(prefix)).unwrap_or(digits);
+    let mut kinds = plan.descriptors().mobile().into_iter().chain(plan.descriptors().fixed_line());
+    let is_whole = kinds.any(|kind| {
+        kind.possible_length().contains(&(national.len() as u16))
+            && kind.national_number().find(national).is_some_and(|found| found.as_str() == national)
+    });
+    // 4915123456789 could also be a German number that has lost its +.
+    let code = plan.country_code().to_string();
+    (is_whole && !digits.starts_with(&code)).then(|| format!("+{code}{national}"))
 }
 
 /// Undoes what a spreadsheet does to digits that it takes for an amount.

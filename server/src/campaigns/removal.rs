@@ -14,7 +14,8 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::ids;
-use tidegate_model::{ConversationId, Millis, TenantId, Timestamp};
+use tidegate_model::port::Ingress as _;
+use tidegate_model::{ConversationId, CustomerId, Millis, TenantId, Timestamp};
 use tidegate_router::internal::EraseRows;
 
 const ERASE: &str = "eraseRows";
@@ -53,12 +54,28 @@ fn conversations(row: &Row) -> impl Iterator<Item = &String> {
     row.attempts.iter().flat_map(|attempt| &attempt.conversation)
 }
 
+/// As the channels derive it.
+fn customer_at(tenant: TenantId, channel: Channel, address: &str) -> CustomerId {
+    let prefix = match channel {
+        Channel::Voice | Channel::Sms | Channel::Whatsapp => "tel:",
+        Channel::Wechat => "wechat:",
+        Channel::Email => "",
+    };
+    ids::customer(tenant, &format!("{prefix}{address}"))
+}
+
+/// Whom a row's messages went to. A provider's message is copied into the recipient's own thread, not the attempt's conversation.
+fn recipients(tenant: TenantId, channel: Channel, row: &Row) -> Vec<CustomerId> {
+    let used = row.attempts.iter().filter_map(|attempt| row.addresses.get(usize::from(attempt.address)));
+    used.filter(|_| !matches!(channel, Channel::Voice | Channel::Email))
+        .map(|address| customer_at(tenant, channel, address))
+        .collect()
+}
+
 fn is_theirs(tenant: TenantId, channel: Channel, row: &Row, whose: &Whose) -> bool {
     let is_named = |subject: &String| whose.0.contains(&ids::customer(tenant, subject).0);
-    // What the channels put before an address to make a customer's id.
-    let prefix = if channel == Channel::Wechat { "wechat" } else { "tel" };
     row.customer.iter().chain(&row.addresses).any(is_named)
-        || row.addresses.iter().any(|address| is_named(&format!("{prefix}:{address}")))
+        || row.addresses.iter().any(|address| whose.0.contains(&customer_at(tenant, channel, address).0))
         || !row.addresses.is_empty() && conversations(row).chain(&row.source_conversation).any(|id| whose.1.contains(id))
 }
 
@@ -67,20 +84,32 @@ async fn erase(routes: Arc<Routes>, Request { tenant, .. }: Request, whose: Whos
     let find = move |data: &Data| {
         let rows = data.campaigns().flat_map(|campaign| campaign.rows().map(move |row| (campaign, row)));
         let theirs = rows.filter(|(campaign, row)| is_theirs(tenant, campaign.settings.channel, row, &whose));
-        Ok(theirs.map(|(campaign, row)| (campaign.id, row.number)).collect::<Vec<_>>())
+        Ok(theirs
+            .map(|(campaign, row)| (campaign.id, row.number, recipients(tenant, campaign.settings.channel, row)))
+            .collect::<Vec<_>>())
     };
     let found = routes.store.compute(tenant, find).await?;
     // An attempt is in its row only once it has ended.
     let under_way =
         routes.cells.of(tenant).query(tenant, |machine| tidegate_core::internal::campaigns(machine, Timestamp(0))).await;
     let under_way: Vec<_> = under_way.map_err(|_| crate::workforce::no_leader())?.into_iter().flat_map(|it| it.attempts).collect();
+    let mut rows = Vec::new();
+    for (id, number, recipients) in found {
+        let own = under_way.iter().filter(|attempt| (attempt.key.campaign.0, attempt.key.row) == (id.into(), number));
+        let mut others: Vec<_> = own.map(|attempt| attempt.conversation).collect();
+        for customer in recipients {
+            others.extend(
+                routes.cells.of(tenant).conversations_of(tenant, customer).await.map_err(|_| crate::workforce::no_leader())?,
+            );
+        }
+        rows.push((id, number, others));
+    }
     let erase = move |data: &mut Data| {
         let mut erased = Vec::new();
-        for (id, number) in found {
+        for (id, number, others) in rows {
             let Ok(campaign) = data.campaign_mut(id) else { continue };
             campaign.update(number, |row| {
-                let own = under_way.iter().filter(|attempt| (attempt.key.campaign.0, attempt.key.row) == (id.into(), number));
-                erased.push(conversations(row).cloned().chain(own.map(|it| format!("{:032x}", it.conversation.0))).collect());
+                erased.push(conversations(row).cloned().chain(others.iter().map(|id| format!("{:032x}", id.0))).collect());
                 row.erase(wall_ms());
             });
         }

@@ -112,9 +112,7 @@ impl Settings {
 
     fn check_call(&self) -> Result<()> {
         let (key, message) = match (self.mode, self.call.faults().first()) {
-            (_, Some((key, fault))) => {
-                (*key, text(format!("call.{key} is invalid: {fault}."), format!("call.{key} 无效：{fault}。")))
-            }
+            (_, Some((key, fault))) => (*key, text(format!("call.{key} is invalid: {fault}."), call_fault_zh(key))),
             (Mode::Ai, _) if self.call.form.is_none() => {
                 ("form", text("Choose the form with the questions.", "请选择包含问题的表单。"))
             }
@@ -124,5 +122,14 @@ impl Settings {
             _ => return Ok(()),
         };
         Err(Error::invalid(format!("/call/{key}"), message))
+    }
+}
+
+fn call_fault_zh(key: &str) -> &'static str {
+    match key {
+        "number" => "请输入电话号码。",
+        "language" => "语言须为 en 或 zh。",
+        "person_key" | "opt_out_key" => "转人工键和退订键须为 0 到 9 或 *，且不能相同。",
+        _ => "内容须为 1 到 2000 字节。",
     }
 }

@@ -1,5 +1,6 @@
-//! The limits and the retention of a tenant's data, which take too long on a node.
+//! National numbers, and the limits and the retention of a tenant's data, which take too long on a node.
 
+use super::address::{Channel, normalise};
 use super::data::{BYTES_MAX, CAMPAIGNS_MAX, Data, ROWS_MAX};
 use super::do_not_call::{ENTRIES_MAX, List, Source};
 use super::error::ErrorKind;
@@ -22,6 +23,27 @@ fn data_with(retention_days: &[Option<u32>]) -> Data {
 fn append(data: &mut Data, id: u32, keys: std::ops::Range<usize>, like: &Row) -> Result<(), ErrorKind> {
     let rows = keys.map(|key| Row { key: Some(key.to_string()), ..like.clone() }).collect();
     data.campaign_mut(id).and_then(|campaign| campaign.append(rows)).map(drop).map_err(|error| error.kind)
+}
+
+#[test]
+fn national_numbers_are_read_with_or_without_their_prefix() {
+    for (country, forms, expected) in [
+        ("GB", ["07400 123456", "7400123456", "+44 (0)7400 123456"], "+447400123456"),
+        ("US", ["(212) 555-0123", "1-212-555-0123", "212.555.0123"], "+12125550123"),
+        ("CN", ["010-65550123", "1065550123", "+86 010 6555 0123"], "+861065550123"),
+        ("DE", ["01512/3456789", "015123456789", "4915123456789"], "+4915123456789"),
+        ("FR", ["01.23.45.67.00", "123456700", "0033123456700"], "+33123456700"),
+        ("IT", ["02 1234 5678", "0212345678", "+39 02 1234 5678"], "+390212345678"),
+    ] {
+        for written in forms {
+            assert_eq!(normalise(Channel::Voice, written, Some(country)).as_deref(), Ok(expected), "{written}");
+        }
+    }
+    for (written, country) in
+        [("13800138000", None), ("138001380001", Some("CN")), ("1380013", Some("CN")), ("555-0123", Some("US"))]
+    {
+        assert_eq!(normalise(Channel::Voice, written, country).ok(), None, "{written}");
+    }
 }
 
 #[test]

@@ -37,7 +37,7 @@ fn an_erasure_reaches_rows_that_were_never_dialled_and_spares_the_list() {
     api.ok("DELETE", &format!("{june}/rows/3"), Value::Null);
     node.kill();
     let stopped = tidegate(["erase", "name:crm-3", "--dir", &site.path("data").display().to_string()]);
-    stopped.ends(2, &["campaigns", "--at"]);
+    stopped.ends(3, &["campaigns", "--at"]);
 
     let node = site.start();
     let api = Client::of(&node);
@@ -105,4 +105,30 @@ fn any_node_serves_a_list_and_the_next_leader_has_it() {
     }
     let again = json!({ "rows": [{ "addresses": ["13600136000"] }, { "addresses": ["13500135000"] }] });
     assert_eq!(one.ok("POST", &format!("{campaign}/rows"), again)["added"], 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn what_was_sent_to_a_rows_number_is_linked_to_its_customer() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
+    let provider = format!("http://{}", listener.local_addr().expect("an address"));
+    tokio::spawn(axum::serve(listener, axum::Router::new().fallback(async || r#"{"sid":"SM1"}"#)).into_future());
+    let site = site_with(&format!(
+        "\n[[tenant.channel]]\nname = 'sms'\naccount = 30\nprofile = 'twilio'\nurl = '{provider}/v1/callbacks/sms'\n\
+         settings = {{ account_sid = 'AC1', number = '+12125550100', api = '{provider}' }}\nsecret_files.auth_token = 'ops.token'\n"
+    ));
+    let node = site.start();
+    let (api, rules) = (Client::of(&node), json!({ "hours": { "mon-sun": "00:00-24:00" } }));
+    let rows = [1, 2].map(|n| json!({ "addresses": [format!("+1212555011{n}")], "customer": format!("crm-{n}") }));
+    let campaign =
+        api.create(json!({ "name": "May", "account": "sms", "message": { "text": "Overdue" }, "rules": rules }), json!(rows));
+    api.act(&campaign, "start");
+    api.until(&campaign, |it| it["counts"]["results"]["sent"] == 2);
+    let has_text =
+        |id: &&Value| api.ask("GET", &format!("conversations/{}/messages", text(id)), Value::Null).text.contains("Overdue");
+
+    let named = api.ok("POST", "customers/crm-1/erase", json!({}));
+    assert_eq!(named["linked"].as_array().expect("a list").iter().filter(has_text).count(), 1, "{named}");
+    api.ok("POST", "customers/crm-2/erase", json!({ "linked": true }));
+    let left = [1, 2].map(|n| api.ask("POST", &format!("customers/tel:%2B1212555011{n}/erase"), json!({})).status);
+    assert_eq!(left, [200, 404]);
 }
