@@ -19,9 +19,9 @@ pub(super) enum Callee {
 }
 
 impl Callee {
-    /// A person stays on the line for `seconds`, at most 9.
+    /// A person stays on the line for `seconds`, at most 99.
     pub(super) fn number(self, seconds: usize, index: usize) -> String {
-        format!("+1212{}0{seconds}{index:04}", self as u8 + 2)
+        format!("+1212{}{seconds:02}{index:04}", self as u8 + 2)
     }
 }
 
@@ -104,7 +104,7 @@ impl Peer {
             (Callee::NoAnswer, format!("{rings}{}{}", accept("CANCEL"), finish("487 Request Terminated", ""))),
             (Callee::OptsOut, format!("{answers}{}{presses}{}", pause(2_500), accept("BYE"))),
         ];
-        let (mut tests, mut jumps, mut bodies) = (matches(".1212..(.)", "all,seconds"), Vec::new(), Vec::new());
+        let (mut tests, mut jumps, mut bodies) = (matches(".1212.(..)", "all,seconds"), Vec::new(), Vec::new());
         for (callee, body) in branches {
             tests += &matches(&format!(".{}", &callee.number(0, 0)[1..6]), &format!("{callee:?}"));
             jumps.push(format!("<nop test=\"{callee:?}\" next=\"{callee:?}\"/>"));

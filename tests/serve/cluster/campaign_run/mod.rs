@@ -103,11 +103,12 @@ impl Centre {
     }
 }
 
-/// In random order: 30 % people, who stay for 4 to 9 seconds, 10 % each of machines, busy lines and invalid numbers, and 40 % no answer.
-fn list(rows: usize) -> Vec<(Callee, String)> {
+/// In random order: 30 % people, 10 % each of machines, busy lines and invalid numbers, and 40 % no answer.
+fn list(rows: usize, stays_s: Range<usize>) -> Vec<(Callee, String)> {
     use Callee::{Busy, Invalid, Machine, NoAnswer, Person};
     let callees = [Person, Person, Person, Machine, Busy, Invalid, NoAnswer, NoAnswer, NoAnswer, NoAnswer];
-    let mut list: Vec<_> = (0..rows).map(|at| (callees[at % 10], callees[at % 10].number(4 + at / 10 % 6, at))).collect();
+    let mut list: Vec<_> =
+        (0..rows).map(|at| (callees[at % 10], callees[at % 10].number(stays_s.start + at / 10 % stays_s.len(), at))).collect();
     list.sort_by_cached_key(|(_, number)| BuildHasherDefault::<DefaultHasher>::default().hash_one(number));
     list
 }
@@ -153,7 +154,7 @@ fn campaign_with_a_killed_leader(rows: usize, agents: u64) {
     let mut centre = Centre::open(agents);
     let few = |callee: Callee, from: usize| (from..from + rows / 50).map(|at| callee.number(4, at)).collect::<Vec<_>>();
     let (asleep, by_key, by_request) = (few(Callee::Invalid, 6_000), few(Callee::OptsOut, 7_000), few(Callee::Person, 8_000));
-    let list = list(rows - 3 * asleep.len());
+    let list = list(rows - 3 * asleep.len(), 4..10);
     let awake = list.iter().map(|(_, number)| number).chain(&by_key).chain(&by_request);
     let campaign = centre.api.create(settings(2, "08:00-18:00"), [rows_at(2, &asleep), rows_at(12, awake)].concat().into());
 
@@ -225,14 +226,15 @@ mod nightly {
     fn simulated(rows: usize, agents: u64) -> Value {
         let arrivals: Vec<_> = (1..300).map(|call| format!("{}ms", call * INBOUND_EVERY_MS)).collect();
         let scenario = format!(
-            "name = 'live'\nlength = '10min'\npolicy_text = \"\"\"name = 'live'\ndefault_queue = 'phone'{QUEUE}\"\"\"
+            "name = 'live'\nlength = '10min'\npolicy_text = \"\"\"name = 'live'\ndefault_queue = 'phone'
+            default_class = 'all'\nclass = [{{ name = 'all' }}]{QUEUE}\"\"\"
             [[group]]\nname = 'agents'\nstaffing.agents = {agents}
             [[demand]]\nname = 'inbound'\nqueue = 'phone'\narrivals.recorded = {arrivals:?}
             handle = {{ kind = 'constant', value = '{INBOUND_CALL_MS}ms' }}
             [[campaign]]\nname = 'renewals'\nqueue = 'phone'\nmode = 'predictive'\nrows = {rows}
             answers = 0.3\nmachine = 0.1\nbusy = 0.1\ninvalid = 0.1\nring_time = '{RING_S}s'\nfails_after = '{FAILS_AFTER_MS}ms'
             answer_after = {{ kind = 'constant', value = '{ANSWER_AFTER_MS}ms' }}\ndetection = '1s'
-            talk = {{ kind = 'uniform', min = '2.5s', max = '8.5s' }}"
+            talk = {{ kind = 'uniform', min = '4.5s', max = '24.5s' }}\nabandon_cap = 0.1"
         );
         let file = tempfile::NamedTempFile::with_suffix(".toml").expect("a file");
         fs::write(&file, scenario).expect("written");
@@ -244,7 +246,10 @@ mod nightly {
     fn live_occupancy_and_abandonment_lie_within_the_simulated_intervals() {
         let (rows, agents) = (1_200, 25);
         let (expected, centre) = (simulated(rows, agents), Centre::open(agents));
-        let campaign = centre.api.create(settings(1, "08:00-18:00"), rows_at(12, list(rows).iter().map(|row| &row.1)).into());
+        // Under a lower cap, so short a list would have no abandoned calls to compare.
+        let mut settings = settings(1, "08:00-18:00");
+        settings["rules"]["abandon_cap_percent"] = json!(10);
+        let campaign = centre.api.create(settings, rows_at(12, list(rows, 6..26).iter().map(|row| &row.1)).into());
         let _callers = centre.inbound_calls();
         centre.api.act(&campaign, "start");
         let state = centre.run_until(&campaign, is_finished);
