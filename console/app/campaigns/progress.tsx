@@ -42,7 +42,12 @@ export function Progress({ campaign }: { campaign: Campaign }): VNode {
   return (
     <>
       {problem && <Notice tone="bad">{visible(problem)}</Notice>}
-      {idle && <Notice id="idle" tone={idle.detail ? "warn" : "plain"}>{visible(idle.text)} {visible(idle.detail)} {!!idle.until && t("idle-until", { time: dateTime(idle.until) })}</Notice>}
+      {idle && (
+        <Notice id="idle" tone={idle.detail ? "warn" : "plain"}>
+          {visible(idle.text)} {!!idle.until && t("idle-until", { time: dateTime(idle.until) })}
+          {idle.detail && <p lang="en">{visible(idle.detail)}</p>}
+        </Notice>
+      )}
       {live.fallback && campaign.state === "running" && <Notice id="fallback">{t("fallback")}</Notice>}
       <Tiles>
         <Tile name="pending" label={t("rows-left")} value={count(counts.pending)}><Done campaign={campaign} /></Tile>

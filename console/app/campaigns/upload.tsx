@@ -78,8 +78,8 @@ export function UploadDialog({ path, hasRows, query, added, close }: UploadProps
       <div class="fields">
         <TextField label={t("sheet")} placeholder={t("automatic")} {...bind("sheet")} />
         <TextField label={t("address-columns")} placeholder={t("automatic")} {...bind("address_columns")} />
-        {hasRows && <TextField wide label={t("field-consent")} hint={t("upload-consent-hint")} {...bind("consent")} />}
       </div>
+      {hasRows && <TextField label={t("field-consent")} hint={t("upload-consent-hint")} {...bind("consent")} />}
       {file && !report && !error && <Loading />}
       {report && (
         <>

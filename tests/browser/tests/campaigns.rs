@@ -32,6 +32,8 @@ api = 'PROVIDER'
 [[tenant.form]]
 name = 'survey'
 file = 'survey.toml'
+[http]
+public_url = 'https://shop.example'
 ";
 const SECRET: &str = "0123456789abcdef0123456789abcdef";
 const SURVEY: &str = "title = 'Survey'\nquestion = [{ id = 'fresh', type = 'yes_no', ask = 'Was the tea fresh?' }]\n\
