@@ -7,7 +7,7 @@ use crate::serve::campaigns::Client;
 use crate::support::run::tidegate;
 use crate::support::sip::{Program, tone, until, write_wav};
 use crate::voice::{LOOPBACK, line, metric};
-use carrier::{ANSWER_AFTER_MS, Callee, FAILS_AFTER_MS, INBOUND_CALL_MS, INBOUND_EVERY_MS, Peer, callers};
+use carrier::{ANSWER_MS_MAX, ANSWER_MS_MIN, Callee, Event, FAILS_AFTER_MS, INBOUND_EVERY_MS, INBOUND_TALK_S, Peer, callers};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::fs;
@@ -97,18 +97,18 @@ impl Centre {
     fn invites(&self) -> BTreeMap<String, usize> {
         let mut counts = BTreeMap::new();
         for event in self.carrier.events().into_iter().filter(|event| event.what == "invited") {
-            *counts.entry(event.user).or_default() += 1;
+            *counts.entry(event.number).or_default() += 1;
         }
         counts
     }
 }
 
 /// In random order: 30 % people, 10 % each of machines, busy lines and invalid numbers, and 40 % no answer.
-fn list(rows: usize, stays_s: Range<usize>) -> Vec<(Callee, String)> {
+fn list(rows: usize, talk_s: Range<usize>) -> Vec<(Callee, String)> {
     use Callee::{Busy, Invalid, Machine, NoAnswer, Person};
     let callees = [Person, Person, Person, Machine, Busy, Invalid, NoAnswer, NoAnswer, NoAnswer, NoAnswer];
     let mut list: Vec<_> =
-        (0..rows).map(|at| (callees[at % 10], callees[at % 10].number(stays_s.start + at / 10 % stays_s.len(), at))).collect();
+        (0..rows).map(|at| (callees[at % 10], callees[at % 10].number(talk_s.start + at / 10 % talk_s.len(), at))).collect();
     list.sort_by_cached_key(|(_, number)| BuildHasherDefault::<DefaultHasher>::default().hash_one(number));
     list
 }
@@ -154,7 +154,7 @@ fn campaign_with_a_killed_leader(rows: usize, agents: u64) {
     let mut centre = Centre::open(agents);
     let few = |callee: Callee, from: usize| (from..from + rows / 50).map(|at| callee.number(4, at)).collect::<Vec<_>>();
     let (asleep, by_key, by_request) = (few(Callee::Invalid, 6_000), few(Callee::OptsOut, 7_000), few(Callee::Person, 8_000));
-    let list = list(rows - 3 * asleep.len(), 4..10);
+    let list = list(rows - 3 * asleep.len(), 2..8);
     let awake = list.iter().map(|(_, number)| number).chain(&by_key).chain(&by_request);
     let campaign = centre.api.create(settings(2, "08:00-18:00"), [rows_at(2, &asleep), rows_at(12, awake)].concat().into());
 
@@ -222,7 +222,7 @@ mod nightly {
         campaign_with_a_killed_leader(5_000, 80);
     }
 
-    /// The same campaign in the simulator. A silent person is recognised after a second, and talks for the rest of their stay.
+    /// The same campaign in the simulator. A silent person is recognised after a second.
     fn simulated(rows: usize, agents: u64) -> Value {
         let arrivals: Vec<_> = (1..300).map(|call| format!("{}ms", call * INBOUND_EVERY_MS)).collect();
         let scenario = format!(
@@ -230,10 +230,10 @@ mod nightly {
             default_class = 'all'\nclass = [{{ name = 'all' }}]{QUEUE}\"\"\"
             [[group]]\nname = 'agents'\nstaffing.agents = {agents}
             [[demand]]\nname = 'inbound'\nqueue = 'phone'\narrivals.recorded = {arrivals:?}
-            handle = {{ kind = 'constant', value = '{INBOUND_CALL_MS}ms' }}
+            handle = {{ kind = 'constant', value = '{INBOUND_TALK_S}s' }}
             [[campaign]]\nname = 'renewals'\nqueue = 'phone'\nmode = 'predictive'\nrows = {rows}
             answers = 0.3\nmachine = 0.1\nbusy = 0.1\ninvalid = 0.1\nring_time = '{RING_S}s'\nfails_after = '{FAILS_AFTER_MS}ms'
-            answer_after = {{ kind = 'constant', value = '{ANSWER_AFTER_MS}ms' }}\ndetection = '1s'
+            answer_after = {{ kind = 'uniform', min = '{ANSWER_MS_MIN}ms', max = '{ANSWER_MS_MAX}ms' }}\ndetection = '1s'\nmachine_detection = '1.7s'
             talk = {{ kind = 'uniform', min = '4.5s', max = '24.5s' }}\nabandon_cap = 0.1"
         );
         let file = tempfile::NamedTempFile::with_suffix(".toml").expect("a file");
@@ -249,16 +249,30 @@ mod nightly {
         // Under a lower cap, so short a list would have no abandoned calls to compare.
         let mut settings = settings(1, "08:00-18:00");
         settings["rules"]["abandon_cap_percent"] = json!(10);
-        let campaign = centre.api.create(settings, rows_at(12, list(rows, 6..26).iter().map(|row| &row.1)).into());
+        let campaign = centre.api.create(settings, rows_at(12, list(rows, 5..25).iter().map(|row| &row.1)).into());
         let _callers = centre.inbound_calls();
         centre.api.act(&campaign, "start");
         let state = centre.run_until(&campaign, is_finished);
         let [start, end] = ["started_at", "ended_at"].map(|key| state[key].as_u64().expect("a time"));
         let events = centre.phones.events();
-        let until_end = |what| events.iter().filter(|it| it.what == what).map(|it| end - it.at_ms.clamp(start, end)).sum::<u64>();
+        let answers = centre.carrier.events().into_iter().filter(|it| it.what == "answered");
+        let waits_ms: Vec<_> =
+            answers.filter_map(|answer| Some(events.iter().find(|it| it.number == answer.number)?.at_ms - answer.at_ms)).collect();
+        // A phone that rang just too late had no call.
+        let is_call =
+            |it: &&Event| it.at_ms + 25_000 > end || events.iter().any(|other| other.number == it.number && other.what == "ended");
+        let until_end = |what| {
+            events.iter().filter(|it| it.what == what).filter(is_call).map(|it| end - it.at_ms.clamp(start, end)).sum::<u64>()
+        };
         let occupancy = (until_end("invited") - until_end("ended")) as f64 / (agents * (end - start)) as f64;
         let [connected, abandoned] = ["connected", "abandoned"].map(|key| state["counts"]["results"][key].as_f64().unwrap_or(0.0));
         println!("{} in {} ms, occupancy {occupancy}; simulated: {expected}", state["counts"], end - start);
+        println!(
+            "{} people waited over 1.2 s, at most {:?} ms",
+            waits_ms.iter().filter(|ms| **ms > 1_200).count(),
+            waits_ms.iter().max()
+        );
+        assert!(waits_ms.iter().filter(|ms| **ms <= 2_000).count() as f64 >= connected, "a late call counts as connected");
         for (key, live) in [("occupancy_range", occupancy), ("abandonment_range", abandoned / (connected + abandoned))] {
             let [low, high] = [0, 1].map(|at| expected[key][at].as_f64().expect("a bound"));
             assert!((low..=high).contains(&live), "{key}: {live} is outside {low} to {high}");
