@@ -12,13 +12,14 @@ use super::dialogue::Start;
 use super::inbound::Asked;
 use super::state::{Conversation, Extra, NOWHERE, Owner, Step};
 use crate::ledger::exit_place;
+use alloc::vec::Vec;
 use tidegate_matcher::market::{SeatSlot, TicketSlot};
 use tidegate_model::input::Inbound;
 use tidegate_model::internal::campaign::{ATTEMPTS_MAX, Attempt, AttemptAct, AttemptKey, AttemptResult, AttemptStage, Mode};
 use tidegate_model::output::{Item, LimitKind, Refusal, Rescind};
 use tidegate_model::record::{Exit, Face};
 use tidegate_model::task::Task;
-use tidegate_model::{AccountId, ContactId, ConversationId, NodeId, QueueName, ReasonName, SeatId, Timestamp};
+use tidegate_model::{AccountId, ClaimId, ContactId, ConversationId, NodeId, QueueName, ReasonName, SeatId, Timestamp};
 
 /// `data` is the transcript item that holds the row's attributes.
 #[derive(Clone, Copy, Debug)]
@@ -174,7 +175,8 @@ impl Tenant {
                     changed_at: at,
                 };
                 campaign.serial += 1;
-                campaign.attempts.insert(key.serial, Unsettled { attempt, deadline: Timestamp::NEVER, busy: None });
+                let new = Unsettled { attempt, deadline: Timestamp::NEVER, busy: None, claims: Vec::new(), disposed_by: None };
+                campaign.attempts.insert(key.serial, new);
                 self.campaigns.index.insert(id, (key.campaign, key.serial));
                 self.set_stage(id, attempt.stage);
                 match agent {
@@ -354,7 +356,7 @@ impl Tenant {
     }
 
     /// An agent has accepted a campaign's contact.
-    pub(super) fn attempt_accepted(&mut self, slot: u32, seat: SeatId) {
+    pub(super) fn attempt_accepted(&mut self, slot: u32, seat: SeatId, claim: ClaimId) {
         if !self.is_preview(slot) {
             self.customer_answered(slot, 0);
         }
@@ -362,6 +364,7 @@ impl Tenant {
         let is_person = !self.is_ai(seat);
         self.campaigns.edit(attempt.conversation, |of| {
             of.attempt.seat = seat;
+            of.claims.push(claim);
             if is_person && of.attempt.result == Some(AttemptResult::Partial) {
                 of.attempt.result = Some(AttemptResult::Connected);
             }
@@ -390,7 +393,13 @@ impl Tenant {
             if attempt.stage != AttemptStage::Talking {
                 exit = exit_of(result);
             }
-            self.set_stage(attempt.conversation, if owner == Owner::Seat { AttemptStage::WrapUp } else { AttemptStage::Finished });
+            // A call that found no agent has entered no queue, but counts for its campaign's.
+            let queue = self.campaign_queue(attempt.conversation).filter(|_| is_for_agents(attempt.mode));
+            if let Some((queue, c)) = queue.zip(self.conversations.get_mut(slot).filter(|c| c.queue_name.is_none())) {
+                c.queue_name = queue;
+            }
+            self.set_stage(attempt.conversation, AttemptStage::WrapUp);
+            self.finish_if_wrapped_up(attempt.conversation);
         }
         self.campaigns.contacts.remove(&slot);
         self.campaigns.exits[exit_place(exit)] += 1;
@@ -399,20 +408,31 @@ impl Tenant {
     }
 
     /// A claim is about to be released, with the agent's wrap-up code if they chose one.
+    ///
+    /// The code of whoever spoke to the customer later stands, in whichever order the wrap-ups end.
     pub(super) fn attempt_released(&mut self, claim: u32, code: ReasonName) {
         let Some(e) = self.engagements.get(claim).filter(|_| self.guest_role(claim).is_none()) else { return };
         let (id, seat) = (e.conversation_id, self.seats.get(e.seat).map_or(SeatId::NONE, |seat| seat.id));
-        let Some(attempt) = self.campaigns.unfinished(id).filter(|of| of.contact == e.contact) else { return };
+        if self.campaigns.unfinished(id).is_none_or(|of| of.contact != e.contact) {
+            return;
+        }
+        let claim = e.id.claim();
         let busy = self.campaigns.edit(id, |of| {
-            if !code.is_none() {
-                of.attempt.disposition = code;
+            of.claims.retain(|other| *other != claim);
+            if !code.is_none() && of.disposed_by.is_none_or(|(other, _)| other.0 < claim.0) {
+                (of.attempt.disposition, of.disposed_by) = (code, Some((claim, seat)));
             }
             of.busy.take_if(|(first, _)| *first == seat)
         });
         if let Some(((_, since), campaign)) = busy.flatten().zip(self.campaigns.of(id)) {
             campaign.pacer.handled(self.at.since(since));
         }
-        if attempt.stage == AttemptStage::WrapUp && attempt.seat == seat {
+        self.finish_if_wrapped_up(id);
+    }
+
+    /// Until the last wrap-up ends, an agent may still give a disposition or record an opt-out.
+    fn finish_if_wrapped_up(&mut self, id: ConversationId) {
+        if self.campaigns.edit(id, |of| of.attempt.stage == AttemptStage::WrapUp && of.claims.is_empty()) == Some(true) {
             self.set_stage(id, AttemptStage::Finished);
         }
     }

@@ -19,7 +19,7 @@ use tidegate_model::internal::campaign::{
     Pacing, RING_MAX, unpack_serials,
 };
 use tidegate_model::output::{Chain, LimitKind, Refusal};
-use tidegate_model::{AccountId, ConversationId, Millis, QueueName, SeatId, Timestamp};
+use tidegate_model::{AccountId, ClaimId, ConversationId, Millis, QueueName, SeatId, Timestamp};
 
 /// How long an agent may read a row before dialling.
 const PREVIEW_MAX: Millis = Millis(600_000);
@@ -63,6 +63,10 @@ pub(super) struct Unsettled {
     pub(super) deadline: Timestamp,
     /// Its first agent and since when, until their wrap-up ends.
     pub(super) busy: Option<(SeatId, Timestamp)>,
+    /// The claims on its contact that are in service or in wrap-up. A transfer leaves several.
+    pub(super) claims: Vec<ClaimId>,
+    /// The claim and the agent whose disposition stands.
+    pub(super) disposed_by: Option<(ClaimId, SeatId)>,
 }
 
 #[derive(Debug)]
@@ -265,6 +269,7 @@ impl Tenant {
             (of.attempt.stage, of.attempt.changed_at, of.deadline) = (stage, at, deadline);
             if stage == AttemptStage::Finished {
                 of.busy = None;
+                of.attempt.seat = of.disposed_by.map_or(of.attempt.seat, |(_, seat)| seat);
             }
             before
         });
@@ -396,15 +401,16 @@ impl Tenant {
         {
             return Err("campaigns: the indexes are not those of the attempts");
         }
-        for Unsettled { attempt, deadline, .. } in all.values().flat_map(|of| of.attempts.values()) {
+        for Unsettled { attempt, deadline, claims, .. } in all.values().flat_map(|of| of.attempts.values()) {
             let is_timed = deadlines.contains(&(*deadline, attempt.conversation));
             let is_sound = match attempt.stage {
                 AttemptStage::Finished => attempt.result.is_some(),
-                AttemptStage::Dialling | AttemptStage::WrapUp => is_timed,
+                AttemptStage::Dialling => is_timed,
+                AttemptStage::WrapUp => is_timed && self.engagements.iter().any(|(_, e)| claims.contains(&e.id.claim())),
                 _ => is_timed && is_campaign_contact(self, attempt.conversation),
             };
             if !is_sound {
-                return Err("campaigns: an attempt lacks its result, its deadline or its contact");
+                return Err("campaigns: an attempt lacks its result, its deadline, its contact or its wrap-up");
             }
         }
         if self.campaign_contacts().filter(|c| c.owner != Owner::Nobody).count() != contacts.len() {

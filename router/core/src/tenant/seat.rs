@@ -516,7 +516,7 @@ impl Tenant {
             self.customer_answered(conversation, 0);
         }
         if self.campaigns.has_contact(conversation) {
-            self.attempt_accepted(conversation, seat_id);
+            self.attempt_accepted(conversation, seat_id, id.claim());
         }
         self.rearm(conversation);
         self.withdraw_offers_beside_call(seat, conversation_id);

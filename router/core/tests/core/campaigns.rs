@@ -112,6 +112,54 @@ fn an_agent_is_held_while_a_call_rings_and_inbound_gets_them_afterwards() {
     assert_eq!((floor.tenant.ledger().offered, floor.tenant.exit_totals().get("served")), (1, 0));
 }
 
+/// Agent 1 has transferred an answered call to agent 2, and is wrapping up this claim.
+fn transferred() -> (Floor, ClaimId) {
+    let mut floor = centre(Mode::Progressive, 2, "wrap_up = '30s'");
+    floor.seat(2, PAUSE);
+    assert_eq!((begin(&mut floor, 1), step(&mut floor, 1, Answered)), (None, None));
+    floor.seat(2, SeatAct::Ready);
+    let claim = claim(&floor, 1);
+    floor.seat(1, SeatAct::Transfer { claim, to: TransferTo::Seat(SeatId(2)) });
+    (floor, claim)
+}
+
+#[test]
+fn a_transferred_call_waits_for_every_wrap_up_and_the_later_agents_code_stands() {
+    let (later, sold, none) = (ReasonName::of("later"), ReasonName::of("sold"), ReasonName::NONE);
+    for (codes, stands) in [([later, sold], (2, sold)), ([later, none], (1, later)), ([none, none], (2, none))] {
+        for order in [[0, 1], [1, 0]] {
+            let (floor, first) = &mut transferred();
+            let claims = [*first, floor.accept(2)];
+            floor.seat(2, SeatAct::End { claim: claims[1] });
+            for place in order {
+                assert_eq!(final_result(floor, 1), None);
+                floor.seat(place as u64 + 1, SeatAct::WrapUp { claim: claims[place], code: codes[place] });
+            }
+            assert_eq!((final_result(floor, 1), (of(floor, 1).seat.0, of(floor, 1).disposition)), (Some(Connected), stands));
+        }
+    }
+}
+
+#[test]
+fn a_wrap_up_outlasts_a_customer_who_leaves_after_a_transfer_or_a_requeue() {
+    let endings: [fn(&mut Floor, ClaimId); 3] = [
+        |floor, claim| _ = floor.seat(1, SeatAct::WrapUp { claim, code: ReasonName::of("later") }),
+        |floor, _| _ = floor.seat(1, SeatAct::SignOut),
+        |floor, _| floor.pass(30_000),
+    ];
+    for (end, is_requeued) in endings.into_iter().flat_map(|end| [(end, false), (end, true)]) {
+        let (floor, claim) = &mut transferred();
+        if is_requeued {
+            floor.accept(2);
+            floor.seat(2, SeatAct::SignOut);
+        }
+        floor.leave(1);
+        assert_eq!(of(floor, 1).stage, AttemptStage::WrapUp);
+        end(floor, *claim);
+        assert_eq!(final_result(floor, 1), Some(Connected));
+    }
+}
+
 #[test]
 fn the_reserve_stays_free_and_an_agent_can_be_kept_for_one_call() {
     let floor = &mut centre(Mode::Predictive, 3, "outbound_reserve = 1");
