@@ -1,6 +1,7 @@
 //! A campaign's message ([`MessageContent`]): its placeholders, and the limits of each [`MessageKind`].
 
 use crate::outbound::{NotStarted, OutboundAttempt};
+use percent_encoding::{AsciiSet, CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -120,8 +121,12 @@ impl MessageContent {
         let plain = |text: &str| fill_placeholders(text, attributes, str::to_owned);
         // Templates take no line breaks, tabs or runs of spaces.
         let line = |text: &str| plain(text).map(|text| text.split_whitespace().collect::<Vec<_>>().join(" "));
-        let encode = |value: &str| percent_encoding::utf8_percent_encode(value, percent_encoding::NON_ALPHANUMERIC).to_string();
-        let parameters = self.parameters.into_iter().map(|(name, value)| Ok((name, line(&value)?)));
+        let encode = |value: &str| utf8_percent_encode(value, NON_ALPHANUMERIC).to_string();
+        let parameters = self.parameters.into_iter().map(|(name, value)| {
+            let is_url = matches!(name.split_once('.'), Some(("button", _) | ("header", "image" | "video" | "document")));
+            let filled = if is_url { fill_url(value.trim(), attributes)? } else { line(&value)? };
+            Ok((name, filled))
+        });
         Ok(Self {
             subject: line(&self.subject)?,
             text: plain(&self.text)?,
@@ -143,6 +148,16 @@ impl MessageContent {
         lines.retain(|line| !line.is_empty());
         lines.join("\n")
     }
+}
+
+/// A placeholder at the start may hold a URL or a path, and keeps its structure. Any other is one component.
+fn fill_url(written: &str, attributes: &BTreeMap<String, String>) -> Result<String, String> {
+    const COMPONENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    const WHOLE: &AsciiSet = &CONTROLS.add(b' ');
+    let component = |value: &str| utf8_percent_encode(value, COMPONENT).to_string();
+    let whole = |value: &str| utf8_percent_encode(value, if value.contains(['/', '?']) { WHOLE } else { COMPONENT }).to_string();
+    let (start, rest) = written.split_at(written.find('}').filter(|_| written.starts_with('{')).map_or(0, |end| end + 1));
+    Ok(fill_placeholders(start, attributes, whole)? + fill_placeholders(rest, attributes, component)?.as_str())
 }
 
 /// Replaces placeholders in one pass, so that a value is never read as one. `{{` and `}}` are plain braces.

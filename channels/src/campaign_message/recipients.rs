@@ -41,7 +41,8 @@ impl SentNote {
         (item.item == Item::Annotated { kind: Annotation::Campaign }).then(|| serde_json::from_slice(&item.body).ok())?
     }
 
-    pub(crate) fn attempt(&self) -> Option<ConversationId> {
+    /// The conversation of the attempt that sent it.
+    pub fn attempt(&self) -> Option<ConversationId> {
         u128::from_str_radix(&self.attempt, 16).ok().map(ConversationId)
     }
 
@@ -50,7 +51,7 @@ impl SentNote {
         let (mut note, mut length) = (json!(self), wording.len().min(BODY_BYTES_MAX / 2));
         loop {
             let text = [&wording[..wording.floor_char_boundary(length)], if length < wording.len() { "…" } else { "" }].concat();
-            let (en, zh) = (format!("Campaign “{campaign}” wrote:\n{text}"), format!("活动“{campaign}”发送：\n{text}"));
+            let (en, zh) = (format!("Campaign “{campaign}” wrote:\n{text}"), format!("外呼任务“{campaign}”发送：\n{text}"));
             note["summary"] = json!({ "en": en, "zh": zh });
             match note.to_string() {
                 body if body.len() <= BODY_BYTES_MAX || length == 0 => return body,

@@ -2,7 +2,7 @@
 
 use super::error::{Error, ErrorKind, Result, text};
 use super::operation::File;
-use super::row::{Row, word};
+use super::row::{Outcome, Row, word};
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use tidegate_exchange::internal::workbook::{self, Cell, Sheet};
@@ -41,7 +41,11 @@ const COLUMNS: [(&str, Value); 17] = [
     ("detail", |row| row.attempts.last()?.detail.clone()),
     ("conversation", |row| row.attempts.last()?.conversation.clone()),
     ("zone", |row| row.zone.clone()),
-    ("consent", |row| Some(row.consent.as_ref()?.source.clone())),
+    ("consent", |row| match row.result {
+        // An import of this file must not contact them either.
+        Some(Outcome::NoConsent) => Some("no".to_owned()),
+        _ => Some(row.consent.as_ref()?.source.clone()),
+    }),
     ("consent_at", |row| row.consent.as_ref()?.at.clone()),
 ];
 

@@ -1,11 +1,12 @@
 //! Reads a list of customers from a spreadsheet or a text file, and decides by its header what each column holds.
 
 use super::address::{Channel, normalise};
+use super::consent_header::ConsentHeader;
 use super::error::{Error, ErrorKind, Result, Text, shown, text};
 use super::row::{Consent, NewRow};
 use serde::Serialize;
 use std::io::Cursor;
-use tidegate_exchange::internal::{header, skipped_lines};
+use tidegate_exchange::internal::{apply_formats, displayed, header, multiline_fields, skipped_lines};
 use tidegate_exchange::table::{DateOrder, Options, Row, Source};
 use tidegate_model::spreadsheet::unguarded;
 use utoipa::ToSchema;
@@ -36,6 +37,8 @@ const NAMES: &str = "name fullname customername contactname 姓名 名字 客户
 const YES: &str = "y yes t true 1 10 是 同意 已同意 已授权";
 const NO: &str = "n no not never f false 0 nein non falsch faux refused declined denied rejected revoked withdrawn expired \
     unsubscribed out optout stop dnc";
+/// Any other mark in a column of opt-outs, such as a date, is one.
+const NOT_OPTED_OUT: &str = "n no never f false 0 00 nein non falsch faux subscribed active optedin 否 不是 未退订 正常";
 const UNDECIDED: &str = "unknown pending tbd maybe 未知 待定 待确认";
 const EMPTY: [&str; 11] = ["", "-", "--", "—", "/", "n/a", "#n/a", "null", "none", "nan", "无"];
 
@@ -63,6 +66,9 @@ pub(super) struct Column {
     /// Whether it is also the attribute `name`, which agents see first.
     #[serde(skip)]
     is_name: bool,
+    /// Whether a yes in it refuses consent.
+    #[serde(skip)]
+    is_opt_out: bool,
 }
 
 #[derive(Default)]
@@ -94,6 +100,9 @@ impl Reading {
     ) -> Result<(Vec<Column>, Vec<u64>)> {
         let (mut source, mut options, headers) =
             (Source::new(Cursor::new(file), "list"), Options::default(), self.address_headers());
+        if self.channel.is_some() {
+            apply_formats(&mut source);
+        }
         // Dates stay text, so their order must not refuse a file.
         (options.sheet, options.dates) = (self.sheet.clone(), Some(DateOrder::DayFirst));
         let others = OTHERS.iter().flat_map(|(_, names)| names.split_whitespace());
@@ -105,13 +114,36 @@ impl Reading {
         let cells = |row: &Row| (0..COLUMNS_MAX).map(|at| row.text(at).ok().flatten().unwrap_or_default().to_owned()).collect();
         let columns = self.columns(&names, &headers, &sample.iter().map(cells).chain(first.clone()).collect::<Vec<_>>())?;
         if let Some(first) = &first {
-            each(line, self.row(&columns, |at| Ok(first.get(at).map(String::as_str))))?;
+            each(line, self.row(&columns, |column| Ok(first.get(column.at).map(String::as_str))))?;
         }
         for row in sample.into_iter().map(Ok).chain(std::iter::from_fn(|| table.next_row().transpose())) {
             let row = row?;
-            each(row.line(), self.row(&columns, |at| row.text(at).map_err(|fault| Error::from(fault).text)))?;
+            let cell = |column: &Column| {
+                let stored = row.text(column.at).map_err(|fault| Error::from(fault).text)?;
+                Ok(displayed(&row, column.at).filter(|_| matches!(column.role, Role::Attribute | Role::Customer)).or(stored))
+            };
+            each(row.line(), self.check_quotes(&row, names.len().max(columns.len())).and_then(|()| self.row(&columns, cell)))?;
         }
         Ok((columns, skipped_lines(&table)))
+    }
+
+    /// A stray quotation mark makes one field of all up to the next, which would show a customer the rows of others.
+    fn check_quotes(&self, row: &Row, width: usize) -> Result<(), Text> {
+        let holds_rows = |field: &str, separator: char| {
+            let parts = || field.split([separator, '\n']).filter(|part| !part.trim().is_empty());
+            field.matches(separator).count() + 1 >= width
+                && (field.matches('"').count() % 2 == 1 || parts().any(|part| self.is_address(part)))
+                && (width == 1 || !parts().all(|part| self.is_address(part)))
+        };
+        if !multiline_fields(row).any(|field| [',', ';', '\t', '|'].into_iter().any(|separator| holds_rows(field, separator))) {
+            return Ok(());
+        }
+        let breaks: usize = multiline_fields(row).map(|field| field.matches('\n').count()).sum();
+        let (first, last) = (row.line(), row.line() + breaks as u64);
+        Err(text(
+            format!("A quotation mark joins lines {first} to {last}, so they were left out. Close or remove it, or upload XLSX."),
+            format!("引号把第 {first} 至 {last} 行连成了一行，这些行均未导入。请补上或删除该引号，或改用 XLSX。"),
+        ))
     }
 
     pub(super) fn normalise(&self, written: &str) -> Result<String, Text> {
@@ -148,7 +180,15 @@ impl Reading {
         if address_headers.contains(&key(name)) || self.address_columns.is_none() && address_headers.contains(&unnumbered) {
             return Role::Address;
         }
-        OTHERS.iter().find(|(_, names)| is_in(names, &bare)).map_or(Role::Attribute, |(role, _)| *role)
+        match self.consent_header(name) {
+            Some(ConsentHeader::Consent | ConsentHeader::OptOut) => Role::Consent,
+            Some(ConsentHeader::ConsentTime) => Role::ConsentAt,
+            None => OTHERS.iter().find(|(_, names)| is_in(names, &bare)).map_or(Role::Attribute, |(role, _)| *role),
+        }
+    }
+
+    fn consent_header(&self, name: &str) -> Option<ConsentHeader> {
+        ConsentHeader::of(&key(name.split(['(', '（']).next()?), self.channel?)
     }
 
     fn columns(&self, names: &[String], address_headers: &[String], sample: &[Vec<String>]) -> Result<Vec<Column>> {
@@ -164,7 +204,14 @@ impl Reading {
                 name if columns.iter().any(|column| column.name == name) => format!("{name} ({})", at + 1),
                 name => name,
             };
-            columns.push(Column { role: self.role(&name, address_headers), is_name: is_in(NAMES, &key(&name)), name, at });
+            let is_opt_out = self.consent_header(&name) == Some(ConsentHeader::OptOut);
+            columns.push(Column {
+                is_opt_out,
+                role: self.role(&name, address_headers),
+                is_name: is_in(NAMES, &key(&name)),
+                name,
+                at,
+            });
         }
         if self.address_columns.is_none() && columns.iter().all(|column| column.role != Role::Address) {
             let holds_addresses = |at| {
@@ -201,12 +248,12 @@ impl Reading {
         if are_several { parts } else { vec![cell] }.into_iter()
     }
 
-    fn row<'a>(&self, columns: &[Column], cell: impl Fn(usize) -> Result<Option<&'a str>, Text>) -> Result<NewRow, Text> {
+    fn row<'a>(&self, columns: &[Column], cell: impl Fn(&Column) -> Result<Option<&'a str>, Text>) -> Result<NewRow, Text> {
         let (mut row, mut consent_at) = (NewRow::default(), None);
-        let has_consent_column = columns.iter().any(|column| column.role == Role::Consent);
+        let has_consent_column = columns.iter().any(|column| column.role == Role::Consent && !column.is_opt_out);
         let mut source = self.consent.clone().filter(|_| !has_consent_column);
         for column in columns {
-            let Some(value) = cell(column.at)?.map(unguarded) else { continue };
+            let Some(value) = cell(column)?.map(unguarded) else { continue };
             match column.role {
                 Role::Attribute => {
                     if column.is_name {
@@ -223,6 +270,7 @@ impl Reading {
                     consent_at = Some(value.trim_end_matches(" 00:00:00").to_owned());
                     source = source.or_else(|| (!has_consent_column).then(|| column.name.clone()));
                 }
+                Role::Consent if column.is_opt_out => row.consent_refused |= !is_in(NOT_OPTED_OUT, &key(value)),
                 Role::Consent if value.contains('?') && key(value).is_empty() || is_in(UNDECIDED, &key(value)) => {}
                 Role::Consent if is_in(YES, &key(value)) => {
                     source.get_or_insert_with(|| self.consent.as_ref().unwrap_or(&column.name).clone());

@@ -1,6 +1,6 @@
 //! What Tidegate's other crates need. It is no part of the stable API.
 
-pub use crate::table::column::{Column, columns, header, preview, skipped_lines};
+pub use crate::table::column::{Column, apply_formats, columns, displayed, header, multiline_fields, preview, skipped_lines};
 
 /// Workbooks with real times, charts and a roster's grid.
 pub mod workbook {

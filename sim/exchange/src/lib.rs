@@ -24,6 +24,7 @@ pub mod order;
 pub mod intake;
 pub mod text;
 
+mod number_format;
 pub mod sheet;
 
 pub mod columns;

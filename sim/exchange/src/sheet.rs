@@ -9,6 +9,7 @@ use crate::dialect::write::Encoder;
 use crate::dialect::{Dialect, Role};
 use crate::intake::{Account, ReadError, Reading, Refusal, Sink};
 use crate::intervals::{combined, from_table};
+use crate::number_format::Formats;
 use crate::problem::Problem;
 use crate::row::IntervalRow;
 use crate::table::{Cell, Line, Lines, Options, Understood};
@@ -31,6 +32,8 @@ const COLUMNS_MAX: usize = 16_384;
 pub struct Book<R> {
     file: String,
     xlsx: Xlsx<R>,
+    /// Whether the cells of a table also get their displayed text.
+    pub(crate) applies_formats: bool,
 }
 
 impl<R: Read + Seek> Book<R> {
@@ -43,7 +46,7 @@ impl<R: Read + Seek> Book<R> {
         weighed(&mut bytes).map_err(wrong)?;
         bytes.rewind().map_err(|source| ReadError::File { file: file.to_owned(), source })?;
         let xlsx = Xlsx::new(bytes).map_err(|error| wrong(error.to_string()))?;
-        Ok(Self { file: file.to_owned(), xlsx })
+        Ok(Self { file: file.to_owned(), xlsx, applies_formats: false })
     }
 
     /// The names of its sheets.
@@ -74,6 +77,17 @@ impl<R: Read + Seek> Book<R> {
 
     /// The rows that have a cell. Dates and times become the text that a CSV would have.
     pub(crate) fn lines(&mut self, sheet: &str) -> Result<Lines<'_>, ReadError> {
+        self.lines_with(sheet, None)
+    }
+
+    /// As [`Self::lines`], for the sheet that is read to its end.
+    pub(crate) fn table_lines(&mut self, sheet: &str) -> Result<Lines<'_>, ReadError> {
+        let formats = self.applies_formats.then(|| Formats::read(&mut self.xlsx, sheet)).transpose();
+        let formats = formats.map_err(|error| ReadError::Workbook { file: self.file.clone(), cause: error.to_string() })?;
+        self.lines_with(sheet, formats)
+    }
+
+    fn lines_with(&mut self, sheet: &str, formats: Option<Formats>) -> Result<Lines<'_>, ReadError> {
         // Days of a workbook that counts from 1904 begin four years later.
         let shift = if self.xlsx.has_1904_epoch() { 1_462.0 } else { 0.0 };
         let file = &self.file;
@@ -87,7 +101,8 @@ impl<R: Read + Seek> Book<R> {
                     break;
                 };
                 let (number, column) = (u64::from(cell.pos.0) + 1, cell.pos.1 as usize);
-                let typed = |text: String| Cell { text, typed: true, problem: None };
+                let displayed = formats.as_ref().and_then(|formats| formats.display(cell.pos, &cell.value));
+                let typed = |text: String| Cell { text, displayed, typed: true, problem: None };
                 let value = match cell.value {
                     _ if column >= COLUMNS_MAX => continue,
                     DataRef::Empty if cell.formula.is_some() => Cell::bad(Problem::Formula, ""),

@@ -134,3 +134,12 @@ fn only_a_throttled_mail_is_repeated_and_its_link_outlives_the_leader() {
     }
     assert_eq!(to.each_ref().map(|to| Admin(follower, token.trim()).is_listed(to)), [true, false, false, true]);
 }
+
+#[test]
+fn a_campaign_without_an_address_for_unsubscribe_links_does_not_start() {
+    let shop = Shop::open(&mock_server("").0.replace(PUBLIC_URL, ""));
+    let admin = Admin(&shop.node, Site::ADMIN);
+    admin.ok("POST", "campaigns", &json!({"name": "May", "account": MAILBOX.1, "message": message(), "continuous": true}));
+    let refusal = admin.ask("POST", "campaigns/1/start", &Value::Null);
+    assert!(refusal.status == 409 && refusal.text.contains("http.public_url"), "{}", refusal.text);
+}

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use tidegate_channels::internal::{Keyword, MessageKind, fill_placeholders};
 use tidegate_channels::wechat::crypto::Key;
 
-/// The only contact goes to an agent, whose desk gets the campaign's message. Gives its conversation.
+/// The only contact goes to an agent, whose desk gets the campaign's message, and who records an opt-out. Gives its conversation.
 async fn take_reply(node: &Node, wording: &str) -> String {
     let admin = Admin(node, Site::ADMIN);
     let mut desk = node.desk("Lin").await;
@@ -19,6 +19,15 @@ async fn take_reply(node: &Node, wording: &str) -> String {
     assert_eq!(desk_items(&mut desk, 1).await[0].kind, "campaign");
     assert!(admin.notes(&conversation).contains(wording), "{}", admin.notes(&conversation));
     assert_eq!(admin.list("contacts", "contacts").len(), 1, "keywords and reports need no agent");
+    let agents = node.line["agents"].as_array().expect("agents");
+    let [own, other] = [true, false].map(|is_own| {
+        Admin(node, agents.iter().find(|it| (it["name"] == "Lin") == is_own).and_then(|it| it["token"].as_str()).expect("a token"))
+    });
+    let path = format!("campaign-replies/{conversation}");
+    assert_eq!(other.ask("POST", &format!("{path}/opt-out"), &Value::Null).status, 404);
+    assert_eq!(own.ask("POST", &format!("{path}/opt-out"), &Value::Null).status, 204);
+    let recipient = own.ok("GET", &path, &Value::Null);
+    assert!(recipient["name"].is_string() && admin.is_listed(recipient["address"].as_str().expect("an address")), "{recipient}");
     conversation
 }
 
@@ -88,12 +97,16 @@ async fn whatsapp_gets_templates_and_its_reports_count() {
     let node = site.start();
     let (admin, rows) =
         (Admin(&node, Site::ADMIN), [("+12125550100", "Ann    Lee"), ("+12125550101", "B"), ("+525512345678", "C")]);
-    let message = json!({"template": "due", "language": "en_US", "parameters": {"1": "{name}", "button.0": "bill"}});
+    let parameters =
+        json!({"1": "{name}", "button.0": "{path|bill/7}", "header.document": "https://shop.example/{file|A&B #0}.pdf"});
+    let message = json!({"template": "due", "language": "en_US", "parameters": parameters});
     let campaign = admin.start(("whatsapp", "whatsapp"), &message, &rows);
     admin.await_results(&campaign, &["sent"; 3]);
+    let document = json!({"link": "https://shop.example/A%26B%20%230.pdf", "filename": "A&B #0.pdf"});
     let components = json!([
+        {"type": "header", "parameters": [{"type": "document", "document": document}]},
         {"type": "body", "parameters": [{"type": "text", "text": "Ann Lee"}]},
-        {"type": "button", "sub_type": "url", "index": "0", "parameters": [{"type": "text", "text": "bill"}]},
+        {"type": "button", "sub_type": "url", "index": "0", "parameters": [{"type": "text", "text": "bill/7"}]},
     ]);
     assert_eq!(
         mock.calls(rows[0].0)[0].json()["template"],
@@ -111,7 +124,7 @@ async fn whatsapp_gets_templates_and_its_reports_count() {
     push("messages", json!({"from": "12125550100", "id": "m", "type": "text", "text": {"body": "How much?"}}));
     take_reply(&node, "due\n1: Ann Lee").await;
 
-    let wrong = admin.start(("whatsapp", "whatsapp"), &json!({"template": "typo", "language": "en"}), &rows[..1]);
+    let wrong = admin.start(("whatsapp", "whatsapp"), &json!({"template": "typo", "language": "en"}), &rows[1..2]);
     let held = eventually("the cause", || {
         Some(admin.ok("GET", &wrong, &Value::Null)).filter(|all| all["live"].to_string().contains("132001"))
     });

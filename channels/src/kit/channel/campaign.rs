@@ -127,9 +127,12 @@ fn whatsapp_template(to: &str, content: &MessageContent, receipt: &str) -> Value
     parameters.sort_by_key(|(name, _)| name.len());
     for (name, value) in parameters {
         match name.split_once('.') {
-            Some(("header", media @ ("image" | "video" | "document"))) => {
-                header.push(json!({"type": media, media: {"link": value}}))
+            Some(("header", "document")) => {
+                let last = value.split(['?', '#']).next().and_then(|path| path.rsplit('/').find(|part| !part.is_empty()));
+                let filename = percent_encoding::percent_decode_str(last.unwrap_or_default()).decode_utf8_lossy();
+                header.push(json!({"type": "document", "document": {"link": value, "filename": filename}}));
             }
+            Some(("header", media @ ("image" | "video"))) => header.push(json!({"type": media, media: {"link": value}})),
             Some(("header", name)) => header.push(text(name, value)),
             Some((_, index)) => {
                 buttons.push(json!({"type": "button", "sub_type": "url", "index": index, "parameters": [text(index, value)]}))

@@ -264,7 +264,7 @@ fn is_reply(items: &[TranscriptItem], record: &ContactRecord) -> bool {
 }
 
 /// A conversation's items up to a time, without its messages.
-async fn transcript(tenant: &Tenant, conversation: ConversationId, until: Timestamp) -> Result<Vec<TranscriptItem>> {
+pub(super) async fn transcript(tenant: &Tenant, conversation: ConversationId, until: Timestamp) -> Result<Vec<TranscriptItem>> {
     let (mut items, mut after) = (Vec::new(), 0);
     loop {
         let page = match tenant.node().any_transcript(tenant.id, conversation, after, TRANSCRIPT_PAGE).await {

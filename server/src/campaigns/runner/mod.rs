@@ -1,8 +1,8 @@
 //! Runs campaigns, on the node that holds their store. `docs/internals/campaigns.md` explains why no attempt is made twice.
 //!
 //! `supervisor` keeps a `dialler` for each tenant, which has a `run` for each running campaign. A run picks rows and makes a `launch`
-//! of each; `results` stores what became of them. `preview` serves agents, `reports` serves channels, and `follow_ups` carries out
-//! triggers.
+//! of each; `results` stores what became of them. `preview` and `replies` serve agents, `reports` serves channels, and `follow_ups`
+//! carries out triggers.
 
 mod addresses;
 mod agenda;
@@ -11,6 +11,7 @@ mod follow_ups;
 mod launch;
 mod metrics;
 mod preview;
+mod replies;
 mod reports;
 mod results;
 #[cfg(test)]
@@ -46,7 +47,12 @@ struct Presets {
 pub(super) fn operations() -> Vec<Operation<Runner>> {
     let presets =
         route("GET", "/v1/tenants/{tenant}/campaign-presets", "listCampaignPresets", "List the presets of rules", presets);
-    [presets.admits(reads)].into_iter().chain(preview::operations()).chain(reports::operations()).collect()
+    [presets.admits(reads)]
+        .into_iter()
+        .chain(preview::operations())
+        .chain(replies::operations())
+        .chain(reports::operations())
+        .collect()
 }
 
 async fn presets(_: Arc<Runner>, _: Request, _: NoBody) -> Result<Presets> {

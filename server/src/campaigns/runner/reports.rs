@@ -91,7 +91,7 @@ fn standard(address: String) -> String {
 }
 
 /// The row of an attempt. Only a late report has to search the lists.
-async fn locate(tenant: &Tenant, attempt: ConversationId) -> Result<Option<RowKey>> {
+pub(super) async fn locate(tenant: &Tenant, attempt: ConversationId) -> Result<Option<RowKey>> {
     if !is_attempt(attempt) {
         return Ok(None);
     }

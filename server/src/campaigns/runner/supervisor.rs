@@ -5,6 +5,7 @@ use super::follow_ups;
 use super::metrics::Metrics;
 use super::status::{Idle, Live, Reason};
 use super::tenant::{Parts, Process, Tenant, busy, number};
+use crate::campaigns::address::Channel;
 use crate::campaigns::data::{Campaign, Data, State};
 use crate::campaigns::error::{Error, Language, Result, text};
 use crate::campaigns::settings::Settings;
@@ -124,6 +125,12 @@ impl Runner {
         let node = self.parts.cells.of(tenant);
         if node.query(tenant, |machine| machine.version()).await.map_err(busy)? < since::CAMPAIGNS {
             return Err(Error::refused(text("Upgrade every node of the cluster first.", "请先升级集群的所有节点。")));
+        }
+        if settings.channel == Channel::Email && self.parts.public_url.is_none() {
+            return Err(Error::refused(text(
+                "Unsubscribe links need the server's public address. Set http.public_url in its configuration, and restart it.",
+                "退订链接需要服务器的公开地址。请在服务器配置中设置 http.public_url，然后重启。",
+            )));
         }
         if !settings.triggers.is_empty() && node.events().is_none() {
             return Err(Error::refused(text("Triggers need a server that keeps events.", "触发规则需要服务器保存事件。")));

@@ -1,6 +1,6 @@
 //! A table's columns as they were understood, for a page on which people can correct them.
 
-use super::{Options, Source, Table, Understood};
+use super::{Options, Row, Source, Table, Understood};
 use crate::dialect::{Dialect, Role, headers};
 use crate::problem::shown;
 use crate::{calls, sheet};
@@ -97,4 +97,19 @@ pub fn header(table: &Table<'_>) -> (u64, Vec<String>) {
 /// The first lines that were skipped so far as titles, totals or comments.
 pub fn skipped_lines(table: &Table<'_>) -> Vec<u64> {
     table.skipped.0.clone()
+}
+
+/// Makes a workbook's rows keep their [`displayed`] text.
+pub fn apply_formats(source: &mut Source) {
+    source.applies_formats = true;
+}
+
+/// A number or date as its workbook displays it, after [`apply_formats`].
+pub fn displayed(row: &Row, column: usize) -> Option<&str> {
+    row.line.cells.get(column)?.displayed.as_deref()
+}
+
+/// The fields of a text file's row that span lines.
+pub fn multiline_fields(row: &Row) -> impl Iterator<Item = &str> {
+    row.line.cells.iter().map(|cell| cell.text.as_str()).filter(|text| row.shape.sheet.is_none() && text.contains('\n'))
 }

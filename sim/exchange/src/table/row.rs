@@ -16,6 +16,8 @@ const ROW_BYTES_MAX: usize = 1 << 20;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Cell {
     pub text: String,
+    /// A number in its workbook's format, if that was asked for.
+    pub displayed: Option<Box<str>>,
     /// A workbook stores it as a number, so its decimal mark is a point whatever the text cells use.
     pub typed: bool,
     /// Why it has no value.

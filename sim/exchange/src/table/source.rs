@@ -38,6 +38,7 @@ pub struct Source {
     file: String,
     bytes: Shared,
     book: Option<Book<Shared>>,
+    pub(super) applies_formats: bool,
 }
 
 impl Source {
@@ -53,7 +54,7 @@ impl Source {
 
     /// Any bytes; `file` names them in messages.
     pub fn new(bytes: impl Read + Seek + Send + 'static, file: &str) -> Self {
-        Self { file: file.to_owned(), bytes: Shared(Arc::new(Mutex::new(bytes))), book: None }
+        Self { file: file.to_owned(), bytes: Shared(Arc::new(Mutex::new(bytes))), book: None, applies_formats: false }
     }
 
     /// The file's name in messages.
@@ -88,6 +89,7 @@ impl Source {
                     None => Book::open(self.bytes.clone(), &self.file)?,
                 };
                 let book = self.book.insert(book);
+                book.applies_formats = self.applies_formats;
                 let (sheet, others) = sheet_of(book, options, usual, &options.with_mapped(known))?;
                 let mut table = book.find(&sheet, options, known)?;
                 if !others.is_empty() {
@@ -147,7 +149,7 @@ impl<R: Read + Seek> Book<R> {
         let format = note!("workbook, sheet “{sheet}”", "工作簿，工作表“{sheet}”");
         let (file, merged) = (self.file().to_owned(), merged.collect());
         let origin = Origin { file, sheet: Some(sheet.to_owned()), separator: None, merged, format };
-        Table::new(self.lines(sheet)?, origin, options, known)
+        Table::new(self.table_lines(sheet)?, origin, options, known)
     }
 }
 
