@@ -26,6 +26,12 @@ const STATUSES = ["pending", "done", "erased"];
 
 const resultOf = ({ status, result }: Row): string => (status === "done" && result ? word("result", result) : word("status", status));
 
+/** An upload copies the column of names to `name`, which need not be shown twice. */
+function ownAttributes({ attributes }: Row): [string, string][] {
+  const { name, ...others } = attributes;
+  return Object.entries(Object.values(others).includes(name) ? others : attributes);
+}
+
 function Facts({ title, facts }: { title?: string; facts: [string, unknown][] }): VNode | null {
   const known = facts.filter(([, value]) => value);
   if (!known.length) return null;
@@ -47,12 +53,12 @@ function RowDialog({ row, close }: { row: Row; close(): void }): VNode {
   ];
   const facts: [string, unknown][] = [
     [t("result"), resultOf(row)], [t("addresses"), row.addresses.join(", ")], [t("column-key"), row.key], [t("column-customer"), row.customer], [t("column-zone"), row.zone],
-    [t("consent"), row.consent?.source], [t("column-consent_at"), row.consent?.at], [t("not-before"), row.status === "pending" && row.not_before && dateTime(row.not_before)],
+    [t("consent"), row.consent && t("consent-given", { source: row.consent.source })], [t("column-consent_at"), row.consent?.at], [t("not-before"), row.status === "pending" && row.not_before && dateTime(row.not_before)],
   ];
   return (
     <Dialog wide id="row-dialog" title={t("row-number", { number: row.number })} onClose={close}>
       <Facts facts={facts} />
-      <Facts title={t("attributes")} facts={Object.entries(row.attributes)} />
+      <Facts title={t("attributes")} facts={ownAttributes(row)} />
       <Facts title={t("answers")} facts={Object.entries(row.answers)} />
       <h3>{t("attempts")}</h3>
       <Table caption={t("attempts")} columns={columns} rows={row.attempts} />
@@ -82,7 +88,7 @@ export function Rows({ campaign: { id, state, counts, settings }, changed }: { c
     { label: t("attributes"), cell: (row) => brief(new Set(Object.values(row.attributes))) },
     { label: t("result"), cell: resultOf },
     ...(data?.rows.some((row) => Object.keys(row.answers).length) ? [{ label: t("answers"), cell: (row: Row) => brief(Object.values(row.answers)) }] : []),
-    { label: t("attempts"), number: true, cell: (row) => row.attempts.length },
+    { label: t("attempts-finished"), number: true, cell: (row) => row.attempts.filter((one) => one.result !== "skipped").length },
     {
       label: t("erase"),
       number: true,

@@ -24,40 +24,49 @@ export interface Signalling {
   exchange(offer: string): Promise<string>;
 }
 
+type Prepared = [microphone: Promise<void>, offer: Promise<RTCSessionDescriptionInit>];
+
+const configuration = ({ ice_servers, relay_only }: Ice): RTCConfiguration => ({ iceServers: ice_servers, iceTransportPolicy: relay_only ? "relay" : "all" });
+
 export class Softphone {
   state: SoftphoneState = "connecting";
   readonly #speaker = new Audio();
-  readonly #onChange: (state: SoftphoneState) => void;
   readonly #stops = [playOn(this.#speaker, "speaker")];
   #peer: RTCPeerConnection | undefined;
   #track: MediaStreamTrack | undefined;
+  #prepared: Prepared | undefined;
   #isMuted = false;
 
-  constructor(onChange: (state: SoftphoneState) => void) {
-    this.#onChange = onChange;
+  constructor(public onChange?: (state: SoftphoneState) => void) {
     this.#speaker.autoplay = true;
   }
 
   /** A failure closes the connection. */
-  async connect({ ice, exchange }: Signalling, listensOnly = false): Promise<void> {
-    try {
-      const [{ ice_servers, relay_only }] = await Promise.all([ice(), listensOnly || this.#openMicrophone()]);
+  connect({ ice, exchange }: Signalling, listensOnly = false): Promise<void> {
+    return this.#orClose(async () => {
+      const [servers] = await Promise.all([ice(), listensOnly || this.#openMicrophone()]);
       if (this.state === "closed") return;
-      const peer = (this.#peer = new RTCPeerConnection({ iceServers: ice_servers, iceTransportPolicy: relay_only ? "relay" : "all" }));
-      peer.ontrack = (event) => (this.#speaker.srcObject = new MediaStream([event.track]));
-      peer.onconnectionstatechange = () => {
-        if (peer.connectionState === "connected") this.#become("live");
-        else if (["disconnected", "failed"].includes(peer.connectionState)) this.close();
-      };
-      const track = this.#track;
-      const { sender } = peer.addTransceiver(track ?? "audio", { direction: track ? "sendrecv" : "recvonly" });
+      const peer = this.#openPeer(servers, listensOnly);
       await peer.setLocalDescription();
-      await peer.setRemoteDescription({ type: "answer", sdp: await exchange(peer.localDescription?.sdp ?? "") });
-      sender.transport?.addEventListener("statechange", () => sender.transport?.state === "closed" && this.close());
-    } catch (error) {
-      this.close();
-      throw error;
-    }
+      await this.#takeAnswer(peer, await exchange(peer.localDescription?.sdp ?? ""));
+    });
+  }
+
+  /** Opens the microphone and makes the offer for `connectAtOnce`. It does not use the network. */
+  prepare(): Promise<void> {
+    return this.#orClose(() => Promise.all(this.#prepare()));
+  }
+
+  /** Connects with one request, whose answer also names the servers. The node sees no connection until the microphone works. */
+  connectAtOnce(exchange: (offer: string) => Promise<Ice & { sdp?: string }>): Promise<void> {
+    return this.#orClose(async () => {
+      const [microphone, offered] = this.#prepare();
+      const [, offer, answer] = await Promise.all([microphone, offered, offered.then(({ sdp = "" }) => exchange(sdp))]);
+      const peer = this.#peer;
+      if (!peer || !answer.ice_servers || this.state === "closed") return this.close();
+      peer.setConfiguration({ ...peer.getConfiguration(), ...configuration(answer) });
+      await Promise.all([peer.setLocalDescription(offer), this.#takeAnswer(peer, answer.sdp)]);
+    });
   }
 
   /** Also holds for a microphone that is opened later. */
@@ -71,6 +80,36 @@ export class Softphone {
     this.#peer?.close();
     this.#speaker.srcObject = null;
     this.#become("closed");
+  }
+
+  async #orClose(work: () => Promise<unknown>): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+  }
+
+  #prepare(): Prepared {
+    return (this.#prepared ??= [this.#openMicrophone(), this.#openPeer({}, false).createOffer()]);
+  }
+
+  #openPeer(servers: Ice, listensOnly: boolean): RTCPeerConnection {
+    const peer = (this.#peer = new RTCPeerConnection(configuration(servers)));
+    peer.ontrack = (event) => (this.#speaker.srcObject = new MediaStream([event.track]));
+    peer.onconnectionstatechange = () => {
+      if (peer.connectionState === "connected") this.#become("live");
+      else if (["disconnected", "failed"].includes(peer.connectionState)) this.close();
+    };
+    peer.addTransceiver(this.#track ?? "audio", { direction: listensOnly ? "recvonly" : "sendrecv" });
+    return peer;
+  }
+
+  async #takeAnswer(peer: RTCPeerConnection, sdp?: string): Promise<void> {
+    await peer.setRemoteDescription({ type: "answer", sdp });
+    const [{ transport }] = peer.getSenders();
+    transport?.addEventListener("statechange", () => transport.state === "closed" && this.close());
   }
 
   /** The microphone changes without a new connection. Only having none at all closes it. */
@@ -91,6 +130,6 @@ export class Softphone {
   #become(state: SoftphoneState): void {
     if (this.state === state || this.state === "closed") return;
     this.state = state;
-    this.#onChange(state);
+    this.onChange?.(state);
   }
 }

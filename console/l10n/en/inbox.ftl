@@ -15,6 +15,7 @@ presence-paused = Paused
 presence-not_responding = Not responding
 presence-signed_out = Signed out
 go-ready = Go ready
+audio-late = Your audio did not connect in time. Check your headset and network, then go ready.
 not-responding = You missed an offer. Go ready to receive chats again.
 pause = Pause
 pause-break = Break

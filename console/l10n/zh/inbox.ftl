@@ -15,6 +15,7 @@ presence-paused = 小休
 presence-not_responding = 未应答
 presence-signed_out = 离线
 go-ready = 开始接待
+audio-late = 您的音频未能及时接通。请检查耳机和网络，再点击“开始接待”。
 not-responding = 您错过了一个会话，点击“开始接待”后才会继续分配。
 pause = 小休
 pause-break = 休息

@@ -5,10 +5,12 @@ import { hasMicrophone } from "../../lib/devices";
 import { MicrophoneError, Softphone, type SoftphoneState } from "../../lib/softphone";
 import { browserStore, tabStore } from "../../lib/storage";
 import { type Chat, supervises } from "../state/chat";
-import { chats, seat } from "../state/store";
+import { chats, frames, isOwn, seat } from "../state/store";
+import type { Frame } from "../state/types";
 import type { Call } from "./call";
 import { control, post, readCall, stateOf } from "./control";
 import { activeCall, lineOf, lines } from "./lines";
+import { standBy, takeEarly } from "./standby";
 
 /** A call that needs this browser's audio. A supervisor connects anew for each `claim`, which a change of role replaces. */
 interface Wanted {
@@ -23,6 +25,8 @@ const RETRY_MS = 1_000;
 
 export const microphoneProblem = signal<"ask" | "broken" | null>(null);
 export const audio = signal<(Wanted & { state: SoftphoneState }) | null>(null);
+/** Whether the node gave up waiting for this agent's audio, since the last offer. */
+export const wasAudioLate = signal(false);
 /** The calls that the agent has answered and muted. Both outlast a reload. */
 const answered = signal(tabStore.get("call.answered"));
 const muted = signal<string | null>(null);
@@ -69,17 +73,28 @@ const wanted = computed(() => chats.value.flatMap((chat): Wanted[] => {
   return call && lineOf(chat)?.has_phone === false && !isIncoming(chat, call) ? [{ chat, call: call.id, claim }] : [];
 }));
 
+function noteFailure(error: unknown): void {
+  if (error instanceof MicrophoneError) microphoneProblem.value = "broken";
+}
+
+function noteLateAudio(frame: Frame): void {
+  if (frame.type === "offered") wasAudioLate.value = false;
+  else if (frame.type === "item" && frame.event === "unreachable" && isOwn(frame.seat)) wasAudioLate.value = true;
+}
+
 function connect(to: Wanted): void {
   const { chat, call } = to;
-  const own: Softphone = new Softphone((state) => phone === own && (audio.value = { ...to, state }));
+  const early = takeEarly(chat.conversation);
+  const own = early ?? new Softphone();
+  own.onChange = (state) => phone === own && (audio.value = { ...to, state });
   phone = own;
-  audio.value = { ...to, state: "connecting" };
+  audio.value = { ...to, state: own.state };
   muted.value = browserStore.get(mutedKey());
   own.mute(muted.peek() === call);
+  if (early) return;
   const exchange = async (sdp: string): Promise<string> => (await post(chat, { action: "connect", sdp })).sdp ?? "";
   // Any failure is tried again for as long as the call is on.
-  own.connect({ ice: () => readCall(chat), exchange }, chat.role.peek() === "monitor")
-    .catch((error: unknown) => error instanceof MicrophoneError && (microphoneProblem.value = "broken"));
+  own.connect({ ice: () => readCall(chat), exchange }, chat.role.peek() === "monitor").catch(noteFailure);
 }
 
 function disconnect(): void {
@@ -119,6 +134,6 @@ function followCalls(): () => void {
 
 /** Runs until the returned function is called, which also ends the audio. */
 export function startAudio(): () => void {
-  const stops = [effect(watchMicrophone), followCalls()];
+  const stops = [effect(watchMicrophone), followCalls(), standBy(noteFailure), frames.on(noteLateAudio)];
   return () => stops.forEach((stop) => stop());
 }

@@ -2,7 +2,7 @@
 
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { ok, type Schemas } from "../../api/client";
+import { ApiError, ok, type Schemas } from "../../api/client";
 import { desk } from "../../api/session";
 import { toast } from "../../ui/feedback";
 import type { Chat } from "../state/chat";
@@ -29,17 +29,24 @@ async function remember<State extends CallState>(chat: Chat, request: Promise<St
   return state;
 }
 
-const pathOf = ({ conversation }: Chat) => ({ params: { path: { conversation } } });
+const pathOf = ({ conversation }: Pick<Chat, "conversation">) => ({ params: { path: { conversation } } });
 
 /** Also has the TURN servers, with fresh credentials. */
 export const readCall = (chat: Chat) => ok(desk.GET("/v1/desk/calls/{conversation}", pathOf(chat)));
 
-export const post = (chat: Chat, body: CallCommand): Promise<{ sdp?: string }> =>
-  remember(chat, ok(desk.POST("/v1/desk/calls/{conversation}", { ...pathOf(chat), body })));
+export const send = (to: Pick<Chat, "conversation">, body: CallCommand) => ok(desk.POST("/v1/desk/calls/{conversation}", { ...pathOf(to), body }));
+
+export const post = (chat: Chat, body: CallCommand): Promise<{ sdp?: string }> => remember(chat, send(chat, body));
+
+/** Why a number was not dialled. The line's dial list and the do-not-call list refuse with the same type of problem. */
+export function dialReason(error: unknown): string {
+  if (!(error instanceof ApiError && error.slug === "refused-by-rule")) return reason(error);
+  return t(error.problem.detail?.includes("do-not-call") ? "dial-listed" : "dial-refused");
+}
 
 /** Whether the node took it. If not, the agent is told. */
 export const control = (chat: Chat, body: CallCommand): Promise<boolean> =>
-  post(chat, body).then(() => true, (error: unknown) => (toast(t("failed", { why: reason(error) }), "bad"), false));
+  post(chat, body).then(() => true, (error: unknown) => (toast(t("failed", { why: (body.action === "dial" ? dialReason : reason)(error) }), "bad"), false));
 
 /** Reads the state again after each of the call's events. */
 export function useCallState(chat: Chat): void {

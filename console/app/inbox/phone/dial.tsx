@@ -13,9 +13,10 @@ import { Dialog } from "../../ui/overlay";
 import { current as video } from "../../video/session";
 import { expectConversation } from "../state/actions";
 import { closeDialog, dialog } from "../state/screen";
+import { dialReason } from "./control";
 import { Keypad } from "./keypad";
 import { lines } from "./lines";
-import { reason, t } from "./messages";
+import { t } from "./messages";
 import "./phone.css";
 
 export const DIAL = "dial";
@@ -36,7 +37,7 @@ export function NumberField({ number, setNumber }: { number: string; setNumber(t
 }
 
 export function DialProblem({ error }: { error: unknown }): VNode | null {
-  return error ? <p class="notice bad" role="alert">{error instanceof ApiError && error.slug === "refused-by-rule" ? t("dial-refused") : reason(error)}</p> : null;
+  return error ? <p class="notice bad" role="alert">{dialReason(error)}</p> : null;
 }
 
 export function DialDialog(): VNode {

@@ -22,6 +22,7 @@ import { lines, loadLines } from "./lines";
 import { t } from "./messages";
 import { OUTSIDE, OutsideDialog } from "./outside";
 
+export { wasAudioLate } from "./audio";
 export { CallBar } from "./bar";
 
 const mayDial = (): boolean => lines.value.some((line) => line.dials);

@@ -5,6 +5,7 @@ import type { Problem } from "../../api/client";
 import { beforeSignOut, deskGrant, deskStatus, followTenant, refusedToken } from "../../api/session";
 import { Link } from "../../lib/link";
 import { startAddress } from "./address";
+import { applyOrHold, releaseFrames } from "./hold";
 import { command, loadOutbox, resend, resetOutbox, transmitWith } from "./outbox";
 import { resetPeople } from "./people";
 import { receive } from "./receive";
@@ -46,10 +47,11 @@ function onFrame(frame: Frame): void {
     resend();
   } else if (frame.type === "replaced") link.finish("replaced");
   else if (frame.type === "error" && presented) refusal.value = frame.problem;
-  receive(frame);
+  applyOrHold(frame, receive);
 }
 
 function onClosed(code?: number): void {
+  releaseFrames();
   // A desk that was never let in: the token is wrong or has ended, unless it was renewed meanwhile.
   if (code !== 1008 || isLeaving || !presented || presented !== deskGrant.peek()?.token) return;
   link.finish("refused");
@@ -95,6 +97,7 @@ export function connect(): void {
 
 /** Drafts and unsent commands stay in the tab, for when the same agent signs in again. */
 export function disconnect(): void {
+  releaseFrames();
   for (const stop of stops.splice(0)) stop();
   beforeSignOut.delete(signOut);
   link.stop();

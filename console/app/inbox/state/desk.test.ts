@@ -4,7 +4,10 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import type { Schemas } from "../../api/client";
 import { deskGrant } from "../../api/session";
 import { navigate } from "../../lib/route";
+import { Softphone } from "../../lib/softphone";
+import { startAudio, wasAudioLate } from "../phone/audio";
 import { showCampaignCalls } from "../phone/campaign";
+import { lines } from "../phone/lines";
 import { chatCommands } from "../thread/commands";
 import { accept, endChat, maySend, retryUnsent, sendNote, sendReply, transfer, wrote, writeTo } from "./actions";
 import type { Chat } from "./chat";
@@ -95,6 +98,62 @@ describe("a campaign's call", () => {
     tell({ type, claim: "c1", until: 9_000 });
     call(2);
     expect([selected.value?.conversation, selected.value?.draft.value, chat(2).draft.value]).toEqual([`a${shown}`, draft, ""]);
+  });
+
+  it("replaces any ended conversation", () => {
+    onTestFinished(showCampaignCalls());
+    assign(1);
+    tell({ type: "released", claim: "c1" });
+    call(2);
+    expect(selected.value).toBe(chat(2));
+  });
+
+  function offerCall() {
+    lines.value = [{ name: "hotline", has_phone: false, inboxes: [], dials: true, records: false, speaks: false }];
+    const prepare = vi.spyOn(Softphone.prototype, "prepare").mockResolvedValue();
+    const atOnce = vi.spyOn(Softphone.prototype, "connectAtOnce").mockResolvedValue();
+    const usual = vi.spyOn(Softphone.prototype, "connect").mockResolvedValue();
+    const mute = vi.spyOn(Softphone.prototype, "mute");
+    const stop = startAudio();
+    onTestFinished(() => {
+      stop();
+      lines.value = [];
+      vi.restoreAllMocks();
+    });
+    tell({ type: "offered", ...claim(1), offer: "c1", channel: "hotline", now: 1_000, deadline: 21_000 });
+    return { prepare, atOnce, usual, mute };
+  }
+
+  it.each([
+    ["a pause", () => tell({ type: "presence", presence: "paused" })],
+    ["five minutes", () => vi.advanceTimersByTime(300_000)],
+  ])("connects muted before it is drawn, and the next is prepared until %s", async (_, end) => {
+    const { prepare, atOnce, usual, mute } = offerCall();
+    call(1);
+    item(1, 3, "assigned", { seat: "1" });
+    expect([atOnce.mock.calls.length, mute.mock.lastCall, chats.value]).toEqual([1, [true], []]);
+    await vi.advanceTimersByTimeAsync(700);
+    expect([usual.mock.calls, mute.mock.lastCall, prepare.mock.calls]).toEqual([[], [false], []]);
+    tell({ type: "released", claim: "c1" });
+    const spare = prepare.mock.contexts.at(-1) as Softphone;
+    expect(spare.state).toBe("connecting");
+    end();
+    expect(spare.state).toBe("closed");
+  });
+
+  it("opens no microphone for an accepted offer, which may be a preview", () => {
+    const { atOnce } = offerCall();
+    command("accept", { offer: "c1" });
+    tell({ type: "ack", command_id: sent("accept")[0].command_id });
+    expect([assign(1).phase.value, atOnce.mock.calls]).toEqual(["active", []]);
+  });
+
+  it("tells late audio from a missed offer", () => {
+    offerCall();
+    item(1, 1, "call", { event: "unreachable", seat: "1" });
+    expect(wasAudioLate.value).toBe(true);
+    offer(2);
+    expect(wasAudioLate.value).toBe(false);
   });
 });
 

@@ -9,7 +9,7 @@ import { Button, IconButton } from "../../ui/button";
 import { NewMailButton } from "../mail";
 import { NotifyButton } from "../notify-controls";
 import { openHistory } from "../panel/history";
-import { DevicesButton, DialButton } from "../phone";
+import { DevicesButton, DialButton, wasAudioLate } from "../phone";
 import { goReady } from "../state/actions";
 import { linkState } from "../state/connection";
 import { openDialog } from "../state/screen";
@@ -54,7 +54,7 @@ function Middle(): VNode {
     <div class="desk-middle">
       <Offers />
       {isCut && <p class="banner desk-alert" data-state={state} role="alert"><WifiOff size={16} aria-hidden /><span>{t(`banner-${state}`)}</span></p>}
-      {!isCut && isMissed && <p class="desk-alert" role="alert"><span>{t("not-responding")}</span></p>}
+      {!isCut && isMissed && <p class="desk-alert" role="alert"><span>{t(wasAudioLate.value ? "audio-late" : "not-responding")}</span></p>}
       <NextBreak />
     </div>
   );

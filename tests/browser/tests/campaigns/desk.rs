@@ -65,6 +65,9 @@ mod nightly {
     use tidegate_browser::PATIENCE;
     use tokio::time::timeout;
 
+    const KEEP_PEER: &str = "window.RTCPeerConnection = class extends RTCPeerConnection {
+        constructor(...given) { super(...given); window.peer = this; } };";
+    const STANDS_BY: &str = "window.peer?.iceGatheringState === 'new' && peer.getSenders()[0]?.track?.readyState === 'live'";
     const POST_SIGNED: &str = "const [secret, body] = [...arguments].map((text) => new TextEncoder().encode(text));
         return crypto.subtle.importKey('raw', secret, { name: 'HMAC', hash: 'SHA-256' }, false, ['sign'])
             .then((key) => crypto.subtle.sign('HMAC', key, body))
@@ -97,9 +100,11 @@ mod nightly {
         assert_eq!(browser.ask("document.querySelector('#field').value").await, "");
 
         // A call that has ended by itself gives way to the next, which does not get the keys.
+        browser.run(KEEP_PEER, vec![]).await;
         shop.clear(1).await;
-        add_rows(&shop, &path, &["+15552220102"]).await;
         shop.act(1, json!({ "act": "ready" })).await;
+        browser.until(STANDS_BY).await;
+        add_rows(&shop, &path, &["+15552220102"]).await;
         browser
             .until(&format!("{CONNECTED} && document.querySelector('.phone-campaign')?.textContent.includes('+15552220102')"))
             .await;
@@ -123,6 +128,10 @@ mod nightly {
         assert_eq!(browser.run(POST_SIGNED, vec![json!(SECRET), json!(body.to_string())]).await, 200);
         browser.press_when_ready(".offer .accept").await;
         sees(browser, ".log [data-kind=campaign]", "Your tea is ready").await;
+        sees(browser, ".phone-campaign", "+12125550123").await;
+        crate::settings::confirm(browser, "#campaign-opt-out").await;
+        has(browser, "#campaign-opted-out").await;
+        assert_eq!(result(&shop, &path, 1).await, "opted_out");
         let send = async |name: &str, bytes: &[u8]| {
             browser.keys(".attach input", &shop.node.file(name, bytes)).await;
             browser.keys("#field", ENTER).await;
