@@ -411,7 +411,8 @@ fn line(out: &mut impl Write, name: &str, figure: &Figure, scale: f64, unit: &st
     let name = left(name, 36);
     match (figure.mean, figure.ci95) {
         (Some(mean), Some(ends)) => {
-            let [low, high] = if unit == "%" { ends.map(|end| end.clamp(0.0, mean.max(1.0))) } else { ends };
+            let most = if unit == "%" { mean.max(1.0) } else { f64::INFINITY };
+            let [low, high] = ends.map(|end| end.clamp(0.0, most));
             writeln!(out, "  {name} {:>12.4} {unit:2} ({:.4}, {:.4})", mean * scale, low * scale, high * scale)
         }
         (Some(mean), None) => writeln!(out, "  {name} {:>12.4} {unit}", mean * scale),

@@ -106,6 +106,49 @@ fn the_finish_follows_agents_hours_and_retries() {
 }
 
 #[test]
+fn another_campaign_takes_agents_only_until_it_ends() {
+    let (centre, ..) = centre();
+    let [long, short] = [3_000, 300].map(|rows| campaign(&centre, "progressive", Some("phone"), rows, &Value::Null));
+    let finish = |of: &str| finish_h(&forecast(&centre, of, &json!({ "agents": 5, "answer_percent": 30, "handle_s": 150 })))[1];
+    let (alone, short_h) = (finish(&long), finish(&short) - now_h());
+    start(&centre, &short);
+    let later_h = finish(&long) - alone;
+    assert!((0.7..1.3).contains(&(later_h / short_h)), "{later_h} h later, for {short_h} h of work");
+    start(&centre, &long);
+    let shared_h = finish(&short) - now_h();
+    assert!((1.7..2.3).contains(&(shared_h / short_h)), "{shared_h} h with half of the agents, {short_h} h with all");
+}
+
+#[test]
+fn a_forecast_counts_the_reserve_of_another_queue_and_the_time_of_detection() {
+    let site = site("dial = ['+1*']\nrecordings = { name = 'name.wav', long = 'menu.wav' }", &carrier(&Phone::new(CALLER)));
+    prompt(&site, "name", 0.0, 20);
+    append(&site, "policy.toml", "[[queue]]\nname = 'anybody'\noutbound_reserve = 2\n");
+    let centre = Centre::of(site);
+    let calls = campaign(&centre, "progressive", Some("phone"), 100, &Value::Null);
+    let kept = forecast(&centre, &calls, &json!({ "agents": 2 }));
+    assert_eq!(
+        (assumption(&kept, "outbound_reserve"), &kept["finish_unknown"]),
+        (json!([2.0, "policy"]), &json!("no_free_agents"))
+    );
+
+    let call = json!({ "caller": { "recording": "name" } });
+    send(
+        &centre,
+        "campaigns",
+        &json!({ "name": "Listens", "account": "hotline", "queue": "phone", "call": call, "rules": { "ring_s": 25 } }),
+    );
+    send(&centre, "campaigns/2/rows", &json!({ "rows": [{ "addresses": ["+12126620000"] }] }));
+    for (path, attempt_s) in [(calls.as_str(), 13.0), ("campaigns/2", 14.0)] {
+        let free = forecast(&centre, path, &json!({ "agents": 2, "outbound_reserve": 0, "answer_percent": 100, "handle_s": 1 }));
+        assert!(
+            free["attempts_per_hour"]["median"].as_f64().is_some_and(|pace| (7_200.0 / pace - attempt_s).abs() < 0.4),
+            "{free}"
+        );
+    }
+}
+
+#[test]
 fn mail_finishes_within_its_share_of_the_mailbox_limits() {
     let site = site("", "");
     let mailbox = "[[tenant.email]]\nname = 'news'\naccount = 25\naddress = 'news@shop.example'\npost_token_file = 'post.token'\n\
@@ -234,6 +277,12 @@ fn no_campaign_call_enters_an_inbound_metric() {
         assert_eq!(["offered", "answered", "abandoned", "handled"].map(|of| total[of].clone()), [1, 1, 0, 1], "{report}: {total}");
     }
     assert_eq!([&total("queues")["outbound"], &total("agents")["outbound_handled"]], [4, 2]);
+    assert_eq!([&total("queues")["dialled"], &total("queues")["connected"], &total("agents")["connected"]], [3, 2, 2]);
+    let queues = centre.get("/v1/tenants/1/reports/queues?from=2020-01-01&to=2099-12-31");
+    let row = queues["rows"].as_array().into_iter().flatten().find(|row| row["not_connected"]["abandoned"] == 1);
+    assert!(row.is_some_and(|row| row["queue"] == "phone"), "{queues}");
+    let row = centre.get("/v1/tenants/1/campaigns/4/rows/1");
+    assert!(row["attempts"][0]["detail"].as_str().is_some_and(|detail| detail.starts_with("No agent was available")), "{row}");
     let what_if = send(&centre, "what-if", &json!({}));
     assert!(what_if["detail"].as_str().is_some_and(|detail| detail.contains("finish 1 contacts")), "{what_if}");
 
@@ -247,6 +296,43 @@ fn no_campaign_call_enters_an_inbound_metric() {
 
 mod nightly {
     use super::*;
+
+    #[test]
+    fn an_agent_wraps_up_a_transferred_call_after_its_end_and_reports_agree_with_the_row() {
+        for (is_accepted, stands) in [(false, json!([1, "later"])), (true, json!([2, "sold"]))] {
+            let (mut customer, mut agent, mut colleague) = (Phone::new(CALLER), Phone::new(AGENT), Phone::new(AGENT));
+            let tables = carrier(&customer) + &phones(&[agent.uri(), colleague.uri()]);
+            let site = site("dial = ['+1*']\nrecordings = { name = 'name.wav', long = 'menu.wav' }", &tables);
+            prompt(&site, "name", 0.0, 20);
+            let codes = "wrap_up = [{ code = 'later', en = 'Later' }, { code = 'sold', en = 'Sold' }]";
+            append(&site, "policy.toml", &format!("[[desk.queue]]\nname = 'billing'\n{codes}\n"));
+            let centre = Centre::of(site);
+            centre.ready(1);
+            start(&centre, &campaign(&centre, "progressive", Some("billing"), 1, &json!({})));
+            customer.answers();
+            agent.answers();
+            customer.hears(&[AGENT]);
+            centre.ready(2);
+            let first = centre.first(1, "claims");
+            centre.act(1, &json!({ "act": "transfer", "claim": first["claim"], "to": { "seat": "2" } }));
+            agent.is_hung_up_on();
+            let second = is_accepted.then(|| colleague.answers()).map(|_| centre.first(2, "claims"));
+            customer.hangs_up();
+            let total = || centre.get("/v1/tenants/1/reports/queues?from=2020-01-01&to=2099-12-31")["total"].take();
+            until("the end", || (total()["dialled"] == 1).then_some(()));
+            second.iter().for_each(|own| centre.act(2, &json!({ "act": "wrap_up", "claim": own["claim"], "code": "sold" })));
+
+            let path = format!("/v1/tenants/1/campaign-calls/{}/opt-out", first["conversation"].as_str().expect("an id"));
+            assert_eq!(centre.node.admin_request("POST", &path, centre.token(1), "", "").status, 204);
+            assert_eq!(send(&centre, "do-not-call/check", &json!({ "address": "+12126610000" }))["listed"], true);
+            centre.act(1, &json!({ "act": "wrap_up", "claim": first["claim"], "code": "later" }));
+            let attempt = until("a result", || centre.get("/v1/tenants/1/campaigns/1/rows/1")["attempts"].get(0).cloned());
+            assert_eq!(json!([attempt["agent"], attempt["disposition"]]), stands);
+            let agents = "/v1/tenants/1/reports/agents?from=2020-01-01&to=2099-12-31";
+            until("the stored code", || (centre.get(agents)["total"]["dispositions"]["later"] == 1).then_some(()));
+            assert_eq!([&total()["connected"], &total()["dispositions"][stands[1].as_str().expect("a code")]], [1, 1]);
+        }
+    }
 
     #[test]
     fn predictive_dialling_finishes_a_long_list_sooner() {

@@ -6,6 +6,7 @@
 
 use crate::goal::{Goal, Seen};
 use crate::trial::{Halt, Trial};
+use tidegate_sim::internal::campaigns::CampaignRuns;
 use tidegate_sim::internal::can_serve;
 use tidegate_sim::run::Part;
 use tidegate_sim::scenario::{Demand, Scenario};
@@ -27,6 +28,17 @@ pub(crate) struct Coming {
     pub best: Seen,
 }
 
+/// A campaign keeps any number of agents busy, so waits never reach zero, and its cost grows with the square of that number.
+/// There are enough agents once the mean waits are under a second and every goal is met.
+fn suffices_beside_campaigns(trial: &Trial<'_>, goals: &[Goal], levels: &[u32], part: &Part) -> Result<bool, Halt> {
+    let mut demands = part.rows().iter().flat_map(|row| &row.demands);
+    if CampaignRuns::of(part).is_empty() || demands.any(|demand| demand.counts.wait_ms > 1_000 * demand.counts.contacts) {
+        return Ok(false);
+    }
+    let seen = trial.play(goals, levels, trial.planner.seed, trial.looks.get())?;
+    Ok(goals.iter().zip(&seen.sums).all(|(goal, sums)| goal.surplus(sums) >= 0.0))
+}
+
 impl Coming {
     pub(crate) fn see(trial: &Trial<'_>, goals: &[Goal]) -> Result<Self, Halt> {
         let (scenario, levers) = (trial.planner.scenario.base(), trial.levers);
@@ -38,8 +50,13 @@ impl Coming {
         let most = AMPLE_MAX / levers.groups.max(1) as u32;
         let (mut agents, mut before) = (32.min(most), u64::MAX);
         loop {
-            let wait = waited(&trial.part(levers.on(scenario, &all(agents)), trial.planner.seed, 2)?);
-            if wait == 0 || wait as f64 > 0.99 * before as f64 || agents >= most {
+            let part = trial.part(levers.on(scenario, &all(agents)), trial.planner.seed, 2)?;
+            let wait = waited(&part);
+            if wait == 0
+                || wait as f64 > 0.99 * before as f64
+                || agents >= most
+                || suffices_beside_campaigns(trial, goals, &all(agents), &part)?
+            {
                 break;
             }
             (agents, before) = ((agents * 4).min(most), wait);

@@ -85,8 +85,8 @@ pub struct Effort {
     pub judgement: u64,
 }
 
-/// A campaign's attempt takes about as long to simulate as so many contacts.
-const ATTEMPT_EFFORT: u64 = 4;
+/// A campaign's attempt takes about as long to simulate as so many contacts: its pacer looks at every agent several times.
+const ATTEMPT_EFFORT: u64 = 32;
 
 impl Default for Effort {
     fn default() -> Self {

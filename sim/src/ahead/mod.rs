@@ -14,7 +14,7 @@ mod stored;
 mod summary;
 mod variant;
 
-pub use campaign::{CampaignRun, campaign_agents, forecast_campaign};
+pub use campaign::{PlayCampaigns, campaign_agents, campaign_queues, forecast_campaign};
 pub use shifts::Member;
 pub use stored::{SHIFT_TIMES, SLOT_MS, SLOTS, STORED_DAYS, Shift, Slot, Stored, same_time, shift_times, window_start};
 pub use summary::{Basis, Figures, Forecast, Outlook, PlanOutlook, QueueBasis, QueueFigures, Range, Step};

@@ -3,8 +3,8 @@
 use super::setup::{Factors, Setup, SetupError, sampler};
 use crate::kernel::sample::Uniform as _;
 use crate::kernel::{EntryId, Stream};
-use crate::scenario::Spread;
 use crate::scenario::campaign::{Campaign, Mode};
+use crate::scenario::{Span, Spread};
 use crate::workload::{Sampler, whole_ms};
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
@@ -172,7 +172,8 @@ impl<'s> Dialler<'s> {
         Some(match self.allowed_from() {
             _ if now < window.start => window.start,
             from if from > now => from.min(window.end),
-            _ if self.campaign.mode == Mode::Predictive => (now + self.tick_ms).min(window.end),
+            // A prediction changes with the ages of the calls.
+            _ if self.campaign.mode == Mode::Predictive && self.in_progress > 0 => (now + self.tick_ms).min(window.end),
             _ => window.end,
         })
     }
@@ -198,13 +199,16 @@ impl<'s> Dialler<'s> {
             self.setup.times.each_ref().map(|time| time.as_ref().map_or(0.0, |time| time.sample(&mut self.stream)));
         let is_person = person < campaign.answers * self.setup.answers.as_ref().map_or(1.0, |factors| factors.at(now));
         let rings_out = (Some(AttemptResult::NoAnswer), campaign.ring_time.ms());
-        let answered =
-            |failure| if answer > campaign.ring_time.ms() { rings_out } else { (failure, answer + campaign.detection.ms()) };
+        let answered = |failure, detection: Span| {
+            if answer > campaign.ring_time.ms() { rings_out } else { (failure, answer + detection.ms()) }
+        };
         let (failure, ring) = match other * (1.0 - campaign.answers) {
-            _ if is_person => answered(None),
+            _ if is_person => answered(None, campaign.detection),
             share if share < campaign.busy => (Some(AttemptResult::Busy), campaign.fails_after.ms()),
             share if share < campaign.busy + campaign.invalid => (Some(AttemptResult::Invalid), campaign.fails_after.ms()),
-            share if share < campaign.busy + campaign.invalid + campaign.machine => answered(Some(AttemptResult::Machine)),
+            share if share < campaign.busy + campaign.invalid + campaign.machine => {
+                answered(Some(AttemptResult::Machine), campaign.machine_detection.unwrap_or(campaign.detection))
+            }
             _ => rings_out,
         };
         // An attempt that took no time would stop the clock.

@@ -51,9 +51,11 @@ pub struct Campaign {
     /// Time until a busy line or an invalid number is reported. Default: 2s.
     #[serde(default = "fails_after")]
     pub fails_after: Span,
-    /// Time to tell a person from a machine. It counts towards `abandon_after`.
+    /// Time to recognise a person. It counts towards `abandon_after`.
     #[serde(default)]
     pub detection: Span,
+    /// Time to recognise an answering machine. Default: `detection`.
+    pub machine_detection: Option<Span>,
     /// Talk time with an agent.
     pub talk: Spread,
     /// Wrap-up time after a connected call.
@@ -154,6 +156,7 @@ impl Campaign {
             ring_time: ring_time(),
             fails_after: fails_after(),
             detection: Span::default(),
+            machine_detection: None,
             talk,
             wrap_up: None,
             preview: None,

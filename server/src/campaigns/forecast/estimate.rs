@@ -9,7 +9,8 @@ use crate::campaigns::rules::Effective;
 use crate::campaigns::schedule;
 use crate::campaigns::settings::{Mode, Settings};
 use std::cmp::Reverse;
-use tidegate_model::internal::campaign::Pacing;
+use tidegate_channels::internal::OnMachine;
+use tidegate_model::internal::campaign::{CONNECT_WITHIN, Pacing};
 use tidegate_sim::internal::campaigns as simulated;
 use tidegate_sim::kernel::Mrg32k3a;
 use tidegate_sim::kernel::sample::{normal_quantile, pick};
@@ -28,6 +29,10 @@ const GAP_MS_MAX: u64 = 120_000;
 const TALK_CV: f64 = 0.6;
 const TALK_S: f64 = 150.0;
 const FAILS_AFTER_MS: f64 = 2_000.0;
+/// A line recognises a person by a short greeting and a pause, and a machine by its talking on.
+const GREETING_S: f64 = 0.4;
+const PAUSE_S: f64 = 0.6;
+const MACHINE_S: f64 = 1.7;
 
 pub(super) struct Estimate<'a> {
     pub(super) settings: &'a Settings,
@@ -39,6 +44,8 @@ pub(super) struct Estimate<'a> {
     per_minute: Assumption,
     at_once: u32,
     answer_after_s: f64,
+    /// The time to recognise a person; 0 if the campaign does not listen for machines.
+    detection_s: f64,
     answered: Vec<&'a Attempt>,
     /// The result and the duration of each attempt that reached nobody.
     failures: Vec<(Outcome, u64)>,
@@ -93,6 +100,8 @@ impl<'a> Estimate<'a> {
         let call_s = mean(talks.map(|attempt| lasted_ms(attempt) as f64 / 1_000.0), ANSWERED_MIN);
         // An attempt does not record when it was answered.
         let answer_after_s = call_s.map_or(12.0, |call_s| (call_s / 4.0).min(12.0)).min(f64::from(rules.ring_s) / 2.0);
+        let detects = is_call && settings.mode != Mode::Preview && settings.call.on_machine != OnMachine::Connect;
+        let detection_s = if detects { GREETING_S + PAUSE_S } else { 0.0 };
         let usual_s = match settings.mode {
             _ if !is_call => 1.0,
             Mode::Message => 30.0,
@@ -115,7 +124,7 @@ impl<'a> Estimate<'a> {
             handle_s: Assumption::new(
                 "handle_s",
                 of_calls.handle_s,
-                or_guess(call_s.map(|call_s| call_s - answer_after_s), usual_s),
+                or_guess(call_s.map(|call_s| (call_s - answer_after_s - detection_s).max(0.1)), usual_s),
             ),
             preview_s: Assumption::new("preview_s", stated.preview_s, (15.0, Source::Guessed)),
             transfer_percent: Assumption::new("transfer_percent", stated.transfer_percent, or_guess(transfers, 5.0)),
@@ -126,6 +135,7 @@ impl<'a> Estimate<'a> {
             ),
             at_once: Pacing::default().concurrent_max.min(account.at_once.unwrap_or(u32::MAX)),
             answer_after_s: if is_call { answer_after_s } else { 0.0 },
+            detection_s,
             settings,
             rules,
             answered,
@@ -186,7 +196,8 @@ impl Behaviour<'_> {
             return (result, None, lasts_ms);
         }
         let variance = if of.settings.needs_agents() { (TALK_CV * TALK_CV).ln_1p() } else { 0.0 };
-        let lasts_s = of.answer_after_s + self.handle_s * (normal_quantile(length) * variance.sqrt() - variance / 2.0).exp();
+        let lasts_s =
+            of.answer_after_s + of.detection_s + self.handle_s * (normal_quantile(length) * variance.sqrt() - variance / 2.0).exp();
         let like = of.answered.get(pick(which, of.answered.len().max(1)));
         (
             like.map_or(Outcome::Connected, |like| like.result),
@@ -198,7 +209,7 @@ impl Behaviour<'_> {
     /// The mean duration of an attempt.
     pub(super) fn attempt_s(&self) -> f64 {
         let failure_s = mean(self.of.failures.iter().map(|(_, ms)| *ms as f64 / 1_000.0), 1).unwrap_or_default();
-        self.answers * (self.of.answer_after_s + self.handle_s) + (1.0 - self.answers) * failure_s
+        self.answers * (self.of.answer_after_s + self.of.detection_s + self.handle_s) + (1.0 - self.answers) * failure_s
     }
 
     /// The pace that the limits allow.
@@ -208,7 +219,7 @@ impl Behaviour<'_> {
 
     /// The campaign with so many rows in the simulator's terms; none if it takes no agent's time.
     pub(super) fn simulated(&self, rows: f64) -> Option<simulated::Campaign> {
-        let Estimate { settings, rules, failures, answer_after_s, .. } = self.of;
+        let Estimate { settings, rules, failures, answer_after_s, detection_s, .. } = self.of;
         // Of calls without agents, only the part that would ask for one is played.
         let (played, talk_s) =
             if settings.needs_agents() { (1.0, self.handle_s) } else { (self.of.transfer_percent.value / 100.0, TALK_S) };
@@ -235,6 +246,10 @@ impl Behaviour<'_> {
             answer_after: around(*answer_after_s)?,
             ring_time: seconds(rules.ring_s.into()),
             fails_after: seconds(fails_after_ms.unwrap_or(FAILS_AFTER_MS) / 1_000.0),
+            detection: seconds(*detection_s),
+            machine_detection: (*detection_s > 0.0).then(|| seconds(MACHINE_S)),
+            // The time runs from the end of the greeting.
+            abandon_after: seconds(detection_s.min(GREETING_S) + CONNECT_WITHIN.0 as f64 / 1_000.0),
             preview: around(self.of.reading_s()),
             message: around(self.handle_s).filter(|_| !settings.needs_agents()),
             transfers: if settings.needs_agents() { 0.0 } else { 1.0 },

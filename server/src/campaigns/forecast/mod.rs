@@ -2,6 +2,7 @@
 
 mod answer;
 mod estimate;
+mod pace;
 mod predict;
 mod sample;
 
@@ -83,7 +84,8 @@ async fn forecast(state: Arc<Forecasts>, request: Request, stated: Stated) -> Re
     let live = state.sources.copy(state.cells.of(tenant), tenant).await.map_err(unavailable)?;
     let answer = Arc::clone(&state.sources).simulate(tenant, live, permit, move |mut snapshot, goes_on| {
         snapshot.campaigns = copied.running(Some(id), snapshot.now.0);
-        copied.subject(copied.data.campaign(id)?).predict(snapshot, &stated, goes_on)
+        let others: Vec<_> = copied.subjects(Some(id)).collect();
+        copied.subject(copied.data.campaign(id)?).predict(snapshot, &others, &stated, goes_on)
     });
     answer.await.map_err(unavailable)?
 }
@@ -116,8 +118,13 @@ impl Copied {
         Subject { data: &self.data, campaign, pacer: self.pacers.get(&campaign.id).cloned().unwrap_or_default(), throughput }
     }
 
+    /// The running campaigns.
+    fn subjects(&self, except: Option<u32>) -> impl Iterator<Item = Subject<'_>> {
+        let running = self.data.campaigns().filter(move |campaign| campaign.state == State::Running && Some(campaign.id) != except);
+        running.map(|campaign| self.subject(campaign))
+    }
+
     fn running(&self, except: Option<u32>, now_ms: u64) -> Vec<LiveCampaign> {
-        let running = self.data.campaigns().filter(|campaign| campaign.state == State::Running && Some(campaign.id) != except);
-        running.filter_map(|campaign| self.subject(campaign).next_hour(now_ms)).collect()
+        self.subjects(except).filter_map(|subject| subject.next_hour(now_ms)).collect()
     }
 }

@@ -113,7 +113,12 @@ impl Finished {
             AttemptResult::Lost => Outcome::Lost,
         };
         let code = codes.iter().find(|code| ReasonName::of(code) == disposition).cloned();
-        let late = (self.attempt.is_abandoned && result != Outcome::Abandoned).then(|| "Counts as abandoned.".to_owned());
+        let abandoned = self.attempt.is_abandoned.then_some(match (result, seat.is_none()) {
+            (Outcome::Abandoned, true) => "No agent was available before the time ran out or the customer hung up.",
+            (Outcome::Abandoned, false) => "The agent's audio did not connect before the time ran out or the customer hung up.",
+            (_, true) => "Counts as abandoned: no agent was available.",
+            (_, false) => "Counts as abandoned: the agent's audio did not connect in time.",
+        });
         Some(row::Attempt {
             number: key.attempt.into(),
             address: key.address,
@@ -123,7 +128,7 @@ impl Finished {
             conversation: Some(hex(self.attempt.conversation)),
             agent: (!seat.is_none()).then_some(seat.0),
             disposition: (!disposition.is_none()).then(|| code.unwrap_or_else(|| format!("#{:016x}", disposition.0))),
-            detail: self.detail.clone().or(late),
+            detail: self.detail.clone().or(abandoned.map(str::to_owned)),
         })
     }
 }
