@@ -46,15 +46,19 @@ fn centre(keys: &str) -> (Centre, Phone, Phone) {
 
 /// A running AI campaign, and what its speech service was asked to say.
 async fn survey(wrong_path: &str) -> (Centre, Phone, Phone, Arc<Mutex<Vec<String>>>) {
+    survey_of(SURVEY, "connect", wrong_path).await
+}
+
+async fn survey_of(form: &str, on_machine: &str, wrong_path: &str) -> (Centre, Phone, Phone, Arc<Mutex<Vec<String>>>) {
     let ((url, said), customer, agent) = (service().await, Phone::new(0.0), Phone::new(AGENT));
     let speech = format!("[tenant.voice.speech]\nurl = '{url}{wrong_path}'\nkey_file = 'speech.key'\ntimeout_s = 60\n");
     let site = dialling_site("record = true", &(speech + &carrier(&customer) + &phones(&[agent.uri()])));
     std::fs::write(site.path("speech.key"), "a-key").expect("written");
-    std::fs::write(site.path("survey.toml"), SURVEY).expect("written");
+    std::fs::write(site.path("survey.toml"), form).expect("written");
     append(&site, "tidegate.toml", "[[tenant.form]]\nname = 'survey'\nfile = 'survey.toml'\n");
     let centre = Centre::of(site);
     centre.ready(1);
-    centre.run_campaign("ai", json!({ "form": "survey", "on_machine": "connect" }), 1);
+    centre.run_campaign("ai", json!({ "form": "survey", "on_machine": on_machine }), 1);
     (centre, customer, agent, said)
 }
 
@@ -267,6 +271,46 @@ async fn an_ai_call_says_so_keeps_a_partial_answer_and_hears_an_opt_out_before_a
 
 mod nightly {
     use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn an_opt_out_is_heard_in_the_greeting_and_in_the_queue() {
+        for (is_queued, hangs_up) in [(false, false), (false, true), (true, false), (true, true)] {
+            let (centre, mut customer, mut agent, _) = survey_of(SURVEY, "hang_up", "").await;
+            customer.answers();
+            if is_queued {
+                is_played(&customer, IS_AI);
+                customer.presses("0");
+                agent.rings();
+            }
+            says(&customer, 700.0);
+            if hangs_up {
+                until("the last word", || customer.audio.wire().speech.is_empty().then_some(()));
+                customer.hangs_up();
+            } else {
+                is_played(&customer, CONFIRMED);
+            }
+            until("the entry", || centre.has_listed(1).then_some(()));
+            assert_eq!(centre.get("/v1/tenants/1/campaigns/1/rows/1")["result"], "opted_out");
+        }
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn an_answer_about_calls_or_agents_is_no_command() {
+        let form = "title = 'Survey'\nquestion = [{ id = 'bad', type = 'text', ask = 'Bad?' }, \
+                    { id = 'good', type = 'text', ask = 'Good?' }, { id = 'solved', type = 'yes_no', ask = '解决了吗' }]\n\
+                    [[rule]]\nself_service = true\nsay = 'Thanks.'\n";
+        let (centre, mut customer, _agent, said) = survey_of(form, "connect", "").await;
+        customer.answers();
+        is_played(&customer, IS_AI);
+        is_asked(&customer, &said, "go back");
+        for (question, hertz) in [("Bad?", 2_500.0), ("Good?", 2_900.0), ("解决了吗", 2_100.0)] {
+            is_asked(&customer, &said, question);
+            says(&customer, hertz);
+        }
+        customer.is_hung_up_on();
+        let answers = json!({ "bad": "You never call me back. 退订流程很方便", "good": "人工客服态度很好", "solved": "yes" });
+        assert_eq!(centre.has_result(1, "completed")["answers"], answers);
+    }
 
     #[tokio::test(flavor = "multi_thread")]
     async fn no_ai_call_is_made_while_the_speech_service_fails() {

@@ -19,7 +19,7 @@ mod records;
 pub(crate) mod registrar;
 mod signalling;
 mod situations;
-mod speech;
+pub(crate) mod speech;
 mod suspension;
 mod tenants;
 mod transfers;

@@ -15,19 +15,22 @@ use std::sync::{Arc, Mutex};
 use tokio_tungstenite::tungstenite::{self, WebSocket};
 
 pub(super) const QUESTION: &str = "When will my order ship?";
-const SENTENCES: [(f32, &str); 6] = [
+const SENTENCES: [(f32, &str); 9] = [
     (1_100.0, "Is Jupiter striped?"),
     (CALLER, QUESTION),
     (SUPERVISOR, "Agent, please."),
     (AGENT, "Hello, this is Lin."),
     (500.0, "Yes."),
     (700.0, "别再打了。"),
+    (2_100.0, "解决了。"),
+    (2_500.0, "You never call me back. 退订流程很方便"),
+    (2_900.0, "人工客服态度很好"),
 ];
 const ASSISTANT: &str = "\n[[queue]]\nname = 'assistant'\n[[queue.step]]\nname = 'ai'\nwho = 'ai'\n\
                          [[queue]]\nname = 'people'\noffer_timeout = '60s'\n[[queue.step]]\nname = 'people'\nwho = 'not ai'\n";
 
 /// Its URL, and what it was asked to say. It speaks three seconds of the colleague's tone.
-pub(super) async fn service() -> (String, Arc<Mutex<Vec<String>>>) {
+pub(crate) async fn service() -> (String, Arc<Mutex<Vec<String>>>) {
     let (listener, said) = (tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port"), Arc::new(Mutex::new(Vec::new())));
     let (url, kept) = (format!("http://{}/v1", listener.local_addr().expect("bound")), Arc::clone(&said));
     let transcribe = async |headers: HeaderMap, body: Bytes| {
@@ -65,7 +68,7 @@ fn with_assistant(url: &str, agent: &Phone) -> Site {
     ai_site(&speech, "[[tenant.ai]]\nseat = 9\nname = 'Assistant'\nfaq = ['faq.toml']\npeople = 'people'\n")
 }
 
-pub(super) fn says(phone: &Phone, hertz: f32) {
+pub(crate) fn says(phone: &Phone, hertz: f32) {
     phone.audio.wire().speech = tone(hertz, 0..3_200);
 }
 

@@ -18,6 +18,11 @@ pub fn wants_person(text: &str) -> bool {
     crate::signals::person::wanted(&crate::text::plain(text))
 }
 
+/// Like [`wants_person`], where the customer may only be giving an opinion of one.
+pub fn requests_person(text: &str) -> bool {
+    crate::signals::person::requested(&crate::text::plain(text))
+}
+
 /// Guided forms, and their readers of answers.
 pub mod form {
     pub use crate::form::{Context, Coverage, Ending, Event, FILE_BYTES_MAX, Finding, Form, Forms, Outcome, Prompt, State, Step};

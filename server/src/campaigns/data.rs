@@ -235,6 +235,8 @@ impl Campaign {
     }
 
     /// Adds checked rows: all that are no duplicates, or none. Returns their numbers.
+    ///
+    /// A refusal of consent counts even in a duplicate. It ends every pending row with its key or one of its addresses.
     pub(crate) fn append(&mut self, rows: Vec<Row>) -> Result<Vec<Option<u32>>> {
         if self.state == State::Stopped {
             return Err(Error::refused(text("A stopped campaign takes no more rows.", "已停止的外呼任务不能再添加名单。")));
@@ -249,15 +251,30 @@ impl Campaign {
         if !sizes.is_empty() && (self.others.0 + count > ROWS_MAX || self.others.1 + bytes > BYTES_MAX) {
             return Err(too_many_rows());
         }
+        let refusals: Vec<Row> = rows.iter().filter(|row| row.result == Some(Outcome::NoConsent)).cloned().collect();
         let mut put = |row| {
             self.put(Row { number: self.counts.rows + 1, ..row });
             self.counts.rows
         };
         let numbers = rows.into_iter().zip(is_new).map(|(row, is_new)| is_new.then(|| put(row))).collect();
+        self.withdraw_consent(&refusals);
         if self.state == State::Finished && self.counts.pending > 0 {
             (self.state, self.ended_at) = (State::Paused, None);
         }
         Ok(numbers)
+    }
+
+    fn withdraw_consent(&mut self, refusals: &[Row]) {
+        let Some(now_ms) = refusals.first().map(|row| row.added_at) else { return };
+        let refused: HashSet<&String> = refusals.iter().flat_map(|row| row.addresses.iter().chain(&row.key)).collect();
+        let is_refused = |row: &&Row| row.is_pending() && row.addresses.iter().chain(&row.key).any(|name| refused.contains(name));
+        for number in self.rows().filter(is_refused).map(|row| row.number).collect::<Vec<_>>() {
+            self.update(number, |row| {
+                // The record stays as the ground for attempts that were made.
+                row.consent.take_if(|_| row.attempts.is_empty());
+                row.finish(Outcome::NoConsent, now_ms);
+            });
+        }
     }
 
     /// Removes a row that has its result. It stays in the counts.

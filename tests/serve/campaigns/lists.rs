@@ -151,4 +151,8 @@ fn lists_are_read_as_people_save_them() {
     let export = api.ask("GET", &format!("{campaign}/export?status=pending"), Value::Null).text;
     assert!(export.contains(",'=1+1") && export.contains(",'+8613400134000,") && export.lines().count() == 3, "{export}");
     assert_eq!(upload(&api, &dry_run, export)["duplicates"], 2, "an export can be imported");
+
+    upload(&api, &import, "phone,consent\n13700137000,no\n13400134000,no\n13300133000,yes\n13300133000,no\n13200132000,yes\n");
+    let pending = api.get(&format!("{campaign}/rows?status=pending"));
+    assert_eq!(each(&pending["rows"], "addresses"), json!([["+8613200132000"]]), "consent was withdrawn");
 }

@@ -68,6 +68,36 @@ async fn a_call_outlives_the_leader_and_the_leaders_waiting_caller_is_called_bac
 
 mod nightly {
     use super::*;
+    use crate::serve::campaigns::Client;
+    use crate::voice::speech::{says, service};
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn an_opt_out_outlives_a_call_that_ends_without_a_majority() {
+        let ((url, _), mut customer, number) = (service().await, Phone::new(0.0), "+12125550101");
+        let tables =
+            format!("[tenant.voice.speech]\nurl = '{url}'\nkey_file = 'speech.key'\ntimeout_s = 60\n{}", carrier(&customer));
+        let mut stand = Stand::with(&line("weight = 3\ndial = ['+1*']", &tables), &[("speech.key", "a-key")]);
+        let leader = stand.leader();
+        let others = [(leader + 1) % 3, (leader + 2) % 3];
+        let token = std::fs::read_to_string(stand.token_file()).expect("a token").trim().to_owned();
+        let api = Client { address: stand.node(leader).address(), token };
+        let call = json!({ "message": { "text": "Hello." }, "number": "7" });
+        let rules = json!({ "hours": { "mon-sun": "00:00-24:00" } });
+        let settings = json!({ "name": "May", "account": "hotline", "mode": "message", "call": call, "rules": rules });
+        api.act(&api.create(settings, json!([{ "addresses": [number] }])), "start");
+        customer.answers();
+        customer.hears(&[COLLEAGUE]);
+        others.iter().for_each(|at| stand.kill(*at));
+        says(&customer, 700.0);
+        until("the last word", || customer.audio.wire().speech.is_empty().then_some(()));
+        customer.hangs_up();
+        until("the call's end", || {
+            (metric(&stand.metrics(leader), "tidegate_queue_length{queue=\"voice_calls\"") == 0).then_some(())
+        });
+        others.iter().for_each(|at| stand.restart(*at));
+        let check = || api.ask("POST", "do-not-call/check", json!({ "address": number }));
+        until("the entry", || (check().json()["listed"] == true).then_some(()));
+    }
 
     #[test]
     fn a_voicemail_and_its_call_record_outlive_a_node_that_never_returns() {

@@ -24,6 +24,8 @@ struct Turn<'a> {
     state: &'a mut State,
     context: Context,
     facts: Facts<'a>,
+    /// Whether plain text asks for a person.
+    wants_person: fn(&str) -> bool,
 }
 
 impl Form {
@@ -56,6 +58,14 @@ impl Form {
         (state, step)
     }
 
+    /// Continues it with an answer to a survey, which may speak of agents without asking for one.
+    pub fn resume_survey(&self, state: &mut State, text: &str, context: Context) -> Step {
+        if state.is_over() {
+            return Step::Wait;
+        }
+        Turn { wants_person: person::requested, ..Turn::new(self, state, context) }.hear(text, false)
+    }
+
     /// Continues it.
     pub fn resume(&self, state: &mut State, event: Event<'_>, context: Context) -> Step {
         if state.is_over() {
@@ -83,7 +93,7 @@ impl<'a> Turn<'a> {
         state.answers.retain(|id, answer| form.definition.question(id).is_some_and(|now| now.fingerprint() == answer.0));
         let now = i64::try_from(context.now_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
         let today = form.zone.to_datetime(now.unwrap_or(Timestamp::UNIX_EPOCH)).date();
-        Self { form, state, context, facts: Facts { values: BTreeMap::new(), today } }
+        Self { form, state, context, wants_person: person::wanted, facts: Facts { values: BTreeMap::new(), today } }
     }
 
     fn wording(&self) -> Wording<'_> {
@@ -118,7 +128,7 @@ impl<'a> Turn<'a> {
         let is_choice = question.is_some_and(|question| read::is_choice_name(question, text));
         alarming_topic(&parts)
             .or_else(|| read::has_danger(&self.form.danger, &parts).then_some(Ending::Danger))
-            .or_else(|| (!is_choice && person::wanted(&plain(text))).then_some(Ending::Person))
+            .or_else(|| (!is_choice && (self.wants_person)(&plain(text))).then_some(Ending::Person))
     }
 
     fn hear(&mut self, text: &str, has_file: bool) -> Step {

@@ -29,6 +29,19 @@ pub(crate) fn wanted(plain: &str) -> bool {
     found.iter().any(asked) || slipped(bare)
 }
 
+/// Like [`wanted`], but a remark such as "I had to wait to talk to an agent" does not count.
+pub(crate) fn requested(plain: &str) -> bool {
+    const WISHES: &str = "i want |i need |i'd like|i would like|can i |please|get me|let me|我要|我想|请转|帮我转|给我转";
+    const REMARKS: &str = " was | were | is | had | took | takes | waited | tried | wanted | asked | couldn't | hard | easy |\
+        态度|很|太|挺|非常|不错|满意|专业|耐心|一般|还行|还可以|不好|差|慢|难|等了|解决了";
+    let has = |clause: &str, list: &str| {
+        let padded = format!(" {clause} ");
+        list.split('|').any(|part| padded.contains(part))
+    };
+    let is_request = |clause: &str| wanted(clause) && (has(clause, WISHES) || !has(clause, REMARKS));
+    wanted(plain) && plain.split([',', '.', ';', '!', '?', '。']).any(is_request)
+}
+
 /// A short message of polite words and one that is a slip away from asking.
 fn slipped(bare: &str) -> bool {
     let mut words = bare

@@ -5,13 +5,14 @@
 use super::audio::Plan;
 use super::caller::{Phase, Stage};
 use super::campaign::DETECTOR;
+use super::opt_outs::KeyRule;
 use super::{CUSTOMER, Call, Cause, Msg, Step};
 use crate::campaign::{Mode, opts_out};
 use crate::{Task, prompts, speech};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_answers::internal::form::Ending;
-use tidegate_answers::internal::wants_person;
+use tidegate_answers::internal::{requests_person, wants_person};
 use tidegate_channels::internal::OptOutBy;
 use tidegate_channels::provider::health::Operation;
 use tidegate_media::{LegId, Link, Play};
@@ -19,6 +20,7 @@ use tidegate_model::call::CallEvent;
 use tidegate_model::input::InboundAct;
 use tidegate_model::internal::campaign::AttemptResult;
 use tidegate_model::{QueueName, SeatId};
+use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 pub(super) const ANNOUNCER: LegId = LegId(u32::MAX - 1);
@@ -35,7 +37,6 @@ const ANSWER_TIME: Duration = Duration::from_secs(8);
 const EXTRA_TIME_MAX: Duration = Duration::from_secs(30);
 /// A cough begins an utterance whose end is never reported.
 const UTTERANCE_MAX: Duration = Duration::from_secs(20);
-const TRANSCRIPTIONS_MAX: u8 = 4;
 
 #[derive(Default)]
 pub(super) struct State {
@@ -47,7 +48,7 @@ pub(super) struct State {
     /// The question that was open when they began to speak.
     question: Option<u32>,
     /// Utterances that are being transcribed.
-    pending: u8,
+    pending: u32,
     done_at: Option<Instant>,
 }
 
@@ -82,6 +83,7 @@ impl Call {
         }
         self.room.clear(ANNOUNCER).await;
         (self.stage, self.due, self.cue) = (Stage::Campaign(phase), None, self.cue + 1);
+        self.follow_opt_out_key();
         let (line, room, cue) = (Arc::clone(&self.line), self.room.clone(), self.cue);
         let mark = move |name: &str| vec![Play::Mark(format!("{cue} {name}"))];
         self.agentless.speaker = Some(Task::spawn(async move {
@@ -149,7 +151,7 @@ impl Call {
         self.announce_parts(Phase::Closing(Cause::Machine), vec![Part::Audio(self.who_calls()), message, self.our_number()]).await;
     }
 
-    /// Whether the customer's words are understood now.
+    /// Whether the customer's words steer the call now. An opt-out counts at other times too.
     pub(super) fn takes_words(&self) -> bool {
         use Phase::{Abandoned, Closing, Message, Survey};
         self.line.speech.is_some()
@@ -159,10 +161,44 @@ impl Call {
     pub(super) fn route_announcer(&self, plan: &mut Plan) {
         if matches!(self.stage, Stage::Campaign(_)) && self.agentless.speaker.is_some() && self.customer.is_some() {
             plan.routes = vec![(CUSTOMER, vec![ANNOUNCER], None)];
-            plan.transcribed.extend(self.takes_words().then_some(CUSTOMER));
             if self.agentless.is_introduced && self.line.config.settings.record {
                 plan.recorded = vec![ANNOUNCER, CUSTOMER];
             }
+        }
+    }
+
+    /// Whether the customer is on the line with no person to tell.
+    pub(super) fn is_unattended(&self) -> bool {
+        let is_away = matches!(self.stage, Stage::Dialling(_) | Stage::Campaign(Phase::Ringing) | Stage::Forwarded);
+        !(is_away || self.customer.is_none() || self.audio.is_paused || self.audio.is_bridged && self.has_person())
+    }
+
+    pub(super) fn listen_for_opt_out(&self, plan: &mut Plan) {
+        let Some(opt_outs) = &self.opt_outs else { return };
+        // When listening stops, the utterance in progress still goes to whoever listened.
+        if plan.transcribed.contains(&CUSTOMER) {
+            opt_outs.set_takes_words(false);
+        } else if self.line.speech.is_some() && self.is_unattended() {
+            opt_outs.set_takes_words(true);
+            plan.transcribed.push(CUSTOMER);
+        }
+        self.follow_opt_out_key();
+    }
+
+    fn follow_opt_out_key(&self) {
+        let Some((opt_outs, campaign)) = self.opt_outs.as_ref().zip(self.campaign.as_ref()) else { return };
+        opt_outs.set_key_rule(match self.stage {
+            Stage::Campaign(Phase::Survey) => self.key_rule(campaign.script.settings.opt_out_key),
+            _ if self.is_unattended() && !self.audio.is_bridged => KeyRule::Now,
+            _ => KeyRule::Unknown,
+        });
+    }
+
+    /// The utterance that the end of the call cuts short may be an opt-out.
+    pub(super) async fn hear_out(&self) {
+        if let Some(opt_outs) = self.opt_outs.as_ref().filter(|_| self.is_unattended()) {
+            opt_outs.set_takes_words(true);
+            self.room.detect_speech(Vec::new()).await;
         }
     }
 
@@ -233,34 +269,34 @@ impl Call {
         (self.agentless.speaking_since, self.agentless.question) = (Some(Instant::now()), self.survey.question());
     }
 
-    pub(super) fn understand(&mut self, samples: Vec<i16>) {
+    pub(super) fn understand(&mut self, text: JoinHandle<String>) {
         self.agentless.speaking_since = None;
-        if self.agentless.pending >= TRANSCRIPTIONS_MAX {
-            return self.line.health.note("the speech service is too slow, and an utterance was not transcribed");
-        }
         self.agentless.pending += 1;
-        let (line, me, language, question) = (Arc::clone(&self.line), self.me.clone(), self.language, self.agentless.question);
+        let (me, question) = (self.me.clone(), self.agentless.question.take());
         tokio::spawn(async move {
-            let Some(service) = &line.speech else { return };
-            // Keys still work without it.
-            let text = service.transcribe(samples, language).await.inspect_err(|error| line.health.note(error.clone()));
-            let _ended = me.cast(Msg::Understood(question, text.unwrap_or_default()));
+            let _ended = me.cast(Msg::Understood(question, text.await.unwrap_or_default()));
         });
     }
 
     pub(super) async fn on_understood(&mut self, question: Option<u32>, text: &str) -> Step {
         self.agentless.pending = self.agentless.pending.saturating_sub(1);
         self.follow_erasure().await?;
-        if !text.is_empty() && self.agentless.is_introduced && !self.is_erased {
+        // What somebody says while waiting is not meant for the transcript.
+        let is_for_us = question.is_some() || self.takes_words();
+        if !text.is_empty() && is_for_us && self.agentless.is_introduced && !self.is_erased {
             self.log.event(CallEvent::Speech, SeatId::NONE, text).await?;
         }
         match self.stage {
             _ if text.is_empty() || self.is_over => {}
+            // The opt-out is stored anyway, and these go on.
+            Stage::Voicemail(_) | Stage::Forwarded | Stage::Campaign(Phase::Closing(Cause::OptedOut)) => {}
             _ if opts_out(text) => self.opt_out(OptOutBy::Word).await?,
             Stage::Campaign(Phase::Survey) if question.is_some() && question == self.survey.question() => {
                 self.take_answer(text).await?
             }
-            Stage::Campaign(Phase::Message | Phase::Survey | Phase::Closing(Cause::Completed)) if wants_person(text) => {
+            Stage::Campaign(Phase::Message) if wants_person(text) => self.reach_person().await?,
+            // It may be the rest of an answer.
+            Stage::Campaign(Phase::Survey | Phase::Closing(Cause::Completed)) if requests_person(text) => {
                 self.reach_person().await?;
             }
             _ => {}
@@ -305,13 +341,11 @@ impl Call {
     pub(super) async fn opt_out(&mut self, by: OptOutBy) -> Step {
         let (Some(campaign), phase) = (&self.campaign, Phase::Closing(Cause::OptedOut)) else { return Ok(()) };
         let (address, is_abandoned) = (campaign.script.attempt.address.clone(), self.awaits_first_agent());
+        self.opt_outs.iter().for_each(|opt_outs| opt_outs.store(by));
         self.release_agents().await;
         self.room.clear(CUSTOMER).await;
         self.announce_parts(phase, Vec::new()).await;
         let is_stored = self.log.opt_out(&address, by).await.is_ok();
-        if !is_stored {
-            self.line.health.note("an opt-out could not be stored; its call record has the cause opted_out");
-        }
         let confirmation = if is_stored { self.prompts("opt-out-done .") } else { self.our_number() };
         self.announce_parts(phase, vec![confirmation, self.prompts("goodbye")]).await;
         self.route().await?;

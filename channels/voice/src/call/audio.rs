@@ -107,6 +107,7 @@ impl Call {
         let mut plan = self.plan();
         self.route_announcer(&mut plan);
         self.route_outside(&mut plan);
+        self.listen_for_opt_out(&mut plan);
         for (leg, hears, background) in plan.routes.iter().filter(|route| !self.audio.told.routes.contains(route)) {
             let clip =
                 |which| if which == Background::Music { self.line.config.prompts.music() } else { Clip::clone(&prompts::RINGING) };

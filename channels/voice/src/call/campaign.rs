@@ -97,7 +97,10 @@ impl Call {
         let log = self.log.clone();
         campaign.logging = Some(tokio::spawn(async move { drop(log.event(CallEvent::Answered, SeatId::NONE, "").await) }));
         campaign.result = Some(if campaign.script.mode.is_agentless() { AttemptResult::Partial } else { AttemptResult::Rejected });
-        if campaign.script.settings.on_machine == OnMachine::Connect { self.on_person().await } else { Ok(()) }
+        let connects = campaign.script.settings.on_machine == OnMachine::Connect;
+        // Listening for an opt-out must not wait for the log.
+        self.route().await?;
+        if connects { self.on_person().await } else { Ok(()) }
     }
 
     /// Takes 20 ms of the customer's audio. These frames also make the call look at its two seconds.

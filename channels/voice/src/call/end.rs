@@ -105,6 +105,7 @@ impl Call {
         if std::mem::replace(&mut self.is_over, true) {
             return Ok(());
         }
+        self.hear_out().await;
         let cause = self.decided(cause);
         let result = self.result_at_end(cause, unconnected);
         let has_talked = self.audio.is_bridged && !self.audio.is_held;

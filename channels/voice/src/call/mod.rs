@@ -17,6 +17,7 @@ mod dial;
 mod end;
 mod forms;
 mod menu;
+mod opt_outs;
 mod outside;
 mod record;
 mod refer;
@@ -38,6 +39,7 @@ use crate::{Task, bot, sip};
 use agents::Party;
 use caller::Stage;
 use connection::Connection;
+use opt_outs::OptOuts;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use serde_json::Value;
 use std::sync::Arc;
@@ -124,6 +126,8 @@ pub enum Msg {
     Media(Event),
     Bot(LegId, bot::Event),
     SpeechFailed(String),
+    /// A campaign's customer has said something.
+    Transcribing(tokio::task::JoinHandle<String>),
     /// What a campaign's customer said, and the survey's question that was open then.
     Understood(Option<u32>, String),
     /// From an agent's desk; with no seat, from the customer's page. Without an action it asks for the call's state.
@@ -186,6 +190,7 @@ struct Call {
     form: forms::State,
     menu: menu::State,
     campaign: Option<Box<Campaign>>,
+    opt_outs: Option<Arc<OptOuts>>,
     agentless: agentless::State,
     survey: survey::State,
     ticks: u32,
@@ -225,6 +230,8 @@ impl Actor for CallActor {
             _ => log.customer = line.config.settings.customer(tenant, &number),
         }
         let is_web = matches!(origin, Origin::Web(..));
+        let opt_outs =
+            if let Origin::Campaign(campaign, _) = &origin { Some(OptOuts::new(&line, &log, &campaign.script)) } else { None };
         me.cast(Msg::Begin(Box::new(origin), name, reply))?;
         slot.fill(me.clone());
         let (heard, ticked) = (me.clone(), me.clone());
@@ -234,7 +241,13 @@ impl Actor for CallActor {
             }
         };
         Ok(Some(Box::new(Call {
-            room: line.listener.engine.room(move |event| drop(heard.cast(Msg::Media(event)))),
+            opt_outs: opt_outs.clone(),
+            room: line.listener.engine.room(move |event| {
+                let _ended = heard.cast(match &opt_outs {
+                    Some(opt_outs) => opt_outs.hear(event),
+                    None => Msg::Media(event),
+                });
+            }),
             _watch: log.host.ports.ingress.watch(tenant, conversation, Arc::new(Waker(me.clone()))),
             _ticker: Task::spawn(ticker),
             view: CallView::default(),
@@ -310,6 +323,7 @@ impl Call {
             Msg::Routed(leg, found) => self.on_routed(leg, *found).await?,
             Msg::SecondCall(call) => self.on_second_call(*call).await?,
             Msg::Menu(cue, outcome) => self.on_menu(cue, *outcome).await?,
+            Msg::Transcribing(text) => self.understand(text),
             Msg::Understood(question, text) => self.on_understood(question, &text).await?,
             Msg::Media(Event::Audio(campaign::DETECTOR, frame)) => self.on_greeting(&frame).await?,
             Msg::Media(Event::Audio(leg, bytes)) => {
@@ -542,7 +556,6 @@ impl Call {
             Event::Mark(CUSTOMER, name) => self.on_played(&name).await?,
             Event::Mark(agentless::ANNOUNCER, name) => self.on_announced(&name).await?,
             Event::Speaking(CUSTOMER) if self.takes_words() => self.on_customer_speaking(),
-            Event::Utterance(CUSTOMER, samples) if matches!(self.stage, Stage::Campaign(_)) => self.understand(samples),
             Event::Mark(leg, name) => self.on_said(leg, &name).await?,
             Event::Speaking(CUSTOMER) => {
                 self.form.hear_speech(Instant::now());

@@ -2,11 +2,12 @@
 
 use super::agentless::{ASKING, Part};
 use super::caller::Phase;
+use super::opt_outs::KeyRule;
 use super::{Call, Step, choices};
 use crate::settings::Language;
 use serde_json::json;
 use std::time::{Duration, UNIX_EPOCH};
-use tidegate_answers::internal::form::{self, Context, Ending, Event, Outcome, Prompt};
+use tidegate_answers::internal::form::{self, Context, Ending, Outcome, Prompt};
 use tidegate_channels::internal::{Markup, OptOutBy, render_markdown};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallEvent;
@@ -41,6 +42,17 @@ impl State {
         self.is_open.then_some(self.count)
     }
 
+    fn choice(&self, key: char) -> Option<&String> {
+        self.choices.get(key.to_digit(10)?.checked_sub(1)? as usize)
+    }
+
+    /// Chinese says yes by repeating the verb: 解决了 answers 解决了吗.
+    fn is_echoed_by(&self, text: &str) -> bool {
+        let verb = text.trim_end_matches(['。', '.', '！', '!']).trim_start_matches("已经");
+        verb.chars().count() > 1
+            && self.text.split_once(&format!("{verb}吗")).is_some_and(|(before, _)| !before.contains(['不', '没', '未']))
+    }
+
     /// Also between two questions, where a score of 9 that is pressed twice must not opt out.
     pub(super) const fn takes_keys(&self) -> bool {
         self.is_open || self.count > 1
@@ -70,7 +82,7 @@ impl Call {
     /// Where an answer would lead.
     fn try_answer(&self, text: &str) -> Option<(form::State, form::Step)> {
         let mut state = self.survey.running.clone()?;
-        let step = self.campaign.as_ref()?.script.form.as_ref()?.resume(&mut state, Event::Message(text), context());
+        let step = self.campaign.as_ref()?.script.form.as_ref()?.resume_survey(&mut state, text, context());
         Some((state, step))
     }
 
@@ -78,7 +90,25 @@ impl Call {
         self.survey.running.as_ref().is_some_and(|before| before.answers() != state.answers())
     }
 
+    fn is_answer(&self, text: &str) -> bool {
+        self.try_answer(text).is_some_and(|(state, _)| self.has_other_answers(&state))
+    }
+
+    /// What [`Self::on_survey_key`] will make of the opt-out key.
+    pub(super) fn key_rule(&self, key: char) -> KeyRule {
+        if self.survey.running.as_ref().is_some_and(form::State::awaits_digits) {
+            if self.is_answer(&key.to_string()) { KeyRule::Unknown } else { KeyRule::Alone }
+        } else if self.survey.choice(key).is_some() {
+            KeyRule::Unknown
+        } else if self.survey.takes_keys() && !self.survey.is_open {
+            KeyRule::OnceAsked
+        } else {
+            KeyRule::Now
+        }
+    }
+
     pub(super) async fn take_answer(&mut self, text: &str) -> Step {
+        let text = if self.survey.is_echoed_by(text) && !self.is_answer(text) { "是" } else { text };
         let Some((state, step)) = self.try_answer(text) else { return Ok(()) };
         let answers = self.has_other_answers(&state).then(|| state.answers());
         self.follow_form(state, step, vec![self.prompts(". .")]).await?;
@@ -157,7 +187,7 @@ impl Call {
 
     pub(super) async fn on_survey_key(&mut self, key: char) -> Step {
         let Some(state) = self.survey.running.as_ref().filter(|_| self.survey.is_open) else { return Ok(()) };
-        let choice = key.to_digit(10).and_then(|digit| self.survey.choices.get(digit.checked_sub(1)? as usize)).cloned();
+        let choice = self.survey.choice(key).cloned();
         match (key, choice) {
             ('#', _) if !self.survey.digits.is_empty() => self.end_number().await,
             ('#', _) if state.can_skip() => self.take_keyed(if state.is_chinese() { "跳过" } else { "skip" }).await,
@@ -181,7 +211,7 @@ impl Call {
     pub(super) async fn end_number(&mut self) -> Step {
         let keys = std::mem::take(&mut self.survey.digits);
         let number = keys.replace('*', ".");
-        let is_answer = self.try_answer(&number).is_some_and(|(state, _)| self.has_other_answers(&state));
+        let is_answer = self.is_answer(&number);
         match keys.chars().next() {
             None => Ok(()),
             Some(first) if is_answer || keys.chars().any(|key| key != first) => self.take_keyed(&number).await,

@@ -4,6 +4,7 @@
 
 use super::agents::Kind;
 use super::caller::Stage;
+use super::opt_outs::OptOuts;
 use super::{CUSTOMER, Call, Msg, Step};
 use crate::settings::Language;
 use crate::{Task, speech};
@@ -20,10 +21,13 @@ const WAITING_MAX: usize = 16;
 #[derive(Default)]
 pub struct State {
     /// Its task outlives the call, to finish the last utterance.
-    transcriber: Option<mpsc::Sender<(SeatId, Language, Vec<i16>)>>,
+    transcriber: Option<mpsc::Sender<Utterance>>,
     /// Advice to a waiting caller. Dropping the task stops it.
     pub(super) advice: Option<Task>,
 }
+
+/// With the reader of opt-outs, if no person has heard a campaign's customer say it.
+type Utterance = (SeatId, Language, Vec<i16>, Option<Arc<OptOuts>>);
 
 enum Saying {
     Text(String),
@@ -147,20 +151,24 @@ impl Call {
         let seat = if leg == CUSTOMER { Some(SeatId::NONE) } else { self.party(leg).map(|party| party.agent.seat) };
         let Some(seat) = seat else { return };
         let (line, log, me) = (Arc::clone(&self.line), self.log.clone(), self.me.clone());
+        let opt_outs = self.opt_outs.clone().filter(|_| leg == CUSTOMER && self.is_unattended());
         let sender = self.talk.transcriber.get_or_insert_with(|| {
-            let (sender, mut waiting) = mpsc::channel(WAITING_MAX);
+            let (sender, mut waiting) = mpsc::channel::<Utterance>(WAITING_MAX);
             tokio::spawn(async move {
-                while let Some(((seat, language, samples), service)) = waiting.recv().await.zip(line.speech.as_ref()) {
+                while let Some(((seat, language, samples, opt_outs), service)) = waiting.recv().await.zip(line.speech.as_ref()) {
                     match service.transcribe(samples, language).await.inspect(|_| line.health.worked(Operation::Send)) {
                         Ok(text) if text.is_empty() => {}
-                        Ok(text) => drop(log.event(CallEvent::Speech, seat, &text).await),
+                        Ok(text) => {
+                            opt_outs.iter().for_each(|opt_outs| opt_outs.read(&text));
+                            drop(log.event(CallEvent::Speech, seat, &text).await);
+                        }
                         Err(error) => drop(me.cast(Msg::SpeechFailed(error))),
                     }
                 }
             });
             sender
         });
-        if sender.try_send((seat, self.language, samples)).is_err() {
+        if sender.try_send((seat, self.language, samples, opt_outs)).is_err() {
             self.line.health.note("the speech service is too slow, and an utterance was not transcribed");
         }
     }

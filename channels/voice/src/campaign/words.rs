@@ -4,28 +4,85 @@ use std::sync::LazyLock;
 use tidegate_answers::text::phrases::Phrases;
 use tidegate_answers::text::plain;
 
-/// These count anywhere in an utterance.
-const PHRASES: &str = "stop calling|quit calling|stop ringing me|stop phoning|stop contacting|stop these calls|stop the calls|\
-    no more calls|do not call|don't call|dont call|don't ever call|never call me|never call again|never call this|\
-    don't ring me|don't contact me|do not contact me|opt out|opt-out|opt me out|unsubscribe|remove me|remove my number|\
+/// These count anywhere in a clause.
+static PHRASES: List = List::new(|| {
+    list(
+        "stop calling|quit calling|stop ringing me|stop phoning|stop contacting|stop these calls|stop the calls|\
+    no more calls|do not call list|opt me out|unsubscribe me|remove me|remove my number|\
     delete my number|take me off|take my number off|don't want these calls|don't want any more calls|don't want to be called|\
-    退订|别再打|别打了|别打来|别打电话|不要再打|不要打了|不要打来|不要打电话|别给我打|别再给我打|不要给我打|不要再给我打|\
-    别再联系|不要再联系|不要联系我|别联系我|请勿来电|不要再来电|别骚扰|别再骚扰|不要骚扰|不要再骚扰|不想再接|删除我的号码|把我的号码删";
+    别再打|别打了|别打来|别打电话|不要再打|不要打了|不要打来|不要打电话|别给我打|别再给我打|不要给我打|不要再给我打|\
+    别再联系|不要再联系|不要联系我|别联系我|请勿来电|不要再来电|别骚扰|别再骚扰|不要骚扰|不要再骚扰|不想再接|删除我的号码|把我的号码删",
+    )
+});
+/// These are complaints if they have a subject: "you never call me back".
+static ORDERS: List = List::new(|| {
+    list(
+        "do not call|don't call|dont call|don't ever call|never call me|never call again|never call this|\
+    don't ring me|don't contact me|do not contact me",
+    )
+});
+const SUBJECTS: &str = "i|we|you|they|who|people|staff|team|support|company";
+const ADVERBS: &str = "just|still|often|usually|even|really|also|simply";
+const NOT_PLURALS: &str = "yes|thanks|this|is|us|calls|times|business|goodness|jesus|ridiculous|serious";
+/// These can be talked about: "it was easy to unsubscribe".
+static TOPICS: List = List::new(|| list("opt out|opt-out|unsubscribe|退订"));
+static WISHES: List = List::new(|| list("want|wanna|like|wish|need|please|let|can i|do i|我要|想|请|帮我|给我|麻烦"));
+static REMARKS: List = List::new(|| {
+    list("is|was|were|easy|hard|difficult|process|link|page|button|流程|过程|手续|功能|页面|按钮|方便|容易|简单|很|太|挺|难")
+});
 /// These look like one of them, and say something else.
-const EXCEPTIONS: &str = "don't stop calling|don't want to opt out|don't want to unsubscribe|don't remove me|don't take me off|\
-    they don't call|不退订|不要退订|不想退订|不用退订";
+static EXCEPTIONS: List = List::new(|| {
+    list(
+        "don't stop calling|don't want to opt out|don't want to unsubscribe|don't remove me|don't take me off|\
+    they don't call|不退订|不要退订|不想退订|不用退订",
+    )
+});
 /// These count only alone: "the bus stop" may be an answer.
 const WORDS: [&str; 3] = ["stop", "停止", "拒收"];
 
-static ALL: LazyLock<Option<Phrases>> = LazyLock::new(|| {
-    let lists = (0..).zip([PHRASES, EXCEPTIONS]);
-    Phrases::new(lists.flat_map(|(group, list)| list.split('|').map(move |phrase| (group, phrase)))).ok()
-});
+type List = LazyLock<Option<Phrases>>;
+
+fn list(phrases: &str) -> Option<Phrases> {
+    Phrases::new(phrases.split('|').map(|phrase| (0, phrase))).ok()
+}
+
+/// Whether one of the phrases is there, with fitting text before and after it.
+fn has_where(list: &List, clause: &str, fits: impl Fn(&str, &str) -> bool) -> bool {
+    let mut has = false;
+    list.iter().for_each(|list| list.each(clause, |found| has |= fits(&clause[..found.start], &clause[found.end..])));
+    has
+}
+
+fn has(list: &List, clause: &str) -> bool {
+    has_where(list, clause, |_, _| true)
+}
+
+fn is_among(words: &str, word: &str) -> bool {
+    words.split('|').any(|known| known == word)
+}
+
+/// A transcript may lack punctuation, so in doubt it is an order.
+fn is_order(before: &str, after: &str) -> bool {
+    let last = before.split_whitespace().rfind(|word| !is_among(ADVERBS, word)).unwrap_or_default();
+    let is_plural = last.ends_with('s') && !is_among(NOT_PLURALS, last) && !matches!(after.trim(), "" | "me");
+    let is_told = ["told you", "telling you", "thank you", "that you", "rather you", "prefer you"]
+        .iter()
+        .any(|end| before.trim_end().ends_with(end));
+    let follows = |words| after.split_whitespace().any(|word| is_among(words, word));
+    follows("again|anymore|more|number") || is_told && !follows("back|before") || !(is_plural || is_among(SUBJECTS, last))
+}
 
 pub(crate) fn opts_out(utterance: &str) -> bool {
     let text = plain(utterance);
     let mut words = text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !matches!(*word, "" | "please")).peekable();
-    (words.peek().is_some() && words.all(|word| WORDS.contains(&word))) || ALL.as_ref().is_some_and(|all| all.groups(&text) == [0])
+    let is_wish = |clause: &str| {
+        has(&PHRASES, clause)
+            || has_where(&ORDERS, clause, is_order)
+            || has_where(&TOPICS, clause, |before, _| has(&WISHES, before) || !has(&REMARKS, clause))
+    };
+    let mut clauses = text.split([',', '.', ';', '!', '?', '。']);
+    (words.peek().is_some() && words.all(|word| WORDS.contains(&word)))
+        || clauses.any(|clause| is_wish(clause) && !has(&EXCEPTIONS, clause))
 }
 
 #[cfg(test)]
@@ -34,13 +91,37 @@ mod tests {
 
     #[test]
     fn a_wish_to_be_left_alone_is_told_from_an_answer() {
-        for text in ["Stop.", "Stop, stop, please!", "Don’t call me again.", "Take me off your list", "以后別再打了。", "我要退订"]
-        {
+        for text in [
+            "Stop.",
+            "Stop, stop, please!",
+            "Don’t call me again.",
+            "Take me off your list",
+            "以后別再打了。",
+            "我要退订",
+            "退订",
+            "Unsubscribe",
+            "no thanks don't call me",
+            "I told you don't call me",
+            "You guys don't call me again",
+            "They don't call back. Stop calling me.",
+            "太烦了我要退订",
+        ] {
             assert!(opts_out(text), "{text}");
         }
-        for text in
-            ["", "No.", "At the bus stop.", "You never called back.", "I don't want to opt out", "不要", "我不想退订", "打五分"]
-        {
+        for text in [
+            "",
+            "No.",
+            "At the bus stop.",
+            "You never called back.",
+            "I don't want to opt out",
+            "不要",
+            "我不想退订",
+            "打五分",
+            "You never call me back",
+            "Your technicians don't call before they arrive",
+            "退订流程很方便",
+            "It was easy to unsubscribe",
+        ] {
             assert!(!opts_out(text), "{text}");
         }
     }

@@ -1,0 +1,140 @@
+//! [`OptOuts`] hears and stores a campaign customer's opt-out outside the call's actor, which may be waiting for the log, or gone.
+
+use super::agentless::{ANNOUNCER, ASKING};
+use super::{CUSTOMER, Msg};
+use crate::campaign::{Script, opts_out};
+use crate::line::Line;
+use crate::log::Log;
+use crate::settings::Language;
+use parking_lot::Mutex;
+use std::sync::{Arc, Once};
+use tidegate_channels::internal::OptOutBy;
+use tidegate_media::Event;
+use tidegate_model::port::PortError;
+use tokio::runtime::Handle;
+use tokio::sync::Semaphore;
+
+const TRANSCRIPTIONS_MAX: usize = 16;
+
+/// When the opt-out key opts out.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum KeyRule {
+    /// Only the call can tell.
+    #[default]
+    Unknown,
+    Now,
+    OnceAsked,
+    /// If no other key makes it part of a number.
+    Alone,
+}
+
+#[derive(Default)]
+struct State {
+    takes_words: bool,
+    rule: KeyRule,
+    /// Whether the opt-out key is the only one since the last question; none before any key.
+    is_alone: Option<bool>,
+}
+
+pub(super) struct OptOuts {
+    line: Arc<Line>,
+    log: Log,
+    address: String,
+    language: Language,
+    key: char,
+    state: Mutex<State>,
+    transcriptions: Semaphore,
+    storing: Once,
+    /// The room calls from its own thread.
+    runtime: Handle,
+}
+
+impl OptOuts {
+    pub(super) fn new(line: &Arc<Line>, log: &Log, script: &Script) -> Arc<Self> {
+        Arc::new(Self {
+            line: Arc::clone(line),
+            log: log.clone(),
+            address: script.attempt.address.clone(),
+            language: script.language,
+            key: script.settings.opt_out_key,
+            state: Mutex::default(),
+            transcriptions: Semaphore::new(TRANSCRIPTIONS_MAX),
+            storing: Once::new(),
+            runtime: Handle::current(),
+        })
+    }
+
+    /// Whether the customer's utterances are transcribed here.
+    pub(super) fn set_takes_words(&self, takes_words: bool) {
+        self.state.lock().takes_words = takes_words;
+    }
+
+    pub(super) fn set_key_rule(&self, rule: KeyRule) {
+        self.state.lock().rule = rule;
+    }
+
+    /// Sees each of the room's events on its way to the call.
+    pub(super) fn hear(self: &Arc<Self>, event: Event) -> Msg {
+        let mut state = self.state.lock();
+        match event {
+            Event::Utterance(CUSTOMER, samples) if state.takes_words => {
+                return Msg::Transcribing(self.runtime.spawn(Arc::clone(self).transcribe(samples)));
+            }
+            Event::Key(CUSTOMER, key) => self.press(&mut state, key),
+            Event::Mark(ANNOUNCER, ref name) if name.ends_with(ASKING) => {
+                state.is_alone = None;
+                if state.rule == KeyRule::OnceAsked {
+                    state.rule = KeyRule::Now;
+                }
+            }
+            _ => {}
+        }
+        Msg::Media(event)
+    }
+
+    fn press(&self, state: &mut State, key: char) {
+        if key == self.key && state.rule == KeyRule::Now {
+            self.store(OptOutBy::Key);
+        } else if key != '#' {
+            state.is_alone = Some(key == self.key && state.rule == KeyRule::Alone && state.is_alone.is_none());
+        }
+    }
+
+    async fn transcribe(self: Arc<Self>, samples: Vec<i16>) -> String {
+        let (Some(service), Ok(_permit)) = (&self.line.speech, self.transcriptions.try_acquire()) else {
+            self.line.health.note("the speech service is too slow, and an utterance was not transcribed");
+            return String::new();
+        };
+        // Keys still work without it.
+        let text =
+            service.transcribe(samples, self.language).await.map_err(|error| self.line.health.note(error)).unwrap_or_default();
+        self.read(&text);
+        text
+    }
+
+    pub(super) fn read(&self, text: &str) {
+        if opts_out(text) {
+            self.store(OptOutBy::Word);
+        }
+    }
+
+    /// Tries for as long as it takes. These tasks cannot pile up, because nobody is dialled while the store is away.
+    pub(super) fn store(&self, by: OptOutBy) {
+        self.storing.call_once(|| {
+            let (health, log, address) = (Arc::clone(&self.line.health), self.log.clone(), self.address.clone());
+            self.runtime.spawn(async move {
+                while let Err(PortError::Busy { .. } | PortError::AskAgain { .. }) = log.opt_out(&address, by).await {
+                    health.note("an opt-out is not stored yet; keep this node running until the cluster has a leader");
+                }
+            });
+        });
+    }
+}
+
+impl Drop for OptOuts {
+    fn drop(&mut self) {
+        if matches!(self.state.get_mut(), State { rule: KeyRule::Alone, is_alone: Some(true), .. }) {
+            self.store(OptOutBy::Key);
+        }
+    }
+}
