@@ -42,7 +42,7 @@ fn every_route_admits_its_roles_and_every_write_is_audited() {
             let only_reads = method == "GET" && !path.ends_with("export") || path.ends_with("forecast");
             let roles = match path.as_str() {
                 "do-not-call/remove" => "admin",
-                path if path.starts_with("campaign-calls") => "agent",
+                path if path.starts_with("campaign-calls") || path.starts_with("campaign-replies") => "agent",
                 path if only_reads && !path.contains("rows") && path != "do-not-call" => "viewer planner supervisor operator admin",
                 _ => "supervisor operator admin",
             };
@@ -155,4 +155,55 @@ fn lists_are_read_as_people_save_them() {
     upload(&api, &import, "phone,consent\n13700137000,no\n13400134000,no\n13300133000,yes\n13300133000,no\n13200132000,yes\n");
     let pending = api.get(&format!("{campaign}/rows?status=pending"));
     assert_eq!(each(&pending["rows"], "addresses"), json!([["+8613200132000"]]), "consent was withdrawn");
+}
+
+#[test]
+fn a_list_keeps_its_formats_its_lines_and_its_refusals() {
+    let site = site_with(LINE);
+    let node = site.start();
+    let api = Client::of(&node);
+    let campaign = api.create(settings("May"), json!([]));
+    let read = |file: &[u8]| upload(&api, &format!("{campaign}/import?dry_run=true"), file);
+    let mut wrong = Vec::new();
+    let mut check =
+        |case: &str, found: &Value, expected: Value| wrong.extend((*found != expected).then(|| format!("{case}: {found}")));
+    let format = |code: &str| rust_xlsxwriter::Format::new().set_num_format(code);
+    for (number, style, expected) in [
+        (1_234.5, format("\"$\"#,##0.00"), "$1,234.50"),
+        (1.005, format("0.00"), "1.01"),
+        (0.145, format("0%"), "15%"),
+        (501.0, format("00000"), "00501"),
+        (0.1 + 0.2, format("General"), "0.3"),
+        (19.9, format("General\"元\""), "19.9元"),
+        (46_450.4, format("yyyy\"年\"m\"月\"d\"日\""), "2027年3月4日"),
+        (46_450.0, rust_xlsxwriter::Format::new().set_num_format_index(14), "2027-03-04"),
+        (14.5 / 24.0, format("h:mm AM/PM"), "2:30 PM"),
+    ] {
+        let mut book = rust_xlsxwriter::Workbook::new();
+        let sheet = book.add_worksheet().write_row(0, 0, ["phone", "due"]).expect("a header");
+        sheet.write_number_with_format(1, 0, 13_800_138_000.0, &format("0.00E+00")).expect("a number");
+        sheet.write_number_with_format(1, 1, number, &style).expect("a value");
+        check(expected, &read(&book.save_to_buffer().expect("a workbook"))["sample"][0]["attributes"]["due"], json!(expected));
+    }
+    for (rows, lines) in [
+        ("\"Al,13800138000,1\nBo,13800138001,2\n\"Cy\",13800138002,3", json!([2])),
+        ("Al,13800138000,\"\nBo,13800138001,2\nCy,13800138002,\"", json!([2])),
+        ("Al,\"13800138000\n13800138001\",\"Flat 1, 2 Main St,\nLeeds, UK\"", json!([])),
+    ] {
+        check(rows, &each(&read(format!("name,phone,note\n{rows}").as_bytes())["errors"], "line"), lines);
+    }
+    for (headers, refused) in [
+        ("Phone opt-in,Marketing consent status,OK to call?,是否同意外呼", [false, true]),
+        ("Unsubscribed,Unsubscribe date,Do not contact,DoNotCall,Consent withdrawn,是否退订", [true, false]),
+        ("Email opt-in,HasOptedOutOfEmail,Unsubscribe link,授权码", [false, false]),
+    ] {
+        for header in headers.split(',') {
+            let file = format!("phone,{header}\n13800138000,yes\n13800138001,no");
+            check(header, &each(&read(file.as_bytes())["sample"], "consent_refused"), json!(refused));
+        }
+    }
+    upload(&api, &format!("{campaign}/import"), "phone,consent\n13800138000,yes\n13800138001,no");
+    let export = api.ask("GET", &format!("{campaign}/export"), Value::Null).text;
+    check("an export", &each(&read(export.as_bytes())["sample"], "consent_refused"), json!([false, true]));
+    assert!(wrong.is_empty(), "{wrong:#?}");
 }

@@ -1,4 +1,4 @@
-// A campaign's call on the desk: its script, Dial and Skip for a preview, and the customer's wish not to be called again.
+// A campaign on the desk: a call's script, Dial and Skip, a message's recipient, and the customer's wish not to be contacted again.
 
 import { effect, untracked } from "@preact/signals";
 import { Ban, Megaphone, Phone, SkipForward } from "lucide-preact";
@@ -22,18 +22,49 @@ import { activeCall, callOf, lineOf } from "./lines";
 import { t } from "./messages";
 
 const api = operations("campaign-calls/", () => [desk, deskGrant.peek()?.me.tenant]);
+const replies = operations("campaign-replies/", () => [desk, deskGrant.peek()?.me.tenant]);
+
+function NotLoaded({ chat, error, retry }: { chat: Chat; error: unknown; retry: () => void }): VNode | null {
+  if (!error || !hasClaim(chat)) return null;
+  return <div class="phone-campaign"><Failure error={error} /><div><Button small onClick={retry}>{t("retry")}</Button></div></div>;
+}
+
+function OptOut({ chat, label, isDone, record }: { chat: Chat; label: string; isDone: boolean; record: () => Promise<void> }): VNode {
+  const [isAsking, setAsking] = useState(false);
+  return (
+    <>
+      {isDone
+        ? <Badge id="campaign-opted-out" tone="warn">{t("campaign-opted-out")}</Badge>
+        : hasClaim(chat) && <Button small id="campaign-opt-out" icon={Ban} onClick={() => setAsking(true)}>{label}</Button>}
+      {isAsking && <Confirm title={label} action={label} onClose={() => setAsking(false)} onConfirm={record}><p>{t("campaign-opt-out-text")}</p></Confirm>}
+    </>
+  );
+}
+
+function ReplyBar({ chat }: { chat: Chat }): VNode | null {
+  const conversation = chat.conversation.padStart(32, "0");
+  const { data: to, error, reload } = useLoad(() => replies.get<Schemas["CampaignRecipient"]>(conversation), [conversation]);
+  useEffect(() => rememberName(conversation, to?.name ?? to?.address ?? ""), [to]);
+  if (!to) return <NotLoaded chat={chat} error={error} retry={reload} />;
+  return (
+    <section class="phone-campaign" aria-label={t("campaign-recipient")}>
+      <div class="row">
+        <Megaphone size={16} aria-hidden />
+        <span class="grow"><b><bdi>{visibleName(to.name ?? "")}</bdi></b> <span class="hint">{visibleName(to.address)}</span></span>
+        <OptOut chat={chat} label={t("campaign-unsubscribe")} isDone={to.opted_out} record={() => replies.post(`${conversation}/opt-out`).then(reload)} />
+      </div>
+    </section>
+  );
+}
 
 function Bar({ chat }: { chat: Chat }): VNode | null {
   const conversation = chat.conversation.padStart(32, "0");
   const loaded = useLoad(() => (hasClaim(chat) ? api.get<Schemas["CampaignCall"]>(conversation) : undefined), []);
   const { busy, error, run } = useAction();
-  const [optOut, setOptOut] = useState<"asking" | "done">();
+  const [optedOut, setOptedOut] = useState(false);
   const call = loaded.data;
   useEffect(() => rememberName(conversation, call?.name ?? call?.address ?? ""), [call]);
-  if (!call) {
-    if (!loaded.error || !hasClaim(chat)) return null;
-    return <div class="phone-campaign"><Failure error={loaded.error} /><div><Button small onClick={loaded.reload}>{t("retry")}</Button></div></div>;
-  }
+  if (!call) return <NotLoaded chat={chat} error={loaded.error} retry={loaded.reload} />;
   async function dial(): Promise<void> {
     if (lineOf(chat)?.has_phone || (await checkMicrophone(true))) await api.post(`${conversation}/dial`).then(loaded.reload);
   }
@@ -46,41 +77,36 @@ function Bar({ chat }: { chat: Chat }): VNode | null {
       <div class="row">
         <Megaphone size={16} aria-hidden />
         <span class="grow"><b><bdi>{visibleName(call.campaign)}</bdi></b> <span class="hint">{visibleName(call.address)} · {t("campaign-attempt", { number: call.attempt })}</span></span>
-        {optOut === "done" || call.opted_out
-          ? <Badge id="campaign-opted-out" tone="warn">{t("campaign-opted-out")}</Badge>
-          : hasClaim(chat) && <Button small id="campaign-opt-out" icon={Ban} onClick={() => setOptOut("asking")}>{t("campaign-opt-out")}</Button>}
+        <OptOut chat={chat} label={t("campaign-opt-out")} isDone={optedOut || call.opted_out} record={() => api.post(`${conversation}/opt-out`).then(() => setOptedOut(true))} />
       </div>
       {call.script && <p class="phone-script" role="note" tabindex={0}><bdi>{visible(call.script)}</bdi></p>}
       {call.can_dial && chat.isServed.value && !callOf(chat) && (
         <div class="row">
-          <Button id="campaign-dial" kind="primary" icon={Phone} disabled={busy || optOut === "done"} onClick={() => run(dial)}>{t("campaign-dial")}</Button>
+          <Button id="campaign-dial" kind="primary" icon={Phone} disabled={busy || optedOut} onClick={() => run(dial)}>{t("campaign-dial")}</Button>
           <Button id="campaign-skip" icon={SkipForward} disabled={busy} onClick={() => run(skip)}>{t("campaign-skip")}</Button>
         </div>
       )}
       <Failure error={error} />
-      {optOut === "asking" && (
-        <Confirm
-          title={t("campaign-opt-out")} action={t("campaign-opt-out")} onClose={() => setOptOut((now) => (now === "done" ? now : undefined))}
-          onConfirm={() => api.post(`${conversation}/opt-out`).then(() => setOptOut("done"))}
-        >
-          <p>{t("campaign-opt-out-text")}</p>
-        </Confirm>
-      )}
     </section>
   );
 }
 
-export const CampaignBar = ({ chat }: { chat: Chat }): VNode | null => (chat.isCampaignCall.value && !chat.role.value ? <Bar chat={chat} /> : null);
+export function CampaignBar({ chat }: { chat: Chat }): VNode | null {
+  if (chat.role.value) return null;
+  if (chat.isCampaignCall.value) return <Bar chat={chat} />;
+  const isReply = chat.items.value.some((item) => item.kind === "campaign" && !item.erased && !item.expired && !item.isMerged);
+  return isReply && hasClaim(chat) ? <ReplyBar chat={chat} /> : null;
+}
 
-/** Whether the screen shows only the campaign's previous call, with which the agent is done. */
+/** Whether the screen shows only an ended conversation, with which the agent is done. */
 function isBetweenCalls(): boolean {
   const chat = selected.peek();
   const isBusy = intent.opening || intent.taking || document.querySelector("dialog[open], :popover-open, :is(input, select, textarea):focus:not(#field)");
-  return !isBusy && isInboxShown.peek() && chat?.phase.peek() === "ended" && chat.isCampaignCall.peek() && !chat.hasLeftovers.peek();
+  return !isBusy && isInboxShown.peek() && chat?.phase.peek() === "ended" && !chat.hasLeftovers.peek();
 }
 
 /**
- * A campaign's call comes without Accept. It replaces the previous one on the screen, but never takes the focus; beside any other
+ * A campaign's call comes without Accept. It replaces an ended conversation on the screen, but never takes the focus; beside any other
  * work it stays in the dock. Runs until the returned function is called.
  */
 export function showCampaignCalls(): () => void {
