@@ -1,6 +1,7 @@
 // Which metrics each report shows, how they are written, and how one compares with the period before.
 
 import { count, percent, seconds } from "../lib/format";
+import { numberIn, type Row } from "./timeline";
 
 export type Unit = "count" | "share" | "seconds";
 
@@ -61,6 +62,11 @@ export const SUBJECTS = {
   tags: OF_RESPONSES,
 };
 export type Subject = keyof typeof SUBJECTS;
+
+const OF_OUTBOUND = [...counts("dialled", "connected", "outbound_handled"), timed("outbound_aht_s", 0, "outbound_handled")];
+
+/** The columns of outbound work, if a report's total has any. */
+export const outboundColumns = (total: Row): Metric[] => (OF_OUTBOUND.some(({ name }) => numberIn(total, name)) ? OF_OUTBOUND : []);
 
 const OF_PEOPLE: Record<string, [Metric, Metric] | undefined> = {
   service_level: [share("human_service_level", 1, "human_offered"), share("first_service_level", 1, "offered")],

@@ -14,7 +14,7 @@ import { Export } from "./export";
 import { Headlines } from "./headlines";
 import { conversationsHref, searchForTotal } from "./links";
 import { metricLabel, t } from "./messages";
-import { inOpeningHours, type Metric, metricsWithAi, type Subject, SUBJECTS } from "./metrics";
+import { inOpeningHours, type Metric, metricsWithAi, outboundColumns, type Subject, SUBJECTS } from "./metrics";
 import { hasAi } from "./people";
 import { daysOf, type Period, periodBefore } from "./period";
 import { type Query, readReport, readTimeline } from "./requests";
@@ -55,7 +55,8 @@ export function PeriodReport({ subject, filter, interval, catalog, turn }: Repor
   const hasTimes = subject === "responses" || subject === "tags";
   const column = (name: string): string => (isOpenOnly ? inOpeningHours(name) : name);
   const renamed = (metrics: Metric[]): Metric[] => metrics.map((metric) => ({ ...metric, name: column(metric.name) }));
-  const { headlines, columns } = hasAi(report) ? metricsWithAi(subject) : SUBJECTS[subject];
+  const { headlines, columns: usual } = hasAi(report) ? metricsWithAi(subject) : SUBJECTS[subject];
+  const columns = usual.flatMap((metric) => (metric.name === "aht_s" ? [metric, ...outboundColumns(report.total)] : [metric]));
   const actions = (
     <>
       <select class="report-order" aria-label={t("order")} {...bind("order")}>

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { searchFor } from "./links";
 import { metricLabel } from "./messages";
-import { changeOf, inOpeningHours, SUBJECTS } from "./metrics";
+import { changeOf, inOpeningHours, outboundColumns, SUBJECTS } from "./metrics";
 import { periodBefore, presetPeriod } from "./period";
 import { nextStart, type Report, type Row, timelineOf } from "./timeline";
 
@@ -61,6 +61,11 @@ test("a row leads to its own interval and agent, or nowhere", () => {
   expect(searchFor("queues", { queue: "a" }, {}, undefined, report([]), "transfers")).toBeUndefined();
   expect(searchFor("tags", { tag: null }, {}, undefined, report([]))).toBeUndefined();
   expect(searchFor("stays", { queue: "a" }, {}, undefined, report([]))).toBeUndefined();
+});
+
+test("outbound work has its columns only where there is any", () => {
+  expect(outboundColumns({ handled: 3, dialled: 0, outbound_aht_s: null })).toEqual([]);
+  expect(outboundColumns({ dialled: 1 }).map(({ name }) => metricLabel(name))).toEqual(["Outbound calls", "Outbound connected", "Outbound handled", "Outbound handle time"]);
 });
 
 test("every metric has a label", () => {
