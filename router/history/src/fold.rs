@@ -110,6 +110,8 @@ pub(crate) struct Open {
     /// Each contact's stay that has not ended.
     pub stays: HashMap<ContactId, Stay>,
     pub agents: HashMap<SeatId, Agent>,
+    /// For an outbound call, the latest segment that has a disposition.
+    pub disposed_in: HashMap<ContactId, u64>,
     /// Changes come in log time, and are stored in the real time: this much later.
     pub clock_offset_ms: i64,
     by_conversation: HashMap<ConversationId, ContactId>,
@@ -146,6 +148,7 @@ impl Open {
         for id in &changed.contacts {
             if self.contacts.get(id).is_some_and(|(contact, unreleased)| contact.ended_at.is_some() && *unreleased == 0) {
                 self.contacts.remove(id);
+                self.disposed_in.remove(id);
             }
         }
     }
@@ -210,9 +213,10 @@ impl Open {
                 }
             }
             What::Disposition(claim, code) => {
+                let stands = self.note_disposition(claim.0);
                 self.segment(claim.0, at, changed, |segment, contact| {
                     segment.disposition = *code;
-                    contact.into_iter().for_each(|contact| contact.disposition = *code);
+                    contact.filter(|_| stands).into_iter().for_each(|contact| contact.disposition = *code);
                 });
                 *changed.hourly.entry((hour_of(at), "disposition", code.0, 0)).or_default() += 1;
             }
@@ -233,6 +237,15 @@ impl Open {
             What::Left => changed.has_left = true,
             What::Came => {}
         }
+    }
+
+    /// Whether a segment's disposition becomes its contact's. In an outbound call a later agent's stands, as in a campaign's row.
+    fn note_disposition(&mut self, segment: u64) -> bool {
+        let contact = self.segments.get(&segment).and_then(|segment| self.contacts.get(&segment.contact));
+        let Some((call, _)) = contact.filter(|(of, _)| of.direction == Direction::Outbound && of.is_call) else { return true };
+        let latest = self.disposed_in.entry(call.id).or_default();
+        *latest = segment.max(*latest);
+        *latest == segment
     }
 
     /// Open contacts move to the heirs of their queues. Their stays go on there, with the wait so far.

@@ -214,6 +214,34 @@ fn an_agents_dialling_is_no_offer_and_its_handle_time_is_apart() {
 }
 
 #[test]
+fn a_call_that_ends_in_a_queue_or_by_a_fault_is_connected_if_it_was_answered() {
+    let answered = Item::Call { event: CallEvent::Answered, seat: SeatId::NONE };
+    for (items, connected) in [(&[][..], 0), (&[answered], 2), (&[Item::TaskData { reference: 0 }], 2), (&[Item::Transferred], 2)] {
+        let mut script = Script::new();
+        for (at, exit) in [(0, Exit::AbandonedWaiting), (100, Exit::Failed)] {
+            script.begin(at, Direction::Outbound, true).queue(at, &[], SALES).accept(at).queue(at, items, SALES).end(at + 9, exit);
+        }
+        for query in [always(), ReportQuery::new(Subject::Agents, always().boundaries)] {
+            let total = script.history.report(TENANT, &query, Timestamp(1_000)).expect("read").total;
+            assert_eq!((total.dialled, total.connected), (2, connected), "{items:?}");
+        }
+    }
+}
+
+#[test]
+fn an_outbound_call_keeps_its_later_agents_disposition() {
+    let (later, sold) = (ReasonName::of("later"), ReasonName::of("sold"));
+    for (direction, stands) in [(Direction::Outbound, sold), (Direction::Inbound, later)] {
+        let mut script = Script::new();
+        script.begin(0, direction, true).queue(0, &[], SALES).accept(0).queue(5, &[Item::Transferred], SALES).accept(6);
+        script.store(9, vec![What::Disposition(ClaimId(2), sold)]).end(9, Exit::Served);
+        script.store(10, vec![What::Disposition(ClaimId(1), later)]);
+        let total = script.history.report(TENANT, &always(), Timestamp(1_000)).expect("read").total;
+        assert_eq!(total.dispositions, [(stands, 1)].into());
+    }
+}
+
+#[test]
 fn a_contact_counts_once_for_each_agent_in_the_interval_of_their_first_turn() {
     let mut script = Script::new();
     script.chat(0, ContactId::NONE).queue(10, &[Item::Transferred], SUPPORT).release(10).accept_by(20, SeatId(2));

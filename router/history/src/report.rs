@@ -20,6 +20,14 @@ const CONTACTS_MAX: u64 = 10_000_000;
 pub(crate) const ROWS_MAX: usize = 100_000;
 /// Why a campaign's preview ends without a call.
 const UNDIALLED: [ReasonName; 2] = [ReasonName::of("skipped"), ReasonName::of("cancelled")];
+/// Whether a contact is an outbound call that was answered although its exit does not say so: it was transferred, has the answer in
+/// its transcript, or has a campaign's row. A campaign's unanswered calls have exits of their own.
+const WAS_ANSWERED: &str = r#"CASE
+    WHEN direction <> 'outbound' OR is_call = 0 OR outcome IN ('', 'served', 'customer_left', 'not_connected') THEN 0
+    WHEN transfers > 0 THEN transfers
+    WHEN outcome = 'cancelled' THEN 0
+    ELSE (SELECT count(*) FROM item i WHERE i.tenant = ?1 AND i.contact = contact.id
+          AND (i.item LIKE '%"Answered"%' OR i.item LIKE '%"TaskData"%')) END"#;
 /// When a contact's last agent accepted it.
 pub(crate) const ACCEPTED: &str = "COALESCE((SELECT max(s.accepted_ms) FROM segment s
                                   WHERE s.tenant = ?1 AND s.contact = contact.id AND s.agent = contact.agent), began_ms)";
@@ -156,9 +164,12 @@ impl Metrics {
         (available + handling + wrap_up > 0.0).then(|| (handling + wrap_up) / (available + handling + wrap_up))
     }
 
-    fn add_dial(&mut self, exit: Exit) {
+    fn add_dial(&mut self, exit: Exit, was_answered: bool) {
+        if matches!(exit, Exit::Cancelled(_)) && !was_answered {
+            return;
+        }
         self.dialled += 1;
-        self.connected += u64::from(exit.was_served());
+        self.connected += u64::from(was_answered || exit.was_served());
         if let Exit::NotConnected(reason) = exit {
             *self.not_connected.entry(reason).or_default() += 1;
         }
@@ -275,7 +286,8 @@ impl Builder<'_> {
         };
         let sql = format!(
             "SELECT {subject}, began_ms, ticket_due_ms, ended_ms, outcome, requested_ms, assigned_ms, queue, automation, returned_ms,
-                    solved, satisfied, recommends, talk_ms, wrap_up_ms, transfers, disposition, reason, direction, is_call, is_waiting
+                    solved, satisfied, recommends, talk_ms, wrap_up_ms, transfers, disposition, reason, direction, is_call, is_waiting,
+                    {WAS_ANSWERED}
              FROM contact WHERE {}",
             wanted.sql
         );
@@ -304,7 +316,7 @@ impl Builder<'_> {
         let known = Known { exit, solved, again_after, age: self.now.since(ended) };
         let [talk, wrap_up, transfers, disposition] = [13, 14, 15, 16].map(|column| row.int(column));
         let (direction, is_cancelled) = (direction_of(row.text(18)), matches!(exit, Exit::Cancelled(_)));
-        let is_dialled = direction == Direction::Outbound && row.int(19) > 0 && !is_cancelled;
+        let is_dialled = direction == Direction::Outbound && row.int(19) > 0;
         let counted = counted_exit(exit, row.optional(6).is_some() && row.int(20) == 0);
         self.add(began, subject, |metrics| {
             record_as(&mut metrics.counts, &passage, counted, within);
@@ -313,7 +325,7 @@ impl Builder<'_> {
             metrics.abandoned_in_menu += u64::from(exit == Exit::AbandonedInMenu);
             metrics.internal += u64::from(direction == Direction::Internal);
             if is_dialled || matches!(exit, Exit::NotConnected(_)) {
-                metrics.add_dial(counted);
+                metrics.add_dial(counted, row.int(21) > 0);
             }
             if direction == Direction::Inbound {
                 metrics.judged.record(&known, automation);
@@ -343,8 +355,10 @@ impl Builder<'_> {
         let sql = format!(
             "SELECT {SEGMENT}, direction, ending, ending_reason, is_call,
                     CASE WHEN is_call = 1 OR reopens <> 0
-                         THEN (SELECT min(s.id) FROM segment s WHERE s.tenant = ?1 AND s.contact = segment.contact) END
-             FROM segment LEFT JOIN (SELECT id AS own, direction, outcome AS ending, reason AS ending_reason, is_call, reopens
+                         THEN (SELECT min(s.id) FROM segment s WHERE s.tenant = ?1 AND s.contact = segment.contact) END,
+                    was_answered
+             FROM segment LEFT JOIN (SELECT id AS own, direction, outcome AS ending, reason AS ending_reason, is_call, reopens,
+                                            {WAS_ANSWERED} AS was_answered
                                      FROM contact WHERE tenant = ?1 AND direction <> 'inbound') c ON own = segment.contact
              WHERE {} AND role = '' ORDER BY contact, id",
             wanted.sql
@@ -378,8 +392,8 @@ impl Builder<'_> {
                     let holds = [true, is_accepted, segment.outcome == "declined", segment.outcome == "missed"];
                     metrics.offers.iter_mut().zip(holds).for_each(|(count, holds)| *count += u64::from(holds));
                 }
-                if let Some(exit) = exit.filter(|exit| is_dial && !matches!(exit, Exit::Cancelled(_))) {
-                    metrics.add_dial(exit);
+                if let Some(exit) = exit.filter(|_| is_dial) {
+                    metrics.add_dial(exit, row.int(19) > 0);
                 }
                 metrics.transfers += u64::from(segment.outcome == "transferred");
                 metrics.add_disposition(segment.disposition);

@@ -46,6 +46,10 @@ pub(crate) fn load(db: &mut Db, tenant: TenantId, cell: CellId) -> Result<Open, 
         (SeatId(row.int(0)), Agent::new(row.text(1).to_owned(), row.int(2) > 0, presence, Timestamp(row.int(4))))
     })?;
     let mut open = Open::new(contacts, segments, agents.into_iter().collect());
+    let calls = open.contacts.values().filter(|(of, _)| of.direction == Direction::Outbound && of.is_call);
+    let calls: Vec<_> = calls.map(|(call, _)| params![tenant.0, call.id.0]).collect();
+    let sql = "SELECT contact, max(id) FROM segment WHERE tenant = ?1 AND contact = ?2 AND disposition <> 0 GROUP BY contact";
+    db.bulk(sql, &calls, &mut |_, row| _ = open.disposed_in.insert(ContactId(row.int(0)), row.int(1)))?;
     let sql = format!("SELECT {} FROM stay WHERE tenant = ?1 AND ended_ms IS NULL", Stay::COLUMNS);
     open.stays = db.all(&sql, params![tenant.0], Stay::read)?.into_iter().map(|stay| (stay.contact, stay)).collect();
     let offset = |row: &dyn crate::sql::Row| Timestamp(row.int(1)).offset_from(Timestamp(row.int(0)));

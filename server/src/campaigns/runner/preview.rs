@@ -85,8 +85,10 @@ async fn own(runner: &Runner, request: &Request) -> Result<(Tenant, Attempt, Sea
     let id = u128::from_str_radix(&request.required::<String>("conversation")?, 16).ok().map(ConversationId);
     let id = id.filter(|id| is_attempt(*id)).ok_or_else(unknown)?;
     let attempt = tenant.attempt(id).await?.ok_or_else(unknown)?;
-    let call = tenant.node().query(tenant.id, move |machine| machine.call(id)).await.map_err(busy)?;
-    let is_own = attempt.seat == seat || call.is_some_and(|call| call.agent(seat).is_some());
+    let asked = tenant.node().query(tenant.id, move |machine| (machine.call(id), machine.seat_snapshot(seat)));
+    let (call, desk) = asked.await.map_err(busy)?;
+    let has_claim = desk.is_some_and(|desk| desk.claims.iter().any(|claim| claim.conversation == id));
+    let is_own = attempt.seat == seat || has_claim || call.is_some_and(|call| call.agent(seat).is_some());
     if is_own { Ok((tenant, attempt, seat)) } else { Err(unknown()) }
 }
 
