@@ -2,7 +2,7 @@
 
 use aes::cipher::{BlockCipherEncrypt, KeyInit};
 use ring::{aead, digest, hmac};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 use str0m::crypto::dtls::{DtlsCert, DtlsImplError, DtlsInstance, DtlsOutput, DtlsProvider, DtlsVersion, ProtocolVersion};
 use str0m::crypto::{
@@ -155,10 +155,21 @@ impl DtlsProvider for Provider {
         _: DtlsVersion,
         mtu: Option<usize>,
     ) -> Result<Box<dyn DtlsInstance>, CryptoError> {
-        // ICE has proved the address already, so no cookie is needed.
-        let builder = mtu.into_iter().fold(dimpl::Config::builder().use_server_cookie(false), |builder, mtu| builder.mtu(mtu));
-        Ok(Box::new(Handshake(dimpl::Dtls::new_12(Arc::new(builder.build().map_err(failed)?), own.clone(), now))))
+        Ok(Box::new(Handshake(dimpl::Dtls::new_12(dtls_config(mtu)?, own.clone(), now))))
     }
+}
+
+/// Building one runs dimpl's self-tests, with signatures and key exchanges, so connections share the first.
+fn dtls_config(mtu: Option<usize>) -> Result<Arc<dimpl::Config>, CryptoError> {
+    static FIRST: OnceLock<(Option<usize>, Arc<dimpl::Config>)> = OnceLock::new();
+    if let Some((_, config)) = FIRST.get().filter(|(known, _)| *known == mtu) {
+        return Ok(Arc::clone(config));
+    }
+    // ICE has proved the address already, so no cookie is needed.
+    let builder = mtu.into_iter().fold(dimpl::Config::builder().use_server_cookie(false), |builder, mtu| builder.mtu(mtu));
+    let config = Arc::new(builder.build().map_err(failed)?);
+    FIRST.get_or_init(|| (mtu, Arc::clone(&config)));
+    Ok(config)
 }
 
 impl DtlsInstance for Handshake {
