@@ -48,7 +48,7 @@ fn results_are_printed_merged_and_verified() {
         assert!(whole["campaigns"][0]["attempts"]["mean"] == 600.0 && has_campaigns(&page), "{}", whole["campaigns"]);
         let text = tidegate(["simulate", &file, "--verify", &page]).ends(0, &["byte for byte"]).out;
         assert!(text.contains("bills (outbound campaign)") && text.contains("service level") != inbound.is_empty(), "{text}");
-        let rough = tidegate(["simulate", &file, "--reps", "2"]).ends(0, &[]).out;
+        let rough = tidegate(["simulate", &file, "--reps", "2", "--seed", "1"]).ends(0, &[]).out;
         assert!(!rough.contains("(-"), "no interval begins below zero: {rough}");
         let shards = ["1", "2"].map(|n| put(&dir, n, &json(&["simulate", &file, "--shard", &format!("{n}/2")]).to_string()));
         assert!(json(&["merge", &shards[1], &shards[0]]) == whole);
