@@ -106,20 +106,6 @@ fn the_finish_follows_agents_hours_and_retries() {
 }
 
 #[test]
-fn another_campaign_takes_agents_only_until_it_ends() {
-    let (centre, ..) = centre();
-    let [long, short] = [3_000, 300].map(|rows| campaign(&centre, "progressive", Some("phone"), rows, &Value::Null));
-    let finish = |of: &str| finish_h(&forecast(&centre, of, &json!({ "agents": 5, "answer_percent": 30, "handle_s": 150 })))[1];
-    let (alone, short_h) = (finish(&long), finish(&short) - now_h());
-    start(&centre, &short);
-    let later_h = finish(&long) - alone;
-    assert!((0.7..1.3).contains(&(later_h / short_h)), "{later_h} h later, for {short_h} h of work");
-    start(&centre, &long);
-    let shared_h = finish(&short) - now_h();
-    assert!((1.7..2.3).contains(&(shared_h / short_h)), "{shared_h} h with half of the agents, {short_h} h with all");
-}
-
-#[test]
 fn a_forecast_counts_the_reserve_of_another_queue_and_the_time_of_detection() {
     let site = site("dial = ['+1*']\nrecordings = { name = 'name.wav', long = 'menu.wav' }", &carrier(&Phone::new(CALLER)));
     prompt(&site, "name", 0.0, 20);
@@ -296,6 +282,20 @@ fn no_campaign_call_enters_an_inbound_metric() {
 
 mod nightly {
     use super::*;
+
+    #[test]
+    fn another_campaign_takes_agents_only_until_it_ends() {
+        let (centre, ..) = centre();
+        let [long, short] = [3_000, 300].map(|rows| campaign(&centre, "progressive", Some("phone"), rows, &Value::Null));
+        let finish = |of: &str| finish_h(&forecast(&centre, of, &json!({ "agents": 5, "answer_percent": 30, "handle_s": 150 })))[1];
+        let (alone, short_h) = (finish(&long), finish(&short) - now_h());
+        start(&centre, &short);
+        let later_h = finish(&long) - alone;
+        assert!((0.7..1.3).contains(&(later_h / short_h)), "{later_h} h later, for {short_h} h of work");
+        start(&centre, &long);
+        let shared_h = finish(&short) - now_h();
+        assert!((1.7..2.3).contains(&(shared_h / short_h)), "{shared_h} h with half of the agents, {short_h} h with all");
+    }
 
     #[test]
     fn an_agent_wraps_up_a_transferred_call_after_its_end_and_reports_agree_with_the_row() {
