@@ -4,7 +4,7 @@
 
 use super::caller::{Dialling, Phase, Stage};
 use super::connection::{Connection, Failure, Progress};
-use super::{CUSTOMER, Call, Cause, Step};
+use super::{CUSTOMER, Call, Cause, Msg, Step, Task};
 use crate::campaign::{Answerer, Clips, Greeting, Mode, Script};
 use crate::log::number;
 use serde_json::json;
@@ -18,7 +18,7 @@ use tidegate_model::call::CallEvent;
 use tidegate_model::input::InboundAct;
 use tidegate_model::internal::campaign::{AttemptAct, AttemptResult, CONNECT_WITHIN};
 use tokio::task::JoinHandle;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, sleep_until, timeout_at};
 
 /// The leg that listens to the greeting.
 pub(super) const DETECTOR: LegId = LegId(u32::MAX);
@@ -34,7 +34,8 @@ pub(crate) struct Campaign {
     pub(super) script: Script,
     pub(super) clips: Clips,
     greeting: Greeting,
-    has_rung: bool,
+    /// Wakes the call when its ring time is over. The next tick could be a second later, while an agent is held.
+    ring_timer: Option<Task>,
     /// Logs the answer, while the call goes on listening.
     logging: Option<JoinHandle<()>>,
     waiting: Option<Waiting>,
@@ -53,7 +54,7 @@ struct Waiting {
 
 impl Campaign {
     pub(crate) fn new(script: Script, clips: Clips) -> Self {
-        Self { script, clips, greeting: Greeting::default(), has_rung: false, logging: None, waiting: None, result: None }
+        Self { script, clips, greeting: Greeting::default(), ring_timer: None, logging: None, waiting: None, result: None }
     }
 }
 
@@ -83,9 +84,14 @@ impl Call {
 
     pub(super) fn start_ring_time(&mut self) {
         if let Some((campaign, customer)) = self.campaign.as_mut().zip(self.customer.as_ref())
-            && !std::mem::replace(&mut campaign.has_rung, true)
+            && campaign.ring_timer.is_none()
         {
-            self.due = Some(Instant::now().min(customer.began + SETUP_MAX) + campaign.script.attempt.ring);
+            let (due, me) = (Instant::now().min(customer.began + SETUP_MAX) + campaign.script.attempt.ring, self.me.clone());
+            self.due = Some(due);
+            campaign.ring_timer = Some(Task::spawn(async move {
+                sleep_until(due).await;
+                drop(me.cast(Msg::Tick));
+            }));
         }
     }
 
