@@ -55,6 +55,8 @@ pub enum NotStarted {
     Invalid(String),
     /// The provider says that the customer has opted out.
     OptedOut,
+    /// The customer is on another call with this tenant. Other rows need not wait.
+    AddressBusy,
 }
 
 /// What became of an attempt that a channel took.
@@ -116,13 +118,17 @@ pub trait CampaignRecords: Send + Sync {
     ) -> BoxFuture<Result<(), PortError>>;
 
     /// Withdraws an opt-out by word or through the provider, as START does. Other entries stay.
-    fn opt_in(&self, tenant: TenantId, address: String) -> BoxFuture<Result<(), PortError>>;
+    /// `id` identifies the request, which counts only once.
+    fn opt_in(&self, tenant: TenantId, address: String, id: String) -> BoxFuture<Result<(), PortError>>;
 
     /// Whether an address is on the do-not-call list.
     fn is_blocked(&self, tenant: TenantId, address: String) -> BoxFuture<Result<bool, PortError>>;
 
     /// A bounce or a delivery report says that an attempt's message did not arrive. `is_invalid` if the address is at fault.
     fn undelivered(&self, tenant: TenantId, attempt: ConversationId, is_invalid: bool) -> BoxFuture<Result<(), PortError>>;
+
+    /// Notes in an attempt that some of the customer's speech could not be transcribed. It is busy until the attempt is stored.
+    fn untranscribed(&self, tenant: TenantId, attempt: ConversationId) -> BoxFuture<Result<(), PortError>>;
 
     /// Adds survey answers, by question, to the row of an attempt.
     fn answers(

@@ -11,20 +11,24 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
 use std::net::{TcpListener, TcpStream};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use tokio_tungstenite::tungstenite::{self, WebSocket};
 
 pub(super) const QUESTION: &str = "When will my order ship?";
-const SENTENCES: [(f32, &str); 9] = [
+/// The service refuses this sentence the first time.
+pub(super) const THROTTLED: f32 = 3_100.0;
+const SENTENCES: [(f32, &str); 10] = [
     (1_100.0, "Is Jupiter striped?"),
     (CALLER, QUESTION),
     (SUPERVISOR, "Agent, please."),
     (AGENT, "Hello, this is Lin."),
     (500.0, "Yes."),
     (700.0, "别再打了。"),
-    (2_100.0, "解决了。"),
+    (1_900.0, "解决了。"),
     (2_500.0, "You never call me back. 退订流程很方便"),
-    (2_900.0, "人工客服态度很好"),
+    (1_300.0, "人工客服态度很好"),
+    (THROTTLED, "I do not want to be contacted again."),
 ];
 const ASSISTANT: &str = "\n[[queue]]\nname = 'assistant'\n[[queue.step]]\nname = 'ai'\nwho = 'ai'\n\
                          [[queue]]\nname = 'people'\noffer_timeout = '60s'\n[[queue.step]]\nname = 'people'\nwho = 'not ai'\n";
@@ -33,12 +37,16 @@ const ASSISTANT: &str = "\n[[queue]]\nname = 'assistant'\n[[queue.step]]\nname =
 pub(crate) async fn service() -> (String, Arc<Mutex<Vec<String>>>) {
     let (listener, said) = (tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port"), Arc::new(Mutex::new(Vec::new())));
     let (url, kept) = (format!("http://{}/v1", listener.local_addr().expect("bound")), Arc::clone(&said));
-    let transcribe = async |headers: HeaderMap, body: Bytes| {
+    let has_throttled = Arc::new(AtomicBool::new(false));
+    let transcribe = async move |headers: HeaderMap, body: Bytes| {
         let start = body.windows(4).position(|window| window == b"RIFF").filter(|_| headers["authorization"] == "Bearer a-key");
         // Every other sample of 16 kHz.
         let samples: Vec<_> =
             body[start.expect("a file") + 44..].as_chunks::<4>().0.iter().map(|two| i16::from_le_bytes([two[0], two[1]])).collect();
         let heard = SENTENCES.iter().find(|(hertz, _)| frames_with(&samples, *hertz).contains(&true));
+        if heard.is_some_and(|(hertz, _)| *hertz == THROTTLED) && !has_throttled.swap(true, Ordering::Relaxed) {
+            return Err(StatusCode::TOO_MANY_REQUESTS);
+        }
         heard.map(|(_, text)| json!({ "text": text }).to_string()).ok_or(StatusCode::INTERNAL_SERVER_ERROR)
     };
     let speak = async move |axum::Json(body): axum::Json<Value>| {

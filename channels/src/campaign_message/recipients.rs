@@ -134,8 +134,8 @@ impl Recipients {
         self.records()?.opt_out(self.tenant, address, by, attempt).await
     }
 
-    pub(crate) async fn opt_in(&self, address: String) -> Result<(), PortError> {
-        self.records()?.opt_in(self.tenant, address).await
+    pub(crate) async fn opt_in(&self, address: String, id: String) -> Result<(), PortError> {
+        self.records()?.opt_in(self.tenant, address, id).await
     }
 
     /// See [`CampaignRecords::undelivered`].

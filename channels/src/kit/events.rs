@@ -74,16 +74,19 @@ pub(super) fn read(profile: &Profile, scope: &Scope<'_>) -> Result<Found, Refuse
 }
 
 /// What an event means for campaigns.
-fn report(profile: &Profile, rule: &EventRule, code: Option<&String>, scope: &Scope<'_>) -> Option<ReportKind> {
+fn report(profile: &Profile, rule: &EventRule, id: &str, code: Option<&String>, scope: &Scope<'_>) -> Option<ReportKind> {
     let rules = profile.sending()?.campaign.as_ref()?;
     let is_among = |codes: &[String]| code.is_some_and(|code| codes.contains(code));
     match rule.act {
-        Act::OptsIn => Some(ReportKind::OptedIn),
+        Act::OptsIn => Some(ReportKind::OptedIn { id: id.to_owned() }),
         Act::OptsOut => Some(ReportKind::OptedOut(OptOutBy::Provider)),
         Act::Undelivered if is_among(&rules.opted_out) => Some(ReportKind::OptedOut(OptOutBy::Provider)),
         Act::Undelivered => {
             let attempt = receipts::attempt_of(&first_text(&rule.receipt, scope)?)?;
             Some(ReportKind::Undelivered { attempt, is_invalid: is_among(&rules.invalid) })
+        }
+        Act::Says if !rules.opted_out_when.is_empty() && holds(&rules.opted_out_when, scope) => {
+            Some(ReportKind::OptedOut(OptOutBy::Provider))
         }
         Act::Says | Act::Leaves | Act::Ignores => None,
     }
@@ -118,7 +121,7 @@ impl Found {
             return None;
         }
         let code = first_text(&rule.code, scope).map(|code| crate::problem::clip(&code));
-        if let Some(kind) = report(profile, rule, code.as_ref(), scope) {
+        if let Some(kind) = report(profile, rule, &id, code.as_ref(), scope) {
             self.reports.push((customer.clone(), kind));
         }
         match rule.act {

@@ -351,6 +351,8 @@ pub(super) struct CampaignRules {
     pub(super) kind: MessageKind,
     pub(super) replies_from: Option<Template>,
     pub(super) opted_out: Vec<String>,
+    /// When the provider has taken a customer's message as an opt-out.
+    pub(super) opted_out_when: Vec<Condition>,
     pub(super) invalid: Vec<String>,
     pub(super) unavailable: Vec<String>,
 }

@@ -83,6 +83,8 @@ struct RawCampaign {
     #[serde(default)]
     opted_out: Vec<i64>,
     #[serde(default)]
+    opted_out_when: Vec<Text>,
+    #[serde(default)]
     invalid: Vec<i64>,
     #[serde(default)]
     unavailable: Vec<i64>,
@@ -288,7 +290,9 @@ fn campaign_rules(raw: &RawCampaign, names: &Names<'_>, found: &mut Found<'_>) -
     let replies_from = optional(raw.replies_from.as_ref().map(|from| template("send.campaign.replies_from", from, names, found)))?;
     let [opted_out, invalid, unavailable] =
         [&raw.opted_out, &raw.invalid, &raw.unavailable].map(|codes| codes.iter().map(i64::to_string).collect());
-    Some(CampaignRules { kind: kind?, replies_from, opted_out, invalid, unavailable })
+    let callback = Names { place: Place::Callback, ..*names };
+    let opted_out_when = conditions("send.campaign.opted_out_when", &raw.opted_out_when, &callback, found);
+    Some(CampaignRules { kind: kind?, replies_from, opted_out, opted_out_when, invalid, unavailable })
 }
 
 fn test_call(raw: &Spanned<RawTest>, names: &Names<'_>, found: &mut Found<'_>) -> Option<CallForm> {

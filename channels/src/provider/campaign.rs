@@ -10,6 +10,7 @@ use crate::campaign_message::keyword::Keyword;
 use crate::campaign_message::recipients::{Recipients, SentNote, campaign_share};
 use crate::outbound::{Dispatched, NotStarted, OptOutBy, OutboundAttempt};
 use parking_lot::Mutex;
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::output::Item;
@@ -18,8 +19,8 @@ use tidegate_model::{ConversationId, CustomerId, Timestamp};
 use tokio::sync::RwLock;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-/// Twilio does not repeat a callback, so an opt-out is tried this often, a second apart.
-const OPT_OUT_TRIES: u32 = 30;
+/// How many opt-outs of an account can wait for the store.
+const WAITING_MAX: usize = 10_000;
 /// How long a report waits for the note of a message that it has overtaken.
 const NOTE_WITHIN: Duration = Duration::from_secs(2);
 const PAGE: usize = 64;
@@ -62,7 +63,10 @@ pub(crate) struct Report {
 #[derive(Clone)]
 pub(crate) enum ReportKind {
     OptedOut(OptOutBy),
-    OptedIn,
+    /// A repeated callback has the same id.
+    OptedIn {
+        id: String,
+    },
     Undelivered {
         attempt: ConversationId,
         is_invalid: bool,
@@ -83,6 +87,8 @@ pub(crate) struct Campaigns {
     started: Instant,
     /// Held for reading from a send to its note.
     sending: RwLock<()>,
+    /// The addresses whose opt-outs are being tried again.
+    waiting: Mutex<HashSet<String>>,
 }
 
 /// What a conversation holds for campaigns.
@@ -98,7 +104,14 @@ impl Campaigns {
     pub(crate) fn new(sender: Arc<dyn CampaignSender>, recipients: Recipients, per_second: u32) -> Self {
         // The burst and a second's share together stay within the provider's rate.
         let share = Bucket::new(campaign_share(per_second), (per_second / 5).max(1), Timestamp(0));
-        Self { sender, recipients, share: Mutex::new(share), started: Instant::now(), sending: RwLock::default() }
+        Self {
+            sender,
+            recipients,
+            share: Mutex::new(share),
+            started: Instant::now(),
+            sending: RwLock::default(),
+            waiting: Mutex::default(),
+        }
     }
 
     pub(crate) fn prepare(&self, attempt: &OutboundAttempt) -> Result<CustomerId, NotStarted> {
@@ -146,7 +159,11 @@ impl Campaigns {
             let Some(address) = peers.address(event.conversation).and_then(|logged| self.sender.row_address(&logged)) else {
                 continue;
             };
-            let kind = if keyword == Keyword::Start { ReportKind::OptedIn } else { ReportKind::OptedOut(OptOutBy::Word) };
+            let kind = if keyword == Keyword::Start {
+                ReportKind::OptedIn { id: event.event.0.to_string() }
+            } else {
+                ReportKind::OptedOut(OptOutBy::Word)
+            };
             reports.push((Report { address, kind }, (keyword != Keyword::AmbiguousStop).then_some(event.event)));
         }
         let mut is_durable = true;
@@ -162,14 +179,29 @@ impl Campaigns {
 
     /// Whether the last message to the customer was a campaign's.
     async fn record(self: Arc<Self>, report: Report) -> Result<bool, PortError> {
-        let mut tries = if matches!(report.kind, ReportKind::OptedOut(_)) { OPT_OUT_TRIES } else { 1 };
-        loop {
-            tries -= 1;
-            match self.try_record(&report).await {
-                Err(_) if tries > 0 => sleep(Duration::from_secs(1)).await,
-                result => return result,
+        let is_temporary =
+            |result: &Result<bool, PortError>| matches!(result, Err(PortError::Busy { .. } | PortError::AskAgain { .. }));
+        let mut result = self.try_record(&report).await;
+        // Twilio does not repeat a callback, so an opt-out is tried for as long as it takes.
+        if is_temporary(&result) && matches!(report.kind, ReportKind::OptedOut(_)) && self.begin_waiting(&report.address) {
+            tracing::warn!("an opt-out is not stored yet; keep this node running until the cluster has a leader");
+            while is_temporary(&result) {
+                sleep(Duration::from_secs(1)).await;
+                result = self.try_record(&report).await;
             }
+            self.waiting.lock().remove(&report.address);
         }
+        result
+    }
+
+    /// False if the address waits already, or there is no room.
+    fn begin_waiting(&self, address: &str) -> bool {
+        let mut waiting = self.waiting.lock();
+        if waiting.len() >= WAITING_MAX {
+            tracing::error!("too many opt-outs wait for the store; this one is lost unless the provider repeats it");
+            return false;
+        }
+        waiting.insert(address.to_owned())
     }
 
     async fn try_record(&self, Report { address, kind }: &Report) -> Result<bool, PortError> {
@@ -194,7 +226,8 @@ impl Campaigns {
                 ReportKind::OptedOut(by) => {
                     self.recipients.opt_out(address.clone(), *by, notes.last().and_then(SentNote::attempt)).await?
                 }
-                _ => self.recipients.opt_in(address.clone()).await?,
+                ReportKind::OptedIn { id } => self.recipients.opt_in(address.clone(), id.clone()).await?,
+                ReportKind::Undelivered { .. } | ReportKind::Failed { .. } => {}
             }
         }
         Ok(is_unanswered)

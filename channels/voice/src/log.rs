@@ -131,6 +131,10 @@ impl Log {
         self.campaigns(|records| records.opt_out(self.tenant, number.to_owned(), by, Some(self.conversation))).await
     }
 
+    pub(crate) async fn untranscribed(&self) -> Result<(), PortError> {
+        self.campaigns(|records| records.untranscribed(self.tenant, self.conversation)).await
+    }
+
     pub(crate) async fn answers(&self, answers: &BTreeMap<String, String>) -> Result<(), PortError> {
         self.campaigns(|records| records.answers(self.tenant, self.conversation, answers.clone())).await
     }

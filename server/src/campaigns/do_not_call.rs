@@ -10,6 +10,8 @@ use utoipa::ToSchema;
 pub(crate) const ENTRIES_MAX: usize = 1_000_000;
 /// It is part of the stored form.
 const BUCKETS: u64 = 128;
+/// A bucket forgets its oldest opt-in beyond this.
+const OPT_INS_MAX: usize = 1_024;
 
 /// How an address came onto the list. Only an entry by `word`, such as STOP, is withdrawn by START.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -31,6 +33,8 @@ pub(crate) struct List {
     /// The tenant's own, and random.
     pub(crate) key: [u8; 32],
     pub(crate) buckets: BTreeMap<u32, Arc<Bucket>>,
+    /// The hashes of the opt-ins that have been seen, oldest first.
+    pub(crate) opt_ins: BTreeMap<u32, Arc<Vec<u64>>>,
     len: usize,
 }
 
@@ -43,7 +47,7 @@ pub(crate) fn full() -> Error {
 
 impl List {
     pub(crate) fn new(key: [u8; 32], buckets: BTreeMap<u32, Arc<Bucket>>) -> Self {
-        Self { key, len: buckets.values().map(|bucket| bucket.len()).sum(), buckets }
+        Self { key, len: buckets.values().map(|bucket| bucket.len()).sum(), buckets, opt_ins: BTreeMap::new() }
     }
 
     fn place(&self, address: &str) -> (u32, u64) {
@@ -74,6 +78,23 @@ impl List {
         }
         self.len += usize::from(before.is_none());
         Ok(before.is_none())
+    }
+
+    /// Withdraws an entry by word. Each `id` counts once, so a repeated START cannot undo a later STOP.
+    pub(crate) fn opt_in(&mut self, address: &str, id: &str) {
+        let (bucket, hash) = self.place(&format!("{address} {id}"));
+        let seen = self.opt_ins.entry(bucket).or_default();
+        if seen.contains(&hash) {
+            return;
+        }
+        let seen = Arc::make_mut(seen);
+        if seen.len() >= OPT_INS_MAX {
+            seen.remove(0);
+        }
+        seen.push(hash);
+        if matches!(self.get(address), Some((Source::Word, _))) {
+            self.remove(address);
+        }
     }
 
     pub(crate) fn remove(&mut self, address: &str) {

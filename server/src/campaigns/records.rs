@@ -61,7 +61,8 @@ impl Records {
         if list_key == Some(None) {
             tracing::error!(tenant = %wrapper.tenant, "the do-not-call list is lost with the keys and the secret; import it again");
         }
-        let do_not_call = List::new(list_key.flatten().map_or_else(new_key, Ok)?, self.all("list")?);
+        let mut do_not_call = List::new(list_key.flatten().map_or_else(new_key, Ok)?, self.all("list")?);
+        do_not_call.opt_ins = self.all("optins")?;
         for (id, wrapped) in self.all("key")? {
             self.keys.extend(wrapper.open(&wrapped)?.map(|key| (id, key)));
         }
@@ -87,6 +88,9 @@ impl Records {
         let mut actions = Vec::new();
         for (number, bucket, _) in changed(&after.do_not_call.buckets, Some(&before.do_not_call.buckets)) {
             actions.push(("list", number.to_string(), Action::Put(json(bucket)?)));
+        }
+        for (number, seen, _) in changed(&after.do_not_call.opt_ins, Some(&before.do_not_call.opt_ins)) {
+            actions.push(("optins", number.to_string(), Action::Put(json(seen)?)));
         }
         for (id, new, old) in changed(&after.campaigns, Some(&before.campaigns)) {
             if old.is_none() {

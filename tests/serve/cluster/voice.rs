@@ -77,6 +77,9 @@ mod nightly {
         let tables =
             format!("[tenant.voice.speech]\nurl = '{url}'\nkey_file = 'speech.key'\ntimeout_s = 60\n{}", carrier(&customer));
         let mut stand = Stand::with(&line("weight = 3\ndial = ['+1*']", &tables), &[("speech.key", "a-key")]);
+        // A new cluster may answer 503 before its store takes writes. This write can be repeated.
+        let write = || stand.ask(0, "POST", "/v1/tenants/1/do-not-call", &json!({ "addresses": ["+12125550199"] }));
+        until("the store", || (write().status < 300).then_some(()));
         let leader = stand.leader();
         let others = [(leader + 1) % 3, (leader + 2) % 3];
         let token = std::fs::read_to_string(stand.token_file()).expect("a token").trim().to_owned();

@@ -76,11 +76,22 @@ async fn sms_rows_follow_the_provider_and_the_customers_keywords() {
     assert_eq!(to.each_ref().map(|to| mock.calls(&to[1..]).len()), [1, 1, 2, 1, 1, 1, 0]);
     sms(&node, &to[2], "START");
     assert!(!admin.is_listed(&to[2]));
+    callback(&node, "twilio", "", "MessageSid=SM8&From=%2B12125550102&To=42&Body=STOP&OptOutType=STOP");
+    node.kill();
+
+    let node = site.start();
+    let admin = Admin(&node, Site::ADMIN);
+    sms(&node, &to[2], "START");
+    assert!(admin.is_listed(&to[2]), "a repeated callback does not undo a later STOP");
+    sms(&node, &to[2], "UNSTOP");
+    assert!(!admin.is_listed(&to[2]));
     // This opts out too, but the customer may mean their order.
     sms(&node, &to[0], "Cancel");
     let conversation = take_reply(&node, "Hi A&To=1").await;
     admin.ok("POST", "customers/tel:%2B12125550100/erase", &json!({}));
     assert!(admin.notes(&conversation).is_empty() && admin.is_listed(&to[0]));
+    callback(&node, "twilio", "", "MessageSid=SM9&From=%2B12125550101&To=42&Body=Baja&OptOutType=STOP");
+    assert!(admin.is_listed(&to[1]), "the provider's own keywords count");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
@@ -117,8 +128,10 @@ async fn whatsapp_gets_templates_and_its_reports_count() {
     status["biz_opaque_callback_data"] = mock.calls(rows[1].0)[0].json()["biz_opaque_callback_data"].take();
     push("statuses", status);
     admin.await_results(&campaign, &["sent", "failed", "sent"]);
-    for (value, is_listed) in [("stop", true), ("resume", false)] {
-        push("user_preferences", json!({"wa_id": "5215512345678", "value": value, "timestamp": now_s()}));
+    let now = now_s();
+    // The last one is a repeated callback.
+    for (value, age_s, is_listed) in [("stop", 2, true), ("resume", 1, false), ("stop", 0, true), ("resume", 1, true)] {
+        push("user_preferences", json!({"wa_id": "5215512345678", "value": value, "timestamp": now - age_s}));
         assert_eq!(admin.is_listed(rows[2].0), is_listed, "{value}");
     }
     push("messages", json!({"from": "12125550100", "id": "m", "type": "text", "text": {"body": "How much?"}}));
@@ -178,4 +191,23 @@ async fn wechat_gets_template_messages_and_its_reports_count() {
     assert_eq!(rows.map(|(to, _)| admin.is_listed(to)), [false, false, true, false, true]);
     push("oWangWei_0123456789abcdefghi", "<MsgType>text</MsgType><MsgId>2</MsgId><Content>几点？</Content>");
     take_reply(&node, "thing1: 王&伟").await;
+}
+
+mod nightly {
+    use super::super::mock::{SECRET, callback_status};
+    use super::*;
+    use crate::serve::cluster::stand::Stand;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_stop_by_sms_waits_for_a_majority() {
+        let mock = Mock::start(|_, _| (201, json!({}))).await;
+        let mut stand = Stand::with(&mock.account("twilio", 30), &[("provider.secret", SECRET)]);
+        let leader = stand.leader();
+        let (others, left) = ([leader, (leader + 1) % 3], (leader + 2) % 3);
+        others.iter().for_each(|at| stand.kill(*at));
+        assert_eq!(callback_status(stand.node(left), "twilio", "", "MessageSid=1&From=%2B12125550100&To=42&Body=STOP"), 503);
+        others.iter().for_each(|at| stand.restart(*at));
+        let check = || stand.ask(left, "POST", "/v1/tenants/1/do-not-call/check", &json!({"address": "+12125550100"}));
+        eventually("the entry", || (check().json()["listed"] == true).then_some(()));
+    }
 }

@@ -98,6 +98,10 @@ pub(super) fn site(accounts: &str) -> Site {
 /// Posts a callback with whatever any profile needs to accept it.
 #[track_caller]
 pub(super) fn callback(node: &Node, name: &str, query: &str, body: &str) {
+    assert_eq!(callback_status(node, name, query, body), 200, "{name}: {body}");
+}
+
+pub(super) fn callback_status(node: &Node, name: &str, query: &str, body: &str) -> u16 {
     let profile = profile(name);
     let secrets: Vec<_> = profile.secrets().iter().map(|key| (key.clone(), vec![SECRET.to_owned()])).collect();
     let settings: Vec<_> = profile.settings().iter().map(|key| (key.clone(), "42".to_owned())).collect();
@@ -124,7 +128,7 @@ pub(super) fn callback(node: &Node, name: &str, query: &str, body: &str) {
     }
     let request =
         lines.iter().fold(Request::new(&node.address(), "POST", &path), |request, (key, value)| request.header(key, value));
-    assert_eq!(request.close().body(body).send(&node.address()).expect("a response").status, 200, "{name}: {body}");
+    request.close().body(body).send(&node.address()).expect("a response").status
 }
 
 #[track_caller]

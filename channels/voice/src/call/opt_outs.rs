@@ -6,15 +6,21 @@ use crate::campaign::{Script, opts_out};
 use crate::line::Line;
 use crate::log::Log;
 use crate::settings::Language;
+use crate::speech::Speech;
 use parking_lot::Mutex;
 use std::sync::{Arc, Once};
+use std::time::Duration;
 use tidegate_channels::internal::OptOutBy;
 use tidegate_media::Event;
 use tidegate_model::port::PortError;
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
+use tokio::time::{Instant, sleep};
 
 const TRANSCRIPTIONS_MAX: usize = 16;
+/// The pauses before a failed transcription is tried again, unless the customer has waited for [`RETRY_WITHIN`].
+const RETRY_PAUSES: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1_500)];
+const RETRY_WITHIN: Duration = Duration::from_secs(5);
 
 /// When the opt-out key opts out.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -31,6 +37,7 @@ pub(super) enum KeyRule {
 #[derive(Default)]
 struct State {
     takes_words: bool,
+    has_missed_speech: bool,
     rule: KeyRule,
     /// Whether the opt-out key is the only one since the last question; none before any key.
     is_alone: Option<bool>,
@@ -103,19 +110,34 @@ impl OptOuts {
     async fn transcribe(self: Arc<Self>, samples: Vec<i16>) -> String {
         let (Some(service), Ok(_permit)) = (&self.line.speech, self.transcriptions.try_acquire()) else {
             self.line.health.note("the speech service is too slow, and an utterance was not transcribed");
+            self.miss_speech();
             return String::new();
         };
         // Keys still work without it.
-        let text =
-            service.transcribe(samples, self.language).await.map_err(|error| self.line.health.note(error)).unwrap_or_default();
-        self.read(&text);
-        text
+        self.listen(service, samples, self.language).await.map_err(|error| self.line.health.note(error)).unwrap_or_default()
     }
 
-    pub(super) fn read(&self, text: &str) {
-        if opts_out(text) {
-            self.store(OptOutBy::Word);
+    /// Transcribes an utterance, and stores the opt-out in it.
+    pub(super) async fn listen(&self, service: &Speech, samples: Vec<i16>, language: Language) -> Result<String, String> {
+        let began = Instant::now();
+        let mut heard = service.transcribe(samples.clone(), language).await;
+        for pause in RETRY_PAUSES {
+            if heard.is_err() && began.elapsed() < RETRY_WITHIN {
+                sleep(pause).await;
+                heard = service.transcribe(samples.clone(), language).await;
+            }
         }
+        match &heard {
+            Ok(text) if opts_out(text) => self.store(OptOutBy::Word),
+            Ok(_) => {}
+            Err(_) => self.miss_speech(),
+        }
+        heard
+    }
+
+    /// The row will say so after the call.
+    pub(super) fn miss_speech(&self) {
+        self.state.lock().has_missed_speech = true;
     }
 
     /// Tries for as long as it takes. These tasks cannot pile up, because nobody is dialled while the store is away.
@@ -133,6 +155,12 @@ impl OptOuts {
 
 impl Drop for OptOuts {
     fn drop(&mut self) {
+        if self.state.get_mut().has_missed_speech {
+            let log = self.log.clone();
+            self.runtime.spawn(async move {
+                while let Err(PortError::Busy { .. } | PortError::AskAgain { .. }) = log.untranscribed().await {}
+            });
+        }
         if matches!(self.state.get_mut(), State { rule: KeyRule::Alone, is_alone: Some(true), .. }) {
             self.store(OptOutBy::Key);
         }

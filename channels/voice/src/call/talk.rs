@@ -156,19 +156,21 @@ impl Call {
             let (sender, mut waiting) = mpsc::channel::<Utterance>(WAITING_MAX);
             tokio::spawn(async move {
                 while let Some(((seat, language, samples, opt_outs), service)) = waiting.recv().await.zip(line.speech.as_ref()) {
-                    match service.transcribe(samples, language).await.inspect(|_| line.health.worked(Operation::Send)) {
+                    let heard = match opt_outs {
+                        Some(opt_outs) => opt_outs.listen(service, samples, language).await,
+                        None => service.transcribe(samples, language).await,
+                    };
+                    match heard.inspect(|_| line.health.worked(Operation::Send)) {
                         Ok(text) if text.is_empty() => {}
-                        Ok(text) => {
-                            opt_outs.iter().for_each(|opt_outs| opt_outs.read(&text));
-                            drop(log.event(CallEvent::Speech, seat, &text).await);
-                        }
+                        Ok(text) => drop(log.event(CallEvent::Speech, seat, &text).await),
                         Err(error) => drop(me.cast(Msg::SpeechFailed(error))),
                     }
                 }
             });
             sender
         });
-        if sender.try_send((seat, self.language, samples, opt_outs)).is_err() {
+        if sender.try_send((seat, self.language, samples, opt_outs.clone())).is_err() {
+            opt_outs.iter().for_each(|opt_outs| opt_outs.miss_speech());
             self.line.health.note("the speech service is too slow, and an utterance was not transcribed");
         }
     }

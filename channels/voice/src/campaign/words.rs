@@ -9,7 +9,10 @@ static PHRASES: List = List::new(|| {
     list(
         "stop calling|quit calling|stop ringing me|stop phoning|stop contacting|stop these calls|stop the calls|\
     no more calls|do not call list|opt me out|unsubscribe me|remove me|remove my number|\
-    delete my number|take me off|take my number off|don't want these calls|don't want any more calls|don't want to be called|\
+    delete my number|take me off|take my number off|take my name off|take this number off|remove this number|\
+    stop texting|quit texting|stop messaging|stop emailing|stop bothering me|stop harassing me|leave me alone|\
+    no more texts|no more messages|no more phone calls|no further contact|no further calls|no longer consent|\
+    别再发|不要再发|别给我发短信|不要给我发短信|别再给我发|不要再给我发|别再打扰|不要打扰我|请勿打扰|请勿再联系|\
     别再打|别打了|别打来|别打电话|不要再打|不要打了|不要打来|不要打电话|别给我打|别再给我打|不要给我打|不要再给我打|\
     别再联系|不要再联系|不要联系我|别联系我|请勿来电|不要再来电|别骚扰|别再骚扰|不要骚扰|不要再骚扰|不想再接|删除我的号码|把我的号码删",
     )
@@ -18,9 +21,28 @@ static PHRASES: List = List::new(|| {
 static ORDERS: List = List::new(|| {
     list(
         "do not call|don't call|dont call|don't ever call|never call me|never call again|never call this|\
-    don't ring me|don't contact me|do not contact me",
+    don't ring me|don't contact me|do not contact me|never contact me|don't ever contact|do not ever call|do not ever contact|\
+    do not ring me|don't phone me|do not phone me|don't text me|do not text me|never text me|don't message me|do not message me",
     )
 });
+/// These count directly before one of [`CONTACTS`].
+static REFUSALS: List = List::new(|| {
+    list(
+        "not want|don't want|dont want|don't wanna|don't ever want|never want|no longer want|not wish|don't wish|no longer wish|\
+    rather not|prefer not|not consent|don't consent|stop sending|withdraw|withdrawing|revoke|revoking|take back|\
+    不想|不希望|不愿意|撤回|撤销",
+    )
+});
+static CONTACTS: List = List::new(|| {
+    list(
+        "contacted|called|phoned|texted|messaged|calls|texts|messages|call me|calling me|contact me|contacting me|text me|\
+    texting me|further contact|any contact|hear from you|consent|permission|被联系|被打扰|联系我|给我打|接到|收到短信|同意|授权",
+    )
+});
+/// What may stand between the two.
+const FILLERS: &str =
+    "to|be|being|get|receive|you|your|anyone|me|my|any|anymore|more|further|these|those|phone|text|marketing|ever";
+const CHINESE_FILLERS: &str = "再你们我的";
 const SUBJECTS: &str = "i|we|you|they|who|people|staff|team|support|company";
 const ADVERBS: &str = "just|still|often|usually|even|really|also|simply";
 const NOT_PLURALS: &str = "yes|thanks|this|is|us|calls|times|business|goodness|jesus|ridiculous|serious";
@@ -34,7 +56,8 @@ static REMARKS: List = List::new(|| {
 static EXCEPTIONS: List = List::new(|| {
     list(
         "don't stop calling|don't want to opt out|don't want to unsubscribe|don't remove me|don't take me off|\
-    they don't call|不退订|不要退订|不想退订|不用退订",
+    they don't call|don't stop texting|not withdraw|don't withdraw|not withdrawing|not want to withdraw|don't want to withdraw|\
+    不撤回|不想撤回|不退订|不要退订|不想退订|不用退订",
     )
 });
 /// These count only alone: "the bus stop" may be an answer.
@@ -72,11 +95,17 @@ fn is_order(before: &str, after: &str) -> bool {
     follows("again|anymore|more|number") || is_told && !follows("back|before") || !(is_plural || is_among(SUBJECTS, last))
 }
 
+fn begins_with_contact(text: &str) -> bool {
+    let is_filler = |word: &str| is_among(FILLERS, word) || word.chars().all(|letter| CHINESE_FILLERS.contains(letter));
+    has_where(&CONTACTS, text, |before, _| before.split_whitespace().all(is_filler))
+}
+
 pub(crate) fn opts_out(utterance: &str) -> bool {
     let text = plain(utterance);
     let mut words = text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !matches!(*word, "" | "please")).peekable();
     let is_wish = |clause: &str| {
         has(&PHRASES, clause)
+            || has_where(&REFUSALS, clause, |_, after| begins_with_contact(after))
             || has_where(&ORDERS, clause, is_order)
             || has_where(&TOPICS, clause, |before, _| has(&WISHES, before) || !has(&REMARKS, clause))
     };
@@ -105,6 +134,15 @@ mod tests {
             "You guys don't call me again",
             "They don't call back. Stop calling me.",
             "太烦了我要退订",
+            "I do not want to be contacted again",
+            "I withdraw my consent",
+            "stop texting me",
+            "I don't want any more calls",
+            "I don't want these calls",
+            "I don't want to be called",
+            "I no longer wish to receive your messages",
+            "我撤回我的同意",
+            "我不希望你们再联系我",
         ] {
             assert!(opts_out(text), "{text}");
         }
@@ -117,6 +155,10 @@ mod tests {
             "不要",
             "我不想退订",
             "打五分",
+            "I do not want to miss your calls",
+            "I could not withdraw my money",
+            "I don't want to withdraw my consent",
+            "You never text me back",
             "You never call me back",
             "Your technicians don't call before they arrive",
             "退订流程很方便",

@@ -20,13 +20,14 @@ use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::{ConversationId, Millis, TenantId};
 
 const ANSWER_CHARS_MAX: usize = 1_000;
+const UNTRANSCRIBED: &str = "Some of the customer's speech could not be transcribed. It may have been an opt-out.";
 
 type Answers = BTreeMap<String, String>;
 type Reply<T> = BoxFuture<Result<T, PortError>>;
 /// A conversation's id between nodes. JSON numbers are too small for it.
 type Id = [u8; 16];
 
-pub(super) fn operations() -> [Operation<Runner>; 5] {
+pub(super) fn operations() -> [Operation<Runner>; 6] {
     let opted_out = |runner: Arc<Runner>, request: Request, (address, by, attempt): (String, OptOutBy, Option<Id>)| async move {
         opt_out(&runner.tenant(request.tenant), address, by, attempt.map(conversation)).await
     };
@@ -36,6 +37,7 @@ pub(super) fn operations() -> [Operation<Runner>; 5] {
         internal("is_blocked", is_blocked),
         internal("answers", answers),
         internal("undelivered", undelivered),
+        internal("untranscribed", untranscribed),
     ]
 }
 
@@ -61,8 +63,8 @@ impl CampaignRecords for Runner {
         self.report(tenant, "opt_out", (standard(address), by, attempt.map(|attempt| attempt.0.to_be_bytes())))
     }
 
-    fn opt_in(&self, tenant: TenantId, address: String) -> Reply<()> {
-        self.report(tenant, "opt_in", [standard(address)])
+    fn opt_in(&self, tenant: TenantId, address: String, id: String) -> Reply<()> {
+        self.report(tenant, "opt_in", [standard(address), id])
     }
 
     fn is_blocked(&self, tenant: TenantId, address: String) -> Reply<bool> {
@@ -74,6 +76,10 @@ impl CampaignRecords for Runner {
 
     fn undelivered(&self, tenant: TenantId, attempt: ConversationId, is_invalid: bool) -> Reply<()> {
         self.report(tenant, "undelivered", (attempt.0.to_be_bytes(), is_invalid))
+    }
+
+    fn untranscribed(&self, tenant: TenantId, attempt: ConversationId) -> Reply<()> {
+        self.report(tenant, "untranscribed", [attempt.0.to_be_bytes()])
     }
 
     fn answers(&self, tenant: TenantId, attempt: ConversationId, answers: Answers) -> Reply<()> {
@@ -135,11 +141,9 @@ pub(super) async fn opt_out(tenant: &Tenant, address: String, by: OptOutBy, atte
     Ok(())
 }
 
-async fn opt_in(runner: Arc<Runner>, request: Request, [address]: [String; 1]) -> Result<()> {
+async fn opt_in(runner: Arc<Runner>, request: Request, [address, id]: [String; 2]) -> Result<()> {
     let change = move |data: &mut Data| {
-        if data.listing(&address) == Some(Source::Word) {
-            data.unlist(&address);
-        }
+        data.do_not_call.opt_in(&address, &id);
         Ok(())
     };
     runner.parts.store.change(request.tenant, change).await
@@ -159,13 +163,34 @@ async fn answers(runner: Arc<Runner>, request: Request, (attempt, answers): (Id,
     runner.parts.store.change(request.tenant, change).await
 }
 
-/// Corrects the result. The row is not tried again.
-async fn undelivered(runner: Arc<Runner>, request: Request, (attempt, is_invalid): (Id, bool)) -> Result<()> {
-    let (tenant, attempt) = (runner.tenant(request.tenant), conversation(attempt));
+async fn locate_stored(tenant: &Tenant, attempt: ConversationId) -> Result<Option<RowKey>> {
     if tenant.attempt(attempt).await?.is_some() {
         return Err(busy("the attempt is not stored yet"));
     }
-    let (row, wanted) = (locate(&tenant, attempt).await?, Some(hex(attempt)));
+    locate(tenant, attempt).await
+}
+
+async fn untranscribed(runner: Arc<Runner>, request: Request, [attempt]: [Id; 1]) -> Result<()> {
+    let (tenant, attempt) = (runner.tenant(request.tenant), conversation(attempt));
+    let (row, wanted) = (locate_stored(&tenant, attempt).await?, Some(hex(attempt)));
+    let change = move |data: &mut Data| {
+        update(data, row, |row| {
+            for own in row.attempts.iter_mut().filter(|own| own.conversation == wanted) {
+                let detail = own.detail.get_or_insert_with(|| UNTRANSCRIBED.to_owned());
+                if !detail.ends_with(UNTRANSCRIBED) {
+                    detail.extend([" ", UNTRANSCRIBED]);
+                }
+            }
+        });
+        Ok(())
+    };
+    runner.parts.store.change(tenant.id, change).await
+}
+
+/// Corrects the result. The row is not tried again.
+async fn undelivered(runner: Arc<Runner>, request: Request, (attempt, is_invalid): (Id, bool)) -> Result<()> {
+    let (tenant, attempt) = (runner.tenant(request.tenant), conversation(attempt));
+    let (row, wanted) = (locate_stored(&tenant, attempt).await?, Some(hex(attempt)));
     let correct = move |result: &mut Outcome| {
         if matches!(result, Outcome::Sent | Outcome::Lost) {
             *result = if is_invalid { Outcome::Invalid } else { Outcome::Failed };
