@@ -2079,6 +2079,7 @@ compared-with-day-until = 对比 { $day }（截至 { $time }）。
 chart-wrap-ups = 每次话后处理的小结
 metric-first_service_level = 服务水平（含智能助手）
 metric-first_asa_s = 应答时长（含智能助手）
+outbound-note = 外呼量包含坐席拨出的全部电话（含预览式外呼）；外呼任务自动拨出的电话，只有接听并产生会话的才计入。任务的接听率请在该任务的页面查看。
 people-note = 人工服务水平和人工等待时长按智能助手未接待的每次入队统计，转人工后重新计时，会话转接、挂起或结束后才计入。“含智能助手”的指标把它的即时应答也计算在内。
 `,"@resources.ftl":`page-start = 快速开始
 page-start-hint = 组建团队并接入渠道。每完成一步，这里会自动打勾。

@@ -113,6 +113,12 @@ impl Centre {
         self.post("do-not-call/check", &json!({ "address": number(row) })).json()["listed"] == true
     }
 
+    /// Waits until the reports have so many outbound calls.
+    fn connect_rate(&self, dialled: u64) -> Value {
+        let total = || self.get("/v1/tenants/1/reports/queues?from=2020-01-01&to=2099-12-31")["total"].take();
+        until("the stored calls", || Some(total()).filter(|total| total["dialled"] == dialled))["connect_rate"].take()
+    }
+
     fn last_record(&self) -> Value {
         until("a call record", || self.get("/v1/tenants/1/calls")["calls"].get(0).cloned())
     }
@@ -160,11 +166,31 @@ fn an_abandoned_call_hears_who_called_and_can_opt_out_also_of_manual_calls() {
     agent.expect("CANCEL");
     customer.is_hung_up_on();
     centre.has_result(1, "abandoned");
+    assert_eq!(centre.connect_rate(1), Value::Null);
     let seat = centre.seat(1);
     assert!(seat["presence"] == "not_responding" && seat["claims"] == json!([]), "{seat}");
     let refused = centre.desk(1, "lines/hotline/calls", &json!({ "id": "a", "number": "(212) 555-0101" }));
     assert!(refused.status >= 400 && refused.text.contains("do-not-call"), "{}", refused.text);
     assert_eq!(centre.desk(1, "lines/hotline/calls", &json!({ "id": "b", "number": number(2) })).status, 200);
+}
+
+#[test]
+fn a_number_is_not_dialled_while_it_is_on_a_call() {
+    let (centre, mut customer, mut agent) = centre("");
+    assert_eq!(centre.desk(1, "lines/hotline/calls", &json!({ "id": "a", "number": "(212) 555-0101" })).status, 200);
+    agent.answers();
+    customer.answers();
+    customer.hears(&[AGENT]);
+    centre.run_campaign("message", json!({ "message": { "recording": "bill" } }), 2);
+    let invite = customer.expect("INVITE");
+    assert_eq!(row_of(&invite), 2);
+    customer.reply(&invite, "486 Busy", "");
+    until("the reason", || (centre.get("/v1/tenants/1/campaigns/1")["live"]["idle"]["reason"] == "address_busy").then_some(()));
+    assert!(!customer.has("INVITE"));
+    customer.hangs_up();
+    let invite = customer.expect("INVITE");
+    customer.reply(&invite, "486 Busy", "");
+    centre.has_result(1, "busy");
 }
 
 #[test]
@@ -250,6 +276,7 @@ fn a_preview_calls_the_agent_first() {
         agent.is_hung_up_on();
         centre.has_result(row, result);
     }
+    assert_eq!(centre.connect_rate(2), 0.5);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -295,6 +322,21 @@ mod nightly {
     }
 
     #[tokio::test(flavor = "multi_thread")]
+    async fn a_failed_transcription_is_tried_again_or_shown_in_the_row() {
+        // The service always fails on the second tone.
+        for (hertz, shown) in [(crate::voice::speech::THROTTLED, "opted_out"), (2_300.0, "could not be transcribed")] {
+            let (centre, mut customer, _agent, _) = survey("").await;
+            customer.answers();
+            is_played(&customer, IS_AI);
+            says(&customer, hertz);
+            until("the last word", || customer.audio.wire().speech.is_empty().then_some(()));
+            customer.hangs_up();
+            until(shown, || centre.get("/v1/tenants/1/campaigns/1/rows/1").to_string().contains(shown).then_some(()));
+            assert_eq!(centre.has_listed(1), shown == "opted_out");
+        }
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
     async fn an_answer_about_calls_or_agents_is_no_command() {
         let form = "title = 'Survey'\nquestion = [{ id = 'bad', type = 'text', ask = 'Bad?' }, \
                     { id = 'good', type = 'text', ask = 'Good?' }, { id = 'solved', type = 'yes_no', ask = '解决了吗' }]\n\
@@ -303,7 +345,7 @@ mod nightly {
         customer.answers();
         is_played(&customer, IS_AI);
         is_asked(&customer, &said, "go back");
-        for (question, hertz) in [("Bad?", 2_500.0), ("Good?", 2_900.0), ("解决了吗", 2_100.0)] {
+        for (question, hertz) in [("Bad?", 2_500.0), ("Good?", 1_300.0), ("解决了吗", 1_900.0)] {
             is_asked(&customer, &said, question);
             says(&customer, hertz);
         }

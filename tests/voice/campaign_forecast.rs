@@ -264,6 +264,7 @@ fn no_campaign_call_enters_an_inbound_metric() {
     }
     assert_eq!([&total("queues")["outbound"], &total("agents")["outbound_handled"]], [4, 2]);
     assert_eq!([&total("queues")["dialled"], &total("queues")["connected"], &total("agents")["connected"]], [3, 2, 2]);
+    assert_eq!(["queues", "agents"].map(|report| total(report)["connect_rate"].take()), [Value::Null, Value::Null]);
     let queues = centre.get("/v1/tenants/1/reports/queues?from=2020-01-01&to=2099-12-31");
     let row = queues["rows"].as_array().into_iter().flatten().find(|row| row["not_connected"]["abandoned"] == 1);
     assert!(row.is_some_and(|row| row["queue"] == "phone"), "{queues}");

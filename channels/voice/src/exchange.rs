@@ -22,7 +22,7 @@ use tidegate_channels::gauges::Gauge;
 use tidegate_channels::internal::Node;
 use tidegate_channels::internal::has_inbox;
 use tidegate_channels::provider::Account;
-use tidegate_model::{AccountId, ConversationId, TenantId};
+use tidegate_model::{AccountId, ConversationId, CustomerId, TenantId};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 
@@ -69,6 +69,8 @@ struct Held {
     line: Arc<Line>,
     /// None while it starts.
     actor: Option<ActorRef<Msg>>,
+    /// Nobody while it starts, and for a withheld number.
+    customer: CustomerId,
 }
 
 /// A call's place on its node. Dropping it frees the place, however the call ends.
@@ -79,8 +81,8 @@ pub struct Slot {
 }
 
 impl Slot {
-    pub fn fill(&self, actor: ActorRef<Msg>) {
-        self.exchange.calls.lock().insert(self.key, Held { line: Arc::clone(&self.line), actor: Some(actor) });
+    pub fn fill(&self, actor: ActorRef<Msg>, customer: CustomerId) {
+        self.exchange.calls.lock().insert(self.key, Held { line: Arc::clone(&self.line), actor: Some(actor), customer });
     }
 }
 
@@ -389,7 +391,7 @@ impl Exchange {
         if !is_open || calls.contains_key(&key) || load(&calls, line).any(|(used, most)| used >= most) {
             return None;
         }
-        calls.insert(key, Held { line: Arc::clone(line), actor: None });
+        calls.insert(key, Held { line: Arc::clone(line), actor: None, customer: CustomerId::NONE });
         line.listener.calls.fetch_add(1, Ordering::Relaxed);
         Some(Slot { exchange: Arc::clone(self), line: Arc::clone(line), key })
     }
@@ -402,6 +404,11 @@ impl Exchange {
     /// Campaigns leave a fifth of the places to customers who call.
     pub(crate) fn has_room_for_campaign(&self, line: &Line) -> bool {
         load(&self.calls.lock(), line).all(|(used, most)| used * 5 < most * 4)
+    }
+
+    /// Whether a customer is on any of a tenant's lines on this node. A call may outlast its contact and its attempt.
+    pub(crate) fn is_on_call(&self, tenant: TenantId, customer: CustomerId) -> bool {
+        self.calls.lock().range(keys_of(tenant)).any(|(_, held)| held.customer == customer)
     }
 
     pub fn holds(&self, key: Key) -> bool {

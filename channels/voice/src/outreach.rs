@@ -26,6 +26,7 @@ impl Outreach for Calls {
         Script::check(&line, attempt.clone())?;
         let number = line.config.allowed_form(&attempt.address);
         let number = number.ok_or_else(|| NotStarted::Invalid("the line's dial list does not allow this number".to_owned()))?;
+        let customer = free_customer(&self.0, &line, &attempt.address)?;
         let trunks = line.trunks_for(&number);
         let first = trunks.first().filter(|at| line.is_trunk_up(**at) != Some(false));
         let first = first.ok_or_else(|| unavailable("no trunk is in service; if yours ignores OPTIONS, set its options_s to 0"))?;
@@ -37,7 +38,7 @@ impl Outreach for Calls {
             return Err(NotStarted::Limited(pace.interval));
         }
         line.paces.get(first).map_or(Ok(()), |pace| pace.admit()).map_err(NotStarted::Limited)?;
-        Ok(line.config.settings.customer(account.tenant, &attempt.address))
+        Ok(customer)
     }
 
     fn start(&self, account: &Account, attempt: OutboundAttempt) -> BoxFuture<Result<Dispatched, NotStarted>> {
@@ -63,6 +64,12 @@ fn line_of(exchange: &Exchange, account: &Account) -> Result<Arc<Line>, NotStart
     line.ok_or_else(|| unavailable("the line is not running on this node"))
 }
 
+/// The customer behind a number, unless they are on a call.
+fn free_customer(exchange: &Exchange, line: &Line, number: &str) -> Result<CustomerId, NotStarted> {
+    let customer = line.config.settings.customer(line.account.tenant, number);
+    if exchange.is_on_call(line.account.tenant, customer) { Err(NotStarted::AddressBusy) } else { Ok(customer) }
+}
+
 async fn place(exchange: Arc<Exchange>, line: Arc<Line>, attempt: OutboundAttempt) -> Result<Dispatched, NotStarted> {
     let log = Log::new(&exchange, line.account.tenant, line.account.account, attempt.conversation);
     let slot = exchange.reserve(&line, attempt.conversation).ok_or(FULL)?;
@@ -79,6 +86,7 @@ async fn place(exchange: Arc<Exchange>, line: Arc<Line>, attempt: OutboundAttemp
         Mode::Preview => previewing_agent(&log).await.ok_or_else(|| unavailable("the agent no longer has this preview"))?,
         _ => SeatId::NONE,
     };
+    free_customer(&exchange, &line, &number)?;
     let origin = Origin::Campaign(Box::new(Campaign::new(script, clips)), seat);
     // The INVITE leaves only after a successful opening.
     let opened = call::open(Opening::new(slot, origin, number, name.replace(char::is_control, " "))).await;

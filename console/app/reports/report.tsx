@@ -81,6 +81,7 @@ export function PeriodReport({ subject, filter, interval, catalog, turn }: Repor
         <ReportTable key={`${key} ${interval} ${order}`} subject={subject} metrics={renamed(columns)} report={report} filter={filter} interval={interval}
           order={column(order)} catalog={catalog} />
         <p class="hint">{t(NOTES[subject])} {hasAi(report) && t("people-note")}</p>
+        {outboundColumns(report.total).length > 0 && <p class="hint">{t("outbound-note")}</p>}
       </Card>
     </>
   );

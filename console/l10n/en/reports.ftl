@@ -123,4 +123,5 @@ compared-with-day-until = Compared with { $day } until { $time }.
 chart-wrap-ups = Dispositions of every wrap-up
 metric-first_service_level = Service level with AI
 metric-first_asa_s = Speed of answer with AI
+outbound-note = Outbound calls counts every call that agents dial, previews included, but only those automatic campaign calls that were answered and became a contact. For a campaign’s answer rate, open the campaign.
 people-note = Human service level and Wait for a person count each queue entry that the AI did not take, so a handover starts a new wait. It counts once the contact is transferred, pending or ended. Figures “with AI” accept its instant answer.

@@ -28,6 +28,10 @@ const WAS_ANSWERED: &str = r#"CASE
     WHEN outcome = 'cancelled' THEN 0
     ELSE (SELECT count(*) FROM item i WHERE i.tenant = ?1 AND i.contact = contact.id
           AND (i.item LIKE '%"Answered"%' OR i.item LIKE '%"TaskData"%')) END"#;
+/// Whether a contact is a campaign's call that began only with its answer. A preview has its row as its second item, before any call.
+const BEGAN_ANSWERED: &str = r#"CASE
+    WHEN direction <> 'outbound' OR is_call = 0 THEN 0
+    ELSE (SELECT count(*) FROM item i WHERE i.tenant = ?1 AND i.contact = contact.id AND i.n > 2 AND i.item LIKE '%"TaskData"%') END"#;
 /// When a contact's last agent accepted it.
 pub(crate) const ACCEPTED: &str = "COALESCE((SELECT max(s.accepted_ms) FROM segment s
                                   WHERE s.tenant = ?1 AND s.contact = contact.id AND s.agent = contact.agent), began_ms)";
@@ -129,6 +133,8 @@ pub struct Metrics {
     pub dialled: u64,
     /// Of those, the ones that the customer answered.
     pub connected: u64,
+    /// Whether `dialled` has calls of a campaign whose unanswered calls make no contact.
+    lacks_unanswered: bool,
     /// Calls that did not connect, by reason.
     pub not_connected: BTreeMap<ReasonName, u64>,
     /// Outbound contacts whose agents are done, without calls that reached nobody. They are not in `handled`.
@@ -157,6 +163,11 @@ pub struct Metrics {
     pub pauses: BTreeMap<ReasonName, Millis>,
 }
 
+/// The share of dialled calls that connected. None without calls, or if a campaign's unanswered ones would be missing from it.
+pub fn connect_rate(metrics: &Metrics) -> Option<f64> {
+    (metrics.dialled > 0 && !metrics.lacks_unanswered).then(|| metrics.connected as f64 / metrics.dialled as f64)
+}
+
 impl Metrics {
     /// Handling and wrap-up, as a share of these and available time.
     pub fn occupancy(&self) -> Option<f64> {
@@ -164,11 +175,12 @@ impl Metrics {
         (available + handling + wrap_up > 0.0).then(|| (handling + wrap_up) / (available + handling + wrap_up))
     }
 
-    fn add_dial(&mut self, exit: Exit, was_answered: bool) {
+    fn add_dial(&mut self, exit: Exit, was_answered: bool, began_answered: bool) {
         if matches!(exit, Exit::Cancelled(_)) && !was_answered {
             return;
         }
         self.dialled += 1;
+        self.lacks_unanswered |= began_answered;
         self.connected += u64::from(was_answered || exit.was_served());
         if let Exit::NotConnected(reason) = exit {
             *self.not_connected.entry(reason).or_default() += 1;
@@ -287,7 +299,7 @@ impl Builder<'_> {
         let sql = format!(
             "SELECT {subject}, began_ms, ticket_due_ms, ended_ms, outcome, requested_ms, assigned_ms, queue, automation, returned_ms,
                     solved, satisfied, recommends, talk_ms, wrap_up_ms, transfers, disposition, reason, direction, is_call, is_waiting,
-                    {WAS_ANSWERED}
+                    {WAS_ANSWERED}, {BEGAN_ANSWERED}
              FROM contact WHERE {}",
             wanted.sql
         );
@@ -325,7 +337,7 @@ impl Builder<'_> {
             metrics.abandoned_in_menu += u64::from(exit == Exit::AbandonedInMenu);
             metrics.internal += u64::from(direction == Direction::Internal);
             if is_dialled || matches!(exit, Exit::NotConnected(_)) {
-                metrics.add_dial(counted, row.int(21) > 0);
+                metrics.add_dial(counted, row.int(21) > 0, row.int(22) > 0);
             }
             if direction == Direction::Inbound {
                 metrics.judged.record(&known, automation);
@@ -356,9 +368,9 @@ impl Builder<'_> {
             "SELECT {SEGMENT}, direction, ending, ending_reason, is_call,
                     CASE WHEN is_call = 1 OR reopens <> 0
                          THEN (SELECT min(s.id) FROM segment s WHERE s.tenant = ?1 AND s.contact = segment.contact) END,
-                    was_answered
+                    was_answered, began_answered
              FROM segment LEFT JOIN (SELECT id AS own, direction, outcome AS ending, reason AS ending_reason, is_call, reopens,
-                                            {WAS_ANSWERED} AS was_answered
+                                            {WAS_ANSWERED} AS was_answered, {BEGAN_ANSWERED} AS began_answered
                                      FROM contact WHERE tenant = ?1 AND direction <> 'inbound') c ON own = segment.contact
              WHERE {} AND role = '' ORDER BY contact, id",
             wanted.sql
@@ -393,7 +405,7 @@ impl Builder<'_> {
                     metrics.offers.iter_mut().zip(holds).for_each(|(count, holds)| *count += u64::from(holds));
                 }
                 if let Some(exit) = exit.filter(|_| is_dial) {
-                    metrics.add_dial(exit, row.int(19) > 0);
+                    metrics.add_dial(exit, row.int(19) > 0, row.int(20) > 0);
                 }
                 metrics.transfers += u64::from(segment.outcome == "transferred");
                 metrics.add_disposition(segment.disposition);

@@ -68,6 +68,31 @@ fn each_matching_ending_adds_one_row_also_across_a_kill() {
 }
 
 #[test]
+fn a_disposition_before_a_transferred_contact_ends_adds_its_row_at_the_end_also_across_a_kill() {
+    let (_trunk, site, node, api) = centre();
+    sign_in(&api);
+    let sold = listening(&api, "Sold", json!({ "on": "contact_ended", "dispositions": ["sold"], "delay_s": 3_600 }));
+    let claim = take_task(&api, 1);
+    let colleague = |api: &Client, command| post(api, "seats/2/commands", command);
+    colleague(&api, json!({ "act": "sign_in" }));
+    colleague(&api, json!({ "act": "ready" }));
+    agent(&api, json!({ "act": "transfer", "claim": claim, "to": { "seat": "2" } }));
+    let desk = api.until("seats/2", |it| it["offers"][0].is_object());
+    colleague(&api, json!({ "act": "accept", "offer": desk["offers"][0]["offer"] }));
+    colleague(&api, json!({ "act": "pause", "reason": "break" }));
+    agent(&api, json!({ "act": "wrap_up", "claim": claim, "code": "sold" }));
+    finish(&api, &take_task(&api, 2), "sold");
+    has_rows(&api, &sold, &[2]);
+    node.kill();
+
+    let node = site.start();
+    let api = Client::of(&node);
+    colleague(&api, json!({ "act": "end", "claim": api.get("seats/2")["claims"][0]["claim"] }));
+    finish(&api, &take_task(&api, 3), "sold");
+    has_rows(&api, &sold, &[2, 1, 3]);
+}
+
+#[test]
 fn a_campaigns_own_contact_adds_no_row() {
     let (_trunk, _site, _node, api) = centre();
     let all = listening(&api, "All", json!({ "on": "contact_ended", "exits": [], "address_attribute": "phone" }));

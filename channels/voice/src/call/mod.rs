@@ -233,7 +233,7 @@ impl Actor for CallActor {
         let opt_outs =
             if let Origin::Campaign(campaign, _) = &origin { Some(OptOuts::new(&line, &log, &campaign.script)) } else { None };
         me.cast(Msg::Begin(Box::new(origin), name, reply))?;
-        slot.fill(me.clone());
+        slot.fill(me.clone(), log.customer);
         let (heard, ticked) = (me.clone(), me.clone());
         let ticker = async move {
             while ticked.cast(Msg::Tick).is_ok() {

@@ -12,7 +12,7 @@ use crate::campaigns::row::{ATTRIBUTES_MAX, Consent, NewRow, Row};
 use crate::campaigns::rules::DAY_MS;
 use crate::campaigns::triggers::{Ending, Trigger};
 use crate::system::wall_ms;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 use tidegate_channels::internal::verified_customer;
 use tidegate_model::annotation::{Annotation, Profile};
@@ -36,9 +36,14 @@ const REPLY_WITHIN: Millis = Millis(3 * DAY_MS);
 const ACCOUNT_START_MS: u64 = 300_000;
 const TRANSCRIPT_PAGE: usize = 200;
 
-/// Contacts that have ended and may still get a disposition: each with its event and the last time for that.
+/// Pairs endings with dispositions. After a transfer, either may come first.
 #[derive(Default)]
-struct WrapUps(HashMap<ContactId, (EventNo, ContactRecord, Timestamp)>);
+struct WrapUps {
+    /// Contacts that may still get a disposition: each with its event while its last agent wraps up, and the last time for that.
+    ended: HashMap<ContactId, (Option<EventNo>, ContactRecord, Timestamp)>,
+    /// The dispositions of open contacts, with the first one's event and time.
+    early: HashMap<ContactId, (EventNo, BTreeSet<ReasonName>, Timestamp)>,
+}
 
 /// A row to add, unless its address got one after that time.
 struct FollowUp {
@@ -77,6 +82,7 @@ async fn read(tenant: &Tenant) -> Result<()> {
     let (campaigns, mut cursor, mut wrap_ups, mut saved_at) =
         (listening(&data), Cursor::after(saved), WrapUps::default(), Instant::now());
     drop(data);
+    let mut now = Timestamp(0);
     loop {
         store.term(tenant.id)?;
         let (next, page) = tenant.node().event_page(cursor, tenant.id).await.map_err(busy)?;
@@ -89,30 +95,22 @@ async fn read(tenant: &Tenant) -> Result<()> {
             tenant.process.metrics.trigger_misses.add(1_u8);
         }
         let mut found: BTreeMap<_, _> = campaigns.iter().map(|(id, _)| (*id, Vec::new())).collect();
+        let triggers = data.campaigns().filter(|own| listens(own)).flat_map(|own| &own.settings.triggers);
+        let wanted: Vec<_> = triggers.flat_map(|own| &own.dispositions).map(|code| ReasonName::of(code)).collect();
         for event in &page.events {
-            let Some((record, disposition)) = wrap_ups.ending(event) else { continue };
+            wrap_ups.keep_if_early(tenant, event, &wanted).await?;
+            let Some((record, dispositions)) = wrap_ups.ending(event) else { continue };
             for (id, rows) in &mut found {
                 let campaign = data.campaign(*id)?;
                 if campaign.events_after.is_some_and(|after| after < event.no) {
-                    rows.extend(follow_up(tenant, campaign, &record, disposition).await?);
+                    rows.extend(follow_up(tenant, campaign, &record, &dispositions).await?);
                 }
             }
         }
         cursor = next;
-        let wants_dispositions = data
-            .campaigns()
-            .filter(|own| listens(own))
-            .flat_map(|own| &own.settings.triggers)
-            .any(|own| !own.dispositions.is_empty());
-        let now = page.events.last().map(|event| event.at);
-        wrap_ups.0.retain(|_, (.., until)| wants_dispositions && Some(*until) >= now);
-        // The next reader must see again the endings that wait for a disposition.
-        let position = wrap_ups
-            .0
-            .values()
-            .map(|(no, ..)| EventNo::after_entry(Seq(no.seq.0.saturating_sub(1))))
-            .min()
-            .unwrap_or(cursor.position());
+        now = page.events.last().map_or(now, |event| event.at);
+        wrap_ups.ended.retain(|_, (.., until)| !wanted.is_empty() && *until >= now);
+        let position = wrap_ups.position(now).unwrap_or(cursor.position());
         if found.values().any(|rows| !rows.is_empty()) || (position > saved && saved_at.elapsed() > SAVE_EVERY) {
             let (added, missed) = store.change(tenant.id, move |data| Ok(add(data, found, position))).await?;
             tenant.process.metrics.trigger_rows.add(added);
@@ -126,18 +124,48 @@ async fn read(tenant: &Tenant) -> Result<()> {
 }
 
 impl WrapUps {
-    /// The contact that an event ends or gives a disposition.
-    fn ending(&mut self, event: &Event) -> Option<(ContactRecord, Option<ReasonName>)> {
+    /// Where the next reader must begin, to see again the events that wait for their other half.
+    fn position(&self, now: Timestamp) -> Option<EventNo> {
+        let early = self.early.values().filter(|(.., at)| *at + WRAP_UP_MAX >= now).map(|(no, ..)| *no);
+        let first = self.ended.values().filter_map(|(no, ..)| *no).chain(early).min()?;
+        Some(EventNo::after_entry(Seq(first.seq.0.saturating_sub(1))))
+    }
+
+    /// Keeps a wanted disposition whose contact has not ended.
+    async fn keep_if_early(&mut self, tenant: &Tenant, event: &Event, wanted: &[ReasonName]) -> Result<()> {
+        let Fact::Disposition { conversation, contact, code, .. } = event.fact else { return Ok(()) };
+        if !wanted.contains(&code) || is_attempt(conversation) || self.ended.contains_key(&contact) {
+            return Ok(());
+        }
+        // It may have ended before this reader began.
+        let items = transcript(tenant, conversation, event.at).await?;
+        let edge = items.iter().rfind(|item| item.at < event.at && matches!(item.item, Item::Began { .. } | Item::Ended { .. }));
+        if edge.is_some_and(|item| matches!(item.item, Item::Began { .. })) && self.early.len() < WRAP_UPS_MAX {
+            self.early.entry(contact).or_insert((event.no, BTreeSet::new(), event.at)).1.insert(code);
+        }
+        Ok(())
+    }
+
+    /// The ended contact that an event is about, and the dispositions to match now. None among them stands for the ending itself.
+    fn ending(&mut self, event: &Event) -> Option<(ContactRecord, Vec<Option<ReasonName>>)> {
         match event.fact {
             Fact::ContactEnded(record) if !is_attempt(record.conversation) => {
-                if !record.seat.is_none() && self.0.len() < WRAP_UPS_MAX {
-                    self.0.insert(record.contact, (event.no, record, event.at + WRAP_UP_MAX));
+                if (!record.seat.is_none() || record.segments > 0) && self.ended.len() < WRAP_UPS_MAX {
+                    let awaited = (!record.seat.is_none()).then_some(event.no);
+                    self.ended.insert(record.contact, (awaited, record, event.at + WRAP_UP_MAX));
                 }
-                Some((record, None))
+                let early = self.early.remove(&record.contact).into_iter().flat_map(|(_, codes, _)| codes);
+                Some((record, early.map(Some).chain([None]).collect()))
             }
-            Fact::Disposition { contact, code, .. } => self.0.get(&contact).map(|(_, record, _)| (*record, Some(code))),
+            Fact::Disposition { contact, code, .. } => self.ended.get(&contact).map(|(_, record, _)| (*record, vec![Some(code)])),
             Fact::ClaimReleased { contact, seat, .. } => {
-                self.0.get_mut(&contact).filter(|(_, record, _)| record.seat == seat)?.2 = event.at;
+                let (awaited, record, until) = self.ended.get_mut(&contact).filter(|(_, record, _)| record.seat == seat)?;
+                // An earlier agent may still be wrapping up.
+                if record.segments > 1 {
+                    *awaited = None;
+                } else {
+                    *until = event.at;
+                }
                 None
             }
             _ => None,
@@ -170,7 +198,7 @@ async fn follow_up(
     tenant: &Tenant,
     campaign: &Campaign,
     record: &ContactRecord,
-    disposition: Option<ReasonName>,
+    dispositions: &[Option<ReasonName>],
 ) -> Result<Option<FollowUp>> {
     let (settings, account) =
         (&campaign.settings, tenant.parts.senders.account_name((tenant.id, record.account)).unwrap_or_default());
@@ -179,8 +207,8 @@ async fn follow_up(
         admits(&trigger.queues, &|queue| QueueName::of(queue) == record.queue)
             && admits(&trigger.accounts, &|name| name == account)
             && admits(&trigger.exits, &|exit| exit == record.exit.slug())
-            && admits(&trigger.dispositions, &|code| Some(ReasonName::of(code)) == disposition)
-            && trigger.dispositions.is_empty() == disposition.is_none()
+            && admits(&trigger.dispositions, &|code| dispositions.contains(&Some(ReasonName::of(code))))
+            && (!trigger.dispositions.is_empty() || dispositions.contains(&None))
     };
     let triggers: Vec<_> = settings.triggers.iter().filter(matches).collect();
     if triggers.is_empty() {

@@ -64,7 +64,7 @@ impl Launch {
             Ok(Dispatched::Unknown) => AttemptResult::Lost,
             Err(NotStarted::Invalid(_)) => AttemptResult::Invalid,
             Err(NotStarted::OptedOut) => AttemptResult::OptedOut,
-            Err(NotStarted::Limited(_) | NotStarted::Unavailable(_)) => AttemptResult::Cancelled,
+            Err(NotStarted::Limited(_) | NotStarted::Unavailable(_) | NotStarted::AddressBusy) => AttemptResult::Cancelled,
         };
         end(tenant.clone(), self.thread, result).await;
     }

@@ -140,6 +140,9 @@ async fn dial(runner: Arc<Runner>, request: Request, _: NoBody) -> Result<NoCont
                 continue;
             }
             Some(NotStarted::Limited(_)) => text("All lines are busy. Try again in a moment.", "线路全忙，请稍后重试。"),
+            Some(NotStarted::AddressBusy) => {
+                text("This customer is on another call. Try again later.", "此客户正在另一通电话中，请稍后重试。")
+            }
             Some(NotStarted::OptedOut) => forbidden(Some(Next::Finish(Outcome::OptedOut))),
             Some(NotStarted::Unavailable(cause) | NotStarted::Invalid(cause)) => {
                 text(format!("The call cannot be placed: {cause}"), format!("无法拨出：{cause}"))

@@ -160,6 +160,7 @@ impl Run {
                     ledger.take(key, launch.thread.conversation, Some(launch.attempt.address.clone()));
                     picked.push((launch, reserves_agent));
                 }
+                Err(NotStarted::AddressBusy) => self.agenda.defer(row, wall_ms() + AGAIN_MS, Reason::AddressBusy),
                 Err(why) => {
                     self.throttle.lock().not_started(&why, false, wall_ms());
                     if let Some(attempt) = refused(key, why) {
@@ -290,7 +291,7 @@ fn refused(key: AttemptKey, why: NotStarted) -> Option<row::Attempt> {
     let (result, detail) = match why {
         NotStarted::Invalid(cause) => (Outcome::Invalid, Some(cause)),
         NotStarted::OptedOut => (Outcome::OptedOut, None),
-        NotStarted::Limited(_) | NotStarted::Unavailable(_) => return None,
+        NotStarted::Limited(_) | NotStarted::Unavailable(_) | NotStarted::AddressBusy => return None,
     };
     let (number, address, now) = (key.attempt.into(), key.address, wall_ms());
     Some(row::Attempt {

@@ -86,7 +86,7 @@ impl Idle {
             Reason::AttemptLimit => {
                 ("The remaining rows have reached a limit on attempts for now.", "剩余名单暂时达到了联系次数上限。")
             }
-            Reason::AddressBusy => ("Another attempt is using the same address.", "同一号码或地址正在联系中。"),
+            Reason::AddressBusy => ("Another call or attempt is using the same address.", "同一号码或地址正在联系中。"),
             Reason::RateLimit => ("The campaign is running as fast as its limits allow.", "外呼任务已达到速率或并发上限。"),
             Reason::ChannelUnavailable => (
                 "The line or the provider is not working. The campaign keeps checking it.",

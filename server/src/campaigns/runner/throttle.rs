@@ -72,7 +72,7 @@ impl Throttle {
                     self.open(cause, now_ms);
                 }
             }
-            NotStarted::Invalid(_) | NotStarted::OptedOut => {}
+            NotStarted::Invalid(_) | NotStarted::OptedOut | NotStarted::AddressBusy => {}
         }
     }
 

@@ -18,6 +18,7 @@ use axum::response::Response;
 use columns::{mean_s, ratio, rounded};
 use request::{Request, envelope, parameters, with_acceptable_wait, with_formats, with_intervals};
 use serde_json::{Map, Value, json};
+use tidegate_history::internal::connect_rate;
 use tidegate_history::{Metrics, STATES, Subject};
 use tidegate_http::Problem;
 use tidegate_model::{AccountId, ReasonName, SeatId, Timestamp};
@@ -123,7 +124,11 @@ const OF_OUTBOUND: [Column; 6] = [
     ),
     ("dialled", "Ended outbound calls, without cancelled ones.", Count(|m| m.dialled)),
     ("connected", "Of those, the ones that the customer answered.", Count(|m| m.connected)),
-    ("connect_rate", "`connected` / `dialled`.", Number(|m| ratio(m.connected, m.dialled))),
+    (
+        "connect_rate",
+        "`connected` / `dialled`. Null if `dialled` has a campaign's calls other than previews.",
+        Number(connect_rate),
+    ),
     (
         "not_connected",
         "Outbound calls that reached nobody, by reason.",
