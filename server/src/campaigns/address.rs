@@ -72,7 +72,15 @@ fn is_digits(text: &str) -> bool {
 }
 
 fn number(written: &str, country: Option<&str>) -> Result<String, Fault> {
-    let plain = without_number_format(written)?.replace([' ', '-', '(', ')'], "");
+    let mut plain = without_number_format(written)?.replace([' ', '-'], "");
+    // The 0 of +44 (0)20 is dialled only within the country, but Italy and a few others keep theirs.
+    if let Some((code, rest)) = plain.split_once("(0)")
+        && let Some(code) = code.trim_matches(['(', ')']).strip_prefix('+').and_then(|code| code.parse::<u16>().ok())
+        && DATABASE.by_code(&code).is_some_and(|plans| plans.iter().any(|plan| plan.national_prefix() == Some("0")))
+    {
+        plain = format!("+{code}{rest}");
+    }
+    let plain = plain.replace(['(', ')'], "");
     // Parsing is slow, and could only remove a 0 after the country code.
     let digits = plain.strip_prefix('+').filter(|digits| is_digits(digits) && (7..=15).contains(&digits.len()));
     if digits.is_some_and(|digits| digits.starts_with('1') || !digits[..4].contains('0')) {

@@ -5,13 +5,21 @@ use super::address::Channel;
 const OPT_IN: &str =
     "consent consents consented optin optedin subscribed permission accepts okto allow allowed contactable 同意 授权 订阅 允许";
 const OPT_OUT: &str = "optout optedout unsub unsubscribe unsubscribed donot dont noconsent dnc dnd suppressed blacklist blacklisted \
-    退订 取消订阅 免打扰 勿扰 黑名单 拒收 拒绝 请勿 禁止 不同意";
+    stop 退订 取消订阅 免打扰 勿扰 黑名单 拒收 拒绝 请勿 禁止 不同意";
 /// These turn a consent into an opt-out.
 const NEGATIONS: &str = "not withdrawn revoked refused declined 撤回 撤销";
 const TIMES: &str = "at on date time timestamp 时间 日期";
-const FILLERS: &str = "is has of to for from by and or all global given source status flag list yn customer contact disturb send receive \
-    marketing promo promotions promotional communication communications express written gdpr tcpa \
-    是否 已 来源 状态 标记 名单 客户 用户 联系 接收 营销 推广";
+const SOURCES: &str = "source method 来源 方式";
+/// A header with one of these parts or words may be about consent.
+const UNCLEAR_PARTS: &str = "consent unsub subscribed optout optedout optedin permission suppress blacklist blocklist denylist donot \
+    contactable gdpr tcpa deceased einwillig abgemeld 同意 授权 退订 订阅 打扰 勿 黑名单 拒 禁 屏蔽";
+const UNCLEAR_WORDS: &str =
+    "opt opted optin stop stopped dnc dnd dnt tps dont agree agreed blocked exclude excluded removed revoked withdrawn";
+const CONTACT: &str = "contact marketing promo promotions subscribe subscriber subscription only wrong inactive 联系 营销";
+pub(super) const ATTRIBUTE_PREFIX: &str = "attribute.";
+const FILLERS: &str = "is has of to for from by and or all global given status flag list yn customer contact disturb send receive \
+    marketing promo promotions promotional communication communications express written gdpr tcpa no yesno utc \
+    是否 已 状态 标记 名单 客户 用户 联系 接收 营销 推广";
 const CHANNELS: [(&str, &[Channel]); 7] = [
     ("sms text texts texting 短信", &[Channel::Sms]),
     ("email emails mail newsletter 邮件", &[Channel::Email]),
@@ -26,14 +34,62 @@ const CHANNELS: [(&str, &[Channel]); 7] = [
 pub(super) enum ConsentHeader {
     Consent,
     ConsentTime,
+    ConsentSource,
     OptOut,
+    /// The customer's standing, which may be “unsubscribed”.
+    Status,
+    /// It may be about consent, but what a yes would mean is unknown.
+    Unclear,
+    /// It names a way of contact, as “Can text” does, so a yes or no in it is unclear.
+    Contact,
+    /// It is about another channel, or is declared an attribute.
+    Exempt,
+    Other,
+}
+
+pub(super) fn key(written: &str) -> String {
+    written.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "")
+}
+
+pub(super) fn is_in(list: &str, key: &str) -> bool {
+    list.split_whitespace().any(|word| word == key)
 }
 
 impl ConsentHeader {
-    /// Takes a header's letters in lower case. None if it is about another channel, or has other words, as “Unsubscribe link” does.
-    pub(super) fn of(mut key: &str, channel: Channel) -> Option<Self> {
+    pub(super) fn of(header: &str, channel: Channel) -> Self {
+        // Salesforce ends the names of custom fields with __c.
+        let letters = key(header.trim_end_matches("__c"));
+        if header.starts_with(ATTRIBUTE_PREFIX) {
+            return Self::Exempt;
+        }
+        if ["link", "url", "链接", "授权码"].iter().any(|end| letters.ends_with(end)) {
+            return Self::Other;
+        }
+        if let Some(known) = Self::of_known_words(letters.trim_end_matches(char::is_numeric), channel) {
+            return known;
+        }
+        let (mut words, chars) = (String::new(), header.replace(['\'', '’'], "").chars().collect::<Vec<_>>());
+        for (at, c) in chars.iter().enumerate() {
+            let is_lower = |at: usize| chars.get(at).is_some_and(|c| c.is_lowercase());
+            if !c.is_alphabetic() || c.is_uppercase() && (is_lower(at.wrapping_sub(1)) || is_lower(at + 1)) {
+                words.push(' ');
+            }
+            words.extend(c.to_lowercase().filter(|c| c.is_alphabetic()));
+        }
+        let has =
+            |list: &str| list.split_whitespace().any(|it| if it.is_ascii() { is_in(&words, it) } else { letters.contains(it) });
+        if has(UNCLEAR_WORDS) || UNCLEAR_PARTS.split_whitespace().any(|part| letters.contains(part)) {
+            Self::Unclear
+        } else if has(CONTACT) || has(OPT_IN) || CHANNELS.iter().any(|(names, all)| has(names) && all.contains(&channel)) {
+            if has("status preference preferences 状态") { Self::Status } else { Self::Contact }
+        } else {
+            Self::Other
+        }
+    }
+
+    fn of_known_words(mut key: &str, channel: Channel) -> Option<Self> {
         let mut words = Vec::new();
-        let lists = [OPT_IN, OPT_OUT, NEGATIONS, TIMES, FILLERS].into_iter().chain(CHANNELS.map(|(names, _)| names));
+        let lists = [OPT_IN, OPT_OUT, NEGATIONS, TIMES, SOURCES, FILLERS].into_iter().chain(CHANNELS.map(|(names, _)| names));
         let known: Vec<_> = lists.flat_map(str::split_whitespace).collect();
         while !key.is_empty() && words.len() < 12 {
             // “unsubscribedate” does not begin with “unsubscribed”.
@@ -43,19 +99,28 @@ impl ConsentHeader {
             key = &key[word.len()..];
         }
         let has = |list: &str| list.split_whitespace().any(|word| words.contains(&word));
-        let is_opt_out = has(OPT_OUT) || has(OPT_IN) && has(NEGATIONS);
+        // “No SMS”, but not “No.” or “No. of calls”.
+        let forbids = matches!(words[..], ["no", next, ..] if next != "of");
+        if !key.is_empty() || has("no") && !forbids || has("stop") && has(TIMES) || has(OPT_OUT) && (forbids || has(NEGATIONS)) {
+            return None;
+        }
+        let is_opt_out = forbids || has(OPT_OUT) || has(OPT_IN) && has(NEGATIONS);
         let mut named: Vec<_> = CHANNELS.iter().filter(|(names, _)| has(names)).flat_map(|(_, all)| all.iter().copied()).collect();
         // “Do not call” covers the number, as the do-not-call list does.
         if is_opt_out && named.contains(&Channel::Voice) {
             named.extend([Channel::Sms, Channel::Whatsapp]);
         }
         if !named.is_empty() && !named.contains(&channel) {
-            return None;
+            return Some(Self::Exempt);
         }
         if is_opt_out {
             Some(Self::OptOut)
+        } else if !has(OPT_IN) {
+            (has("status 状态") && !has(TIMES)).then_some(Self::Status)
+        } else if has(SOURCES) {
+            Some(Self::ConsentSource)
         } else {
-            has(OPT_IN).then(|| if has(TIMES) { Self::ConsentTime } else { Self::Consent })
+            Some(if has(TIMES) { Self::ConsentTime } else { Self::Consent })
         }
     }
 }

@@ -23,7 +23,7 @@ pub(super) enum Format {
 
 type Value = fn(&Row) -> Option<String>;
 
-const COLUMNS: [(&str, Value); 17] = [
+const COLUMNS: [(&str, Value); 18] = [
     ("row", |row| Some(row.number.to_string())),
     ("key", |row| row.key.clone()),
     ("customer_id", |row| row.customer.clone()),
@@ -44,8 +44,9 @@ const COLUMNS: [(&str, Value); 17] = [
     ("consent", |row| match row.result {
         // An import of this file must not contact them either.
         Some(Outcome::NoConsent) => Some("no".to_owned()),
-        _ => Some(row.consent.as_ref()?.source.clone()),
+        _ => row.consent.as_ref().map(|_| "yes".to_owned()),
     }),
+    ("consent_source", |row| Some(row.consent.as_ref()?.source.clone())),
     ("consent_at", |row| row.consent.as_ref()?.at.clone()),
 ];
 

@@ -10,6 +10,7 @@
 mod accounts;
 mod address;
 mod calendar;
+mod consent_cells;
 mod consent_header;
 mod data;
 mod do_not_call;

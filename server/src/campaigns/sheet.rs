@@ -1,9 +1,10 @@
 //! Reads a list of customers from a spreadsheet or a text file, and decides by its header what each column holds.
 
 use super::address::{Channel, normalise};
-use super::consent_header::ConsentHeader;
+use super::consent_cells::ConsentCells;
+use super::consent_header::{ATTRIBUTE_PREFIX, ConsentHeader, is_in, key};
 use super::error::{Error, ErrorKind, Result, Text, shown, text};
-use super::row::{Consent, NewRow};
+use super::row::NewRow;
 use serde::Serialize;
 use std::io::Cursor;
 use tidegate_exchange::internal::{apply_formats, displayed, header, multiline_fields, skipped_lines};
@@ -34,12 +35,8 @@ const OTHERS: [(Role, &str); 6] = [
     (Role::Attribute, NAMES),
 ];
 const NAMES: &str = "name fullname customername contactname 姓名 名字 客户姓名 客户名称 联系人";
-const YES: &str = "y yes t true 1 10 是 同意 已同意 已授权";
-const NO: &str = "n no not never f false 0 nein non falsch faux refused declined denied rejected revoked withdrawn expired \
-    unsubscribed out optout stop dnc";
-/// Any other mark in a column of opt-outs, such as a date, is one.
-const NOT_OPTED_OUT: &str = "n no never f false 0 00 nein non falsch faux subscribed active optedin 否 不是 未退订 正常";
-const UNDECIDED: &str = "unknown pending tbd maybe 未知 待定 待确认";
+const ERRORS: &str = "#N/A #REF! #VALUE! #DIV/0! #NAME? #NUM! #NULL! #SPILL! #CALC! #FIELD! #BLOCKED! #CONNECT! #BUSY! #UNKNOWN! \
+    #GETTING_DATA #ERROR! #NV #WERT! #BEZUG! #ZAHL! #VALEUR! #NOM? #N/D #¡VALOR! #¡REF! #¡DIV/0!";
 const EMPTY: [&str; 11] = ["", "-", "--", "—", "/", "n/a", "#n/a", "null", "none", "nan", "无"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
@@ -66,9 +63,8 @@ pub(super) struct Column {
     /// Whether it is also the attribute `name`, which agents see first.
     #[serde(skip)]
     is_name: bool,
-    /// Whether a yes in it refuses consent.
     #[serde(skip)]
-    is_opt_out: bool,
+    kind: ConsentHeader,
 }
 
 #[derive(Default)]
@@ -81,14 +77,6 @@ pub(super) struct Reading {
     pub(super) address_columns: Option<String>,
     /// The source of a consent that the file does not name.
     pub(super) consent: Option<String>,
-}
-
-fn key(written: &str) -> String {
-    written.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "")
-}
-
-fn is_in(list: &str, key: &str) -> bool {
-    list.split_whitespace().any(|word| word == key)
 }
 
 impl Reading {
@@ -174,21 +162,19 @@ impl Reading {
         headers
     }
 
-    fn role(&self, name: &str, address_headers: &[String]) -> Role {
+    fn role(&self, name: &str, kind: ConsentHeader, address_headers: &[String]) -> Role {
         let bare = key(name.split(['(', '（']).next().unwrap_or_default());
         let unnumbered = bare.trim_end_matches(|c: char| c.is_numeric() || "一二三四五".contains(c)).to_owned();
-        if address_headers.contains(&key(name)) || self.address_columns.is_none() && address_headers.contains(&unnumbered) {
-            return Role::Address;
+        match kind {
+            _ if address_headers.contains(&key(name)) => Role::Address,
+            ConsentHeader::Consent | ConsentHeader::ConsentSource | ConsentHeader::OptOut | ConsentHeader::Unclear => Role::Consent,
+            ConsentHeader::ConsentTime => Role::ConsentAt,
+            _ if self.address_columns.is_none() && address_headers.contains(&unnumbered) => Role::Address,
+            _ => {
+                let mut others = OTHERS.iter().filter(|(role, _)| !matches!(role, Role::Consent | Role::ConsentAt));
+                others.find(|(_, names)| is_in(names, &bare)).map_or(Role::Attribute, |(role, _)| *role)
+            }
         }
-        match self.consent_header(name) {
-            Some(ConsentHeader::Consent | ConsentHeader::OptOut) => Role::Consent,
-            Some(ConsentHeader::ConsentTime) => Role::ConsentAt,
-            None => OTHERS.iter().find(|(_, names)| is_in(names, &bare)).map_or(Role::Attribute, |(role, _)| *role),
-        }
-    }
-
-    fn consent_header(&self, name: &str) -> Option<ConsentHeader> {
-        ConsentHeader::of(&key(name.split(['(', '（']).next()?), self.channel?)
     }
 
     fn columns(&self, names: &[String], address_headers: &[String], sample: &[Vec<String>]) -> Result<Vec<Column>> {
@@ -199,15 +185,21 @@ impl Reading {
             if written.is_empty() && values(at).next().is_none() {
                 continue;
             }
-            let name = match written {
+            let kind = match self.channel {
+                // In an export, it is the status of the row.
+                _ if written == "status" && names.iter().any(|name| name == "attempt_results") => ConsentHeader::Exempt,
+                Some(channel) => ConsentHeader::of(&written, channel),
+                None => ConsentHeader::Exempt,
+            };
+            let declared = written.strip_prefix(ATTRIBUTE_PREFIX);
+            let name = match declared.unwrap_or(&written).to_owned() {
                 name if name.is_empty() => format!("column {}", at + 1),
                 name if columns.iter().any(|column| column.name == name) => format!("{name} ({})", at + 1),
                 name => name,
             };
-            let is_opt_out = self.consent_header(&name) == Some(ConsentHeader::OptOut);
             columns.push(Column {
-                is_opt_out,
-                role: self.role(&name, address_headers),
+                kind,
+                role: if declared.is_some() { Role::Attribute } else { self.role(&name, kind, address_headers) },
                 is_name: is_in(NAMES, &key(&name)),
                 name,
                 at,
@@ -249,11 +241,15 @@ impl Reading {
     }
 
     fn row<'a>(&self, columns: &[Column], cell: impl Fn(&Column) -> Result<Option<&'a str>, Text>) -> Result<NewRow, Text> {
-        let (mut row, mut consent_at) = (NewRow::default(), None);
-        let has_consent_column = columns.iter().any(|column| column.role == Role::Consent && !column.is_opt_out);
-        let mut source = self.consent.clone().filter(|_| !has_consent_column);
+        let (mut row, mut consent, mut fault) = (NewRow::default(), ConsentCells::default(), None);
         for column in columns {
-            let Some(value) = cell(column)?.map(unguarded) else { continue };
+            let value = cell(column).and_then(|value| value.map(|value| column.checked(unguarded(value))).transpose());
+            let Ok(value) = value.map_err(|found| _ = fault.get_or_insert(found)) else { continue };
+            let filled = value.filter(|value| !EMPTY.iter().any(|empty| empty.eq_ignore_ascii_case(value)));
+            if column.role != Role::Address {
+                fault = fault.or(consent.add(column.kind, &column.name, filled).err());
+            }
+            let Some(value) = value else { continue };
             match column.role {
                 Role::Attribute => {
                     if column.is_name {
@@ -261,32 +257,35 @@ impl Reading {
                     }
                     row.attributes.insert(column.name.clone(), value.to_owned());
                 }
-                _ if EMPTY.iter().any(|empty| empty.eq_ignore_ascii_case(value)) => {}
+                _ if filled.is_none() => {}
                 Role::Address => row.addresses.extend(self.addresses(value).map(str::to_owned)),
                 Role::Key => row.key = Some(value.to_owned()),
                 Role::Customer => row.customer = Some(value.to_owned()),
                 Role::Zone => row.zone = Some(value.to_owned()),
-                Role::ConsentAt => {
-                    consent_at = Some(value.trim_end_matches(" 00:00:00").to_owned());
-                    source = source.or_else(|| (!has_consent_column).then(|| column.name.clone()));
-                }
-                Role::Consent if column.is_opt_out => row.consent_refused |= !is_in(NOT_OPTED_OUT, &key(value)),
-                Role::Consent if value.contains('?') && key(value).is_empty() || is_in(UNDECIDED, &key(value)) => {}
-                Role::Consent if is_in(YES, &key(value)) => {
-                    source.get_or_insert_with(|| self.consent.as_ref().unwrap_or(&column.name).clone());
-                }
-                Role::Consent if is_refusal(value) => row.consent_refused = true,
-                Role::Consent => source = Some(value.to_owned()),
+                Role::Consent | Role::ConsentAt => {}
             }
         }
-        row.consent = source.filter(|_| !row.consent_refused).map(|source| Consent { source, at: consent_at });
-        Ok(row)
+        (row.consent, row.consent_refused) = (consent.record(self.consent.as_deref()), consent.is_refused);
+        // A refusal counts despite faults in other cells, because it also ends rows that were added earlier.
+        fault.filter(|_| !row.consent_refused).map_or(Ok(row), Err)
     }
 }
 
-fn is_refusal(value: &str) -> bool {
-    let mut words = value.split(|c: char| !c.is_alphanumeric()).take(2).enumerate();
-    // “Opted out” is one, and “Contract no. 7” is none.
-    words.any(|(at, word)| (at == 0 || word.len() > 2) && is_in(NO, &key(word)))
-        || ["否", "不", "未", "没", "拒", "撤", "退订", "取消", "×", "✗", "❌"].iter().any(|part| value.contains(part))
+impl Column {
+    /// Refuses what a spreadsheet writes for a failed formula, or in a column that is too narrow.
+    fn checked<'a>(&self, value: &'a str) -> Result<&'a str, Text> {
+        let is_error = value.starts_with('#')
+            && (is_in(ERRORS, value) || value.len() > 1 && value.bytes().all(|byte| byte == b'#'))
+            || value.strip_prefix("Err:").is_some_and(|code| code.parse::<u16>().is_ok());
+        if !is_error || self.role == Role::Address {
+            return Ok(value);
+        }
+        let (name, value) = (shown(&self.name), shown(value));
+        Err(text(
+            format!(
+                "“{value}” under “{name}” is a spreadsheet error. Correct the cell or widen its column, and save the file again."
+            ),
+            format!("“{name}”列的“{value}”是电子表格的错误值。请更正该单元格或加宽该列，然后重新保存。"),
+        ))
+    }
 }

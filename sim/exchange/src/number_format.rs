@@ -53,6 +53,13 @@ impl Formats {
         // They also round 1.005 up, although the nearest float is just below it.
         let number = if number.fract() == 0.0 { number } else { number * (1.0 + 2.0 * f64::EPSILON) };
         let text = format.try_format(number, &self.options).ok()?;
+        // Text has no colour, so an amount that is only red needs its sign.
+        if number < 0.0 && text.contains(|c| matches!(c, '1'..='9')) && !text.trim().starts_with('-') {
+            let positive = format.try_format(-number, &self.options).ok()?;
+            if text.chars().all(|c| c.is_ascii_digit() || " .,$€£¥￥".contains(c) || positive.contains(c)) {
+                return Some(format!("-{}", text.trim()).into());
+            }
+        }
         Some(text.trim()).filter(|text| !text.is_empty()).map(Box::from)
     }
 }
@@ -66,8 +73,9 @@ fn format_of(style: &Style) -> Option<NumberFormat> {
         (_, code) if code.starts_with("[$-F800]") || code.starts_with("[$-x-sysdate]") => "yyyy-mm-dd",
         (Some(22), _) => "yyyy-mm-dd hh:mm",
         (Some(32..=35 | 55 | 56), "General") => "h:mm",
-        (Some(5 | 6), "General") => "#,##0",
-        (Some(7 | 8), "General") => "#,##0.00",
+        // A file that means another currency spells its format out.
+        (Some(5 | 6 | 42), "General") => "\"$\"#,##0",
+        (Some(7 | 8 | 44), "General") => "\"$\"#,##0.00",
         (_, code) if code == "@" || code.eq_ignore_ascii_case("General") || code.chars().count() > CODE_CHARS_MAX => return None,
         (_, code) => code,
     };

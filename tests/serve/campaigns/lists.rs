@@ -171,6 +171,11 @@ fn a_list_keeps_its_formats_its_lines_and_its_refusals() {
     for (number, style, expected) in [
         (1_234.5, format("\"$\"#,##0.00"), "$1,234.50"),
         (1.005, format("0.00"), "1.01"),
+        (-5.0, format("0.00;[Red]0.00"), "-5.00"),
+        (-5.0, format("0.00_);[Red](0.00)"), "(5.00)"),
+        (-5.0, format("0.0"), "-5.0"),
+        (12.0, rust_xlsxwriter::Format::new().set_num_format_index(5), "$12"),
+        (12.5, rust_xlsxwriter::Format::new().set_num_format_index(8), "$12.50"),
         (0.145, format("0%"), "15%"),
         (501.0, format("00000"), "00501"),
         (0.1 + 0.2, format("General"), "0.3"),
@@ -202,6 +207,32 @@ fn a_list_keeps_its_formats_its_lines_and_its_refusals() {
             check(header, &each(&read(file.as_bytes())["sample"], "consent_refused"), json!(refused));
         }
     }
+    for (headers, cells, expected) in [
+        ("consent|Consent (Y/N)", "Yes|✓|opted-in|web form|2026-03-04T10:00:00Z|3/24/26|4 March 2026", "given"),
+        ("consent|consent date", "email only|removed|Inactive|awaiting reply|deceased|yes?|pending|1970-01-01", "error"),
+        ("consent", "☐|unchecked|yes (withdrawn)", "refused"),
+        ("consent source", "Spring fair", "given"),
+        ("consent,STOP|consent,No SMS or calls|consent,Call_OptOut__c|consent,Consent (withdrawn)", "yes,yes", "refused"),
+        ("consent,Asked us to stop|consent,CanCall|consent,Not opted out|consent,Status", "yes,yes|yes,no", "error"),
+        ("consent,Status", "yes,unsubscribed", "refused"),
+        ("consent,Status|consent,attribute.Bus stop|consent,Order status|consent,No.", "yes,active", "given"),
+        ("consent,Phone opt-in|consent source,consent", "yes,", "none"),
+        ("consent,note", "yes,#N/A|yes,####|yes,#DIV/0!|yes,Do not call", "error"),
+        ("note,consent", "#N/A,no", "refused"),
+    ] {
+        for (header, cell) in headers.split('|').flat_map(|header| cells.split('|').map(move |cell| (header, cell))) {
+            let report = read(format!("phone,{header}\n13800138000,{cell}").as_bytes());
+            let found = match &report["sample"][0] {
+                Value::Null if report["errors"][0]["line"] == 2 => "error",
+                row if row["consent_refused"] == true => "refused",
+                row if row["consent"].is_object() => "given",
+                _ => "none",
+            };
+            check(&format!("{header} = {cell}"), &json!(found), json!(expected));
+        }
+    }
+    let numbers = read(b"phone,mobile\n+44 (0)7700 900126,+39 (0)6 6988 4857");
+    check("(0)", &numbers["sample"][0]["addresses"], json!(["+447700900126", "+390669884857"]));
     upload(&api, &format!("{campaign}/import"), "phone,consent\n13800138000,yes\n13800138001,no");
     let export = api.ask("GET", &format!("{campaign}/export"), Value::Null).text;
     check("an export", &each(&read(export.as_bytes())["sample"], "consent_refused"), json!([false, true]));
