@@ -74,7 +74,7 @@ async fn mistyped_names_are_warned_of_and_outlast_a_restart() {
 #[tokio::test]
 async fn a_shown_symbol_can_be_written_back() {
     let node = node(1, 1).await;
-    let skills = json!({format!("#{:016x}", symbol("lost")): 3});
+    let skills = json!({format!("#{:016x}", symbol("never-declared")): 3});
     call(&node, "PUT", "agents/9", Some(json!({"name": "new", "skills": skills}))).await;
     assert_eq!(call(&node, "GET", "agents/9", None).await["skills"], skills);
     call(&node, "POST", "conversations", Some(json!({"account": 1, "customer": "a", "skills": skills}))).await;

@@ -199,14 +199,17 @@ mod nightly {
     use crate::serve::cluster::stand::Stand;
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn a_stop_by_sms_waits_for_a_majority() {
+    async fn a_stop_by_sms_is_refused_without_a_majority_and_counts_when_repeated() {
         let mock = Mock::start(|_, _| (201, json!({}))).await;
         let mut stand = Stand::with(&mock.account("twilio", 30), &[("provider.secret", SECRET)]);
         let leader = stand.leader();
         let (others, left) = ([leader, (leader + 1) % 3], (leader + 2) % 3);
         others.iter().for_each(|at| stand.kill(*at));
-        assert_eq!(callback_status(stand.node(left), "twilio", "", "MessageSid=1&From=%2B12125550100&To=42&Body=STOP"), 503);
+        let stop =
+            |stand: &Stand| callback_status(stand.node(left), "twilio", "", "MessageSid=1&From=%2B12125550100&To=42&Body=STOP");
+        assert_eq!(stop(&stand), 503);
         others.iter().for_each(|at| stand.restart(*at));
+        eventually("the repeat", || (stop(&stand) == 200).then_some(()));
         let check = || stand.ask(left, "POST", "/v1/tenants/1/do-not-call/check", &json!({"address": "+12125550100"}));
         eventually("the entry", || (check().json()["listed"] == true).then_some(()));
     }
