@@ -14,6 +14,10 @@ const REFUSALS: &str = "not refused declined denied rejected revoked withdrawn e
 const IN_GOOD_STANDING: &str = "subscribed optedin 未退订 已订阅 正常";
 const UNDECIDED: &str = "unknown pending tbd maybe 未知 待定 待确认";
 const OPTED_OUT: &str = "unsubscribed optedout donotcall donotcontact donottext 已退订";
+const NEGATIONS: &str = "no not dont doesnt never stop refuses refused declines declined";
+const WAYS: &str = "call phone text sms message email whatsapp contact reminder marketing";
+const NEGATIONS_ZH: &str = "不要 不想 不接 不用 不再 别再 别打 别发 勿 拒 禁止";
+const WAYS_ZH: &str = "电话 来电 致电 短信 消息 邮件 微信 联系 提醒 通知 扰";
 const MONTHS: &str = "january february march april may june july august september october november december";
 
 /// Gathers the cells of one row.
@@ -93,7 +97,25 @@ fn unclear_column(header: &str) -> Text {
 fn mentions_opt_out(value: &str) -> bool {
     let key = key(value);
     !value.contains("://")
-        && (is_in("stop dnc optout unsubscribe 退订 黑名单", &key) || OPTED_OUT.split(' ').any(|it| key.contains(it)))
+        && (is_in("stop dnc optout unsubscribe 退订 黑名单", &key)
+            || OPTED_OUT.split(' ').any(|it| key.contains(it))
+            || forbids_contact(value))
+}
+
+/// Whether a negation is closely followed by a way of contact, as in “no more texts” or “不要打电话”.
+fn forbids_contact(note: &str) -> bool {
+    note.split([',', '.', ';', '，', '。', '；']).any(|clause| {
+        let words: Vec<_> = clause.split_whitespace().map(key).collect();
+        let is_way = |word: &String| {
+            WAYS.split(' ').any(|way| word.strip_prefix(way).is_some_and(|end| matches!(end, "" | "s" | "ed" | "ing")))
+        };
+        let mut negations = words.iter().enumerate().filter(|(_, word)| is_in(NEGATIONS, word));
+        let mut negated_zh =
+            NEGATIONS_ZH.split(' ').filter_map(|negation| Some(clause.split_once(negation)?.1.chars().take(7).collect::<String>()));
+        negations.any(|(at, _)| words[at + 1..].iter().take(4).any(is_way))
+            || words.windows(2).any(|pair| is_in("replied texted sent said", &pair[0]) && pair[1] == "stop")
+            || negated_zh.any(|rest| WAYS_ZH.split(' ').any(|way| rest.contains(way)))
+    })
 }
 
 fn is_refusal(value: &str) -> bool {

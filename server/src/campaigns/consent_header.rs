@@ -15,11 +15,12 @@ const UNCLEAR_PARTS: &str = "consent unsub subscribed optout optedout optedin pe
     contactable gdpr tcpa deceased einwillig abgemeld 同意 授权 退订 订阅 打扰 勿 黑名单 拒 禁 屏蔽";
 const UNCLEAR_WORDS: &str =
     "opt opted optin stop stopped dnc dnd dnt tps dont agree agreed blocked exclude excluded removed revoked withdrawn";
-const CONTACT: &str = "contact marketing promo promotions subscribe subscriber subscription only wrong inactive 联系 营销";
+const CONTACT: &str = "contact marketing promo promotions subscribe subscriber subscription only wrong inactive \
+    reminders notifications alerts notify 联系 营销 接收";
 pub(super) const ATTRIBUTE_PREFIX: &str = "attribute.";
 const FILLERS: &str = "is has of to for from by and or all global given status flag list yn customer contact disturb send receive \
     marketing promo promotions promotional communication communications express written gdpr tcpa no yesno utc \
-    是否 已 状态 标记 名单 客户 用户 联系 接收 营销 推广";
+    是否 已 状态 标记 名单 客户 用户 联系 接收 营销 推广 通知 提醒";
 const CHANNELS: [(&str, &[Channel]); 7] = [
     ("sms text texts texting 短信", &[Channel::Sms]),
     ("email emails mail newsletter 邮件", &[Channel::Email]),
@@ -56,6 +57,11 @@ pub(super) fn is_in(list: &str, key: &str) -> bool {
 }
 
 impl ConsentHeader {
+    /// Whether a list for some channel would not read this header as an attribute.
+    pub(super) fn could_be(header: &str) -> bool {
+        CHANNELS.iter().any(|(_, all)| !matches!(Self::of(header, all[0]), Self::Contact | Self::Exempt | Self::Other))
+    }
+
     pub(super) fn of(header: &str, channel: Channel) -> Self {
         // Salesforce ends the names of custom fields with __c.
         let letters = key(header.trim_end_matches("__c"));

@@ -1,5 +1,6 @@
 //! A campaign's rows with their results and answers, as CSV or XLSX. No text becomes a formula.
 
+use super::consent_header::ConsentHeader;
 use super::error::{Error, ErrorKind, Result, text};
 use super::operation::File;
 use super::row::{Outcome, Row, word};
@@ -57,7 +58,8 @@ pub(super) fn export(name: &str, rows: &[&Row], format: Format) -> Result<File> 
         questions.extend(row.answers.keys());
     }
     let mut head: Vec<String> = COLUMNS.iter().map(|(name, _)| (*name).to_owned()).collect();
-    let is_taken = |name: &str| COLUMNS.iter().any(|(own, _)| *own == name) || name.starts_with("answer.");
+    let is_taken =
+        |name: &str| COLUMNS.iter().any(|(own, _)| *own == name) || name.starts_with("answer.") || ConsentHeader::could_be(name);
     head.extend(attributes.iter().map(|name| if is_taken(name) { format!("attribute.{name}") } else { (*name).clone() }));
     head.extend(questions.iter().map(|name| format!("answer.{name}")));
     let cells = |row: &&Row| -> Vec<String> {

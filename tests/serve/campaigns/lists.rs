@@ -218,6 +218,10 @@ fn a_list_keeps_its_formats_its_lines_and_its_refusals() {
         ("consent,Status|consent,attribute.Bus stop|consent,Order status|consent,No.", "yes,active", "given"),
         ("consent,Phone opt-in|consent source,consent", "yes,", "none"),
         ("consent,note", "yes,#N/A|yes,####|yes,#DIV/0!|yes,Do not call", "error"),
+        ("consent,note", "yes,no calls please|yes,don't phone|yes,replied STOP|yes,不要打电话|yes,勿发短信", "error"),
+        ("consent,note", "yes,No answer. Call after six|yes,by the bus stop|yes,特别喜欢电话沟通", "given"),
+        ("consent,Appointment Reminders|consent,是否接收提醒", "yes,no", "error"),
+        ("是否同意电话通知", "是", "given"),
         ("note,consent", "#N/A,no", "refused"),
     ] {
         for (header, cell) in headers.split('|').flat_map(|header| cells.split('|').map(move |cell| (header, cell))) {
