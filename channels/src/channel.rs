@@ -12,6 +12,7 @@ pub use tidegate_http::Egress;
 use crate::TokenAuthority;
 use crate::gauges::Gauge;
 use crate::ids::derive;
+pub use crate::outbound::CampaignSupport;
 use crate::provider::{Account, HealthReport, Ports};
 use axum::extract::Request;
 use axum::http::StatusCode;
@@ -118,9 +119,8 @@ pub trait Running: Send + Sync + 'static {
         Box::pin(ready(()))
     }
 
-    /// How campaigns call or write through it.
-    #[doc(hidden)]
-    fn outreach(&self) -> Option<&dyn crate::outbound::Outreach> {
+    /// How campaigns call or write through it. Only the built-in channels can carry campaigns.
+    fn outreach(&self) -> Option<CampaignSupport<'_>> {
         None
     }
 

@@ -72,6 +72,27 @@ pub enum Dispatched {
     Unknown,
 }
 
+/// A channel's support for outbound campaigns. Its content is private to Tidegate.
+pub struct CampaignSupport<'a>(&'a dyn Outreach);
+
+impl std::fmt::Debug for CampaignSupport<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("CampaignSupport").finish_non_exhaustive()
+    }
+}
+
+impl dyn Outreach {
+    /// What a running channel gives the server.
+    pub fn support(&self) -> CampaignSupport<'_> {
+        CampaignSupport(self)
+    }
+
+    /// The reverse of `support`.
+    pub fn of<'a>(support: &CampaignSupport<'a>) -> &'a dyn Outreach {
+        support.0
+    }
+}
+
 /// The part of a running channel that reaches out to customers.
 pub trait Outreach: Send + Sync {
     /// Checks an attempt before it is logged, and takes its share of the account's rate. Gives the customer behind the address.

@@ -254,8 +254,8 @@ impl Outreach for ProviderAccounts {
 }
 
 impl Running for ProviderAccounts {
-    fn outreach(&self) -> Option<&dyn Outreach> {
-        Some(self)
+    fn outreach(&self) -> Option<crate::channel::CampaignSupport<'_>> {
+        Some(<dyn Outreach>::support(self))
     }
 
     fn live(&self) -> Option<&dyn LiveAccounts> {

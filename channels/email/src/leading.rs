@@ -172,8 +172,8 @@ impl Outreach for Leading {
 }
 
 impl Running for Leading {
-    fn outreach(&self) -> Option<&dyn Outreach> {
-        Some(self)
+    fn outreach(&self) -> Option<tidegate_channels::channel::CampaignSupport<'_>> {
+        Some(<dyn Outreach>::support(self))
     }
 
     fn live(&self) -> Option<&dyn LiveAccounts> {

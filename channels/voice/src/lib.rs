@@ -106,8 +106,8 @@ impl Running for Lines {
         Some(self)
     }
 
-    fn outreach(&self) -> Option<&dyn Outreach> {
-        Some(&self.1)
+    fn outreach(&self) -> Option<tidegate_channels::channel::CampaignSupport<'_>> {
+        Some(<dyn Outreach>::support(&self.1))
     }
 
     fn listeners(&self) -> Vec<(&'static str, SocketAddr)> {

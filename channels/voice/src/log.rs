@@ -38,7 +38,7 @@ pub const fn number(outcome: Outcome) -> Option<u32> {
 
 /// Whether a campaign made the call with these items. Its attempt may have been settled already.
 pub(crate) fn is_campaign_call(view: &CallView, items: &[TranscriptItem]) -> bool {
-    view.attempt.is_some() || items.iter().any(|item| item.item == Item::Annotated { kind: Annotation::Campaign })
+    view.is_campaign_attempt || items.iter().any(|item| item.item == Item::Annotated { kind: Annotation::Campaign })
 }
 
 async fn insist<T>(attempt: impl Fn() -> BoxFuture<Result<T, PortError>>) -> Result<T, PortError> {

@@ -147,8 +147,8 @@ pub struct CallView {
     pub is_callback: bool,
     /// The agents who have the contact, are offered it, or take part.
     pub agents: Vec<CallAgent>,
-    /// The campaign's attempt that the conversation was made for, until it is settled.
-    pub attempt: Option<crate::internal::campaign::Attempt>,
+    /// Whether the conversation is an attempt of an outbound campaign, whose result is not yet stored.
+    pub is_campaign_attempt: bool,
 }
 
 /// An agent in a [`CallView`].

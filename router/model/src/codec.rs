@@ -409,7 +409,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
             Admin::Clock { offset_ms } => w.head(tenant, kind::CLOCK, 0, 0, 0, *offset_ms as u64),
             Admin::Delete => w.head(tenant, kind::DELETE, 0, 0, 0, 0),
             Admin::CloseAccount { account } => w.head(tenant, kind::CLOSE_ACCOUNT, 0, 0, 0, u64::from(account.0)),
-            Admin::Campaign { campaign, act } => {
+            Admin::Campaign(crate::input::CampaignChange { campaign, act }) => {
                 w.head(tenant, kind::CAMPAIGN, 0, 0, 0, campaign.0);
                 w.campaign(act);
             }
@@ -585,7 +585,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
             let account = u32::try_from(argument).map_err(|_| CodecError::Field { offset: 56 })?;
             Input::Admin(Admin::CloseAccount { account: AccountId(account) })
         }
-        kind::CAMPAIGN => Input::Admin(Admin::Campaign { campaign: CampaignId(argument), act: r.campaign()? }),
+        kind::CAMPAIGN => r.campaign()?.input(CampaignId(argument)),
         kind::NAMES => Input::Admin(Admin::Names { names: r.rest() }),
         kind::VERSION => {
             let version = u32::try_from(argument).map_err(|_| CodecError::Field { offset: 56 })?;

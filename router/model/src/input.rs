@@ -11,6 +11,7 @@ use crate::ids::{
     AccountId, CellId, ClaimId, CommandId, ContactId, ConversationId, CustomerId, EffectId, EventId, IdentityId, OfferId, SeatId,
     TenantId, Term,
 };
+pub use crate::internal::campaign::CampaignChange;
 use crate::limits::{Limits, REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
 use crate::mail::{Mail, Origin};
 use crate::name::{ClassName, Level, QueueName, ReasonName, SkillName, TagName};
@@ -572,12 +573,7 @@ pub enum Admin<'a> {
         account: AccountId,
     },
     /// Changes an outbound campaign. Only the server logs it, from version 10 of the deciding code.
-    Campaign {
-        /// The campaign.
-        campaign: crate::internal::campaign::CampaignId,
-        /// The change.
-        act: crate::internal::campaign::CampaignAct<'a>,
-    },
+    Campaign(CampaignChange<'a>),
 }
 
 /// An input with its tenant: what a producer hands to the cell.

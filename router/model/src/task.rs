@@ -4,6 +4,7 @@
 //! like a message.
 
 use crate::input::{ContactRequest, FirstOwner};
+pub use crate::internal::campaign::AttemptStep;
 use crate::limits::REQUEST_SKILLS_MAX;
 use crate::{ClassName, ContactId, Level, Millis, QueueName, ReasonName, SeatId, SkillName, Timestamp};
 use alloc::vec::Vec;
@@ -97,7 +98,7 @@ pub enum TaskAction<'a> {
         reason: ReasonName,
     },
     /// A step of an outbound campaign's attempt. Only the server logs it, from version 10 of the deciding code.
-    Attempt(crate::internal::campaign::AttemptAct),
+    Attempt(AttemptStep),
 }
 
 /// A packed list of agents with their scores.

@@ -41,7 +41,7 @@ impl Route {
 
     fn here(&self) -> Option<(&Account, &dyn Outreach)> {
         let (configured, channel) = self.local.as_ref()?;
-        Some((&configured.account, channel.outreach()?))
+        Some((&configured.account, <dyn Outreach>::of(&channel.outreach()?)))
     }
 
     /// Whether the account runs on this node.

@@ -227,7 +227,7 @@ impl Twin {
                 abandon_cap_ppm: (campaign.abandon_cap * 1e6) as u32,
                 ..Pacing::default()
             };
-            twin.put(0, Input::Admin(Admin::Campaign { campaign: CampaignId(id), act: CampaignAct::Put(pacing) }));
+            twin.put(0, CampaignAct::Put(pacing).input(CampaignId(id)));
         }
         twin
     }
@@ -241,7 +241,7 @@ impl Twin {
         let view = self.campaigns().remove(campaign);
         let finished = view.attempts.iter().filter(|attempt| attempt.stage == AttemptStage::Finished);
         let serials = &pack_serials(finished.map(|attempt| attempt.key.serial));
-        self.put(at, Input::Admin(Admin::Campaign { campaign: view.id, act: CampaignAct::Settle { serials } }));
+        self.put(at, CampaignAct::Settle { serials }.input(view.id));
         let key = AttemptKey { campaign: view.id, serial: view.serial, row: contact as u32, ..AttemptKey::default() };
         self.inner.insert(contact, AccountId(1));
         self.inbound(at, contact, AttemptAct::Begin { key, node: NodeId(1), reserves_agent: false }.with_data(b""));

@@ -331,7 +331,7 @@ fn log_entries() {
         })
     };
     for act in Mode::ALL.iter().map(put).chain([CampaignAct::Settle { serials: &[26; 8] }, CampaignAct::Remove]) {
-        add(format!("campaign {act:?}"), Input::Admin(Admin::Campaign { campaign: CampaignId(21), act }));
+        add(format!("campaign {act:?}"), act.input(CampaignId(21)));
     }
     assert_recorded("entries", &samples);
 

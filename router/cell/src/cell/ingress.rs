@@ -268,18 +268,16 @@ impl Front {
         match self.intake.load(Ordering::Acquire) {
             OPEN => {}
             NO_NEW_CONTACTS => {
-                if matches!(
-                    input,
-                    Input::Inbound(Inbound {
-                        act: InboundAct::Begin { .. }
-                            | InboundAct::Task(Task {
-                                action: TaskAction::Create { .. } | TaskAction::Attempt(AttemptAct::Begin { .. }),
-                                ..
-                            }),
-                        ..
-                    })
-                ) && [0, u64::from(tenant.0)].contains(&self.flooder.load(Ordering::Relaxed))
-                {
+                let begins = match input {
+                    Input::Inbound(Inbound { act: InboundAct::Task(Task { action: TaskAction::Attempt(step), .. }), .. }) => {
+                        matches!(AttemptAct::of(*step), AttemptAct::Begin { .. })
+                    }
+                    Input::Inbound(Inbound { act, .. }) => {
+                        matches!(act, InboundAct::Begin { .. } | InboundAct::Task(Task { action: TaskAction::Create { .. }, .. }))
+                    }
+                    _ => false,
+                };
+                if begins && [0, u64::from(tenant.0)].contains(&self.flooder.load(Ordering::Relaxed)) {
                     return Err(self.busy(2));
                 }
             }
@@ -372,7 +370,10 @@ fn encode(tenant: TenantId, input: &Input<'_>) -> Result<Vec<u8>, PortError> {
         Input::Admin(Admin::Policy { plan, .. }) => plan.len(),
         Input::Admin(Admin::Agent { profile, .. } | Admin::Account { profile, .. }) => profile.len(),
         Input::Admin(Admin::Names { names }) => names.len(),
-        Input::Admin(Admin::Campaign { act: CampaignAct::Settle { serials }, .. }) => serials.len(),
+        Input::Admin(Admin::Campaign(change)) => match CampaignAct::of(*change) {
+            (_, CampaignAct::Settle { serials }) => serials.len(),
+            _ => 0,
+        },
         Input::Effects(results) => results.packed.len(),
         Input::Move(MoveAct::Import { part, .. }) => part.len(),
         Input::Admin(Admin::Version(version)) if *version > SEM_VERSION => {

@@ -51,8 +51,9 @@ impl Tenant {
             Admin::CloseAccount { account } if self.version >= since::DELETION => {
                 self.account(*account).map(|_| Change::CloseAccount(*account)).ok_or(Refusal::UnknownAccount)
             }
-            Admin::Campaign { campaign, act } if self.version >= since::CAMPAIGNS => {
-                self.plan_campaign(*campaign, act).map(|change| Change::Campaign(*campaign, change))
+            Admin::Campaign(change) if self.version >= since::CAMPAIGNS => {
+                let (campaign, act) = tidegate_model::internal::campaign::CampaignAct::of(*change);
+                self.plan_campaign(campaign, &act).map(|change| Change::Campaign(campaign, change))
             }
             Admin::Limits(limits) => self.plan_limits(limits),
             Admin::Version(version) if *version >= self.version && *version <= crate::SEM_VERSION => Ok(Change::Version(*version)),

@@ -246,7 +246,7 @@ impl Tenant {
         (view.conversation, view.account, view.n, view.contact) = (c.id, c.account, c.n, c.contact);
         view.node = self.calls.0.get(&c.id).copied();
         view.is_waiting = matches!(c.owner, Owner::Lane | Owner::Offer | Owner::Aside | Owner::Manual);
-        view.attempt = self.campaigns.attempt(c.id);
+        view.is_campaign_attempt = self.campaigns.attempt(c.id).is_some();
         view.is_callback = self.is_called_back(slot);
         view.agents = own.into_iter().chain(self.round_of(slot).skip(1)).chain(self.guests_of(slot)).filter_map(agent).collect();
         Some(view)

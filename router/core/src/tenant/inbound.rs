@@ -18,6 +18,7 @@ use crate::timers::Timed;
 use tidegate_matcher::market::{Exclusions, LaneId, SeatSlot, TicketSlot, TicketSpec};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
+use tidegate_model::internal::campaign::AttemptAct;
 use tidegate_model::internal::since;
 use tidegate_model::mail::Origin;
 use tidegate_model::output::{About, Gravity, Item, Life, LimitKind, Outcome, Output, Refusal};
@@ -199,7 +200,7 @@ impl Tenant {
                 Ok(Act::Recording { is_voicemail: *is_voicemail })
             }
             InboundAct::Task(task) if self.version >= task.since() => match task.action {
-                TaskAction::Attempt(act) => self.plan_attempt(inbound, resident, task, act).map(Act::Attempt),
+                TaskAction::Attempt(step) => self.plan_attempt(inbound, resident, task, AttemptAct::of(step)).map(Act::Attempt),
                 _ => self.plan_task(plan, (account, resident), task, asked).map(Act::Task),
             },
             InboundAct::Address { .. } => Ok(Act::Address),

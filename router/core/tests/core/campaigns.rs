@@ -38,7 +38,7 @@ fn refusal(outcome: Outcome) -> Option<Refusal> {
 }
 
 pub(crate) fn change(floor: &mut Floor, campaign: u64, act: CampaignAct<'_>) -> Option<Refusal> {
-    refusal(floor.send(&Input::Admin(Admin::Campaign { campaign: CampaignId(campaign), act })))
+    refusal(floor.send(&act.input(CampaignId(campaign))))
 }
 
 fn view(floor: &Floor) -> CampaignView {

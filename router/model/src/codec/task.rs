@@ -2,7 +2,7 @@
 
 use super::{CodecError, Reader, Writer};
 use crate::input::{ContactRequest, FirstOwner};
-use crate::task::{PreferredAgents, Task, TaskAction};
+use crate::task::{AttemptStep, PreferredAgents, Task, TaskAction};
 use crate::{ContactId, Millis, ReasonName, Timestamp};
 
 const CREATE: u8 = 0;
@@ -46,7 +46,7 @@ impl Writer<'_> {
                 let (queue, class, skills) = (queue.unwrap_or_default(), class.unwrap_or_default(), skills.unwrap_or_default());
                 self.request(&ContactRequest { queue, class, skills, ..ContactRequest::default() });
             }
-            TaskAction::Attempt(act) => {
+            TaskAction::Attempt(AttemptStep(act)) => {
                 self.out.push(ATTEMPT);
                 self.attempt(act);
             }
@@ -74,7 +74,7 @@ impl<'a> Reader<'a> {
                 let packed = self.bytes.get(offset..self.at).ok_or(CodecError::Short { needed: self.at })?;
                 TaskAction::Create { with, request, preferred: PreferredAgents::read(packed).ok_or(CodecError::Field { offset })? }
             }
-            ATTEMPT => TaskAction::Attempt(self.attempt()?),
+            ATTEMPT => TaskAction::Attempt(AttemptStep(self.attempt()?)),
             CANCEL => TaskAction::Cancel { contact: ContactId(self.u64()?), reason: ReasonName(self.u64()?) },
             number if number & !7 == UPDATE => {
                 let (contact, request) = (ContactId(self.u64()?), self.request()?);

@@ -2,7 +2,7 @@
 //!
 //! Lists and addresses never enter the tenant. It knows a row by its number, and an attempt by its conversation.
 
-use crate::input::InboundAct;
+use crate::input::{Admin, InboundAct, Input};
 use crate::task::{Task, TaskAction};
 use crate::{AccountId, ContactId, ConversationId, Millis, NodeId, QueueName, ReasonName, SeatId, Timestamp};
 use alloc::vec::Vec;
@@ -145,10 +145,38 @@ pub enum AttemptAct {
     End(AttemptResult),
 }
 
+/// A change to an outbound campaign. Its content is private to Tidegate.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct CampaignChange<'a> {
+    pub(crate) campaign: CampaignId,
+    pub(crate) act: CampaignAct<'a>,
+}
+
+impl<'a> CampaignAct<'a> {
+    /// The content of a logged change.
+    pub const fn of(change: CampaignChange<'a>) -> (CampaignId, Self) {
+        (change.campaign, change.act)
+    }
+
+    /// The input that makes this change.
+    pub const fn input(self, campaign: CampaignId) -> Input<'a> {
+        Input::Admin(Admin::Campaign(CampaignChange { campaign, act: self }))
+    }
+}
+
+/// A step of an outbound campaign's attempt. Its content is private to Tidegate.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct AttemptStep(pub(crate) AttemptAct);
+
 impl AttemptAct {
+    /// The content of a logged step.
+    pub const fn of(step: AttemptStep) -> Self {
+        step.0
+    }
+
     /// The act as a channel submits it. `data` is the task data of a contact that it begins, and may be empty.
     pub fn with_data(self, data: &[u8]) -> InboundAct<'_> {
-        InboundAct::Task(Task::new(TaskAction::Attempt(self), 0).with_data(0, data))
+        InboundAct::Task(Task::new(TaskAction::Attempt(AttemptStep(self)), 0).with_data(0, data))
     }
 }
 

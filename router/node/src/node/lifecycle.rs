@@ -39,8 +39,8 @@ impl NodeHandle {
     pub(super) fn check_inbound_allowed(&self, tenant: TenantId, act: &InboundAct<'_>) -> Result<(), PortError> {
         let winds_down = match act {
             InboundAct::Call(call) => !call.event.starts(),
-            InboundAct::Task(Task { action: TaskAction::Attempt(act), .. }) => {
-                !matches!(act, AttemptAct::Begin { .. } | AttemptAct::Dial { .. })
+            InboundAct::Task(Task { action: TaskAction::Attempt(step), .. }) => {
+                !matches!(AttemptAct::of(*step), AttemptAct::Begin { .. } | AttemptAct::Dial { .. })
             }
             InboundAct::Leave | InboundAct::Fail | InboundAct::Recording { .. } | InboundAct::Undelivered { .. } => true,
             // These follow a message that was acknowledged, or a reply that was sent. Nobody would give them again.

@@ -13,7 +13,7 @@ use crate::workforce::{Family, no_leader};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use tidegate_channels::ids;
-use tidegate_model::input::{Admin, Inbound, Input};
+use tidegate_model::input::{Inbound, Input};
 use tidegate_model::internal::campaign::{Attempt, AttemptAct, CampaignAct, CampaignId, CampaignView};
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, PortError};
@@ -123,7 +123,7 @@ impl Tenant {
     }
 
     pub(super) async fn change(&self, campaign: u32, act: CampaignAct<'_>) -> Result<Outcome> {
-        let input = Input::Admin(Admin::Campaign { campaign: CampaignId(campaign.into()), act });
+        let input = act.input(CampaignId(campaign.into()));
         self.node().submit(self.id, &input).await.map_err(busy)
     }
 
