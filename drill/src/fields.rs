@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     /// As the guide lists them.
-    const LEFT_OUT: &str = "ai.questions ai.requests_per_minute ai.tokens ai.tokens_per_minute at_end channel.preferred_agents \
+    const LEFT_OUT: &str = "ai.questions ai.requests_per_minute ai.tokens ai.tokens_per_minute at_end campaign channel.preferred_agents \
         channel.trunks cool_down demand.arrivals.busyness demand.callback demand.deadline demand.email demand.reply_after \
         demand.transfer demand.turns fairness group.accept group.handle_cv group.handle_factor group.handle_factors \
         group.hidden_idle group.learning group.steps_away plan warm_up";

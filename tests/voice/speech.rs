@@ -18,6 +18,8 @@ use tokio_tungstenite::tungstenite::{self, WebSocket};
 pub(super) const QUESTION: &str = "When will my order ship?";
 /// The service refuses this sentence the first time.
 pub(super) const THROTTLED: f32 = 3_100.0;
+/// The service fails on this tone.
+const UNREADABLE: f32 = 2_900.0;
 const SENTENCES: [(f32, &str); 10] = [
     (1_100.0, "Is Jupiter striped?"),
     (CALLER, QUESTION),
@@ -126,7 +128,7 @@ async fn a_caller_reaches_a_person_by_key_or_when_the_speech_service_fails() {
         if why == "asked" {
             caller.presses("0")
         } else {
-            says(&caller, 1_300.0)
+            says(&caller, UNREADABLE)
         }
         agent.answers();
         caller.hears(&[AGENT]);
