@@ -19,7 +19,7 @@ pub(super) const QUESTION: &str = "When will my order ship?";
 /// The service refuses this sentence the first time.
 pub(super) const THROTTLED: f32 = 3_100.0;
 /// The service fails on this tone.
-const UNREADABLE: f32 = 2_900.0;
+const UNREADABLE: f32 = 1_500.0;
 const SENTENCES: [(f32, &str); 10] = [
     (1_100.0, "Is Jupiter striped?"),
     (CALLER, QUESTION),
