@@ -5,6 +5,7 @@
 
 mod checks;
 mod filters;
+mod guides;
 mod lint;
 mod options;
 mod outcome;

@@ -106,6 +106,9 @@ fn read(log: &str) -> (Counts, Vec<Skip>) {
                 Some(skip) => skip.reasons.push(reason.to_owned()),
                 None => skips.push(Skip { test: test.clone(), reasons: vec![reason.to_owned()], counted_as_passed: true }),
             }
+        } else if let Some(reason) = line.strip_prefix("SKIPPED ") {
+            // One of pytest's own skips.
+            skips.push(Skip { test: String::new(), reasons: vec![reason.to_owned()], counted_as_passed: false });
         } else if ["PASS [", "LEAK [", "FAIL ["].iter().any(|status| trimmed.starts_with(status)) {
             test = format!("{}: ", trimmed.rsplit(' ').next().unwrap_or_default());
         } else if trimmed.starts_with("Summary [")
@@ -137,6 +140,13 @@ mod tests {
     fn counts(log: &str, succeeded: bool, runs_tests: bool, rules: Rules) -> (u32, u32, u32) {
         let Counts { passed, failed, skipped } = Outcome::judge(log, succeeded, runs_tests, rules).counts;
         (passed, failed, skipped)
+    }
+
+    #[test]
+    fn a_skip_in_pytest_is_counted_and_fails_ci() {
+        let log = "SKIPPED test_a.py::test_b - Skipped: no helm\n=== 2 passed, 1 skipped in 1.00s ===\n";
+        assert_eq!(counts(log, true, true, LOCAL), (2, 0, 1));
+        assert_eq!(counts(log, true, true, CI).1, 1);
     }
 
     fn nextest(printed: &str) -> String {

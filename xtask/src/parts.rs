@@ -7,7 +7,7 @@ use anyhow::Result;
 
 use crate::filters::{self, BALANCED, BROWSER, CLUSTER, FUZZ, MODEL_SERVER, NODES, PRODUCT, SPEECH, STALE_LEADER, UPGRADE};
 use crate::process::{Run, cargo};
-use crate::{checks, lint, packages, pages, peers, python, releases, suites};
+use crate::{checks, guides, lint, packages, pages, peers, python, releases, suites};
 
 /// The first tier in which a part runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,7 +79,7 @@ impl Part {
     pub fn needs_build(&self) -> bool {
         matches!(self.lane, Tests | Waiting)
             || matches!(self.work, Work::Nextest(..))
-            || ["repeat", "contract-deep", "wheel"].contains(&self.name)
+            || ["repeat", "contract-deep", "guides-slow", "wheel"].contains(&self.name)
     }
 
     /// Whether it starts many nodes at once, whose syncs would wait for each other on a disk.
@@ -140,6 +140,7 @@ pub const PARTS: &[Part] = &[
     part("contract", Commit, Waiting, 4, "Schemathesis: a real node answers as openapi.json declares", Check(|| checks::contract(8))),
     part("helm", Commit, Waiting, 1, "the Helm chart is valid, and what it renders runs three nodes on loopback", Check(packages::helm)),
     part("python", Commit, Waiting, 1, "the Python package: frames, Ctrl-C, a local Dask cluster", Work::Tests(python::in_place)),
+    part("guides", Commit, Waiting, 5, "the commands and configuration that the guides show", Work::Tests(guides::quick)),
     part("doctests", Quick, Compiler, 2, "examples in the API documentation", Work::Tests(|| cargo("test --locked --workspace --doc --no-fail-fast").run())),
     part("pages", Quick, Compiler, 2, "the TypeScript application: types, lints, unit tests; the committed bundle is current", Check(pages::run)),
     part("clippy", Quick, Compiler, 3, "Rust lints; the released Rust API still compiles", Check(checks::clippy)),
@@ -150,6 +151,7 @@ pub const PARTS: &[Part] = &[
 
     long("release", 25, "tidegate server", "the release binary plays the day and the week", Check(checks::release)),
     long("upgrade", 2, "tidegate server node cluster replica wire store cell journal core model", "a rolling upgrade from each released commit under load", Nextest(|| UPGRADE.into(), releases::upgrade)),
+    long("guides-slow", 20, "tidegate", "the guides whose commands take minutes", Work::Tests(guides::slow)),
     long("embeddings", 3, "answers ai model-client", "FAQ accuracy at three phrasings an entry, with two real embedding models", Nextest(|| filters::EMBEDDINGS.into(), suites::embeddings)),
     long("speech", 5, "voice media", "a spoken call with piper and whisper-tiny", Nextest(|| SPEECH.into(), suites::speech)),
     long("product", 45, "tidegate server node api history people channels email core", "random users on the whole product: 200 weeks and one year", Nextest(|| PRODUCT.into(), |mut nextest| nextest.run())),

@@ -64,13 +64,19 @@ fn install(install: Install) -> Result<Option<PathBuf>> {
     install().map(Some).or_else(|error| if error.is::<Missing>() { Ok(None) } else { Err(error) })
 }
 
+/// Installs the peer that `variable` names. Nothing if it cannot be installed here.
+pub(crate) fn locate(variable: &str) -> Result<Option<PathBuf>> {
+    if variable == "TIDEGATE_SEAWEEDFS" {
+        return seaweedfs();
+    }
+    install(PEERS.iter().find(|(name, _)| *name == variable).with_context(|| format!("no peer {variable}"))?.1)
+}
+
 /// A setup script of nextest: passes `variables` on to the tests, except those that the caller has set.
 pub fn provide(variables: &[&str]) -> Result<()> {
     let mut lines = String::new();
     for variable in variables.iter().filter(|variable| !is_set(variable)) {
-        let peer = || PEERS.iter().find(|(name, _)| name == variable).with_context(|| format!("no peer {variable}"));
-        let path = if *variable == "TIDEGATE_SEAWEEDFS" { seaweedfs()? } else { install(peer()?.1)? };
-        lines.extend(path.map(|path| format!("{variable}={}\n", path.display())));
+        lines.extend(locate(variable)?.map(|path| format!("{variable}={}\n", path.display())));
     }
     Ok(fs::write(std::env::var_os("NEXTEST_ENV").context("only nextest runs this task")?, lines)?)
 }

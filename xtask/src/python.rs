@@ -8,7 +8,7 @@ use anyhow::Result;
 use crate::process::{Run, command, root, target};
 use crate::{checks, tools};
 
-const PACKAGES: &str = "pytest==9.2.0 pandas==3.1.2 polars==2.2.0 dask[distributed]==2026.11.0";
+pub(crate) const PACKAGES: &str = "pytest==9.2.0 pandas==3.1.2 polars==2.2.0 dask[distributed]==2026.11.0";
 
 /// Uses the workspace's own build, which takes seconds where a wheel takes minutes.
 pub fn in_place() -> Result<()> {
