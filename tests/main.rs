@@ -8,6 +8,7 @@ mod compat;
 mod config;
 mod demo;
 mod demo_shop;
+mod doctor;
 mod drill;
 mod erlang;
 mod example;

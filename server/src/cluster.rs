@@ -145,6 +145,15 @@ pub async fn join(membership: &Membership, cells: Vec<(NodeBuilder, RealDisk)>, 
 /// Where the log lies. A node alone and one of several write it differently, so each has a place of its own, and a node that finds the
 /// other one's log refuses to begin anew beside it.
 pub fn log_directory(dir: &Path, is_member: bool) -> anyhow::Result<PathBuf> {
+    let log = find_log(dir, is_member)?;
+    if is_member {
+        std::fs::create_dir_all(&log).with_context(|| format!("{} cannot be created", log.display()))?;
+    }
+    Ok(log)
+}
+
+/// The same without creating anything.
+pub(crate) fn find_log(dir: &Path, is_member: bool) -> anyhow::Result<PathBuf> {
     let shared = dir.join("cluster");
     if !is_member {
         ensure!(!shared.exists(), "{} holds the log of a cluster node: add the node's [cluster] settings", dir.display());
@@ -153,7 +162,6 @@ pub fn log_directory(dir: &Path, is_member: bool) -> anyhow::Result<PathBuf> {
     let names = std::fs::read_dir(dir).with_context(|| format!("{} cannot be read", dir.display()))?;
     let is_alone = names.flatten().any(|entry| entry.file_name().to_string_lossy().starts_with("wal-"));
     ensure!(!is_alone, "{} holds the log of a standalone node: start a cluster with new directories", dir.display());
-    std::fs::create_dir_all(&shared).with_context(|| format!("{} cannot be created", shared.display()))?;
     Ok(shared)
 }
 
@@ -240,12 +248,16 @@ async fn find(carrier: Weak<Carrier>, node: NodeId, address: String) {
     }
 }
 
-/// Starts the node's transport.
-pub(crate) async fn connect(membership: &Membership) -> anyhow::Result<Link> {
+pub(crate) fn wire_config(membership: &Membership) -> anyhow::Result<Config> {
     let identity = Identity::read(&membership.key_files.0, &membership.key_files.1).context("this node's key")?;
     let now = SystemTime::now().duration_since(UNIX_EPOCH).context("the system clock is set before 1970")?;
     let incarnation = u64::try_from(now.as_millis())?;
-    let config = Config::new(membership.cluster, membership.me, incarnation, identity, allowed(membership));
+    Ok(Config::new(membership.cluster, membership.me, incarnation, identity, allowed(membership)))
+}
+
+/// Starts the node's transport.
+pub(crate) async fn connect(membership: &Membership) -> anyhow::Result<Link> {
+    let config = wire_config(membership)?;
     let listen = resolve(&membership.listen).await?;
     let threads = std::thread::available_parallelism().map_or(1, |cores| (cores.get() / 4).clamp(1, 4));
     let runtime = Builder::new_multi_thread().worker_threads(threads).thread_name("consensus").enable_all().build();
@@ -267,7 +279,7 @@ pub(crate) async fn connect(membership: &Membership) -> anyhow::Result<Link> {
 }
 
 /// The first address behind a name.
-async fn resolve(address: &str) -> anyhow::Result<SocketAddr> {
+pub(crate) async fn resolve(address: &str) -> anyhow::Result<SocketAddr> {
     let name = address.to_owned();
     let found = tokio::task::spawn_blocking(move || name.to_socket_addrs().map(|mut found| found.next())).await?;
     found.with_context(|| format!("{address} cannot be resolved"))?.ok_or_else(|| anyhow!("{address} resolves to no address"))

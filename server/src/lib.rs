@@ -57,6 +57,7 @@ pub mod config;
 #[doc(hidden)]
 pub mod data_dir;
 mod deletion;
+mod doctor;
 mod edge;
 mod forms;
 mod forwarding;
@@ -96,6 +97,7 @@ pub mod internal {
     pub use crate::ai::replay::{Case, CaseReader, Comparison, Setup, decode_text};
     pub use crate::bucket::BackupBucket;
     pub use crate::config::ai::embedder;
+    pub use crate::doctor::{Finding, Verdict, diagnose};
 
     pub use crate::edge::Edge;
     pub use crate::openapi::openapi;

@@ -14,7 +14,11 @@ use std::fmt::Write;
 
 /// The top-level commands: attribute of `headings`, English heading, and names in the order shown.
 const GROUPS: [(&str, &str, &[&str]); 4] = [
-    ("run", "Run a contact centre:", &["demo", "init", "serve", "config", "mail", "answers", "forms", "api", "wechat-sim"]),
+    (
+        "run",
+        "Run a contact centre:",
+        &["demo", "init", "serve", "config", "doctor", "mail", "answers", "forms", "api", "wechat-sim"],
+    ),
     (
         "operate",
         "Operate and investigate:",

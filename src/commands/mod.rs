@@ -14,6 +14,7 @@ mod compare;
 mod config;
 mod crew;
 mod demo;
+mod doctor;
 pub mod drill;
 pub mod erase;
 pub mod erlang;
@@ -77,6 +78,7 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
     Logs::start(if is_shop { "error" } else { "" }, LogFormat::Text);
     match cli.command {
         Command::Demo(args) => demo::command(&args, lang),
+        Command::Doctor(args) => doctor::run(args, &environment, lang),
         Command::Drill(args) => drill::run(&args, lang),
         Command::Init(args) => init::run(&args, lang),
         Command::Serve(_) => Ok(()),

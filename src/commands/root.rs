@@ -43,6 +43,8 @@ pub(crate) enum Command {
     Init(super::init::Init),
     /// Start a node: router, web chat, agent desk and admin API.
     Serve(Serve),
+    /// Check a configuration against this machine and its services, without changing anything.
+    Doctor(super::doctor::Doctor),
     /// Rehearse a peak: play a scenario against live nodes on all channels, and check every contact.
     Drill(super::drill::Drill),
     /// Forecast, staff and schedule in the browser, without a node.

@@ -13,6 +13,7 @@ use tidegate_channels::channel::{Host, TestStep};
 use tidegate_channels::internal::has_inbox;
 use tidegate_channels::provider::Account;
 use tidegate_model::SeatId;
+use tidegate_model::port::BoxFuture;
 use tokio::time::timeout;
 
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -43,14 +44,11 @@ pub(crate) async fn test(account: Account, config: Config, host: Host) -> Vec<Te
 }
 
 async fn test_sip(config: &Config) -> Vec<TestStep> {
-    let settings::Settings { sip, phone: phones, .. } = &config.settings;
-    let prober =
-        match Stack::start_with((sip.listen.ip(), 0).into(), None, sip.advertise, sip.session_min_s.into(), listener::network(sip))
-            .await
-        {
-            Ok(stack) => Prober(stack),
-            Err(error) => return vec![TestStep::new("sip", Err(format!("this node cannot open a port for the test: {error}")))],
-        };
+    let phones = &config.settings.phone;
+    let prober = match Prober::start(&config.settings.sip).await {
+        Ok(prober) => prober,
+        Err(cause) => return vec![TestStep::new("sip", Err(cause))],
+    };
     let trunks = config.trunks.iter().enumerate().map(|(at, trunk)| prober.trunk(config, at, trunk));
     let tried = phones.iter().enumerate().take(PHONES_MAX).map(|(at, phone)| prober.phone(config, at, &phone.address));
     let (trunks, tried) = tokio::join!(join_all(trunks), join_all(tried));
@@ -58,7 +56,29 @@ async fn test_sip(config: &Config) -> Vec<TestStep> {
     trunks.into_iter().chain(tried).chain(rest).collect()
 }
 
+/// Tests only a line's trunks, and returns each with its name. One without a server has no result.
+pub fn test_trunks(config: Config) -> BoxFuture<Vec<(String, Option<TestStep>)>> {
+    Box::pin(async move {
+        let (prober, config) = (&Prober::start(&config.settings.sip).await, &config);
+        let tests = config.trunks.iter().enumerate().map(|(at, trunk)| async move {
+            let step = match prober {
+                _ if trunk.server.is_none() => None,
+                Ok(prober) => Some(prober.trunk(config, at, trunk).await),
+                Err(cause) => Some(TestStep::new("sip", Err(cause.clone()))),
+            };
+            (trunk.name.clone(), step)
+        });
+        join_all(tests).await
+    })
+}
+
 impl Prober {
+    async fn start(sip: &settings::Listener) -> Result<Self, String> {
+        let stack =
+            Stack::start_with((sip.listen.ip(), 0).into(), None, sip.advertise, sip.session_min_s.into(), listener::network(sip));
+        stack.await.map(Self).map_err(|error| format!("this node cannot open a port for the test: {error}"))
+    }
+
     /// The status of the final response. Its text is never shown, because a peer may echo a password.
     async fn ask(&self, method: &'static str, target: &Target, from: &str, to: &str, login: Option<&Login>) -> Result<u16, String> {
         let asked = async {

@@ -19,4 +19,5 @@ pub use crate::stays::{Levels, StayMetrics, levels_at, stay_report};
 pub use crate::tenant::{conversations_after, remove_tenants};
 pub use crate::timeline::Timeline;
 pub use crate::traffic::{ReadyMinutes, SlotTraffic, StaySample, TrafficScope, ready_minutes, slot_traffic, traffic_scope};
+pub use crate::trial::{Inspection, Tables, inspect};
 pub use crate::words::PartQuery;

@@ -41,6 +41,19 @@ pub(crate) fn tables() -> impl Iterator<Item = &'static str> {
     created.filter_map(|rest| rest.split_whitespace().next()).chain(["search"])
 }
 
+pub(crate) const NEWEST: u64 = MIGRATIONS.len() as u64;
+
+/// The version of a database that has the table `schema_version`. A later release's is an error.
+pub(crate) fn version(db: &mut Db) -> Result<u64, Error> {
+    let found = db.int("SELECT max(version) FROM schema_version", params![])?.unwrap_or(0);
+    if found > NEWEST {
+        return Err(Error::Misconfigured(format!(
+            "its schema has version {found}, but this release knows only {NEWEST}: upgrade the node"
+        )));
+    }
+    Ok(found)
+}
+
 pub(crate) fn migrate(db: &mut Db, schema: Option<&str>) -> Result<(), Error> {
     db.begin(Access::Write)?;
     upgrade(db, schema)?;
@@ -62,13 +75,7 @@ pub(crate) fn upgrade(db: &mut Db, schema: Option<&str>) -> Result<(), Error> {
     if is_sqlite || db.int("SELECT count(to_regclass('schema_version'))", params![])? == Some(0) {
         db.script("CREATE TABLE IF NOT EXISTS schema_version (version BIGINT PRIMARY KEY)")?;
     }
-    let found = db.int("SELECT max(version) FROM schema_version", params![])?.unwrap_or(0);
-    if found > MIGRATIONS.len() as u64 {
-        let known = MIGRATIONS.len();
-        return Err(Error::Misconfigured(format!(
-            "its schema has version {found}, but this release knows only {known}: upgrade the node"
-        )));
-    }
+    let found = version(db)?;
     for (version, sql) in (1_u64..).zip(MIGRATIONS).filter(|(version, _)| *version > found) {
         let fill = |sql: String, (mark, sqlite, postgres): (&str, &str, &str)| {
             sql.replace(mark, if is_sqlite { sqlite } else { postgres })

@@ -1,7 +1,29 @@
-//! Tries a PostgreSQL database before a node needs it. Nothing is left behind.
+//! Tries a database before a node needs it. Nothing is left behind.
 
-use crate::sql::{Pool, params};
+use crate::sql::{Access, Db, Pool, open_untouched, params};
 use crate::{Database, Error, Settings, schema};
+use std::path::Path;
+
+/// What a start would find in a database.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tables {
+    /// It creates them.
+    Missing,
+    /// It upgrades them. That was not tried, because it would lock out the nodes that use them.
+    Older,
+    /// It uses them as they are.
+    Current,
+}
+
+/// A database that answered.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Inspection {
+    /// The history's tables.
+    pub tables: Tables,
+    /// How far a server's clock is ahead, less what the round trip can explain.
+    pub skew_ms: Option<i64>,
+}
 
 impl Settings {
     /// Connects, and creates or upgrades the tables in a transaction that is rolled back. Blocking.
@@ -12,7 +34,7 @@ impl Settings {
     pub fn try_database(&self) -> Result<(), Error> {
         let Some(database @ Database::Postgres { .. }) = self.database.clone() else { return Ok(()) };
         let mut db = Pool::new(database, self.schema.clone()).connect()?;
-        db.begin(crate::sql::Access::Write)?;
+        db.begin(Access::Write)?;
         let encoding = db.all("SELECT current_setting('server_encoding')", params![], |row| row.text(0).to_owned())?.concat();
         if !["UTF8", "SQL_ASCII"].contains(&encoding.as_str()) {
             return Err(Error::Misconfigured(format!("its encoding is {encoding}; create a database with ENCODING 'UTF8'")));
@@ -21,4 +43,46 @@ impl Settings {
         // The tables may exist, and belong to another user. Dropping the connection rolls everything back.
         db.script("UPDATE log_cursor SET seq = seq WHERE false")
     }
+}
+
+/// Looks at a database that nodes may be using. `dir` is the history's directory. Blocking.
+///
+/// # Errors
+/// As [`Settings::try_database`].
+pub fn inspect(settings: &Settings, dir: &Path, wall_ms: fn() -> u64) -> Result<Inspection, Error> {
+    let mut db = match settings.database.clone().unwrap_or_else(|| Database::Sqlite(dir.join(crate::FILE))) {
+        Database::Sqlite(path) => {
+            let count = "SELECT count(*) FROM sqlite_schema WHERE name = 'schema_version'";
+            let tables = if path.try_exists()? { tables(&mut *open_untouched(&path)?, count)? } else { Tables::Missing };
+            return Ok(Inspection { tables, skew_ms: None });
+        }
+        server => Pool::new(server, settings.schema.clone()).connect()?,
+    };
+    db.begin(Access::Read)?;
+    let before = wall_ms();
+    let theirs = db.int("SELECT (extract(epoch FROM clock_timestamp()) * 1000)::bigint", params![])?;
+    let skew_ms = theirs.map(|theirs| theirs.wrapping_sub(theirs.max(before).min(wall_ms())).cast_signed());
+    let tables = tables(&mut *db, "SELECT count(to_regclass('schema_version'))")?;
+    let lacking =
+        "SELECT r FROM unnest(ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE']) r WHERE NOT has_table_privilege(to_regclass(?1), r)";
+    for table in schema::tables() {
+        let rights = db.all(lacking, params![table], |row| row.text(0).to_owned())?.join(", ");
+        if !rights.is_empty() {
+            return Err(Error::Misconfigured(format!("the user lacks {rights} on the table {table}; grant these rights")));
+        }
+    }
+    db.commit()?;
+    drop(db);
+    if tables != Tables::Older {
+        settings.try_database()?;
+    }
+    Ok(Inspection { tables, skew_ms })
+}
+
+/// `count` asks whether the table `schema_version` exists.
+fn tables(db: &mut Db, count: &str) -> Result<Tables, Error> {
+    if db.int(count, params![])? == Some(0) {
+        return Ok(Tables::Missing);
+    }
+    Ok(if schema::version(db)? < schema::NEWEST { Tables::Older } else { Tables::Current })
 }

@@ -29,6 +29,7 @@ pub mod internal {
     pub use crate::node::removal::{delete_state, remove_stored};
     pub use crate::node::seat_views::watch_with_lists;
     pub use crate::node::sent::report_sent_to;
+    pub use crate::node::tenants::can_reserve_conversations;
     pub use crate::node::transfer::{ReadOtherShard, former_events, keep_policy_text, read_other_shards_with};
     pub use crate::node::transfer::{remove_departed, reserve_home, save_webhooks};
     use std::collections::BTreeMap;

@@ -8,13 +8,12 @@ use crate::core::Core;
 use crate::greet::greet;
 use crate::parting::{Cause, Parting};
 use crate::peer::Peer;
+use crate::probe;
+use crate::trust::NAME;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
-
-/// Nodes have no names in TLS; QUIC asks for one.
-const NAME: &str = "tidegate";
 
 /// The pauses between attempts.
 #[derive(Clone, Copy, Debug)]
@@ -112,6 +111,11 @@ async fn meet(core: &Arc<Core>, incoming: quinn::Incoming) -> Result<(), Parting
     let limit = core.pace().dial;
     let late = |_| Parting::new(Cause::NoGreeting, "the handshake timed out");
     let quic = timeout(limit, incoming.into_future()).await.map_err(late)?.map_err(|error| Parting::from(&error))?;
+    if probe::is_probe(&quic) {
+        // A probe that breaks off is no fault of the cluster.
+        drop(timeout(probe::PATIENCE, probe::answer(core.config(), &quic)).await);
+        return Ok(());
+    }
     let greeted = timeout(limit, greet(core, &quic, None)).await;
     let greeted = greeted.unwrap_or_else(|_| Err(Parting::new(Cause::NoGreeting, "the greeting timed out")));
     greeted.inspect_err(|why| {

@@ -4,11 +4,13 @@
 //! reason in words, so that it stands in both logs. After that each side writes its streams and reads the peer's; one task a
 //! stream, until the connection ends.
 
+use crate::config::Config;
 use crate::conn::Conn;
 use crate::core::Core;
 use crate::frame::{FRAME_ROOM_BYTES, Frame, Frames, Hello, VERSION, VERSION_OLDEST};
 use crate::keys::KeyId;
 use crate::parting::{Cause, Parting};
+use crate::trust::Trust;
 use crate::view::count;
 use bytes::BytesMut;
 use quinn::rustls::pki_types::CertificateDer;
@@ -26,14 +28,35 @@ pub(crate) async fn greet(core: &Arc<Core>, quic: &Connection, expected: Option<
     if core.is_leaving() {
         return Err(Parting::new(Cause::Left, format!("node {} is leaving", core.node())));
     }
+    let control = send_hello(core.config(), quic).await?;
+    let (theirs, stream, frames) = read_hello(core.config(), quic).await?;
+    // Judged now and not before: a reason that is given while the other side still shakes hands does not reach it (RFC 9000, 10.2.3).
+    let (node, key) = identify(&core.trust, quic, expected)?;
+    if node == core.node() {
+        return Err(Parting::new(Cause::WrongNode, format!("node {node} connected to a node with its own identity")));
+    }
+    let version = agree(core.config(), node, &theirs)?;
+    let conn = Conn::new(core, quic.clone(), core.peer(node), key, theirs, version);
+    conn.peer.adopt(core, &conn)?;
+    run(core, &conn, control, stream, frames);
+    Ok(())
+}
+
+/// Opens the control stream.
+pub(crate) async fn send_hello(config: &Config, quic: &Connection) -> Result<SendStream, Parting> {
     let mut control = quic.open_uni().await.map_err(|error| Parting::from(&error))?;
     // Heartbeats do not wait behind logs and files. It fails only when the stream has ended, which the next write says better.
     let _ = control.set_priority(1);
     let mut hello = BytesMut::new();
-    Frame::Hello(own(core)).write(&mut hello);
+    Frame::Hello(own(config)).write(&mut hello);
     control.write_all(&hello).await.map_err(|error| parted(quic, &error))?;
+    Ok(control)
+}
+
+/// The peer's greeting, its control stream, and what was read beyond the greeting.
+pub(crate) async fn read_hello(config: &Config, quic: &Connection) -> Result<(Hello, RecvStream, Frames), Parting> {
     let mut stream = quic.accept_uni().await.map_err(|error| Parting::from(&error))?;
-    let mut frames = Frames::new(core.limits().body_bytes + FRAME_ROOM_BYTES);
+    let mut frames = Frames::new(config.limits.body_bytes + FRAME_ROOM_BYTES);
     let first = loop {
         match frames.next_frame() {
             Ok(Some(frame)) => break frame,
@@ -47,42 +70,33 @@ pub(crate) async fn greet(core: &Arc<Core>, quic: &Connection, expected: Option<
         }
     };
     let Frame::Hello(theirs) = first else { return Err(Parting::new(Cause::BadFrame, "the first frame is not a greeting")) };
-    // Judged now and not before: a reason that is given while the other side still shakes hands does not reach it (RFC 9000, 10.2.3).
-    let (node, key) = identify(core, quic, expected)?;
-    let version = agree(core, node, &theirs)?;
-    let conn = Conn::new(core, quic.clone(), core.peer(node), key, theirs, version);
-    conn.peer.adopt(core, &conn)?;
-    run(core, &conn, control, stream, frames);
-    Ok(())
+    Ok((theirs, stream, frames))
 }
 
 /// Whose key it is. TLS has proved that the peer holds it, and that it was on the list a moment ago.
-fn identify(core: &Core, quic: &Connection, expected: Option<NodeId>) -> Result<(NodeId, KeyId), Parting> {
+pub(crate) fn identify(trust: &Trust, quic: &Connection, expected: Option<NodeId>) -> Result<(NodeId, KeyId), Parting> {
     let certificates = quic.peer_identity().and_then(|identity| identity.downcast::<Vec<CertificateDer<'static>>>().ok());
     let key = certificates.and_then(|chain| KeyId::of(chain.first()?));
     let key = key.ok_or_else(|| Parting::new(Cause::Distrusted, "no readable certificate"))?;
-    let node = core.trust.list().node_of(key).map_err(|why| Parting::new(Cause::Distrusted, why.to_string()))?;
+    let node = trust.list().node_of(key).map_err(|why| Parting::new(Cause::Distrusted, why.to_string()))?;
     match expected {
         Some(expected) if expected != node => {
             Err(Parting::new(Cause::WrongNode, format!("node {node} answers where node {expected} was expected")))
-        }
-        _ if node == core.node() => {
-            Err(Parting::new(Cause::WrongNode, format!("node {node} connected to a node with its own identity")))
         }
         _ => Ok((node, key)),
     }
 }
 
-fn own(core: &Core) -> Hello {
-    let limits = core.limits();
+fn own(config: &Config) -> Hello {
+    let limits = &config.limits;
     let number = |value: usize| u32::try_from(value).unwrap_or(u32::MAX);
     Hello {
         version_oldest: VERSION_OLDEST,
         version_newest: VERSION,
-        cluster: core.config().cluster,
-        node: core.node().0,
-        incarnation: core.config().incarnation,
-        release: core.config().release.clone(),
+        cluster: config.cluster,
+        node: config.node.0,
+        incarnation: config.incarnation,
+        release: config.release.clone(),
         requests_max: number(limits.requests),
         body_max_bytes: number(limits.body_bytes),
         link_messages: limits.link.messages,
@@ -92,11 +106,11 @@ fn own(core: &Core) -> Hello {
 }
 
 /// The version that both speak, when everything else fits.
-fn agree(core: &Core, node: NodeId, theirs: &Hello) -> Result<u32, Parting> {
-    let ours = own(core);
+pub(crate) fn agree(config: &Config, node: NodeId, theirs: &Hello) -> Result<u32, Parting> {
+    let ours = own(config);
     if theirs.cluster != ours.cluster {
         let text =
-            format!("node {node} belongs to cluster {:x}, node {} to cluster {:x}", theirs.cluster, core.node(), ours.cluster);
+            format!("node {node} belongs to cluster {:x}, node {} to cluster {:x}", theirs.cluster, config.node, ours.cluster);
         return Err(Parting::new(Cause::Cluster, text));
     }
     if theirs.node != node.0 {
@@ -109,8 +123,7 @@ fn agree(core: &Core, node: NodeId, theirs: &Hello) -> Result<u32, Parting> {
         let text = format!(
             "node {node} supports protocol versions {theirs}, node {} supports {ours} (release {}): upgrade through an \
              intermediate release",
-            core.node(),
-            core.config().release
+            config.node, config.release
         );
         return Err(Parting::new(Cause::Version, text));
     }
@@ -118,7 +131,7 @@ fn agree(core: &Core, node: NodeId, theirs: &Hello) -> Result<u32, Parting> {
 }
 
 /// A stream's error as the connection's, which says why.
-fn parted(quic: &Connection, error: &dyn std::fmt::Display) -> Parting {
+pub(crate) fn parted(quic: &Connection, error: &dyn std::fmt::Display) -> Parting {
     quic.close_reason().map_or_else(|| Parting::new(Cause::Transport, error.to_string()), |reason| Parting::from(&reason))
 }
 

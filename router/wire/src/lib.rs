@@ -25,6 +25,7 @@ mod node;
 mod outbox;
 pub mod parting;
 mod peer;
+mod probe;
 #[cfg(any(test, feature = "rig"))]
 pub mod rig;
 mod streams;
@@ -43,5 +44,6 @@ pub use view::{PeerView, Standing};
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::probe::{Probed, probe};
     pub use crate::streams::{ConnectionId, Stream, connection_to, host_streams, open_stream};
 }

@@ -18,6 +18,10 @@ use tidegate_model::NodeId;
 
 /// The protocol's name in the handshake. It never changes; versions are agreed on behind it.
 const PROTOCOL: &[u8] = b"tidegate";
+/// Offered beside it by a caller that only checks the way to a node.
+pub(crate) const PROBE_PROTOCOL: &[u8] = b"tidegate-probe";
+/// Nodes have no names in TLS; QUIC asks for one.
+pub(crate) const NAME: &str = "tidegate";
 
 /// What is known of a key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -169,7 +173,7 @@ impl Trust {
             .with_protocol_versions(&[&rustls::version::TLS13])?
             .with_client_cert_verifier(self.clone())
             .with_cert_resolver(self.clone());
-        config.alpn_protocols = vec![PROTOCOL.to_vec()];
+        config.alpn_protocols = vec![PROBE_PROTOCOL.to_vec(), PROTOCOL.to_vec()];
         config.session_storage = Arc::new(rustls::server::NoServerSessionStorage {});
         config.send_tls13_tickets = 0;
         Ok(config)

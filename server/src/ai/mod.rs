@@ -22,7 +22,7 @@ pub(crate) mod start_form;
 pub mod trust;
 
 pub(crate) use agents::Agents;
-pub(crate) use probe::test;
+pub(crate) use probe::{test, test_models};
 pub(crate) use seats::hand_over_removed;
 pub(crate) use services::NodeServices;
 

@@ -18,23 +18,29 @@ const PICTURE: &[u8] = b"iVBORw0KGgoAAAANSUhEUgAAAEAAAABAAQAAAACCEkxzAAAAD0lEQVR
 
 /// The steps `faq`, and `model`, `second`, `embeddings` and `vision` where it has them.
 pub(crate) async fn test(config: AiConfig) -> Vec<TestStep> {
-    let AiConfig { faqs, model, embeddings, vision, .. } = config;
+    let faqs = config.faqs.clone();
     let (files, entries) = (faqs.len(), faqs.iter().map(|faq| faq.entries().len()).sum::<usize>());
     let learn = async {
         let learnt = Knowledge::new(faqs.into(), Arc::default()).faqs().await;
         let result = learnt.map(|_| format!("learnt {entries} entries from {files} file(s)"));
         TestStep::new("faq", result.ok_or_else(|| "the FAQs could not be learnt".to_owned()))
     };
+    let (learnt, called) = tokio::join!(learn, test_models(&config));
+    [learnt].into_iter().chain(called).collect()
+}
+
+/// The same without `faq`.
+pub(crate) async fn test_models(AiConfig { model, embeddings, vision, .. }: &AiConfig) -> Vec<TestStep> {
     let mut calls = Vec::new();
-    if let Some(model) = &model {
+    if let Some(model) = model {
         for (name, endpoint) in NAMES.into_iter().zip(&model.endpoints) {
             calls.push(step(name, model, endpoint));
         }
     }
-    let embedded = async { Some(TestStep::new("embeddings", call_embeddings(&embeddings?.model).await)) };
-    let seen = async { Some(TestStep::new("vision", call_vision(&vision?).await)) };
-    let (learnt, called, embedded, seen) = tokio::join!(learn, join_all(calls), embedded, seen);
-    [learnt].into_iter().chain(called).chain(embedded).chain(seen).collect()
+    let embedded = async { Some(TestStep::new("embeddings", call_embeddings(&embeddings.as_ref()?.model).await)) };
+    let seen = async { Some(TestStep::new("vision", call_vision(vision.as_ref()?).await)) };
+    let (called, embedded, seen) = tokio::join!(join_all(calls), embedded, seen);
+    called.into_iter().chain(embedded).chain(seen).collect()
 }
 
 async fn call_embeddings(model: &ModelConfig) -> Result<String, String> {

@@ -106,6 +106,11 @@ impl Client {
     }
 }
 
+/// Asks for an object that need not exist, which tries the endpoint, the bucket and the key. Blocking.
+pub(crate) fn try_reading(settings: &Settings) -> io::Result<()> {
+    Client::new(settings, "files")?.get("doctor", &mut |_| Ok(())).map(drop)
+}
+
 fn unless_missing<T>(answer: io::Result<T>) -> io::Result<Option<T>> {
     answer.map(Some).or_else(|error| if error.kind() == io::ErrorKind::NotFound { Ok(None) } else { Err(error) })
 }

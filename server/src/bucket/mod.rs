@@ -6,4 +6,5 @@ mod files;
 
 pub(crate) use crate::config::Storage as Settings;
 pub use backups::BackupBucket;
+pub(crate) use client::try_reading;
 pub(crate) use files::start;

@@ -94,8 +94,13 @@ impl Inventory {
         Ok(Self { token_key, files })
     }
 
-    /// Logs what is listed here and missing or shorter in `now`.
     fn report_losses(&self, now: &Self, dir: &Path) {
+        self.losses(now, dir).iter().for_each(|loss| tracing::error!("{loss}"));
+    }
+
+    /// What is listed here and missing or shorter in `now`.
+    fn losses(&self, now: &Self, dir: &Path) -> Vec<String> {
+        let mut losses = Vec::new();
         let documents = std::cell::LazyCell::new(|| {
             let path = dir.join(documents::DIRECTORY);
             path.is_dir().then(|| Documents::open(&path, crate::system::wall_ms).ok()).flatten()
@@ -114,8 +119,9 @@ impl Inventory {
             };
             let meaning =
                 WATCHED.iter().find(|(name, _)| data_dir::within(path).starts_with(name)).map_or("", |(_, meaning)| *meaning);
-            tracing::error!("{} {problem}: {meaning}; restore it from a backup", dir.join(path).display());
+            losses.push(format!("{} {problem}: {meaning}; restore it from a backup", dir.join(path).display()));
         }
+        losses
     }
 
     /// Whether `path` belongs to a webhook of which no file is left: that is how the node deletes one.
@@ -169,6 +175,11 @@ pub fn check(dir: &Path, is_member: bool) -> anyhow::Result<()> {
 /// Whether a directory has a file whose name starts with `prefix`.
 fn has_file(dir: &Path, prefix: &str) -> bool {
     fs::read_dir(dir).into_iter().flatten().flatten().any(|entry| entry.file_name().to_string_lossy().starts_with(prefix))
+}
+
+/// The files that have gone since the node last looked, one line each.
+pub(crate) fn losses(dir: &Path) -> io::Result<Vec<String>> {
+    Inventory::read(dir).map_or(Ok(Vec::new()), |before| Ok(before.losses(&Inventory::scan(dir, None)?, dir)))
 }
 
 /// Logs the files that have gone since the node last ran, and the policy texts that no longer match their names.

@@ -14,6 +14,16 @@ const BYTES_MIN: usize = 32;
 
 /// Reads the secret. Creates it only in a directory that never had one, or whose operator accepts its loss.
 pub fn open(dir: &Path) -> anyhow::Result<Vec<u8>> {
+    if let Some(secret) = read(dir)? {
+        return Ok(secret);
+    }
+    let secret = random()?.to_vec();
+    create(dir, &secret).with_context(|| format!("{} cannot be written", dir.join(FILE).display()))?;
+    Ok(secret)
+}
+
+/// None where [`open`] would create it.
+pub(crate) fn read(dir: &Path) -> anyhow::Result<Option<Vec<u8>>> {
     let path = dir.join(FILE);
     let (shown, remedy) = (path.display(), inventory::remedy(dir));
     let is_accepted = inventory::accepts_loss(dir);
@@ -23,15 +33,13 @@ pub fn open(dir: &Path) -> anyhow::Result<Vec<u8>> {
             ensure!(secret.len() >= BYTES_MIN, "{shown} is damaged: it is too short; restore it from a backup, or remove it");
             let is_known = is_accepted || expected.is_none_or(|expected| expected == fingerprint(&secret));
             ensure!(is_known, "{shown} is damaged or was replaced: no token can be verified without it; {remedy}");
-            Ok(secret)
+            Ok(Some(secret))
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             // Both are created after the secret.
             let had_one = expected.is_some() || ["keys", "tokens.json"].iter().any(|name| dir.join(name).exists());
             ensure!(is_accepted || !had_one, "{shown} is missing: no token can be verified without it; {remedy}");
-            let secret = random()?.to_vec();
-            create(dir, &secret).with_context(|| format!("{shown} cannot be written"))?;
-            Ok(secret)
+            Ok(None)
         }
         Err(error) => Err(error).with_context(|| format!("{shown} cannot be read")),
     }

@@ -148,9 +148,8 @@ impl Admission {
         if let Some(all) = open_files() {
             self.other_files.store(all.saturating_sub(before.min(connections())), Relaxed);
         }
-        let (files, &HttpSettings { max_connections, reserved_files, .. }) = (open_file_limit(), &self.settings);
-        let reserved = if reserved_files == 0 { (files / 8).clamp(64, 4_096) } else { reserved_files };
-        let needed = self.other_files.load(Relaxed) + reserved + SURPLUS_MAX;
+        let (files, max_connections) = (open_file_limit(), self.settings.max_connections);
+        let needed = self.other_files.load(Relaxed) + reserved_files(&self.settings, files) + SURPLUS_MAX;
         let room = files.saturating_sub(needed);
         self.limit.store(if max_connections == 0 { room } else { room.min(max_connections) }, Relaxed);
         needed
@@ -162,7 +161,12 @@ impl Admission {
     }
 }
 
-fn open_file_limit() -> u64 {
+/// The descriptors that stay free under an open-file limit of `files`.
+pub(crate) fn reserved_files(settings: &HttpSettings, files: u64) -> u64 {
+    if settings.reserved_files == 0 { (files / 8).clamp(64, 4_096) } else { settings.reserved_files }
+}
+
+pub(crate) fn open_file_limit() -> u64 {
     getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX)
 }
 

@@ -353,7 +353,7 @@ impl Catalogue {
         self.kinds.iter().find(|kind| kind.name() == name)
     }
 
-    pub(super) fn tenants(&self) -> Vec<TenantId> {
+    pub(crate) fn tenants(&self) -> Vec<TenantId> {
         self.loaded.lock().tenants.keys().copied().collect()
     }
 
@@ -366,9 +366,17 @@ impl Catalogue {
         Accounts(self.tenants().into_iter().flat_map(|tenant| in_force(&self.entries(tenant)).accounts.0).collect())
     }
 
+    /// The keys of a tenant's resources that are not in force, each with the reason.
+    pub(crate) fn faults(&self, tenant: TenantId) -> Vec<(String, String)> {
+        self.entries(tenant).iter().filter_map(|entry| Some((entry.key(), entry.error.clone()?))).collect()
+    }
+
+    pub(crate) fn ai(&self) -> impl Iterator<Item = AiConfig> {
+        self.tenants().into_iter().flat_map(|tenant| in_force(&self.entries(tenant)).ai)
+    }
+
     pub(crate) fn ai_seats(&self) -> BTreeSet<(TenantId, SeatId)> {
-        let ai = self.tenants().into_iter().flat_map(|tenant| in_force(&self.entries(tenant)).ai);
-        ai.flat_map(|ai| ai.seats().map(move |seat| (ai.tenant, seat))).collect()
+        self.ai().flat_map(|ai| ai.seats().map(move |seat| (ai.tenant, seat))).collect()
     }
 
     /// The first claim of `config` that another resource has, with a message.

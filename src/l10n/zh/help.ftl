@@ -92,6 +92,12 @@ tidegate-serve = 启动节点：路由、网页聊天、坐席工作台和管理
     .ai = 启动先由 AI 坐席接待的演示租户；使用指定的 FAQ，或内置的网店 FAQ
     .json = 以一行 JSON 输出启动信息
 
+tidegate-doctor = 对照本机及所用服务检查配置，不作任何更改
+    .config = 配置文件
+    .listen = 监听地址，格式为 HOST:PORT；优先于配置文件
+    .dir = 数据目录，优先于配置文件
+    .timeout = 全部检查的总时限（秒）；未完成的检查视为失败
+
 tidegate-config = 检查或解释配置，或输出示例和 Schema
 tidegate-config-check = 检查配置及其策略，列出每处错误的文件、行号和字段
     .file = 配置文件

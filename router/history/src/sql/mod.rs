@@ -12,7 +12,7 @@ use std::time::Duration;
 use tidegate_model::{CellId, Timestamp};
 
 pub(crate) use postgres::{parse_url, quoted};
-pub(crate) use sqlite::copy;
+pub(crate) use sqlite::{copy, open_untouched};
 
 /// Connections that write to PostgreSQL at once. SQLite has one.
 const WRITERS_MAX: usize = 8;

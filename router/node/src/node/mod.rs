@@ -30,7 +30,7 @@ mod returning;
 pub(crate) mod seat_views;
 pub(crate) mod sent;
 mod tasks;
-mod tenants;
+pub(crate) mod tenants;
 pub(crate) mod transfer;
 mod watchers;
 

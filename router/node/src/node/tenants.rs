@@ -133,12 +133,17 @@ impl Cells {
 ///
 /// Snapshots and the history each hold a copy of all tenants at times, so there must be room for those too.
 pub(super) fn can_reserve(limits: &Limits) -> bool {
+    can_reserve_conversations(limits.conversations as usize)
+}
+
+/// Whether the process could reserve tables for so many more conversations, and for their copies.
+pub fn can_reserve_conversations(conversations: usize) -> bool {
     const BYTES_PER_CONVERSATION: usize = 1_024;
     const COPIES: usize = 3;
     const TABLES_MAX: usize = 64;
     // Allocators write their own records into smaller blocks, and those pages would stay resident.
     const TABLE_BYTES_MIN: usize = 2 << 20;
-    let needed = limits.conversations as usize * BYTES_PER_CONVERSATION;
+    let needed = conversations * BYTES_PER_CONVERSATION;
     if address_space().is_some_and(|(used, limit)| (used + needed) * COPIES > limit) {
         return false;
     }

@@ -1,0 +1,131 @@
+//! [`Installation`]: what a node would run, from its configuration and from the resources in its data directory.
+
+use super::finding::{Finding, Topic};
+use crate::ai::AiConfig;
+use crate::channels::{Accounts, Registry};
+use crate::config::{Checked, Membership};
+use crate::data_dir::secret;
+use crate::resources::{Catalogue, Declared};
+use crate::shards::Directory;
+use crate::system::wall_ms;
+use anyhow::Context;
+use serde::de::DeserializeOwned;
+use std::fs::{self, File, TryLockError};
+use std::path::PathBuf;
+use std::sync::Arc;
+use tidegate_email::Email;
+use tidegate_model::TenantId;
+use tidegate_router::documents::{self, Documents};
+use tidegate_voice::Voice;
+
+pub(super) struct Installation {
+    pub(super) checked: Checked,
+    /// Those from the API keep their confinement.
+    pub(super) accounts: Accounts,
+    pub(super) ai: Vec<AiConfig>,
+    /// How many tenants are in the file or have a resource.
+    pub(super) tenants: u64,
+    /// Whether a process holds the log.
+    pub(super) is_running: bool,
+}
+
+impl Installation {
+    /// Also returns what is wrong with the stored resources. Blocking.
+    pub(super) fn read(checked: Checked) -> (Self, Vec<Finding>) {
+        let mut node = Self { checked, accounts: Accounts::default(), ai: Vec::new(), tenants: 0, is_running: false };
+        let mut findings = Vec::new();
+        if node.is_edge() {
+            return (node, findings);
+        }
+        let lock = File::open(node.log().join("lock"));
+        node.is_running = lock.is_ok_and(|lock| matches!(lock.try_lock_shared(), Err(TryLockError::WouldBlock)));
+        let catalogue = node.catalogue().unwrap_or_else(|error| {
+            let (topic, unread) =
+                (Topic::new("resources", ""), "the mailboxes, lines and AI agents from the console and the API are unknown");
+            findings.push(topic.failed(error, "run this as the node's user, or restore the file from a backup"));
+            findings.push(topic.not_checked(unread, "fix the data directory first"));
+            None
+        });
+        if let Some(catalogue) = catalogue {
+            (node.accounts, node.ai) = (catalogue.accounts(), catalogue.ai().collect());
+            for tenant in catalogue.tenants() {
+                node.tenants += 1;
+                for (key, fault) in catalogue.faults(tenant) {
+                    let topic = Topic::new("resources", format!("{}/{key}", tenant.0));
+                    // Here a semicolon leads to the next fault, not to a remedy.
+                    let first = fault.split("; ").next().unwrap_or(&fault);
+                    findings.push(topic.failed(first, "correct it in the console, or check [resources]"));
+                }
+            }
+        } else {
+            let Checked { accounts, ai, tenants, .. } = &node.checked;
+            node.accounts = Accounts(accounts.0.iter().filter(|one| node.is_home_of(one.account.tenant)).cloned().collect());
+            node.ai = ai.iter().filter(|ai| node.is_home_of(ai.tenant)).cloned().collect();
+            node.tenants = tenants.iter().filter(|tenant| node.is_home_of(tenant.id)).count() as u64;
+        }
+        (node, findings)
+    }
+
+    /// None before the first start, when opening it would write.
+    fn catalogue(&self) -> anyhow::Result<Option<Catalogue>> {
+        let dir = &self.checked.data_dir;
+        let path = dir.join(documents::DIRECTORY);
+        let unreadable = || format!("{} cannot be read", path.display());
+        if !path.try_exists().with_context(unreadable)? || !self.log().exists() {
+            return Ok(None);
+        }
+        let documents = Arc::new(Documents::open(&path, wall_ms).with_context(unreadable)?);
+        let directory = self.checked.cluster.as_ref().map(|own| Directory::open(own, &documents, dir)).transpose()?;
+        let secret = self.secret()?.unwrap_or_default();
+        Ok(Some(Catalogue::open(&Registry::default(), documents, &secret, Declared::of(&self.checked), directory)))
+    }
+
+    /// None if the start would create it.
+    pub(super) fn secret(&self) -> anyhow::Result<Option<Vec<u8>>> {
+        self.checked.cluster.as_ref().map_or_else(|| secret::read(&self.checked.data_dir), |own| Ok(Some(own.secret.clone())))
+    }
+
+    pub(super) fn is_edge(&self) -> bool {
+        self.checked.cluster.as_ref().is_some_and(Membership::is_edge)
+    }
+
+    /// Whether the file gives a tenant to this node's shard.
+    pub(super) fn is_home_of(&self, tenant: TenantId) -> bool {
+        self.checked.cluster.as_ref().is_none_or(|own| own.layout.tenants.get(&tenant).map(|at| at.shard) == own.shard)
+    }
+
+    /// The log's directory.
+    pub(super) fn log(&self) -> PathBuf {
+        let dir = &self.checked.data_dir;
+        if self.checked.cluster.is_some() { dir.join("cluster") } else { dir.clone() }
+    }
+
+    pub(super) fn segments(&self) -> impl Iterator<Item = fs::DirEntry> {
+        fs::read_dir(self.log())
+            .into_iter()
+            .flatten()
+            .flatten()
+            .filter(|file| file.file_name().to_string_lossy().starts_with("wal-"))
+    }
+
+    pub(super) fn sip(&self) -> Vec<tidegate_voice::settings::Listener> {
+        let own = self.accounts.of::<Voice>().into_iter().map(|(_, line)| tidegate_voice::internal::listener_of(&line).clone());
+        let mut all: Vec<_> = self.shared("sip").into_iter().chain(own).collect();
+        all.sort_by_key(|listener| listener.listen);
+        all.dedup_by_key(|listener| listener.listen);
+        all
+    }
+
+    pub(super) fn smtp(&self) -> Vec<tidegate_email::settings::Listener> {
+        let own = self.accounts.of::<Email>().into_iter().filter_map(|(_, mailbox)| mailbox.smtp);
+        let mut all: Vec<_> = self.shared("smtp").into_iter().chain(own).collect();
+        all.sort_by_key(|listener| listener.listen);
+        all.dedup_by_key(|listener| listener.listen);
+        all
+    }
+
+    /// A listener of `[resources]`, which opens with its first account.
+    fn shared<L: DeserializeOwned>(&self, protocol: &str) -> Option<L> {
+        L::deserialize(self.checked.bounds.listeners.get(protocol).filter(|_| !self.is_edge())?).ok()
+    }
+}

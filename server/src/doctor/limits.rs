@@ -1,0 +1,102 @@
+//! The limits of this process against an estimate of what the node needs: open files, mappings, address space and memory.
+
+use super::finding::{Finding, Topic};
+use super::installation::Installation;
+use crate::listener::{open_file_limit, reserved_files};
+use rustix::process::{Resource, getrlimit};
+use std::fs::read_to_string;
+use std::path::Path;
+
+/// Descriptors of an idle node, with its spare ones and those for surplus connections.
+const FILES_BASE: u64 = 58;
+const FILES_PER_CELL: u64 = 16;
+/// RTP and RTCP, of the caller and of the agent.
+const FILES_PER_CALL: u64 = 4;
+/// What there should be room for without `http.max_connections`.
+const CONNECTIONS_WANTED: u64 = 4_000;
+/// For threads and the allocator. A tenant adds up to one for each copy of its state.
+const MAPPINGS_BASE: u64 = 4_000;
+const MAPPINGS_PER_TENANT: u64 = 3;
+const CONVERSATION_RESERVED_BYTES: u64 = 1_024;
+const MEMORY_BASE_BYTES: u64 = 128 << 20;
+const TENANT_BYTES: u64 = 225_000;
+const CONNECTION_BYTES: u64 = 12_000;
+
+pub(super) fn check(node: &Installation) -> Vec<Finding> {
+    [open_files(node), mappings(node), memory(node)].into_iter().chain(address_space(node)).collect()
+}
+
+fn open_files(node: &Installation) -> Finding {
+    let (topic, limit, http) = (Topic::new("limits", "open-files"), open_file_limit(), &node.checked.http);
+    let cells = node.checked.cluster.as_ref().map_or(1, |own| own.cells.into());
+    let own = FILES_BASE + FILES_PER_CELL * cells + node.segments().count() as u64;
+    let calls: u64 = node.sip().iter().map(|sip| u64::from(sip.calls_max) * FILES_PER_CALL).sum();
+    let wanted = if http.max_connections == 0 { CONNECTIONS_WANTED } else { http.max_connections };
+    let idle_room = limit.saturating_sub(own + reserved_files(http, limit));
+    let (room, enough) = (idle_room.saturating_sub(calls), own + calls + wanted + reserved_files(http, u64::MAX));
+    let detail = format!("a limit of {limit} open files leaves room for about {room} connections");
+    let remedy = format!("raise `ulimit -Hn` or LimitNOFILE to {enough} or more");
+    match idle_room {
+        0 => topic.failed(detail, &remedy),
+        _ if room < wanted => topic.warning(detail, &remedy),
+        _ => topic.ok(detail),
+    }
+}
+
+fn mappings(node: &Installation) -> Finding {
+    let (topic, needed) = (Topic::new("limits", "mappings"), MAPPINGS_BASE + MAPPINGS_PER_TENANT * node.tenants);
+    let remedy = format!("set vm.max_map_count to {} or more with sysctl", (needed * 2).max(65_530));
+    let Some(limit) = number("/proc/sys/vm/max_map_count", "") else {
+        return topic.not_checked("the system does not show this limit", &remedy);
+    };
+    let detail = format!("{limit} memory mappings are allowed, and up to {needed} are expected");
+    if limit < needed { topic.warning(detail, &remedy) } else { topic.ok(detail) }
+}
+
+/// Only the log knows the sizes of tenants from the API.
+fn address_space(node: &Installation) -> Option<Finding> {
+    let topic = Topic::new("limits", "address-space");
+    let own = node.checked.tenants.iter().filter(|tenant| node.is_home_of(tenant.id));
+    let conversations = own.map(|tenant| tenant.limits.conversations as usize).reduce(usize::saturating_add)?;
+    let remedy = "lift `ulimit -v` or LimitAS, set vm.overcommit_memory to 0, or make the tenants smaller";
+    Some(if getrlimit(Resource::As).current.is_some_and(|limit| limit < conversations as u64 * CONVERSATION_RESERVED_BYTES) {
+        topic.failed("the tables of the file's tenants do not fit", remedy)
+    } else if tidegate_router::internal::can_reserve_conversations(conversations) {
+        topic.ok("the tables of the file's tenants can be reserved")
+    } else {
+        // The node starts, but snapshots and the history take copies.
+        topic.warning("the tables of the file's tenants do not fit three times", remedy)
+    })
+}
+
+fn memory(node: &Installation) -> Finding {
+    let (topic, remedy) =
+        (Topic::new("limits", "memory"), "give the node more memory, or lower prefault_mib and http.max_connections");
+    // A running node has already taken its share of what was available.
+    let Some(machine_kib) = number("/proc/meminfo", if node.is_running { "MemTotal:" } else { "MemAvailable:" }) else {
+        return topic.not_checked("the system does not show this limit", "watch the running node's memory");
+    };
+    let usable = (machine_kib << 10).min(control_group_limit().unwrap_or(u64::MAX));
+    let prefault = if node.tenants == 0 { 0 } else { node.checked.prefault_bytes };
+    let needed = MEMORY_BASE_BYTES + prefault + TENANT_BYTES * node.tenants + CONNECTION_BYTES * node.checked.http.max_connections;
+    let detail = format!("{} MiB of memory are available, and about {} MiB are needed", usable >> 20, needed >> 20);
+    if usable < needed { topic.warning(detail, remedy) } else { topic.ok(detail) }
+}
+
+/// The lowest memory limit of this process's control group and those above it, in version 2 or 1.
+fn control_group_limit() -> Option<u64> {
+    let limit = |line: &str| {
+        let (root, file, group) = match line.split_once(':')?.1.split_once(":/")? {
+            ("", group) => ("/sys/fs/cgroup", "memory.max", group),
+            ("memory", group) => ("/sys/fs/cgroup/memory", "memory.limit_in_bytes", group),
+            _ => return None,
+        };
+        Path::new(group).ancestors().filter_map(|group| number(Path::new(root).join(group).join(file), "")).min()
+    };
+    read_to_string("/proc/self/cgroup").ok()?.lines().filter_map(limit).min()
+}
+
+/// The number after a label.
+fn number(file: impl AsRef<Path>, label: &str) -> Option<u64> {
+    read_to_string(file).ok()?.split_once(label)?.1.split_whitespace().next()?.parse().ok()
+}
