@@ -160,7 +160,15 @@ async fn serve(
             println!("\n{}\n  {phone}", lang.say("simulated WeChat customer's phone:", "模拟微信客户的手机："));
         }
         if let Some(sip) = server.listener("sip") {
-            println!("\n{}\n  sip:100@{sip}", lang.say("call from a SIP phone:", "用 SIP 话机拨打："));
+            // Only the demonstration's line answers every number.
+            if args.sip.is_some() {
+                println!("\n{}\n  sip:100@{sip}", lang.say("call from a SIP phone:", "用 SIP 话机拨打："));
+            } else {
+                println!(
+                    "\n{}\n  {sip}",
+                    lang.say("SIP listener, for calls to your lines' numbers:", "SIP 监听地址（请拨打线路的号码）：")
+                );
+            }
         }
         if let Some((smtp, sink)) = smtp.zip(sink) {
             println!("\n{}", lang.say("send an e-mail as a customer:", "以客户身份发邮件："));

@@ -34,6 +34,13 @@ import os, time
 while samples := os.read(0, 320):
     time.sleep(os.write(1, samples) / 16_000)
 """
+MAILBOX = """[[tenant.email]]
+name = "mail"
+account = 25
+address = "support@shop.example"
+smtp.listen = "127.0.0.1:2525"
+send.directory = "sent"
+"""
 SRTP_KEY = f"a=crypto:1 AES_CM_128_HMAC_SHA1_80 inline:{'A' * 40}\r\n"
 
 
@@ -215,6 +222,11 @@ class Centre:
         self.act("accept", offer=offer["offer"])
         return offer
 
+    def answer_mail(self):
+        self.go_ready()
+        self.sh("swaks --server 127.0.0.1:2525 --from wei@example.com --to support@shop.example --silent")
+        self.act("send", claim=self.accept()["offer"], text="It is on its way.")
+
     def claim(self, seat=1):
         return until(lambda: self.api(f"seats/{seat}")["claims"])[0]
 
@@ -279,7 +291,7 @@ class Browser:
         return element
 
     def press(self, label):
-        button = self.find(f"//button[not(@disabled)][contains(., '{label}')]")
+        button = self.find(f"//button[not(@disabled)][contains(., '{label}') or @aria-label='{label}']")
         self.send(f"element/{button}/click")
 
 
@@ -297,6 +309,10 @@ def test_first_call(reader, centre, answered):
     if answered:
         browser.press("Accept")
         browser.find("//*[text()='In call']")
+        browser.press("Keypad")
+        browser.find("//*[@class='phone-tones']")
+        browser.send("actions", actions=[{"type": "key", "id": "keys", "actions": [{"type": "keyDown", "value": "\ue00c"}]}])
+        browser.find("//body[not(.//*[@class='phone-tones'])]")
         browser.press("Hang up")
         assert centre.record()["talk_ms"] > 0 and centre.record()["agent_name"] == "Lin"
     reader.sh("printf q >caller.keys")
@@ -308,12 +324,17 @@ def test_first_call(reader, centre, answered):
     carrier.call(status=403)
     centre.add_keys(reader.take("callback_key"))
     centre.append(reader.take("sip.example.net"))
+    centre.append(MAILBOX)
     reader.sh("kill $PID; wait $PID; rm node.out")
     centre.start()
+    if not answered:
+        centre.answer_mail()
     assert f"c=IN IP4 {NODE_HOST}" in carrier.call()
+    assert answered or centre.accept()["queue"] == "phone", "an answered mail gives way to a call"
     centre.add_keys('block = ["+1900*"]\n')
     centre.reload(reader.take("kill -HUP"))
     carrier.call(caller="+19005550100", status=603)
+    assert "sip:100@" not in centre.read("node.out"), "the line does not have that number"
 
 
 @pytest.mark.page(f"{VOICE}-phones")

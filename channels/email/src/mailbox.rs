@@ -230,7 +230,7 @@ impl Mailbox {
     pub fn bytes_max(&self) -> usize {
         let Some(blobs) = &self.host.ports.blobs else { return 0 };
         let wanted = self.settings.largest_mib.map_or(blobs.largest().max(MESSAGE_BYTES_MAX), |mib| u64::from(mib) << 20);
-        wanted.min(blobs.largest_within_quotas()).saturating_sub(STAMP_BYTES_MAX) as usize
+        wanted.min(blobs.largest_within_quotas().saturating_sub(STAMP_BYTES_MAX)) as usize
     }
 
     /// What counts as a quote in a message.

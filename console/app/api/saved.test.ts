@@ -1,6 +1,6 @@
 import { beforeEach, expect, test, vi } from "vitest";
 import { browserStore, tabStore } from "../lib/storage";
-import { announceSignOut, claimDeskData, forgetSignIn, savedSignIn, saveSignIn, updateSignIn, watchOtherTabs } from "./saved";
+import { announceSignOut, claimDeskData, claimTab, installationKey, forgetSignIn, savedSignIn, saveSignIn, updateSignIn, watchOtherTabs } from "./saved";
 
 const newTab = (): void => sessionStorage.clear();
 const otherTabSaves = (saved: object): void => browserStore.set("sign-in", JSON.stringify(saved));
@@ -66,4 +66,17 @@ test("a tab of the previous release stays signed in, and damaged storage counts 
   expect(savedSignIn()).toBeNull();
   tabStore.set("desk.token", "link");
   expect(savedSignIn()).toMatchObject({ desk: "link", isLink: true });
+});
+
+test("an upgrade keeps what is stored, and another installation sees none of it", () => {
+  saveSignIn({ id: "a", desk: "token", isLink: true });
+  for (const key of ["desk.context", "workforce.1.ended.plan"]) tabStore.set(key, "kept");
+  browserStore.set("replies", "kept");
+  function seenBy(installation?: string): unknown[] {
+    claimTab(installation);
+    return [tabStore.get("desk.context"), tabStore.get("workforce.1.ended.plan"), browserStore.get(installationKey("replies")), savedSignIn()?.desk];
+  }
+  for (const same of [undefined, "a", undefined, "a"]) expect(seenBy(same)).toEqual(["kept", "kept", "kept", "token"]);
+  expect(seenBy("b")).toEqual([null, null, null, "token"]);
+  expect(seenBy("a")).toEqual([null, null, "kept", "token"]);
 });

@@ -108,6 +108,33 @@ export function claimDeskData(person?: string | null): void {
   tabStore.set(PERSON, person ?? null);
 }
 
+const INSTALLATION = "installation";
+
+/** Forgets what another installation at this address left in the tab: its tenants, seats and contacts have the same numbers. */
+export function claimTab(installation?: string | null): void {
+  // A node of an older release names none.
+  if (!installation) return;
+  if ((tabStore.get(INSTALLATION) ?? installation) !== installation) {
+    forgetDeskData();
+    for (const key of tabStore.keys()) if (/^(call|workforce)\./.test(key)) tabStore.set(key, null);
+  }
+  tabStore.set(INSTALLATION, installation);
+}
+
+/** Moves what an older release stored under a less specific key. Returns `key`. */
+export function inherit(older: string, key: string): string {
+  const value = browserStore.get(older);
+  if (value !== null && browserStore.get(key) === null) browserStore.set(key, value);
+  browserStore.set(older, null);
+  return key;
+}
+
+/** The key of `browserStore` under which something is kept for this installation alone. */
+export function installationKey(name: string): string {
+  const installation = tabStore.get(INSTALLATION);
+  return installation ? inherit(name, `${name}@${installation}`) : name;
+}
+
 const ASKED = "asked";
 
 /** Remembers a page with its fragment, such as `console/#/reports`, until this tab has signed in. */

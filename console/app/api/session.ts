@@ -1,9 +1,8 @@
 // Who is signed in. A person may have two grants at once: one to supervise or administer, and one to take conversations.
 
 import { signal } from "@preact/signals";
-import { browserStore } from "../lib/storage";
 import { client, followRegion, type Problem, type Schemas } from "./client";
-import { savedSignIn } from "./saved";
+import { inherit, installationKey, savedSignIn } from "./saved";
 
 export interface Grant {
   token: string;
@@ -94,11 +93,4 @@ export const wantsSignOut = signal(false);
 export const switchAddress = signal<string | null>(null);
 
 /** The key of `browserStore` under which something is kept for the signed-in agent alone. */
-export function ownKey(name: string): string {
-  const own = `desk.${name}.${deskGrant.peek()?.me.person ?? ""}`;
-  // What an older release stored for nobody in particular goes to the first agent who looks.
-  const unowned = browserStore.get(`desk.${name}`);
-  if (unowned !== null && browserStore.get(own) === null) browserStore.set(own, unowned);
-  browserStore.set(`desk.${name}`, null);
-  return own;
-}
+export const ownKey = (name: string): string => inherit(`desk.${name}`, installationKey(`desk.${name}.${deskGrant.peek()?.me.person ?? ""}`));

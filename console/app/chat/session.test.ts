@@ -62,3 +62,10 @@ test("of two tabs that open at once, the later one joins the first one's visitor
   // The node may replace a visitor who has signed in since.
   expect(second.takeSession(opened("c"))).toBe(true);
 });
+
+test("a visitor's marks do not carry over to another conversation", async () => {
+  const { saved, takeSession } = await openTab();
+  for (const key of ["conversation", "seen", "rung", "profile"]) saved.set(key, "9");
+  takeSession({ visitor: "v", conversation: "new", token: "t", expires_in_s: 60 } as Parameters<typeof takeSession>[0]);
+  expect(["conversation", "seen", "rung", "profile"].map(saved.get)).toEqual(["new", null, null, null]);
+});

@@ -68,7 +68,7 @@ export function takeSession(opened: OpenedSession): boolean {
       return false;
     }
     saved.set("visitor", opened.visitor);
-    saved.set("conversation", opened.conversation);
+    choose(opened.conversation);
     forgetProposals();
   } else {
     choose(opened.conversation);

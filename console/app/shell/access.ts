@@ -4,7 +4,8 @@ import { batch, computed, effect, signal } from "@preact/signals";
 import { base, ok } from "../api/client";
 import { endSession, holderOf, keepRenewing, renewSession } from "../api/renewal";
 import {
-  announceSignOut, claimDeskData, forgetDeskData, forgetSignIn, openWorkKey, rememberAsked, type SavedSignIn, savedSignIn, saveSignIn, updateSignIn, watchOtherTabs,
+  announceSignOut, claimDeskData, claimTab, forgetDeskData, forgetSignIn, openWorkKey, rememberAsked, type SavedSignIn, savedSignIn, saveSignIn,
+  updateSignIn, watchOtherTabs,
 } from "../api/saved";
 import { beforeSignOut, deskGrant, deskStatus, type Grant, now, refusedToken, setClock, staff, staffGrant, switchAddress, tenant } from "../api/session";
 import { browserStore, tabStore } from "../lib/storage";
@@ -101,6 +102,7 @@ async function open(): Promise<void> {
     return toSignIn(true);
   }
   signIn = saved;
+  claimTab(first.me.installation);
   if (saved.given) updateSignIn(signIn, { given: undefined, staff: ofStaff?.token, desk: ofAgent?.token });
   setClock(first.me.at_ms);
   batch(() => {

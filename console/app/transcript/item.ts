@@ -79,8 +79,8 @@ export type FetchFile = (file: Attachment, item: Item) => Promise<Blob>;
 
 export const keyOf = (item: Item): string => (item.isMerged ? `${item.conversation}/${item.n}` : String(item.n));
 
-/** Whether the node wrote it in a person's conversation, for example to confirm a tool that they started. */
+/** Whether the node wrote it while no AI agent had the conversation, for example to acknowledge an e-mail. */
 export function isAutomatic(item: Item, items: readonly Item[]): boolean {
   const last = item.kind === "ai" ? items.findLast(({ n, kind }) => n < item.n && (kind === "assigned" || kind === "began")) : undefined;
-  return last?.kind === "assigned" && !last.ai;
+  return item.kind === "ai" && !last?.ai;
 }

@@ -112,6 +112,6 @@ test("a row of the HTTP API becomes an item", () => {
 
 test("the node's message in a person's conversation is not the AI assistant's", () => {
   const told = { kind: "ai", ai: true };
-  const { texts } = show(numbered({ kind: "assigned", seat: "9", ai: true }, told, { kind: "assigned", seat: "1" }, told));
-  expect(texts(".who bdi")).toEqual(["AI assistant", "Automatic message"]);
+  const { texts } = show(numbered({ kind: "began" }, told, { kind: "assigned", seat: "9", ai: true }, told, { kind: "assigned", seat: "1" }, told));
+  expect(texts(".who bdi")).toEqual(["Automatic message", "AI assistant", "Automatic message"]);
 });

@@ -103,6 +103,8 @@ fn twenty_five_megabytes_are_taken_and_the_text_of_more_is_shown() {
     let shop = Shop::open(&local(""));
     assert!(shop.smtp().send(WEI, &with_photos("A1", 25)).starts_with("250"));
     assert!(shop.threads()[0][0].contains("The lid of A1"));
+    let (shop, raw) = (Shop::open(&local("largest_mib = 1")), letter(WEI, "a", &[], &"Hello\n".repeat(200_000)));
+    assert_eq!([1, 0].map(|over| shop.try_post(&raw[..(1 << 20) + over]).status), [413, 204]);
     let servers = MailServers::start();
     servers.put(1, with_photos("B2", 2).as_bytes(), false);
     let shop = Shop::open(&servers.mailbox("largest_mib = 1"));

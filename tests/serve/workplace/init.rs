@@ -1,6 +1,6 @@
 //! `tidegate init`, and the notice that sets a demonstration apart from an installation.
 
-use super::{PASSWORD, ask, get, ok, text};
+use super::{PASSWORD, Site, ask, get, ok, text};
 use crate::support::node::{Node, Serve};
 use crate::support::run::tidegate;
 use serde_json::{Value, json};
@@ -92,9 +92,13 @@ fn the_first_inbox_a_line_and_a_private_mailbox_need_no_file_edit() {
     let line = |trunk: &str| json!({ "settings": { "numbers": ["+15550100"], "trunk": [{ "addresses": [trunk] }] } });
     ask(&node, token, "PUT", "~/resources/voice/hotline", line("127.0.0.2")).problem(422, "invalid-resource");
     assert_eq!(ok(&node, token, "PUT", "~/resources/voice/hotline", line("127.0.0.1"))["error"], Value::Null);
+    let installation = text(&get(&node, token, "auth/me")["installation"]);
     node.kill();
 
     let node = start();
+    assert_eq!(get(&node, token, "auth/me")["installation"], installation);
+    let site = Site::new();
+    assert_ne!(text(&get(&site.start(), Site::ADMIN, "auth/me")["installation"]), installation);
     assert!(node.line["sip"].is_string());
     assert_eq!(get(&node, token, inbox)["settings"]["origins"], json!(["https://shop.example"]));
     ok(&node, token, "DELETE", inbox, Value::Null);

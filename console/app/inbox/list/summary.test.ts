@@ -27,3 +27,7 @@ test("a chat whose e-mail bounced is still a chat, and a caller is named", () =>
 test("an erased message takes the preview with it", () => {
   expect(summarise(items({ erased: true }), summarise(items({ text: "secret" }))).last).toBeUndefined();
 });
+
+test("an acknowledgement neither answers the question nor replaces it", () => {
+  expect(summarise(items({ text: "Where is it?" }, { kind: "ai", ai: true, text: "Received" }))).toMatchObject({ unanswered: 1, last: { text: "Where is it?" } });
+});

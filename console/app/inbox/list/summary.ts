@@ -28,7 +28,7 @@ function authorOf(item: Entry): Author | undefined {
   if (item.isMerged) return item.isThirdParty ? undefined : item.seat ? "agent" : "customer";
   if (item.kind === "from_third_party") return "third_party";
   if (item.kind === "whisper") return item.ai ? undefined : "note";
-  return item.kind === "customer" ? "customer" : item.kind === "agent" || item.kind === "ai" ? "agent" : undefined;
+  return item.kind === "customer" ? "customer" : item.kind === "agent" ? "agent" : undefined;
 }
 
 /** Continues `before` with later items. */

@@ -138,8 +138,14 @@ export function CallBar({ chat }: { chat: Chat }): VNode | null {
   if (!chat.role.value && state !== "incoming") {
     controls.splice(controls[1]?.id === "hold" ? 2 : 1, 0, { id: "keypad", label: t("call-keypad"), icon: Grid3x3, isPressed: hasKeypad, run: () => setKeypadOf(hasKeypad ? "" : call.id) });
   }
+  function closeKeypad(event: KeyboardEvent): void {
+    if (event.key !== "Escape" || !hasKeypad) return;
+    event.preventDefault();
+    setKeypadOf("");
+    document.getElementById("call-keypad")?.focus();
+  }
   return (
-    <div class="call phone-bar" data-state={state} role="group" aria-label={t("call")}>
+    <div class="call phone-bar" data-state={state} role="group" aria-label={t("call")} onKeyDown={closeKeypad}>
       <Status state={state} call={call} />
       <div class="phone-controls">{controls.map((one) => <ControlButton key={one.id} id={`call-${one.id}`} control={one} />)}</div>
       {hasKeypad && <Tones chat={chat} />}

@@ -14,6 +14,15 @@ export function queueDraft(policy: Policy, queue: Queue): QueueDraft {
   return { queue, desk: named(policy.desk?.queue, queue.name) ?? {}, isDefault: policy.default_queue === queue.name };
 }
 
+/** The queues for calls. A conversation that stays open for days would otherwise keep them from its agent. */
+const interruptingCalls = ({ queue }: Policy, own: string): string[] =>
+  queue.filter((one) => one.exclusive && !one.async && !one.interrupted_by?.length && one.name !== own).map(({ name }) => name);
+
+/** The changes after which a queue interrupts no other, so that it can be removed. */
+export const endInterruptions = ({ queue }: Policy, name: string): Change[] =>
+  queue.flatMap(({ interrupted_by: names }, at) =>
+    (names?.includes(name) ? [{ path: `/queue/${at}/interrupted_by`, value: names.length > 1 ? names.filter((one) => one !== name) : null }] : []));
+
 /** `before` is undefined for a new queue. */
 export function queueChanges(now: Policy, before: QueueDraft | undefined, { queue, desk, isDefault }: QueueDraft, warned: Set<string>): Change[] {
   const name = before?.queue.name ?? (queue.name.trim() || identifierOf(desk));
@@ -23,8 +32,9 @@ export function queueChanges(now: Policy, before: QueueDraft | undefined, { queu
   const shown: DeskQueue = { name, ...desk, wrap_up: dispositions?.length ? dispositions : undefined };
   const wasShown = before && named(now.desk?.queue, name) && { name, ...before.desk };
   const isShown = wasShown || Object.values(desk).some((value) => value !== undefined);
+  const calls = queue.async && !queue.exclusive && !before?.queue.async && !queue.interrupted_by ? interruptingCalls(now, name) : [];
   return [
-    ...mergeEntry("/queue", now.queue, before?.queue, { ...queue, name, step }, warned),
+    ...mergeEntry("/queue", now.queue, before?.queue, { ...queue, name, step, ...(calls.length > 0 && { interrupted_by: calls }) }, warned),
     ...(isShown ? mergeEntry("/desk/queue", now.desk?.queue, wasShown, shown, warned) : []),
     ...(isDefault && !before?.isDefault ? difference("/default_queue", now.default_queue, name) : []),
     ...skillChanges(now, step?.flatMap((one) => Object.keys(one.requires ?? {})) ?? []),

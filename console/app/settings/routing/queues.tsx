@@ -13,6 +13,7 @@ import { readAgents } from "../team/roster";
 import { eligible } from "./eligible";
 import { t } from "./messages";
 import { changePolicy, named, type Queue, queueLabel, readPolicy, removeEntry } from "./policy";
+import { endInterruptions } from "./queue-draft";
 import { QueueForm } from "./queue-form";
 
 export function Queues({ writable, parts }: PageProps): VNode {
@@ -32,6 +33,7 @@ export function Queues({ writable, parts }: PageProps): VNode {
   }
 
   const remove = (name: string): Promise<void> => changePolicy((now) => [
+    ...endInterruptions(now, name),
     ...removeEntry("/queue", now.queue, policy.queue, name),
     ...removeEntry("/desk/queue", now.desk?.queue, policy.desk?.queue, name),
   ]).then(reload);

@@ -15,7 +15,7 @@ export const aiQueuesOf = (policy: Table): string[] =>
 /** Settings that are valid only together. */
 const AVAILABILITY = ["hours", "closed", "overflow"];
 /** What a customer who is not taken by the AI agent should find as in the people's queue. */
-const INHERITED = ["async", "offer_timeout", "wrap_up", ...AVAILABILITY];
+const INHERITED = ["async", "interrupted_by", "offer_timeout", "wrap_up", ...AVAILABILITY];
 
 type Change = { path: string; value: unknown };
 

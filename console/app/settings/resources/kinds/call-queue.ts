@@ -6,10 +6,12 @@ import { aiQueuesOf } from "./ai-queue";
 export const callQueueOf = (policy: Table): string | undefined =>
   listOf(policy.queue).map(tableOf).filter((queue) => queue.exclusive).map((queue) => String(queue.name)).find((name) => !aiQueuesOf(policy).includes(name));
 
-/** The changes that add a queue which offers a call only to a person who has nothing else to do. */
+/** The changes that add a queue which offers a call only to a person who is in no live conversation. Asynchronous ones give way. */
 export function addCallQueue(policy: Table, labels: { en: string; zh: string }): { path: string; value: unknown }[] {
   if (callQueueOf(policy)) return [];
   const name = freeName("calls", listOf(policy.queue).map((queue) => String(tableOf(queue).name)));
   const step = textsOf(policy.skills).includes("ai") ? { name: "people", who: "not ai" } : { name: "people" };
-  return [{ path: "/queue/-", value: { name, exclusive: true, step: [step] } }, { path: "/desk/queue/-", value: { name, ...labels } }];
+  const interruptions = listOf(policy.queue).map(tableOf).flatMap((queue, at) =>
+    (queue.async ? [{ path: `/queue/${at}/interrupted_by`, value: [...textsOf(queue.interrupted_by), name] }] : []));
+  return [{ path: "/queue/-", value: { name, exclusive: true, step: [step] } }, { path: "/desk/queue/-", value: { name, ...labels } }, ...interruptions];
 }

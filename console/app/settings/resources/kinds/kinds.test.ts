@@ -1,4 +1,6 @@
 import { expect, test } from "vitest";
+import type { Policy } from "../../routing/policy";
+import { endInterruptions, queueChanges } from "../../routing/queue-draft";
 import { addAiQueue, aiQueuesOf } from "./ai-queue";
 import { addCallQueue, callQueueOf } from "./call-queue";
 import { presetOf, PRESETS, serverOf } from "./mail-presets";
@@ -36,4 +38,14 @@ test("calls get a queue of their own once, which is never the AI agent's", () =>
   const next = { ...policy, queue: [...policy.queue, added.value] };
   expect([callQueueOf(policy), callQueueOf(next)]).toEqual([undefined, "calls-2"]);
   expect(addCallQueue(next, { en: "Calls", zh: "电话" })).toEqual([]);
+});
+
+test("calls interrupt asynchronous queues, also later ones, until their own queue is removed", () => {
+  const changes = addCallQueue({ queue: [{ name: "chat" }, { name: "mail", async: true, interrupted_by: ["chat"] }] }, { en: "Calls", zh: "电话" });
+  expect(changes.slice(2)).toEqual([{ path: "/queue/1/interrupted_by", value: ["chat", "calls"] }]);
+  const policy = { queue: [{ name: "mail", async: true, interrupted_by: ["calls"] }, changes[0].value] } as Policy;
+  const added = (async: boolean): unknown => queueChanges(policy, undefined, { queue: { name: "new", async }, desk: {}, isDefault: false }, new Set())[0].value;
+  for (const queue of [added(true), addAiQueue({ ...policy }, "mail", { en: "AI", zh: "AI" })[1].value]) expect(queue).toMatchObject({ interrupted_by: ["calls"] });
+  expect(added(false)).not.toHaveProperty("interrupted_by");
+  expect(endInterruptions(policy, "calls")).toEqual([{ path: "/queue/0/interrupted_by", value: null }]);
 });

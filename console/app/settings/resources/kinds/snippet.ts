@@ -2,6 +2,7 @@
 // and only this browser remembers it.
 
 import { signal } from "@preact/signals";
+import { installationKey } from "../../../api/saved";
 import { tenant } from "../../../api/session";
 import { browserStore } from "../../../lib/storage";
 import { plain } from "../../form/parse";
@@ -18,7 +19,7 @@ export interface Look {
 
 export const FIRST_COLOR = "#00677f";
 
-const keyOf = (inbox: string): string => `widget-look.${tenant.peek()}.${inbox}`;
+const keyOf = (inbox: string): string => installationKey(`widget-look.${tenant.peek()}.${inbox}`);
 const changes = signal(0);
 
 export function lookOf(inbox: string): Look {

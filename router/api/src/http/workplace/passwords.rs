@@ -78,6 +78,8 @@ struct Me {
     seats: Vec<OwnSeat>,
     /// For a desk token: an opaque id that stays the same for this agent, and differs for the seat's next one.
     person: Option<String>,
+    /// An opaque id that all nodes of an installation share. Other ids are unique only within it.
+    installation: Option<String>,
     /// Log time, in milliseconds since the Unix epoch.
     at_ms: u64,
 }
@@ -306,6 +308,10 @@ async fn request_reset(request: Anonymous) -> Result<(StatusCode, Json<ResetRequ
     Ok((StatusCode::ACCEPTED, Json(ResetRequested { can_send_mail })))
 }
 
+fn installation_id(key: &[u8; 32]) -> String {
+    blake3::Hash::from(blake3::derive_key("tidegate installation id", key)).to_hex()[..16].to_owned()
+}
+
 async fn me(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMap) -> Result<Json<Me>, Problem> {
     let mut person = None;
     let (name, user, role, tenant, seat) = match api.who(&headers) {
@@ -346,6 +352,7 @@ async fn me(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMa
         seat: seat.map(|seat| seat.0.to_string()),
         seats,
         person,
+        installation: api.workplace().ok().map(|workplace| installation_id(&workplace.totp_key)),
         at_ms: tenant.map_or(api.cells().first(), |tenant| api.node(tenant)).cell().log_time().0,
     }))
 }
