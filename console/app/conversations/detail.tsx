@@ -11,8 +11,9 @@ import { hrefOf } from "../lib/route";
 import { visibleName } from "../lib/text";
 import { Avatar } from "../ui/avatar";
 import { IconButton } from "../ui/button";
+import { copyLink } from "../ui/copy-link";
 import { readDispositions } from "../ui/dispositions";
-import { Loading, Problem, toast } from "../ui/feedback";
+import { Loading, Problem } from "../ui/feedback";
 import { agentName, type Catalog, channelName, labelOf, queueName } from "../ui/names";
 import { Explanation } from "./explanation";
 import { type Contact, readContact } from "./history";
@@ -69,9 +70,6 @@ export function Detail({ id, catalog, match, back, customer }: Props): VNode {
   const { data: contact, error } = useLoad(() => readContact(id), [id]);
   const items = contact?.items ?? [];
   const [name, number] = [visibleName(customer || profileOf(items)?.name), t("contact-numbered", { id })];
-  function copyLink(): void {
-    navigator.clipboard.writeText(`${base}console/${hrefOf(["conversations", id])}`).then(() => toast(t("copied")), () => toast(t("failure-other"), "bad"));
-  }
   return (
     <section class="contact" id="detail" tabindex={-1} aria-label={number} ref={panel}>
       <header>
@@ -86,7 +84,7 @@ export function Detail({ id, catalog, match, back, customer }: Props): VNode {
             <UserRound size={16} aria-hidden />
           </a>
         )}
-        {isSecureContext && <IconButton id="copy-link" icon={Link} label={t("copy-link")} onClick={copyLink} />}
+        {isSecureContext && <IconButton id="copy-link" icon={Link} label={t("copy-link")} onClick={() => copyLink(`${base}console/${hrefOf(["conversations", id])}`)} />}
       </header>
       {!contact && <div class="contact-waiting">{error ? <Problem error={error} /> : <Loading />}</div>}
       {contact && (

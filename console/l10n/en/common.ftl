@@ -12,6 +12,7 @@ search = Search
 more = More
 copy = Copy
 copied = Copied
+copied-loopback = Copied. The link works only on this computer.
 refresh = Refresh
 role-viewer = Viewer
 role-agent = Agent

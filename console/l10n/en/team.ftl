@@ -44,6 +44,7 @@ ask-invite = The earlier link will stop working.
 invitation = Invitation link for { $login }
 invitation-hint = Send it to them yourself. It works once, until { $until }, and is not shown again.
 invitation-hint-sent = You can also pass the link on yourself. It works once, until { $until }, and is not shown again.
+mail-loopback = Unless http.public_url is set on the server, the link in the e-mail works only on this computer.
 mail-sent = The invitation was e-mailed to { $to } from { $from }.
 mail-no-address = No e-mail was sent, because this person has no e-mail address.
 mail-no-mailbox = No e-mail was sent, because no connected mailbox can send to this person.

@@ -3,7 +3,7 @@
 ## Data
 
 data = Data
-data-lead = Past contacts, from which the forecast learns. Two weeks are the least; eight or more are better.
+data-lead = Past contacts, from which the forecast learns. It needs eight complete days; eight weeks or more are better.
 drop = Drop a file of past contacts here
 drop-another = Drop another file here
 drop-hint = CSV, Excel or Parquet, by interval or one row per contact. Exports of Genesys, Amazon Connect, NICE and Calabrio are recognised.
@@ -179,7 +179,7 @@ next-schedule = Next: schedule
 targets = Targets
 target = Target
 target-level = Answered (%)
-target-within = Within (seconds)
+target-within = Within (s)
 target-shrinkage = Shrinkage (%)
 shrinkage-hint = Scheduled time off the queues: breaks, meetings, absence.
 shrinkage-measured = If empty, the measured { $share }.

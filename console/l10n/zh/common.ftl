@@ -12,6 +12,7 @@ search = 搜索
 more = 更多
 copy = 复制
 copied = 已复制
+copied-loopback = 已复制。该链接仅在本机有效。
 refresh = 刷新
 role-viewer = 查看者
 role-agent = 坐席

@@ -44,6 +44,7 @@ ask-invite = 之前的链接将失效。
 invitation = 发给 { $login } 的邀请链接
 invitation-hint = 请自行发送给对方。链接只能使用一次，有效期至 { $until }，且不会再次显示。
 invitation-hint-sent = 您也可以自行转交此链接。链接只能使用一次，有效期至 { $until }，且不会再次显示。
+mail-loopback = 若服务器未设置 http.public_url，邮件中的链接仅在本机有效。
 mail-sent = 邀请邮件已从 { $from } 发送至 { $to }。
 mail-no-address = 对方没有邮箱地址，未发送邮件。
 mail-no-mailbox = 没有可向对方发信的已接入邮箱，未发送邮件。

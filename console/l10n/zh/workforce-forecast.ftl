@@ -3,7 +3,7 @@
 ## Data
 
 data = 数据
-data-lead = 预测所依据的历史来量。至少需要两周，八周以上更好。
+data-lead = 预测所依据的历史来量。至少需要八个完整日，八周以上更好。
 drop = 把历史来量文件拖到这里
 drop-another = 把其他文件拖到这里
 drop-hint = 支持 CSV、Excel 或 Parquet，可以是分时段数据，也可以每行一个会话。可自动识别 Genesys、Amazon Connect、NICE 和 Calabrio 的导出文件。

@@ -8,6 +8,7 @@ import { useLoad } from "../../lib/hooks";
 import { hrefOf } from "../../lib/route";
 import { visibleName } from "../../lib/text";
 import { Avatar } from "../../ui/avatar";
+import { copyLink } from "../../ui/copy-link";
 import { Problem, toast } from "../../ui/feedback";
 import type { MenuItem } from "../../ui/overlay";
 import { useSettled } from "../../ui/paged";
@@ -44,11 +45,6 @@ function markRead(rows: Row[]): void {
   tick(rows.map(({ key }) => key), false);
 }
 
-function copyLink({ conversation }: Row): void {
-  const link = new URL(hrefOf(["inbox", conversation]), location.href).href;
-  navigator.clipboard.writeText(link).then(() => toast(t("copied")), () => toast(t("failure-other"), "bad"));
-}
-
 /** The actions that fit at least one of the rows. */
 export function actionsFor(rows: Row[]): MenuItem[] {
   const fits = (change: Change): boolean => rows.some(change.fits);
@@ -72,7 +68,7 @@ export function actionsFor(rows: Row[]): MenuItem[] {
     catalogue.value.queues.some((one) => one.transfer !== false) && ask("transfer", Forward, changes.transfer("")),
     rows.some(isUnread) && { id: "list-read", icon: MailOpen, label: t("mark-read"), run: () => markRead(rows) },
     ask("dismiss", Ban, changes.close("spam")),
-    rows.length === 1 && "clipboard" in navigator && { id: "list-link", icon: Link, label: t("copy-link"), run: () => copyLink(rows[0]) },
+    rows.length === 1 && "clipboard" in navigator && { id: "list-link", icon: Link, label: t("copy-link"), run: () => copyLink(new URL(hrefOf(["inbox", rows[0].conversation]), location.href).href) },
   ].filter((item) => !!item);
 }
 

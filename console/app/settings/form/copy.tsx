@@ -3,6 +3,7 @@
 import { Copy as CopyIcon } from "lucide-preact";
 import type { VNode } from "preact";
 import { useRef, useState } from "preact/hooks";
+import { isLoopback } from "../../lib/loopback";
 import { Button } from "../../ui/button";
 import { t } from "./messages";
 import "./form.css";
@@ -23,6 +24,7 @@ export function Copy({ id, label, text, hint, rows = 3 }: { id: string; label: s
         <Button id={`${id}-copy`} icon={CopyIcon} onClick={copy}>{t("copy")}</Button>
       </div>
       <small class="hint" role="status">{last.text === text ? t(last.copied ? "copy-done" : "copy-by-hand") : hint}</small>
+      {isLoopback(text) && <p class="notice warn">{t("copy-loopback")}</p>}
     </div>
   );
 }
