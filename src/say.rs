@@ -19,4 +19,13 @@ impl Lang {
             Self::Zh => zh,
         }
     }
+
+    /// A number with its noun, such as "1 day" or "2 days". The English noun must form its plural with an s.
+    pub(crate) fn count(self, number: impl std::fmt::Display, en: &str, zh: &str) -> String {
+        match (self, number.to_string()) {
+            (Self::En, number) if number == "1" => format!("1 {en}"),
+            (Self::En, number) => format!("{number} {en}s"),
+            (Self::Zh, number) => format!("{number} {zh}"),
+        }
+    }
 }

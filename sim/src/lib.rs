@@ -78,6 +78,7 @@ mod compat;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::calibrate::history::{breaks_follow_queue, strict_day};
+    pub use crate::calibrate::read::journal::{from_named_records, queue_by_number};
     pub use crate::forecast::irregular::{hours_changed, leave_out_empty_days, lone_days};
     pub use crate::forecast::one_off::one_off_openings;
     pub use crate::scenario::serving::{can_serve, may_get, queues};

@@ -104,7 +104,7 @@ fn text(result: &library::Backtest, by_day: bool, lang: Lang) -> String {
         Some(value) => format!("{value:.1}"),
     };
     let part = |en, zh, of: &Days| match lang {
-        Lang::En => format!("{en} {} to {}: {} days, {} contacts.\n", of.from, of.until, of.days, of.offered),
+        Lang::En => format!("{en} {} to {}: {}, {} contacts.\n", of.from, of.until, lang.count(of.days, "day", "天"), of.offered),
         Lang::Zh => format!("{zh} {} 至 {}：{} 天，{} 个会话。\n", of.from, of.until, of.days, of.offered),
     };
     let mut text = part("Fitted on", "拟合", &result.fitted) + &part("Predicted", "预测", &result.predicted) + "\n";

@@ -10,14 +10,19 @@ use crate::cli::Calibrate;
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
+use std::collections::BTreeMap;
 use std::fmt::Write;
+use tidegate_model::QueueName;
+use tidegate_model::name::written_symbol;
+use tidegate_model::record::Exit;
 use tidegate_server::ai::{AiConfig, trust};
 use tidegate_server::config::{self, Environment};
 use tidegate_sim::calibrate::contact::WEEKDAYS;
 use tidegate_sim::calibrate::machines::{FittedIntent, FittedMachines, Watch};
-use tidegate_sim::calibrate::read::{ReadReport, from_records};
+use tidegate_sim::calibrate::read::ReadReport;
 use tidegate_sim::calibrate::scenario::{ordinary_day, ordinary_week};
 use tidegate_sim::calibrate::{Calibration, DayNumber, Estimate, FittedClass, Tally, calibrate};
+use tidegate_sim::internal::from_named_records;
 use tidegate_sim::kernel::Streams;
 
 pub fn run(args: &Calibrate, environment: &Environment, lang: Lang) -> Result<(), Failure> {
@@ -72,14 +77,17 @@ fn read_history(
 ) -> Result<(String, ReadReport), Failure> {
     let (tenant, period) = (client.tenant()?, Period::new(args.from, args.node.to, args.log.zone.as_ref())?);
     let (mut records, mut has_automation, mut report) = (Vec::new(), false, ReadReport::default());
+    let mut queues = BTreeMap::new();
     client.contacts(tenant, &period, |contact| {
         has_automation |= contact.automation.is_some();
         records.extend(contact.record());
+        queues.extend(contact.queue.filter(|name| written_symbol(name).is_none()).map(|name| (QueueName::of(&name), name)));
     })?;
-    if records.iter().all(|record| record.requested_at.is_none()) {
+    if records.iter().all(|record| record.requested_at.is_none() || matches!(record.exit, Exit::Cancelled(_))) {
         return Err(Failure::Input(anyhow!("{}: no contact asked for an agent in this range; check --from and --to", client.at)));
     }
-    from_records(&records, &client.at, &args.log.clock(), &mut report, tally).map_err(|error| Failure::Input(error.into()))?;
+    from_named_records(&records, &queues, &client.at, &args.log.clock(), &mut report, tally)
+        .map_err(|error| Failure::Input(error.into()))?;
     if has_automation && client.may_read_transcripts(tenant)? {
         replay(client, tenant, &period, watch)?;
     } else if has_automation {
@@ -139,14 +147,14 @@ fn text(of: &Calibration, lang: Lang) -> String {
     };
     line(localized!(
         lang,
-        "{} to {}: {} days, {} contacts offered, {} left before the queue; {} rows read, {} rejected, {} ignored",
-        "{} 至 {}：{} 天，{} 个人工请求，{} 个在排队前离开；读取 {} 行，拒绝 {} 行，忽略 {} 行",
+        "{} to {}: {}, {} offered, {} left before the queue; {} read, {} rejected, {} ignored",
+        "{} 至 {}：{}，{}，{} 个在排队前离开；读取 {}，拒绝 {} 行，忽略 {} 行",
         of.from,
         of.until,
-        of.days,
-        of.asked,
+        lang.count(of.days, "day", "天"),
+        lang.count(of.asked, "contact", "个人工请求"),
         of.left_early,
-        of.read.rows,
+        lang.count(of.read.rows, "row", "行"),
         of.read.rejected,
         of.read.ignored
     ));
@@ -159,10 +167,10 @@ fn text(of: &Calibration, lang: Lang) -> String {
     line(String::new());
     line(localized!(
         lang,
-        "arrivals     {} on a typical day; {} outlier days excluded{}",
-        "来量         平常日 {}；已排除 {} 个异常日{}",
+        "arrivals     {} on a typical day; {} excluded{}",
+        "来量         平常日 {}；已排除 {}{}",
         shown(&of.arrivals.per_day, 1.0, 0),
-        of.arrivals.special.len(),
+        lang.count(of.arrivals.special.len(), "outlier day", "个异常日"),
         specials(of, lang)
     ));
     if let Some(busyness) = &of.arrivals.busyness {

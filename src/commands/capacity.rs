@@ -246,7 +246,10 @@ fn print_summary(weeks: &[Week], lang: Lang) {
     let (count, hires) = (weeks.len(), weeks.iter().map(|week| u64::from(week.hires)).sum::<u64>());
     let (fte, start) = (peak.required_fte, &peak.start);
     match lang {
-        Lang::En => println!("Hire {hires} people over {count} weeks. The peak needs {fte:.1} FTE, in the week of {start}."),
+        Lang::En => {
+            let (people, period) = (if hires == 1 { "person" } else { "people" }, lang.count(count, "week", "周"));
+            println!("Hire {hires} {people} over {period}. The peak needs {fte:.1} FTE, in the week of {start}.");
+        }
         Lang::Zh => println!("{count} 周内需招聘 {hires} 人。峰值需要 {fte:.1} FTE，出现在 {start} 当周。"),
     }
     let short = weeks.iter().filter(|week| week.shortfall_fte > 0.0).count();
@@ -254,7 +257,8 @@ fn print_summary(weeks: &[Week], lang: Lang) {
     match lang {
         _ if short == 0 => {}
         Lang::En => {
-            println!("{short} weeks are short, by up to {most:.1} FTE: training or class sizes do not allow hiring in time.")
+            let weeks_are = if short == 1 { "week is" } else { "weeks are" };
+            println!("{short} {weeks_are} short, by up to {most:.1} FTE: training or class sizes do not allow hiring in time.")
         }
         Lang::Zh => println!("有 {short} 周人力不足，最多缺 {most:.1} FTE：受培训周期或班级人数所限，来不及招聘。"),
     }

@@ -331,7 +331,7 @@ fn held(goal: &GoalReport, lang: Lang, out: &mut impl Write) -> std::io::Result<
 }
 
 /// Contacts of some demands that were neither answered nor abandoned, by cause.
-fn unserved(outcome: &Outcome, demands: Range<usize>, policy: Option<&Policy>, lang: Lang) -> [(&'static str, Figure); 2] {
+fn unserved(outcome: &Outcome, demands: Range<usize>, policy: Option<&Policy>, lang: Lang) -> [(&'static str, Figure); 3] {
     let count = |of: &dyn Fn(&DemandOutcome) -> u64| outcome.ratio(|row| (row.demands[demands.clone()].iter().map(of).sum(), 1));
     let left_by = |demand: &DemandOutcome, exit| demand.counts.exits[exit_place(exit)];
     // Refusals are counted without their reason, but the policy shows which reasons are possible.
@@ -347,6 +347,7 @@ fn unserved(outcome: &Outcome, demands: Range<usize>, policy: Option<&Policy>, l
     [
         (refused, count(&|demand| left_by(demand, Exit::Refused(ReasonName::NONE)) - demand.blocked())),
         (lang.say("timed out in queue", "排队超时"), count(&|demand| left_by(demand, Exit::TimedOut))),
+        (lang.say("still open at the end", "结束时仍未完成"), count(&|demand| demand.open)),
     ]
 }
 

@@ -14,6 +14,8 @@ from pathlib import Path
 
 import manual
 import pytest
+from reader import Reader
+from shell import Shell, isolate_network
 
 ROOT = shlex.quote(str(manual.ROOT))
 MONDAY = datetime(2026, 3, 2, 8, tzinfo=UTC)
@@ -131,7 +133,7 @@ def test_files(reader):
 def test_calibrate(reader):
     reader.copy_examples()
     assert "9862 of 9968 rows used" in reader.run("generated-week")
-    calls = [(MONDAY + timedelta(minutes=6 * n), 260 + n) for n in range(80) if not 40 <= n < 45]
+    calls = [(MONDAY + timedelta(minutes=6 * n), 100 + n) for n in range(80) if not 40 <= n < 45]
     reader.append("contacts.csv", "Start,Wait,Handle Time,Agent\n" + "".join(f"{at:%F %T},5,{s},agent-1\n" for at, s in calls))
     coded = [[f"{at:%F %T}", ["OK", "XFER", "ABN"][n % 3], 5, s] for n, (at, s) in enumerate(calls[:60])]
     write_workbook(reader.home / "contacts.xlsx", [["Arrived", "Code", "Wait", "Handle Time"], *coded])
@@ -146,6 +148,71 @@ def test_calibrate(reader):
     reader.append("states.csv", reader.take("Agent,State"))
     assert "8.00 [8.00, 8.00] h per day" in reader.sh("tidegate calibrate contacts.csv --agent-states states.csv")
     check_cargo_test(reader)
+
+
+@pytest.fixture
+def user(tmp_path, tmp_path_factory):
+    """A reader of the calibration guide who tries cases that it does not show."""
+    isolate_network()
+    shell = Shell(tmp_path, tmp_path_factory.mktemp("shell"))
+    yield Reader("guides/planning/calibrate", tmp_path, shell)
+    shell.close()
+
+
+@pytest.mark.parametrize("agents, every_min", [(1, 6), (2, 20)])
+def test_a_lightly_loaded_team_is_staffed(user, agents, every_min):
+    calls = [f"{MONDAY + timedelta(minutes=every_min * n):%F %T},5,{100 + n},agent-{n % agents}\n" for n in range(36)]
+    user.append("calls.csv", "Start,Wait,Handle Time,Agent\n" + "".join(calls))
+    user.sh("tidegate calibrate calls.csv -o day.toml")
+    assert json_of(user, "simulate day.toml")["report"]["all"]["served"]["mean"] == pytest.approx(36, rel=0.15)
+
+
+def test_simulate_shows_contacts_that_nobody_took(user):
+    calls = "".join(f"{MONDAY + timedelta(minutes=n):%F %T},5,{100 + n}\n" for n in range(36))
+    user.append("calls.csv", "Start,Wait,Handle Time\n" + calls)
+    user.sh("tidegate calibrate calls.csv -o day.toml")
+    day = user.home / "day.toml"
+    day.write_text(re.sub(r"by_interval = \[[^]]*]", lambda staffing: re.sub(r"\d+", "0", staffing[0]), day.read_text()))
+    assert re.search(r"still open at the end +3\d\.", user.sh("tidegate simulate day.toml"))
+
+
+def test_no_duration_has_a_negative_bound(user):
+    user.sh(f"cp -rT {ROOT}/tests/golden/v1/node node; gunzip node/*.gz")
+    classes = json_of(user, "calibrate node")["classes"]
+    assert min(one["handle"]["mean_s"]["ci95"][0] for one in classes if one["handle"]) == 0
+
+
+def test_one_of_something_is_singular(user):
+    user.append("calls.csv", f"Start,Wait,Handle Time\n{MONDAY:%F %T},5,100\n")
+    assert "1 day, 1 contact offered" in user.sh("tidegate calibrate calls.csv")
+
+
+def test_queues_of_a_node_have_their_names_and_still_answer_to_their_numbers(user):
+    start_node_with_history(user)
+    assert json_of(user, "calibrate --at http://127.0.0.1:8080")["classes"][0]["name"] == "support"
+    number = "queue 624566a155b82570"
+    calls = "".join(f"{MONDAY + timedelta(minutes=n):%F %T},5,{100 + n},{number}\n" for n in range(36))
+    user.append("calls.csv", "Start,Wait,Handle Time,Queue\n" + calls)
+    user.sh("tidegate calibrate calls.csv -o old.toml")
+    starts = [datetime(2026, 9, 11) + timedelta(minutes=30 * n) for n in range(48)]
+    user.append("answer.csv", "unique_id,ds,y\n" + "".join(f"{number},{start},2\n" for start in starts))
+    options = f"--queue '{number}' --answer answer.csv --scenario old.toml -o new.toml --interval 30 --begin 2026-09-11"
+    assert "support: " in user.sh(f"tidegate forecast --at http://127.0.0.1:8080 {options}")
+    (demand,) = tomllib.loads((user.home / "new.toml").read_text())["demand"]
+    assert sum(demand["arrivals"]["contacts"]) == pytest.approx(96, rel=0.1)
+    user.sh("kill $!; wait $!")
+    assert json_of(user, "calibrate data")["classes"][0]["name"] == "support"
+
+
+@pytest.mark.nightly
+def test_a_cancelled_task_is_not_offered(user):
+    start_node_with_history(user)
+    task = json.loads(user.sh("""api tenants/1/contacts --json '{"account": 1, "reference": "a", "queue": "support"}'"""))
+    user.sh(f"api tenants/1/contacts/{task['contact']}/cancel --json '{json.dumps({'reason': 'paid'})}'")
+    running = json_of(user, "calibrate --at http://127.0.0.1:8080")
+    user.sh("kill $!; wait $!")
+    for fitted in running, json_of(user, "calibrate data"):
+        assert (fitted["asked"], fitted["read"]["ignored"]) == (30, 1)
 
 
 @follows("guides/planning/forecast")

@@ -411,6 +411,26 @@ mod nightly {
     }
 
     #[test]
+    fn a_message_that_is_cut_short_is_no_inbound_contact_for_calibrate() {
+        let mut customer = Phone::new(0.0);
+        let site = dialling_site("", &carrier(&customer));
+        prompt(&site, "bill", MESSAGE, 30_000);
+        let centre = Centre::of(site);
+        centre.run_campaign("message", json!({ "message": { "recording": "bill" }, "on_machine": "connect" }), 1);
+        customer.answers();
+        is_played(&customer, MESSAGE);
+        customer.hangs_up();
+        centre.has_result(1, "partial");
+        let chat = centre.post("conversations", &json!({ "account": 1, "customer": "wei", "queue": "sales" })).json();
+        centre.post(&format!("conversations/{}/leave", chat["conversation"].as_str().expect("an id")), &json!({}));
+        let (base, token) = (centre.node.base(), centre.site.path("ops.token"));
+        let command = ["calibrate", "--at", &base, "--token-file", token.to_str().expect("UTF-8")];
+        let printed =
+            until("both contacts", || Some(crate::support::run::tidegate(command).out).filter(|out| out.contains("2 rows read")));
+        assert!(printed.contains("0 left before the queue; 2 rows read, 0 rejected, 1 ignored"), "{printed}");
+    }
+
+    #[test]
     fn a_call_can_be_transferred_to_a_colleague() {
         let (mut customer, mut agent, mut colleague) = (Phone::new(CALLER), Phone::new(AGENT), Phone::new(COLLEAGUE));
         let centre = Centre::of(dialling_site("", &(carrier(&customer) + &phones(&[agent.uri(), colleague.uri()]))));

@@ -24,7 +24,7 @@ use tidegate_sim::calibrate::read::{ReadError, ReadReport, Zone, from_records};
 use tidegate_sim::calibrate::scenario::{handle_of, patience_of};
 use tidegate_sim::calibrate::{CalibrateError, Calibration, FittedClass, Tally as Fitting, calibrate};
 use tidegate_sim::floor::{DemandOutcome, GroupOutcome, Replication};
-use tidegate_sim::internal::WholeRecording;
+use tidegate_sim::internal::{WholeRecording, queue_by_number};
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::report::Tally;
 use tidegate_sim::scenario::{
@@ -281,7 +281,7 @@ impl Day {
             known(self.policy.base().queues.iter().map(|q| &q.name).find(|name| QueueName::of(name) == *queue), queue.0);
         let class_name =
             known(self.policy.base().classes.iter().map(|c| &c.name).find(|name| ClassName::of(name) == *class), class.0);
-        let own: Option<&FittedClass> = self.fitted.classes.iter().find(|fitted| fitted.name == format!("queue {:x}", queue.0));
+        let own: Option<&FittedClass> = self.fitted.classes.iter().find(|fitted| fitted.name == queue_by_number(*queue));
         let any = self.fitted.classes.iter().find_map(|class| class.handle.as_ref());
         let handle = own.and_then(|own| own.handle.as_ref()).or(any);
         let patience = own.and_then(|own| own.patience.as_ref()).or(self.fitted.patience.as_ref());
@@ -435,7 +435,7 @@ impl Day {
 }
 
 fn asked(contact: &ContactRecord) -> bool {
-    contact.requested_at.is_some() && !matches!(contact.exit, Exit::Refused(_))
+    contact.requested_at.is_some() && !matches!(contact.exit, Exit::Refused(_) | Exit::Cancelled(_))
 }
 
 fn group(name: String, skills: BTreeMap<String, u8>, units: u16, staffing: Staffing) -> Group {

@@ -117,8 +117,7 @@ pub fn fit(counts: &DayCounts, interval_s: u32, special: &BTreeMap<DayNumber, f6
     let totals = ordinary.iter().flatten().map(|day| day.iter().map(|count| f64::from(*count)).sum::<f64>());
     let (mean, variance, n) = mean_and_variance(totals);
     // Counts vary at least as much as Poisson's, even if one day, or a few equal ones, do not show it.
-    let mut per_day = Estimate::normal(mean, (variance.max(mean) / n.max(1) as f64).sqrt(), n);
-    per_day.ci95[0] = per_day.ci95[0].max(0.0);
+    let per_day = Estimate::non_negative(mean, (variance.max(mean) / n.max(1) as f64).sqrt(), n);
     let busyness = busyness(&ordinary, false).map(|(values, dispersion)| {
         let mut replicates: [Vec<f64>; 3] = Default::default();
         for mut stream in resamplings(streams, REPLICATES) {

@@ -231,14 +231,14 @@ impl Lengths {
         let used = chosen(&fit);
         let under = all.range(..10_000).map(|(_, count)| count).sum();
         Some(Handle {
-            mean_s: Estimate::normal(mean_all, (variance / total as f64).sqrt(), total),
+            mean_s: Estimate::non_negative(mean_all, (variance / total as f64).sqrt(), total),
             median_s: quantile(&all, total, 0.5),
             p95_s: quantile(&all, total, 0.95),
             scv: variance / (mean_all * mean_all),
             under_10_s: Estimate::share(under, total),
             log_mean: Estimate::normal(log_mean, log_deviation / n.sqrt(), fitted.n),
-            log_deviation: Estimate::normal(log_deviation, log_deviation / (2.0 * n).sqrt(), fitted.n),
-            gamma_shape: Estimate::normal(shape, shape_error, fitted.n),
+            log_deviation: Estimate::non_negative(log_deviation, log_deviation / (2.0 * n).sqrt(), fitted.n),
+            gamma_shape: Estimate::non_negative(shape, shape_error, fitted.n),
             fit,
             used,
             points_s: share_means(&all, total, POINTS),
@@ -297,8 +297,7 @@ impl AgentLengths {
         // No difference was found, but one this large could have gone unnoticed.
         let unnoticed = Z95 * variance_error;
         let error = if between > 0.0 { variance_error / (2.0 * between.sqrt()) } else { unnoticed.sqrt() / Z95 };
-        let mut log_deviation = Estimate::normal(between.sqrt(), error, agents.len() as u64);
-        log_deviation.ci95[0] = log_deviation.ci95[0].max(0.0);
+        let log_deviation = Estimate::non_negative(between.sqrt(), error, agents.len() as u64);
         let agents = agents
             .into_iter()
             .map(|(agent, (n, sum, _))| {

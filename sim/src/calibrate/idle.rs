@@ -123,7 +123,7 @@ impl Idle {
             seen * 2 >= total
         });
         Some(HiddenIdle {
-            mean_s: Estimate::normal(mean, limit.error(0.0), limit.n),
+            mean_s: Estimate::non_negative(mean, limit.error(0.0), limit.n),
             median_s: median.map_or(f64::NAN, |(ms, _)| *ms as f64 / 1_000.0),
             over_2_min: 1.0 - share(120),
             points_s: share_means(&weights, total, POINTS),

@@ -106,7 +106,7 @@ pub struct FittedIntent {
 
 fn mean(spans: &Spans) -> Option<Estimate> {
     let (mean, deviation) = spans.spread_s()?;
-    Some(Estimate::normal(mean, deviation / (spans.n as f64).sqrt(), spans.n))
+    Some(Estimate::non_negative(mean, deviation / (spans.n as f64).sqrt(), spans.n))
 }
 
 fn share(share: Share) -> Option<Estimate> {

@@ -15,6 +15,8 @@ use std::collections::BTreeMap;
 
 /// Busyness below this variance is none.
 const LEAST_VARIANCE: f64 = 1e-4;
+/// The share of a day's contacts that rounding may leave without an agent: the few around opening and closing time.
+const UNSTAFFED_SHARE_MAX: f64 = 0.05;
 
 /// An ordinary day of a weekday, with as many agents as were there on average.
 ///
@@ -55,17 +57,25 @@ pub fn planned_day(weekday: usize, fitted: &Calibration, staffing: Staffing) -> 
 fn present(weekdays: &[usize], fitted: &Calibration) -> Result<Staffing, ScenarioError> {
     let mut agents = Vec::new();
     for weekday in weekdays {
-        if fitted.presence.is_none() {
-            agents.extend(for_offered_load(*weekday, fitted));
-            continue;
-        }
-        let known = fitted.presence.as_ref().and_then(|all| all.staffing.iter().find(|one| one.weekday == *weekday));
+        let Some(presence) = &fitted.presence else { break };
+        let known = presence.staffing.iter().find(|one| one.weekday == *weekday);
         let known = known.ok_or_else(|| ScenarioError::NoAgents { day: WEEKDAYS[(*weekday).min(6)].to_owned() })?;
-        // Half an agent is one: the record's presence is a lower bound.
-        agents.extend(known.mean.iter().map(|mean| libm::round(*mean) as u32));
+        let rates = fitted.arrivals.rates.iter().find(|rates| rates.weekday == *weekday);
+        agents.extend(whole_agents(&known.mean, rates.map_or(&[][..], |rates| &rates.mean[..])));
+    }
+    if agents.iter().all(|count| *count == 0) {
+        agents = weekdays.iter().flat_map(|weekday| for_offered_load(*weekday, fitted)).collect();
     }
     let grid = Some(span(f64::from(fitted.arrivals.interval_s)));
     Ok(Staffing { by_interval: Some(agents), grid, ..Staffing::default() })
+}
+
+/// Rounds a day's mean presence. It is a lower bound, and at light load little more than the time spent on contacts, so there any
+/// presence counts as one agent.
+fn whole_agents(present: &[f64], contacts: &[f64]) -> Vec<u32> {
+    let rounded_away = present.iter().zip(contacts).filter(|(mean, _)| **mean > 0.0 && **mean < 0.5);
+    let is_light = rounded_away.map(|(_, contacts)| contacts).sum::<f64>() > UNSTAFFED_SHARE_MAX * contacts.iter().sum::<f64>();
+    present.iter().map(|mean| (libm::round(*mean) as u32).max(u32::from(is_light && *mean > 0.0))).collect()
 }
 
 /// Staffing to start from where the log names no agents: each interval's offered load plus its square root.

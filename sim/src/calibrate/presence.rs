@@ -395,7 +395,7 @@ impl Presence {
         let hidden_idle = self.idle.fit();
         Some(FittedPresence {
             agents: self.agents.len() as u64,
-            span_h: Estimate::normal(span, (variance / n.max(1) as f64).sqrt(), n),
+            span_h: Estimate::non_negative(span, (variance / n.max(1) as f64).sqrt(), n),
             break_share: self.break_ms / (self.break_ms + self.present_ms).max(1.0),
             serving_share: self.busy_ms / self.present_ms.max(1.0),
             staffing,

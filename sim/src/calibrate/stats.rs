@@ -31,6 +31,12 @@ impl Estimate {
         Self { value, ci95: [value - half, value + half], n }
     }
 
+    /// As [`Self::normal`], for a quantity that cannot be negative.
+    pub(super) fn non_negative(value: f64, standard_error: f64, n: u64) -> Self {
+        let [low, high] = Self::normal(value, standard_error, n).ci95;
+        Self { value, ci95: [if low < 0.0 { 0.0 } else { low }, high], n }
+    }
+
     /// A share of `hits` in `n`, with Wilson's interval; 0 to 1 when nothing was observed.
     pub fn share(hits: u64, n: u64) -> Self {
         if n == 0 {

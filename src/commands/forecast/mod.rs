@@ -25,6 +25,7 @@ use std::collections::BTreeMap;
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 use tidegate_exchange::moment::Zone;
+use tidegate_model::QueueName;
 use tidegate_sim::calibrate::{At, DayNumber};
 use tidegate_sim::forecast::ahead::{Ahead, AheadError, Question};
 use tidegate_sim::forecast::aht::AhtModel;
@@ -32,6 +33,7 @@ use tidegate_sim::forecast::answer::Moments;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;
 use tidegate_sim::forecast::series::{MAX_DAYS, Series, SeriesError, write_paths, written};
+use tidegate_sim::internal::queue_by_number;
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::scenario::Scenario;
 use tidegate_workforce::internal::forecast::{Forecasted, Judged, Volumes, forecast_csv, judged};
@@ -127,7 +129,8 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     let mut events =
         args.events.as_deref().map(|path| inputs::read_events(path, &args.read, lang)).transpose()?.unwrap_or_default();
     let answer = args.answer.as_deref().map(|path| inputs::read_answer(path, &args.read, lang)).transpose()?.unwrap_or_default();
-    if let (Some(path), false) = (&args.answer, series.iter().any(|series| answer.contains_key(&series.id))) {
+    let answer_for = |series: &Series| names_of(series).iter().find_map(|name| answer.get(name));
+    if let (Some(path), false) = (&args.answer, series.iter().any(|series| answer_for(series).is_some())) {
         let (names, known) = (listed(answer.keys()), listed(series.iter().map(|series| &series.id)));
         let remedy = lang.say(
             "not in the history; use these queue names in unique_id:",
@@ -146,7 +149,7 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     let streams = Streams::seeded(args.seed);
     let mut forecasts = Vec::new();
     for (series, handled) in series.iter().zip(&handled) {
-        let answer = answer.get(&series.id);
+        let answer = answer_for(series);
         let ahead = ahead(args, series, &events, answer, (first, days), &streams, lang)?;
         let aht = AhtModel::fit(handled, series.step_s, DayNumber(ahead.paths.days[0].0 + i64::from(args.today)));
         let is_known = |day: DayNumber| {
@@ -177,6 +180,11 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     super::heard(printed.and_then(|()| out.flush()))
 }
 
+/// A queue's name, and the one that earlier releases gave it in a node's log, which scripts and scenarios may still use.
+fn names_of(series: &Series) -> [String; 2] {
+    [series.id.clone(), queue_by_number(QueueName::of(&series.id))]
+}
+
 /// The history's series, those that were asked for.
 fn series(args: &Forecast, lang: Lang) -> Result<(Queues, Channels, Input), Failure> {
     let (mut all, channels, mut input) = match Client::of(&args.node, args.tenant, lang)? {
@@ -187,12 +195,14 @@ fn series(args: &Forecast, lang: Lang) -> Result<(Queues, Channels, Input), Fail
         history::keep_live(&mut all, &mut input);
     }
     for name in &args.queues {
-        if !all.iter().any(|(series, _)| series.id == *name) {
+        if !all.iter().any(|(series, _)| names_of(series).contains(name)) {
             let what = lang.say("is not a queue in the history, which has", "不是历史数据中的队列，其中有");
             return Err(Failure::Input(anyhow!("--queue: “{name}” {what} {}", listed(all.iter().map(|(series, _)| &series.id)))));
         }
     }
-    let wanted = all.into_iter().filter(|(series, _)| args.queues.is_empty() || args.queues.contains(&series.id));
+    let wanted = all
+        .into_iter()
+        .filter(|(series, _)| args.queues.is_empty() || names_of(series).iter().any(|name| args.queues.contains(name)));
     let wanted = wanted.map(|(series, handled)| Ok((checked(series, &args.sources(), args.sparse)?, handled)));
     Ok((wanted.collect::<Result<_, Failure>>()?, channels, input))
 }
@@ -319,7 +329,7 @@ fn put(file: &Path, scenario: &mut Scenario, forecasts: &[Forecasted<'_>], keep_
     let file = file.display();
     let mut taken = BTreeMap::new();
     for demand in &mut scenario.demand {
-        let named = |name: &str| forecasts.iter().find(|forecast| forecast.series.id == name);
+        let named = |name: &str| forecasts.iter().find(|forecast| names_of(forecast.series).iter().any(|known| known == name));
         let Some(Forecasted { series, ahead, aht, .. }) = named(&demand.name).or_else(|| named(demand.queue.as_deref()?)) else {
             let what = lang.say("is not in the forecast; its arrivals are unchanged", "不在预测中，其来量保持不变");
             eprintln!("{file}: {} {what}", demand.name);

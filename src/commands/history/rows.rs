@@ -26,7 +26,7 @@ pub struct Contact {
     customer: Option<String>,
     #[serde(deserialize_with = "decimal")]
     account: u64,
-    queue: Option<String>,
+    pub queue: Option<String>,
     pub class: Option<String>,
     pub began_ms: u64,
     pub requested_ms: Option<u64>,

@@ -189,14 +189,12 @@ pub fn print(scenario: &Scenario, solution: &Solution, lang: Lang, out: &mut dyn
     }
     for group in &made.cover.groups {
         let people = made.roster.people.iter().filter(|person| scenario.group[person.group].name == group.name).count();
-        let words =
-            [lang.say("shifts", "个班"), lang.say("agents", "人"), lang.say("paid hours", "计薪工时"), lang.say("cost", "成本")];
-        let [shifts, persons, hours, cost] = words;
+        let [hours, cost] = [lang.say("paid hours", "计薪工时"), lang.say("cost", "成本")];
+        let (shifts, people) = (lang.count(group.shifts, "shift", "个班"), lang.count(people, "agent", "人"));
         writeln!(
             out,
-            "  {}: {} {shifts}, {people} {persons}, {:.1} {hours}, {:.1} FTE, {cost} {:.1}",
+            "  {}: {shifts}, {people}, {:.1} {hours}, {:.1} FTE, {cost} {:.1}",
             group.name,
-            group.shifts,
             group.hours,
             group.hours / solution.workforce.hours_per_fte,
             group.cost
@@ -257,8 +255,8 @@ pub fn print_returned(scenario: &Scenario, returned: &Returned, lang: Lang, out:
     };
     writeln!(out, "{}: {standing}", scenario.name)?;
     let hours: f64 = returned.hours.iter().sum();
-    let [people, worked, cost] = [lang.say("agents", "人"), lang.say("hours", "工时"), lang.say("cost", "成本")];
-    writeln!(out, "  {} {people}, {hours:.1} {worked}, {cost} {:.1}", returned.people, returned.cost)?;
+    let [worked, cost] = [lang.say("hours", "工时"), lang.say("cost", "成本")];
+    writeln!(out, "  {}, {hours:.1} {worked}, {cost} {:.1}", lang.count(returned.people, "agent", "人"), returned.cost)?;
     returned.breaches.iter().try_for_each(|breach| writeln!(out, "  {}: {breach}", lang.say("rule violation", "违反规则")))?;
     scored(scenario, &returned.scored, &returned.checks, lang, out)?;
     writeln!(out, "\nconfig_sha256 {}\ndigest {}", returned.config_sha256, returned.scored.digest)

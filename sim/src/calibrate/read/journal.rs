@@ -1,19 +1,55 @@
 //! A stopped node's journal as contacts: the log replayed by the twin, each contact's record read off.
 //!
-//! Queues are the classes, seats the agents; both stand in the log by number, so that is how they are named. Log time is
+//! Queues are the classes, named as in the log's policies; seats are the agents, named by number. Log time is
 //! universal and is brought to the wall clock by the zone that the caller names; of an hour that it showed twice one counts at most. Service is from acceptance to the contact's end;
 //! wrap-up is not in a contact's record. What left by another exit than service or impatience (time-outs, refusals) is censored
-//! where it ended, or ignored when it never asked.
-//!
-//! It refuses to know the policy under which the node decided.
+//! where it ended, or ignored when it never asked. Cancelled, outbound and internal contacts are not offered, as in reports.
 
 use super::super::contact::{Ended, Observed, Service, Standing};
 use super::moment::{NoMoment, Zone};
 use super::{Finding, Limits, ReadError, ReadReport, Sink};
 use crate::twin::{Keep, Witness, journal::replay_dir_before};
+use std::collections::BTreeMap;
 use std::path::Path;
-use tidegate_model::Timestamp;
+use tidegate_core::Tenant;
+use tidegate_core::policy::WholePolicy;
+use tidegate_model::codec::Entry;
+use tidegate_model::input::{Admin, Input};
+use tidegate_model::output::Output;
 use tidegate_model::record::{ContactRecord, Exit};
+use tidegate_model::{QueueName, Timestamp};
+
+/// Collects the names of queues, also of those that were removed later, and passes the replay on.
+struct QueueNames<'a> {
+    names: BTreeMap<QueueName, String>,
+    next: &'a mut dyn Witness,
+}
+
+impl QueueNames<'_> {
+    fn add(&mut self, policy: &WholePolicy) {
+        self.names.extend(policy.base().queues.iter().map(|queue| (QueueName::of(&queue.name), queue.name.clone())));
+    }
+}
+
+impl Witness for QueueNames<'_> {
+    fn entry(&mut self, entry: &Entry<'_>) {
+        if let Input::Admin(Admin::Policy { plan, .. }) = entry.input
+            && let Some(policy) = WholePolicy::decode(plan)
+        {
+            self.add(&policy);
+        }
+        self.next.entry(entry);
+    }
+
+    fn output(&mut self, entry: &Entry<'_>, output: &Output) {
+        self.next.output(entry, output);
+    }
+
+    fn finished(&mut self, tenant: &Tenant) {
+        tenant.whole_policy().iter().for_each(|policy| self.add(policy));
+        self.next.finished(tenant);
+    }
+}
 
 /// Reads a stopped node's log into `sink`.
 ///
@@ -33,11 +69,12 @@ pub fn read_journal_before(
     sink: &mut impl Sink,
     witness: &mut dyn Witness,
 ) -> Result<ReadReport, ReadError> {
-    let replay = replay_dir_before(path, Keep::Contacts, witness)?;
+    let mut queues = QueueNames { names: BTreeMap::new(), next: witness };
+    let replay = replay_dir_before(path, Keep::Contacts, &mut queues)?;
     let file = path.display().to_string();
     let mut report = ReadReport::default();
     for tenant in replay.tenants.values() {
-        from_records(&tenant.contacts, &file, zone, &mut report, sink)?;
+        from_named_records(&tenant.contacts, &queues.names, &file, zone, &mut report, sink)?;
     }
     if report.rows == 0 {
         return Err(ReadError::Empty { file });
@@ -59,14 +96,35 @@ pub fn from_records(
     report: &mut ReadReport,
     sink: &mut impl Sink,
 ) -> Result<(), ReadError> {
+    from_named_records(records, &BTreeMap::new(), file, zone, report, sink)
+}
+
+/// What a queue is called when its name is unknown.
+pub fn queue_by_number(queue: QueueName) -> String {
+    format!("queue {:x}", queue.0)
+}
+
+/// As [`from_records`], with the names of the queues.
+///
+/// # Errors
+/// [`ReadError::Names`].
+pub fn from_named_records(
+    records: &[ContactRecord],
+    queues: &BTreeMap<QueueName, String>,
+    file: &str,
+    zone: &Zone,
+    report: &mut ReadReport,
+    sink: &mut impl Sink,
+) -> Result<(), ReadError> {
     // Records come in the order of exits; days are fitted in the order of requests.
     let mut sorted: Vec<&ContactRecord> = records.iter().collect();
     sorted.sort_by_key(|record| (record.requested_at.unwrap_or(record.began_at), record.contact));
     for record in sorted {
         report.rows += 1;
         // A customer who never asks for an agent leaves in a menu or with a bot. These others were outbound or internal.
-        let was_ours = record.offers > 0 || matches!(record.exit, Exit::Served | Exit::AbandonedWaiting | Exit::NotConnected(_));
-        if record.requested_at.is_none() && was_ours {
+        let was_ours = record.offers > 0
+            || matches!(record.exit, Exit::Served | Exit::CustomerLeft | Exit::AbandonedWaiting | Exit::NotConnected(_));
+        if (record.requested_at.is_none() && was_ours) || matches!(record.exit, Exit::Cancelled(_)) {
             report.ignored += 1;
             continue;
         }
@@ -82,7 +140,8 @@ pub fn from_records(
             }
         };
         let named = |source| ReadError::Names { file: file.to_owned(), line: report.rows, source };
-        let class = sink.names().class(&format!("queue {:x}", record.queue.0)).map_err(named)?;
+        let queue = queues.get(&record.queue).cloned().unwrap_or_else(|| queue_by_number(record.queue));
+        let class = sink.names().class(&queue).map_err(named)?;
         let local = |at: Timestamp| wall.shows(universal(at));
         let asked = record.requested_at.map_or_else(|| local(record.began_at), local);
         let waited_ms = |until: Timestamp| local(until).since(asked);

@@ -8,7 +8,7 @@
 
 mod bank;
 mod csv;
-mod journal;
+pub(crate) mod journal;
 pub(crate) mod lines;
 mod moment;
 
