@@ -126,7 +126,7 @@ pub struct Serve {
     #[arg(long)]
     pub dir: Option<PathBuf>,
     /// Failed authentications allowed per second from one address, with bursts of 20 times as many. Behind a proxy, all clients
-    /// share one address.
+    /// share one address, unless the proxy is in `http.trusted_proxies`.
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub auth_failures: u32,
     /// Add a simulated WeChat account, with a web page that plays the customer's phone.

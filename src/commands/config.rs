@@ -101,6 +101,19 @@ fn export(dir: &Path, tenant: u32, node: &Asked, lang: Lang) -> Result<(), Failu
             "skill" => lang.say("A skill whose name is not stored is left out: ", "未导出名称未保存的技能："),
             "queue" => lang.say("A queue whose name is not stored is left out: ", "未导出名称未保存的队列："),
             "agent" => lang.say("Changes to the AI agent's seat are left out: ", "未导出对 AI 坐席本身的修改："),
+            "peak_plan" => lang.say("Peak plan exported as off, to be switched on again: ", "未导出预案的启用状态，需重新启用："),
+            "customers" => lang.say("Saved customers are left out: tenant ", "未导出已保存的客户：租户 "),
+            "blocks" => {
+                lang.say("Blocks are left out; block these customers again: tenant ", "未导出屏蔽状态，需重新屏蔽这些客户：租户 ")
+            }
+            "campaigns" => lang.say("Campaigns and their lists are left out: tenant ", "未导出外呼任务及其名单：租户 "),
+            "do_not_call" => lang.say(
+                "The do-not-call list is left out; start no campaign without it: tenant ",
+                "未导出免打扰名单，补齐之前请勿启动外呼任务：租户 ",
+            ),
+            "workforce" => {
+                lang.say("Forecasts, schedules and other workforce data are left out: tenant ", "未导出预测、班表等排班数据：租户 ")
+            }
             _ => lang.say("Left out: ", "未导出："),
         };
         lines.push(format!("{label}{}", one["name"].as_str().unwrap_or_default().replace(char::is_control, " ")));

@@ -72,7 +72,7 @@ pub struct File {
     /// Webhooks.
     #[serde(default)]
     pub webhooks: WebhookSettings,
-    /// What the inboxes, accounts and AI agents that are made over the API may reach and share.
+    /// What the resources that are made over the API may reach and share.
     #[serde(default)]
     pub(crate) resources: super::ResourceSettings,
     /// Logging to standard error.

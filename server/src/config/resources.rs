@@ -1,4 +1,4 @@
-//! The `[resources]` section: what the inboxes, accounts and AI agents that are made over the API may reach and share.
+//! The `[resources]` section: what the resources that are made over the API may reach and share.
 
 use super::check::Faults;
 use super::layers::Path as Field;

@@ -37,7 +37,7 @@ pub(crate) struct Quotas {
     /// Days for which it needs the node's audit log, unless `retention.audit_days` is longer. The default is for ever.
     #[schemars(range(min = 1, max = 36_500))]
     pub(crate) audit_days: Option<u32>,
-    /// Inboxes, provider accounts, mailboxes, lines and AI agents that it may create over the API. Each seat of an AI
+    /// Resources that it may create over the API: channels, AI agents, documents, tools, forms and cards. Each seat of an AI
     /// agent counts as one. The default is 200. Above 1000, it makes room only for seats.
     #[schemars(range(max = 20_000))]
     pub(crate) resources_max: Option<u32>,

@@ -34,7 +34,7 @@ const WATCHED: [(&str, &str); 14] = [
     ("placement", "a change of a tenant's cell may go unnoticed"),
     ("audit/", "the audit log is incomplete"),
     ("accounts/", "the channel account has lost its position at the provider"),
-    ("documents/", "a user, a canned reply, an added FAQ entry or the list of policy versions is lost"),
+    ("documents/", "a user, a customer, a resource or something else made in the console or over the API is lost"),
     ("drafts/", "agents' verdicts on drafts are lost"),
     ("policies/", "the text of this policy may not be shown"),
     ("webhooks/", "the webhook has lost its settings, its position or its dead letters"),

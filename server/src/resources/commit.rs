@@ -325,7 +325,7 @@ impl Resources {
             return Err(Problem::of("limit-reached", detail));
         }
         if before.is_none() && is_counted(next) && stored.iter().filter(|one| is_counted(one)).count() >= SEPARATE_RESOURCES_MAX {
-            let detail = format!("a tenant can have {SEPARATE_RESOURCES_MAX} inboxes, accounts and AI agents, whatever its quota");
+            let detail = format!("a tenant can have {SEPARATE_RESOURCES_MAX} resources, whatever its quota");
             return Err(Problem::of("limit-reached", detail));
         }
         let bytes = |one: &Stored| one.file_sizes.values().sum::<usize>();

@@ -7,6 +7,7 @@ use super::catalogue::{Entry, without_nulls};
 use super::kinds::{Config, Surroundings};
 use super::stored::{Numbers, Place, Retired};
 use super::write::pointer;
+use crate::workforce::Family;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -23,6 +24,13 @@ use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Table};
 
 /// The key under which a table of the file has the listener that resources from the API share.
 const LISTENERS: [(&str, &str); 2] = [(tidegate_voice::Voice::SECTION, "sip"), (tidegate_email::Email::SECTION, "smtp")];
+
+/// The records that no file can declare: the kind under which they are named as left out, and where they are stored.
+const RECORDS: [(&str, Family, &str); 3] = [
+    ("campaigns", Family::Campaigns, "campaign/"),
+    ("do_not_call", Family::Campaigns, "list/"),
+    ("workforce", Family::Workforce, ""),
+];
 
 /// What routing knows of a tenant.
 struct Roster {
@@ -143,6 +151,13 @@ impl Resources {
         self.add_roster(tenant, &roster, &entries, &mut table, &mut export).await?;
         for (kind, name) in declared::left_out(&self.api, tenant).await? {
             export.leave_out(kind, name);
+        }
+        let shelf = self.catalogue.documents.shelf();
+        let stored = tokio::task::spawn_blocking(move || {
+            RECORDS.map(|(kind, family, prefix)| family.may_have(&*shelf, tenant, prefix).then_some(kind))
+        });
+        for kind in stored.await.map_err(|_| Problem::internal("the tenant's records cannot be read"))?.into_iter().flatten() {
+            export.leave_out(kind, tenant.0.to_string());
         }
         let Item::Table(document) = item(&without_nulls(json!({ "tenant": [table] })), 0) else {
             return Err(Problem::internal("the tenant cannot be written as TOML"));

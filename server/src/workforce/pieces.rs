@@ -83,6 +83,11 @@ impl Family {
         document_name(tenant, self.root_kind() + 1, piece.into())
     }
 
+    /// Whether this node's copy has a record whose `kind/key` begins with `prefix`, or cannot be read just now. Blocking.
+    pub(crate) fn may_have(self, shelf: &dyn Shelf, tenant: TenantId, prefix: &str) -> bool {
+        Index::read(shelf, self, tenant).ok().is_none_or(|index| index.entries().any(|(name, _)| name.starts_with(prefix)))
+    }
+
     pub(crate) fn piece_number(self, name: Name) -> Option<u32> {
         name.of.checked_sub(self.piece_name(name.tenant, 0).of)?.try_into().ok()
     }

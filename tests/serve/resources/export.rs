@@ -3,6 +3,7 @@
 use super::ai::{FAQ, POLICY, await_answer, bot};
 use super::mechanism::SECRET;
 use super::{ADMIN, column, post};
+use crate::serve::campaigns::{self, Client, LINE};
 use crate::serve::cluster::stand::Stand;
 use crate::serve::configured::{Site, reload};
 use crate::serve::workplace::{ask, get, ok, text};
@@ -105,6 +106,38 @@ async fn a_fresh_node_that_starts_from_an_export_serves_the_same() {
     TcpStream::connect(&sip).expect("the lines listen");
     let left_out = get(&node, ADMIN, "tenants/7/configuration")["left_out"].take();
     assert_eq!(left_out, json!([{ "kind": "files", "name": "ai/bot" }, { "kind": "files", "name": "inbox/shop" }]));
+}
+
+#[test]
+fn the_export_names_each_kind_of_data_that_no_file_can_hold() {
+    let site = campaigns::site_with(LINE);
+    let node = site.start();
+    let client = Client::of(&node);
+    let plan = json!({ "rule": [{ "queue": "sales", "wait_over": "2min", "action": "overflow", "to": "support" }] });
+    client.ok("PUT", "policy/peak-plans/spill", plan);
+    let names =
+        |kind: &str| client.get("configuration")["left_out"].as_array().expect("a list").iter().any(|one| one["kind"] == kind);
+    for (kind, method, path, body) in [
+        ("campaigns", "POST", "campaigns", json!({ "name": "Renewals", "account": "hotline", "queue": "sales" })),
+        ("do_not_call", "POST", "do-not-call", json!({ "addresses": ["+12125550123"] })),
+        ("workforce", "PUT", "workforce/events", json!({ "revision": 0, "days": { "holidays": "us", "events": [] } })),
+        ("customers", "POST", "customers", json!({ "external_ids": ["wei"] })),
+        ("blocks", "PUT", "customers/wei/block", Value::Null),
+        ("peak_plan", "POST", "peak-plans/spill/on", json!({ "lasts_s": 600 })),
+    ] {
+        assert!(!names(kind), "there is no {kind} yet");
+        client.ok(method, path, body);
+        assert!(names(kind), "{kind} is not named");
+    }
+    let (dir, token) = (site.path("export"), site.path("ops.token"));
+    let (out, token) = (dir.to_str().expect("UTF-8"), token.to_str().expect("UTF-8"));
+    let printed = tidegate(["config", "export", out, "--at", &node.base(), "--token-file", token]).ends(0, &[]).out;
+    for words in ["Campaigns", "do-not-call list", "workforce data", "Saved customers", "Blocks", "switched on again: spill"] {
+        assert!(printed.contains(words), "{printed}");
+    }
+    assert!(fs::read_to_string(dir.join("tenant.toml")).expect("a tenant").contains("# Left out: do_not_call"));
+    client.ok("DELETE", "campaigns/1", Value::Null);
+    assert!(!names("campaigns") && names("do_not_call"));
 }
 
 fn site_with(keys: &str) -> Site {

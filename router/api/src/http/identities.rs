@@ -44,7 +44,7 @@ pub(super) struct Identities {
 pub(super) struct Identity {
     /// A hash of 32 hexadecimal digits, equal wherever the same identity was verified.
     identity: String,
-    /// `token`, `union_id` or `phone`.
+    /// `token`, `union_id`, `phone` or `email`.
     by: &'static str,
     /// True while the identity links conversations; false once it is revoked.
     stands: bool,

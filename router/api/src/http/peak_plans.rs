@@ -126,6 +126,11 @@ async fn switch(ready: &Ready, tenant: TenantId, name: &str, lasts: Millis) -> R
     Ok(Answer::of(StatusCode::OK, &find().await?))
 }
 
+/// The names of the plans that are on.
+pub(super) async fn switched_on(api: &Api, tenant: TenantId) -> Result<Vec<String>, Problem> {
+    Ok(read(api, tenant).await?.plans.into_iter().filter(|plan| plan.on).map(|plan| plan.name).collect())
+}
+
 async fn read(api: &Api, tenant: TenantId) -> Result<PeakPlanList, Problem> {
     let node = api.node(tenant);
     let log_time = node.cell().log_time();

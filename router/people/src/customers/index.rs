@@ -65,6 +65,11 @@ pub fn enforce_blocks(cells: &Cells, documents: Arc<Documents>, secret: [u8; 32]
     });
 }
 
+/// How many saved customers a tenant has, and how many blocked identities.
+pub fn customers_and_blocks(documents: &Documents, tenant: TenantId) -> (usize, usize) {
+    (documents.count::<Stored>(tenant), documents.count::<Block>(tenant))
+}
+
 /// Whether the directory has a record of somebody, on a stopped node with this secret. Blocking.
 pub fn has_record(documents: &Documents, keys: &Keys, node_secret: &[u8], tenant: TenantId, whom: Whom) -> bool {
     // As the server derives the key that it attaches the documents with.

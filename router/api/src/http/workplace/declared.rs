@@ -6,7 +6,7 @@ use super::library::{CannedReply, FaqEntry, id_of, read_entry, read_reply};
 use super::training::exercise::StoredExercise;
 use crate::http::errors::to_problem;
 use crate::http::json::Fields;
-use crate::http::{Api, roster, webhooks};
+use crate::http::{Api, peak_plans, roster, webhooks};
 use crate::oidc::RoleOf;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
@@ -14,7 +14,7 @@ use std::fmt;
 use tidegate_http::Problem;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::{SeatId, TenantId};
-use tidegate_people::internal::{AgentKey, SignInRules, replace_role_map};
+use tidegate_people::internal::{AgentKey, SignInRules, customers_and_blocks, replace_role_map};
 
 /// Something of a tenant that is stored beside the log, and that both the file and the API can write.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -164,6 +164,10 @@ pub async fn left_out(api: &Api, tenant: TenantId) -> Result<Vec<(&'static str, 
     }
     all.extend(webhooks::ids(api, tenant).await?.into_iter().map(|id| ("webhook", id)));
     all.extend(people.suspended_since_ms(tenant).map(|_| ("suspension", tenant.0.to_string())));
+    all.extend(peak_plans::switched_on(api, tenant).await?.into_iter().map(|name| ("peak_plan", name)));
+    let (customers, blocks) = customers_and_blocks(&api.workplace()?.documents, tenant);
+    all.extend((customers > 0).then(|| ("customers", tenant.0.to_string())));
+    all.extend((blocks > 0).then(|| ("blocks", tenant.0.to_string())));
     Ok(all)
 }
 

@@ -167,7 +167,8 @@ pub struct Export {
 #[schema(as = ConfigurationLeftOut)]
 struct LeftOut {
     /// `user`, `token`, `webhook`, `suspension`, `files` (those on the node that a resource of its file names), `listener` (the
-    /// node's shared one), `skill` or `queue` (one whose name is not stored), or `agent` (changes to an AI agent's seat).
+    /// node's shared one), `skill` or `queue` (one whose name is not stored), `agent` (changes to an AI agent's seat),
+    /// `peak_plan` (that it is on), `customers`, `blocks` (of customers), `campaigns`, `do_not_call` or `workforce`.
     kind: &'static str,
     /// The login, name or id; or what it belongs to.
     name: String,
