@@ -78,6 +78,17 @@ fn the_operator_tutorial_runs() {
     }
     assert!(dir.path().join("backup/manifest.json").exists());
     assert!(printed.contains("tidegate serve --config team/tidegate.toml"), "{printed}");
+    assert!(!printed.contains("no allow-list"), "{printed}");
+
+    let live = shell(
+        &dir,
+        r"sed -i -E 's/^# (\[http\]|public_url|trusted_proxies)/\1/' team/tidegate.toml
+          tidegate serve --config team/tidegate.toml > team.out &
+          until grep -qs /sign-in/# team.out; do kill -0 $!; sleep 0.2; done
+          kill $!; wait $!; cat team.out",
+    );
+    assert!(live.contains("https://support.example.com/sign-in/#"), "{live}");
+    assert!(!live.contains("as an agent"), "{live}");
 }
 
 #[test]
@@ -99,6 +110,17 @@ fn the_planner_tutorial_runs_and_prints_what_it_shows() {
         }
     }
     assert!(commands >= 6 && lines >= 20, "{commands} commands, {lines} lines");
+
+    let own = shell(
+        &dir,
+        "(cat history.csv; sed '1d; s/support/Billing/' history.csv) > two.csv
+         sed s/support/Billing/g centre.toml > billing.toml
+         tidegate forecast two.csv --scenario billing.toml -o own.toml
+         ! tidegate forecast two.csv --begin 2026-10-01",
+    );
+    for wanted in ["queues without a [[demand]] were left out: support\n", "set --begin to a day after the history"] {
+        assert!(own.contains(wanted), "no {wanted} in\n{own}");
+    }
 }
 
 /// One run then covers both languages.

@@ -316,7 +316,9 @@ fn pages(base: &str, lang: Lang, inboxes: &[String], agents: &[serde_json::Value
     for inbox in inboxes {
         println!("  {base}/chat/?inbox={inbox}");
     }
-    println!("{}", lang.say("and as an agent (in another window):", "坐席（另开一个窗口）："));
+    if !agents.is_empty() {
+        println!("{}", lang.say("and as an agent (in another window):", "坐席（另开一个窗口）："));
+    }
     for agent in agents {
         let (name, token) = (agent["name"].as_str().unwrap_or(""), agent["token"].as_str().unwrap_or(""));
         println!("  {name}: {base}/desk/#token={token}");

@@ -253,7 +253,12 @@ fn ahead(
                     "the history has fewer than eight complete days with contacts before",
                     "历史数据中有来量的完整日不足八天，截至",
                 );
+                let is_cut_short =
+                    series.days.len() >= 8 && args.begin.is_some_and(|begin| series.days.keys().any(|day| *day >= begin));
                 let remedy = match args.node.at {
+                    _ if is_cut_short => {
+                        lang.say("set --begin to a day after the history", "请把 --begin 设为历史数据之后的某一天")
+                    }
                     Some(_) => lang
                         .say("widen the range, or choose other queues with --queue", "请扩大日期范围，或用 --queue 选择其他技能组"),
                     None => lang.say(
@@ -377,6 +382,11 @@ fn put(file: &Path, scenario: &mut Scenario, forecasts: &[Forecasted<'_>], keep_
         let what =
             lang.say("no demand is named after a queue in the history; the queues are", "没有与历史数据队列同名的业务；队列有");
         return Err(Failure::Input(anyhow!("{file}: {what} {}", listed(forecasts.iter().map(|forecast| &forecast.series.id)))));
+    }
+    let left_out = listed(forecasts.iter().map(|forecast| &forecast.series.id).filter(|id| !taken.contains_key(id)));
+    if !left_out.is_empty() {
+        let what = lang.say("queues without a [[demand]] were left out:", "以下队列没有对应的 [[demand]]，未写入场景：");
+        eprintln!("{file}: {what} {left_out}");
     }
     Ok(())
 }
