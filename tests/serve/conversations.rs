@@ -215,6 +215,17 @@ async fn an_end_without_a_word_is_missed_and_the_customer_sees_an_ordinary_end()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_agent_without_room_still_sees_who_waits() {
+    let site = site("per_agent_max = 1");
+    let node = site.start();
+    let mut lin = node.desk("Lin").await;
+    let _served = answered(&node, &mut lin).await;
+    let mut page = node.customer().await;
+    soon("begin", page.submit(json!({ "type": "begin" }), "b")).await;
+    assert_eq!(list_page(&lin, "unassigned", None).await["total"], 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_agent_picks_from_the_list_and_a_supervisor_reassigns_over_the_api() {
     let site = site("");
     let node = site.start();

@@ -3,7 +3,7 @@
 use super::Tenant;
 use super::state::{NOWHERE, Owner};
 use alloc::vec::Vec;
-use tidegate_matcher::market::{LaneId, SeatSlot};
+use tidegate_matcher::market::LaneId;
 use tidegate_model::record::Direction;
 use tidegate_model::{AccountId, ContactId, ConversationId, QueueName, SeatId, Timestamp};
 
@@ -155,10 +155,12 @@ impl Tenant {
         let agent = self.seat_slot(seat).and_then(|slot| self.seats.get(slot)).filter(|agent| agent.market != NOWHERE);
         let (Some(agent), Some(plan)) = (agent, &self.plan) else { return Vec::new() };
         let is_async = |queue| plan.queue(queue).is_some_and(|queue| plan.queues[usize::from(queue)].asynchronous.is_some());
+        // The market's profile of the seat also has marks for a lack of room or of time.
+        let mut skills = agent.profile();
+        skills.sort_unstable_by_key(|one| one.skill);
         let lanes = (0..self.market.lane_count()).map(|lane| LaneId(lane as u16)).filter(|lane| {
             self.market.lane_waiting(*lane) > 0
-                && self.market.lane_spec(*lane).is_some_and(|spec| is_async(spec.queue))
-                && self.market.seat_qualifies(SeatSlot(agent.market), *lane, None)
+                && self.market.lane_spec(*lane).is_some_and(|spec| is_async(spec.queue) && spec.requires.admits(&skills))
         });
         let tickets = lanes.flat_map(|lane| self.market.lane_tickets(lane).take(max));
         let mut found: Vec<_> = tickets
