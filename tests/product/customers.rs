@@ -161,6 +161,7 @@ pub(crate) fn sign_in_to_site(tenant: &mut Tenant, _: u32, choice: u32) -> Check
     Check::Visibility.require(is_kept, || format!("customer {who} signed in and lost the chat: {session}"))?;
     let old_token = std::mem::replace(&mut customer.key, text(&session["token"]));
     customer.visitor = None;
+    tenant.ledger.customer(who).is_saved_as_visitor = tenant.ledger.is_saved(who);
     let (status, answer) = tenant.site.request(&old_token, "GET", "/v1/web/transcript?wait_s=0", Value::Null)?;
     Check::Removal.require(status == 401, || format!("the anonymous token of customer {who} reads {answer}"))?;
     tenant.await_dismissal(Owner::Visitor(who))?;

@@ -93,6 +93,10 @@ pub(crate) struct Customer {
     /// Whether they were merged alone, and not again since.
     pub can_be_unmerged: bool,
     pub is_blocked: bool,
+    /// Whether a block has saved them. That record stays until they are erased.
+    pub is_saved_by_block: bool,
+    /// Whether their record is older than their sign-in, and so has their conversation and not the site's id.
+    pub is_saved_as_visitor: bool,
     /// An anonymous visitor's secret id, until they sign in.
     pub visitor: Option<String>,
     /// Replies since their last message.
@@ -252,6 +256,19 @@ impl Ledger {
             let customer = self.customer(*one);
             (customer.merged_into, customer.can_be_unmerged) = (Some(root), group.len() == 1);
         }
+    }
+
+    /// A record that was saved only for the merge goes with it.
+    pub(crate) fn unmerge(&mut self, number: u32) {
+        let root = self.customer(number).merged_into.take();
+        for one in root.into_iter().chain([number]) {
+            self.customer(one).is_saved_as_visitor &= self.is_saved(one);
+        }
+    }
+
+    /// Whether they have a record in the directory, which retention never removes.
+    pub(crate) fn is_saved(&self, number: u32) -> bool {
+        self.group(number).len() > 1 || self.customers.get(&number).is_some_and(|customer| customer.is_saved_by_block)
     }
 
     pub(crate) fn is_blocked(&self, number: u32) -> bool {

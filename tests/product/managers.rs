@@ -1,11 +1,11 @@
 //! What supervisors and administrators do. Each action returns whether it had an effect.
 
 use super::checks;
-use super::failure::Checked;
+use super::failure::{Check, Checked};
 use super::ledger::{Channel, Customer, name_of};
-use super::site::Policy;
+use super::site::{ADMIN, Policy, list};
 use super::sockets::Owner;
-use super::tenant::{Tenant, choose};
+use super::tenant::{REFUSALS, Tenant, choose};
 use serde_json::{Value, json};
 
 /// The id by which the directory finds a customer who has called, or has a text that is not erased.
@@ -15,7 +15,23 @@ pub(crate) fn directory_id(tenant: &Tenant, who: u32) -> Option<String> {
     }
     let texts = &tenant.ledger.texts;
     let text = texts.iter().rfind(|text| text.customer == who && text.erased_ms.is_none() && !text.conversation.is_empty())?;
-    Some(if matches!(Channel::of(who), Channel::Mail | Channel::Task) { name_of(who) } else { text.conversation.clone() })
+    let is_named = match Channel::of(who) {
+        Channel::Mail | Channel::Task => true,
+        // Retention takes a signed-in visitor's id off their conversation, which then no longer leads to them.
+        channel if channel.is_web() && !text.is_kept(tenant.now_ms()) => {
+            let customer = &tenant.ledger.customers[&who];
+            customer.visitor.is_none() && !customer.is_saved_as_visitor
+        }
+        _ => false,
+    };
+    Some(if is_named { name_of(who) } else { text.conversation.clone() })
+}
+
+/// A request about these customers, if the server does not refuse it. It must know those who are saved, however old.
+fn try_directory(tenant: &Tenant, about: &[u32], method: &str, path: &str, body: Value) -> Checked<bool> {
+    let are_saved = about.iter().all(|one| tenant.ledger.is_saved(*one));
+    let refusals = Vec::from_iter(REFUSALS.into_iter().filter(|status| *status != 404 || !are_saved));
+    Ok(tenant.site.expect_or(&refusals, ADMIN, method, &tenant.path(path), body)?.is_some())
 }
 
 /// Gives an agent a contact that nobody is serving.
@@ -66,7 +82,7 @@ pub(crate) fn merge(tenant: &mut Tenant, who: u32, choice: u32) -> Checked<bool>
     let others = tenant.ledger.customers.keys().filter(|other| !group.contains(other));
     let target = choose(others.filter_map(|other| Some((*other, directory_id(tenant, *other)?))), choice);
     let Some((id, (other, into))) = directory_id(tenant, who).zip(target) else { return Ok(false) };
-    let is_done = tenant.try_admin("PUT", &format!("customers/{id}/merge"), json!({ "into": into }))?;
+    let is_done = try_directory(tenant, &[who, other], "PUT", &format!("customers/{id}/merge"), json!({ "into": into }))?;
     if is_done {
         tenant.ledger.merge(who, other);
     }
@@ -77,16 +93,24 @@ pub(crate) fn unmerge(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool>
     let merged = tenant.ledger.customers.iter().filter(|(_, customer)| customer.merged_into.is_some() && customer.can_be_unmerged);
     let known = merged.filter_map(|(who, _)| Some((*who, directory_id(tenant, *who)?)));
     let Some((who, id)) = choose(known, choice) else { return Ok(false) };
+    // Undoing succeeds also where there is no merge.
+    let (found, group) = (tenant.admin("GET", &format!("customers/{id}"), Value::Null)?, tenant.ledger.group(who));
+    Check::Directory.require(list(&found["merged"]).len() + 1 == group.len(), || format!("the merged {group:?} are {found}"))?;
     tenant.admin("DELETE", &format!("customers/{id}/merge"), Value::Null)?;
-    tenant.ledger.customer(who).merged_into = None;
+    tenant.ledger.unmerge(who);
     Ok(true)
 }
 
 fn set_blocked(tenant: &mut Tenant, who: u32, is_blocked: bool) -> Checked<bool> {
     let Some(id) = directory_id(tenant, who) else { return Ok(false) };
-    let is_done = tenant.try_admin(if is_blocked { "PUT" } else { "DELETE" }, &format!("customers/{id}/block"), Value::Null)?;
+    let is_done =
+        try_directory(tenant, &[who], if is_blocked { "PUT" } else { "DELETE" }, &format!("customers/{id}/block"), Value::Null)?;
     if is_done {
-        tenant.ledger.group(who).into_iter().for_each(|one| tenant.ledger.customer(one).is_blocked = is_blocked);
+        for one in tenant.ledger.group(who) {
+            let customer = tenant.ledger.customer(one);
+            customer.is_blocked = is_blocked;
+            customer.is_saved_by_block |= is_blocked;
+        }
     }
     Ok(is_done)
 }
@@ -105,7 +129,7 @@ pub(crate) fn unblock(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool>
 pub(crate) fn erase(tenant: &mut Tenant, who: u32, _: u32) -> Checked<bool> {
     let Some(id) = directory_id(tenant, who) else { return Ok(false) };
     // Retention may have erased them already.
-    if !tenant.try_admin("POST", &format!("customers/{id}/erase"), json!({ "cancel_contacts": true }))? {
+    if !try_directory(tenant, &[who], "POST", &format!("customers/{id}/erase"), json!({ "cancel_contacts": true }))? {
         return checks::is_forgotten(tenant, who).map(|()| false);
     }
     let (group, is_blocked, now_ms) = (tenant.ledger.group(who), tenant.ledger.is_blocked(who), tenant.now_ms());
@@ -120,6 +144,7 @@ pub(crate) fn erase(tenant: &mut Tenant, who: u32, _: u32) -> Checked<bool> {
     for one in group.iter().copied() {
         let customer = tenant.ledger.customer(one);
         *customer = Customer { is_blocked, merged_into: None, forward: None, ..customer.clone() };
+        (customer.is_saved_by_block, customer.is_saved_as_visitor) = (false, false);
         customer.conversation.take_if(|_| Channel::of(one) == Channel::Mail);
         // A page that is loaded again must show nothing of it.
         if tenant.sockets.contains_key(&Owner::Visitor(one)) {

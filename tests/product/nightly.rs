@@ -23,6 +23,16 @@ fn in_a_year_nothing_grows_and_nothing_expires_in_use() {
     }
 }
 
+/// Visitor 0 signs in before their merge, 9 after it, and 18 between two merges. Without the restart, their keys would count as in use.
+#[test]
+fn merges_and_blocks_of_signed_in_visitors_outlast_their_conversations() {
+    let script = "write 1 0; sign_in_to_site; write 1 2; write 1 18; merge 1 18 1; sign_in_to_site; unmerge; merge 1 18 1
+        write 1 9; merge 1 9 1; sign_in_to_site; merge 1 0; write 1 27; sign_in_to_site; catch_up; block 1 27
+        restart; wait 1 0 60000; measure; audit; unmerge; unmerge; unmerge; unblock; erase 1 27; audit";
+    let effective = assert_passes("the old records", &parse(script));
+    assert!(effective.is_superset(&["sign_in_to_site", "unmerge", "unblock", "erase"].into()), "{effective:?}");
+}
+
 #[test]
 fn each_planted_fault_shrinks_to_a_few_steps_that_replay() {
     use Fault::{ErasureIsDropped, NoteIsSent, PageTokenExpires, SnoozeCloses, SpamIsAnOrdinaryEnd};

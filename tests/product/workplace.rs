@@ -65,10 +65,12 @@ pub(crate) fn merge_served(tenant: &mut Tenant, seat: u32, choice: u32) -> Check
         let is_refused = status == 403 && !is_merged()?;
         Check::Directory.require(is_refused, || format!("agent {stranger} merges a colleague's customer: {status} {answer}"))?;
     }
-    // Only a team lead may pass a block on, and retention may have removed either customer.
+    // Only a team lead may pass a block on, and retention may have removed an unsaved customer.
     let expected = if ledger.is_blocked(who) == ledger.is_blocked(other) { 200 } else { 422 };
-    let is_old =
-        |one: &u32| !ledger.texts.iter().any(|text| text.customer == *one && text.is_from_customer && text.is_kept(site.now_ms()));
+    let is_old = |one: &u32| {
+        !ledger.is_saved(*one)
+            && !ledger.texts.iter().any(|text| text.customer == *one && text.is_from_customer && text.is_kept(site.now_ms()))
+    };
     let (status, answer) = merge(seat)?;
     let is_right = (status == expected || (status == 404 && [who, other].iter().any(is_old))) && is_merged()? == (status == 200);
     Check::Directory.require(is_right, || format!("the merge of {who} into {other} is not a {expected}: {status} {answer}"))?;
