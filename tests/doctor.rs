@@ -74,7 +74,10 @@ impl Report {
 fn mailboxes_from_the_file_and_the_api_sign_in_and_send_nothing() {
     let (servers, site) = (MailServers::start(), Site::new());
     let (good, password) = (servers.mailbox(""), servers.path("password").display().to_string());
-    site.doctor(&good, 0).has("ok mail 1/support/imap", "signed in").has("ok mail 1/support/send", "accepts");
+    site.doctor(&good, 0)
+        .has("ok mail 1/support/imap", "signed in")
+        .has("ok mail 1/support/send", "accepts")
+        .has("not_checked mail 1/support/send", "--to");
     let (plain, tls) = (format!("imap://127.0.0.1:{}", servers.imap), format!("imaps://127.0.0.1:{}", servers.imaps));
     site.doctor(&good.replace("ca_file", "# ca_file").replace(&plain, &tls), 1).has("failed mail 1/support/imap", "ca_file");
     let oauth =
@@ -123,7 +126,11 @@ fn postgres_is_checked_for_login_rights_schema_and_clock() {
     let node = site.start();
     until("the tables", || has_tables().then_some(()));
     site.doctor(&user("tidegate"), 0).has("ok database", "is current");
+    until("a stored entry", || (server.query("SELECT count(*) FROM log_cursor WHERE seq > 0").trim() == "1").then_some(()));
     node.kill();
+    server.query("UPDATE log_cursor SET seq = seq + 100000");
+    site.doctor(&user("tidegate"), 1).has("failed database", "is newer");
+    server.query("UPDATE log_cursor SET seq = seq - 100000");
     server.query("GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA public TO guest");
     site.doctor(&user("guest"), 1).has("failed database", "lacks DELETE");
     server.query("DELETE FROM schema_version WHERE version > 1");
@@ -173,6 +180,7 @@ fn a_trunk_signs_in_at_kamailio_without_a_call_or_a_binding() {
         .has("ok trunk 1/line/right", "accepts the login")
         .has("failed trunk 1/line/wrong", "wrong username or password")
         .has("ok trunk 1/line/plain", "200")
+        .has("not_checked service 1/voice/line", "do not register")
         .has("failed trunk 1/line/down", "firewall")
         .has("not_checked trunk 1/line/inbound", "call the line");
 }

@@ -6,6 +6,7 @@
 use crate::config::{Membership, Node};
 use anyhow::{Context, anyhow, ensure};
 use parking_lot::RwLock;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
@@ -34,6 +35,22 @@ pub struct Carrier {
     outsiders: Arc<RwLock<BTreeMap<NodeId, Outsider>>>,
     /// For requests of this node to itself. The transport owns the services.
     services: RwLock<BTreeMap<u8, Weak<dyn Service>>>,
+}
+
+/// What nodes must agree on. A node tells it to another's `tidegate doctor`.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Description {
+    pub(crate) cells: u32,
+    pub(crate) secret_fingerprint: String,
+    /// Each node's shard, which an edge lacks, and whether it is a gateway.
+    pub(crate) roles: BTreeMap<u64, (Option<u32>, bool)>,
+}
+
+impl Description {
+    pub(crate) fn of(own: &Membership) -> Self {
+        let roles = own.layout.nodes.iter().map(|node| (node.id.0, (node.shard.map(|shard| shard.0), node.is_gateway))).collect();
+        Self { cells: own.cells, secret_fingerprint: crate::data_dir::secret::fingerprint(&own.secret), roles }
+    }
 }
 
 /// A listed node that is not of this node's shard.
@@ -209,6 +226,7 @@ impl Carrier {
         let outsider = |node: &Node| (node.id, if node.shard.is_some() { Outsider::OtherShard } else { Outsider::Edge });
         outsiders.extend(all.iter().filter(|node| node.shard.is_none() || node.shard != membership.shard).map(outsider));
         drop(outsiders);
+        tidegate_wire::internal::describe_to_probes(wire, serde_json::to_vec(&Description::of(membership)).unwrap_or_default());
         wire.allow(allowed(membership));
         wire.peers().into_iter().map(|peer| peer.node).filter(|node| !is_listed(node)).for_each(|node| wire.forget(node));
         addresses.retain(|node, _| is_listed(node));

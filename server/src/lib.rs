@@ -97,6 +97,7 @@ pub mod internal {
     pub use crate::ai::replay::{Case, CaseReader, Comparison, Setup, decode_text};
     pub use crate::bucket::BackupBucket;
     pub use crate::config::ai::embedder;
+    pub use crate::config::encoding::read_utf8;
     pub use crate::doctor::{Finding, Verdict, diagnose};
 
     pub use crate::edge::Edge;

@@ -18,7 +18,9 @@ use tidegate_model::{ConversationId, TenantId};
 
 pub fn run(args: &Review, lang: Lang) -> Result<(), Failure> {
     let shown = args.rules.display();
-    let text = std::fs::read_to_string(&args.rules).with_context(|| format!("{shown} cannot be read")).map_err(Failure::Input)?;
+    let text = tidegate_server::internal::read_utf8(&args.rules)
+        .with_context(|| format!("{shown} cannot be read"))
+        .map_err(Failure::Input)?;
     let reviewer = Reviewer::read(&text).map_err(|error| Failure::Input(anyhow!("{shown}: {error}")))?;
     let mut review = Conversations::new(&reviewer);
     let period = Period::new(args.from, args.node.to, args.zone.as_ref())?;

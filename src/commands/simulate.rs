@@ -145,8 +145,8 @@ pub struct Texts {
 /// Reads a scenario and its policy, or the one that is named instead.
 pub fn texts(path: &Path, policy: Option<&Path>) -> anyhow::Result<Texts> {
     let file = path.display();
-    let text =
-        std::fs::read_to_string(path).with_context(|| format!("{file} cannot be read; name a scenario file (TOML, UTF-8)"))?;
+    let text = tidegate_server::internal::read_utf8(path)
+        .with_context(|| format!("{file} cannot be read; name a scenario file (TOML, UTF-8)"))?;
     of_text(path, text, policy)
 }
 
@@ -176,8 +176,8 @@ pub fn config_sha256(scenario: &[u8], policy: &[u8]) -> String {
 /// A policy file's name as errors show it, and its text.
 pub fn policy_text(path: &Path) -> anyhow::Result<(String, String)> {
     let shown = path.display().to_string();
-    let text =
-        std::fs::read_to_string(path).with_context(|| format!("{shown} cannot be read; name a policy file (TOML, UTF-8)"))?;
+    let text = tidegate_server::internal::read_utf8(path)
+        .with_context(|| format!("{shown} cannot be read; name a policy file (TOML, UTF-8)"))?;
     Ok((shown, text))
 }
 

@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 import socket
 import time
 
@@ -39,6 +40,7 @@ class Machine(Reader):
         lines = ["{status} {check} {subject} {detail} {remedy}".format(**one) for one in report["findings"]]
         for head, _, words in (one.partition(" ~ ") for one in expected):
             assert any(line.startswith(head) and words in line for line in lines), "\n".join([head, words, *lines])
+        return "\n".join(line for line in lines if line.startswith("failed"))
 
     def start(self, name="tidegate"):
         self.sh(f"tidegate serve --json -c {name}.toml >{name}.out 2>{name}.log &")
@@ -117,11 +119,14 @@ def test_the_disk(machine):
         chown -R 65534 .; touch data/left-by-root""")
     machine.doctor(0, "not_checked disk permissions ~ root")
     machine.doctor(1, "failed disk permissions ~ left-by-root", before=NOBODY)
+    machine.sh("chmod 400 data/left-by-root")
+    machine.sh(machine.doctor(1, before=NOBODY).split("`")[1])
+    machine.doctor(0, before=NOBODY)
 
 
 def test_addresses_and_the_time_limit(machine):
     machine.doctor(1, "failed listen http ~ address of this machine", flags="-c tidegate.toml --listen 192.0.2.1:8080")
-    machine.doctor(1, "failed listen sip/tcp ~ taken", "ok listen sip/udp", before="TIDEGATE__LISTEN=127.0.0.1:5080")
+    machine.doctor(1, "failed listen sip/tcp ~ its own port", "ok listen sip/udp", before="TIDEGATE__LISTEN=127.0.0.1:5080")
     mailbox = "name = 'm'\naccount = 25\naddress = 'a@shop.example'\nsmtp.listen = '127.0.0.1:25'"
     machine.append("tidegate.toml", f"[[tenant.email]]\n{mailbox}\nsend.server = 'smtp://127.0.0.1:8080'\n")
     with socket.create_server(("127.0.0.1", 8080)):
@@ -131,7 +136,9 @@ def test_addresses_and_the_time_limit(machine):
 def test_a_used_directory_is_unchanged_and_judged_as_by_a_start(machine):
     machine.start()
     machine.until("tidegate doctor -c tidegate.toml | grep 'schema is current'")
-    machine.doctor(0, "ok data ~ is running", "not_checked listen http", "ok clock log")
+    token = json.dumps({"name": "audited", "role": "viewer"})
+    machine.sh(f"curl -H \"Authorization: Bearer $(cat admin.token)\" --json '{token}' 127.0.0.1:8080/v1/tokens")
+    machine.doctor(0, "ok data ~ is running", "not_checked listen http", "ok clock log", "not_checked data ~ replayed")
     for stop in ["kill -9 $!; wait $! || true; rm tidegate.out", "kill $!; wait $!"]:
         machine.sh(stop)
         before = machine.contents()
@@ -144,6 +151,11 @@ def test_a_used_directory_is_unchanged_and_judged_as_by_a_start(machine):
         ("rm -r data/keys", "keys is missing"),
         ("rm data/wal-* data/watermark", "is missing"),
         ("truncate -s 4200 data/wal-*", "damaged"),
+        ("rm data/keys/wrap.key", "wrap.key is missing"),
+        (": >data/keys/wrap.key; touch data/accept-loss", "wrap.key is missing"),
+        ("rm data/keys/keys-0000", "keys-0000 is missing"),
+        ("rm -f data/{wal-*,watermark,snap-*}; touch data/accept-loss", "another log"),
+        ("rm data/token.key; touch data/accept-loss", "audit log"),
         ("echo x >data/tokens.json", "API tokens"),
         ("mkdir data/cluster", "a cluster node"),
         ("echo x >>data/token.key", "was replaced"),
@@ -152,6 +164,13 @@ def test_a_used_directory_is_unchanged_and_judged_as_by_a_start(machine):
         machine.doctor(1, f"failed data ~ {words}")
         machine.refuses_start(words)
     machine.doctor(1, "not_checked resources ~ console")
+    for damage in ["rm data/token.key", ": >data/token.key", "rm data/wal-* data/watermark"]:
+        machine.sh(f"rm -r data tidegate.out; cp -a good data; {damage}")
+        names, directory, marker = re.search(r"move (.*) out of (.*) and create the file (.*)", machine.doctor(1)).groups()
+        machine.sh(f"(cd {directory}; rm -rf {names}); touch {marker}")
+        machine.doctor(0)
+        machine.start()
+        machine.sh("kill $!; wait $!")
     machine.sh("rm -r data; cp -a good data; rm -r data/{keys,blobs}; touch data/accept-loss")
     machine.sh("rm data/history/history.sqlite*; seq 999 >data/history/history.sqlite")
     before = machine.contents()
@@ -191,6 +210,9 @@ def test_peers_are_asked_without_disturbing_them(machine):
     machine.doctor(0, "ok peer edge1", "ok clock peer/edge1", "ok clock log", "ok data ~ is running", flags=node)
     machine.doctor(0, "ok peer node1", "not_checked listen http", flags=edge)
     machine.doctor(1, "failed peer edge1 ~ belongs to cluster", before="TIDEGATE__CLUSTER__NAME=other", flags=node)
+    machine.sh("sed /^role/d edge1.toml >voter.toml; openssl rand -hex 32 >other")
+    machine.doctor(1, "failed peer node1 ~ edge1 with another role", flags="-c voter.toml")
+    machine.doctor(1, "failed peer edge1 ~ another cluster secret", before="TIDEGATE__CLUSTER__SECRET_FILE=other", flags=node)
     machine.sh(f"cc -shared -fPIC {manual.ROOT}/tests/serve/golden/clock.c -o clock.so")
     machine.doctor(1, "failed clock peer/edge1 ~ by -", before="LD_PRELOAD=./clock.so CLOCK_SHIFT_S=600", flags=node)
     assert machine.sh(partings) == before
@@ -200,3 +222,42 @@ def test_peers_are_asked_without_disturbing_them(machine):
     machine.sh("openssl pkey -inform DER -in key.der -out node1.key")
     machine.issue("node1", -9, -1)
     machine.doctor(1, "failed certificate cluster ~ expired", "failed peer edge1 ~ the peer says", flags=node)
+
+
+def test_cells_and_the_owner_of_a_log(machine):
+    machine.sh("rm policy.toml admin.token; tidegate cluster init .; export TIDEGATE__CLUSTER__CELLS=2")
+    machine.sh("for n in 1 2 3; do tidegate serve -c node$n.toml >$n.log 2>&1 & done")
+    machine.until("curl 127.0.0.1:8083/readyz")
+    machine.sh("kill -9 $!; wait $! || true")
+    flags = "-c node3.toml"
+    machine.doctor(1, "failed peer node1 ~ same `cells`", before="TIDEGATE__CLUSTER__CELLS=3", flags=flags)
+    machine.doctor(1, "failed data ~ cells = 2", before="TIDEGATE__CLUSTER__CELLS=1", flags=flags)
+    machine.doctor(0, "ok peer node1 ~ same roles", flags=flags)
+    machine.doctor(0, "not_checked data ~ majority", flags=f"{flags} --dir new")
+    machine.doctor(1, "failed data ~ its own directory", flags="-c node2.toml --dir node3 --timeout 3")
+    assert "accept-loss" not in machine.doctor(1, before="env -u TIDEGATE__CLUSTER__CELLS", flags="-c tidegate.toml --dir node3")
+
+
+def test_no_error_repeats_a_secret(machine):
+    good = (machine.home / "tidegate.toml").read_text()
+    mailbox = "[[tenant.email]]\nname = 'm'\naccount = 25\naddress = 'a@shop.example'\n"
+    history = ["password = 'HUSH'", "pw = HUSH", "password: HUSH", "HUSH==", "url = 'postgres://a:HUSH@localhost", "url = 1 # HUSH"]
+    mail = ["password = 'HUSH'", "oauth = 'HUSH'", "send = { pw = 'HUSH' }", "send.server = 'smpt://a:HUSH@localhost'"]
+    for tail in [f"[history]\n{line}" for line in history] + [mailbox + line for line in mail]:
+        (machine.home / "bad.toml").write_text(f"{good}\n{tail}\n")
+        for command in ["doctor -c", "serve -c", "config explain", "cluster remove node1 -c"]:
+            printed = machine.sh(f"tidegate {command} bad.toml || true")
+            assert "bad.toml" in printed and "HUSH" not in printed, (command, tail)
+    for name in ["HISTORY", "HISTORY__PASSWORD", "ADMIN"]:
+        assert "HUSH" not in machine.sh(f"! TIDEGATE__{name}=HUSH tidegate config check tidegate.toml")
+
+
+def test_another_encoding_is_named(machine):
+    for file in [machine.home / "policy.toml", machine.home / "tidegate.toml"]:
+        text = "# 客服\n" + file.read_text()
+        for encoding, name in [("utf-16", "UTF-16"), ("utf-16-le", "UTF-16"), ("gb18030", "GBK")]:
+            file.write_text(text, encoding)
+            printed = machine.sh("! tidegate doctor -c tidegate.toml")
+            assert file.name in printed and f"{name}; save the file as UTF-8" in printed and "the path" not in printed
+        file.write_text(text, "utf-8-sig")
+        machine.doctor(0)

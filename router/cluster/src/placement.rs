@@ -207,6 +207,15 @@ impl Register {
     }
 }
 
+/// Compares the tenants of each cell with the record in `file`, as a start does. True if the start need ask no other node.
+///
+/// # Errors
+/// Why the node would not start.
+pub fn check_placement(file: PathBuf, cells: &[Vec<TenantId>]) -> Result<bool, PlacementError> {
+    let wanted = Placement::of(cells)?;
+    Ok(Register::open(file.try_exists()?.then_some(file), &wanted)?.recorded.into_inner().has(&wanted))
+}
+
 async fn ask_majority(
     asked: &Asked,
     wanted: &Placement,

@@ -48,7 +48,7 @@ pub struct Cursor {
 
 impl Cursor {
     /// Log time never goes back, so a stored entry cannot be later than the cursor.
-    fn check(self, seq: Seq, at: Timestamp) -> Result<(), Error> {
+    pub(crate) fn check(self, seq: Seq, at: Timestamp) -> Result<(), Error> {
         if seq <= self.seq && at > self.at { Err(Error::Foreign) } else { Ok(()) }
     }
 }

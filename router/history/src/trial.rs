@@ -1,8 +1,10 @@
 //! Tries a database before a node needs it. Nothing is left behind.
 
+use crate::projector::Cursor;
 use crate::sql::{Access, Db, Pool, open_untouched, params};
 use crate::{Database, Error, Settings, schema};
 use std::path::Path;
+use tidegate_model::{Seq, Timestamp};
 
 /// What a start would find in a database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,6 +25,18 @@ pub struct Inspection {
     pub tables: Tables,
     /// How far a server's clock is ahead, less what the round trip can explain.
     pub skew_ms: Option<i64>,
+    /// That of the first cell, which is a standalone node's only one.
+    cursor: Cursor,
+}
+
+impl Inspection {
+    /// Compares the database with an entry of a standalone node's log, as the node does before it writes.
+    ///
+    /// # Errors
+    /// [`Error::Foreign`].
+    pub fn check_entry(&self, seq: Seq, at: Timestamp) -> Result<(), Error> {
+        self.cursor.check(seq, at)
+    }
 }
 
 impl Settings {
@@ -53,8 +67,12 @@ pub fn inspect(settings: &Settings, dir: &Path, wall_ms: fn() -> u64) -> Result<
     let mut db = match settings.database.clone().unwrap_or_else(|| Database::Sqlite(dir.join(crate::FILE))) {
         Database::Sqlite(path) => {
             let count = "SELECT count(*) FROM sqlite_schema WHERE name = 'schema_version'";
-            let tables = if path.try_exists()? { tables(&mut *open_untouched(&path)?, count)? } else { Tables::Missing };
-            return Ok(Inspection { tables, skew_ms: None });
+            let (tables, cursor) = if path.try_exists()? {
+                contents(&mut *open_untouched(&path)?, count)?
+            } else {
+                (Tables::Missing, Cursor::default())
+            };
+            return Ok(Inspection { tables, skew_ms: None, cursor });
         }
         server => Pool::new(server, settings.schema.clone()).connect()?,
     };
@@ -62,7 +80,6 @@ pub fn inspect(settings: &Settings, dir: &Path, wall_ms: fn() -> u64) -> Result<
     let before = wall_ms();
     let theirs = db.int("SELECT (extract(epoch FROM clock_timestamp()) * 1000)::bigint", params![])?;
     let skew_ms = theirs.map(|theirs| theirs.wrapping_sub(theirs.max(before).min(wall_ms())).cast_signed());
-    let tables = tables(&mut *db, "SELECT count(to_regclass('schema_version'))")?;
     let lacking =
         "SELECT r FROM unnest(ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE']) r WHERE NOT has_table_privilege(to_regclass(?1), r)";
     for table in schema::tables() {
@@ -71,18 +88,25 @@ pub fn inspect(settings: &Settings, dir: &Path, wall_ms: fn() -> u64) -> Result<
             return Err(Error::Misconfigured(format!("the user lacks {rights} on the table {table}; grant these rights")));
         }
     }
+    let (tables, cursor) = contents(&mut *db, "SELECT count(to_regclass('schema_version'))")?;
     db.commit()?;
     drop(db);
     if tables != Tables::Older {
         settings.try_database()?;
     }
-    Ok(Inspection { tables, skew_ms })
+    Ok(Inspection { tables, skew_ms, cursor })
 }
 
 /// `count` asks whether the table `schema_version` exists.
-fn tables(db: &mut Db, count: &str) -> Result<Tables, Error> {
+fn contents(db: &mut Db, count: &str) -> Result<(Tables, Cursor), Error> {
     if db.int(count, params![])? == Some(0) {
-        return Ok(Tables::Missing);
+        return Ok((Tables::Missing, Cursor::default()));
     }
-    Ok(if schema::version(db)? < schema::NEWEST { Tables::Older } else { Tables::Current })
+    let tables = if schema::version(db)? < schema::NEWEST { Tables::Older } else { Tables::Current };
+    let cursors = db.all("SELECT seq, at_ms FROM log_cursor WHERE cell = 1", params![], |row| Cursor {
+        seq: Seq(row.int(0)),
+        at: Timestamp(row.int(1)),
+        ..Cursor::default()
+    })?;
+    Ok((tables, cursors.first().copied().unwrap_or_default()))
 }

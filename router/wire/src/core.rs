@@ -28,6 +28,8 @@ pub(crate) struct Core {
     pub endpoint: quinn::Endpoint,
     pub client: quinn::ClientConfig,
     pub tally: Tally,
+    /// What a probe is told.
+    pub description: RwLock<Vec<u8>>,
     started: Instant,
     peers: Mutex<BTreeMap<NodeId, Arc<Peer>>>,
     services: RwLock<BTreeMap<ServiceId, Arc<dyn Service>>>,
@@ -62,6 +64,7 @@ impl Core {
             listener: RwLock::default(),
             link_host: RwLock::default(),
             stream_host: RwLock::default(),
+            description: RwLock::default(),
             floors: Mutex::default(),
             faults: Mutex::default(),
             leaving: AtomicBool::new(false),

@@ -113,7 +113,7 @@ async fn meet(core: &Arc<Core>, incoming: quinn::Incoming) -> Result<(), Parting
     let quic = timeout(limit, incoming.into_future()).await.map_err(late)?.map_err(|error| Parting::from(&error))?;
     if probe::is_probe(&quic) {
         // A probe that breaks off is no fault of the cluster.
-        drop(timeout(probe::PATIENCE, probe::answer(core.config(), &quic)).await);
+        drop(timeout(probe::PATIENCE, probe::answer(core, &quic)).await);
         return Ok(());
     }
     let greeted = timeout(limit, greet(core, &quic, None)).await;

@@ -45,5 +45,6 @@ pub use view::{PeerView, Standing};
 #[doc(hidden)]
 pub mod internal {
     pub use crate::probe::{Probed, probe};
+    pub use crate::streams::describe_to_probes;
     pub use crate::streams::{ConnectionId, Stream, connection_to, host_streams, open_stream};
 }

@@ -46,6 +46,11 @@ pub fn connection_to(wire: &NodeWire, peer: NodeId) -> Result<ConnectionId, Wire
     current(wire.core(), peer).map(|conn| ConnectionId(conn.quic.stable_id()))
 }
 
+/// Sets what a probe reads from its stream, after the clock.
+pub fn describe_to_probes(wire: &NodeWire, description: Vec<u8>) {
+    *wire.core().description.write().unwrap_or_else(std::sync::PoisonError::into_inner) = description;
+}
+
 /// Opens a stream, and returns when the peer has taken it. Give it a deadline: a peer of an earlier release never answers.
 ///
 /// # Errors

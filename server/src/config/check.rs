@@ -12,7 +12,7 @@ use super::layers::{Environment, Path as Field, Places, layers};
 use crate::ai::AiConfig;
 use crate::channels::{Accounts, Registry, Table};
 use crate::suggest::unknown;
-use anyhow::{Context, anyhow};
+use anyhow::anyhow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
@@ -121,7 +121,7 @@ pub fn read_with(path: &Path, environment: &Environment) -> anyhow::Result<Check
 
 /// The same for a server with other channels.
 pub fn read_for(path: &Path, environment: &Environment, registry: &Registry) -> anyhow::Result<Checked> {
-    let text = std::fs::read_to_string(path).with_context(|| format!("{}: cannot be read; check the path", path.display()))?;
+    let text = super::encoding::read_configuration(path)?;
     read_text(path, &text, environment, registry)
 }
 
@@ -139,7 +139,7 @@ pub fn read_text(path: &Path, text: &str, environment: &Environment, registry: &
     }
     faults.found.sort();
     let lines: Vec<String> = faults.found.into_iter().map(|(_, line)| line).collect();
-    Err(anyhow!(lines.join("\n")))
+    Err(anyhow!(super::redact::urls(&lines.join("\n"))))
 }
 
 /// Checks an address to listen on.
@@ -335,7 +335,7 @@ fn read_tokens(base: &Path, admins: &[Admin], faults: &mut Faults<'_>) -> Vec<(S
                  /v1/tenants/{tenant}/seats/{seat}/token";
             faults.add(&at.then("scope"), "admin.scope", problem);
         }
-        match std::fs::read_to_string(&file) {
+        match super::encoding::read_utf8(&file) {
             Ok(text) => {
                 let token = text.lines().next().unwrap_or("").trim().to_owned();
                 if let Err(error) = table.add(&token, AdminGrant::of_node(admin.name.clone(), role)) {
@@ -366,7 +366,7 @@ pub(super) const fn role(role: Role) -> auth::Role {
 
 fn read_review(base: &Path, tenant: &Tenant, at: &Field, faults: &mut Faults<'_>) -> Option<String> {
     let path = base.join(tenant.review.as_ref()?);
-    let read = std::fs::read_to_string(&path).map_err(|error| error.to_string());
+    let read = super::encoding::read_utf8(&path).map_err(|error| error.to_string());
     match read.and_then(|text| Reviewer::read(&text).map(|_| text).map_err(|error| error.to_string())) {
         Ok(text) => Some(text),
         Err(problem) => {
@@ -401,10 +401,11 @@ fn read_policy(base: &Path, tenant: &Tenant, tenant_at: &Field, faults: &mut Fau
     let at = base.join(&tenant.policy);
     let shown = at.display().to_string();
     let policy_at = tenant_at.then("policy");
-    let text = match std::fs::read_to_string(&at) {
+    let text = match super::encoding::read_utf8(&at) {
         Ok(text) => text,
         Err(error) => {
-            faults.add(&policy_at, "tenant.policy", format!("{shown}: {error}; check the path of the policy file"));
+            let remedy = if error.kind() == std::io::ErrorKind::InvalidData { "" } else { "; check the path of the policy file" };
+            faults.add(&policy_at, "tenant.policy", format!("{shown}: {error}{remedy}"));
             return None;
         }
     };

@@ -187,7 +187,7 @@ fn secret(base: &Path, cluster: &Cluster, at: &Field, faults: &mut Faults<'_>) -
         let problem = format!("{}: {problem}; generate one with `openssl rand -hex 32` and copy it to every node", file.display());
         faults.add(&at.then("secret_file"), "cluster.secret_file", problem);
     };
-    match std::fs::read_to_string(&file) {
+    match super::encoding::read_utf8(&file) {
         Ok(text) => {
             let secret = text.lines().next().unwrap_or("").trim().as_bytes().to_vec();
             if secret.len() >= SECRET_BYTES_MIN {

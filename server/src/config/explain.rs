@@ -1,7 +1,7 @@
 //! Where every setting of a node comes from: the file's line, a variable, or a default.
 //!
 //! For the operator who asks "why does it listen there". Secrets are never in a configuration (tokens are files), so
-//! everything can be shown.
+//! everything but a password in a URL can be shown.
 
 use super::file::File;
 use super::layers::{Environment, Path as Field, Place, layers};
@@ -46,7 +46,7 @@ pub enum Origin {
 /// As `config check`, but only for the form: values are not looked at.
 pub fn explain(path: &Path, environment: &Environment) -> anyhow::Result<Vec<Setting>> {
     let shown = path.display().to_string();
-    let text = std::fs::read_to_string(path).with_context(|| format!("{shown}: cannot be read; check the path"))?;
+    let text = super::encoding::read_configuration(path)?;
     let layers = layers(&shown, &text, environment, &Registry::default()).map_err(|fault| anyhow!(fault))?;
     let mut settings = Vec::new();
     walk(&Field::default(), &value(&layers.file)?, &mut |field, value| {
@@ -55,7 +55,8 @@ pub fn explain(path: &Path, environment: &Environment) -> anyhow::Result<Vec<Set
             Place::Variable(variable) => Origin::Environment { variable },
             Place::Default => Origin::Default,
         };
-        settings.push(Setting { path: field.to_string(), value: value.clone(), origin });
+        let value = value.as_str().map_or_else(|| value.clone(), |text| super::redact::urls(text).into());
+        settings.push(Setting { path: field.to_string(), value, origin });
     });
     Ok(settings)
 }

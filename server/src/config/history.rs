@@ -41,8 +41,8 @@ pub(super) fn read_history(base: &Path, file: &File, faults: &mut Faults<'_>) ->
     let ca_file = file.history.ca_file.as_ref().map(|name| base.join(name));
     let password = file.history.password_file.as_ref().and_then(|name| {
         let path = base.join(name);
-        let read =
-            std::fs::read_to_string(&path).map(|text| text.trim_start_matches('\u{feff}').lines().next().unwrap_or("").to_owned());
+        let read = super::encoding::read_utf8(&path)
+            .map(|text| text.trim_start_matches('\u{feff}').lines().next().unwrap_or("").to_owned());
         let problem = |error| format!("{}: {error}; create the file with the password on its first line", path.display());
         read.map_err(|error| faults.add(&at.then("password_file"), "history.password_file", problem(error))).ok()
     });

@@ -6,6 +6,7 @@
 //! needs those writes a file. [`Places`] finds a setting again: its line, or the variable that gave it.
 
 use super::file::{File, Tenant};
+use super::redact;
 use crate::channels::{Common, Registry, Table};
 use config::builder::DefaultState;
 use config::{ConfigBuilder, ConfigError, FileFormat};
@@ -172,7 +173,8 @@ pub fn layers(shown: &str, text: &str, environment: &Environment, registry: &Reg
     let fault = |at: usize, message: &str| {
         let line = text[at.min(text.len())..].lines().next().unwrap_or("").len() + at;
         let line = text.get(..line).and_then(|before| before.lines().last()).unwrap_or("").trim();
-        format!("{}: {message} in `{line}`{}", places.place_at(at), remedy(message))
+        let (message, line) = redact::fault(message, line, |key| is_setting(key, registry));
+        format!("{}: {message} in `{line}`{}", places.place_at(at), remedy(&message))
     };
     let tables = channel_tables(text, registry).map_err(|(at, message)| fault(at, &message))?;
     // The environment may give what the file lacks, so a file alone need not be whole: only what stands in it is judged.
@@ -204,6 +206,14 @@ pub fn layers(shown: &str, text: &str, environment: &Environment, registry: &Reg
         tenant.channels = registry.0.iter().map(|kind| (kind.section().to_owned(), of(kind.section()))).collect();
     }
     Ok(Layers { file, tables, places })
+}
+
+/// Whether any table has this key.
+fn is_setting(key: &str, registry: &Registry) -> bool {
+    let mut generator = schemars::SchemaGenerator::default();
+    generator.subschema_for::<File>();
+    registry.0.iter().for_each(|kind| drop(kind.schema(&mut generator)));
+    generator.definitions().values().any(|table| table["properties"].get(key).is_some())
 }
 
 fn located(error: toml::de::Error) -> (usize, String) {
@@ -259,6 +269,7 @@ fn environment_fault(error: &ConfigError, places: &Places) -> String {
         ConfigError::At { key: Some(key), error, .. } => (key.clone(), error.to_string()),
         other => (String::new(), other.to_string()),
     };
+    let what = redact::variable(&key, &what);
     let hint = crate::suggest::did_you_mean(&what);
     let named = places.variables.iter().find(|(path, _)| **path == key || what.contains(&format!("`{path}`")));
     match named {

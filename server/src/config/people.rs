@@ -86,7 +86,7 @@ fn secret(base: &Path, oidc: &Oidc, at: &Field, faults: &mut Faults<'_>) -> Opti
         faults.add(&at.then("client_secret_file"), "oidc.client_secret_file", problem);
         None
     };
-    match std::fs::read_to_string(&file) {
+    match super::encoding::read_utf8(&file) {
         Ok(text) => match text.lines().next().map(str::trim).filter(|line| !line.is_empty()) {
             Some(secret) => Some(secret.to_owned()),
             None => wrong("its first line is empty; write the secret there".to_owned()),

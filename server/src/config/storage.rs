@@ -97,7 +97,7 @@ pub(super) fn read_storage(base: &Path, settings: Option<&StorageSettings>, faul
     let settings = settings?;
     let mut fault = |key: &str, problem: &str| faults.add(&Field::key("storage").then(key), &format!("storage.{key}"), problem);
     let path = base.join(&settings.secret_key_file);
-    let text = std::fs::read_to_string(&path).map_err(|error| error.to_string());
+    let text = super::encoding::read_utf8(&path).map_err(|error| error.to_string());
     let secret_key = text.as_deref().unwrap_or("").trim_start_matches('\u{feff}').lines().next().unwrap_or("").trim().to_owned();
     if secret_key.is_empty() {
         let why = text.err().map(|error| format!("{error}; ")).unwrap_or_default();

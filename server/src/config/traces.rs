@@ -31,7 +31,7 @@ pub(super) fn read_traces(base: &Path, traces: Option<&Traces>, faults: &mut Fau
 
 fn headers(base: &Path, traces: &Traces, at: &Field, faults: &mut Faults<'_>) -> SecretHeaders {
     let Some(file) = traces.headers_file.as_ref().map(|file| base.join(file)) else { return SecretHeaders::default() };
-    let found = match std::fs::read_to_string(&file) {
+    let found = match super::encoding::read_utf8(&file) {
         Ok(text) => SecretHeaders::read(&text).map_err(|error| error.to_string()),
         Err(error) => Err(format!("{error}; create the file with one NAME: VALUE line for each header")),
     };

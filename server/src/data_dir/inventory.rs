@@ -141,6 +141,16 @@ pub fn remedy(dir: &Path) -> String {
     format!("restore it from a backup; to start without it, create the file {}", dir.join(ACCEPT_LOSS).display())
 }
 
+/// The same where other files are of no use without it.
+pub(super) fn remedy_without(dir: &Path, dependent: &str) -> String {
+    let marker = dir.join(ACCEPT_LOSS);
+    format!(
+        "restore it from a backup; to start without it, move {dependent} out of {} and create the file {}",
+        dir.display(),
+        marker.display()
+    )
+}
+
 /// Refuses a directory that has lost its log or its keys, unless that is accepted. Call it before anything is created there.
 pub fn check(dir: &Path, is_member: bool) -> anyhow::Result<()> {
     for cell in data_dir::all(dir) {
@@ -150,6 +160,11 @@ pub fn check(dir: &Path, is_member: bool) -> anyhow::Result<()> {
             bail!("{} is missing: no message can be decrypted without it; {}", missing.display(), remedy(dir));
         }
     }
+    check_log(dir, is_member)
+}
+
+/// The part of [`check`] that never writes.
+pub(crate) fn check_log(dir: &Path, is_member: bool) -> anyhow::Result<()> {
     // As long as it has a segment or its watermark, a standalone log names what it lacks.
     let log = if is_member { dir.join("cluster") } else { dir.to_owned() };
     let has_segment = has_file(&log, "wal-");
@@ -166,14 +181,14 @@ pub fn check(dir: &Path, is_member: bool) -> anyhow::Result<()> {
             has_segment || log.join("watermark").exists(),
             "the log (wal-*.seg) in {} is missing; {}",
             log.display(),
-            remedy(dir)
+            remedy_without(dir, "events/ webhooks/ history/ snap-*")
         );
     }
     Ok(())
 }
 
 /// Whether a directory has a file whose name starts with `prefix`.
-fn has_file(dir: &Path, prefix: &str) -> bool {
+pub(super) fn has_file(dir: &Path, prefix: &str) -> bool {
     fs::read_dir(dir).into_iter().flatten().flatten().any(|entry| entry.file_name().to_string_lossy().starts_with(prefix))
 }
 

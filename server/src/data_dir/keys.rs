@@ -5,14 +5,14 @@
 
 use super::{inventory, secret};
 use crate::data_dir;
-use anyhow::{Context, bail};
+use anyhow::{Context, anyhow};
 use std::fs::{DirBuilder, File};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use tidegate_journal::RealDisk;
 use tidegate_model::CellId;
 use tidegate_router::blobs::wall_clock;
-use tidegate_router::keys::{Keys, KeysError};
+use tidegate_router::keys::{Keys, KeysError, Listing};
 
 fn directory(dir: &Path) -> PathBuf {
     dir.join("keys")
@@ -31,18 +31,32 @@ pub fn open(dir: &Path, is_member: bool) -> anyhow::Result<Keys> {
         let made = DirBuilder::new().mode(0o700).create(&place).and_then(|()| File::open(dir)?.sync_all());
         made.with_context(|| format!("{} cannot be created", place.display()))?;
     }
-    let keys = match open_at(&place, is_member)? {
-        Err(KeysError::Missing { file }) => {
-            let remedy = inventory::remedy(&data_dir::meant(dir).0);
-            bail!("{} is missing: its customers' messages cannot be decrypted; {remedy}", place.join(file).display())
-        }
-        opened => opened.with_context(|| place.display().to_string())?,
-    };
+    let keys = open_at(&place, is_member)?.map_err(|error| explain(dir, error))?;
     for (file, slots) in keys.damaged_files() {
         let file = place.join(file);
         tracing::error!(slots, "{} is damaged: messages encrypted with its lost keys cannot be read; restore it", file.display());
     }
     Ok(keys)
+}
+
+fn explain(dir: &Path, error: KeysError) -> anyhow::Error {
+    let KeysError::Missing { file } = error else { return anyhow!(error).context(directory(dir).display().to_string()) };
+    let remedy = inventory::remedy(&data_dir::meant(dir).0);
+    anyhow!("{} is missing: its customers' messages cannot be decrypted; {remedy}", directory(dir).join(file).display())
+}
+
+/// Reads the keys as [`open`] does, and changes nothing.
+pub(crate) fn check(dir: &Path, is_member: bool, accepts_loss: bool) -> anyhow::Result<()> {
+    let place = directory(dir);
+    // A start finishes a directory whose creation was interrupted.
+    if !place.join("wrap.key").exists() && (place.join("wrap.new").exists() || !inventory::has_file(&place, "keys-")) {
+        return Ok(());
+    }
+    let disk = RealDisk::beside(&place).with_context(|| format!("{} cannot be used", place.display()))?;
+    match Listing::read(&disk, &disk, is_member) {
+        Err(KeysError::Missing { .. }) if accepts_loss => Ok(()),
+        read => read.map(drop).map_err(|error| explain(dir, error)),
+    }
 }
 
 /// The key directory of a cell of the data directory `dir`, if the cell had one and it is gone or empty.

@@ -25,12 +25,12 @@ pub fn open(dir: &Path) -> anyhow::Result<Vec<u8>> {
 /// None where [`open`] would create it.
 pub(crate) fn read(dir: &Path) -> anyhow::Result<Option<Vec<u8>>> {
     let path = dir.join(FILE);
-    let (shown, remedy) = (path.display(), inventory::remedy(dir));
+    let (shown, remedy) = (path.display(), inventory::remedy_without(dir, "token.key tokens.json audit/"));
     let is_accepted = inventory::accepts_loss(dir);
     let expected = Inventory::read(dir).and_then(|inventory| inventory.token_key);
     match fs::read(&path) {
         Ok(secret) => {
-            ensure!(secret.len() >= BYTES_MIN, "{shown} is damaged: it is too short; restore it from a backup, or remove it");
+            ensure!(secret.len() >= BYTES_MIN, "{shown} is damaged: it is too short; {remedy}");
             let is_known = is_accepted || expected.is_none_or(|expected| expected == fingerprint(&secret));
             ensure!(is_known, "{shown} is damaged or was replaced: no token can be verified without it; {remedy}");
             Ok(Some(secret))

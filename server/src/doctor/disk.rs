@@ -33,7 +33,13 @@ fn permissions(dir: &Path, nearest: &Path) -> Finding {
     let usable = access(nearest.join("."), Access::WRITE_OK | Access::EXEC_OK)
         .with_context(|| format!("{} cannot be written", nearest.display()));
     if let Err(error) = usable.and_then(|()| if dir == nearest { check_contents(dir, DEPTH) } else { Ok(()) }) {
-        return topic.failed(error, "give the directory to the node's user with `chown -R`, or change data_dir");
+        let user = rustix::process::geteuid().as_raw();
+        let quoted = format!("'{}'", shown.to_string().replace('\'', r"'\''"));
+        let commands = format!("mkdir -p {quoted} && chown -RH {user} {quoted} && chmod -R u+rwX {quoted}");
+        return match error.downcast_ref() {
+            Some(&Errno::ACCESS) => topic.failed(error, &format!("if the node runs as this user, have root run `{commands}`")),
+            _ => topic.failed(error, "set data_dir to a directory on a writable file system"),
+        };
     }
     match dir.metadata().map(|found| found.uid()) {
         Ok(owner @ 1..) if rustix::process::geteuid().is_root() => topic

@@ -67,10 +67,15 @@ impl Topic {
         self.problem(Verdict::NotChecked, detail, remedy)
     }
 
-    /// Many of the node's own errors give their remedy after a semicolon, and that one is more exact.
+    /// Many of the node's own errors give their remedy after a semicolon or a colon, and that one is more exact.
     fn problem(&self, status: Verdict, detail: impl Display, remedy: &str) -> Finding {
         let text = format!("{detail:#}");
-        let (detail, remedy) = text.split_once("; ").unwrap_or((&text, remedy));
+        let after_colon = [": write ", ": give ", ": add ", ": restore ", ": start "].iter().find_map(|verb| text.find(verb));
+        let (detail, remedy) = [text.find("; "), after_colon]
+            .into_iter()
+            .flatten()
+            .min()
+            .map_or((&*text, remedy), |at| (&text[..at], &text[at + 2..]));
         Finding { status, remedy: Some(one_line(remedy)), ..self.ok(detail) }
     }
 }

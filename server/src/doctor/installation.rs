@@ -23,6 +23,7 @@ pub(super) struct Installation {
     /// Those from the API keep their confinement.
     pub(super) accounts: Accounts,
     pub(super) ai: Vec<AiConfig>,
+    pub(super) tools: Vec<(TenantId, String)>,
     /// How many tenants are in the file or have a resource.
     pub(super) tenants: u64,
     /// Whether a process holds the log.
@@ -32,7 +33,8 @@ pub(super) struct Installation {
 impl Installation {
     /// Also returns what is wrong with the stored resources. Blocking.
     pub(super) fn read(checked: Checked) -> (Self, Vec<Finding>) {
-        let mut node = Self { checked, accounts: Accounts::default(), ai: Vec::new(), tenants: 0, is_running: false };
+        let mut node =
+            Self { checked, accounts: Accounts::default(), ai: Vec::new(), tools: Vec::new(), tenants: 0, is_running: false };
         let mut findings = Vec::new();
         if node.is_edge() {
             return (node, findings);
@@ -50,6 +52,7 @@ impl Installation {
             (node.accounts, node.ai) = (catalogue.accounts(), catalogue.ai().collect());
             for tenant in catalogue.tenants() {
                 node.tenants += 1;
+                node.tools.extend(catalogue.tool_names(tenant).into_iter().map(|name| (tenant, name)));
                 for (key, fault) in catalogue.faults(tenant) {
                     let topic = Topic::new("resources", format!("{}/{key}", tenant.0));
                     // Here a semicolon leads to the next fault, not to a remedy.
@@ -58,7 +61,12 @@ impl Installation {
                 }
             }
         } else {
-            let Checked { accounts, ai, tenants, .. } = &node.checked;
+            let Checked { accounts, ai, tenants, tools, .. } = &node.checked;
+            node.tools = tools
+                .iter()
+                .filter(|(tenant, _)| node.is_home_of(*tenant))
+                .map(|(tenant, tool)| (*tenant, tool.settings.name.clone()))
+                .collect();
             node.accounts = Accounts(accounts.0.iter().filter(|one| node.is_home_of(one.account.tenant)).cloned().collect());
             node.ai = ai.iter().filter(|ai| node.is_home_of(ai.tenant)).cloned().collect();
             node.tenants = tenants.iter().filter(|tenant| node.is_home_of(tenant.id)).count() as u64;
@@ -74,6 +82,7 @@ impl Installation {
         if !path.try_exists().with_context(unreadable)? || !self.log().exists() {
             return Ok(None);
         }
+        crate::cluster::find_log(dir, self.checked.cluster.is_some())?;
         let documents = Arc::new(Documents::open(&path, wall_ms).with_context(unreadable)?);
         let directory = self.checked.cluster.as_ref().map(|own| Directory::open(own, &documents, dir)).transpose()?;
         let secret = self.secret()?.unwrap_or_default();

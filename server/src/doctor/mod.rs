@@ -9,20 +9,20 @@ mod data;
 mod disk;
 mod finding;
 mod installation;
+mod left_out;
 mod limits;
 mod network;
 mod services;
+mod tail;
 
 pub use finding::{Finding, Verdict};
 
-use crate::channels::web::Web;
 use crate::config::Checked;
 use finding::Topic;
 use futures_util::future::BoxFuture;
 use installation::Installation;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::channel::Channel;
 use tidegate_email::Email;
 use tidegate_voice::Voice;
 use tokio::sync::Semaphore;
@@ -59,7 +59,7 @@ pub fn diagnose(checked: Checked, within: Duration) -> BoxFuture<'static, Vec<Fi
         for (topic, task) in checks.tasks {
             findings.extend(finish(&topic, task, deadline).await.unwrap_or_else(|unfinished| unfinished));
         }
-        findings.extend(left_out(&checks.node));
+        findings.extend(left_out::list(&checks.node));
         findings
     })
 }
@@ -133,14 +133,4 @@ impl Checks {
             });
         }
     }
-}
-
-/// Services that are configured and have no check. Asking WeChat for a token, for one, could end that of a running node.
-fn left_out(node: &Installation) -> impl Iterator<Item = Finding> {
-    let accounts = node.accounts.0.iter().filter(|one| ![Web::SECTION, Email::SECTION, Voice::SECTION].contains(&one.section));
-    let accounts = accounts.map(|one| format!("{}/{}/{}", one.account.tenant.0, one.section, one.account.name));
-    let sections = [node.checked.oidc.is_some().then_some("oidc"), node.checked.traces.is_some().then_some("traces")];
-    let subjects = accounts.chain(sections.into_iter().flatten().map(str::to_owned));
-    subjects
-        .map(|subject| Topic::new("service", subject).not_checked("this service is not contacted", "try it on the running node"))
 }

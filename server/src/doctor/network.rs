@@ -3,6 +3,7 @@
 use super::clock;
 use super::finding::{Finding, Topic};
 use super::installation::Installation;
+use crate::cluster::Description;
 use crate::config::{Membership, Node};
 use crate::{cluster, listener};
 use std::io::{self, ErrorKind};
@@ -10,10 +11,11 @@ use std::net::{SocketAddr, UdpSocket};
 use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use tidegate_model::NodeId;
+use tidegate_router::cluster::PlacementError;
 use tidegate_wire::internal::{Probed, probe};
 use tidegate_wire::parting::{Cause, Parting};
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 enum Transport {
     Tcp,
     Udp,
@@ -30,12 +32,18 @@ pub(super) async fn listeners(node: Arc<Installation>) -> Vec<Finding> {
     }
     let is_running = node.is_running || is_running_edge(&node).await;
     // All are held to the end, so that two settings with one port collide as they would at a start.
-    let (mut held, mut findings) = (Vec::new(), Vec::new());
+    let (mut held, mut findings) = (Vec::<(_, _, OwnedFd)>::new(), Vec::new());
     for (protocol, transport, address) in wanted {
         let topic = Topic::new("listen", format!("{protocol} {address}"));
-        findings.push(match bind(transport, &address).await.map(|socket| held.push(socket)) {
+        let port = (transport, address.rsplit(':').next().map(str::to_owned));
+        let rival = held.iter().find(|(taken, ..)| *taken == port).map(|(_, protocol, _)| *protocol);
+        findings.push(match bind(transport, &address).await.map(|socket| held.push((port, protocol, socket))) {
             Ok(()) => topic.ok("the address is free"),
             Err(error) => match error.kind() {
+                ErrorKind::AddrInUse if rival.is_some() => topic.failed(
+                    format!("the port is taken by this node's {} listener", rival.unwrap_or_default()),
+                    "give each listener its own port",
+                ),
                 ErrorKind::AddrInUse | ErrorKind::PermissionDenied if is_running => topic.not_checked(
                     "the running node probably has this address",
                     "if you changed it, check again with the node stopped",
@@ -77,12 +85,36 @@ pub(super) async fn peer(topic: Topic, own: Arc<Membership>, peer: Node) -> Vec<
     match call(&own, peer.id, &peer.address).await {
         Ok(Ok(found)) => vec![
             topic.ok(format!("it accepts this node, and runs release {}", found.release)),
+            compare(&topic, &own, &peer, &found.description),
             clock::against_machine(&format!("peer/{}", peer.name), found.skew_ms),
         ],
         Ok(Err(why)) if matches!(why.cause, Cause::NoAnswer | Cause::Silent | Cause::Left | Cause::Transport) => {
-            vec![topic.warning(format!("{}: {why}", peer.address), absent)]
+            vec![topic.warning(format!("{}: {why}", peer.address), absent), not_compared(&topic)]
         }
         Ok(Err(why)) => vec![topic.failed(why, "give both nodes the same cluster name and node list, and valid certificates")],
-        Err(error) => vec![topic.warning(error, absent)],
+        Err(error) => vec![topic.warning(error, absent), not_compared(&topic)],
+    }
+}
+
+fn not_compared(topic: &Topic) -> Finding {
+    topic.not_checked("its roles, cells and secret were not compared", "check again when that node runs this release")
+}
+
+fn compare(topic: &Topic, own: &Membership, peer: &Node, told: &[u8]) -> Finding {
+    let Ok(theirs) = serde_json::from_slice::<Description>(told) else { return not_compared(topic) };
+    let (ours, same_list) = (Description::of(own), "give all nodes the same [[cluster.node]] tables");
+    let shard = |list: &Description, node: &Node| list.roles.get(&node.id.0).map(|(shard, _)| *shard);
+    if let Some(node) =
+        own.layout.nodes.iter().find(|node| shard(&theirs, node).is_some_and(|found| Some(found) != shard(&ours, node)))
+    {
+        topic.failed(format!("it lists {} with another role or shard", node.name), same_list)
+    } else if peer.shard == own.shard && theirs.cells != ours.cells {
+        topic.failed(PlacementError::Others { node: peer.id, theirs: theirs.cells, ours: ours.cells }, "correct this setting")
+    } else if theirs.secret_fingerprint != ours.secret_fingerprint {
+        topic.failed("it has another cluster secret", "copy its secret_file to this node")
+    } else if theirs.roles != ours.roles {
+        topic.warning("it lists other nodes or gateways", same_list)
+    } else {
+        topic.ok("it has the same roles, cells and secret")
     }
 }

@@ -1,15 +1,16 @@
 //! The servers that the node calls: its database, its bucket, mail servers, SIP trunks and models.
 
-use super::clock;
 use super::finding::{Finding, Topic};
 use super::installation::Installation;
+use super::{clock, tail};
 use crate::ai::AiConfig;
 use crate::system::wall_ms;
 use tidegate_channels::channel::TestStep;
 use tidegate_email::check;
 use tidegate_email::settings::Settings as Mailbox;
 use tidegate_history::Database;
-use tidegate_history::internal::{Tables, inspect};
+use tidegate_history::internal::{Inspection, Tables, inspect};
+use tidegate_model::{Seq, Timestamp};
 
 const ASK_PROVIDER: &str = "compare the address and the login with those from the provider";
 
@@ -31,7 +32,30 @@ pub(super) fn database(topic: &Topic, node: &Installation) -> Vec<Finding> {
             "back up the database, and let the node's user own it",
         ),
     };
-    [tables].into_iter().chain(is_server.then(|| clock::against_machine("database", found.skew_ms))).collect()
+    [tables]
+        .into_iter()
+        .chain(against_log(topic, node, &found))
+        .chain(is_server.then(|| clock::against_machine("database", found.skew_ms)))
+        .collect()
+}
+
+/// A cluster node's log may rightly be behind the database.
+fn against_log(topic: &Topic, node: &Installation, found: &Inspection) -> Option<Finding> {
+    if found.tables == Tables::Missing {
+        return None;
+    }
+    let mut fits = Ok(());
+    let compare = |seq, at| {
+        if fits.is_ok() {
+            fits = found.check_entry(seq, at);
+        }
+    };
+    let Some(Ok(Some((last, _)))) = node.checked.cluster.is_none().then(|| tail::last(&node.log(), compare)) else {
+        return Some(topic.not_checked("the database was not compared with the log", "read the node's messages when it starts"));
+    };
+    // The next entry will be later than all that are stored.
+    let error = fits.and(found.check_entry(Seq(last.0 + 1), Timestamp(u64::MAX))).err()?;
+    Some(topic.failed(error, "restore it from a backup"))
 }
 
 pub(super) fn storage(topic: &Topic, node: &Installation) -> Vec<Finding> {
@@ -63,10 +87,16 @@ pub(super) async fn sending(topic: Topic, mailbox: Mailbox) -> Vec<Finding> {
     if mailbox.send.server.is_none() {
         return vec![topic.warning("replies are written to a directory and not sent", "set send.server to send them")];
     }
-    vec![match check::sending(&mailbox, None, 0).await {
-        Ok(()) => topic.ok("the server accepts mail from this address"),
-        Err(failure) => topic.failed(failure, ASK_PROVIDER),
-    }]
+    match check::sending(&mailbox, None, 0).await {
+        Ok(()) => vec![
+            topic.ok("the server accepts mail from this address"),
+            topic.not_checked(
+                "mail to other domains, for which a relay may need a login, was not tried",
+                "run `tidegate mail check -c FILE --to ADDRESS` with an outside address",
+            ),
+        ],
+        Err(failure) => vec![topic.failed(failure, ASK_PROVIDER)],
+    }
 }
 
 pub(super) async fn trunks(topic: Topic, line: tidegate_voice::Config) -> Vec<Finding> {

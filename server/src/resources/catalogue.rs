@@ -371,6 +371,15 @@ impl Catalogue {
         self.entries(tenant).iter().filter_map(|entry| Some((entry.key(), entry.error.clone()?))).collect()
     }
 
+    /// The names of a tenant's tools.
+    pub(crate) fn tool_names(&self, tenant: TenantId) -> Vec<String> {
+        self.entries(tenant)
+            .iter()
+            .filter(|entry| matches!(entry.config, Some(Config::Tool(_))))
+            .map(|entry| entry.name.clone())
+            .collect()
+    }
+
     pub(crate) fn ai(&self) -> impl Iterator<Item = AiConfig> {
         self.tenants().into_iter().flat_map(|tenant| in_force(&self.entries(tenant)).ai)
     }

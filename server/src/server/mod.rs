@@ -10,7 +10,7 @@ mod apply;
 mod builder;
 mod catch_up;
 mod clock;
-mod provision;
+pub(crate) mod provision;
 mod record;
 mod reload;
 

@@ -41,7 +41,7 @@ pub(super) fn local_ai(mut all: Vec<AiConfig>, directory: Option<&Directory>) ->
 }
 
 /// The file's tenants that a cell creates when it starts.
-pub(super) fn seeds(checked: &Checked, cell: CellId) -> Vec<TenantConfig> {
+pub(crate) fn seeds(checked: &Checked, cell: CellId) -> Vec<TenantConfig> {
     let is_alone = checked.cluster.as_ref().is_none_or(|cluster| !cluster.layout.has_several_shards());
     checked.tenants.iter().filter(|tenant| is_alone && checked.homes.get(&tenant.id) == Some(&cell)).cloned().collect()
 }

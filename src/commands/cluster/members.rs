@@ -75,7 +75,7 @@ pub fn join(
 /// The configuration with a `[[cluster.shard]]` for `shard`, unless it has one.
 fn with_shard(text: String, shard: Option<i64>) -> anyhow::Result<String> {
     let Some(id) = shard else { return Ok(text) };
-    let mut document: DocumentMut = text.parse()?;
+    let mut document = parse(&text)?;
     let shards = document["cluster"]["shard"].or_insert(Item::ArrayOfTables(ArrayOfTables::new())).as_array_of_tables_mut();
     let shards = shards.context("its shards are not [[cluster.shard]] tables; edit a list in any other form yourself")?;
     if shards.iter().all(|known| known.get("id").and_then(Item::as_integer) != Some(id)) {
@@ -207,7 +207,7 @@ fn drafts(
     change: impl Fn(&str) -> anyhow::Result<String>,
 ) -> Result<Vec<Draft>, Failure> {
     let draft = |file: &PathBuf| {
-        let before = std::fs::read_to_string(file).context("it cannot be read")?;
+        let before = tidegate_server::internal::read_utf8(file).context("it cannot be read")?;
         let text = change(&before)?;
         config::read_text(file, &text, environment, &Default::default()).context("the result would be invalid")?;
         anyhow::Ok(Draft { file: file.clone(), text: (text != before).then_some(text) })
@@ -216,8 +216,16 @@ fn drafts(
     all.collect::<Result<_, _>>().map_err(Failure::Input)
 }
 
+/// The parser's own error would quote the line, which may hold a secret.
+fn parse(text: &str) -> anyhow::Result<DocumentMut> {
+    text.parse().map_err(|error: toml_edit::TomlError| {
+        let line = error.span().and_then(|span| text.get(..span.start)).unwrap_or("").split('\n').count();
+        anyhow::anyhow!("line {line}: {}", error.message())
+    })
+}
+
 fn changed(text: &str, change: impl Fn(&mut ArrayOfTables) -> anyhow::Result<()>) -> anyhow::Result<String> {
-    let mut document: DocumentMut = text.parse()?;
+    let mut document = parse(text)?;
     let nodes = document.get_mut("cluster").and_then(|cluster| cluster.as_table_mut()?.get_mut("node")?.as_array_of_tables_mut());
     change(nodes.context("it has no [[cluster.node]] tables; edit a list in any other form yourself")?)?;
     Ok(document.to_string())
