@@ -43,8 +43,8 @@ new MutationObserver((changes) => (activity += changes.some((one) => one.addedNo
 const SETTLED = { consult_outside: ".call[data-state=held] #call-swap", merge: ".call[data-state=live]", cancel_outside: ".call[data-state=live] #call-outside" };
 const callButtons = () => [...document.querySelectorAll(".phone-bar button")].map(labelOf).join();
 
-/** A call changes after the node has answered the command. The press that asked for the change lasts until it is shown. */
-async function awaitCall(what, isShown) {
+/** A call, for one, changes after the node has answered. The press that asked for such a change lasts until it is shown. */
+async function awaitShown(what, isShown) {
   pending.add(what);
   while (pending.has(what) && !isShown()) await pause(10);
   activity += pending.delete(what);
@@ -64,12 +64,12 @@ window.fetch = async (...request) => {
     if (state && method !== "GET" && !/\/(edit|validate|form-preview|test)$/.test(path) && state.saved[view] !== true) state.saved[view] = response.ok || body;
     if (response.ok && method === "POST" && /\/desk\/lines\/.+\/calls$/.test(path)) {
       const { conversation } = JSON.parse(body);
-      awaitCall(`call ${conversation}`, () => document.querySelector(`.thread[data-conversation="${conversation}"] .call`));
+      awaitShown(`call ${conversation}`, () => document.querySelector(`.thread[data-conversation="${conversation}"] .call`));
     } else if (response.ok && callCommand) {
       const { action } = await callCommand.json();
       // Hanging up ends the call first, and the contact a moment later.
       const isShown = () => (/hang_up|transfer/.test(action) ? !callButtons() : callButtons() !== buttons && document.querySelector(SETTLED[action] ?? "body"));
-      if (!["connect", "key"].includes(action)) awaitCall(`call ${action}`, isShown);
+      if (!["connect", "key"].includes(action)) awaitShown(`call ${action}`, isShown);
     }
     return response;
   } finally {
@@ -288,6 +288,8 @@ async function press(key, control) {
   } else if (control.type === "file") await attach(control);
   else if (isTyped(control)) await type(control);
   else control.click();
+  // The Chinese texts are a module that loads on first use.
+  if (control.matches("button#language, #account-language")) awaitShown("Chinese", () => document.documentElement.lang !== "en");
   // Typing into a form changes only the form, at once.
   if (isTyped(control) && control.closest("#editor") && pending.size === 0) return void (isPressing = false);
   await settle();
