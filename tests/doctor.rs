@@ -133,6 +133,10 @@ fn postgres_is_checked_for_login_rights_schema_and_clock() {
     server.query("UPDATE log_cursor SET seq = seq - 100000");
     server.query("GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA public TO guest");
     site.doctor(&user("guest"), 1).has("failed database", "lacks DELETE");
+    server.query("GRANT ALL ON ALL TABLES IN SCHEMA public TO guest; ALTER USER guest CONNECTION LIMIT 5");
+    site.doctor(&user("guest"), 0).has("warning database connections", "5 connection(s), and up to 9");
+    server.query("ALTER USER guest CONNECTION LIMIT 1");
+    site.doctor(&user("guest"), 1);
     server.query("DELETE FROM schema_version WHERE version > 1");
     site.doctor(&user("tidegate"), 0).has("warning database", "will upgrade");
     server.query(

@@ -123,6 +123,9 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
 /// A runtime for commands that need one.
 fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
     use anyhow::Context;
+    // Tokio panics if it cannot start any thread.
+    let trial = std::thread::Builder::new().spawn(|| ()).context("no thread can be started; raise `ulimit -u` or TasksMax")?;
+    let _ended = trial.join();
     tokio::runtime::Builder::new_multi_thread().enable_all().build().context("the runtime did not start")
 }
 

@@ -91,6 +91,8 @@ def test_limits_and_the_system_clock(machine):
     machine.doctor(1, "failed limits open-files", before="prlimit --nofile=110")
     machine.refuses_start("no room for connections", before="prlimit --nofile=110")
     machine.doctor(0, "warning limits address-space", before=f"prlimit --as={4 << 30}")
+    for limit, name in [("as=2500000000", "address-space"), ("data=300000000", "address-space"), ("fsize=9000000", "file-size")]:
+        machine.doctor(1, f"failed limits {name}", before=f"prlimit --{limit}")
     machine.sh("cp tidegate.toml many.toml")
     machine.append("many.toml", "".join(f"[[tenant]]\nid = {number}\npolicy = 'policy.toml'\n" for number in range(2, 10)))
     machine.doctor(1, "failed limits address-space", before=f"prlimit --as={4 << 30}", flags="-c many.toml")
@@ -111,6 +113,8 @@ def test_the_disk(machine):
     machine.doctor(0, "ok disk permissions ~ create", "ok disk space", "warning disk file-system", flags=flags)
     assert machine.sh("ls -A /srv; mount -o remount,size=100m /srv") == ""
     machine.doctor(0, "warning disk space", flags=flags)
+    machine.sh("mount -o remount,size=8m,nr_inodes=12 /srv")
+    machine.doctor(1, "failed disk space", "failed disk inodes", flags=flags)
     machine.sh("mount -o remount,size=1m,ro /srv")
     machine.doctor(1, "failed disk permissions", "failed disk space", "failed disk flush", flags=flags)
     machine.doctor(1, "failed disk permissions", flags="-c tidegate.toml --dir policy.toml")
@@ -118,21 +122,55 @@ def test_the_disk(machine):
         touch /usr/local/bin/tidegate; mount --bind $(which tidegate) /usr/local/bin/tidegate
         chown -R 65534 .; touch data/left-by-root""")
     machine.doctor(0, "not_checked disk permissions ~ root")
-    machine.doctor(1, "failed disk permissions ~ left-by-root", before=NOBODY)
-    machine.sh("chmod 400 data/left-by-root")
+    machine.doctor(0, "warning disk permissions ~ left-by-root", before=NOBODY)
+    assert "ulimit -u" in machine.sh(f"! {NOBODY} prlimit --nproc=1 tidegate doctor -c tidegate.toml")
+    machine.sh("chown 0 data/lock; chmod 400 data/lock")
     machine.sh(machine.doctor(1, before=NOBODY).split("`")[1])
     machine.doctor(0, before=NOBODY)
 
 
 def test_addresses_and_the_time_limit(machine):
     machine.doctor(1, "failed listen http ~ address of this machine", flags="-c tidegate.toml --listen 192.0.2.1:8080")
-    machine.doctor(1, "failed listen sip/tcp ~ its own port", "ok listen sip/udp", before="TIDEGATE__LISTEN=127.0.0.1:5080")
+    machine.doctor(0, "warning listen sip/tcp ~ its own port", "ok listen sip/udp", before="TIDEGATE__LISTEN=127.0.0.1:5080")
+    line = "name = 'l'\naccount = 50\nnumbers = ['100']\nsip.listen = '127.0.0.1:5070'"
+    machine.append("tidegate.toml", f"[[tenant.voice]]\n{line}\ntrunk = [{{ name = 't', addresses = ['127.0.0.1'] }}]\n")
+    machine.doctor(1, "failed listen sip/tcp ~ its own port", before="TIDEGATE__LISTEN=127.0.0.1:5070")
     mailbox = "name = 'm'\naccount = 25\naddress = 'a@shop.example'\nsmtp.listen = '127.0.0.1:25'"
     machine.append("tidegate.toml", f"[[tenant.email]]\n{mailbox}\nsend.server = 'smtp://127.0.0.1:8080'\n")
     with socket.create_server(("127.0.0.1", 8080)):
         machine.doctor(1, "failed mail 1/m/send ~ --timeout", "failed listen http", flags="-c tidegate.toml --timeout 3")
 
 
+def test_damage_that_a_start_survives_and_the_loss_of_the_log(machine):
+    machine.start()
+    machine.sh("kill $!; wait $!; rm tidegate.out; : >data/keys/keys-0000; echo x >data/events/wal-00000001.seg")
+    machine.doctor(0, "warning data ~ keys-0000 is damaged", "warning data ~ events is damaged")
+    assert "days ago" not in machine.sh("rm data/wal-*; touch data/accept-loss; ! tidegate doctor -c tidegate.toml")
+    recipe = re.search(r"the whole log \| move (.*) away", (manual.ROOT / "docs/operating/data.md").read_text())[1]
+    machine.sh(f"(cd data; rm -r {' '.join(re.findall('`(.*?)`', recipe))})")
+    machine.doctor(0)
+    machine.start()
+
+
+@pytest.mark.parametrize("paths", ["node1/keys", pytest.param("$(find node1 -not -name '*.note')", marks=pytest.mark.nightly)])
+def test_the_unreadable_is_not_called_missing(machine, paths):
+    machine.sh("rm policy.toml admin.token; tidegate cluster init . --nodes 1; export TIDEGATE__CLUSTER__CELLS=2")
+    machine.start("node1")
+    machine.until("curl 127.0.0.1:8081/readyz")
+    machine.sh("""
+        kill $!; wait $!; chown -R 65534 .; cp -a node1 good
+        touch /usr/local/bin/tidegate; mount --bind $(which tidegate) /usr/local/bin/tidegate""")
+    for path in machine.sh(f"echo {paths}").split():
+        machine.sh(f"rm -r node1; cp -a good node1; chmod 0 {path}; : >node1.out")
+        report = machine.sh(f"{NOBODY} tidegate doctor -c node1.toml || true")
+        machine.sh(f"{NOBODY} tidegate serve --json -c node1.toml >node1.out 2>node1.log &")
+        machine.until("test -s node1.out || ! kill -0 $!")
+        log = machine.sh("kill -9 $! || true; wait $! || true; cat node1.log")
+        assert not re.search("is missing|accept-loss|%2f", report + log), (path, report, log)
+        assert "chown" in report or "blobs/" in path, (path, report)
+
+
+@pytest.mark.nightly
 def test_a_used_directory_is_unchanged_and_judged_as_by_a_start(machine):
     machine.start()
     machine.until("tidegate doctor -c tidegate.toml | grep 'schema is current'")
@@ -224,6 +262,7 @@ def test_peers_are_asked_without_disturbing_them(machine):
     machine.doctor(1, "failed certificate cluster ~ expired", "failed peer edge1 ~ the peer says", flags=node)
 
 
+@pytest.mark.nightly
 def test_cells_and_the_owner_of_a_log(machine):
     machine.sh("rm policy.toml admin.token; tidegate cluster init .; export TIDEGATE__CLUSTER__CELLS=2")
     machine.sh("for n in 1 2 3; do tidegate serve -c node$n.toml >$n.log 2>&1 & done")

@@ -1,10 +1,17 @@
 //! Tries a database before a node needs it. Nothing is left behind.
 
 use crate::projector::Cursor;
-use crate::sql::{Access, Db, Pool, open_untouched, params};
+use crate::sql::{Access, Db, Pool, READERS_MAX, WRITERS_MAX, open_untouched, params};
 use crate::{Database, Error, Settings, schema};
+use std::ops::RangeInclusive;
 use std::path::Path;
 use tidegate_model::{Seq, Timestamp};
+
+/// The lowest of the server's, the user's and the database's limit. Only the first binds a superuser.
+const CONNECTIONS_MAX: &str = "SELECT (CASE WHEN rolsuper THEN total ELSE least(
+        total - current_setting('superuser_reserved_connections')::int, nullif(rolconnlimit, -1), nullif(datconnlimit, -1)) END)::bigint
+    FROM pg_roles, pg_database, (SELECT current_setting('max_connections')::int AS total) settings
+    WHERE rolname = session_user AND datname = current_database()";
 
 /// What a start would find in a database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,11 +32,20 @@ pub struct Inspection {
     pub tables: Tables,
     /// How far a server's clock is ahead, less what the round trip can explain.
     pub skew_ms: Option<i64>,
+    /// How many connections a server allows this user.
+    pub connections_max: Option<u64>,
     /// That of the first cell, which is a standalone node's only one.
     cursor: Cursor,
 }
 
 impl Inspection {
+    /// The connections of a node with so many cells: its writers, with one reader and with all.
+    #[must_use]
+    pub fn connections_needed(cells: u64) -> RangeInclusive<u64> {
+        let writers = cells.min(WRITERS_MAX as u64);
+        writers + 1..=writers + READERS_MAX as u64
+    }
+
     /// Compares the database with an entry of a standalone node's log, as the node does before it writes.
     ///
     /// # Errors
@@ -72,7 +88,7 @@ pub fn inspect(settings: &Settings, dir: &Path, wall_ms: fn() -> u64) -> Result<
             } else {
                 (Tables::Missing, Cursor::default())
             };
-            return Ok(Inspection { tables, skew_ms: None, cursor });
+            return Ok(Inspection { tables, skew_ms: None, connections_max: None, cursor });
         }
         server => Pool::new(server, settings.schema.clone()).connect()?,
     };
@@ -89,12 +105,13 @@ pub fn inspect(settings: &Settings, dir: &Path, wall_ms: fn() -> u64) -> Result<
         }
     }
     let (tables, cursor) = contents(&mut *db, "SELECT count(to_regclass('schema_version'))")?;
+    let connections_max = db.int(CONNECTIONS_MAX, params![])?;
     db.commit()?;
     drop(db);
     if tables != Tables::Older {
         settings.try_database()?;
     }
-    Ok(Inspection { tables, skew_ms, cursor })
+    Ok(Inspection { tables, skew_ms, connections_max, cursor })
 }
 
 /// `count` asks whether the table `schema_version` exists.

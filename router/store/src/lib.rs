@@ -45,6 +45,11 @@ pub mod internal {
         crate::documents::of_kinds(documents, kinds)
     }
 
+    /// The key files that have damaged slots, each with their number.
+    pub fn damaged_key_files(listing: &crate::keys::Listing) -> Vec<(String, u64)> {
+        listing.damaged_files()
+    }
+
     /// Tells the keys which tenants are in another shard or on their way: a missing key of theirs is not reported as damage. Once.
     pub fn know_absent_tenants(
         keys: &crate::keys::Keys,

@@ -22,6 +22,7 @@ fn listing(copy: &Path, data: &Path, cell: CellId) -> Result<Option<Listing>, Ke
 
 /// Refuses a new backup of `data` from which no node could start, or which lacks keys that the backup `former` has.
 pub fn check_keys(backup: &Path, former: Option<&Path>, data: &Path) -> anyhow::Result<()> {
+    data_dir::inventory::check_readable(data)?;
     let copy = backup.join(DATA);
     let mut cells = data_dir::all(data);
     cells.extend(former.into_iter().flat_map(|former| data_dir::all(&former.join(DATA))));

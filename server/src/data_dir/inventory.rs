@@ -69,6 +69,7 @@ impl Inventory {
     }
 
     fn scan(dir: &Path, token_key: Option<String>) -> io::Result<Self> {
+        check_listable(&dir.join(data_dir::CELLS))?;
         let mut files = BTreeMap::new();
         for prefix in data_dir::all(dir).into_iter().map(data_dir::prefix) {
             for (name, _) in WATCHED {
@@ -153,6 +154,7 @@ pub(super) fn remedy_without(dir: &Path, dependent: &str) -> String {
 
 /// Refuses a directory that has lost its log or its keys, unless that is accepted. Call it before anything is created there.
 pub fn check(dir: &Path, is_member: bool) -> anyhow::Result<()> {
+    check_readable(dir)?;
     for cell in data_dir::all(dir) {
         if accepts_loss(dir) {
             keys::give_up_missing(&data_dir::of(dir, cell), is_member)?;
@@ -163,7 +165,32 @@ pub fn check(dir: &Path, is_member: bool) -> anyhow::Result<()> {
     check_log(dir, is_member)
 }
 
-/// The part of [`check`] that never writes.
+/// Refuses directories that cannot be listed, because the log or the keys in them would seem to be missing.
+pub(crate) fn check_readable(dir: &Path) -> anyhow::Result<()> {
+    let homes = data_dir::all(dir).into_iter().map(|cell| data_dir::of(dir, cell));
+    let places = homes.flat_map(|home| [home.clone(), home.join("keys"), home.join("cluster")]);
+    for place in places.chain([dir.join(data_dir::CELLS)]) {
+        check_listable(&place).with_context(|| format!("{} cannot be read", place.display()))?;
+    }
+    Ok(())
+}
+
+fn check_listable(dir: &Path) -> io::Result<()> {
+    // The dot also asks for the right to search it.
+    match fs::read_dir(dir.join(".")) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+        _ => Ok(()),
+    }
+}
+
+/// Whether a name at the top of a data directory is of something that the node depends on.
+pub(crate) fn is_needed(name: &str) -> bool {
+    ["keys", "cluster", data_dir::CELLS, "token.key", "lock", "watermark"].contains(&name)
+        || ["wal-", "spare-", "snap-"].iter().any(|prefix| name.starts_with(prefix))
+        || WATCHED.iter().any(|(path, _)| path.split('/').next() == Some(name))
+}
+
+/// The part of [`check`] that concerns the log. It never writes.
 pub(crate) fn check_log(dir: &Path, is_member: bool) -> anyhow::Result<()> {
     // As long as it has a segment or its watermark, a standalone log names what it lacks.
     let log = if is_member { dir.join("cluster") } else { dir.to_owned() };

@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use tidegate_journal::RealDisk;
 use tidegate_model::CellId;
 use tidegate_router::blobs::wall_clock;
+use tidegate_router::internal::damaged_key_files;
 use tidegate_router::keys::{Keys, KeysError, Listing};
 
 fn directory(dir: &Path) -> PathBuf {
@@ -33,10 +34,13 @@ pub fn open(dir: &Path, is_member: bool) -> anyhow::Result<Keys> {
     }
     let keys = open_at(&place, is_member)?.map_err(|error| explain(dir, error))?;
     for (file, slots) in keys.damaged_files() {
-        let file = place.join(file);
-        tracing::error!(slots, "{} is damaged: messages encrypted with its lost keys cannot be read; restore it", file.display());
+        tracing::error!(slots, "{}", damage(&place.join(file)));
     }
     Ok(keys)
+}
+
+fn damage(file: &Path) -> String {
+    format!("{} is damaged: messages encrypted with its lost keys cannot be read; restore it from a backup", file.display())
 }
 
 fn explain(dir: &Path, error: KeysError) -> anyhow::Error {
@@ -45,17 +49,18 @@ fn explain(dir: &Path, error: KeysError) -> anyhow::Error {
     anyhow!("{} is missing: its customers' messages cannot be decrypted; {remedy}", directory(dir).join(file).display())
 }
 
-/// Reads the keys as [`open`] does, and changes nothing.
-pub(crate) fn check(dir: &Path, is_member: bool, accepts_loss: bool) -> anyhow::Result<()> {
+/// Reads the keys as [`open`] does, and changes nothing. Returns a line for each damaged file.
+pub(crate) fn check(dir: &Path, is_member: bool, accepts_loss: bool) -> anyhow::Result<Vec<String>> {
     let place = directory(dir);
     // A start finishes a directory whose creation was interrupted.
     if !place.join("wrap.key").exists() && (place.join("wrap.new").exists() || !inventory::has_file(&place, "keys-")) {
-        return Ok(());
+        return Ok(Vec::new());
     }
     let disk = RealDisk::beside(&place).with_context(|| format!("{} cannot be used", place.display()))?;
     match Listing::read(&disk, &disk, is_member) {
-        Err(KeysError::Missing { .. }) if accepts_loss => Ok(()),
-        read => read.map(drop).map_err(|error| explain(dir, error)),
+        Err(KeysError::Missing { .. }) if accepts_loss => Ok(Vec::new()),
+        Err(error) => Err(explain(dir, error)),
+        Ok(listing) => Ok(damaged_key_files(&listing).iter().map(|(file, _)| damage(&place.join(file))).collect()),
     }
 }
 

@@ -9,6 +9,7 @@ use crate::server::provision::seeds;
 use crate::system::wall_ms;
 use crate::{backup, cluster};
 use anyhow::{Context, ensure};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 use tidegate_journal::{RealDisk, Standing};
@@ -33,6 +34,7 @@ fn read(topic: &Topic, node: &Installation, findings: &mut Vec<Finding>) -> anyh
     let (dir, is_member) = (&node.checked.data_dir, node.checked.cluster.is_some());
     let unreadable = || format!("{} cannot be read", dir.display());
     if dir.try_exists().with_context(unreadable)? {
+        inventory::check_readable(dir)?;
         backup::refuse_unfinished(dir)?;
         cluster::find_log(dir, is_member)?;
         if inventory::accepts_loss(dir) {
@@ -47,7 +49,10 @@ fn read(topic: &Topic, node: &Installation, findings: &mut Vec<Finding>) -> anyh
         // Where there is no secret, a start draws one.
         check_security(node, &node.secret()?.unwrap_or(crate::system::random()?.to_vec()))?;
         for cell in data_dir::all(dir) {
-            keys::check(&data_dir::of(dir, cell), is_member, inventory::accepts_loss(dir))?;
+            let home = data_dir::of(dir, cell);
+            let keys = keys::check(&home, is_member, inventory::accepts_loss(dir))?;
+            findings.extend(keys.iter().map(|damage| topic.warning(damage, RESTORE)));
+            findings.extend(damaged_events(topic, &home.join("events"))?);
         }
         findings.extend(inventory::losses(dir).with_context(unreadable)?.iter().map(|loss| topic.warning(loss, RESTORE)));
     }
@@ -82,7 +87,11 @@ fn read(topic: &Topic, node: &Installation, findings: &mut Vec<Finding>) -> anyh
         "read the node's messages when it starts",
     ));
     // A cluster's entries can only be found by reading its whole log.
-    let entry_ms = (!is_member).then(|| tail::last(&node.log(), |_, _| ()).ok()?).flatten().map(|(_, at)| at.0);
+    let entry_ms = (!is_member)
+        .then(|| tail::last(&node.log(), |_, _| ()).ok()?)
+        .flatten()
+        .filter(|(seq, _)| *seq > Seq(0))
+        .map(|(_, at)| at.0);
     let file_ms = || {
         let modified = node.segments().filter_map(|file| file.metadata().ok()?.modified().ok()).max()?;
         Some(modified.duration_since(UNIX_EPOCH).ok()?.as_millis() as u64)
@@ -125,6 +134,12 @@ fn placement(topic: &Topic, node: &Installation, own: &Membership) -> anyhow::Re
             "start the other nodes with the same tenants",
         )
     }))
+}
+
+fn damaged_events(topic: &Topic, dir: &Path) -> anyhow::Result<Option<Finding>> {
+    let recovery = tail::read(dir, |_, _| ()).with_context(|| format!("{} cannot be read", dir.display()))?;
+    let detail = format!("{} is damaged: readers of events may meet a gap", dir.display());
+    Ok(recovery.is_some_and(|found| !found.is_whole()).then(|| topic.warning(detail, RESTORE)))
 }
 
 /// The events come first, because a running node adds to both.

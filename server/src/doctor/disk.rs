@@ -2,6 +2,7 @@
 
 use super::finding::{Finding, Topic};
 use super::installation::Installation;
+use crate::data_dir::{self, inventory};
 use anyhow::Context;
 use rustix::fs::{Access, access};
 use rustix::io::Errno;
@@ -13,6 +14,12 @@ use std::time::{Duration, Instant};
 /// Levels that are searched for files of another user. Attachments are too many.
 const DEPTH: usize = 4;
 const SPARE_BYTES: u64 = 1 << 30;
+/// A new cell's first key file, its index and an empty history.
+const NEW_CELL_BYTES: u64 = 4 << 20;
+const NEW_CELL_INODES: u64 = 40;
+/// For the next segments and snapshot, and files that are being replaced.
+const INODES_MIN: u64 = 8;
+const SPARE_INODES: u64 = 10_000;
 const FLUSHES: usize = 5;
 /// Admission control acts when inputs wait twice as long.
 const FLUSH_SLOW: Duration = Duration::from_millis(50);
@@ -25,20 +32,25 @@ pub(super) fn check(node: &Installation) -> Vec<Finding> {
     let dir = node.checked.data_dir.as_path();
     // A start creates the directory with its parents.
     let nearest = dir.ancestors().find(|path| path.symlink_metadata().is_ok()).unwrap_or(Path::new("."));
-    vec![permissions(dir, nearest), space(node, nearest), flush(nearest), file_system(nearest)]
+    [permissions(dir, nearest), space(node, nearest), flush(nearest), file_system(nearest)]
+        .into_iter()
+        .chain(inodes(node, nearest))
+        .collect()
 }
 
 fn permissions(dir: &Path, nearest: &Path) -> Finding {
     let (topic, shown) = (Topic::new("disk", "permissions"), dir.display());
     let usable = access(nearest.join("."), Access::WRITE_OK | Access::EXEC_OK)
         .with_context(|| format!("{} cannot be written", nearest.display()));
-    if let Err(error) = usable.and_then(|()| if dir == nearest { check_contents(dir, DEPTH) } else { Ok(()) }) {
+    let needed = usable.and_then(|()| check_contents(dir, DEPTH, inventory::is_needed));
+    let report = if needed.is_ok() { Topic::warning } else { Topic::failed };
+    if let Err(error) = needed.and_then(|()| check_contents(dir, DEPTH, |name| !inventory::is_needed(name))) {
         let user = rustix::process::geteuid().as_raw();
         let quoted = format!("'{}'", shown.to_string().replace('\'', r"'\''"));
         let commands = format!("mkdir -p {quoted} && chown -RH {user} {quoted} && chmod -R u+rwX {quoted}");
         return match error.downcast_ref() {
-            Some(&Errno::ACCESS) => topic.failed(error, &format!("if the node runs as this user, have root run `{commands}`")),
-            _ => topic.failed(error, "set data_dir to a directory on a writable file system"),
+            Some(&Errno::ACCESS) => report(&topic, error, &format!("if the node runs as this user, have root run `{commands}`")),
+            _ => report(&topic, error, "set data_dir to a directory on a writable file system"),
         };
     }
     match dir.metadata().map(|found| found.uid()) {
@@ -49,12 +61,15 @@ fn permissions(dir: &Path, nearest: &Path) -> Finding {
     }
 }
 
-fn check_contents(dir: &Path, depth: usize) -> anyhow::Result<()> {
+fn check_contents(dir: &Path, depth: usize, is_chosen: fn(&str) -> bool) -> anyhow::Result<()> {
     for entry in dir.read_dir().into_iter().flatten().flatten().filter(|entry| entry.file_name() != "lost+found") {
+        if !is_chosen(&entry.file_name().to_string_lossy()) {
+            continue;
+        }
         let path = entry.path();
-        let is_only_read = path.extension().is_some_and(|extension| extension == "key");
+        let is_only_read = path.extension().is_some_and(|extension| extension == "key" || extension == "snap");
         match access(&path, if is_only_read { Access::READ_OK } else { Access::READ_OK | Access::WRITE_OK }) {
-            Ok(()) if depth > 1 && entry.file_name() != "blobs" => check_contents(&path, depth - 1)?,
+            Ok(()) if depth > 1 && entry.file_name() != "blobs" => check_contents(&path, depth - 1, |_| true)?,
             Ok(()) | Err(Errno::NOENT) => {}
             Err(error) => return Err(error).with_context(|| format!("{} cannot be used", path.display())),
         }
@@ -62,9 +77,29 @@ fn check_contents(dir: &Path, depth: usize) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// How many cells the start has to create.
+fn new_cells(node: &Installation) -> u64 {
+    let dir = &node.checked.data_dir;
+    let is_made = |cell: &_| data_dir::of(dir, *cell).join("events/watermark").try_exists().unwrap_or(true);
+    node.cells().saturating_sub(data_dir::all(dir).into_iter().filter(is_made).count() as u64)
+}
+
+/// None on a file system without a fixed number of them.
+fn inodes(node: &Installation, dir: &Path) -> Option<Finding> {
+    let free = rustix::fs::statvfs(dir).ok().filter(|disk| disk.f_files > 0)?.f_favail;
+    let (topic, detail) = (Topic::new("disk", "inodes"), format!("the disk has room for {free} more files"));
+    let remedy = "delete other files, or use a file system with more inodes";
+    Some(match free.checked_sub(INODES_MIN + NEW_CELL_INODES * new_cells(node)) {
+        None => topic.failed(detail, remedy),
+        Some(..SPARE_INODES) => topic.warning(detail, remedy),
+        Some(_) => topic.ok(detail),
+    })
+}
+
 fn space(node: &Installation, dir: &Path) -> Finding {
-    // The segment that is written, and the next one.
-    let (topic, least) = (Topic::new("disk", "space"), 2 * u64::from(node.checked.segment_bytes));
+    // A journal has the segment that is written, and the next one.
+    let created = new_cells(node) * (2 * node.event_segment_bytes() + NEW_CELL_BYTES);
+    let (topic, least) = (Topic::new("disk", "space"), 2 * u64::from(node.checked.segment_bytes) + created);
     let remedy = format!("keep {} MiB or more free, with a larger disk or a shorter retention", (least + SPARE_BYTES) >> 20);
     let detail = |free: u64| format!("the disk has {} MiB free", free >> 20);
     match crate::backup::free(dir) {

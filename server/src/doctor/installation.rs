@@ -11,11 +11,13 @@ use crate::system::wall_ms;
 use anyhow::Context;
 use serde::de::DeserializeOwned;
 use std::fs::{self, File, TryLockError};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tidegate_email::Email;
 use tidegate_model::TenantId;
 use tidegate_router::documents::{self, Documents};
+use tidegate_router::events::EventsConfig;
 use tidegate_voice::Voice;
 
 pub(super) struct Installation {
@@ -115,6 +117,25 @@ impl Installation {
             .flatten()
             .flatten()
             .filter(|file| file.file_name().to_string_lossy().starts_with("wal-"))
+    }
+
+    pub(super) fn cells(&self) -> u64 {
+        self.checked.cluster.as_ref().map_or(1, |own| own.cells.into())
+    }
+
+    /// The size of a segment of the event journal.
+    pub(super) fn event_segment_bytes(&self) -> u64 {
+        EventsConfig::new(self.checked.data_dir.join("events")).segment_bytes.into()
+    }
+
+    /// Whether a line uses this listener. Otherwise a start does not open it.
+    pub(super) fn has_line_at(&self, listen: SocketAddr) -> bool {
+        self.accounts.of::<Voice>().iter().any(|(_, line)| tidegate_voice::internal::listener_of(line).listen == listen)
+    }
+
+    /// The same for a mailbox.
+    pub(super) fn has_mailbox_at(&self, listen: SocketAddr) -> bool {
+        self.accounts.of::<Email>().into_iter().filter_map(|(_, mailbox)| mailbox.smtp).any(|smtp| smtp.listen == listen)
     }
 
     pub(super) fn sip(&self) -> Vec<tidegate_voice::settings::Listener> {

@@ -1,4 +1,4 @@
-//! The limits of this process against an estimate of what the node needs: open files, mappings, address space and memory.
+//! The limits of this process against an estimate of what the node needs: open files, file size, mappings, address space and memory.
 
 use super::finding::{Finding, Topic};
 use super::installation::Installation;
@@ -18,29 +18,42 @@ const CONNECTIONS_WANTED: u64 = 4_000;
 const MAPPINGS_BASE: u64 = 4_000;
 const MAPPINGS_PER_TENANT: u64 = 3;
 const CONVERSATION_RESERVED_BYTES: u64 = 1_024;
+/// What a node maps beside its tables (code, stacks and the allocator's arenas), and the writable part of that.
+const MAPPED_BASE_BYTES: u64 = 768 << 20;
+const WRITABLE_BASE_BYTES: u64 = 256 << 20;
 const MEMORY_BASE_BYTES: u64 = 128 << 20;
 const TENANT_BYTES: u64 = 225_000;
 const CONNECTION_BYTES: u64 = 12_000;
 
 pub(super) fn check(node: &Installation) -> Vec<Finding> {
-    [open_files(node), mappings(node), memory(node)].into_iter().chain(address_space(node)).collect()
+    [open_files(node), mappings(node), memory(node)].into_iter().chain(address_space(node)).chain(file_size(node)).collect()
 }
 
 fn open_files(node: &Installation) -> Finding {
     let (topic, limit, http) = (Topic::new("limits", "open-files"), open_file_limit(), &node.checked.http);
-    let cells = node.checked.cluster.as_ref().map_or(1, |own| own.cells.into());
-    let own = FILES_BASE + FILES_PER_CELL * cells + node.segments().count() as u64;
-    let calls: u64 = node.sip().iter().map(|sip| u64::from(sip.calls_max) * FILES_PER_CALL).sum();
+    let own = FILES_BASE + FILES_PER_CELL * node.cells() + node.segments().count() as u64;
+    let calls: u64 =
+        node.sip().iter().filter(|sip| node.has_line_at(sip.listen)).map(|sip| u64::from(sip.calls_max) * FILES_PER_CALL).sum();
     let wanted = if http.max_connections == 0 { CONNECTIONS_WANTED } else { http.max_connections };
     let idle_room = limit.saturating_sub(own + reserved_files(http, limit));
     let (room, enough) = (idle_room.saturating_sub(calls), own + calls + wanted + reserved_files(http, u64::MAX));
-    let detail = format!("a limit of {limit} open files leaves room for about {room} connections");
+    let detail = format!("a limit of {limit} open files leaves room for about {idle_room} connections");
+    let detail = if calls == 0 { detail } else { format!("{detail}: calls may take {calls} of these files") };
     let remedy = format!("raise `ulimit -Hn` or LimitNOFILE to {enough} or more");
     match idle_room {
         0 => topic.failed(detail, &remedy),
         _ if room < wanted => topic.warning(detail, &remedy),
         _ => topic.ok(detail),
     }
+}
+
+/// The system kills a process that writes beyond this limit, and the history has no largest size.
+fn file_size(node: &Installation) -> Option<Finding> {
+    let limit = getrlimit(Resource::Fsize).current.filter(|_| !node.is_edge())?;
+    let (topic, remedy) = (Topic::new("limits", "file-size"), "lift `ulimit -f` or LimitFSIZE");
+    let detail = format!("the node is killed when a file exceeds {limit} bytes");
+    let segment = node.event_segment_bytes().max(node.checked.segment_bytes.into());
+    Some(if limit < segment { topic.failed(detail, remedy) } else { topic.warning(detail, remedy) })
 }
 
 fn mappings(node: &Installation) -> Finding {
@@ -58,14 +71,16 @@ fn address_space(node: &Installation) -> Option<Finding> {
     let topic = Topic::new("limits", "address-space");
     let own = node.checked.tenants.iter().filter(|tenant| node.is_home_of(tenant.id));
     let conversations = own.map(|tenant| tenant.limits.conversations as usize).reduce(usize::saturating_add)?;
-    let remedy = "lift `ulimit -v` or LimitAS, set vm.overcommit_memory to 0, or make the tenants smaller";
-    Some(if getrlimit(Resource::As).current.is_some_and(|limit| limit < conversations as u64 * CONVERSATION_RESERVED_BYTES) {
+    let remedy = "lift `ulimit -v` and `-d` or LimitAS and LimitDATA, set vm.overcommit_memory to 0, or make the tenants smaller";
+    let tables = conversations as u64 * CONVERSATION_RESERVED_BYTES;
+    let exceeds = |resource, base: u64| getrlimit(resource).current.is_some_and(|limit| limit < base + tables);
+    Some(if exceeds(Resource::As, MAPPED_BASE_BYTES) || exceeds(Resource::Data, WRITABLE_BASE_BYTES) {
         topic.failed("the tables of the file's tenants do not fit", remedy)
     } else if tidegate_router::internal::can_reserve_conversations(conversations) {
         topic.ok("the tables of the file's tenants can be reserved")
     } else {
-        // The node starts, but snapshots and the history take copies.
-        topic.warning("the tables of the file's tenants do not fit three times", remedy)
+        // Snapshots and the history take copies.
+        topic.warning("the tables of the file's tenants do not fit three times, so the node may run out of memory", remedy)
     })
 }
 

@@ -1,7 +1,7 @@
 //! The addresses that the node listens on, and its way to the other nodes.
 
 use super::clock;
-use super::finding::{Finding, Topic};
+use super::finding::{Finding, Topic, Verdict};
 use super::installation::Installation;
 use crate::cluster::Description;
 use crate::config::{Membership, Node};
@@ -23,21 +23,23 @@ enum Transport {
 
 pub(super) async fn listeners(node: Arc<Installation>) -> Vec<Finding> {
     use Transport::{Tcp, Udp};
-    let mut wanted = vec![("http", Tcp, node.checked.listen.clone())];
-    wanted.extend(node.checked.cluster.iter().map(|own| ("cluster", Udp, own.listen.clone())));
-    wanted.extend(node.smtp().iter().map(|smtp| ("smtp", Tcp, smtp.listen.to_string())));
+    let mut wanted = vec![("http", Tcp, node.checked.listen.clone(), true)];
+    wanted.extend(node.checked.cluster.iter().map(|own| ("cluster", Udp, own.listen.clone(), true)));
+    wanted.extend(node.smtp().iter().map(|smtp| ("smtp", Tcp, smtp.listen.to_string(), node.has_mailbox_at(smtp.listen))));
     for sip in node.sip() {
-        wanted.extend([("sip/udp", Udp, sip.listen.to_string()), ("sip/tcp", Tcp, sip.listen.to_string())]);
-        wanted.extend(sip.tls_listen.map(|address| ("sip/tls", Tcp, address.to_string())));
+        let is_used = node.has_line_at(sip.listen);
+        wanted.extend([("sip/udp", Udp, sip.listen.to_string(), is_used), ("sip/tcp", Tcp, sip.listen.to_string(), is_used)]);
+        wanted.extend(sip.tls_listen.map(|address| ("sip/tls", Tcp, address.to_string(), is_used)));
     }
+    wanted.sort_by_key(|(.., is_used)| !*is_used);
     let is_running = node.is_running || is_running_edge(&node).await;
     // All are held to the end, so that two settings with one port collide as they would at a start.
     let (mut held, mut findings) = (Vec::<(_, _, OwnedFd)>::new(), Vec::new());
-    for (protocol, transport, address) in wanted {
+    for (protocol, transport, address, is_used) in wanted {
         let topic = Topic::new("listen", format!("{protocol} {address}"));
         let port = (transport, address.rsplit(':').next().map(str::to_owned));
         let rival = held.iter().find(|(taken, ..)| *taken == port).map(|(_, protocol, _)| *protocol);
-        findings.push(match bind(transport, &address).await.map(|socket| held.push((port, protocol, socket))) {
+        let mut finding = match bind(transport, &address).await.map(|socket| held.push((port, protocol, socket))) {
             Ok(()) => topic.ok("the address is free"),
             Err(error) => match error.kind() {
                 ErrorKind::AddrInUse if rival.is_some() => topic.failed(
@@ -54,7 +56,12 @@ pub(super) async fn listeners(node: Arc<Installation>) -> Vec<Finding> {
                 ErrorKind::PermissionDenied => topic.failed(error, "grant CAP_NET_BIND_SERVICE, or choose a port from 1024 on"),
                 _ => topic.failed(error, "use an address of this machine"),
             },
-        });
+        };
+        if !is_used && finding.status == Verdict::Failed {
+            finding.status = Verdict::Warning;
+            finding.detail.insert_str(0, "the first line or mailbox on this address will not start: ");
+        }
+        findings.push(finding);
     }
     findings
 }

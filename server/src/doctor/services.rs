@@ -34,9 +34,25 @@ pub(super) fn database(topic: &Topic, node: &Installation) -> Vec<Finding> {
     };
     [tables]
         .into_iter()
+        .chain(found.connections_max.map(|limit| connections(limit, node)))
         .chain(against_log(topic, node, &found))
         .chain(is_server.then(|| clock::against_machine("database", found.skew_ms)))
         .collect()
+}
+
+/// The nodes of a shard share the database.
+fn connections(limit: u64, node: &Installation) -> Finding {
+    let (topic, needed) = (Topic::new("database", "connections"), Inspection::connections_needed(node.cells()));
+    let wanted = needed.end() * node.checked.cluster.as_ref().map_or(1, |own| own.nodes.len() as u64);
+    let detail = format!("PostgreSQL allows this user {limit} connection(s), and up to {wanted} are needed");
+    let remedy = "raise max_connections, or the CONNECTION LIMIT of the user or the database";
+    if limit < *needed.start() {
+        topic.failed(detail, remedy)
+    } else if limit < wanted {
+        topic.warning(detail, remedy)
+    } else {
+        topic.ok(detail)
+    }
 }
 
 /// A cluster node's log may rightly be behind the database.

@@ -1,13 +1,17 @@
 //! Reads the end of a journal without writing to it.
 
 use std::path::Path;
-use tidegate_journal::{Journal, OnDamage, Options, Position, RealDisk, ScanStep, Verify};
+use tidegate_journal::{Journal, OnDamage, Options, Position, RealDisk, Recovery, ScanStep, Verify};
 use tidegate_model::{Seq, Timestamp, codec};
 
-/// Gives the index and payload of each record from the newest segment that has any. False if there is no journal.
-pub(super) fn read(dir: &Path, mut see: impl FnMut(u64, &[u8])) -> anyhow::Result<bool> {
+/// Gives the index and payload of each record from the newest segment that has any. None if there is no journal.
+pub(super) fn read(dir: &Path, mut see: impl FnMut(u64, &[u8])) -> anyhow::Result<Option<Recovery>> {
     if crate::data_dir::log::log_directory(dir).is_err() {
-        return Ok(false);
+        // One that cannot be listed is not an empty one.
+        if dir.try_exists()? {
+            dir.read_dir()?;
+        }
+        return Ok(None);
     }
     let options = Options { on_damage: OnDamage::ReadOnly, verify: Verify::Tail, ..Options::default() };
     let (journal, recovery) = Journal::open(RealDisk::beside(dir)?, options)?;
@@ -23,12 +27,12 @@ pub(super) fn read(dir: &Path, mut see: impl FnMut(u64, &[u8])) -> anyhow::Resul
             break;
         }
     }
-    Ok(true)
+    Ok(Some(recovery))
 }
 
 /// The same for a standalone node's entries. Returns the last: zero without a log, and none if the log holds no entry.
 pub(super) fn last(dir: &Path, mut see: impl FnMut(Seq, Timestamp)) -> anyhow::Result<Option<(Seq, Timestamp)>> {
     let mut last = None;
-    let exists = read(dir, |_, payload| last = codec::stamped(payload).inspect(|(seq, at)| see(*seq, *at)).or(last))?;
-    Ok(if exists { last } else { Some((Seq(0), Timestamp(0))) })
+    let found = read(dir, |_, payload| last = codec::stamped(payload).inspect(|(seq, at)| see(*seq, *at)).or(last))?;
+    Ok(if found.is_some() { last } else { Some((Seq(0), Timestamp(0))) })
 }

@@ -15,9 +15,9 @@ pub(crate) use postgres::{parse_url, quoted};
 pub(crate) use sqlite::{copy, open_untouched};
 
 /// Connections that write to PostgreSQL at once. SQLite has one.
-const WRITERS_MAX: usize = 8;
+pub(crate) const WRITERS_MAX: usize = 8;
 /// Connections that read at once.
-const READERS_MAX: usize = 8;
+pub(crate) const READERS_MAX: usize = 8;
 /// How long a read waits for one of them.
 const READER_WAIT: Duration = Duration::from_secs(5);
 

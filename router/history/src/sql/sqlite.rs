@@ -56,7 +56,8 @@ pub(crate) fn open_untouched(path: &Path) -> Result<Box<super::Db>, Error> {
     let escaped: String = path.as_os_str().as_encoded_bytes().iter().map(|byte| format!("%{byte:02x}")).collect();
     let has_log = ["sqlite-wal", "sqlite-shm"].iter().all(|extension| path.with_extension(extension).exists());
     let uri = format!("file:{escaped}?{}=1", if has_log { "readonly_shm" } else { "immutable" });
-    let connection = rusqlite::Connection::open_with_flags(uri, OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_URI)?;
+    let connection = rusqlite::Connection::open_with_flags(&uri, OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_URI)
+        .map_err(|error| Error::Unavailable(error.to_string().replace(&uri, &path.to_string_lossy())))?;
     Ok(Box::new(Sqlite { connection, changed_rows: 0, peak_until: None }))
 }
 

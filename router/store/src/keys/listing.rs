@@ -18,13 +18,10 @@ pub struct Listing {
 
 #[derive(Clone, Copy, Debug)]
 enum Entry {
-    /// Unused or damaged.
     Nothing,
+    Damaged,
     Destroyed,
-    Key {
-        draw: u32,
-        is_first: bool,
-    },
+    Key { draw: u32, is_first: bool },
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -48,7 +45,8 @@ impl Listing {
             keys += u64::from(matches!(slot, Slot::Key(_)));
             garbled += u64::from(matches!(slot, Slot::Garbled));
             let entry = match slot {
-                Slot::Unused | Slot::Broken | Slot::Garbled => Entry::Nothing,
+                Slot::Unused => Entry::Nothing,
+                Slot::Broken | Slot::Garbled => Entry::Damaged,
                 Slot::Destroyed => Entry::Destroyed,
                 Slot::Key(held) => match held.shared.map(|mark| mark.version) {
                     None => Entry::Key { draw: held.draw, is_first: held.is_first },
@@ -70,15 +68,19 @@ impl Listing {
         Ok(listing)
     }
 
+    pub(crate) fn damaged_files(&self) -> Vec<(String, u64)> {
+        by_file((0..).zip(&self.slots).filter(|(_, entry)| matches!(entry, Entry::Damaged)).map(|(slot, _)| slot))
+    }
+
     /// The files with keys that `newer` neither holds nor records as erased, each with the number of those keys.
     #[must_use]
     pub fn lost_in(&self, newer: &Self) -> Vec<(String, u64)> {
         let is_lost = |(slot, old): &(u32, &Entry)| match (old, newer.slots.get(*slot as usize)) {
-            (Entry::Nothing | Entry::Destroyed, _) => false,
+            (Entry::Nothing | Entry::Damaged | Entry::Destroyed, _) => false,
             _ if self.wrap != newer.wrap => true,
             (Entry::Key { draw: old, .. }, Some(Entry::Key { draw, is_first })) => draw != old && *is_first,
             (_, Some(Entry::Destroyed)) => false,
-            (_, Some(Entry::Nothing) | None) => true,
+            (_, Some(Entry::Nothing | Entry::Damaged) | None) => true,
         };
         // A later generation follows an erasure.
         let is_kept = |name, old: &SharedEntry| newer.shared.get(name).is_some_and(|new| new.generation >= old.generation);
