@@ -275,6 +275,11 @@ def test_email_test_server(reader):
     reader.until("test $(ls $SERVER/mail/wei@example.com/Maildir/new | wc -l) = 2")
     received = reader.run("Maildir/new")
     assert ANSWER in received and "We have your message" in received
+
+    reader.sh(r"sed -E 's,(imap|smtp)://,\1s://,' tidegate.toml >tls.toml")
+    for language, remedy in [("en", "with imap:// or smtp://"), ("zh", "以 imap:// 或 smtp:// 开头")]:
+        refusal = reader.sh(f"! tidegate --lang {language} mail check -c tls.toml 2>&1")
+        assert refusal.count(remedy) == 2 and "InvalidContentType" not in refusal, refusal
     reader.run("kill")
     reader.until('test -z "$(ss -Hltn)"')
 

@@ -17,6 +17,10 @@ pub const NO_ANSWER: &str = "no answer within";
 /// Why a mailbox without its refresh token does not work.
 pub(crate) const AWAITS_SIGN_IN: &str = "the mailbox waits for its sign-in; POST to its /authorize, and open the URL in the answer";
 
+/// The cause and the remedy when TLS meets a port that begins in plain text.
+const PLAIN_PORT: &str = "this port does not begin with TLS; \
+    for STARTTLS, begin the server's address with imap:// or smtp://, or else use its TLS port (usually 993 or 465)";
+
 /// A connection, with or without TLS.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Sync + Unpin + std::fmt::Debug {}
 
@@ -111,6 +115,8 @@ impl Display for Failure {
             Step::Send => "the mail server did not take the message",
         };
         let remedy = match self.step {
+            // How rustls reports a greeting in plain text.
+            Step::Connect if says(&["invalidcontenttype"]) => return write!(f, "{what}: {PLAIN_PORT}"),
             Step::Connect if says(&["certificate"]) => "check the host name, or set ca_file for a private CA",
             Step::Connect => "check the host, the port and whether the scheme fits the port",
             Step::Token if self.cause == AWAITS_SIGN_IN => return f.write_str(AWAITS_SIGN_IN),
