@@ -123,6 +123,30 @@ fn the_planner_tutorial_runs_and_prints_what_it_shows() {
     }
 }
 
+/// Step 3's advice on other names and further queues, with the page's own fragments.
+#[test]
+fn the_planner_tutorial_plans_two_queues_and_a_name_with_a_space() {
+    let (dir, steps) = (empty_directory(), blocks("planner", "sh"));
+    let (queue, demand) = (r#"{ name = "Sales" },"#, r#"demand = "Sales""#);
+    for page in ["docs/start/planner.md", "docs/start/planner.zh.md"] {
+        assert!(read(page).contains(queue) && read(page).contains(demand), "{page}");
+    }
+    shell(&dir, &format!("{}{}", steps[0], steps[2]).replace("support", "Tech Support"));
+    let file = dir.path().join("centre.toml");
+    let one = fs::read_to_string(&file).expect("the scenario");
+    let table = |header| one.split("\n\n").find(|table| table.starts_with(header)).expect("a table");
+    let two = [
+        one.replace("queue = [", &format!("queue = [{queue}")),
+        table("[[demand]]").replace("Tech Support", "Sales"),
+        format!("{}{demand}", table("[[plan.target]]")),
+    ];
+    fs::write(file, two.join("\n")).expect("written");
+    let printed = shell(&dir, &format!("sed -i '1!{{p; s/Tech Support/Sales/}}' history.csv\n{}", steps[3..].concat()));
+    for wanted in ["Tech Support (mean", "Sales (mean", "meets the targets", "all, service level ≥", "Sales, service level ≥"] {
+        assert!(printed.contains(wanted), "no {wanted} in\n{printed}");
+    }
+}
+
 /// One run then covers both languages.
 #[test]
 fn both_languages_have_the_same_commands() {
