@@ -91,7 +91,7 @@ def test_limits_and_the_system_clock(machine):
     machine.doctor(1, "failed limits open-files", before="prlimit --nofile=110")
     machine.refuses_start("no room for connections", before="prlimit --nofile=110")
     machine.doctor(0, "warning limits address-space", before=f"prlimit --as={4 << 30}")
-    for limit, name in [("as=2500000000", "address-space"), ("data=300000000", "address-space"), ("fsize=9000000", "file-size")]:
+    for limit, name in [("as=3200000000", "address-space"), ("data=300000000", "address-space"), ("fsize=9000000", "file-size")]:
         machine.doctor(1, f"failed limits {name}", before=f"prlimit --{limit}")
     machine.sh("cp tidegate.toml many.toml")
     machine.append("many.toml", "".join(f"[[tenant]]\nid = {number}\npolicy = 'policy.toml'\n" for number in range(2, 10)))

@@ -19,7 +19,7 @@ const MAPPINGS_BASE: u64 = 4_000;
 const MAPPINGS_PER_TENANT: u64 = 3;
 const CONVERSATION_RESERVED_BYTES: u64 = 1_024;
 /// What a node maps beside its tables (code, stacks and the allocator's arenas), and the writable part of that.
-const MAPPED_BASE_BYTES: u64 = 768 << 20;
+const MAPPED_BASE_BYTES: u64 = 1_536 << 20;
 const WRITABLE_BASE_BYTES: u64 = 256 << 20;
 const MEMORY_BASE_BYTES: u64 = 128 << 20;
 const TENANT_BYTES: u64 = 225_000;
