@@ -80,6 +80,17 @@ mod nightly {
     use super::{desk, tidegate};
     use serde_json::Value;
 
+    /// Eight agents reach the target almost exactly in every interval, so validation adds agents to the first plan.
+    #[test]
+    fn no_rule_seems_cheaper_than_a_plan_that_validation_has_raised() {
+        let scenario = super::root().join("tests/cases/plan/borderline.toml");
+        let ran = tidegate(["plan".as_ref(), scenario.as_os_str(), "--json".as_ref()]).ends(0, &[]);
+        let plan: Value = serde_json::from_str(&ran.out).expect("JSON");
+        for rule in plan["compared"].as_array().expect("rules of thumb") {
+            assert!(rule["cost_when_it_holds"].as_f64() >= plan["cost"].as_f64(), "{rule} is cheaper than {}", plan["cost"]);
+        }
+    }
+
     #[test]
     fn a_plan_is_data_and_a_scenario_that_holds() {
         let dir = tempfile::tempdir().expect("a directory");

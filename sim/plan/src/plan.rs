@@ -219,6 +219,12 @@ impl Work<'_> {
             }
             search.needed = self.needed(&best.seen, &verdict.seen, 0.5 * judgement as f64);
             self.improve(&search, &mut best, 0.05, 1)?;
+            // A rule that now seems cheaper has met only the margin that just proved too small.
+            for (rule, held_at) in rules.iter().zip(&mut held_at) {
+                if held_at.is_some_and(|cost| cost < best.cost) {
+                    *held_at = self.compete(&search, rule, &mut Vec::new(), &mut best)?;
+                }
+            }
         };
         let fractional = search.fractional(&best)?;
         self.watch(Stage::Comparison);
