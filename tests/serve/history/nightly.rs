@@ -44,6 +44,12 @@ async fn the_first_transcript_is_whole_after_three_times_the_retained_log() {
     let thirtieth = centre.site.path(&format!("data/wal-{:08x}.seg", 30));
     until("the log's start to go", || (!thirtieth.exists()).then_some(()));
     assert_eq!(texts(&get(base, &format!("conversations/{}/messages", page.conversation()))), ["the very first", "Noted"]);
+    // The newest contacts are indexed first, so the first one waits for all the others.
+    let metrics = || super::Answer::of(base.trim_start_matches("http://"), "GET", "/metrics", super::Site::ADMIN, "", "").text;
+    let backlog = || crate::voice::metric(&metrics(), "tidegate_history_index_backlog_contacts");
+    while let before @ 1.. = backlog() {
+        until("indexing to go on", || (backlog() != before).then_some(()));
+    }
     assert_eq!(found(base, "q=first"), [1]);
     server.drain().await.expect("drained");
 }
