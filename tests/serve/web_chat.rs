@@ -135,6 +135,25 @@ async fn a_verified_customer_reaches_all_their_conversations_and_nobody_elses() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn erasing_a_user_removes_the_record_from_before_their_sign_in() {
+    let site = site();
+    let node = site.start();
+    let (before, mut lin) = (anonymous(&node, &Value::Null), node.desk("Lin").await);
+    let mut tab = page(&node, &before).await;
+    meet(&mut tab, &mut lin).await;
+    soon("a message", tab.send_text("I am Anna")).await;
+    let visitor = format!("~/customers/{}", text(&before["conversation"]));
+    ok(&node, Site::ADMIN, "PATCH", &visitor, json!({ "name": "Anna Berg" }));
+    let other = ok(&node, Site::ADMIN, "POST", "~/customers", json!({ "name": "Bo Lind" }));
+    ok(&node, Site::ADMIN, "PUT", &format!("{visitor}/merge"), json!({ "into": other["id"] }));
+    assert_eq!(signed_in(&node, "anna", &before["visitor"])["kept"], true);
+
+    ok(&node, Site::ADMIN, "POST", "~/customers/anna/erase", json!({}));
+    let left = get(&node, Site::ADMIN, "~/customers").to_string();
+    assert!(left.contains("Bo Lind") && !left.contains("Anna Berg"), "{left}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_chat_that_has_ended_is_not_given_to_whoever_signs_in_next() {
     let site = site();
     let node = site.start();

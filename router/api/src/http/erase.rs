@@ -303,6 +303,9 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
             follow_rows((&ready.api, id), rows.concat(), with_linked, erased).await?;
         }
         let mut chats = erased.as_ref().map(|erased| erased.conversations.clone()).unwrap_or_default();
+        if let Ok(directory) = ready.api.directory(id) {
+            directory.erase_records_of(&chats).await.map_err(to_problem)?;
+        }
         // A node that never had the key is not told of its end, but may have the name.
         chats.iter().for_each(|conversation| node.introduce(id, *conversation, ""));
         if let (None, Target::Conversation(text)) = (&erased, target) {

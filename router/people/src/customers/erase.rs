@@ -67,6 +67,18 @@ impl Directory<'_> {
         Ok(all)
     }
 
+    /// Destroys the records that are saved under these erased conversations, such as a visitor's from before their sign-in.
+    /// Records that are merged with those stay, because nothing proves that they are the same person's.
+    pub async fn erase_records_of(&self, conversations: &[ConversationId]) -> Result<(), Error> {
+        let _turn = self.people.editing(self.tenant).await;
+        for id in conversations {
+            if let Some(record) = self.index.record_of(Handle::Conversation(*id)) {
+                self.destroy(&record).await?;
+            }
+        }
+        Ok(())
+    }
+
     /// The conversations that an erasure will reach. With `ends_contacts`, their calls are ended first, and log their records.
     pub async fn prepare_erasure(&self, customer: &Customer, ends_contacts: bool) -> Result<Vec<ConversationId>, Error> {
         self.node().catch_up(self.tenant).await?;
