@@ -11,9 +11,11 @@ use std::path::PathBuf;
 use tidegate_email::{Email, check};
 use tidegate_server::config::{self, Environment};
 
+const OTHERS: &str = "`tidegate doctor` tests the mailboxes from Settings and the API";
+
 #[derive(Debug, Subcommand)]
 pub enum Mail {
-    /// Test each mailbox's login, folder and sending. No message is fetched, and none is sent without --to.
+    /// Test the login, folder and sending of each mailbox in the file. No message is fetched, and none is sent without --to.
     Check(Check),
 }
 
@@ -37,7 +39,7 @@ pub fn run(Mail::Check(args): &Mail, environment: &Environment, lang: Lang) -> R
     let mut mailboxes = config::read_with(&args.config, environment).map_err(Failure::Input)?.accounts.of::<Email>();
     mailboxes.retain(|(account, _)| args.mailbox.as_ref().is_none_or(|name| *name == account.name));
     if mailboxes.is_empty() {
-        return Err(Failure::Input(anyhow!("{}: no such mailbox; add a [[tenant.email]] table", args.config.display())));
+        return Err(Failure::Input(anyhow!("{}: no such mailbox; add a [[tenant.email]] table; {OTHERS}", args.config.display())));
     }
     let (runtime, mut results) = (runtime()?, Vec::new());
     for (account, settings) in &mailboxes {
@@ -67,6 +69,8 @@ pub fn run(Mail::Check(args): &Mail, environment: &Environment, lang: Lang) -> R
     }
     if args.json {
         print_json(&json!({ "checks": results }))?;
+    } else if args.mailbox.is_none() {
+        eprintln!("{}", l10n::errors(OTHERS, lang));
     }
     if results.iter().all(|result| result["ok"] == true) { Ok(()) } else { Err(Failure::check("a mailbox does not work")) }
 }

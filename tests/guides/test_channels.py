@@ -280,6 +280,14 @@ def test_email_test_server(reader):
     for language, remedy in [("en", "with imap:// or smtp://"), ("zh", "以 imap:// 或 smtp:// 开头")]:
         refusal = reader.sh(f"! tidegate --lang {language} mail check -c tls.toml 2>&1")
         assert refusal.count(remedy) == 2 and "InvalidContentType" not in refusal, refusal
+    reader.sh("""
+        openssl req -x509 -newkey ed25519 -nodes -keyout ca.key -out ca.pem -subj /CN=localhost
+        openssl s_server -www -naccept 1 -accept 127.0.0.1:993 -key ca.key -cert ca.pem >tls.log &
+        sed -E 's,^imap.server.*,imap.server = "imaps://127.0.0.1"\\nca_file = "ca.pem",' tidegate.toml >ca.toml
+    """)
+    reader.until("ss -Hltn | grep :993")
+    refusal = reader.sh("! tidegate mail check -c ca.toml")
+    assert "basicConstraints=CA:FALSE" in refusal and "tidegate doctor" in refusal, refusal
     reader.run("kill")
     reader.until('test -z "$(ss -Hltn)"')
 

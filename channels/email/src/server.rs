@@ -117,6 +117,10 @@ impl Display for Failure {
         let remedy = match self.step {
             // How rustls reports a greeting in plain text.
             Step::Connect if says(&["invalidcontenttype"]) => return write!(f, "{what}: {PLAIN_PORT}"),
+            Step::Connect if says(&["causedasendentity"]) => {
+                "the server's certificate is marked as a CA, so create it again with -addext basicConstraints=CA:FALSE"
+            }
+            Step::Connect if says(&["certificate expired"]) => "renew the server's certificate",
             Step::Connect if says(&["certificate"]) => "check the host name, or set ca_file for a private CA",
             Step::Connect => "check the host, the port and whether the scheme fits the port",
             Step::Token if self.cause == AWAITS_SIGN_IN => return f.write_str(AWAITS_SIGN_IN),
@@ -126,6 +130,9 @@ impl Display for Failure {
             Step::Token => "check token_url, client_id, the client secret and scope",
             Step::Login if says(&["5.7.139", "basicauth", "basic authentication"]) => {
                 "Microsoft 365 needs oauth, and SMTP AUTH enabled for this mailbox"
+            }
+            Step::Login if says(&["no compatible authentication"]) => {
+                "the server offers no login that fits, so try an empty send.username"
             }
             Step::Login => "check the username and the secret; Google needs an app password, 163 and QQ an authorisation code",
             Step::Folder if says(&["unsafe login"]) => "enable IMAP in the mailbox's web settings",

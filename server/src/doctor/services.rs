@@ -108,7 +108,7 @@ pub(super) async fn sending(topic: Topic, mailbox: Mailbox) -> Vec<Finding> {
             topic.ok("the server accepts mail from this address"),
             topic.not_checked(
                 "mail to other domains, for which a relay may need a login, was not tried",
-                "run `tidegate mail check -c FILE --to ADDRESS` with an outside address",
+                "write to the mailbox from an outside address, and see that the reply arrives",
             ),
         ],
         Err(failure) => vec![topic.failed(failure, ASK_PROVIDER)],

@@ -780,6 +780,14 @@ mail-check-the-folder-s-name = 请检查文件夹名称
     .en = check the folder's name
 mail-a-mailbox-does-not-work = 有邮箱无法正常工作
     .en = a mailbox does not work
+mail-certificate-is-a-ca = 服务器证书被标记为 CA，请加上 -addext basicConstraints=CA:FALSE 重新生成
+    .en = the server's certificate is marked as a CA, so create it again with -addext basicConstraints=CA:FALSE
+mail-renew-the-certificate = 请更新服务器证书
+    .en = renew the server's certificate
+mail-no-login-fits = 服务器没有可用的登录方式，请尝试将 send.username 设为空
+    .en = the server offers no login that fits, so try an empty send.username
+mail-other-mailboxes = 在设置页面或通过接口添加的邮箱请用 `tidegate doctor` 测试
+    .en = `tidegate doctor` tests the mailboxes from Settings and the API
 mail-no-such-mailbox = 没有这个邮箱
     .en = no such mailbox
 mail-add-a-tenant-email-table = 请添加 [[tenant.email]] 表
@@ -1490,8 +1498,8 @@ doctor-database-not-compared = 未比较数据库与日志
     .en = the database was not compared with the log
 doctor-other-domains = 未尝试向其他域发信，发信服务器对此可能要求登录
     .en = mail to other domains, for which a relay may need a login, was not tried
-doctor-outside-reply = 请用外部地址运行 `tidegate mail check -c 文件 --to 地址`
-    .en = run `tidegate mail check -c FILE --to ADDRESS` with an outside address
+doctor-outside-reply = 请从外部地址给该邮箱写信，并确认能收到回复
+    .en = write to the mailbox from an outside address, and see that the reply arrives
 doctor-audio = 未测试音频端口和免注册中继的密码
     .en = audio ports and the passwords of trunks that do not register were not tried
 doctor-both-directions = 请呼入、呼出各试一次

@@ -159,7 +159,7 @@ tidegate-man = 为每个命令生成 man 手册页
     .dir = 输出目录，例如 ~/.local/share/man/zh_CN/man1；不存在时自动创建
 
 tidegate-mail = 测试邮件渠道的连接
-tidegate-mail-check = 测试每个邮箱的登录、文件夹和发信。不会收取邮件；不加 --to 也不会发出邮件
+tidegate-mail-check = 测试配置文件中每个邮箱的登录、文件夹和发信。不会收取邮件；不加 --to 也不会发出邮件
     .config = 配置文件
     .mailbox = 只测试此名称的邮箱
     .to = 同时向此地址发送一封测试邮件
