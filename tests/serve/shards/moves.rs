@@ -378,8 +378,13 @@ mod nightly {
         });
         println!("the slowest of {sent} messages took {longest:?}");
         let mut lasts = Vec::new();
-        for page in &mut pages {
-            lasts.push(soon("a message", page.send_text("after")).await.n);
+        for first in (0..pages.len()).step_by(100) {
+            for page in &mut pages[first..] {
+                soon("typing", page.typing()).await;
+            }
+            for page in &mut pages[first..first + 100] {
+                lasts.push(soon("a message", page.send_text("after")).await.n);
+            }
         }
         for (at, (page, last)) in pages.iter().zip(lasts).enumerate() {
             let during = std::iter::repeat_n("during", (sent + 999 - at) / 1_000);
