@@ -77,7 +77,7 @@ fn mailboxes_from_the_file_and_the_api_sign_in_and_send_nothing() {
     site.doctor(&good, 0)
         .has("ok mail 1/support/imap", "signed in")
         .has("ok mail 1/support/send", "accepts")
-        .has("not_checked mail 1/support/send", "--to");
+        .has("not_checked mail 1/support/send", "from an outside address");
     let (plain, tls) = (format!("imap://127.0.0.1:{}", servers.imap), format!("imaps://127.0.0.1:{}", servers.imaps));
     site.doctor(&good.replace("ca_file", "# ca_file").replace(&plain, &tls), 1).has("failed mail 1/support/imap", "ca_file");
     let oauth =
