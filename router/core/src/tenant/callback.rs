@@ -53,6 +53,14 @@ impl Tenant {
         self.set_aside(slot);
     }
 
+    /// The customer's first message makes a callback a written contact, which has an assignee and leaves its agent room for others.
+    pub(super) fn callback_became_written(&mut self, slot: u32) {
+        if let Some(c) = self.conversations.get(slot).filter(|c| c.owner == Owner::Seat) {
+            self.assign_on_accept(slot, c.seat);
+        }
+        self.call_changed(slot);
+    }
+
     /// The contact leaves its lane, or its agent, until it may come back.
     pub(super) fn set_aside(&mut self, slot: u32) {
         self.leave_owner(slot);

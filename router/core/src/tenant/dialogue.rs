@@ -132,9 +132,13 @@ impl Tenant {
 
     #[inline]
     pub(super) fn customer_wrote(&mut self, slot: u32) {
+        let was_call = self.is_called_back(slot) && self.is_call(slot);
         let Some(dialogue) = self.dialogue(slot) else { return };
         // The earlier replies of an older contact are not known.
         dialogue.has_written = !dialogue.contact.is_none();
+        if was_call && !self.is_call(slot) {
+            self.callback_became_written(slot);
+        }
         self.owe_answer(slot);
         self.wake_if_pending(slot, Wake::Reply);
     }

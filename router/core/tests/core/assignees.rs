@@ -190,6 +190,24 @@ fn a_chat_that_asked_for_a_later_reply_is_no_call() {
 }
 
 #[test]
+fn a_callback_stops_being_a_call_when_its_customer_first_writes() {
+    for writes_during_offer in [true, false] {
+        let mut floor = Floor::help_desk(POLICY, 1);
+        floor.agent(1, &[], 2);
+        floor.begin(1);
+        floor.customer(crate::scenario::WEB, 1, InboundAct::CallBack { after: Millis(0) });
+        if !writes_during_offer {
+            floor.accept(1);
+        }
+        let next = floor.write(2);
+        assert_eq!(floor.state(2), (Waiting, 0));
+        floor.write(1);
+        assert_eq!(floor.offered().last(), Some(&(next, SeatId(1))));
+        assert_eq!(floor.tenant.is_assignee(SeatId(1), FIRST), !writes_during_offer);
+    }
+}
+
+#[test]
 fn thanks_that_need_no_reply_do_not_cancel_the_service() {
     let mut floor = Floor::help_desk(POLICY, 1);
     floor.pending_for(1, 1);
