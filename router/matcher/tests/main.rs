@@ -1,6 +1,6 @@
 //! Integration tests of `tidegate-matcher`, built as one binary.
 
-#[cfg(all(feature = "std", not(any(shuttle, crossbeam_loom))))]
+#[cfg(all(feature = "std", not(shuttle)))]
 #[path = "edges_support/block_on.rs"]
 mod block_on;
 mod edges_front;
