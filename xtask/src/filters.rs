@@ -12,11 +12,12 @@ pub const NODES: &str = "package(tidegate) & test(/^(api|compat|demo|drill|produ
                          | package(tidegate-router) & test(/^(live|cell::kill)::/)";
 pub const CLUSTER: &str = "package(tidegate) & test(/^serve::(cluster|shards)::/)";
 pub const BROWSER: &str = "package(tidegate-browser)";
-/// Tests that only use a node's address. The others read its directory, its metrics or its audit log, which each node has for itself.
+/// Tests that only use a node's address. The others use what each node has for itself: its directory, metrics, audit log and replays.
 pub const BALANCED: &str = "(package(tidegate-browser) | package(tidegate) & test(/^(api::(document|platform)|security::people|serve::\
     (ai|identity|look_ahead|models|resources::(agents|queues)|tasks|tenancy::(changes|grants)|webhooks|wechat))::/)) \
     - test(/::survival::|over_http_alone|counted_once|stops_nobody_else|people_sign_in|when_the_token_expires|while_nothing_is_decided/) \
-    - test(/^(journey|workforce)::|^settings::(people_and_answers|every_tab)|^console::a_supervisor_steps_into|a_task_starts_at_its_time/)";
+    - test(/^(journey|workforce)::|^settings::(people_and_answers|every_tab)|^console::a_supervisor_steps_into|a_task_starts_at_its_time/) \
+    - test(/^controls::workforce::|^ai_replay::nightly::/)";
 pub const FUZZ: &str = "package(tidegate-fuzz)";
 pub const UPGRADE: &str = "package(tidegate) & test(/^serve::(cluster::rolling|shards::upgrade)::nightly::/)";
 pub const STALE_LEADER: &str = "package(tidegate) & test(/^serve::cluster::stale::/)";
