@@ -398,6 +398,8 @@ mod nightly {
             keys.key(TENANT, conversation, CustomerId(mix(!number)), 0).expect("nobody is refused");
             if number % 256 == 0 {
                 keys.settle().expect("durable");
+                // The index may fall four batches behind. How far it does depends on the disk, and would decide the comparison.
+                keys.table.update_index(keys.table.limits.batch).expect("indexed");
             }
         }
         let (kib, filled) = (resident_kib(), began.elapsed());
