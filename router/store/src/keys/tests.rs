@@ -390,10 +390,11 @@ mod nightly {
         field.and_then(|kib| kib.parse().ok()).expect("its resident memory")
     }
 
-    /// Adds keys, and returns the resident memory and the seconds that opening takes then.
-    fn grow(dir: &TempDir, customers: std::ops::Range<u64>) -> [f64; 2] {
-        let (keys, total, began) = (open(dir, Limits::default()), customers.end, Instant::now());
-        for number in customers {
+    /// A directory with so many keys, and the resident memory when the last was added.
+    fn fill(total: u64) -> (TempDir, f64) {
+        let dir = tempdir().expect("a directory");
+        let keys = open(&dir, Limits::default());
+        for number in 0..total {
             let conversation = ConversationId(u128::from(mix(number + 1)) << 64);
             keys.key(TENANT, conversation, CustomerId(mix(!number)), 0).expect("nobody is refused");
             if number % 256 == 0 {
@@ -402,28 +403,29 @@ mod nightly {
                 keys.table.update_index(keys.table.limits.batch).expect("indexed");
             }
         }
-        let (kib, filled) = (resident_kib(), began.elapsed());
-        drop(keys);
-        let reopen = |_| {
-            let began = Instant::now();
-            let keys = open(dir, Limits::default());
-            assert_eq!(keys.len(), total);
-            began.elapsed()
-        };
-        let opened = (0..5).map(reopen).min().expect("five times");
-        let bytes = fs::metadata(dir.path().join(index::FILE)).expect("an index").len();
-        println!("{total} keys after {filled:?}: {kib} KiB resident, opened in {opened:?}, an index of {bytes} bytes");
-        [kib, opened.as_secs_f64()]
+        (dir, resident_kib())
+    }
+
+    fn seconds_to_open(dir: &TempDir, total: u64) -> f64 {
+        let began = Instant::now();
+        let keys = open(dir, Limits::default());
+        assert_eq!(keys.len(), total);
+        began.elapsed().as_secs_f64()
     }
 
     /// `TIDEGATE_CUSTOMERS` replaces the five million.
     #[test]
     fn five_million_keys_cost_little_more_than_half_a_million() {
         let total: u64 = std::env::var("TIDEGATE_CUSTOMERS").map_or(5_000_000, |count| count.parse().expect("a number"));
-        let dir = tempdir().expect("a directory");
         // A start reads the last file, so both counts end with a full one.
-        let [few, many] = [total / 10, total].map(|count| count.next_multiple_of(FILE_SLOTS.into()));
-        let (few, many) = (grow(&dir, 0..few), grow(&dir, few..many));
-        assert!(few.iter().zip(many).all(|(few, many)| many <= 1.5 * few), "{few:?}, then {many:?}");
+        let counts = [total / 10, total].map(|count| count.next_multiple_of(FILE_SLOTS.into()));
+        let filled = counts.map(fill);
+        let (kib, mut seconds) = ([filled[0].1, filled[1].1], [f64::INFINITY; 2]);
+        // In turns, so that a busy minute falls on both.
+        for at in [0, 1].repeat(50) {
+            seconds[at] = seconds[at].min(seconds_to_open(&filled[at].0, counts[at]));
+        }
+        println!("{counts:?} keys: {kib:?} KiB resident, opened in {seconds:?} s");
+        assert!([kib, seconds].iter().all(|[few, many]| *many <= 1.5 * few));
     }
 }
