@@ -153,6 +153,9 @@ pub fn contract(examples: u32) -> Result<()> {
     check.args(["--exclude-operation-id", "deleteTenant", "--exclude-operation-id", "suspendTenant"]);
     check.args(["--max-examples", &env_or("TIDEGATE_CONTRACT_EXAMPLES", &examples.to_string())]);
     check.args(["--seed", &env_or("TIDEGATE_SEED", "618")]);
+    // Hypothesis would write into the checkout while other parts read it.
+    let cache = tempfile::tempdir()?;
+    check.env("HYPOTHESIS_STORAGE_DIRECTORY", cache.path());
     check.env("TIDEGATE_CONTRACT_URL", url).env("TIDEGATE_CONTRACT_SESSION", session.trim_end());
     check.env("TIDEGATE_CONTRACT_ADMIN", field("/admin_token")?).env("TIDEGATE_CONTRACT_AGENT", field("/agents/0/token")?).run()?;
     ensure!(node.0.try_wait()?.is_none(), "the node ended during the check");

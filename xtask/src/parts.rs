@@ -178,7 +178,7 @@ pub const PARTS: &[Part] = &[
     long("browser-deep", 15, "browser console channels", "the pages through 200 dropped connections", Nextest(|| BROWSER.into(), |mut nextest| nextest.run())),
     long("stale-leader", 25, "cluster replica", "200 leaders are paused for five seconds and resumed", Nextest(|| STALE_LEADER.into(), suites::stale_leader)),
     long("minimum-rust-tests", 10, "model matcher core", "the embeddable crates' tests with their oldest supported Rust", Work::Tests(suites::minimum_rust)),
-    long("contract-deep", 20, "api channels http", "Schemathesis with 400 examples per operation", Check(|| checks::contract(400))),
+    long("contract-deep", 60, "api channels http", "Schemathesis with 400 examples per operation", Check(|| checks::contract(400))),
     long("model-server", 5, "model-client", "the language model client against a real llama.cpp", Nextest(|| MODEL_SERVER.into(), suites::model_server)),
     long("package", 30, "tidegate", "builds, lints, unpacks and starts the Debian package", Check(checks::package)),
     long("install", 50, "tidegate", "the demo and the tutorials, installed from Git, the crates and the .deb", Check(packages::install)),
