@@ -305,7 +305,10 @@ async fn rows(
         n: view.n,
         last_event_at_ms: view.last_event_at.0,
         contact: view.contact.as_ref().map(|contact| Contact {
-            queued_at_ms: tidegate_node::internal::entered_at(api.node(tenant).live(), tenant, view.conversation).map(|at| at.0),
+            // Queue positions follow the tenant's state, and may not know a new contact yet.
+            queued_at_ms: tidegate_node::internal::entered_at(api.node(tenant).live(), tenant, view.conversation)
+                .or(contact.requested_at.filter(|_| matches!(contact.role, OwnerRole::Waiting | OwnerRole::Offered)))
+                .map(|at| at.0),
             ..contact_row(&view, contact, &names, data, statuses.get(&contact.contact))
         }),
     };
