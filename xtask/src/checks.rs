@@ -73,7 +73,8 @@ pub fn package() -> Result<()> {
 }
 
 pub fn benches() -> Result<()> {
-    cargo("bench --locked -p tidegate-benches --features peers --no-fail-fast").env("TIDEGATE_BENCH_DAY", "1").run()
+    // Naming no package selects the same features as the release build, whose libraries are then reused.
+    cargo("bench --locked --features tidegate-benches/peers --bench * --no-fail-fast").env("TIDEGATE_BENCH_DAY", "1").run()
 }
 
 /// The binary as the part `build` made it.
