@@ -37,6 +37,21 @@ fn an_hour_of_sip_calls_balances_and_replays() {
 }
 
 #[test]
+fn an_agents_next_shift_waits_for_a_contact_that_runs_past_midnight() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let (trace, picture) = (dir.path().join("night.csv"), dir.path().join("night.svg"));
+    let rows = "day,type,priority,customer,vru_entry_s,vru_s,q_start_s,q_s,outcome,ser_start_s,ser_s,agent\n\
+                1999-05-16,PS,2,1,86000,4,,0,AGENT,86004,1500,A01\n\
+                1999-05-17,PS,2,2,60,4,,0,AGENT,64,60,A01\n\
+                1999-05-17,PS,2,3,1800,4,,0,AGENT,1804,600,A01\n";
+    std::fs::write(&trace, rows).expect("written");
+    let [trace, picture] = [&trace, &picture].map(|path| path.to_str().expect("UTF-8"));
+    let ran = tidegate(["demo", "--week", "--speed", "500", "--json", "--trace", trace, "--picture", picture]).ends(0, &[]);
+    let figures: Value = serde_json::from_str(&ran.out).expect("JSON");
+    assert_eq!([&figures["rows"], &figures["lost"]], [3, 0]);
+}
+
+#[test]
 fn the_storms_first_hour_holds_every_promise() {
     let dir = tempfile::tempdir().expect("a temporary directory");
     let ran = slice("20-21", dir.path(), &[]).ends(0, &["generated traffic", &format!("1999-05-23: {} contacts", rows_in(20))]);

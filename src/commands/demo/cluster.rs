@@ -25,7 +25,6 @@ use tidegate_server::config::{self, Environment};
 use tidegate_server::data_dir::log::Log;
 use tidegate_server::system::wall_ms;
 use tokio::signal::unix::{SignalKind, signal};
-use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 /// Parts of the day at whose ends a leader is killed, but for the last.
@@ -89,11 +88,7 @@ pub async fn run(args: &Demo, plan: Plan, many: u16, lang: Lang) -> Result<(), F
     let histories = Arc::new(Histories::default());
     let progress = progress(&plan, lang);
 
-    let mut players = JoinSet::new();
-    for place in 0..plan.script.shifts.len() {
-        let shift = desk::Shift::new(&authority, None, &plan, place, clock)?;
-        players.spawn(shift.play(turned(&nodes.bases, place), histories.clone()));
-    }
+    let mut players = desk::start(&authority, None, &plan, clock, |number| turned(&nodes.bases, number), &histories)?;
     let visits = Arc::new(plan.script.visits.clone());
     let arrivals =
         customer::Arrivals { floor: authority, bases: nodes.bases.clone(), clock, histories: histories.clone(), phones: None };

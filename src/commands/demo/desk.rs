@@ -17,6 +17,7 @@ use tidegate_model::input::{Admin, Input};
 use tidegate_model::port::AgentGrant;
 use tidegate_router::node::NodeHandle;
 use tidegate_sim::bank::{Course, DeskHabits};
+use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
 /// From an offer to its acceptance, in wall time.
@@ -36,7 +37,7 @@ struct Needs {
 }
 
 /// One agent's day at one desk.
-pub struct Shift {
+struct Shift {
     /// Whom it tells of a new day's profile; a cluster knows one day's from its configuration.
     node: Option<NodeHandle>,
     token: String,
@@ -111,9 +112,37 @@ impl Duty {
     }
 }
 
+/// Starts every agent of the plan. `bases` gives the addresses that the agent with some number connects to.
+pub(super) fn start(
+    authority: &TokenAuthority,
+    node: Option<&NodeHandle>,
+    plan: &Plan,
+    clock: Scaled,
+    bases: impl Fn(usize) -> Vec<String>,
+    histories: &Arc<Histories>,
+) -> anyhow::Result<JoinSet<()>> {
+    let mut agents = BTreeMap::<_, Vec<_>>::new();
+    for (place, shift) in plan.script.shifts.iter().enumerate() {
+        agents.entry(shift.seat).or_default().push(Shift::new(authority, node, plan, place, clock)?);
+    }
+    let mut players = JoinSet::new();
+    for (number, shifts) in agents.into_values().enumerate() {
+        let (bases, histories) = (bases(number), histories.clone());
+        // One after another: a shift that runs past midnight would lose its desk to the next day's.
+        players.spawn(async move {
+            for shift in shifts {
+                if let Err(error) = shift.work(&bases, &histories).await {
+                    histories.fault(format!("agent {:x}: {error}", shift.shift.seat.0));
+                }
+            }
+        });
+    }
+    Ok(players)
+}
+
 impl Shift {
     /// One shift of the plan.
-    pub fn new(
+    fn new(
         authority: &TokenAuthority,
         node: Option<&NodeHandle>,
         plan: &Plan,
@@ -125,14 +154,6 @@ impl Shift {
         let token = token.map_err(|error| anyhow::anyhow!("cannot sign an agent's token: {error:?}"))?;
         let day_ms = plan.script.days[shift.day].1;
         Ok(Self { node: node.cloned(), token, clock, day_ms, shift, habits: habits(plan.speed), needs: plan.needs() })
-    }
-
-    /// Plays the shift; faults go to the histories.
-    pub async fn play(self, bases: Vec<String>, histories: Arc<Histories>) {
-        let seat = self.shift.seat;
-        if let Err(error) = self.work(&bases, &histories).await {
-            histories.fault(format!("agent {:x}: {error}", seat.0));
-        }
     }
 
     async fn work(&self, bases: &[String], histories: &Histories) -> Result<(), ClientError> {

@@ -50,7 +50,6 @@ use tidegate_server::server::Parts;
 use tidegate_server::system::random;
 use tidegate_server::system::random_token;
 use tidegate_sim::bank::policy as bank;
-use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
 /// The demonstration's tenant.
@@ -102,11 +101,7 @@ pub async fn run(args: &Demo, plan: Plan, lang: Lang) -> Result<(), Failure> {
     let histories = Arc::new(Histories::default());
     let progress = progress(&plan, lang);
 
-    let mut players = JoinSet::new();
-    for place in 0..plan.script.shifts.len() {
-        let shift = desk::Shift::new(&floor.authority, Some(floor.cells.first()), &plan, place, clock)?;
-        players.spawn(shift.play(vec![base.clone()], histories.clone()));
-    }
+    let mut players = desk::start(&floor.authority, Some(floor.cells.first()), &plan, clock, |_| vec![base.clone()], &histories)?;
     let visits = Arc::new(plan.script.visits.clone());
     let arrivals = customer::Arrivals {
         floor: floor.authority.clone(),
