@@ -10,9 +10,10 @@ use serde_json::json;
 use std::time::Instant;
 use tidegate_channels::client::{Begin, WebClient};
 
-/// Kills, by default and nightly.
+/// Kills, by default and nightly. `TIDEGATE_ROUNDS` sets another number.
 fn rounds() -> u32 {
-    if std::env::var("TIDEGATE_NIGHTLY").is_ok_and(|on| on == "1") { 20 } else { 2 }
+    let default = if std::env::var("TIDEGATE_NIGHTLY").is_ok_and(|on| on == "1") { 20 } else { 2 };
+    std::env::var("TIDEGATE_ROUNDS").map_or(default, |rounds| rounds.parse().expect("a number"))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
