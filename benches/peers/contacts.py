@@ -129,7 +129,7 @@ class Run(ExitStack):
         """The shipped configuration without TLS, whose handshakes would use up the load's core and never reach a node."""
         port, site = free_ports(1), (ROOT / "packaging/nginx/tidegate.conf").read_text()
         site = site.replace("server 127.0.0.1:8080", "; ".join(f"server {address}" for address in self.addresses))
-        site = re.sub(r"\n *ssl_.*", "", site.replace("listen 443 ssl", f"listen 127.0.0.1:{port} reuseport"))
+        site = re.sub(r"\n *ssl_.*", "", site.replace("listen 443 ssl", f"listen 127.0.0.1:{port} reuseport backlog=4096"))
         site = re.sub(r"/var/(log/nginx|cache)", str(self.dir), site)
         paths = "".join(f"{name}_temp_path {name};" for name in ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"])
         # An open page takes two of a worker's files.
