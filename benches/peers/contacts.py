@@ -241,7 +241,9 @@ def surge(options: argparse.Namespace) -> None:
                 run.start_nodes(options.binary, nodes, NO_REFUSALS)
                 run.start_load(nginx=pattern is WIDGET)
                 run.do("saturate", customers=96, **fields | {"seconds": 2})
-                capacity = checked(run.do("saturate", customers=96, **fields))["served_in_time"] / options.seconds
+                # A cluster's batches grow with the customers that it serves at a time, and so does its capacity.
+                reports = (checked(run.do("saturate", customers=customers, **fields)) for customers in [96, 600])
+                capacity = max(report["served_in_time"] for report in reports) / options.seconds
             with Run() as run:
                 run.start_nodes(options.binary, nodes)
                 run.start_load(nginx=pattern is WIDGET)

@@ -15,10 +15,10 @@ mod nightly {
     /// A fifth of a core. With a longer period, throttling would look like a stall to the node's health check.
     const QUOTA_US: u32 = 2_000;
     const PERIOD_US: u32 = 10_000;
-    /// For each shard. Each starts a new contact as soon as the last has ended.
-    const CUSTOMERS: usize = 16;
+    /// For each shard. Each starts a new contact as soon as the last has ended. Fewer do not saturate a release build.
+    const CUSTOMERS: usize = 48;
     /// Of each tenant, with three places each.
-    const AGENTS: u64 = 8;
+    const AGENTS: u64 = 24;
     const MESSAGES: usize = 6;
     const WARM_UP: Duration = Duration::from_secs(5);
     const MEASURED: Duration = Duration::from_secs(20);
