@@ -239,6 +239,8 @@ impl<'s> Floor<'s> {
             }
             Act::SignIn(place) => {
                 let seat = self.script.shifts[place].seat;
+                // The previous day's shift may still be on.
+                self.end_presence(at, seat);
                 let now_ms = self.script_ms(at);
                 let desk = self.desk(seat);
                 desk.shift = Some(place);
@@ -312,11 +314,16 @@ impl<'s> Floor<'s> {
 
     /// Ends the presence of an agent who takes no more contacts and has none.
     fn leave_if_idle(&mut self, at: Timestamp, seat: SeatId) {
+        let desk = self.desk(seat);
+        if !desk.busy && desk.duty != Duty::On {
+            self.end_presence(at, seat);
+        }
+    }
+
+    /// Adds an agent's open presence to the day of their shift.
+    fn end_presence(&mut self, at: Timestamp, seat: SeatId) {
         let until_ms = self.script_ms(at);
         let desk = self.desk(seat);
-        if desk.busy || desk.duty == Duty::On {
-            return;
-        }
         if let (Some(from_ms), Some(shift)) = (desk.since_ms.take(), desk.shift) {
             let day = self.script.shifts[shift].day;
             let midnight = self.script.days[day].1;
