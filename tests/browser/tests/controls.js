@@ -77,12 +77,21 @@ window.fetch = async (...request) => {
   }
 };
 
+/** Offers follow the answer to the command that caused them. Its press lasts until the page shows as many as the node has. */
+async function awaitOffers({ path, token }) {
+  const ticket = { offers: path };
+  const count = async () => (await (await plainFetch(path, { headers: { authorization: `Bearer ${token}` } })).json()).offers.length;
+  pending.add(ticket);
+  while (pending.has(ticket) && (await count()) !== document.querySelectorAll(".offer").length) await pause(10);
+  activity += pending.delete(ticket);
+}
+
 WebSocket.prototype.send = function (text) {
   if (!sockets.has(this)) {
     sockets.add(this);
     this.addEventListener("message", ({ data }) => {
       const { command_id, client_msg_id, problem } = JSON.parse(data);
-      pending.delete(command_id ?? client_msg_id);
+      if (pending.delete(command_id ?? client_msg_id) && state?.seat) awaitOffers(state.seat);
       if (NOT_UNDERSTOOD.includes(problem?.status)) note(data);
     });
   }

@@ -70,6 +70,8 @@ async fn crawl(shop: &Shop, scope: Value, expected: &[&str], start: impl AsyncFn
         "within": ".shell-section", "route": "",
         // The elements among them whose controls another test presses.
         "except": null,
+        // Where the agent's offers can be read, and with which token.
+        "seat": null,
         // How many parts of an address name a page.
         "depth": 1,
         // The controls that are pressed again in each view of a page.
@@ -184,9 +186,9 @@ async fn inbox_with_a_chat() {
             let claim = shop.serve(1, &shop.chat("support").await).await;
             shop.act(1, json!({ "act": "snooze", "claim": claim, "for_ms": 3_600_000 })).await;
         }
-        // Two offers come at once.
-        for _ in shop.call("GET", "~/contacts?state=waiting", Value::Null).await["contacts"].as_array().expect("contacts").len()..2
-        {
+        // Two offers come at once. They are new contacts, since those that Lin has declined are held back for up to a minute.
+        shop.cancel_waiting().await;
+        for _ in 0..2 {
             shop.chat("sales").await;
         }
         let conversation = shop.chat("support").await;
@@ -196,6 +198,7 @@ async fn inbox_with_a_chat() {
     let mut scope = inbox_scope(".desk, .desk-overlays");
     // Dialling starts a call. `inbox_with_a_mail_and_a_call` presses its controls, with a microphone and a new call at each start.
     scope["except"] = json!(".call, .phone-dock");
+    scope["seat"] = json!({ "path": "/v1/tenants/1/seats/1", "token": shop.node.admin() });
     let expected = ["\"accept\"", "button send", "button end", "button snooze", "button transfer", "dial-call"];
     let mut faults = vec![crawl(&shop, scope, &expected, &start).await];
     // A row's menu depends on its conversation, which may have ended by the time the menu is opened above.

@@ -271,6 +271,13 @@ impl Shop {
         self.until(&path, |seat| seat["claims"].as_array()?.is_empty().then_some(seat)).await;
     }
 
+    pub(crate) async fn cancel_waiting(&self) {
+        for contact in self.call("GET", "~/contacts?state=waiting", Value::Null).await["contacts"].as_array().expect("contacts") {
+            let id = contact["contact"].as_str().expect("an id");
+            self.call("POST", &format!("~/contacts/{id}/cancel"), json!({ "reason": "withdrawn" })).await;
+        }
+    }
+
     /// A customer's record, with a chat that Chen has finished. Returns the customer and the conversation.
     pub(crate) async fn past_customer(&self) -> (String, String) {
         let conversation = self.chat("sales").await;
