@@ -21,6 +21,7 @@ pub const BALANCED: &str = "(package(tidegate-browser) | package(tidegate) & tes
 pub const FUZZ: &str = "package(tidegate-fuzz)";
 pub const UPGRADE: &str = "package(tidegate) & test(/^serve::(cluster::rolling|shards::upgrade)::nightly::/)";
 pub const STALE_LEADER: &str = "package(tidegate) & test(/^serve::cluster::stale::/)";
+pub(crate) const STORMS: &str = "package(tidegate-wire) & test(storms_lose_and_repeat_nothing)";
 pub const PRODUCT: &str = "package(tidegate) & test(/^product::nightly::/)";
 pub const EMBEDDINGS: &str = "package(tidegate) & test(/^serve::ai_knowledge::nightly::/)";
 pub const SPEECH: &str = "package(tidegate) & test(/^voice::speech::nightly::/)";
@@ -39,10 +40,10 @@ pub fn in_process() -> String {
     format!("not {}", any([NODES, CLUSTER, BROWSER, FUZZ].into_iter().chain(is_set("TIDEGATE_QUICK").then_some(SLOW))))
 }
 
-/// The tests of the space-separated `crates`, except those that need the set-up of another part.
+/// The tests of the space-separated `crates`, except those that have a part of their own.
 pub fn of_crates(crates: &str) -> String {
     let package = |name| if name == "tidegate" { "package(tidegate)".to_owned() } else { format!("package(tidegate-{name})") };
-    format!("{} - {}", any(crates.split(' ').map(package)), any([UPGRADE, PRODUCT, EMBEDDINGS, SPEECH, MODEL_SERVER]))
+    format!("{} - {}", any(crates.split(' ').map(package)), any([UPGRADE, PRODUCT, EMBEDDINGS, SPEECH, MODEL_SERVER, STORMS]))
 }
 
 /// The names of the tests that none of `parts` runs.

@@ -36,13 +36,17 @@ impl Random {
     }
 }
 
-/// The seeds of a test: one by `TIDEGATE_SEED`, a few, or all of them at night.
+/// The seeds of a test: one by `TIDEGATE_SEED`, a range by `TIDEGATE_SEEDS`, a few, or all of them at night.
 fn seeds(few: u64, all: u64) -> std::ops::Range<u64> {
     let number = |name: &str| std::env::var(name).ok().and_then(|text| text.parse::<u64>().ok());
-    match number("TIDEGATE_SEED") {
-        Some(seed) => seed..seed + 1,
-        None if number("TIDEGATE_NIGHTLY") == Some(1) => 0..all,
-        None => 0..few,
+    match (number("TIDEGATE_SEED"), std::env::var("TIDEGATE_SEEDS")) {
+        (Some(seed), _) => seed..seed + 1,
+        (None, Ok(range)) => {
+            let range = range.split_once("..").and_then(|(from, to)| Some(from.parse().ok()?..to.parse().ok()?));
+            range.expect("TIDEGATE_SEEDS=from..to")
+        }
+        _ if number("TIDEGATE_NIGHTLY") == Some(1) => 0..all,
+        _ => 0..few,
     }
 }
 

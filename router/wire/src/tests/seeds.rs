@@ -6,13 +6,30 @@
 use super::stage::{Outcome, run};
 use super::{find, seeds};
 use crate::planted::Fault;
+use std::num::NonZero;
+use std::ops::Range;
+use std::sync::mpsc;
+use std::thread;
+
+/// Runs the seeds on every core, and yields their outcomes in any order.
+fn run_all(seeds: &Range<u64>) -> impl Iterator<Item = Outcome> {
+    let cores = thread::available_parallelism().map_or(1, NonZero::get);
+    let (sender, results) = mpsc::channel();
+    for core in 0..cores {
+        let (mut share, sender) = (seeds.clone().skip(core).step_by(cores), sender.clone());
+        thread::spawn(move || share.all(|seed| sender.send((seed, run(seed))).is_ok()));
+    }
+    seeds.clone().map(move |_| {
+        let (seed, result) = results.recv().expect("no run panics");
+        result.unwrap_or_else(|why| panic!("TIDEGATE_SEED={seed}: {why}"))
+    })
+}
 
 #[test]
 fn storms_lose_and_repeat_nothing() {
     let mut sum = Outcome::default();
     let seeds = seeds(24, 20_000);
-    for seed in seeds.clone() {
-        let outcome = run(seed).unwrap_or_else(|why| panic!("TIDEGATE_SEED={seed}: {why}"));
+    for outcome in run_all(&seeds) {
         sum.trace = (sum.trace.0 + outcome.trace.0, sum.trace.1 ^ outcome.trace.1);
         sum.links += outcome.links;
         sum.answers += outcome.answers;
