@@ -135,8 +135,9 @@ pub const PARTS: &[Part] = &[
     part("nodes", Commit, Tests, 6, "single nodes on the real clock, with real mail, SIP and database peers", Nextest(|| NODES.into(), suites::nodes)),
     part("cluster", Commit, Tests, 3, "clusters of real processes under faults", Nextest(|| CLUSTER.into(), suites::heavy_nodes)),
     part("browser", Commit, Tests, 4, "the pages in Chromium and Firefox against a real node", Nextest(|| BROWSER.into(), suites::heavy_nodes)),
-    part("demo", Commit, Waiting, 1, "the built-in day through the binary: ledger and parity", Check(checks::demo)),
-    part("demo-trace", Commit, Waiting, 1, "the bank's real 23 May 1999 through the binary", Check(checks::demo_trace)),
+    // The day's storm needs a whole core, and the demo judges delays. So no other tests run beside it.
+    part("demo", Commit, Tests, 1, "the built-in day through the binary: ledger and parity", Check(checks::demo)),
+    part("demo-trace", Commit, Tests, 1, "the bank's real 23 May 1999 through the binary", Check(checks::demo_trace)),
     part("contract", Commit, Waiting, 4, "Schemathesis: a real node answers as openapi.json declares", Check(|| checks::contract(8))),
     part("helm", Commit, Waiting, 1, "the Helm chart is valid, and what it renders runs three nodes on loopback", Check(packages::helm)),
     part("python", Commit, Waiting, 1, "the Python package: frames, Ctrl-C, a local Dask cluster", Work::Tests(python::in_place)),
