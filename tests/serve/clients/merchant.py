@@ -22,6 +22,7 @@ from tidegate_client.api.tenants import delete_tenant, put_tenant, read_tenant_d
 PEERS = json.loads(Path("peers.json").read_text(encoding="utf-8"))
 NODES = [AuthenticatedClient(base, PEERS["token"], httpx_args={"trust_env": False}) for base in PEERS["nodes"]]
 MERCHANT, NEIGHBOUR, SEAT = "7", "8", "1"
+# An offer must outlast the start of the step that answers it.
 POLICY = """
 name = "merchant"
 default_queue = "people"
@@ -29,7 +30,7 @@ default_class = "normal"
 skills = ["ai"]
 class = [{ name = "normal" }]
 queue = [
-  { name = "people", wrap_up = "0s", step = [{ name = "all", who = "not ai" }] },
+  { name = "people", offer_timeout = "10min", wrap_up = "0s", step = [{ name = "all", who = "not ai" }] },
   { name = "bot", step = [{ name = "all", who = "ai" }] },
 ]
 """
