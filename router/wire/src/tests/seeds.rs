@@ -14,7 +14,7 @@ use std::thread;
 /// Runs the seeds on every core, and yields their outcomes in any order.
 fn run_all(seeds: &Range<u64>) -> impl Iterator<Item = Outcome> {
     let cores = thread::available_parallelism().map_or(1, NonZero::get);
-    let (sender, results) = mpsc::channel();
+    let (sender, results) = mpsc::sync_channel(cores);
     for core in 0..cores {
         let (mut share, sender) = (seeds.clone().skip(core).step_by(cores), sender.clone());
         thread::spawn(move || share.all(|seed| sender.send((seed, run(seed))).is_ok()));
