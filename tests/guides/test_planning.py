@@ -92,9 +92,10 @@ def start_node_with_history(reader):
             body = json.dumps({"account": 1, "customer": f"user-{day}-{customer}", "queue": "support"})
             opened = json.loads(reader.sh(f"api tenants/1/conversations --json '{body}'"))
             reader.sh(f"api tenants/1/conversations/{opened['conversation']}/leave --json '{{}}'")
-        offset = "api status | grep -o 'clock_offset_ms[^,]*' || true"
-        reader.sh(f"before=$({offset}); day {day + 1}")
-        reader.until(f'[ "$({offset})" != "$before" ]')
+        reader.sh(f"day {day + 1}")
+        # The offset also varies by milliseconds, so a change alone does not show the new day.
+        offset = """api status | grep -oP 'clock_offset_ms":\\K[0-9]+'"""
+        reader.until(f'[ "$({offset})" -gt {day * 86_400_000 - 60_000} ]')
 
 
 def write_workbook(path, table):
