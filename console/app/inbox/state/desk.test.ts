@@ -9,6 +9,7 @@ import { startAudio, wasAudioLate } from "../phone/audio";
 import { showCampaignCalls } from "../phone/campaign";
 import { lines } from "../phone/lines";
 import { chatCommands } from "../thread/commands";
+import { fetchFile } from "../thread/thread";
 import { accept, endChat, maySend, retryUnsent, sendNote, sendReply, transfer, wrote, writeTo } from "./actions";
 import type { Chat } from "./chat";
 import { connect, disconnect } from "./connection";
@@ -82,6 +83,13 @@ beforeEach(async () => {
 afterEach(() => {
   disconnect();
   vi.useRealTimers();
+});
+
+it("loads a file whose chat is snoozed or closed while the request is on its way", async () => {
+  // Without a claim, the node looks only in the conversation that the request names.
+  vi.stubGlobal("fetch", async ({ url }: Request) => (url.endsWith("/files/f?conversation=a1") ? new Response("tea") : new Response("{}", { status: 404 })));
+  const file = { file: "f", name: "tea.png", media_type: "image/png", bytes: 3 };
+  expect((await fetchFile(assign(1), file, { n: 1, at: 1_001, kind: "customer", file })).size).toBe(3);
 });
 
 describe("a campaign's call", () => {

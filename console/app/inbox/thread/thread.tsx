@@ -53,10 +53,11 @@ function outgoingOf(chat: Chat): Outgoing[] {
   return [...failed, ...sending, ...(hidden.trim() ? [{ id: "draft", text: hidden, state: "failed" as const, isNote }] : [])];
 }
 
-function fetchFile(chat: Chat, { file }: Attachment, item: Item): Promise<Blob> {
+export function fetchFile(chat: Chat, { file }: Attachment, item: Item): Promise<Blob> {
   const conversation = (item.isMerged && item.conversation) || chat.conversation;
   if (chat.source !== "staff") {
-    return ok(desk.GET("/v1/desk/files/{file}", { params: { path: { file }, query: hasClaim(chat) ? {} : { conversation } }, parseAs: "blob" }));
+    // A claim alone would do, but it may end before the request arrives.
+    return ok(desk.GET("/v1/desk/files/{file}", { params: { path: { file }, query: { conversation } }, parseAs: "blob" }));
   }
   return ok(staff.GET("/v1/tenants/{tenant}/conversations/{conversation}/files/{file}", { params: { path: { ...deskTenant(), conversation, file } }, parseAs: "blob" }));
 }
