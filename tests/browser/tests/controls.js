@@ -65,6 +65,9 @@ window.fetch = async (...request) => {
     if (response.ok && method === "POST" && /\/desk\/lines\/.+\/calls$/.test(path)) {
       const { conversation } = JSON.parse(body);
       awaitShown(`call ${conversation}`, () => document.querySelector(`.thread[data-conversation="${conversation}"] .call`));
+    } else if (response.ok && method !== "GET" && path.includes("/workforce/data")) {
+      // The page polls the job that reads the file.
+      awaitShown("the history file", () => !document.querySelector("#data-history:disabled"));
     } else if (response.ok && callCommand) {
       const { action } = await callCommand.json();
       // Hanging up ends the call first, and the contact a moment later.
@@ -277,6 +280,7 @@ async function attach(field) {
   const files = new DataTransfer();
   if (field.accept.startsWith(".md,")) files.items.add(new File(["Brew tea for two minutes."], "tea.md"));
   else if (field.closest("#upload-dialog")) files.items.add(new File([`Name,Phone\nAnn,+1212555${1000 + state.presses}\nBo,none`], "tea.csv"));
+  else if (field.id === "data-file") files.items.add(new File(["start,calls,aht\n2024-03-04 08:00,58,270\n2024-03-04 08:30,81,275\n"], "calls.csv"));
   else files.items.add(new File([await canvas.convertToBlob()], "tea.png", { type: "image/png" }));
   field.files = files.files;
   tell(field);
