@@ -127,15 +127,20 @@ fn lossy_calls(count: u64) {
         .for_each(|seat| super::append(&site, "tidegate.toml", &format!("[[tenant.agent]]\nseat = {seat}\nname = 'A{seat}'\n")));
     let centre = Centre::of(site);
     (1..=AGENTS).for_each(|seat| centre.ready(seat));
+    let invite = sipp_request("INVITE", 1, &sipp_offer("[media_port]"));
     let scenario = [
-        &sipp_request("INVITE", 1, &sipp_offer("[media_port]")),
-        "<nop next=\"cancel\" chance=\"0.2\"/><recv response=\"100\" optional=\"true\"/><recv response=\"200\" rrs=\"true\"/>",
+        // The choice comes first, because SIPp aborts a call whose response arrives at a `nop`.
+        "<nop next=\"cancel\" chance=\"0.2\"/>",
+        &invite,
+        "<recv response=\"100\" optional=\"true\"/><recv response=\"200\" rrs=\"true\"/>",
         &sipp_request("ACK", 1, ""),
         "<pause distribution=\"uniform\" min=\"0\" max=\"2500\"/>",
         &sipp_request("BYE", 2, ""),
         "<recv response=\"200\" next=\"end\"/><label id=\"cancel\"/>",
+        &invite,
+        "<recv response=\"100\"/>",
         &sipp_request("CANCEL", 1, ""),
-        "<recv response=\"100\" optional=\"true\"/><recv response=\"200\"/><label id=\"end\"/><nop/>",
+        "<recv response=\"200\"/><label id=\"end\"/><nop/>",
     ];
     let server = centre.node.line["sip"].as_str().expect("a listener");
     let mut callers =
