@@ -119,9 +119,10 @@ async fn seen(browser: &Browser, last: u64) -> Vec<(u64, f64)> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_state_change_is_drawn_on_a_full_floor() {
     let (agents, waiting, acts, every) = if nightly() { (1_000, 10_000, 300, 10) } else { (20, 200, 20, 2) };
-    let mut config =
-        "data_dir = \"data\"\n[[tenant]]\nid = 1\npolicy = \"policy.toml\"\n  [[tenant.inbox]]\n  name = \"shop\"\n  account = 1\n"
-            .to_owned();
+    // The floor fills as fast as the node allows, which admission control would take for a surge.
+    let mut config = "data_dir = \"data\"\nadmission.min_per_second = 1000000\n\
+                      [[tenant]]\nid = 1\npolicy = \"policy.toml\"\n  [[tenant.inbox]]\n  name = \"shop\"\n  account = 1\n"
+        .to_owned();
     for seat in 1..=agents {
         // The first one's page has one chat, and so nothing else on it.
         let units = if seat == 1 { 1 } else { UNITS };
