@@ -19,15 +19,15 @@ mod nightly {
         for control in
             ["#add", "[data-generate]", "[data-add='/argument']", "[data-switch='/write']", "[data-switch='/write/amount']"]
         {
-            browser.press(control).await;
+            browser.press_when_ready(control).await;
         }
         fill(browser, &[("argument-0-type", "choice")]).await;
         for control in ["[data-add='/argument/0/option']", ".resource-box .resource-box [data-drop]", "[name=write-needs_approval]"]
         {
-            browser.press(control).await;
+            browser.press_when_ready(control).await;
         }
         for name in ["public", "write-repeatable", "write-deduplicates"].repeat(2) {
-            browser.press(&format!("[name={name}]")).await;
+            browser.press_when_ready(&format!("[name={name}]")).await;
         }
         let (url, quote) = (format!("{shop}/refund"), format!("{shop}/refund_quote"));
         let fields = [
