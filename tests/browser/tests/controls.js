@@ -54,20 +54,22 @@ window.fetch = async (...request) => {
   const [ticket, method, view] = [{}, request[0].method ?? "GET", viewOf()];
   const callCommand = method === "POST" && request[0].url.includes("/v1/desk/calls/") && request[0].clone();
   const buttons = callCommand && callButtons();
+  // The node gives a closed conversation's files only to its last assignee, and the page finds that out by asking.
+  const isPreviewFile = request[0].url?.includes("/v1/desk/files/") && document.querySelector(".thread[data-phase=preview]");
   if (!isPolling) pending.add(ticket);
   try {
     const response = await plainFetch(...request);
     if (response.headers.get("content-type")?.includes("event-stream")) return response;
     const [body, path] = [await response.clone().text(), new URL(response.url).pathname];
-    const isExpected = state?.refusals.some((type) => body.includes(`"/problems/${type}"`));
+    const isExpected = (isPreviewFile && body.includes("/problems/unknown-file")) || state?.refusals.some((type) => body.includes(`"/problems/${type}"`));
     if (NOT_UNDERSTOOD.includes(response.status) && !isExpected) note(`${response.status} ${method} ${path} ${body}`);
     if (state && method !== "GET" && !/\/(edit|validate|form-preview|test)$/.test(path) && state.saved[view] !== true) state.saved[view] = response.ok || body;
     if (response.ok && method === "POST" && /\/desk\/lines\/.+\/calls$/.test(path)) {
       const { conversation } = JSON.parse(body);
       awaitShown(`call ${conversation}`, () => document.querySelector(`.thread[data-conversation="${conversation}"] .call`));
-    } else if (response.ok && method !== "GET" && path.includes("/workforce/data")) {
-      // The page polls the job that reads the file.
-      awaitShown("the history file", () => !document.querySelector("#data-history:disabled"));
+    } else if (response.ok && method !== "GET" && path.includes("/workforce/")) {
+      // The history page polls its jobs, and a finished forecast leads away from it.
+      awaitShown("the history page's job", () => !document.querySelector("#data-history:disabled"));
     } else if (response.ok && callCommand) {
       const { action } = await callCommand.json();
       // Hanging up ends the call first, and the contact a moment later.
