@@ -105,6 +105,13 @@ fn seeds_that_were_once_misjudged_hold() {
 }
 
 #[test]
+fn a_conversation_that_is_evicted_while_the_leader_is_frozen_keeps_its_numbers() {
+    if let Some(failure) = Failure::of(82_332, None, None) {
+        panic!("{failure}");
+    }
+}
+
+#[test]
 fn the_same_seed_is_the_same_run() {
     for seed in 1..=nightly(25, 500) {
         let run = || live(seed, faults::of(&Setting::of(seed)), None, Trace::kept());

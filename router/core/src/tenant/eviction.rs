@@ -12,7 +12,7 @@ use tidegate_model::{Millis, Timestamp};
 
 /// A conversation stays at least this long after its last event: surveys, delivery results and follow-ups come soon.
 const IDLE_MIN: Millis = Millis(600_000);
-/// Time for its last items to reach the transcript, from which it gets its numbers when it comes back.
+/// Usually enough for its last items to reach the transcript, from which it gets its numbers when it comes back; see `closed`.
 const EARLY_IDLE_MIN: Millis = Millis(2_000);
 /// A prime above any table's size. Neighbouring slots are of the same age, so the second search spreads over the table.
 const STRIDE: u64 = 2_654_435_761;

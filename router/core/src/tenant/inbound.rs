@@ -333,7 +333,8 @@ impl Tenant {
             Some(slot) => slot,
             None if !change.act.needs_conversation() => NOWHERE,
             None => {
-                let slot = self.conversations.insert(Conversation::new(change.conversation, change.account, change.known_n));
+                let n = change.known_n.max(self.recently_closed.last_number(change.conversation));
+                let slot = self.conversations.insert(Conversation::new(change.conversation, change.account, n));
                 self.conversation_index.insert(change.conversation.0, slot);
                 let (conversation, account) = (change.conversation, change.account);
                 self.emit(Output::Conversation { conversation, account, life: Life::Opened });
@@ -637,6 +638,9 @@ impl Tenant {
         self.beside.answered.remove(&slot);
         self.assignments.all.remove(&slot);
         if let Some(c) = self.conversations.remove(slot) {
+            if self.version >= since::RECENTLY_CLOSED {
+                self.recently_closed.add(&c, self.at);
+            }
             self.conversation_index.remove(c.id.0, slot);
             self.dirty_conversations.mark(slot);
             self.emit(Output::Conversation { conversation: c.id, account: c.account, life: Life::Closed });

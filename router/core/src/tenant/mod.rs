@@ -24,6 +24,7 @@ mod callback;
 pub(crate) mod campaign;
 pub(crate) mod capacity;
 mod clock;
+mod closed;
 mod content;
 mod deskless;
 mod dialogue;
@@ -158,6 +159,7 @@ pub struct Tenant {
     /// The slots of the conversations that have video.
     videos: alloc::collections::BTreeSet<u32>,
     assignments: assignment::Assignments,
+    recently_closed: closed::RecentlyClosed,
     schedule: schedule::Schedule,
     /// Agents who are signed in without a desk.
     deskless: BTreeSet<SeatId>,
@@ -258,6 +260,7 @@ impl Tenant {
             calls: call::Calls::default(),
             videos: alloc::collections::BTreeSet::new(),
             assignments: assignment::Assignments::default(),
+            recently_closed: closed::RecentlyClosed::default(),
             schedule: schedule::Schedule::default(),
             deskless: BTreeSet::new(),
             ai_changes: BTreeMap::new(),

@@ -48,6 +48,7 @@ const DESKLESS: u8 = 17;
 const AI_CHANGES: u8 = 18;
 const VIDEOS: u8 = 19;
 const CAMPAIGNS: u8 = 20;
+const RECENTLY_CLOSED: u8 = 21;
 
 /// Why bytes are no snapshot of a tenant.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -108,6 +109,7 @@ impl Tenant {
         sections.value_if(!self.ai_changes.is_empty(), AI_CHANGES, &self.ai_changes);
         sections.value_if(!self.videos.is_empty(), VIDEOS, &self.videos);
         sections.value_if(!self.campaigns.is_unused(), CAMPAIGNS, &self.campaigns);
+        sections.value_if(!self.recently_closed.is_empty(), RECENTLY_CLOSED, &self.recently_closed);
         sections.end();
     }
 
@@ -146,6 +148,7 @@ impl Tenant {
         t.ai_changes = sections.value_or_default(AI_CHANGES)?;
         t.videos = sections.value_or_default(VIDEOS)?;
         t.campaigns = sections.value_or_default(CAMPAIGNS)?;
+        t.recently_closed = sections.value_or_default(RECENTLY_CLOSED)?;
         sections.end().map_err(|_| unreadable("cut short, or an unknown section"))?;
         if records.0.is_empty() { Ok(t) } else { Err(unreadable("records")) }
     }

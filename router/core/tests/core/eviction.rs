@@ -82,6 +82,27 @@ fn from_version_9_a_customer_is_not_refused_beside_conversations_that_have_just_
 }
 
 #[test]
+fn from_version_10_an_input_with_an_outdated_number_repeats_no_item_number() {
+    let closes_soon = PLAIN.replace("1h", "2s");
+    for (version, policy, expected) in [(9, PLAIN, 2), (10, PLAIN, 5), (9, &closes_soon, 2), (10, &closes_soon, 5)] {
+        let mut floor = Floor::with(policy, 0, Limits { conversations: 1, ..Limits::SMALL });
+        floor.send(&Input::Admin(Admin::Version(version)));
+        for conversation in [1, 2] {
+            floor.begin(conversation);
+            floor.leave(conversation);
+            floor.pass(3_000);
+        }
+        assert!(!resident(&floor).contains(&1));
+        let mut bytes = Vec::new();
+        floor.tenant.snapshot(&mut bytes);
+        floor.tenant = Tenant::restore(&bytes, guard()).expect("its own snapshot");
+        // This input knows none of the first contact's three items.
+        floor.begin(1);
+        assert_eq!(floor.tenant.transcript_head(ConversationId(1)), Some(expected), "version {version}: {policy}");
+    }
+}
+
+#[test]
 fn from_version_9_an_account_without_open_contacts_can_be_removed() {
     let remove = Input::Admin(Admin::Account { account: WEB, profile: ACCOUNT_REMOVAL });
     assert_eq!(full(8).send(&remove), Outcome::Refused(Refusal::Malformed));

@@ -100,3 +100,5 @@ pub const AI_STEPS: u32 = 10;
 pub const CALL_DETAILS: u32 = 10;
 /// Outbound campaigns: their attempts are inputs, and queues may keep agents free for inbound contacts.
 pub const CAMPAIGNS: u32 = 10;
+/// A conversation that leaves memory while an input for it waits in the log continues with its item numbers.
+pub const RECENTLY_CLOSED: u32 = 10;
