@@ -169,7 +169,8 @@ fn evicted_conversations_leave_no_timers_behind() {
         // All 15,000 come and go within the policy's `idle_close_after`.
         let tenant = serve_a_peak(version, limits, 10, 1_500, 60_000);
         assert_eq!((tenant.conversations(), tenant.check()), (limits.conversations, Ok(())));
-        snapshot(&tenant).len()
+        // The length of the snapshot's first section, which holds the timers.
+        u64::from_le_bytes(snapshot(&tenant)[2..10].try_into().expect("eight bytes"))
     });
     // Of the 13,000 that were evicted, 2,048 came before the table was full, and about as many have left only just now. A timer takes
     // at least seven bytes.
