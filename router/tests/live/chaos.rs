@@ -392,9 +392,10 @@ async fn every_level_of_the_tree_comes_back_with_everything_below_it() {
         within(&what, desk.until(|state| state.released.contains(&claim).then_some(()))).await;
         let last = anna.node_transcript().await.last().map_or(0, |item| item.n);
         within(&what, anna.woken().reaches(last)).await;
-        // A contact does not need the outboxes, so their supervisor may not be back yet when the root is killed.
+        // A contact can end before the kill takes effect, and a supervisor that dies with the root is not counted.
+        let is_supervisor = matches!(victim, Victim::ConversationNursery | Victim::SeatNursery | Victim::OutboxNursery);
         let restarted = async {
-            while matches!(victim, Victim::OutboxNursery) && node.live().status().nursery_restarts == before.nursery_restarts {
+            while is_supervisor && node.live().status().nursery_restarts == before.nursery_restarts {
                 tokio::task::yield_now().await;
             }
         };
