@@ -103,6 +103,21 @@ fn from_version_10_an_input_with_an_outdated_number_repeats_no_item_number() {
 }
 
 #[test]
+fn the_last_number_of_an_evicted_conversation_is_kept_for_ten_minutes_and_forgotten_later() {
+    for (minutes, expected) in [(10, 5), (22, 2)] {
+        let mut floor = Floor::with(PLAIN, 0, Limits { conversations: 1, ..Limits::SMALL });
+        floor.send(&Input::Admin(Admin::Version(10)));
+        for conversation in 1..=minutes {
+            floor.begin(conversation);
+            floor.leave(conversation);
+            floor.pass(MINUTE);
+        }
+        floor.begin(1);
+        assert_eq!(floor.tenant.transcript_head(ConversationId(1)), Some(expected), "after {minutes} minutes");
+    }
+}
+
+#[test]
 fn from_version_9_an_account_without_open_contacts_can_be_removed() {
     let remove = Input::Admin(Admin::Account { account: WEB, profile: ACCOUNT_REMOVAL });
     assert_eq!(full(8).send(&remove), Outcome::Refused(Refusal::Malformed));
