@@ -93,4 +93,4 @@ pub use tenant::{
 /// once every replica can: a log means for ever what it meant when it was written.
 ///
 /// `internal/since.rs` in `tidegate-model` lists what each version added.
-pub const SEM_VERSION: u32 = 10;
+pub const SEM_VERSION: u32 = 11;

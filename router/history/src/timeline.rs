@@ -171,7 +171,11 @@ impl Timeline {
         }
         line.is_pending = pending_since.is_some();
         line.has_given_up = contact.exit == Some(Exit::CustomerLeft) && !has_agent && line.unanswered_since.is_some();
-        // A task has no messages. An AI agent that missed a contact may have said that it has no answer.
+        // A task begins with its data, and its work is done in another system.
+        let is_task =
+            items.windows(2).any(|pair| matches!((pair[0].item, pair[1].item), (Item::Began { .. }, Item::TaskData { .. })));
+        has_written &= !(is_task && contact.exit == Some(Exit::Served));
+        // An AI agent that missed a contact may have said that it has no answer.
         let needs_reply = !contact.counted_exit().is_some_and(Exit::was_served) || (has_written && line.ai_response.is_none());
         let is_owed = (line.unanswered_since.is_some() && needs_reply) || contact.exit == Some(Exit::Missed);
         line.lacks_first_response = line.requested_at.is_some() && line.first_response.is_none() && is_owed;

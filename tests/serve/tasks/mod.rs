@@ -66,6 +66,30 @@ async fn ids(node: &Node, path: &str) -> Value {
 }
 
 #[tokio::test]
+async fn a_completed_task_is_served_although_its_customer_got_no_reply() {
+    let site = site();
+    let node = &site.start();
+    ready(node).await;
+    let begun = post(node, "contacts", json!({ "account": 1, "queue": "support" })).await;
+    let messages = format!("conversations/{}/messages", begun["conversation"].as_str().expect("an id"));
+    post(node, &messages, json!({ "text": "Please refund order 4711" })).await;
+    command(node, json!({ "act": "accept", "offer": offer(node).await["offer"] })).await;
+    let claim = get(node, "seats/2").await["claims"][0]["claim"].take();
+    command(node, json!({ "act": "end", "claim": claim })).await;
+    command(node, json!({ "act": "wrap_up", "claim": claim, "code": "solved" })).await;
+    let report = async |query: &str| get(node, &format!("reports/{query}from=2020-01-01&to=2099-12-31")).await["total"].take();
+    until(node, Site::ADMIN, "history", "/contacts/0/outcome", "served").await;
+    for name in ["queues", "stays"] {
+        assert_eq!(
+            pick(&report(&format!("{name}?within_s=600&")).await, "answered missed service_level"),
+            json!([1, 0, 1.0]),
+            "{name}"
+        );
+    }
+    assert_eq!(pick(&report("responses?").await, "unanswered resolution_count"), json!([0, 1]));
+}
+
+#[tokio::test]
 async fn rules_route_a_task_and_follow_its_attributes() {
     let site = site();
     let node = &site.start();

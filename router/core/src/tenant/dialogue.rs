@@ -5,6 +5,7 @@
 use super::Tenant;
 use super::inbound::Asked;
 use super::state::{Conversation, NOWHERE, Owner};
+use crate::fields::Malformed;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_model::input::{Closing, ContactRequest, FirstOwner};
@@ -37,6 +38,9 @@ pub(crate) struct Dialogue {
     pub(super) has_woken: bool,
     /// Whether an agent has yet to act on the end of a snooze, a third party's e-mail or a transfer.
     needs_agent: bool,
+    /// Whether it was created with a platform's data, from version 11 on. A snapshot has this in a section of its own.
+    #[serde(skip)]
+    pub(super) is_task: bool,
 }
 
 /// How a contact begins.
@@ -58,7 +62,7 @@ impl Dialogue {
                 .into_iter()
                 .fold(u64::from(self.needs_agent) << 3 | self.direction as u64, |bits, flag| bits << 1 | u64::from(flag));
             chain.word(self.contact.0);
-            chain.word(u64::from(self.last_reply) << 32 | u64::from(self.replies) << 16 | flags);
+            chain.word(u64::from(self.last_reply) << 32 | u64::from(self.replies) << 16 | u64::from(self.is_task) << 15 | flags);
         }
     }
 
@@ -82,6 +86,8 @@ impl Dialogue {
         let had_agent = matches!(owner, Owner::Seat | Owner::Pending);
         match exit {
             Exit::AbandonedWithBot | Exit::TimedOut if owner == Owner::Bot && self.began_as_call => Exit::AbandonedInMenu,
+            // Its work is done in another system.
+            Exit::Served if self.is_task => exit,
             // They were served before their last wait.
             Exit::AbandonedWaiting if self.has_woken && self.replies > 0 => Exit::CustomerLeft,
             Exit::Served | Exit::CustomerLeft | Exit::TimedOut if had_agent && self.replies == 0 => match self.direction {
@@ -128,6 +134,13 @@ impl Tenant {
     fn dialogue(&mut self, slot: u32) -> Option<&mut Dialogue> {
         let c = self.conversations.get_mut(slot).filter(|c| self.version >= since::OUTCOMES && c.owner != Owner::Nobody)?;
         Some(&mut c.dialogue)
+    }
+
+    /// Call when a contact has just been opened with a platform's data.
+    pub(super) fn mark_as_task(&mut self, slot: u32) {
+        if let Some(c) = self.conversations.get_mut(slot).filter(|_| self.version >= since::COMPLETED_TASKS) {
+            c.dialogue.is_task = true;
+        }
     }
 
     #[inline]
@@ -271,9 +284,16 @@ impl Tenant {
         self.conversations.iter().map(|(slot, c)| (slot, c.dialogue)).filter(|(_, of)| *of != Dialogue::default()).collect()
     }
 
-    pub(super) fn restore_dialogues(&mut self, dialogues: Vec<(u32, Dialogue)>) -> Result<(), crate::fields::Malformed> {
+    pub(super) fn restore_dialogues(&mut self, dialogues: Vec<(u32, Dialogue)>) -> Result<(), Malformed> {
         for (slot, dialogue) in dialogues {
-            self.conversations.get_mut(slot).ok_or(crate::fields::Malformed)?.dialogue = dialogue;
+            self.conversations.get_mut(slot).ok_or(Malformed)?.dialogue = dialogue;
+        }
+        Ok(())
+    }
+
+    pub(super) fn restore_tasks(&mut self, slots: Vec<u32>) -> Result<(), Malformed> {
+        for slot in slots {
+            self.conversations.get_mut(slot).ok_or(Malformed)?.dialogue.is_task = true;
         }
         Ok(())
     }

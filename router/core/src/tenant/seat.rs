@@ -258,6 +258,13 @@ impl Tenant {
         }
     }
 
+    /// Whether the claim is on a task, a ticket or an e-mail, so that no customer waits on the line for it.
+    fn is_deferred_work(&self, engagement: u32) -> bool {
+        let slot = self.engagements.get(engagement).map_or(NOWHERE, |e| e.conversation);
+        let Some(c) = self.conversations.get(slot) else { return false };
+        !self.is_call(slot) && (c.dialogue.is_task || self.is_order(slot) || self.mailboxes.retry_for(c.account).is_some())
+    }
+
     fn plan_transfer(&self, engagement: u32, to: TransferTo, class: ClassName) -> Result<Asked, Refusal> {
         let plan = self.plan.as_ref().ok_or(Refusal::NoPolicy)?;
         let conversation = self.engagements.get(engagement).and_then(|e| self.conversations.get(e.conversation));
@@ -270,7 +277,13 @@ impl Tenant {
                 let named = plan.queue(name).ok_or(Refusal::UnknownQueue)?;
                 let length = |queue: u16| self.inbound_lengths().get(usize::from(queue)).copied().unwrap_or(0);
                 let entered = if self.version < since::TRANSFER_RULES { Ok(named) } else { plan.door(named, self.at, length) };
-                (entered.map_err(Refusal::Rule)?, SeatId::NONE)
+                match entered {
+                    Ok(queue) => (queue, SeatId::NONE),
+                    Err(_) if self.version >= since::DEFERRED_TRANSFERS && self.is_deferred_work(engagement) => {
+                        (named, SeatId::NONE)
+                    }
+                    Err(reason) => return Err(Refusal::Rule(reason)),
+                }
             }
             TransferTo::Seat(seat) => {
                 let target = self.seat_slot(seat).and_then(|s| self.seats.get(s)).ok_or(Refusal::UnknownSeat)?;

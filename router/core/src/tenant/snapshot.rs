@@ -49,6 +49,7 @@ const AI_CHANGES: u8 = 18;
 const VIDEOS: u8 = 19;
 const CAMPAIGNS: u8 = 20;
 const RECENTLY_CLOSED: u8 = 21;
+const TASKS: u8 = 22;
 
 /// Why bytes are no snapshot of a tenant.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -102,7 +103,8 @@ impl Tenant {
         let [cancelled, others @ ..] = self.newer_exits.0;
         sections.value_if(cancelled != 0, CANCELLED, &cancelled);
         sections.value_if(others != [0; 3], NEWER_EXITS, &others);
-        sections.value_if(self.has_outcomes(), DIALOGUES, &self.dialogues());
+        let dialogues = self.dialogues();
+        sections.value_if(self.has_outcomes(), DIALOGUES, &dialogues);
         sections.value_if(!self.assignments.is_empty(), ASSIGNMENTS, &self.assignments);
         sections.value_if(!self.schedule.is_empty(), SCHEDULE, &self.schedule);
         sections.value_if(!self.deskless.is_empty(), DESKLESS, &self.deskless);
@@ -110,6 +112,8 @@ impl Tenant {
         sections.value_if(!self.videos.is_empty(), VIDEOS, &self.videos);
         sections.value_if(!self.campaigns.is_unused(), CAMPAIGNS, &self.campaigns);
         sections.value_if(!self.recently_closed.is_empty(), RECENTLY_CLOSED, &self.recently_closed);
+        let tasks: Vec<u32> = dialogues.iter().filter(|(_, dialogue)| dialogue.is_task).map(|(slot, _)| *slot).collect();
+        sections.value_if(!tasks.is_empty(), TASKS, &tasks);
         sections.end();
     }
 
@@ -149,6 +153,7 @@ impl Tenant {
         t.videos = sections.value_or_default(VIDEOS)?;
         t.campaigns = sections.value_or_default(CAMPAIGNS)?;
         t.recently_closed = sections.value_or_default(RECENTLY_CLOSED)?;
+        t.restore_tasks(sections.value_or_default(TASKS)?)?;
         sections.end().map_err(|_| unreadable("cut short, or an unknown section"))?;
         if records.0.is_empty() { Ok(t) } else { Err(unreadable("records")) }
     }

@@ -156,7 +156,10 @@ impl Tenant {
                 if !preferred.is_empty() {
                     self.routing.preferred.insert(slot, preferred);
                 }
-                data.into_iter().for_each(|item| self.item(slot, item));
+                if let Some(item) = data {
+                    self.mark_as_task(slot);
+                    self.item(slot, item);
+                }
                 match starts_at {
                     Some(at) => self.schedule_start(slot, &asked, at),
                     None => self.route_new(slot, with, &asked),

@@ -6,11 +6,12 @@ use tidegate_core::policy::WholePolicy;
 use tidegate_core::tenant::{AccessChange, ContactState};
 use tidegate_core::{SEM_VERSION, Tenant};
 use tidegate_model::file::{FileHash, FileRef};
-use tidegate_model::input::{Admin, ContactRequest, InboundAct, Input, SeatAct};
+use tidegate_model::input::{Admin, ContactRequest, FirstOwner, InboundAct, Input, SeatAct};
 use tidegate_model::limits::Limits;
 use tidegate_model::mail::{Mail, Origin};
 use tidegate_model::output::{Item, Outcome, Output, Progress, Refusal};
 use tidegate_model::record::Exit;
+use tidegate_model::task::{PreferredAgents, Task, TaskAction};
 use tidegate_model::{ClaimId, ContactId, ConversationId, SeatId};
 
 pub(crate) const MINUTE: u64 = 60_000;
@@ -66,6 +67,12 @@ impl Floor {
             Outcome::Done { contact, .. } => contact,
             other => panic!("conversation {conversation} took no message: {other:?}"),
         }
+    }
+
+    pub(crate) fn create_task(&mut self, conversation: u128, data: &[u8]) {
+        let request = ContactRequest::default();
+        let create = TaskAction::Create { with: FirstOwner::Queue, request, preferred: PreferredAgents::default() };
+        assert_eq!(refusal(self.customer(WEB, conversation, InboundAct::Task(Task::new(create, 0).with_data(0, data)))), None);
     }
 
     pub(crate) fn mail(&mut self, conversation: u128, origin: Origin, agent: u64) -> Outcome {

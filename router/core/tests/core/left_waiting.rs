@@ -1,5 +1,6 @@
 //! Version 9: declined contacts, unstaffed queues, transfers to closed queues, and calls that take the whole agent.
 
+use crate::help_desk::refusal;
 use crate::scenario::{Floor, PLAIN, WEB};
 use crate::support::guard;
 use tidegate_core::Tenant;
@@ -7,6 +8,7 @@ use tidegate_core::rig::liveness::check_diversion;
 use tidegate_core::tenant::AccessChange;
 use tidegate_model::call::{Call, CallEvent};
 use tidegate_model::input::{Admin, ContactRequest, InboundAct, Input, SeatAct, TransferTo};
+use tidegate_model::mail::Origin;
 use tidegate_model::output::{HandOver, Item, Outcome, Output, Refusal};
 use tidegate_model::record::Exit;
 use tidegate_model::{ContactId, ConversationId, Millis, NodeId, QueueName, ReasonName, SeatId};
@@ -174,6 +176,37 @@ fn a_transfer_obeys_the_opening_hours_of_its_target() {
     assert_eq!(transfer(9, ""), Err((Refusal::Rule(ReasonName::of("closed")), 1)));
     assert_eq!(transfer(9, "closed = 'wait'"), Ok(QueueName::of("evening")));
     assert_eq!(transfer(9, "closed = 'overflow'\noverflow = 'reception'"), Ok(QueueName::of("reception")));
+}
+
+#[test]
+fn work_without_a_customer_on_the_line_can_be_transferred_to_a_closed_queue() {
+    let to = TransferTo::Queue(QueueName::of("evening"));
+    let policy = with_evening("") + "\n[[order_kind]]\nname = 'refund'\nqueue = 'reception'\nclass = 'regular'\ndue = '24h'";
+    for (version, kind) in [10, 11].into_iter().flat_map(|version| ["task", "mail", "ticket", "chat"].map(|kind| (version, kind))) {
+        let mut floor = floor(version, &policy, &[(&["reception"], 1)]);
+        match kind {
+            "task" => floor.create_task(1, b"{}"),
+            "mail" => _ = floor.mail(1, Origin::Person, 0),
+            _ => _ = floor.begin(1),
+        }
+        let mut claim = floor.accept(1);
+        if kind == "ticket" {
+            floor.seat(1, SeatAct::Order { claim, kind: ReasonName::of("refund"), urgent: false, note: b"" });
+            floor.seat(1, SeatAct::End { claim });
+            claim = floor.accept(1);
+        }
+        let refused = refusal(floor.seat(1, SeatAct::Transfer { claim, to }));
+        if version == 10 || kind == "chat" {
+            assert_eq!(refused, Some(Refusal::Rule(ReasonName::of("closed"))), "{kind}");
+            continue;
+        }
+        assert_eq!((refused, queued(&floor)), (None, QueueName::of("evening")), "{kind}");
+        floor.pass(18 * 3_600_000);
+        floor.agent(2, &[("evening", 5)], 1);
+        floor.seat(2, SeatAct::SignIn);
+        floor.seat(2, SeatAct::Ready);
+        assert_eq!(offers(&floor, 2).len(), 1, "{kind}");
+    }
 }
 
 #[test]

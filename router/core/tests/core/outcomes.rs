@@ -55,6 +55,42 @@ fn a_customer_who_wrote_and_got_no_reply_is_missed_however_it_ends() {
 }
 
 #[test]
+fn a_task_that_its_agent_completes_is_served_without_a_reply() {
+    for (version, data, is_completed, exit) in [
+        (11, "{}", true, Exit::Served),
+        (10, "{}", true, Exit::Missed),
+        (11, "", true, Exit::Missed),
+        (11, "{}", false, Exit::Missed),
+    ] {
+        let mut floor = Floor::new(PLAIN, 1);
+        floor.send(&Input::Admin(Admin::Version(version)));
+        floor.create_task(1, data.as_bytes());
+        floor.write(1);
+        let claim = floor.accept(1);
+        floor.restart();
+        if is_completed {
+            floor.seat(1, SeatAct::End { claim });
+        } else {
+            floor.pass(DAY);
+        }
+        assert_eq!(floor.ended(), [exit], "version {version}, data {data:?}");
+    }
+}
+
+#[test]
+fn a_chat_after_a_task_in_the_same_conversation_needs_its_reply() {
+    let mut floor = Floor::help_desk(PLAIN, 1);
+    floor.create_task(1, b"{}");
+    let claim = floor.accept(1);
+    floor.seat(1, SeatAct::End { claim });
+    floor.begin(1);
+    floor.write(1);
+    let claim = floor.accept(1);
+    floor.seat(1, SeatAct::End { claim });
+    assert_eq!(floor.ended(), [Exit::Missed]);
+}
+
+#[test]
 fn thanks_need_no_reply_and_contacts_from_before_the_version_end_as_they_did() {
     let mut floor = Floor::new(PLAIN, 1);
     floor.send(&Input::Admin(Admin::Version(9)));

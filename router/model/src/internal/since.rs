@@ -1,7 +1,7 @@
 //! The first version of the deciding code that has each behaviour.
 //!
-//! A released version never changes: 6 and below are in `bff9ba36`, 7 and 8 in `101e0dad`. A new behaviour gets a row here, and the
-//! code asks `version >= since::ROW`.
+//! A released version never changes: 6 and below are in `bff9ba36`, 7 and 8 in `101e0dad`, 9 and 10 in `d714a788`. A new behaviour
+//! gets a row here, and the code asks `version >= since::ROW`.
 
 /// A conversation stays in memory for the whole idle time after its contact has left.
 pub const IDLE_AFTER_EXIT: u32 = 2;
@@ -102,3 +102,7 @@ pub const CALL_DETAILS: u32 = 10;
 pub const CAMPAIGNS: u32 = 10;
 /// A conversation that leaves memory while an input for it waits in the log continues with its item numbers.
 pub const RECENTLY_CLOSED: u32 = 10;
+/// A task that its agent ends is served, even if its customer wrote and got no reply.
+pub const COMPLETED_TASKS: u32 = 11;
+/// A task, a ticket or an e-mail may be transferred to a queue that refuses new contacts.
+pub const DEFERRED_TRANSFERS: u32 = 11;
