@@ -137,8 +137,18 @@ fn an_implausible_handle_time_needs_its_unit() {
     assert_near(&json_of(&dir, "calibrate ./in.csv --unit min")["classes"][0]["handle"]["mean_s"]["value"], 210.0, 1.0);
     let dir = with_file("Start,Calls,AHT (s)\n2026-09-14 10:00,100,3.5\n");
     assert!(run(&dir, staff).ends(0, &[]).out.contains("An AHT of 3.5 s is unusual"));
-    run(&dir, &format!("{staff} --aht 3.5")).ends(2, &["3.5s or 3.5min"]);
-    run(&dir, &format!("{staff} --patience 2")).ends(2, &["2s or 2min"]);
+}
+
+#[test]
+fn an_unusual_time_on_the_command_line_is_in_seconds_and_gets_a_warning() {
+    let dir = with_file("Start,Calls\n2026-09-14 10:00,100\n");
+    let staff = "staff ./in.csv --interval 30 --no-simulation";
+    assert_near(&json_of(&dir, &format!("{staff} --aht 15"))["intervals"][0]["aht_s"], 15.0, 1e-6);
+    for command in [staff, "capacity @quiet-weekend.csv --weeks 1 --open-hours 8"] {
+        run(&dir, &format!("{command} --aht 15 --patience 14400")).ends(0, &["15s or 15min", "14400s or 14400ms"]);
+    }
+    run(&dir, &format!("{staff} --aht 15 --lang zh")).ends(0, &["--aht 按秒读取"]);
+    assert!(!run(&dir, &format!("{staff} --aht 15s")).ends(0, &[]).err.contains("write the unit"));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Values as planners write them: `80/20`, `180` for seconds, and `30` for 30 %.
 
+use crate::say::Lang;
 use clap::builder::ArgPredicate;
 use tidegate_exchange::table::PLAUSIBLE_HANDLE_S;
 use tidegate_sim::erlang::units::{self, Goal, UnitError};
@@ -25,14 +26,30 @@ pub fn seconds(text: &str) -> Result<f64, UnitError> {
     if is_bare(text) { units::span(&format!("{}s", text.trim())) } else { units::span(text) }
 }
 
-/// A handle time or a patience. A bare number is in seconds, unless minutes or milliseconds are as likely.
-pub fn plausible_seconds(text: &str) -> Result<f64, String> {
-    let (seconds, number) = (seconds(text).map_err(|error| error.to_string())?, text.trim());
-    if !is_bare(text) || seconds <= 0.0 || PLAUSIBLE_HANDLE_S.contains(&seconds) {
-        return Ok(seconds);
+/// A handle time or a patience. A bare number is in seconds.
+#[derive(Clone, Copy, Debug)]
+pub struct MeanTime {
+    seconds: f64,
+    has_unit: bool,
+}
+
+impl MeanTime {
+    pub fn parse(text: &str) -> Result<Self, UnitError> {
+        Ok(Self { seconds: seconds(text)?, has_unit: !is_bare(text) })
     }
-    let other = if seconds < *PLAUSIBLE_HANDLE_S.start() { "min" } else { "ms" };
-    Err(format!("write the unit, as in {number}s or {number}{other}"))
+
+    /// Warns if minutes or milliseconds are as likely to be meant.
+    pub fn seconds_with_warning(self, flag: &str, lang: Lang) -> f64 {
+        let Self { seconds, has_unit } = self;
+        if !has_unit && seconds > 0.0 && !PLAUSIBLE_HANDLE_S.contains(&seconds) {
+            let other = if seconds < *PLAUSIBLE_HANDLE_S.start() { "min" } else { "ms" };
+            match lang {
+                Lang::En => eprintln!("warning: {flag} is read as seconds; write the unit, as in {seconds}s or {seconds}{other}"),
+                Lang::Zh => eprintln!("警告：{flag} 按秒读取；请写明单位，如 {seconds}s 或 {seconds}{other}"),
+            }
+        }
+        seconds
+    }
 }
 
 /// A share: `30%`, `0.3`, or `30`.

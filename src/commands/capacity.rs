@@ -65,11 +65,11 @@ pub struct Capacity {
     #[arg(long, value_name = "WEEKS", requires = "backlog", default_value_t = 1, value_parser = value_parser!(u16).range(1..))]
     backlog_weeks: u16,
     /// Average handle time (AHT) including wrap-up, such as 5min; defaults to the history's.
-    #[arg(long, value_parser = values::plausible_seconds)]
-    aht: Option<f64>,
+    #[arg(long, value_parser = values::MeanTime::parse)]
+    aht: Option<values::MeanTime>,
     /// Mean time that a customer waits before abandoning; uses Erlang A instead of Erlang C.
-    #[arg(long, value_parser = values::plausible_seconds)]
-    patience: Option<f64>,
+    #[arg(long, value_parser = values::MeanTime::parse)]
+    patience: Option<values::MeanTime>,
     /// Maximum occupancy, such as 85%.
     #[arg(long, value_parser = values::share)]
     max_occupancy: Option<f64>,
@@ -178,7 +178,8 @@ pub fn run(args: &Capacity, lang: Lang) -> Result<(), Failure> {
         let what = lang.say("is not an event in --events", "不是 --events 中的事件");
         return Err(Failure::Input(anyhow!("--event-factor: “{name}” {what}")));
     }
-    let (names, given): (Vec<String>, _) = (history.iter().map(|(series, _)| series.id.clone()).collect(), assumptions(args));
+    let names: Vec<String> = history.iter().map(|(series, _)| series.id.clone()).collect();
+    let given = assumptions(args, lang);
     let mut queues = Vec::new();
     for ((series, handled), name) in history.into_iter().zip(&names) {
         queues.push(
@@ -216,11 +217,12 @@ pub fn run(args: &Capacity, lang: Lang) -> Result<(), Failure> {
     Ok(())
 }
 
-fn assumptions(args: &Capacity) -> Assumptions {
+fn assumptions(args: &Capacity, lang: Lang) -> Assumptions {
     let mut given = Assumptions::default();
     given.service_level = args.target.map(|target| (target.share, target.within_s));
     (given.max_asa_s, given.max_abandonment, given.max_occupancy) = (args.max_asa, args.max_abandon, args.max_occupancy);
-    (given.aht_s, given.patience_s) = (args.aht, args.patience);
+    given.aht_s = args.aht.map(|time| time.seconds_with_warning("--aht", lang));
+    given.patience_s = args.patience.map(|time| time.seconds_with_warning("--patience", lang));
     (given.open_hours, given.open) = (args.open_hours, args.open.clone());
     (given.growth, given.season) = (args.growth, args.season);
     given.event_factors.extend(args.event_factor.iter().cloned());

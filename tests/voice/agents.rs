@@ -212,6 +212,7 @@ fn an_address_rings_for_a_seats_next_agent_only_without_a_tenure() {
 fn a_mobile_takes_a_call_only_with_a_key() {
     let mut mobile = Phone::new(AGENT);
     let centre = Centre::open("", &(carrier(&mobile) + &phones(&["+15550188".to_owned()])));
+    centre.node.says("the agent must press 1 to take a call");
     centre.ready(1);
     let caller = centre.call();
     mobile.answers();
@@ -227,6 +228,16 @@ fn a_mobile_takes_a_call_only_with_a_key() {
     mobile.presses("1");
     caller.hears(&[AGENT]);
     assert!(caller.keys().is_empty());
+}
+
+#[test]
+fn a_mobile_without_confirmation_takes_a_call_by_picking_up() {
+    let mut mobile = Phone::new(AGENT);
+    let centre = Centre::open("", &(carrier(&mobile) + &phones(&["+15550188".to_owned()]) + "confirm = false\n"));
+    centre.ready(1);
+    let caller = centre.call();
+    mobile.answers();
+    caller.hears(&[AGENT]);
 }
 
 #[test]

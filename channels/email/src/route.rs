@@ -34,12 +34,13 @@ pub fn request(
     text: &str,
     recipients: &[String],
 ) -> ContactRequest {
-    let (subject, customer) =
-        (message.subject.to_lowercase(), customer.or(message.customer()).map(|who| who.address.to_lowercase()));
-    let is_from = |from: String| customer.as_ref().is_some_and(|own| *own == from || from.starts_with('@') && own.ends_with(&from));
+    let subject = message.subject.to_lowercase();
+    // A sender whom no rule names may be a web form, with the customer in `Reply-To`.
+    let is_named = |who: &Person| routes.iter().filter_map(|route| route.from.as_deref()).any(|from| is_from(who, from));
+    let sender = customer.filter(|who| message.from.as_ref() != Some(*who) || is_named(who)).or(message.customer());
     let matches = |route: &&Route| {
         route.to.as_ref().is_none_or(|to| recipients.contains(&to.to_lowercase()))
-            && route.from.as_ref().is_none_or(|from| is_from(from.to_lowercase()))
+            && route.from.as_ref().is_none_or(|from| sender.is_some_and(|who| is_from(who, from)))
             && (route.subject.is_empty() || route.subject.iter().any(|word| subject.contains(&word.to_lowercase())))
             && route.automatic.is_none_or(|automatic| automatic == message.automatic.is_some())
             && route.language.as_ref().is_none_or(|code| code == language(text))
@@ -51,6 +52,13 @@ pub fn request(
     request.tags.iter_mut().zip(&route.tags).for_each(|(place, tag)| *place = TagName::of(tag));
     request.skills.iter_mut().zip(&route.skills).for_each(|(place, (skill, level))| *place = (SkillName::of(skill), Level(*level)));
     request
+}
+
+/// `from` is an address or `@domain`.
+fn is_from(who: &Person, from: &str) -> bool {
+    let own = who.address.to_lowercase();
+    let from = from.to_lowercase();
+    own == from || from.starts_with('@') && own.ends_with(&from)
 }
 
 fn language(text: &str) -> &'static str {

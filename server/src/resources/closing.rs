@@ -1,7 +1,7 @@
 //! Closes the accounts that the configuration file takes away, as a delete over the API does.
 //!
-//! The file takes an account away by dropping it, by renumbering it, or by hiding a stored one. Visitors find their chats by an
-//! inbox's name, so a number that passes to another name is closed too, and then opened afresh. Each node notes its file's accounts
+//! The file takes an account away by dropping it, by renumbering it, or by hiding a stored one. A number that passes from one
+//! inbox to another is closed too, and then opened afresh; an inbox that only gets a new name is not. Each node notes its file's accounts
 //! and the hidden ones in [`FILE`], so it also notices what changed while it was stopped. Nodes' files may differ, so a node first
 //! asks the others, and the last one to lose an account closes it. An account that fails its check still counts as served.
 
@@ -32,7 +32,7 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 
 /// The record, in the data directory.
-const FILE: &str = "file-accounts.json";
+pub(crate) const FILE: &str = "file-accounts.json";
 /// How long another node may take to answer.
 const ANSWER_WITHIN: Millis = Millis(2_000);
 /// How long a node that cannot be reached delays the closing. A restart is shorter.
@@ -201,11 +201,17 @@ impl Closer {
             for (account, inbox) in self.resources.hidden(tenant) {
                 record.entry(tenant.0).or_default().entry(account.0).or_insert(Known { inbox, is_released: false });
             }
-            for entry in catalogue.entries(tenant).iter().filter(|entry| entry.stored.is_none()) {
+            let entries = catalogue.entries(tenant);
+            let names: BTreeSet<String> = entries.iter().filter_map(Entry::inbox).collect();
+            let noted = record.get(&tenant.0).into_iter().flat_map(BTreeMap::values);
+            let former_names: BTreeSet<String> = noted.filter_map(|known| known.inbox.clone()).collect();
+            for entry in entries.iter().filter(|entry| entry.stored.is_none()) {
                 let Some(account) = entry.account() else { continue };
                 let known = record.entry(tenant.0).or_default().entry(account.0).or_default();
+                let is_renamed = known.inbox.as_ref().is_some_and(|old| !names.contains(old))
+                    && entry.inbox().is_some_and(|new| !former_names.contains(&new));
                 // An inbox whose number another resource has taken stays noted until it is closed.
-                let inbox = known.inbox.take().filter(|_| !known.is_released).or_else(|| entry.inbox());
+                let inbox = known.inbox.take().filter(|_| !known.is_released && !is_renamed).or_else(|| entry.inbox());
                 *known = Known { inbox, is_released: false };
             }
         }
@@ -321,7 +327,7 @@ impl Closer {
         resources.up_to_date().await.map_err(|_| anyhow!("this node cannot reach a majority of the cluster"))?;
         let successor = resources.serving(key, None).and_then(|entry| entry.inbox());
         let numbers = resources.catalogue.documents.get::<Numbers>(tenant, "").unwrap_or_default();
-        // A node that comes late to a change of name must not cancel the contacts of the new one.
+        // A node that comes late to a change of inbox must not cancel the contacts of the new one.
         if is_kept() || successor.is_some() && numbers.reopened_for.get(&account.0) == successor.as_ref() {
             return Ok(());
         }
@@ -343,7 +349,7 @@ impl Closer {
             |name| format!("the open contacts of inbox \"{name}\" are cancelled"),
         );
         tracing::warn!(
-            "tenant {}: account {} was dropped, renamed or hidden by the configuration file; {what}",
+            "tenant {}: account {} was dropped, reassigned or hidden by the configuration file; {what}",
             tenant.0,
             account.0
         );

@@ -68,8 +68,8 @@ pub struct Staff {
     #[arg(long, value_name = "TIME", requires = "turns", value_parser = values::seconds)]
     assignee_wait: Option<f64>,
     /// Mean time that a customer waits before abandoning, such as 120 (seconds) or 2min. Fitted from a call log.
-    #[arg(long, value_parser = values::plausible_seconds)]
-    patience: Option<f64>,
+    #[arg(long, value_parser = values::MeanTime::parse)]
+    patience: Option<values::MeanTime>,
     /// Share of scheduled time in which agents are not available, such as 30%; replaces the file's shrinkage column.
     #[arg(long, value_parser = values::shrinkage)]
     shrinkage: Option<f64>,
@@ -83,8 +83,8 @@ pub struct Staff {
     #[arg(long, value_name = "FACTORS", value_delimiter = ',')]
     slow_down: Vec<f64>,
     /// Average handle time (AHT) including wrap-up, such as 300 (seconds) or 5min; replaces the file's.
-    #[arg(long, value_parser = values::plausible_seconds)]
-    aht: Option<f64>,
+    #[arg(long, value_parser = values::MeanTime::parse)]
+    aht: Option<values::MeanTime>,
     /// Staff only this queue of an interval file; repeat for several.
     #[arg(long, value_name = "NAME")]
     queue: Vec<String>,
@@ -136,7 +136,7 @@ enum Choice {
 
 pub fn run(args: &Staff, lang: Lang) -> Result<(), Failure> {
     let outputs = outputs(args, lang)?;
-    let options = options(args);
+    let options = options(args, lang);
     let mut notes = Vec::new();
     let crew = || Threads::new(args.threads, 0, None);
     let (crew, staffed, input) = if readers::kind(&args.files[0], &args.read, lang)? == Kind::Calls {
@@ -171,7 +171,7 @@ pub fn run(args: &Staff, lang: Lang) -> Result<(), Failure> {
         let staffed = staff::staff_fitted(&fitted, &options, &crew);
         (crew, staffed, input)
     } else {
-        let (intervals, input) = intervals(args, lang)?;
+        let (intervals, input) = intervals(args, &options, lang)?;
         let crew = crew();
         let staffed = staff::staff(&intervals, &options, &crew);
         if intervals.iter().any(|interval| interval.day_cv > 0.0 || interval.interval_cv > 0.0) {
@@ -201,7 +201,7 @@ pub fn run(args: &Staff, lang: Lang) -> Result<(), Failure> {
     }
 }
 
-fn options(args: &Staff) -> Options {
+fn options(args: &Staff, lang: Lang) -> Options {
     let mut options = args.target.map_or_else(Options::default, |target| Options::new(target.share, target.within_s));
     options.ignore_service_level = args.target.is_none();
     (options.max_asa_s, options.max_abandonment) = (args.max_asa, args.max_abandon);
@@ -211,8 +211,8 @@ fn options(args: &Staff) -> Options {
             (args.open.clone(), args.backlog.unwrap_or(0).into(), args.backlog_days);
         (deferred.turns, deferred.reply_after_s, deferred.assignee_wait_s) = (args.turns, args.reply_after, args.assignee_wait);
     }
-    options.aht_s = args.aht;
-    options.patience_s = args.patience;
+    options.aht_s = args.aht.map(|time| time.seconds_with_warning("--aht", lang));
+    options.patience_s = args.patience.map(|time| time.seconds_with_warning("--patience", lang));
     options.shrinkage = args.shrinkage;
     options.max_occupancy = args.max_occupancy;
     options.concurrency = args.concurrency;
@@ -281,7 +281,7 @@ pub(super) fn call_log_interval_s(read: &IntervalFile, lang: Lang) -> Result<u32
     ))))
 }
 
-fn intervals(args: &Staff, lang: Lang) -> Result<(Vec<Interval>, Input), Failure> {
+fn intervals(args: &Staff, options: &Options, lang: Lang) -> Result<(Vec<Interval>, Input), Failure> {
     if args.states.agent_states.is_some() {
         let words =
             lang.say("--agent-states needs a call log, not volumes by interval", "--agent-states 需要通话记录，而不是分时段来量");
@@ -297,7 +297,7 @@ fn intervals(args: &Staff, lang: Lang) -> Result<(Vec<Interval>, Input), Failure
         )));
     }
     rows.retain(|row| args.queue.is_empty() || args.queue.iter().any(|name| name == row.queue()));
-    let intervals = staff_intervals(&rows, &options(args), args.read.zone.is_some(), &mut input, lang.into());
+    let intervals = staff_intervals(&rows, options, args.read.zone.is_some(), &mut input, lang.into());
     Ok((intervals.map_err(|refusal| Failure::Input(anyhow!(refusal)))?, input))
 }
 

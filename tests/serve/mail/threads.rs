@@ -51,6 +51,17 @@ async fn a_closed_thread_goes_on_with_its_history_and_knows_its_messages() {
 }
 
 #[test]
+fn a_rule_for_a_sender_matches_reply_to_unless_one_names_from() {
+    let rules = "route = [{ from = '@customer.example', class = 'gold' }, { from = 'bo@partner.example', queue = 'sales' }]";
+    let shop = Shop::open(&local(rules));
+    let reply_to = format!("Reply-To: {WEI}");
+    shop.post(&letter("portal@partner.example", "a", &[&reply_to], "Sent by a form"));
+    shop.post(&letter("bo@partner.example", "b", &[&reply_to], "Sent by Bo"));
+    let routed: Value = shop.contacts().iter().map(|own| json!([own["queue"], own["class"]])).collect();
+    assert_eq!(routed, json!([["support", "gold"], ["sales", "regular"]]));
+}
+
+#[test]
 fn rules_route_by_address_subject_and_language() {
     let rules = "aliases = ['sales@shop.example']
         route = [

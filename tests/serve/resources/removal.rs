@@ -84,10 +84,11 @@ async fn an_inbox_that_the_file_takes_away_in_any_way_has_its_contacts_cancelled
 
 #[tokio::test]
 async fn a_number_that_passes_to_another_inbox_is_closed_and_opened_afresh() {
-    let site = site(&[inbox("a", 1), inbox("b", 2), inbox("old", 3)].concat());
-    let (mut node, mut names) = (site.start(), ["a", "b", "old"]);
-    // A swap and a new name: by a reload, and back while the node is stopped.
-    for (next, is_stopped) in [(["b", "a", "new"], false), (["a", "b", "old"], true)] {
+    let site = site(&[inbox("a", 1), inbox("b", 2)].concat());
+    let mut node = site.start();
+    let mut names = ["a", "b"];
+    // A swap: by a reload, and back while the node is stopped.
+    for (next, is_stopped) in [(["b", "a"], false), (["a", "b"], true)] {
         let mut open = Vec::new();
         for name in names {
             open.push(waiting(&node, ADMIN, name).await);
@@ -99,15 +100,56 @@ async fn a_number_that_passes_to_another_inbox_is_closed_and_opened_afresh() {
         } else {
             reload(&node, "reloaded:");
         }
-        node.says("account 3 was dropped, renamed");
+        node.says("account 2 was dropped, reassigned");
         assert!(open.iter().all(|transcript| is_cancelled(&node, ADMIN, transcript)));
         names = next;
     }
-    meet(&mut node.customer_of("old").await, &mut node.desk("Lin").await).await;
+    meet(&mut node.customer_of("a").await, &mut node.desk("Lin").await).await;
+}
+
+#[tokio::test]
+async fn a_renamed_inbox_keeps_its_contacts() {
+    let site = site(&inbox("first", 1));
+    let node = site.start();
+    let visitor = NewVisitor { inbox: "first".into(), ..NewVisitor::default() };
+    let session = soon("a session", open_session(&node.base(), &visitor)).await;
+    let mut page = soon("a page", WebClient::connect(&node.base(), &session.token, 0)).await;
+    soon("begin", page.begin(&Begin::default())).await;
+    let keeps_contact = |node: &Node, name: &str| {
+        until("the new name", || fs::read_to_string(site.path("data/file-accounts.json")).ok()?.contains(name).then_some(()));
+        assert_eq!(column(&get(node, ADMIN, "~/contacts")["contacts"], "contact"), json!(["1"]));
+    };
+    configure(&site, &inbox("second", 1));
+    reload(&node, "reloaded:");
+    keeps_contact(&node, "second");
+    node.terminate();
+
+    configure(&site, &inbox("third", 1));
+    let node = site.start();
+    keeps_contact(&node, "third");
+    let mut desk = node.desk("Lin").await;
+    let claim = take(&mut desk).await;
+    soon("a reply", desk.send_text(&claim.claim, "Still here")).await;
+    assert!(ask(&node, &session.token, "GET", "web/transcript", Value::Null).text.contains("Still here"));
+}
+
+#[test]
+fn an_upgrade_warns_before_customers_see_agents_names() {
+    let site = site(&inbox("shop", 1));
+    let file = site.path("tidegate.toml").display().to_string();
+    let warns = || tidegate(["config", "check", &file, "--json"]).ends(0, &[]).out.contains("face.agent_names");
+    assert!(!warns());
+    site.start().terminate();
+    assert!(!warns());
+    // Release 0.2 did not write this file.
+    fs::remove_file(site.path("data/file-accounts.json")).expect("removed");
+    assert!(warns());
+    configure(&site, &(inbox("shop", 1) + "face.agent_names = true\n"));
+    assert!(!warns());
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_comes_late_to_a_new_name_cancels_nothing() {
+async fn a_node_that_comes_late_to_a_reassigned_number_cancels_nothing() {
     let mut stand = Stand::with(&format!("\n{}", inbox("before", 40)), &[]);
     let token = fs::read_to_string(stand.token_file()).expect("a token").trim().to_owned();
     let leader = stand.leader();
@@ -120,8 +162,8 @@ async fn a_node_that_comes_late_to_a_new_name_cancels_nothing() {
     let (earlier, old_record) =
         (waiting(stand.node(leader), &token, "before").await, fs::read(record(&stand, late)).expect("read"));
     for at in 0..3 {
-        let renamed = stand.configuration(at).replace("'before'", "'after'");
-        fs::write(stand.directory(at).with_extension("toml"), renamed).expect("written");
+        let reassigned = stand.configuration(at).replace(&inbox("before", 40), &(inbox("after", 40) + &inbox("before", 41)));
+        fs::write(stand.directory(at).with_extension("toml"), reassigned).expect("written");
         stand.reload(&[at]);
         has_settled(&stand, at);
     }

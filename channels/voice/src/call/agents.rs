@@ -27,8 +27,6 @@ const BOT_DONE: &str = "done";
 const PLAYED: &str = "played";
 const ACCEPT_KEY: char = '1';
 const ACCEPT_PROMPTS: usize = 4;
-/// A longer number is taken for one in the public network.
-const EXTENSION_DIGITS_MAX: usize = 6;
 /// Longer than the time between the RTCP reports of a muted phone.
 const CUT_OFF_SILENCE: Duration = Duration::from_secs(8);
 /// Shorter than the router's pause after a second decline.
@@ -176,9 +174,7 @@ impl Call {
     /// Whether a mailbox might answer in the agent's place.
     fn must_confirm(&self, seat: SeatId) -> bool {
         let line = self.newest_line();
-        line.config.settings.phone.iter().find(|phone| phone.seat == seat.0).is_some_and(|phone| {
-            phone.confirm.unwrap_or_else(|| is_number(&phone.address) && phone.address.len() > EXTENSION_DIGITS_MAX)
-        })
+        line.config.phone(seat).is_some_and(|phone| phone.confirm.unwrap_or_else(|| phone.has_public_number()))
     }
 
     async fn ask_to_accept(&mut self, leg: LegId) {

@@ -11,6 +11,14 @@ use tidegate_media::sdp::Options;
 use tidegate_model::SeatId;
 
 const PASSWORD_BYTES_MIN: usize = 12;
+/// A longer number is taken for one in the public network.
+const EXTENSION_DIGITS_MAX: usize = 6;
+
+impl Phone {
+    pub(crate) fn has_public_number(&self) -> bool {
+        is_number(&self.address) && self.address.len() > EXTENSION_DIGITS_MAX
+    }
+}
 
 /// The seats and passwords of the phones that register, by username.
 pub(super) fn logins(settings: &Settings, check: &mut Check<'_>) -> BTreeMap<String, (SeatId, Secret)> {
@@ -49,6 +57,10 @@ impl Config {
                 is_user(number) && self.seat_of(number).is_none(),
                 "expected a number that no phone has",
             );
+        }
+        for (at, _) in phone.iter().enumerate().filter(|(_, phone)| phone.confirm.is_none() && phone.has_public_number()) {
+            let problem = "the agent must press 1 to take a call; set confirm to true or false";
+            check.warnings.push((format!("phone[{at}].address"), problem.into()));
         }
     }
 

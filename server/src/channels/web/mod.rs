@@ -41,6 +41,8 @@ pub struct WebInbox {
     pub(super) media_types: Option<Vec<MediaType>>,
     pub(super) email: Option<InboxEmail>,
     pub(super) brand: Brand,
+    /// Whether `face.agent_names` is left out.
+    pub(crate) names_agents_by_default: bool,
     video: Option<Ice>,
 }
 
@@ -57,6 +59,7 @@ impl WebInbox {
             media_types: None,
             email: None,
             brand,
+            names_agents_by_default: true,
             video: None,
         }
     }
@@ -136,6 +139,7 @@ impl Channel for Web {
             media_types,
             email: inbox.email.clone(),
             brand: brand(inbox, check),
+            names_agents_by_default: inbox.face.agent_names.is_none(),
             video: video(inbox, check),
         };
         if let Some(Err(error)) = checked.key_ring() {
