@@ -22,6 +22,7 @@ pub mod webhook;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::audit::tenant::audit_of_tenant;
+    pub use crate::auth::tokens::shares::{given_token_name, stored_token_name};
     pub use crate::blobs::store::bucket::{BlobObject, Bucket, Tenancy, attach_bucket, blobs_to_offload, bucket_backlog};
     pub use crate::blobs::store::bucket::{delete_object, objects_to_delete, offload_blob};
     pub use crate::blobs::store::drafts::{discard_drafts, drafts};
@@ -73,6 +74,11 @@ pub mod internal {
         input: &tidegate_model::input::Input<'_>,
     ) -> bool {
         keys.may_need_key(tenant, input)
+    }
+
+    /// Whether a configured token has this name.
+    pub fn has_configured_token(admins: &crate::auth::Admins, name: &str) -> bool {
+        admins.has_name(name)
     }
 
     /// Sets how many API tokens each tenant may have, and how many may be node-wide. Existing ones stay. Returns the limit before.

@@ -82,7 +82,14 @@ async fn connections_end_when_their_token_expires_and_a_renewed_session_goes_on(
     for token in [&*issued, &made, ADMIN] {
         assert_eq!(ok(&node, token, "POST", "auth/renew", json!({})), json!({ "token": token, "expires_in_s": null }));
     }
-    ask(&node, ADMIN, "POST", "tokens", json!({ "name": "user:ann", "role": "supervisor" })).problem(422, "bad-field");
+    // Nor is one that is named like a session.
+    for name in ["user:ann", "token:user:ann", &format!("oidc:{}", "a".repeat(59))] {
+        let made = ok(&node, ADMIN, "POST", "tokens", json!({ "name": name, "role": "supervisor" }));
+        let token = text(&made["token"]);
+        assert_eq!(ok(&node, &token, "POST", "auth/renew", json!({}))["expires_in_s"], Value::Null);
+        let me = get(&node, &token, "auth/me");
+        assert_eq!(json!([made["name"], me["name"], me["login"]]), json!([name, name, null]));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -51,6 +51,7 @@ mod tenant_audit;
 mod tickets;
 mod tokens;
 mod transcripts;
+mod vocabulary;
 mod wall;
 mod webhooks;
 mod what_if;

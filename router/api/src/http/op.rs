@@ -1,6 +1,6 @@
 //! How a route of this API is declared: once, with its handler, permission, audit action and description.
 
-use super::{Api, shape};
+use super::{Api, shape, vocabulary};
 use axum::extract::Request;
 use axum::handler::Handler;
 use axum::response::Response;
@@ -37,7 +37,7 @@ impl Handler<(), Api> for AnyHandler {
     type Future = BoxFuture<Response>;
 
     fn call(self, request: Request, api: Api) -> Self::Future {
-        (self.0)(request, api)
+        vocabulary::within(api.vocabulary(&request), (self.0)(request, api))
     }
 }
 
@@ -55,7 +55,15 @@ methods!(get Get GET, put Put PUT, post Post POST, patch Patch PATCH, delete Del
 fn new(method: HttpMethod, name: &'static str, path: &'static str, serve: MethodRouter<Api>) -> Op {
     let route = Route { method: name, serve, need: None, action: None, exemption: None };
     let token = |_: &str| (shape::pattern("^[0-9a-f]{12}$"), "The token's public id.");
-    Op::new(method, path, route, if path.starts_with("/v1/tokens/") { token } else { shape::path_parameter })
+    let any_token = |_: &str| {
+        (shape::any_text(), "The token's public id, `config:NAME` for a configured token, or `desk:TENANT` for desk tokens.")
+    };
+    let parameter: fn(&str) -> (RefOr<Schema>, &'static str) = match path.strip_prefix("/v1/tokens/") {
+        Some("{id}/vocabulary") => any_token,
+        Some(_) => token,
+        None => shape::path_parameter,
+    };
+    Op::new(method, path, route, parameter)
         .problems(&["rate-limited", "timeout"])
         .problems(if path.contains("{tenant}") { &["unknown-tenant", "tenant-deleted", "wrong-region"] } else { &[] })
         .problems(if path.matches('{').count() > 1 { &["bad-parameter"] } else { &[] })

@@ -130,12 +130,13 @@ pub(super) async fn status(asked: Asked) -> Result<Json<Value>, Problem> {
     Ok(Json(shown))
 }
 
-/// The members of the status that every release has.
+/// The members of the status that every node has.
 pub(super) fn document_shape() -> RefOr<Schema> {
     let names = ["cell", "start", "stages", "queues", "live", "tenants", "audit"].map(|name| (name, shape::anything()));
     let mut fields = vec![
         ("node", shape::any_text()),
         ("version", shape::any_text()),
+        ("commit", shape::or_null(shape::any_text())),
         ("uptime_s", shape::integer(0, u64::MAX)),
         ("ready", shape::switch()),
         ("draining", shape::switch()),
@@ -183,6 +184,7 @@ async fn document(cells: &Cells) -> Value {
     let mut shown = part(first);
     shown["node"] = json!(first.name());
     shown["version"] = json!(env!("CARGO_PKG_VERSION"));
+    shown["commit"] = json!(tidegate_node::internal::commit());
     shown["uptime_s"] = json!(first.uptime().as_secs());
     shown["ready"] = json!(cells.is_ready());
     shown["draining"] = json!(first.is_draining());

@@ -5,6 +5,7 @@
 //! GET    /v1/tokens
 //! DELETE /v1/tokens/{id}
 //! POST   /v1/tokens/{id}/rotate                  {"grace_s"}: both secrets are good meanwhile
+//! PUT    /v1/tokens/{id}/vocabulary              {"vocabulary"}: the release whose values it gets; GET reads it
 //! POST   /v1/tenants/{tenant}/seats/{seat}/token {"life_s"}: a desk token for a page that embeds the desk
 //! GET    /v1/audit?after=&limit=
 //! ```
@@ -20,6 +21,7 @@ use super::errors::to_problem;
 use super::idempotency::{self, Answer, KEPT_FOR};
 use super::json::Fields;
 use super::request::{Asked, Ready, Sent};
+use super::vocabulary::{CONFIGURED, DESK, Vocabulary};
 use axum::Json;
 use axum::body::Body;
 use axum::extract::Path;
@@ -34,8 +36,9 @@ use tidegate_model::port::{AgentGrant, PortError};
 use tidegate_model::time::Millis;
 use tidegate_people::internal::Error;
 use tidegate_store::auth::{
-    AdminGrant, GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Minted, NewToken, Permission, Role, TokenView, TokensError, is_session,
+    AdminGrant, GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Minted, NewToken, Permission, Role, TokenView, TokensError,
 };
+use tidegate_store::internal::{given_token_name, has_configured_token, stored_token_name};
 
 /// Newest record that may be named: every reader of JSON has integers of that size.
 pub(super) const RECORDS_MAX: u64 = (1 << 53) - 1;
@@ -52,6 +55,17 @@ const LIFE_S_DEFAULT: u64 = 90 * 86_400;
 impl Api {
     pub(super) fn secured(&self) -> Result<Arc<Security>, Problem> {
         self.security().cloned().ok_or_else(|| to_problem(Error::NoTokens))
+    }
+
+    /// A token as responses show it.
+    fn token_row(&self, view: &TokenView) -> Value {
+        let mut row = json!(view);
+        row["name"] = json!(given_token_name(&view.name));
+        let vocabulary = self.vocabulary_of(&view.id);
+        if vocabulary.is_pinned() {
+            row["vocabulary"] = json!(vocabulary);
+        }
+        row
     }
 
     /// Refuses to make a token that no majority of nodes would know.
@@ -72,10 +86,30 @@ pub(super) async fn create(sent: Sent) -> Result<Response, Problem> {
     let id = request.map(|request| security.tokens.id_of_request(&request, KEPT_FOR.as_secs() * 1_000));
     // The first request may have reached another node, or this one before a restart.
     match id.as_deref().and_then(|id| security.tokens.view(id)) {
-        Some(first) if is_made_from(&first, &new) => Ok(super::shown(Answer::of(StatusCode::CREATED, &first), true)),
+        Some(first) if is_made_from(&first, &new) => {
+            Ok(super::shown(Answer::of(StatusCode::CREATED, &ready.api.token_row(&first)), true))
+        }
         Some(_) => Err(idempotency::conflict()),
-        None => minted(&ready, "tokens", StatusCode::CREATED, move || security.tokens.create_as(&new, id)).await,
+        None => {
+            let id = inherit_pin(&ready.api, new.role, id).await?;
+            minted(&ready, "tokens", StatusCode::CREATED, move || security.tokens.create_as(&new, id)).await
+        }
     }
+}
+
+/// Gives a new token its creator's pin, and returns the id that it must get. The pin comes first, so a failure loses no secret.
+async fn inherit_pin(api: &Api, role: Role, id: Option<String>) -> Result<Option<String>, Problem> {
+    let vocabulary = Vocabulary::of_caller();
+    // No list that an agent's token can read has grown.
+    if !vocabulary.is_pinned() || role == Role::Agent {
+        return Ok(id);
+    }
+    let mut random = [0; 16];
+    getrandom::fill(&mut random).map_err(|_| Problem::internal("the system's random number generator failed"))?;
+    let security = api.secured()?;
+    let id = id.unwrap_or_else(|| security.tokens.id_of_request(&random, 0));
+    api.pin(&id, vocabulary).await?;
+    Ok(Some(id))
 }
 
 fn is_made_from(token: &TokenView, new: &NewToken) -> bool {
@@ -97,7 +131,7 @@ async fn minted(
         let minted = blocking(make).await?;
         ready.api.people().tell_of_token(&minted.view.id).await;
         text = Some(minted.text);
-        Ok(Answer::of(status, &minted.view))
+        Ok(Answer::of(status, &ready.api.token_row(&minted.view)))
     };
     let response = ready.once(path, act).await?;
     Ok(with_text(response, text).await)
@@ -107,7 +141,8 @@ async fn minted(
 pub(super) async fn list(asked: Asked) -> Result<Json<Value>, Problem> {
     let (grant, security) = (asked.api.grant(&asked.headers, asked.need)?, asked.api.secured()?);
     asked.query(&[])?;
-    let rows: Vec<_> = security.tokens.list().into_iter().filter(|row| reaches(&grant, row)).collect();
+    let rows: Vec<_> =
+        security.tokens.list().into_iter().filter(|row| reaches(&grant, row)).map(|row| asked.api.token_row(&row)).collect();
     Ok(Json(json!({ "tokens": rows })))
 }
 
@@ -120,7 +155,7 @@ pub(super) async fn revoke(Path(id): Path<String>, asked: Asked) -> Result<Respo
         let why = "the token is revoked on this node, and will be on the others once they respond; retry to confirm";
         return Err(Problem::of("busy", why).after(Millis(1_000)));
     }
-    Ok(detailed(Json(json!(view)).into_response(), &view))
+    Ok(detailed(Json(asked.api.token_row(&view)).into_response(), &view))
 }
 
 /// POST a rotation.
@@ -131,6 +166,29 @@ pub(super) async fn rotate(Path(id): Path<String>, sent: Sent) -> Result<Respons
     let grace_s = fields.integer("grace_s", 0..=GRACE_S_MAX as i64, Some(0))? as u64;
     fields.end()?;
     minted(&ready, &format!("tokens/{id}/rotate"), StatusCode::OK, move || security.tokens.rotate(&id, grace_s)).await
+}
+
+/// GET a token's vocabulary.
+pub(super) async fn vocabulary(Path(id): Path<String>, asked: Asked) -> Result<Json<Value>, Problem> {
+    pinnable(&asked.api, &asked.headers, asked.need, &id)?;
+    asked.query(&[])?;
+    Ok(Json(json!({ "vocabulary": asked.api.vocabulary_of(&id) })))
+}
+
+/// PUT a token's vocabulary.
+pub(super) async fn pin(Path(id): Path<String>, sent: Sent) -> Result<Response, Problem> {
+    let grant = pinnable(&sent.api, &sent.headers, sent.need, &id)?;
+    let ready = sent.json(grant, BODY_BYTES_MAX).await?;
+    let fields = Fields::read(&ready.body)?;
+    let (name, vocabulary) = fields.word("vocabulary", &Vocabulary::ALL.map(|named| (named.0, named)), None)?;
+    fields.end()?;
+    let store = async {
+        ready.api.pin(&id, vocabulary).await?;
+        Ok(Answer::of(StatusCode::OK, &json!({ "vocabulary": name })))
+    };
+    let mut response = ready.once(&format!("tokens/{id}/vocabulary"), store).await?;
+    response.extensions_mut().insert(Details(vec![("vocabulary", name.to_owned())]));
+    Ok(response)
 }
 
 /// POST a desk token for a seat.
@@ -185,14 +243,11 @@ fn read_new_token(grant: &AdminGrant, body: &[u8]) -> Result<NewToken, Problem> 
     let seat = fields.opt_id("seat")?.map(SeatId);
     let life_s = fields.integer("life_s", LIFE_S_MIN as i64..=LIFE_S_MAX as i64, Some(LIFE_S_DEFAULT as i64))? as u64;
     fields.end()?;
-    if is_session(&name) {
-        return Err(Problem::field("/name", "names that begin with user: or oidc: are reserved for people's sessions"));
-    }
     let tenant = u32::try_from(tenant).ok().filter(|id| *id != 0).map(TenantId);
     if grant.tenant.is_some() && tenant != grant.tenant {
         return Err(Problem::field("/tenant", "this token can create tokens only for its own tenant"));
     }
-    Ok(NewToken { name, role, tenant, seat, life_s })
+    Ok(NewToken { name: stored_token_name(&name), role, tenant, seat, life_s })
 }
 
 async fn new_token(api: &Api, grant: &AdminGrant, body: &[u8]) -> Result<NewToken, Problem> {
@@ -216,6 +271,19 @@ fn known(api: &Api, headers: &HeaderMap, need: Permission, id: &str) -> Result<(
         Some(_) => Ok((grant, security)),
         None => Err(unknown()),
     }
+}
+
+/// As [`known`], but also a tenant's desk tokens, and for a node-wide caller a configured token.
+fn pinnable(api: &Api, headers: &HeaderMap, need: Permission, id: &str) -> Result<AdminGrant, Problem> {
+    if let Some(tenant) = id.strip_prefix(DESK) {
+        let grant = api.grant(headers, need)?;
+        let is_reached = |own: TenantId| own.0.to_string() == tenant && grant.tenant.is_none_or(|only| only == own);
+        let exists = api.people().tenant_ids().into_iter().any(is_reached);
+        return if exists { Ok(grant) } else { Err(unknown()) };
+    }
+    let Some(name) = id.strip_prefix(CONFIGURED) else { return known(api, headers, need, id).map(|(grant, _)| grant) };
+    let grant = api.grant(headers, need)?;
+    if grant.tenant.is_none() && has_configured_token(&api.admins(), name) { Ok(grant) } else { Err(unknown()) }
 }
 
 fn reaches(grant: &AdminGrant, row: &TokenView) -> bool {

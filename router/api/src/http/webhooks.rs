@@ -13,6 +13,7 @@
 use super::idempotency::{self, Answer, Key};
 use super::json::Fields;
 use super::request::{Asked, Sent};
+use super::vocabulary::Vocabulary;
 use super::{checks, forward};
 use axum::extract::Path;
 use axum::http::StatusCode;
@@ -138,7 +139,9 @@ async fn write(sent: Sent, tenant: &str, id: Option<&str>, name: &str, act: Act)
     let (tenant, ready) = sent.json_at(tenant, WEBHOOK_BYTES_MAX).await?;
     let id = id.map_or(Ok(0), |id| checks::id::<u32>("id", id))?;
     let key = idempotency::key(&ready.headers, &ready.grant.name, &format!("webhooks/{tenant}/{id}/{name}"))?;
-    forward::fulfil(&ready.api, Wish { tenant, id, act, key, body: ready.body.to_vec() }).await
+    let narrowed = Vocabulary::of_caller().narrow_webhook(&ready.body, matches!(act, Act::Create));
+    let body = narrowed.unwrap_or_else(|| ready.body.to_vec());
+    forward::fulfil(&ready.api, Wish { tenant, id, act, key, body }).await
 }
 
 impl Wish {

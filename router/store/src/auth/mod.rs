@@ -11,7 +11,7 @@
 //! [`Tokens`] for those that the API makes, [`Role::may`] for what they permit.
 
 mod role;
-mod tokens;
+pub(crate) mod tokens;
 
 pub use role::{NoRole, Permission, Role, TABLE};
 pub use tokens::{
@@ -120,6 +120,10 @@ impl Admins {
             found |= equal;
         }
         if bool::from(found) { self.rows.get(at as usize).map(|(_, grant)| grant) } else { None }
+    }
+
+    pub(crate) fn has_name(&self, name: &str) -> bool {
+        self.rows.iter().any(|(_, grant)| grant.name == name)
     }
 
     fn hash(&self, token: &str) -> [u8; 32] {

@@ -12,11 +12,11 @@
 //! (blocking), [`Tokens::list`].
 
 pub(crate) mod common;
-mod shares;
+pub(crate) mod shares;
 
 pub use shares::is_session;
 
-use self::shares::Share;
+use self::shares::{Share, given_token_name};
 use super::{AdminGrant, Role};
 use crate::files::{self, Directory};
 use arc_swap::ArcSwap;
@@ -333,7 +333,7 @@ impl Tokens {
     /// As [`Self::create`].
     #[doc(hidden)]
     pub fn create_as(&self, new: &NewToken, mut id: Option<String>) -> Result<Minted, TokensError> {
-        if new.name.is_empty() || new.name.len() > NAME_BYTES_MAX || new.name.chars().any(char::is_control) {
+        if new.name.is_empty() || given_token_name(&new.name).len() > NAME_BYTES_MAX || new.name.chars().any(char::is_control) {
             return Err(TokensError::Name);
         }
         let life_s_min = if is_session(&new.name) { 1 } else { LIFE_S_MIN };

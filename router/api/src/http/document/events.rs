@@ -1,4 +1,4 @@
-//! The schemas of events, as streams and webhooks deliver them. A new type of event needs one arm in [`data`].
+//! The schemas of events, as streams and webhooks deliver them. The list of types is closed, and may not grow.
 //!
 //! Values such as `why` and `exit` are plain strings, so that a generated client can read those that a later release adds.
 

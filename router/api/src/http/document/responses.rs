@@ -16,7 +16,10 @@ fn record() -> Record {
 }
 
 fn token_fields() -> Record {
-    record().texts("id name role seat?").integers("tenant? created_ms expires_ms last_used_ms? revoked_ms? rotating_until_ms?")
+    record()
+        .texts("id name role seat?")
+        .integers("tenant? created_ms expires_ms last_used_ms? revoked_ms? rotating_until_ms?")
+        .optional("vocabulary", any_text())
 }
 
 pub fn token() -> Content {
@@ -30,6 +33,10 @@ pub fn token_with_secret() -> Content {
 
 pub fn tokens() -> Content {
     json(record().with("tokens", array(token_fields().named("ApiToken"))).named("ApiTokenList"))
+}
+
+pub fn vocabulary() -> Content {
+    json(record().texts("vocabulary").named("TokenVocabulary"))
 }
 
 pub fn seat_token() -> Content {

@@ -19,6 +19,7 @@ use tidegate_http::Problem;
 use tidegate_people::internal::{Attempt, Choice, Credentials, Error, LOGIN_PATTERN, LOGIN_RULE, Session, Wanted, login_of};
 use tidegate_people::internal::{BASE_URL_PATTERN, EMAIL_BYTES_MAX, FirstAdministrator, Language};
 use tidegate_store::auth::{AdminGrant, Role, TABLE};
+use tidegate_store::internal::given_token_name;
 use utoipa::ToSchema;
 
 const PASSWORD_BYTES: RangeInclusive<usize> = 10..=128;
@@ -315,7 +316,7 @@ fn installation_id(key: &[u8; 32]) -> String {
 async fn me(State(api): State<Api>, RawQuery(query): RawQuery, headers: HeaderMap) -> Result<Json<Me>, Problem> {
     let mut person = None;
     let (name, user, role, tenant, seat) = match api.who(&headers) {
-        Ok(grant) => (grant.name.clone(), api.people().user_of(&grant), grant.role, grant.tenant, grant.seat),
+        Ok(grant) => (given_token_name(&grant.name).to_owned(), api.people().user_of(&grant), grant.role, grant.tenant, grant.seat),
         Err(_) => {
             let agent = api.desk_agent(&headers).await?;
             let (access, _) = api.seat_access(agent.tenant, agent.seat).await?;

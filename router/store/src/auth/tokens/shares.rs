@@ -6,10 +6,27 @@ use std::sync::Arc;
 
 /// Live sessions of one person. A further sign-in ends the oldest.
 const SESSIONS_MAX: usize = 32;
+/// See [`stored_token_name`].
+const NOT_A_SESSION: &str = "token:";
 
 /// Whether a token of this name is a person's session.
 pub fn is_session(name: &str) -> bool {
     name.starts_with("user:") || name.starts_with("oidc:")
+}
+
+/// The name under which an API token is stored and audited. One that looks like a session's gets a prefix, so that no node of any
+/// release takes the token for that person.
+pub fn stored_token_name(given: &str) -> String {
+    if needs_prefix(given) { format!("{NOT_A_SESSION}{given}") } else { given.to_owned() }
+}
+
+/// The reverse of [`stored_token_name`].
+pub fn given_token_name(stored: &str) -> &str {
+    stored.strip_prefix(NOT_A_SESSION).filter(|given| needs_prefix(given)).unwrap_or(stored)
+}
+
+fn needs_prefix(name: &str) -> bool {
+    is_session(name.trim_start_matches(NOT_A_SESSION))
 }
 
 /// The rows that count towards one limit.
