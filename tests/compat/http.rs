@@ -6,8 +6,22 @@ use serde_json::{Value, json};
 use tidegate_model::problem::PROBLEMS;
 
 /// Served, but not part of the OpenAPI document.
-const PAGES: [&str; 12] =
-    ["/", "/chat", "/chat/", "/console", "/console/", "/desk", "/desk/", "/sign-in", "/sign-in/", "/wall", "/wall/", "/widget.js"];
+const PAGES: [&str; 14] = [
+    "/",
+    "/chat",
+    "/chat/",
+    "/console",
+    "/console/",
+    "/desk",
+    "/desk/",
+    "/practice",
+    "/practice/",
+    "/sign-in",
+    "/sign-in/",
+    "/wall",
+    "/wall/",
+    "/widget.js",
+];
 
 fn operations(document: &Value) -> Facts {
     let mut facts = Facts::default();

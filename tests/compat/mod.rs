@@ -1,7 +1,7 @@
 //! Compares the binary with baselines recorded from each release: what is gone or changed fails, additions pass.
 //!
 //! Commands and flags are checked in `src/compat_tests.rs`, Rust items in `tests/released`, and the Python package in
-//! `sim/python/tests/test_released.py`.
+//! `sim/python/tests/test_released.py`. The checks in `api` need Python, and are run by `tests/serve/clients/compat.rs`.
 
 mod client_frames;
 mod config;
