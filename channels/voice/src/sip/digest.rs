@@ -2,12 +2,12 @@
 //!
 //! A challenge keeps no state: its nonce is signed for one request from one host. Only correct answers are remembered.
 
-use super::Invite;
 use super::message::{self, Message, quote};
+use super::{Invite, random_text};
+use data_encoding::HEXLOWER;
+use md5::Md5;
 use parking_lot::Mutex;
-use rsipstack::dialog::authenticate::compute_digest;
-use rsipstack::sip::headers::auth::Algorithm;
-use rsipstack::transaction::random_text;
+use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
 use tidegate_channels::provider::Secret;
 
@@ -40,6 +40,23 @@ struct Answer {
     uses: u32,
 }
 
+#[derive(Clone, Copy)]
+enum Algorithm {
+    Md5,
+    Sha256,
+}
+
+impl Algorithm {
+    /// The hash of fields with colons between them, in hexadecimal.
+    fn hash(self, fields: &[&str]) -> String {
+        let text = fields.join(":");
+        match self {
+            Self::Md5 => HEXLOWER.encode(&Md5::digest(text)),
+            Self::Sha256 => HEXLOWER.encode(&Sha256::digest(text)),
+        }
+    }
+}
+
 impl<'a> Digest<'a> {
     fn parse(line: &'a str) -> Option<Self> {
         let (_, rest) = line.split_once([' ', '\t']).filter(|(scheme, _)| scheme.eq_ignore_ascii_case("Digest"))?;
@@ -69,20 +86,12 @@ impl<'a> Digest<'a> {
 
     /// The response that goes with an answer's other parameters.
     fn response(&self, login: &Login, method: &str) -> Option<String> {
-        // rsipstack would write the count in decimal, so the fields that follow the nonce are joined here.
         let fields = ["nonce", "nc", "cnonce", "qop"].map(|name| self.get(name));
         let nonce = fields[..if self.get("qop").is_empty() { 1 } else { 4 }].join(":");
-        let (method, algorithm) = (method.parse().ok()?, self.algorithm()?);
-        Some(compute_digest(
-            &login.username,
-            login.password.expose(),
-            self.get("realm"),
-            &nonce,
-            &method,
-            self.get("uri"),
-            algorithm,
-            None,
-        ))
+        let algorithm = self.algorithm()?;
+        let secret = algorithm.hash(&[login.username.as_str(), self.get("realm"), login.password.expose()]);
+        let request = algorithm.hash(&[method, self.get("uri")]);
+        Some(algorithm.hash(&[&secret, &nonce, &request]))
     }
 }
 
@@ -178,5 +187,30 @@ impl Challenger {
             401,
             &format!("WWW-Authenticate: Digest realm=\"{REALM}\", nonce=\"{nonce}\", qop=\"auth\", algorithm=MD5{stale}\r\n"),
         );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Digest, Login, Secret};
+
+    /// RFC 2069, section 2.4, with its erratum; RFC 2617, section 3.5; RFC 7616, section 3.9.1.
+    #[test]
+    fn responses_are_those_of_the_rfcs() {
+        let old = r#"realm="testrealm@host.com", nonce="dcd98b7102dd2f0e8b11d0f600bfb0c093""#;
+        let new = concat!(
+            r#"realm="http-auth@example.org", nonce="7ypf/xlj9XXwfDPEoM4URrv/xwf94BcCAzFZH4GiTo0v", qop=auth, nc=00000001, "#,
+            r#"cnonce="f2/wE4q74E6zIJEtWaHKaf5wv/H5QzzpXusqGemxURZJ""#
+        );
+        for (password, common, own, expected) in [
+            ("CircleOfLife", old, "algorithm=md5", "1949323746fe6a43ef61f9606e7febea"),
+            ("Circle Of Life", old, r#"qop=auth, nc=00000001, cnonce="0a4f113b""#, "6629fae49393a05397450978507c4ef1"),
+            ("Circle of Life", new, "algorithm=MD5", "8ca523f5e9506fed4657c9700eebdbec"),
+            ("Circle of Life", new, "algorithm=SHA-256", "753927fa0e85d155564e2e272a28d1802ca10daf4496794697cf8db5856cb6c1"),
+        ] {
+            let login = Login { username: "Mufasa".into(), password: Secret::new(password) };
+            let line = format!(r#"Digest uri="/dir/index.html", {common}, {own}"#);
+            assert_eq!(Digest::parse(&line).expect("a digest").response(&login, "GET").as_deref(), Some(expected), "{line}");
+        }
     }
 }

@@ -226,7 +226,7 @@ impl Message {
 }
 
 pub(super) fn status_line(status: u16) -> String {
-    format!("SIP/2.0 {status} {}\r\n", rsipstack::sip::StatusCode::from(status).text())
+    format!("SIP/2.0 {status} {}\r\n", super::reason::phrase(status))
 }
 
 /// The last header lines of a message, and its body. That is SDP, unless `extra` begins with another type.

@@ -16,6 +16,7 @@ mod flow;
 mod identity;
 mod locate;
 pub mod message;
+mod reason;
 mod registrant;
 mod request;
 #[cfg(test)]
@@ -31,15 +32,13 @@ pub(crate) use flow::{Authorities, Flow, Tap, Target, Transport};
 pub(crate) use identity::{caller, dialled};
 pub use message::Message;
 pub(crate) use registrant::{Binding, Registrant, ServicePath};
-pub(crate) use rsipstack::transaction::random_text;
 
 use dialog::Input;
 use ipnet::IpNet;
 use parking_lot::Mutex;
-use rsipstack::transport::SipConnection;
 use std::collections::HashMap;
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::{Arc, OnceLock, Weak};
 use tidegate_media::sdp::{Options, Session};
 use tokio::net::{TcpListener, UdpSocket};
@@ -167,7 +166,7 @@ impl Stack {
             udp,
             locator: locate::Locator::new(network.name_server),
             network,
-            advertised: advertised.unwrap_or_else(|| SipConnection::resolve_bind_address(listen).ip()),
+            advertised: advertised.unwrap_or_else(|| own_address(listen.ip())),
             session_min_s,
             owner: OnceLock::new(),
             dialogs: Mutex::default(),
@@ -361,4 +360,19 @@ async fn bind(listen: SocketAddr) -> io::Result<(Arc<UdpSocket>, TcpListener)> {
             tcp => return Ok((Arc::new(udp), tcp?)),
         }
     }
+}
+
+/// Letters and digits that nobody can guess, for tags, branches and nonces. Each carries more than five bits.
+pub(crate) fn random_text(length: usize) -> String {
+    const ALPHABET: &[u8] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
+    let mut bytes = vec![0_u8; length];
+    getrandom::fill(&mut bytes).unwrap_or_else(|error| unreachable!("the node started with random numbers: {error}"));
+    bytes.into_iter().map(|byte| char::from(ALPHABET[usize::from(byte) % ALPHABET.len()])).collect()
+}
+
+/// The address to tell peers. A listener on all interfaces tells the first IPv4 address that is not loopback.
+fn own_address(listen: IpAddr) -> IpAddr {
+    let Some(Ok(interfaces)) = listen.is_unspecified().then(if_addrs::get_if_addrs) else { return listen };
+    let outward = interfaces.iter().map(if_addrs::Interface::ip).find(|address| address.is_ipv4() && !address.is_loopback());
+    outward.unwrap_or(Ipv4Addr::LOCALHOST.into())
 }

@@ -3,10 +3,10 @@
 use super::digest::Login;
 use super::flow::{Flow, KEEP_ALIVE, Target, Transport};
 use super::message::{self, Message};
+use super::random_text;
 use super::request::Route;
 use super::transaction::{T2, TIMEOUT};
 use super::{Stack, check};
-use rsipstack::transaction::random_text;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
