@@ -14,7 +14,7 @@ const VARIABLE: &str = "TIDEGATE_LOG";
 /// The engine of the log warns of each heartbeat that a dead node misses, twenty times a second for each cell; the transport says it once.
 const DEFAULT: &str = "warn,openraft=error";
 /// Libraries that log callers' numbers, tools' results and every stray packet. They are silent unless a directive names them.
-const QUIET: [&str; 3] = ["rmcp", "rsipstack", "str0m"];
+const QUIET: [&str; 2] = ["rmcp", "str0m"];
 /// Modules whose older names still work in directives.
 const TARGETS: [(&str, &str); 4] =
     [("r::live", "r::actors"), ("::standing", "::queue_position"), ("::floor", "::server"), ("::hearing", "::live_review")];
@@ -73,6 +73,10 @@ fn with_current_targets(directives: &str) -> String {
             ("tidegate_router", path) => {
                 ["cell", "store", "node", "diagnostics", "api"].map(|name| format!("{name}::{path}")).to_vec()
             }
+            ("tidegate_server", "") => vec!["listener".to_owned()],
+            ("tidegate" | "tidegate_server", path) if path.starts_with("listener") || path.starts_with("forwarding") => {
+                vec![format!("listener::{path}")]
+            }
             ("tidegate", path) if !path.is_empty() => vec![format!("server::{path}")],
             _ => Vec::new(),
         };
@@ -89,5 +93,11 @@ mod tests {
         for wanted in ["warn", "tidegate_cluster=info", "tidegate_node::actors=debug", "tidegate_server::ai=trace"] {
             assert!(all.split(',').any(|directive| directive == wanted), "{wanted} in {all}");
         }
+    }
+
+    #[test]
+    fn a_directive_for_the_server_reaches_the_listener() {
+        let all = super::with_current_targets("tidegate_server=info,tidegate_server::forwarding=debug");
+        assert!(all.ends_with(",tidegate_listener=info,tidegate_listener::forwarding=debug"), "{all}");
     }
 }

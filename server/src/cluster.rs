@@ -155,7 +155,7 @@ pub async fn join(membership: &Membership, cells: Vec<(NodeBuilder, RealDisk)>, 
     let mut cluster = tidegate_router::internal::config_for_cell(nodes, membership.me, entropy()?, first.cell());
     cluster.placement = Some(dir.join("placement"));
     cluster.decides = membership.decides;
-    let joined = NodeBuilder::join_cells(cells, cluster, link.carrier.clone(), &Handle::current()).await;
+    let joined = tidegate_listener::internal::join_cells(cells, cluster, link.carrier.clone()).await;
     Ok((joined.context("the node did not join its cluster")?, link))
 }
 

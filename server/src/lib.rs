@@ -77,6 +77,7 @@ mod remote_ports;
 mod resources;
 #[doc(hidden)]
 pub mod server;
+mod settings;
 mod shards;
 #[doc(hidden)]
 pub mod suggest;

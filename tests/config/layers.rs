@@ -60,6 +60,13 @@ fn a_wrong_variable_is_named() {
 }
 
 #[test]
+fn a_wrong_variable_is_named_beside_one_that_completes_the_file() {
+    let (_dir, path) = example("tidegate.toml", "data_dir = \"data\"\n", "");
+    let variables = [("TIDEGATE__DATA_DIR", "elsewhere"), ("TIDEGATE__SEGMENT_MIB", "many")];
+    tidegate_in(["config", "check", &path], &variables).ends(3, &["TIDEGATE__SEGMENT_MIB: segment_mib", "expected an integer"]);
+}
+
+#[test]
 fn the_committed_schema_is_the_code_s() {
     let printed = tidegate(["config", "schema"]).ends(0, &[]).out;
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/config.schema.json");

@@ -198,5 +198,6 @@ fn a_section_can_come_from_the_environment_alone() {
     }
     tidegate_in(["config", "check", &path], &[endpoint, ("TIDEGATE__TRACES__SAMPLE_RATIO", "1.5")])
         .ends(3, &["TIDEGATE__TRACES__SAMPLE_RATIO: traces.sample_ratio: must be 0 to 1, found 1.5"]);
-    tidegate_in(["config", "check", &path], &[ratio]).ends(3, &["TIDEGATE__TRACES__SAMPLE_RATIO", "\"traces.endpoint\""]);
+    tidegate_in(["config", "check", &path], &[ratio])
+        .ends(3, &["TIDEGATE__TRACES__SAMPLE_RATIO", "traces: missing field `endpoint`"]);
 }

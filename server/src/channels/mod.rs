@@ -19,6 +19,7 @@ pub mod web;
 pub(crate) use leader::{COMMIT, Channels, Senders, open_notes};
 pub(crate) use sockets::{AccountsCopy, SocketPorts, Sockets};
 
+use crate::settings::{Fault, Setting};
 use crate::suggest::unknown;
 use futures_util::future::BoxFuture;
 use serde::Deserialize;
@@ -33,7 +34,6 @@ use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::policy::{AccountProfile, Delivery, Policy};
 use tidegate_model::{AccountId, TenantId};
 use tidegate_router::http::ConfiguredAccount;
-use toml::de::ValueDeserializer;
 
 /// The kinds of channel that a server knows.
 #[derive(Clone)]
@@ -208,9 +208,9 @@ pub(crate) struct Common {
 
 /// Settings from JSON, or the key and text of their fault.
 pub(crate) fn from_json<T: serde::de::DeserializeOwned>(settings: &Value) -> Result<T, (String, String)> {
-    serde_path_to_error::deserialize(settings).map_err(|error| {
-        let (key, message) = (error.path().to_string(), error.inner().to_string());
-        (key.trim_matches('.').to_owned(), format!("{message}{}", crate::suggest::did_you_mean(&message)))
+    Setting::from_json(settings).read().map_err(|fault| {
+        let message = fault.to_string();
+        (fault.path().to_owned(), format!("{message}{}", crate::suggest::did_you_mean(&message)))
     })
 }
 
@@ -232,7 +232,7 @@ pub(crate) trait Kind: Any + Send + Sync {
     fn is_same(&self, old: &Configured, new: &Configured) -> bool;
     fn test(&self, account: &Configured, host: Host) -> BoxFuture<'_, Vec<TestStep>>;
     /// The tables of a section, with their defaults.
-    fn parse(&self, section: ValueDeserializer<'_>) -> Result<Vec<Value>, toml::de::Error>;
+    fn parse(&self, section: &Setting) -> Result<Vec<Value>, Fault>;
     fn check(&self, settings: &Value, check: &mut Check<'_>) -> Option<AnyConfig>;
     fn terms(&self, account: &Configured, host: &Host) -> Terms;
     fn needs_restart(&self, old: &Accounts, new: &Accounts) -> Vec<&'static str>;
@@ -281,13 +281,13 @@ impl<C: Channel> Kind for C {
         generator.subschema_for::<Vec<C::Settings>>()
     }
 
-    fn parse(&self, section: ValueDeserializer<'_>) -> Result<Vec<Value>, toml::de::Error> {
-        let tables = Vec::<C::Settings>::deserialize(section)?;
+    fn parse(&self, section: &Setting) -> Result<Vec<Value>, Fault> {
+        let tables = section.read::<Vec<C::Settings>>()?;
         tables.iter().map(|table| serde_json::to_value(table).map_err(serde::de::Error::custom)).collect()
     }
 
     fn check(&self, settings: &Value, check: &mut Check<'_>) -> Option<AnyConfig> {
-        let settings = C::Settings::deserialize(settings).map_err(|error| check.error("name", error)).ok()?;
+        let settings = Setting::from_json(settings).read::<C::Settings>().map_err(|error| check.error("name", error)).ok()?;
         Some(Arc::new(Channel::check(self, &settings, check)?))
     }
 

@@ -125,8 +125,8 @@ pub(crate) fn check(ai: &Ai, check: &mut Check<'_>) -> Option<AiConfig> {
 pub fn embedder(settings: serde_json::Value) -> anyhow::Result<Embedder> {
     let account = Account { tenant: TenantId(0), account: AccountId(0), name: String::new() };
     let mut check = Check::new(account, AccountProfile::new("", Delivery::View), Path::new(""), None);
-    let config =
-        read_embeddings(&serde_json::from_value::<AiEmbeddings>(settings)?, &mut check).filter(|_| check.errors.is_empty());
+    let config = read_embeddings(&crate::settings::Setting::from_json(&settings).read::<AiEmbeddings>()?, &mut check)
+        .filter(|_| check.errors.is_empty());
     let (key, problem) = check.errors.into_iter().next().unwrap_or_default();
     Ok(config.ok_or_else(|| anyhow::anyhow!("{key}: {problem}"))?.embedder()?)
 }

@@ -47,7 +47,7 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
     differs("[storage], or the key that it names,", old.storage != new.storage);
     differs("prefault_mib", old.prefault_bytes != new.prefault_bytes);
     differs("max_downtime_days", old.max_downtime != new.max_downtime);
-    differs("[http]", old.http.fixed() != new.http.fixed());
+    differs("[http]", super::http::fixed(&old.http) != super::http::fixed(&new.http));
     let control = |all: &AdmissionConfig| (all.enabled, all.runtime_delay, all.input_delay, all.min_per_second);
     differs("[admission]", control(&old.admission) != control(&new.admission));
     differs("[history]", (&old.history.database, &old.history.schema) != (&new.history.database, &new.history.schema));

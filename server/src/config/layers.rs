@@ -1,19 +1,18 @@
 //! The layers of a configuration: the file, read strictly, and the environment laid over it.
 //!
 //! The file is first read alone, so that a fault in it is told with line and column and nothing is bent to fit (a quoted
-//! number is a fault). Then the crate `config` merges the environment, where everything is text: `TIDEGATE__LISTEN`,
+//! number is a fault). Then the environment is laid over it, where everything is text: `TIDEGATE__LISTEN`,
 //! `TIDEGATE__LOG__LEVEL`. The environment reaches single settings and not the lists of tenants, inboxes and agents: whoever
 //! needs those writes a file. [`Places`] finds a setting again: its line, or the variable that gave it.
 
 use super::file::{File, Tenant};
 use super::redact;
 use crate::channels::{Common, Registry, Table};
-use config::builder::DefaultState;
-use config::{ConfigBuilder, ConfigError, FileFormat};
-use serde::Deserialize;
+use crate::settings::{Fault, Setting, Source, Typing};
+use serde::de::Error as _;
 use std::collections::BTreeMap;
 use std::fmt;
-use toml::de::{DeTable, DeValue, ValueDeserializer};
+use toml::de::{DeTable, DeValue};
 
 /// The prefix of variables that are settings; levels are separated by two underscores.
 pub const ENVIRONMENT: &str = "TIDEGATE__";
@@ -170,36 +169,24 @@ impl Places {
 /// One message a fault of form: those of the file with line and column, those of the environment with the variable.
 pub fn layers(shown: &str, text: &str, environment: &Environment, registry: &Registry) -> Result<Layers, String> {
     let mut places = Places { shown: shown.to_owned(), text: text.to_owned(), variables: BTreeMap::new() };
-    let fault = |at: usize, message: &str| {
-        let line = text[at.min(text.len())..].lines().next().unwrap_or("").len() + at;
-        let line = text.get(..line).and_then(|before| before.lines().last()).unwrap_or("").trim();
-        let (message, line) = redact::fault(message, line, |key| is_setting(key, registry));
-        format!("{}: {message} in `{line}`{}", places.place_at(at), remedy(&message))
-    };
-    let tables = channel_tables(text, registry).map_err(|(at, message)| fault(at, &message))?;
+    let variables = environment.iter().filter_map(|(name, value)| {
+        let path = name.strip_prefix(ENVIRONMENT)?.to_ascii_lowercase().replace("__", ".");
+        Some((path, name, value))
+    });
+    places.variables.extend(variables.clone().map(|(path, name, _)| (path, name.clone())));
+    let explain = |fault: Fault| describe(&fault, &places, registry);
+    let alone = Setting::parse_toml(text, Typing::Strict).map_err(explain)?;
+    let tables = channel_tables(&alone, registry).map_err(explain)?;
     // The environment may give what the file lacks, so a file alone need not be whole: only what stands in it is judged.
-    let missing = match toml::from_str::<File>(text).map_err(located) {
-        Err((at, message)) if message.starts_with("missing field") => Some(fault(at, &message)),
-        Err((at, message)) => return Err(fault(at, &message)),
-        Ok(_) => None,
-    };
-    let settings: config::Map<String, String> = environment
-        .iter()
-        .filter(|(name, _)| name.starts_with(ENVIRONMENT))
-        .map(|(name, value)| (name.clone(), value.clone()))
-        .collect();
-    for name in settings.keys() {
-        let path = name[ENVIRONMENT.len()..].to_ascii_lowercase().replace("__", ".");
-        places.variables.insert(path, name.clone());
+    if let Err(fault) = alone.read::<File>()
+        && !fault.to_string().starts_with("missing field")
+    {
+        return Err(explain(fault));
     }
-    let variables = config::Environment::with_prefix(ENVIRONMENT.trim_end_matches('_'))
-        .prefix_separator("__")
-        .separator("__")
-        .source(Some(settings));
-    let builder: ConfigBuilder<DefaultState> =
-        config::Config::builder().add_source(config::File::from_str(text, FileFormat::Toml)).add_source(variables);
-    let merged = builder.build().and_then(config::Config::try_deserialize::<File>);
-    let mut file = merged.map_err(|error| missing.unwrap_or_else(|| environment_fault(&error, &places)))?;
+    // The strict reading ends at a table that a variable completes. Files in use may have a quoted number after that.
+    let mut merged = Setting::parse_toml(text, Typing::Loose).map_err(explain)?;
+    variables.for_each(|(path, name, value)| merged.set(&path, name, value));
+    let mut file = merged.read::<File>().map_err(explain)?;
     for (tenant, tables) in file.tenant.iter_mut().zip(&tables) {
         let of =
             |section| tables.iter().filter(|table| table.kind.section() == section).map(|table| table.settings.clone()).collect();
@@ -216,32 +203,25 @@ fn is_setting(key: &str, registry: &Registry) -> bool {
     generator.definitions().values().any(|table| table["properties"].get(key).is_some())
 }
 
-fn located(error: toml::de::Error) -> (usize, String) {
-    (error.span().map_or(0, |span| span.start), error.message().to_owned())
-}
-
-/// Each tenant's channel tables, in the order of the registry; or the offset and message of a fault.
-fn channel_tables(text: &str, registry: &Registry) -> Result<Vec<Vec<Table>>, (usize, String)> {
-    let document = DeTable::parse(text).map_err(located)?;
+/// Each tenant's channel tables, in the order of the registry.
+fn channel_tables(document: &Setting, registry: &Registry) -> Result<Vec<Vec<Table>>, Fault> {
     let schema = schemars::schema_for!(Tenant).to_value();
     let own = schema["properties"].as_object().into_iter().flat_map(|keys| keys.keys().map(String::as_str));
     let known: Vec<&str> = own.chain(registry.0.iter().map(|kind| kind.section())).collect();
-    let read = |tenant: &DeTable<'_>| {
-        if let Some(key) = tenant.keys().find(|key| !known.contains(&&**key.get_ref())) {
-            return Err((key.span().start, format!("unknown field `{}`, expected one of `{}`", key.get_ref(), known.join("`, `"))));
+    let read = |tenant: &Setting| {
+        if let Some((key, _)) = tenant.entries().iter().find(|(key, _)| !known.contains(&key.text())) {
+            return Err(Fault::custom(format!("unknown field `{}`, expected one of `{}`", key.text(), known.join("`, `"))).of(key));
         }
         let mut tables = Vec::new();
         for (kind, section) in registry.0.iter().filter_map(|kind| Some((kind, tenant.get(kind.section())?))) {
-            let section = || ValueDeserializer::from(section.clone());
-            let (settings, common) =
-                (kind.parse(section()).map_err(located)?, Vec::<Common>::deserialize(section()).map_err(located)?);
+            let settings = kind.parse(section)?;
+            let common = section.read::<Vec<Common>>()?;
             let each = common.into_iter().zip(settings).enumerate();
             tables.extend(each.map(|(index, (common, settings))| Table { kind: kind.clone(), index, common, settings }));
         }
         Ok(tables)
     };
-    let tenants = document.get_ref().get("tenant").and_then(|tenants| tenants.get_ref().as_array());
-    tenants.into_iter().flatten().filter_map(|tenant| tenant.get_ref().as_table()).map(read).collect()
+    document.get("tenant").into_iter().flat_map(Setting::items).map(read).collect()
 }
 
 /// What to do about a fault of form.
@@ -260,23 +240,20 @@ fn remedy(message: &str) -> String {
     }
 }
 
-/// The file alone was good, so the fault came with a variable; say which.
-fn environment_fault(error: &ConfigError, places: &Places) -> String {
-    let (key, what) = match error {
-        ConfigError::Type { key: Some(key), unexpected, expected, .. } => {
-            (key.clone(), format!("found {unexpected}, expected {expected}"))
+/// A fault with its variable, or with its line of the file.
+fn describe(fault: &Fault, places: &Places, registry: &Registry) -> String {
+    let message = fault.to_string();
+    let at = match fault.given_at() {
+        Some(Source::Variable(variable)) => {
+            let message = redact::variable(fault.path(), &message);
+            return format!("{variable}: {}: {message}{}", fault.path(), crate::suggest::did_you_mean(&message));
         }
-        ConfigError::At { key: Some(key), error, .. } => (key.clone(), error.to_string()),
-        other => (String::new(), other.to_string()),
+        Some(Source::File(at)) => *at,
+        Some(Source::Json) | None => 0,
     };
-    let what = redact::variable(&key, &what);
-    let hint = crate::suggest::did_you_mean(&what);
-    let named = places.variables.iter().find(|(path, _)| **path == key || what.contains(&format!("`{path}`")));
-    match named {
-        Some((path, variable)) => format!("{variable}: {path}: {what}{hint}"),
-        None => {
-            let all: Vec<&str> = places.variables.values().map(String::as_str).collect();
-            format!("environment ({}): {what}{hint}", all.join(", "))
-        }
-    }
+    let text = &places.text;
+    let end = text.get(at..).and_then(|rest| rest.lines().next()).unwrap_or("").len() + at;
+    let line = text.get(..end).and_then(|before| before.lines().last()).unwrap_or("").trim();
+    let (message, line) = redact::fault(&message, line, |key| is_setting(key, registry));
+    format!("{}: {message} in `{line}`{}", places.place_at(at), remedy(&message))
 }

@@ -44,7 +44,6 @@ pub use cluster::Membership;
 pub use demonstration::demonstration;
 pub use explain::{Origin, explain};
 pub use history::HistorySettings;
-pub use http::HttpSettings;
 pub(crate) use http::sub_path;
 pub use layers::{ENVIRONMENT, Environment};
 pub use people::SingleSignOn;
@@ -54,6 +53,7 @@ pub use sign_in::SignInSettings;
 pub(crate) use storage::Storage;
 pub use tenant_limits::RetentionSettings;
 pub(crate) use tenant_limits::{Quotas, ReviewSettings, check_quotas, check_retention, check_review};
+pub use tidegate_listener::internal::HttpSettings;
 
 /// A commented example, which `config check` accepts beside its policy.
 pub const EXAMPLE: &str = include_str!("../../assets/serve/tidegate.toml");

@@ -37,9 +37,8 @@ fn expects_table(message: &str) -> bool {
 
 /// Serde quotes what it found before ", expected".
 fn without_value(message: &str) -> String {
-    let quoted = message
-        .rfind(", expected")
-        .filter(|_| ["invalid type", "invalid value", "found "].iter().any(|start| message.starts_with(start)));
+    let quoted =
+        message.rfind(", expected").filter(|_| ["invalid type", "invalid value"].iter().any(|start| message.starts_with(start)));
     match quoted.and_then(|end| message[..end].find(['"', '`']).zip(message[..end].rfind(['"', '`']))) {
         Some((open, close)) if open < close => format!("{}{MASK}{}", &message[..=open], &message[close..]),
         _ => urls(message),

@@ -11,7 +11,6 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use tidegate_journal::RealDisk;
 use tidegate_model::CellId;
-use tidegate_router::blobs::wall_clock;
 use tidegate_router::internal::damaged_key_files;
 use tidegate_router::keys::{Keys, KeysError, Listing};
 
@@ -21,8 +20,7 @@ fn directory(dir: &Path) -> PathBuf {
 
 fn open_at(place: &Path, is_member: bool) -> anyhow::Result<Result<Keys, KeysError>> {
     let disk = RealDisk::open(place).with_context(|| format!("{} cannot be used", place.display()))?;
-    let opened = if is_member { Keys::open_shared(disk, wall_clock()) } else { Keys::open(disk, wall_clock()) };
-    Ok(opened.map(|(keys, _)| keys))
+    Ok(tidegate_listener::internal::open_keys(disk, is_member))
 }
 
 /// Opens the keys of a node that starts, and makes them where there are none. One among others has them in common with those.

@@ -156,6 +156,6 @@ impl Installation {
 
     /// A listener of `[resources]`, which opens with its first account.
     fn shared<L: DeserializeOwned>(&self, protocol: &str) -> Option<L> {
-        L::deserialize(self.checked.bounds.listeners.get(protocol).filter(|_| !self.is_edge())?).ok()
+        crate::channels::from_json(self.checked.bounds.listeners.get(protocol).filter(|_| !self.is_edge())?).ok()
     }
 }

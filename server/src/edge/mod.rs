@@ -8,7 +8,7 @@ mod routes;
 use crate::channels::{Accounts, Registry, Sockets};
 use crate::cluster;
 use crate::config::{self, Checked, Environment};
-use crate::forwarding::Forwarder;
+use crate::forwarding::{self, Forwarder};
 use crate::listener::{self, Screen};
 use crate::mirror::{Mirror, Routed};
 use crate::server::{Error, ReloadError, table as admins_table};
@@ -92,7 +92,7 @@ impl Edge {
         let mirror = Mirror::new(routed, &sockets, names);
         let listening = listener::Admission::start(checked.http.clone())?;
         listening.export(&gauges);
-        let forwarder = Forwarder::new(Arc::clone(&shards), &gauges);
+        let forwarder = forwarding::start(Arc::clone(&shards), &gauges);
         let (screen, inboxes) = (Screen::new(Arc::clone(&admission), sockets.inboxes()), sockets.inboxes());
         let (checks, is_draining, was_ready, drain_wanted) = Default::default();
         let admins = RwLock::new(admins_table(&checked.tokens)?);
@@ -110,14 +110,15 @@ impl Edge {
             let _ = stopped.await;
         };
         let passing = Some(Arc::clone(&forwarder));
-        let server = tokio::spawn(listener::serve_with(listener, Arc::clone(&listening), Some(screen), routes, passing, shutdown));
+        let server =
+            tokio::spawn(listener::serve_with(listener, Arc::clone(&listening), Some(screen), routes, passing, Box::pin(shutdown)));
         let configured = (file, environment, checked);
         Ok(Self { own, address, listening, sockets: handle, forwarder, configured, tasks, link, stop, server })
     }
 
     /// Base address for clients.
     pub fn base(&self) -> String {
-        format!("{}://{}", if self.listening.is_tls() { "https" } else { "http" }, self.address)
+        format!("{}://{}", if listener::is_tls(&self.listening) { "https" } else { "http" }, self.address)
     }
 
     /// Resolves when an operator asks for a drain over the API.
@@ -145,7 +146,7 @@ impl Edge {
         let change = config::change(&self.configured.2, &next).map_err(|reasons| anyhow!(reasons.join("\n")))?;
         change.nodes.iter().try_for_each(|membership| self.own.shards.check_reload(&membership.layout))?;
         let admins = admins_table(&next.tokens)?;
-        let mut done = self.listening.reload(&next.http).await?;
+        let mut done = listener::reload(&self.listening, &next.http).await?;
         *self.own.admins.write() = admins;
         tidegate_channels::internal::set_desk_origins(&self.sockets, &next.desk.origins);
         change.nodes.iter().for_each(|membership| self.own.shards.list_again(membership));

@@ -4,11 +4,10 @@
 //! customers and agents come from one authority; administration has tokens of its own.
 //!
 //! The body of an `async fn` is compiled in each crate that awaits it, with that crate's optimisation. The large public ones therefore
-//! go through a `_boxed` function, which keeps them here, and with them the listener and everything else that they spawn.
+//! go through a `_boxed` function, which keeps them here, with all that they spawn. The hot path starts in `tidegate-listener`.
 
 mod apply;
 mod builder;
-mod catch_up;
 mod clock;
 pub(crate) mod provision;
 mod record;
@@ -25,7 +24,7 @@ use crate::cluster;
 use crate::config::file::{DeskSettings, WebSettings};
 use crate::config::{HttpSettings, Membership};
 use crate::data_dir::{self, inventory::Tracker, keys};
-use crate::forwarding::Forwarder;
+use crate::forwarding::{self, Forwarder};
 use crate::history;
 use crate::limits::Limits;
 use crate::listener::{self, Admission, Screen};
@@ -216,7 +215,7 @@ impl Server {
             cells.into_iter().map(|cell| cell.with_withholding(crate::deletion::may_be_deleted(&documents, &caught_up))).collect();
         let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history, &naming, &documents).await?;
         let shards = directory.clone().zip(wire.as_ref()).map(|(directory, link)| Shards::new(directory, &link.carrier));
-        let forwarder = shards.clone().map(|shards| Forwarder::new(shards, cells.first().gauges()));
+        let forwarder = shards.clone().map(|shards| forwarding::start(shards, cells.first().gauges()));
         let mut clocks = clock::follow_corrections(&cells).await;
         let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
         history.start(&cells, transport.clone(), &accounts, guard.1.clone(), caught_up.clone())?;
@@ -272,7 +271,8 @@ impl Server {
             desk.apply(config);
         });
         let sockets = sockets.context("[[tenant.inbox]] did not start")?;
-        let (screen, inboxes) = (Screen::new(control, sockets.inboxes()).with_cells(cells.clone()), sockets.inboxes());
+        let inboxes = sockets.inboxes();
+        let screen = listener::screen_with_cells(Screen::new(control, sockets.inboxes()), cells.clone());
         let mirror = routed.map(|routed| Mirror::new(routed, &sockets, names));
         // In a cluster the mirror's source passes the inboxes on.
         if mirror.is_none() {
@@ -428,7 +428,7 @@ impl Server {
         let routes = routes.merge(pages).fallback_service(channels.routes_before(http::router(api.clone())));
         let routes = if applier.is_none() { tidegate_console::internal::mark_as_demonstration(routes) } else { routes };
         let routes = match cells.first().cluster() {
-            Some(cluster) => routes.layer(axum::middleware::from_fn_with_state((cluster.clone(), caught_up), catch_up::catch_up)),
+            Some(cluster) => listener::after_catching_up(routes, cluster.clone(), caught_up),
             None => routes,
         };
         let data = dir.to_owned();
@@ -438,21 +438,19 @@ impl Server {
         cells.first().gauges().export("tidegate_voice_stray_refusals_total", help, tidegate_voice::internal::stray_refusals);
         let admission = Admission::start(parts.http)?;
         admission.export(cells.first().gauges());
-        let sign_ins = MailSignIns::new(&resources, audit.clone(), &secret, admission.public_url(), (admission.is_tls(), address));
+        let public_url = listener::public_url(&admission);
+        let sign_ins = MailSignIns::new(&resources, audit.clone(), &secret, public_url, (listener::is_tls(&admission), address));
         tidegate_router::internal::attach_mail_sign_in(&api, Arc::new(sign_ins));
-        tidegate_router::internal::attach_mailer(
-            &api,
-            Arc::new(channels::account_mail::Mailboxes::new(&channels, admission.public_url())),
-        );
+        tidegate_router::internal::attach_mailer(&api, Arc::new(channels::account_mail::Mailboxes::new(&channels, public_url)));
         let limited = Arc::downgrade(&sockets);
         cells.first().gauges().export(
             "tidegate_web_sessions_limited_total",
             "Sessions refused by web.sessions_per_second",
             move || limited.upgrade().map_or(0, |sockets| sockets.sessions_limited()),
         );
-        let shutdown = async {
+        let shutdown = Box::pin(async {
             let _ = stopped.await;
-        };
+        });
         let server =
             tokio::spawn(listener::serve_with(listener, Arc::clone(&admission), Some(screen), routes, forwarder.clone(), shutdown));
         Ok(Self {
@@ -492,12 +490,12 @@ impl Server {
 
     /// Base address for clients.
     pub fn base(&self) -> String {
-        format!("{}://{}", if self.admission.is_tls() { "https" } else { "http" }, self.address)
+        format!("{}://{}", if listener::is_tls(&self.admission) { "https" } else { "http" }, self.address)
     }
 
     /// Base address for people: `http.public_url`, or else [`Self::base`].
     pub fn public_url(&self) -> String {
-        self.admission.public_url().map_or_else(|| self.base(), str::to_owned)
+        listener::public_url(&self.admission).map_or_else(|| self.base(), str::to_owned)
     }
 
     /// The address of the first listener that a channel opened for a protocol, such as `smtp`.
@@ -595,7 +593,7 @@ async fn start_cells(
         return cluster::join(membership, cells, dir).await.map(|(cells, wire)| (cells, Some(wire)));
     }
     let Ok([(config, disk)]) = <[_; 1]>::try_from(cells) else { anyhow::bail!("a standalone node has one cell") };
-    let node = config.start(disk, &tokio::runtime::Handle::current()).await.context("the node did not start")?;
+    let node = tidegate_listener::internal::start_cell(config, disk).await.context("the node did not start")?;
     Ok((node.into(), None))
 }
 

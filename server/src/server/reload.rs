@@ -96,7 +96,7 @@ impl Reloader {
         if let Some((shards, cluster)) = server.shards.as_ref().zip(next.cluster.as_ref()) {
             shards.check_reload(&cluster.layout).map_err(ReloadError::Refused)?;
         }
-        let mut others = server.admission.reload(&next.http).await.map_err(ReloadError::Refused)?;
+        let mut others = crate::listener::reload(&server.admission, &next.http).await.map_err(ReloadError::Refused)?;
         self.apply(&change, &next, server).await.map_err(ReloadError::Halfway)?;
         let created = server.provisioner.declare(&next).await.map_err(ReloadError::Halfway)?;
         let ai = local_ai(self.current.ai.clone(), server.shards.as_deref().map(|shards| &**shards));

@@ -84,6 +84,10 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     ("tidegate-router", &["tidegate-api", "tidegate-cell", "tidegate-cluster", "tidegate-node", "tidegate-store"]),
+    (
+        "tidegate-listener",
+        &["tidegate-channels", "tidegate-http", "tidegate-journal", "tidegate-model", "tidegate-router", "tidegate-wire"],
+    ),
     ("tidegate-ai", &["tidegate-answers", "tidegate-model", "tidegate-model-client"]),
     ("tidegate-answers", &["tidegate-model"]),
     ("tidegate-model-client", &["tidegate-http"]),
@@ -123,6 +127,7 @@ const ALLOWED_IN_TESTS: &[(&str, &[&str])] = &[
     ("tidegate-rig", &["tidegate-harness"]),
     ("tidegate-sim", &["tidegate-harness"]),
     ("tidegate-plan", &["tidegate-harness"]),
+    ("tidegate-exchange", &["tidegate-harness"]),
 ];
 
 /// Rooms whose whole tree, tests included, has no async runtime, socket stack or actor framework.

@@ -13,15 +13,16 @@ mod service;
 mod stream;
 
 pub use acceptor::bind;
-pub use screen::Screen;
+pub use screen::{Screen, screen_with_cells};
 
-use crate::config::HttpSettings;
 use crate::forwarding::Forwarder;
+use crate::settings::{HttpSettings, trusted_networks};
 use acceptor::Acceptor;
 use anyhow::ensure;
 use axum::serve::{IncomingStream, Listener};
 use certificate::Certificate;
 use connection::{Connection, Timeouts};
+use futures_util::future::BoxFuture;
 use parking_lot::RwLock;
 use proxy::Proxies;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -86,7 +87,8 @@ impl Admission {
     /// # Errors
     /// The open-file limit leaves no room for connections, or the certificate cannot be used.
     pub fn start(settings: HttpSettings) -> anyhow::Result<Arc<Self>> {
-        let (certificate, proxies) = (Certificate::start(&settings)?, RwLock::new(Proxies(settings.proxies())));
+        let certificate = Certificate::start(&settings)?;
+        let proxies = RwLock::new(Proxies(trusted_networks(&settings)));
         let admission = Arc::new(Self { settings, certificate, proxies, ..Self::default() });
         let needed = admission.recount();
         let (files, limit) = (open_file_limit(), admission.limit.load(Relaxed));
@@ -118,28 +120,6 @@ impl Admission {
         }
     }
 
-    pub(crate) const fn is_tls(&self) -> bool {
-        self.certificate.is_some()
-    }
-
-    pub(crate) fn public_url(&self) -> Option<&str> {
-        self.settings.public_url.as_deref().map(|url| url.trim_end_matches('/'))
-    }
-
-    /// Takes another certificate and other trusted proxies; names what has changed.
-    pub(crate) async fn reload(&self, settings: &HttpSettings) -> anyhow::Result<Vec<String>> {
-        let mut changed = Vec::new();
-        if let Some(certificate) = self.certificate.clone()
-            && certificate.refresh(Some(settings.clone())).await?
-        {
-            changed.push("the TLS certificate".to_owned());
-        }
-        if std::mem::replace(&mut self.proxies.write().0, settings.proxies()) != settings.proxies() {
-            changed.push("trusted proxies".to_owned());
-        }
-        Ok(changed)
-    }
-
     /// Sets the limit; returns how many descriptors are not for connections. May block for O(open files).
     fn recount(&self) -> u64 {
         RealDisk::keep_spare_descriptors(SPARE_DESCRIPTORS);
@@ -161,12 +141,38 @@ impl Admission {
     }
 }
 
+/// Whether the listener serves HTTPS.
+pub fn is_tls(admission: &Admission) -> bool {
+    admission.certificate.is_some()
+}
+
+/// The configured public URL, without a slash at its end.
+pub fn public_url(admission: &Admission) -> Option<&str> {
+    admission.settings.public_url.as_deref().map(|url| url.trim_end_matches('/'))
+}
+
+/// Takes another certificate and other trusted proxies; names what has changed.
+pub async fn reload(admission: &Admission, settings: &HttpSettings) -> anyhow::Result<Vec<String>> {
+    let mut changed = Vec::new();
+    if let Some(certificate) = admission.certificate.clone()
+        && certificate.refresh(Some(settings.clone())).await?
+    {
+        changed.push("the TLS certificate".to_owned());
+    }
+    let networks = trusted_networks(settings);
+    if std::mem::replace(&mut admission.proxies.write().0, networks.clone()) != networks {
+        changed.push("trusted proxies".to_owned());
+    }
+    Ok(changed)
+}
+
 /// The descriptors that stay free under an open-file limit of `files`.
-pub(crate) fn reserved_files(settings: &HttpSettings, files: u64) -> u64 {
+pub fn reserved_files(settings: &HttpSettings, files: u64) -> u64 {
     if settings.reserved_files == 0 { (files / 8).clamp(64, 4_096) } else { settings.reserved_files }
 }
 
-pub(crate) fn open_file_limit() -> u64 {
+/// How many files this process may have open.
+pub fn open_file_limit() -> u64 {
     getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX)
 }
 
@@ -199,33 +205,37 @@ pub async fn serve(
     routes: axum::Router,
     shutdown: impl Future<Output = ()> + Send + 'static,
 ) -> io::Result<()> {
-    serve_with(listener, admission, screen, routes, None, shutdown).await
+    serve_with(listener, admission, screen, routes, None, Box::pin(shutdown)).await
 }
 
 /// As [`serve`]. The forwarder passes other shards' requests on, and answers with `routes` those that other nodes pass here.
-pub(crate) async fn serve_with(
+#[inline(never)]
+pub fn serve_with(
     listener: TcpListener,
     admission: Arc<Admission>,
     screen: Option<Screen>,
     routes: axum::Router,
     forwarder: Option<Arc<Forwarder>>,
-    shutdown: impl Future<Output = ()> + Send + 'static,
-) -> io::Result<()> {
-    // The acceptor cannot read an encrypted request.
-    let acceptor = Acceptor::new(listener, screen.clone().filter(|_| !admission.is_tls()))?;
-    // `with_state` turns the handlers into services now, and not for each request.
-    let router: axum::Router = routes.with_state(());
-    let mut hosting = JoinSet::new();
-    if let Some(forwarder) = &forwarder {
-        hosting.spawn(Arc::clone(forwarder).host(router.clone()));
-    }
-    let routes = Arc::new(Routes { admission: Arc::clone(&admission), screen, router, forwarder: forwarder.clone() });
-    let served = axum::serve(Limited { acceptor, admission, warned: None }, Connect(routes)).with_graceful_shutdown(shutdown).await;
-    // Other nodes' requests are still being answered.
-    if let Some(forwarder) = forwarder {
-        forwarder.drain().await;
-    }
-    served
+    shutdown: BoxFuture<'static, ()>,
+) -> BoxFuture<'static, io::Result<()>> {
+    Box::pin(async move {
+        // The acceptor cannot read an encrypted request.
+        let acceptor = Acceptor::new(listener, screen.clone().filter(|_| !is_tls(&admission)))?;
+        // `with_state` turns the handlers into services now, and not for each request.
+        let router: axum::Router = routes.with_state(());
+        let mut hosting = JoinSet::new();
+        if let Some(forwarder) = &forwarder {
+            hosting.spawn(Arc::clone(forwarder).host(router.clone()));
+        }
+        let routes = Arc::new(Routes { admission: Arc::clone(&admission), screen, router, forwarder: forwarder.clone() });
+        let served =
+            axum::serve(Limited { acceptor, admission, warned: None }, Connect(routes)).with_graceful_shutdown(shutdown).await;
+        // Other nodes' requests are still being answered.
+        if let Some(forwarder) = forwarder {
+            forwarder.drain().await;
+        }
+        served
+    })
 }
 
 /// Makes the service of each connection.
@@ -277,7 +287,7 @@ impl Listener for Limited {
             if is_surplus {
                 self.note_refusal(limit);
                 if self.admission.surplus.load(Relaxed) >= SURPLUS_MAX {
-                    if self.admission.is_tls() {
+                    if is_tls(&self.admission) {
                         continue;
                     }
                     // Best effort, without waiting: a client whose request is still unread may see a reset instead.

@@ -1,6 +1,6 @@
 //! The listener's certificate, which is replaced when its files change. Open connections keep the one that they began with.
 
-use crate::config::HttpSettings;
+use crate::settings::{HttpSettings, read_tls};
 use anyhow::{Context, anyhow};
 use parking_lot::{Mutex, RwLock};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -20,25 +20,25 @@ pub(super) struct Certificate {
     /// Where the files are, and what they held when they were last tried.
     source: Mutex<(HttpSettings, Digests)>,
     /// The files are unusable, so an earlier certificate is served.
-    pub is_stale: AtomicBool,
+    pub(super) is_stale: AtomicBool,
 }
 
 impl Certificate {
     /// Loads and watches the files; none without TLS.
-    pub fn start(settings: &HttpSettings) -> anyhow::Result<Option<Arc<Self>>> {
+    pub(super) fn start(settings: &HttpSettings) -> anyhow::Result<Option<Arc<Self>>> {
         let source = Mutex::new((settings.clone(), digests(settings)));
-        let Some(config) = settings.tls().map_err(|error| anyhow!(error))? else { return Ok(None) };
+        let Some(config) = read_tls(settings).map_err(|error| anyhow!(error))? else { return Ok(None) };
         let certificate = Arc::new(Self { config: RwLock::new(config), source, is_stale: AtomicBool::new(false) });
         tokio::spawn(watch(Arc::downgrade(&certificate)));
         Ok(Some(certificate))
     }
 
-    pub fn acceptor(&self) -> TlsAcceptor {
+    pub(super) fn acceptor(&self) -> TlsAcceptor {
         Arc::clone(&self.config.read()).into()
     }
 
     /// Loads the files if they have changed, with `settings` from their new paths. Returns whether they had.
-    pub async fn refresh(self: Arc<Self>, settings: Option<HttpSettings>) -> anyhow::Result<bool> {
+    pub(super) async fn refresh(self: Arc<Self>, settings: Option<HttpSettings>) -> anyhow::Result<bool> {
         let refresh = move || {
             let mut source = self.source.lock();
             if let Some(settings) = settings {
@@ -48,7 +48,7 @@ impl Certificate {
             if std::mem::replace(&mut source.1, found) == found {
                 return Ok(false);
             }
-            let loaded = source.0.tls();
+            let loaded = read_tls(&source.0);
             self.is_stale.store(loaded.is_err(), Relaxed);
             *self.config.write() = loaded.map_err(|error| anyhow!(error))?.context("turning TLS off needs a restart")?;
             tracing::info!("a new TLS certificate is in use");

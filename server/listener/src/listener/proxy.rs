@@ -22,7 +22,7 @@ impl Proxies {
     }
 
     /// Rewrites the headers and returns the client's address.
-    pub fn resolve(&self, peer: IpAddr, is_tls: bool, headers: &mut HeaderMap) -> IpAddr {
+    pub(super) fn resolve(&self, peer: IpAddr, is_tls: bool, headers: &mut HeaderMap) -> IpAddr {
         let (mut client, mut is_https) = (peer.to_canonical(), is_tls);
         if self.contains(client) {
             // Each proxy appends its peer, so everything left of the first untrusted address is the client's own claim.

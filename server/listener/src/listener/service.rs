@@ -4,7 +4,7 @@
 //! This is one service and not a stack of layers, because axum clones and boxes every layer for every request.
 
 use super::connection::Client;
-use super::{Admission, BUSY, PROBLEM_JSON, Screen};
+use super::{Admission, BUSY, PROBLEM_JSON, Screen, is_tls};
 use crate::forwarding::Forwarder;
 use axum::Router;
 use axum::extract::{ConnectInfo, Request};
@@ -40,7 +40,7 @@ impl Requests {
     async fn handle(self, mut request: Request) -> Result<Response, Infallible> {
         let (client, admission) = (&self.client, &self.routes.admission);
         // Rate limits and the audit use this address.
-        let address = admission.proxies.read().resolve(client.address.ip(), admission.is_tls(), request.headers_mut());
+        let address = admission.proxies.read().resolve(client.address.ip(), is_tls(admission), request.headers_mut());
         request.extensions_mut().insert(ConnectInfo(SocketAddr::new(address, client.address.port())));
         let mut response = if !client.is_surplus || MONITORING.contains(&request.uri().path()) {
             client.exchange(request, |request| self.route(request)).await

@@ -55,7 +55,7 @@ pub(super) struct Acceptor {
 }
 
 impl Acceptor {
-    pub fn new(listener: TcpListener, screen: Option<Screen>) -> io::Result<Self> {
+    pub(super) fn new(listener: TcpListener, screen: Option<Screen>) -> io::Result<Self> {
         // Small frames both ways: waiting to fill a segment would cost tens of milliseconds. Connections inherit the option from
         // their listener, for which the standard library has no method.
         let socket = net::TcpStream::from(OwnedFd::from(listener.into_std()?));
@@ -65,12 +65,12 @@ impl Acceptor {
         Ok(Self { listener, screen, silent: VecDeque::new(), taken: 0 })
     }
 
-    pub fn local_addr(&self) -> io::Result<SocketAddr> {
+    pub(super) fn local_addr(&self) -> io::Result<SocketAddr> {
         self.listener.get_ref().local_addr()
     }
 
     /// The next connection to serve, with the bytes that were read from it. Meanwhile it holds at most `room` silent ones.
-    pub async fn next(&mut self, room: u64) -> (TcpStream, SocketAddr, FirstRead) {
+    pub(super) async fn next(&mut self, room: u64) -> (TcpStream, SocketAddr, FirstRead) {
         loop {
             self.taken = (self.taken + 1) % TURN;
             if self.taken == 0 {

@@ -23,12 +23,12 @@ enum State {
 }
 
 pub(super) struct Stream {
-    pub client: Client,
+    pub(super) client: Client,
     state: State,
 }
 
 impl Stream {
-    pub fn new(connection: Connection, tls: Option<TlsAcceptor>) -> Self {
+    pub(super) fn new(connection: Connection, tls: Option<TlsAcceptor>) -> Self {
         let client = connection.client.clone();
         let state = match tls {
             Some(tls) => State::Handshake(Box::pin(handshake(connection, tls))),

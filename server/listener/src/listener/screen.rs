@@ -70,14 +70,15 @@ pub struct Screen {
     cells: Option<Cells>,
 }
 
+/// Lets a screen look for open contacts, without which it passes every returning visitor.
+pub fn screen_with_cells(screen: Screen, cells: Cells) -> Screen {
+    Screen { cells: Some(cells), ..screen }
+}
+
 impl Screen {
+    /// Screens the visitors of these inboxes.
     pub fn new(admission: Arc<Admission>, inboxes: Arc<Inboxes>) -> Self {
         Self { admission, inboxes, cells: None }
-    }
-
-    /// Lets it look for open contacts, without which it passes every returning visitor.
-    pub(crate) fn with_cells(self, cells: Cells) -> Self {
-        Self { cells: Some(cells), ..self }
     }
 
     /// Refuses the connection if its request has arrived and admission control would refuse it.

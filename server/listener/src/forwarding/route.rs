@@ -7,13 +7,11 @@ use super::body::Content;
 use super::client::{Failure, HEAD_BYTES_MAX};
 use super::target::{self, Target};
 use super::{CLIENT, ELSEWHERE, Forwarder, TENANT, TOPIC};
-use crate::shards::{Directory, State};
 use axum::Router;
 use axum::extract::{ConnectInfo, Request};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, StatusCode, Version, header};
 use axum::response::{IntoResponse, Response};
-use serde_json::json;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::SocketAddr;
 use std::sync::atomic::Ordering::Relaxed;
@@ -102,7 +100,7 @@ impl Forwarder {
         };
         // A deleted tenant's shard may have been removed since. Every shard has the record of the deletion.
         let entry = tenant.map(|tenant| self.shards.locate(tenant));
-        if entry.is_some_and(|entry| entry.state == State::Deleted && self.shards.shard(entry.shard).is_none()) {
+        if entry.is_some_and(|entry| entry.is_deleted && !self.shards.list().contains(&entry.shard)) {
             let request = Request::from_parts(head, body);
             if self.shards.own().is_none() {
                 return self.at_any_shard(request).await;
@@ -113,7 +111,7 @@ impl Forwarder {
         if let Some(refusal) = tenant.filter(|_| !may_cross).and_then(|tenant| self.refuse_region(tenant)) {
             return refusal;
         }
-        if tenant.is_none() && !may_cross && shard.is_some_and(|shard| !self.is_in_own_region(shard)) {
+        if tenant.is_none() && !may_cross && shard.is_some_and(|shard| !self.shards.is_in_own_region(shard)) {
             shard = self.shards.own();
         }
         let mut passed = match Passed::read(head, body).await {
@@ -148,7 +146,7 @@ impl Forwarder {
             }
             changes.mark_unchanged();
             let entry = self.shards.locate(found);
-            if entry.shard == asked && !matches!(entry.state, State::Moving { .. }) {
+            if entry.shard == asked && !entry.is_moving {
                 return response;
             }
             drop(response);
@@ -176,8 +174,8 @@ impl Forwarder {
         if entry.shard != asked || entry.move_number == 0 {
             return entry.shard != asked;
         }
-        let (is_moving, now) = (matches!(entry.state, State::Moving { .. }), Instant::now());
-        let is_settling = if is_moving {
+        let now = Instant::now();
+        let is_settling = if entry.is_moving {
             entry.is_committed
         } else {
             let mut arrivals = self.arrivals.lock();
@@ -208,7 +206,8 @@ impl Forwarder {
 
     /// Tries the shards of this node's region first, and says which one answered.
     async fn at_nearest_shard(&self, passed: &mut Passed) -> (ShardId, Response) {
-        let mut shards: Vec<_> = self.shards.list().iter().map(|shard| (!self.is_in_own_region(shard.id), shard.id)).collect();
+        let mut shards: Vec<_> =
+            self.shards.list().into_iter().map(|shard| (!self.shards.is_in_own_region(shard), shard)).collect();
         shards.retain(|(is_far, _)| !is_far || target::may_cross_regions(passed.head.uri.path()));
         shards.sort_unstable();
         let mut worst = Failure::Unsent;
@@ -254,13 +253,8 @@ impl Forwarder {
         Ok(response)
     }
 
-    /// A shard without a region is in every region.
-    fn is_in_own_region(&self, shard: ShardId) -> bool {
-        self.shards.shard(shard).is_some_and(|shard| shard.region.is_none() || shard.region == self.shards.region())
-    }
-
     fn refuse_region(&self, tenant: TenantId) -> Option<Response> {
-        let problem = wrong_region(&self.shards, tenant)?;
+        let problem = self.shards.wrong_region(tenant)?;
         self.counts.wrong_region.fetch_add(1, Relaxed);
         Some(readable(problem))
     }
@@ -273,20 +267,6 @@ impl Forwarder {
         };
         readable(problem.after(RETRY_AFTER))
     }
-}
-
-/// The refusal, if the tenant's content must stay in a region that this node is not in.
-pub(crate) fn wrong_region(directory: &Directory, tenant: TenantId) -> Option<Problem> {
-    let entry = directory.locate(tenant);
-    let region = entry.region.filter(|region| directory.region().as_ref() != Some(region))?;
-    let mut shards = directory.list();
-    shards.retain(|shard| shard.region.as_ref() == Some(&region));
-    shards.sort_by_key(|shard| shard.id != entry.shard);
-    let problem = Problem::of("wrong-region", "this tenant is served in another region").with("region", json!(region));
-    Some(match shards.into_iter().find_map(|shard| shard.public_url) {
-        Some(url) => problem.with("location", json!(url)),
-        None => problem,
-    })
 }
 
 /// The response of a node that was sent a request for a tenant that it does not have.

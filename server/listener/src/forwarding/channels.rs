@@ -1,9 +1,8 @@
 //! The way to other shards for what is not HTTP: the e-mail and voice channels ask the shard that has an address or a number.
 
 use super::body::Content;
-use super::route::{Passed, wrong_region};
-use super::{Forwarder, TOPIC};
-use crate::shards::PublicName;
+use super::route::Passed;
+use super::{Forwarder, Name, TOPIC};
 use axum::body::{Body, to_bytes};
 use axum::extract::Request;
 use axum::http::StatusCode;
@@ -21,7 +20,7 @@ const BYTES_MAX: usize = 256 << 20;
 const ANSWER_WITHIN: Duration = Duration::from_secs(120);
 
 impl Forwarder {
-    fn owner_of(&self, name: &PublicName) -> Option<TenantId> {
+    fn owner_of(&self, name: &Name) -> Option<TenantId> {
         self.shards.tenant_named(name).filter(|tenant| !self.shards.is_local(*tenant))
     }
 
@@ -35,7 +34,7 @@ impl Forwarder {
     async fn ask_channel(&self, tenant: TenantId, topic: &'static str, request: Vec<u8>) -> Option<Vec<u8>> {
         let (head, ()) = Request::post("/").header(TOPIC, topic).body(()).ok()?.into_parts();
         let mut passed = Passed::new(head, Content::Kept(request.into()));
-        let spread = u64::from_le_bytes(*crate::system::random().ok()?.first_chunk()?);
+        let spread = getrandom::u64().ok()?;
         for node in self.shards.nodes_for(self.shards.locate(tenant).shard, tenant, spread) {
             if let Ok(response) = self.at_node(node, Some(tenant), &mut passed).await
                 && response.status() == StatusCode::OK
@@ -49,15 +48,15 @@ impl Forwarder {
 
 impl OtherShards for Forwarder {
     fn owner_of_address(&self, address: &str) -> Option<TenantId> {
-        self.is_needed().then(|| self.owner_of(&PublicName::address(address)))?
+        self.is_needed().then(|| self.owner_of(&Name::Address(address.to_owned())))?
     }
 
     fn owner_of_number(&self, number: &str) -> Option<TenantId> {
-        self.is_needed().then(|| self.owner_of(&PublicName::number(number)))?
+        self.is_needed().then(|| self.owner_of(&Name::Number(number.to_owned())))?
     }
 
     fn is_in_other_region(&self, tenant: TenantId) -> bool {
-        wrong_region(&self.shards, tenant).is_some()
+        self.shards.wrong_region(tenant).is_some()
     }
 
     fn ask(self: Arc<Self>, tenant: TenantId, topic: &'static str, request: Vec<u8>) -> BoxFuture<Option<Vec<u8>>> {

@@ -1,8 +1,9 @@
 //! Makes the nodes of a cluster answer alike: a request waits until its node has what any other node has acknowledged.
 
+use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode};
-use axum::middleware::Next;
+use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use std::time::Duration;
 use tidegate_model::Millis;
@@ -21,8 +22,13 @@ const ACCOUNTS: [&str; 3] = ["/v1/web/", "/v1/mail/", "/v1/callbacks/"];
 /// After this, as during an election, the node answers from what it has.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
-/// `started` is true once the resources that changed while the node was down are in force.
-pub(super) async fn catch_up(
+/// Makes `routes` wait. `started` is true once the resources that changed while the node was down are in force.
+#[inline(never)]
+pub fn after_catching_up(routes: Router, cluster: Cluster, started: watch::Receiver<bool>) -> Router {
+    routes.layer(from_fn_with_state((cluster, started), catch_up))
+}
+
+async fn catch_up(
     State((cluster, mut started)): State<(Cluster, watch::Receiver<bool>)>,
     request: Request,
     next: Next,

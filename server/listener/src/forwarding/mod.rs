@@ -7,6 +7,7 @@
 mod body;
 mod channels;
 mod client;
+mod directory;
 mod host;
 mod route;
 mod target;
@@ -14,9 +15,8 @@ mod target;
 mod tests;
 mod tunnel;
 
-pub(crate) use route::wrong_region;
+pub use directory::{Directory, Location, Name};
 
-use crate::shards::Shards;
 use axum::Router;
 use axum::extract::Request;
 use axum::http::HeaderName;
@@ -44,8 +44,8 @@ const ELSEWHERE: HeaderName = HeaderName::from_static("tidegate-elsewhere");
 const DRAIN_WITHIN: Duration = Duration::from_secs(3);
 
 /// Passes requests to other shards, and answers theirs. It does not hold the node's routes, which may hold it.
-pub(crate) struct Forwarder {
-    shards: Arc<Shards>,
+pub struct Forwarder {
+    shards: Box<dyn Directory>,
     peers: RwLock<HashMap<NodeId, Arc<Peer>>>,
     topics: RwLock<HashMap<&'static str, ShardAnswer>>,
     /// The last move of tenants that have moved, and when a request first failed after it.
@@ -65,7 +65,8 @@ struct Counts {
 }
 
 impl Forwarder {
-    pub(crate) fn new(shards: Arc<Shards>, gauges: &Gauges) -> Arc<Self> {
+    /// Adds its counts to `gauges`.
+    pub fn new(shards: Box<dyn Directory>, gauges: &Gauges) -> Arc<Self> {
         let (peers, topics, arrivals, counts) = Default::default();
         let forwarder = Arc::new(Self {
             shards,
@@ -100,25 +101,26 @@ impl Forwarder {
     }
 
     /// An edge's routes: its own, and any shard's for all other paths.
-    pub(crate) fn or_any_shard(self: &Arc<Self>, own: Router) -> Router {
+    #[inline(never)]
+    pub fn or_any_shard(self: &Arc<Self>, own: Router) -> Router {
         let forwarder = Arc::clone(self);
         own.fallback(move |request: Request| async move { forwarder.at_any_shard(request).await })
     }
 
     /// Takes no new request from other nodes, and ends the event streams between nodes. Their clients connect again.
-    pub(crate) fn begin_drain(&self) {
+    pub fn begin_drain(&self) {
         self.draining.send_replace(true);
     }
 
     /// Begins the drain, and waits until the requests from other nodes are answered. Their clients do not know that this node
     /// stops, so call it while the cells still take inputs.
-    pub(crate) async fn finish_hosting(&self) {
+    pub async fn finish_hosting(&self) {
         self.begin_drain();
         let _or_cut_later = tokio::time::timeout(DRAIN_WITHIN, self.hosting.closed()).await;
     }
 
     /// Waits for the requests between this node and others. The transport must still run.
-    pub(crate) async fn drain(&self) {
+    pub async fn drain(&self) {
         self.begin_drain();
         if tokio::time::timeout(DRAIN_WITHIN, self.draining.closed()).await.is_err() {
             tracing::info!(open = self.draining.receiver_count(), "the drain ends requests that were passed between nodes");
@@ -130,7 +132,7 @@ impl Forwarder {
             return Arc::clone(peer);
         }
         let mut peers = self.peers.write();
-        peers.retain(|known, _| self.shards.node(*known).is_some());
+        peers.retain(|known, _| self.shards.has_node(*known));
         Arc::clone(peers.entry(node).or_insert_with(|| Arc::new(Peer::new(node))))
     }
 }

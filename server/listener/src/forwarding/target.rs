@@ -2,7 +2,7 @@
 //!
 //! Nothing is verified here: a forged token only sends its request to a shard that refuses it.
 
-use crate::shards::PublicName;
+use super::Name;
 use axum::http::request::Parts;
 use axum::http::{Method, header};
 use data_encoding::BASE64URL_NOPAD;
@@ -18,7 +18,7 @@ pub(super) enum Target {
     ThisNode,
     Tenant(TenantId),
     /// The tenant that has this inbox or account.
-    Named(PublicName),
+    Named(Name),
     /// Any data node, which may find that the request is for a tenant elsewhere.
     Unknown,
 }
@@ -37,9 +37,9 @@ pub(super) fn of(head: &Parts) -> Target {
         // A move must be seen and ended while its shard is down.
         [Some("tenants"), _, Some("move"), None] => Some(Target::ThisNode),
         [Some("tenants"), Some(tenant), ..] | [Some("cells"), _, Some("tenants"), Some(tenant)] => id(tenant).map(Target::Tenant),
-        [Some("callbacks" | "mail"), Some(name), ..] => Some(Target::Named(PublicName::account(&decode(name)))),
+        [Some("callbacks" | "mail"), Some(name), ..] => Some(Target::Named(Name::Account(decode(name)))),
         [Some("web"), Some("inbox" | "logo"), ..] => {
-            parameter("inbox").map(|name| Target::Named(PublicName::inbox(&decode(&name.replace('+', " ")))))
+            parameter("inbox").map(|name| Target::Named(Name::Inbox(decode(&name.replace('+', " ")))))
         }
         [Some("wall"), ..] => parameter("tenant").and_then(id).map(Target::Tenant),
         [Some("web" | "desk" | "voice" | "auth"), ..] => bearer(head).and_then(claimed_tenant).map(Target::Tenant),

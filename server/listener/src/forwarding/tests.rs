@@ -1,10 +1,10 @@
 //! Whose a request is, and the connection between two nodes over a pipe in memory.
 
+use super::Name;
 use super::body::{Content, Held, KEPT_BYTES_MAX};
 use super::client::{Failure, WINDOW_BYTES, connect, exchange};
 use super::host::{Handler, serve};
 use super::target::{self, Target};
-use crate::shards::PublicName;
 use axum::body::{Body, Bytes, to_bytes};
 use axum::extract::Request;
 use axum::http::request::Parts;
@@ -41,9 +41,9 @@ fn the_tenant_is_read_from_the_path_a_name_or_the_token() {
         ("GET /v1/wall/events?token=t&tenant=7", tenant(7), true, true),
         ("POST /v1/desk/files?claim=1", tenant(9), false, false),
         ("POST /v1/auth/renew", tenant(9), true, false),
-        ("POST /v1/callbacks/Shop-1?nonce=1", Target::Named(PublicName::account("shop-1")), false, true),
-        ("POST /v1/mail/help/mime", Target::Named(PublicName::account("help")), false, true),
-        ("GET /v1/web/logo?v=1&inbox=a+%E8%8C%B6", Target::Named(PublicName::inbox("a 茶")), false, true),
+        ("POST /v1/callbacks/Shop-1?nonce=1", Target::Named(Name::Account("Shop-1".into())), false, true),
+        ("POST /v1/mail/help/mime", Target::Named(Name::Account("help".into())), false, true),
+        ("GET /v1/web/logo?v=1&inbox=a+%E8%8C%B6", Target::Named(Name::Inbox("a 茶".into())), false, true),
         ("GET /v1/tenants", Target::Unknown, true, true),
         ("GET /v1/tenants/seven/queues", Target::Unknown, false, true),
         ("POST /v1/tenants/7/move", Target::ThisNode, true, false),

@@ -34,17 +34,17 @@ const FIRST_READ: usize = 2_048;
 
 /// See the module head.
 #[derive(Clone, Copy, Debug)]
-pub struct Timeouts {
-    pub idle: Duration,
-    pub client: Duration,
+pub(super) struct Timeouts {
+    pub(super) idle: Duration,
+    pub(super) client: Duration,
 }
 
 /// What the screen has read of a new connection.
 #[derive(Debug, Default)]
-pub struct FirstRead {
-    pub bytes: Vec<u8>,
+pub(super) struct FirstRead {
+    pub(super) bytes: Vec<u8>,
     /// They are a request that it has let pass.
-    pub is_screened: bool,
+    pub(super) is_screened: bool,
 }
 
 /// What the requests of a connection tell its socket.
@@ -68,10 +68,10 @@ struct Activity {
 
 /// A connection as its requests see it.
 #[derive(Clone, Debug)]
-pub struct Client {
-    pub address: SocketAddr,
+pub(super) struct Client {
+    pub(super) address: SocketAddr,
     /// It arrived beyond the connection limit.
-    pub is_surplus: bool,
+    pub(super) is_surplus: bool,
     timeouts: Timeouts,
     activity: Arc<Activity>,
 }
@@ -96,21 +96,25 @@ impl Drop for Exchange {
 
 impl Client {
     /// Has these bytes written together with the next response: a 101 whose socket nobody takes, and which so ends the connection.
-    pub fn close_with(&self, frames: Vec<u8>) {
+    pub(super) fn close_with(&self, frames: Vec<u8>) {
         self.activity.closing.get_or_init(|| frames.into());
     }
 
     /// Whether the screen has already let this request pass, right after `accept`.
-    pub fn take_screened(&self) -> bool {
+    pub(super) fn take_screened(&self) -> bool {
         self.activity.is_screened.swap(false, Relaxed)
     }
 
-    pub fn closing(&self) -> Option<&[u8]> {
+    pub(super) fn closing(&self) -> Option<&[u8]> {
         self.activity.closing.get().map(|frames| &**frames)
     }
 
     /// Runs a request. Its body must keep coming, and the connection is not idle until the response has ended.
-    pub async fn exchange<F: Future<Output = Response>>(&self, mut request: Request, run: impl FnOnce(Request) -> F) -> Response {
+    pub(super) async fn exchange<F: Future<Output = Response>>(
+        &self,
+        mut request: Request,
+        run: impl FnOnce(Request) -> F,
+    ) -> Response {
         let activity = &self.activity;
         activity.requests.fetch_add(1, SeqCst);
         activity.is_http2.store(request.version() == Version::HTTP_2, SeqCst);
@@ -166,11 +170,11 @@ impl Timer {
 }
 
 /// A socket that counts against the connection limit for as long as it is open, also as a WebSocket.
-pub struct Connection {
+pub(super) struct Connection {
     stream: TcpStream,
     /// Bytes that were taken from the socket but not read yet; `None` before the first of them.
     unread: Option<Vec<u8>>,
-    pub client: Client,
+    pub(super) client: Client,
     admission: Arc<Admission>,
     /// When it was opened, last ended a response or last wrote.
     idle_since: Instant,
@@ -183,7 +187,13 @@ pub struct Connection {
 }
 
 impl Connection {
-    pub fn new(stream: TcpStream, address: SocketAddr, admission: Arc<Admission>, is_surplus: bool, timeouts: Timeouts) -> Self {
+    pub(super) fn new(
+        stream: TcpStream,
+        address: SocketAddr,
+        admission: Arc<Admission>,
+        is_surplus: bool,
+        timeouts: Timeouts,
+    ) -> Self {
         admission.count(is_surplus).fetch_add(1, Relaxed);
         let now = Instant::now();
         Self {
@@ -201,7 +211,7 @@ impl Connection {
     }
 
     /// Puts back what the screen has read.
-    pub fn after_reading(mut self, FirstRead { bytes, is_screened }: FirstRead) -> Self {
+    pub(super) fn after_reading(mut self, FirstRead { bytes, is_screened }: FirstRead) -> Self {
         self.client.activity.is_screened.store(is_screened, Relaxed);
         self.unread = (!bytes.is_empty()).then_some(bytes);
         self
@@ -226,7 +236,7 @@ impl Connection {
     }
 
     /// Waits for the client's first byte, and leaves it unread.
-    pub async fn first_byte(&mut self) -> io::Result<u8> {
+    pub(super) async fn first_byte(&mut self) -> io::Result<u8> {
         let mut byte = [0];
         let peeked = timeout_at(self.idle_since + self.client.timeouts.client, self.stream.peek(&mut byte)).await;
         self.has_timed_out = peeked.is_err();
