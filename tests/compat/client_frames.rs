@@ -20,6 +20,8 @@ const CHAT: &str = r#"
 {"type":"answer","client_msg_id":"m","contact":3,"question":"satisfied","value":5}
 {"type":"answer","client_msg_id":"m","contact":3,"question":"recommends","value":10}
 {"type":"ack","n":7}
+{"type":"message","client_msg_id":"m","text":"Yes","reply_to":4}
+{"type":"availability","queue":"q"}
 {"type":"typing"}
 {"type":"ping"}
 "#;
@@ -41,6 +43,16 @@ const DESK: &str = r#"
 {"type":"order","command_id":"c","claim":"a","kind":"refund","urgency":"normal"}
 {"type":"end","command_id":"c","claim":"a"}
 {"type":"wrap_up","command_id":"c","claim":"a","code":"sold"}
+{"type":"snooze","command_id":"c","claim":"a","for_ms":60000}
+{"type":"snooze","command_id":"c","claim":"a","until":"2030-01-31T09:00:00+08:00"}
+{"type":"take","command_id":"c","conversation":"0000000000000000000000000000002a","contact":3}
+{"type":"take","command_id":"c","conversation":"0000000000000000000000000000002a","contact":"4"}
+{"type":"pick","command_id":"c","conversation":"0000000000000000000000000000002a"}
+{"type":"close","command_id":"c","claim":"a","reason":"spam"}
+{"type":"close","command_id":"c","claim":"a","reason":"no_reply_needed"}
+{"type":"away","command_id":"c","away":true}
+{"type":"away","command_id":"c","away":false}
+{"type":"watch_lists"}
 {"type":"sign_out","command_id":"c"}
 {"type":"follow","conversation":"0000000000000000000000000000002a","after":3}
 {"type":"dismiss","claim":"a","n":3}

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 /// The releases that have a directory of baselines, oldest first. The Python package's test reads this line too.
-const RELEASES: [&str; 1] = ["101e0dad"];
+const RELEASES: [&str; 2] = ["101e0dad", "d714a788"];
 /// The baselines of release `bff9ba36`, which lie beside those directories.
 const FIRST_BASELINES: [&str; 8] = ["cli", "config", "http", "json", "metrics", "pages", "problems", "scenario"];
 

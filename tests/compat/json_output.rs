@@ -22,6 +22,9 @@ const COMMANDS: &[(&str, &str)] = &[
     ("erlang c", "--arrivals 4/min --aht 5min --target 80/20s"),
     ("answers check", "shop.en.toml"),
     ("answers ask", "shop.en.toml where is my parcel"),
+    ("answers compare", "shop.en.toml shop.en.toml --log data"),
+    ("forms check", "return.toml"),
+    ("init", "new"),
     ("config check", "tidegate.toml"),
     ("config explain", "tidegate.toml"),
     ("cluster init", "cluster"),
@@ -48,6 +51,7 @@ fn keys(facts: &mut Facts, subject: &str, value: &Value) {
 #[tokio::test]
 async fn released_json_keys_are_still_printed() {
     let dir = super::samples();
+    std::fs::write(dir.path().join("return.toml"), include_str!("../../examples/forms/return.toml")).expect("written");
     let mut facts = Facts::default();
     let node = super::serve(dir.path(), "--dir data");
     keys(&mut facts, "serve", &node.line);
@@ -68,6 +72,10 @@ async fn released_json_keys_are_still_printed() {
         }
         keys(&mut facts, name, &output);
     }
+    // Its exit code depends on the machine.
+    let doctor =
+        super::binary(dir.path(), "doctor --json -c tidegate.toml --listen 127.0.0.1:0").output().expect("the binary runs");
+    keys(&mut facts, "doctor", &serde_json::from_slice(&doctor.stdout).expect("JSON"));
     facts.assert_compatible("json");
 }
 

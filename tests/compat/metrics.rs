@@ -1,7 +1,8 @@
 //! Released metrics keep their names, types and label names.
 //!
-//! The node under test is a cluster of one with two cells, a webhook, traces, a mailbox, two equal agents and a served contact.
-//! That makes it export every released metric but `tidegate_http_certificate_stale`, which needs TLS.
+//! The node under test is a cluster of one with two cells, a webhook, traces, a mailbox, a line, a bucket, two equal agents and a
+//! served contact. That makes it export every released metric but `tidegate_http_certificate_stale`, which needs TLS,
+//! `tidegate_edge_shard_up`, which needs an edge, and `tidegate_ai_replays`, which appears with the first replay.
 
 use super::facts::Facts;
 use crate::serve::talk::{meet, soon};
@@ -36,7 +37,7 @@ async fn released_metrics_are_still_exported() {
     let port = UdpSocket::bind("127.0.0.1:0").and_then(|socket| socket.local_addr()).expect("a free port").port();
     let made = super::json(dir.path(), &format!("cluster init . --nodes 1 --cells 2 --port {port} --json"));
     let file = made["configurations"][0].as_str().expect("a path");
-    // The address of the collector, the webhook and the IMAP server. Their metrics exist whether or not it answers.
+    // The address of the collector, the webhook, the bucket and the IMAP server. Their metrics exist whether or not it answers.
     let receiver = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let url = format!("http://{}", receiver.local_addr().expect("an address"));
     let mut config = fs::read_to_string(dir.path().join(file)).expect("the configuration");
@@ -47,6 +48,14 @@ async fn released_metrics_are_still_exported() {
         "[[tenant.email]]\nname = 'support'\naccount = 25\naddress = 'support@shop.example'\npassword_file = 'admin.token'\n\
          imap.server = '{}'\nsend.directory = 'sent'\nverify.trusted_header = 'mx.shop.example'\n",
         url.replace("http:", "imap+plain:")
+    );
+    let carrier = UdpSocket::bind("127.0.0.1:0").expect("a free port");
+    config += &format!(
+        "[[tenant.voice]]\nname = 'hotline'\naccount = 50\nnumbers = ['+15550100']\nsip.listen = '127.0.0.1:0'\n\
+         trunk = [{{ addresses = ['127.0.0.1'], server = 'sip:{}', register = true, username = 'shop', password_file = 'admin.token' }}]\n\
+         phone = [{{ seat = 101, username = '101', password_file = 'admin.token' }}]\n\
+         [storage]\nurl = 's3://shop/live'\nendpoint = '{url}'\naccess_key_id = 'test'\nsecret_key_file = 'admin.token'\n",
+        carrier.local_addr().expect("an address")
     );
     config += &format!("[webhooks]\nallow_inside = true\n[traces]\nendpoint = \"{url}\"\n");
     fs::write(dir.path().join(file), config).expect("written");

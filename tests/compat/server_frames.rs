@@ -4,7 +4,8 @@
 
 use super::facts::Facts;
 use super::schema::{elements, entries};
-use crate::support::node::PATIENCE;
+use crate::serve::talk::take;
+use crate::support::node::{Node, PATIENCE};
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -15,7 +16,7 @@ use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallEvent;
 use tidegate_model::file::{FileHash, FileRef};
 use tidegate_model::identity::Evidence;
-use tidegate_model::output::{About, HandOver, Item, Outcome, Parked, Presence, Rescind, Role, SeatNotice};
+use tidegate_model::output::{About, HandOver, HandOverReason, Item, Outcome, Parked, Presence, Rescind, Role, SeatNotice, Wake};
 use tidegate_model::port::{
     AgentGrant, ERASED, OfferContext, OpenClaim, OpenOffer, Replies, SeatSnapshot, Standing, TranscriptItem, Undelivered,
     WaitInterval,
@@ -35,6 +36,25 @@ const AI_SEAT: SeatId = SeatId(9);
 const DONE: Outcome = Outcome::Done { contact: CONTACT, n: 5 };
 /// Fields of a problem that are written for people.
 const PROSE: [&str; 2] = [".problem.title", ".problem.detail"];
+const SUMMARY: &str = r#"{"summary":{"en":"Done","zh":"完成"}}"#;
+/// Annotations with their stored bodies.
+const ANNOTATIONS: &[(Annotation, &str)] = &[
+    (Annotation::SignIn, "shop\twei"),
+    (Annotation::Verified, r#"{"channel":"web","account":"shop","id":"wei"}"#),
+    (Annotation::Choices, r#"{"options":["Yes","No"]}"#),
+    (Annotation::Campaign, SUMMARY),
+    (Annotation::Form, SUMMARY),
+    (Annotation::Picture, SUMMARY),
+    (Annotation::ToolCall, SUMMARY),
+    (Annotation::Video, r#"{"event":"ended","by":"agent","video":2,"why":"stopped","summary":{"en":"Ended","zh":"结束"}}"#),
+    (Annotation::VideoStarted, r#"{"event":"started","by":"customer","video":2}"#),
+    (Annotation::Mail, concat!("chat\t", r#"{"sending":{"n":2,"to":"wei@customer.example"}}"#)),
+    (Annotation::Mail, concat!("chat\t", r#"{"sent":{"n":2,"to":"wei@customer.example"}}"#)),
+    (Annotation::Mail, concat!("chat\t", r#"{"not_sent":{"n":2,"why":"limit"}}"#)),
+    (Annotation::Mail, concat!("chat\t", r#"{"answered":{"key":"k"}}"#)),
+    (Annotation::Mail, concat!("chat\t", r#"{"transcript_sent":{"to":"wei@customer.example"}}"#)),
+    (Annotation::Mail, concat!("chat\t", r#""stopped""#)),
+];
 
 fn names() -> Arc<NameTable> {
     let names = NameTable::new(["sales", "gold", "english", "lunch", "refund"]);
@@ -89,9 +109,14 @@ fn items(conversation: Option<ConversationId>) -> Vec<String> {
         Item::OrderLate { due },
         Item::PeakOffer { callback: true, message: true },
         Item::Identity { by: Evidence::Token, stands: false },
+        Item::InReplyTo { n: 2 },
+        Item::Pending { seat, until: Some(due) },
+        Item::Merged { unanswered_since: Some(due) },
     ];
     plain.extend(Role::ALL.into_iter().flat_map(|role| [Item::Joined { seat, role }, Item::Left { seat, role }]));
     plain.extend(HandOver::ALL.map(|why| Item::HandedOver { why }));
+    plain.extend([HandOverReason::Form, HandOverReason::Picture, HandOverReason::Tool].map(Item::handed_over));
+    plain.extend(Wake::ALL.iter().map(|why| Item::Woken { why: *why, since: due }));
     plain.extend(Undelivered::ALL.map(|why| Item::Undelivered { n: 2, why }));
     plain.extend(
         [Evidence::Token, Evidence::UnionId, Evidence::Phone, Evidence::Email].map(|by| Item::Identity { by, stands: true }),
@@ -110,10 +135,16 @@ fn items(conversation: Option<ConversationId>) -> Vec<String> {
         Exit::Refused(ReasonName::of("queue full")),
         Exit::Failed,
         Exit::Cancelled(reason),
+        Exit::Cancelled(ReasonName::of("spam")),
+        Exit::Cancelled(ReasonName::of("erased")),
+        Exit::Missed,
+        Exit::NotConnected(ReasonName::of("busy")),
+        Exit::AbandonedInMenu,
     ];
     plain.extend(exits.map(|exit| Item::Ended { exit }));
 
     let mut texts = vec![Item::FromCustomer, Item::FromSeat { seat }, Item::FromSeat { seat: AI_SEAT }, Item::Whispered { seat }];
+    texts.extend([Item::FromThirdParty, Item::ToThirdParty { seat }]);
     texts.extend(About::ALL.map(|about| Item::Explained { of: 2, about }));
     texts.extend(CallEvent::ALL.iter().map(|event| Item::Call { event: *event, seat }));
     let files = [
@@ -138,7 +169,8 @@ fn items(conversation: Option<ConversationId>) -> Vec<String> {
     let frame = |item: Item, body: &[u8]| {
         item::frame(TENANT, &TranscriptItem { n: 5, at: Timestamp(5_000), item, body: Arc::from(body) }, conversation, &names)
     };
-    groups.iter().flat_map(|(items, body)| items.iter().map(|item| frame(*item, body))).collect()
+    let annotations = ANNOTATIONS.iter().map(|(kind, body)| frame(Item::Annotated { kind: *kind }, body.as_bytes()));
+    groups.iter().flat_map(|(items, body)| items.iter().map(|item| frame(*item, body))).chain(annotations).collect()
 }
 
 fn chat_frames() -> Vec<String> {
@@ -175,6 +207,9 @@ fn desk_frames() -> Vec<String> {
         ServerFrame::Replies { conversation: conversation(), left: 4, until_ms: 90_000 },
         ServerFrame::Hint { conversation: conversation(), n: 3, text: Some("Yes."), source: Some("vat"), alert: Some("angry") },
         ServerFrame::Summary { conversation: conversation(), text: "Wants a refund." },
+        ServerFrame::Assignment { conversation: conversation() },
+        ServerFrame::Away { away: true },
+        ServerFrame::ListChanged { list: "mine" },
         ServerFrame::Replaced,
         ServerFrame::Bye { retry_after_ms: 1_000 },
         ServerFrame::Pong,
@@ -252,9 +287,50 @@ fn released_server_frames_are_still_sent() {
     facts.assert_compatible("server-frames");
 }
 
-/// Only a node makes this frame. Its values come from the policy, so their types are the facts.
+fn describe_types(facts: &mut Facts, frame: &Value) {
+    let name = frame["type"].as_str().expect("a type");
+    for (field, _) in entries(frame) {
+        facts.add(name, field);
+    }
+    for (path, value) in leaves(name, frame) {
+        let kind = match value {
+            Value::Bool(_) => "boolean",
+            Value::Number(_) => "number",
+            Value::String(_) => "string",
+            _ => "!may be null",
+        };
+        facts.add(&path, kind);
+    }
+}
+
+/// The `session`, `availability` and `agent` frames of a chat that opens its session in the `hello`.
+async fn chat_updates(node: &Node) -> Vec<Value> {
+    let mut desk = node.desk("Chen").await;
+    let mut socket =
+        tokio_tungstenite::connect_async(format!("ws://{}/v1/web/ws?inbox=shop", node.address())).await.expect("a socket").0;
+    socket.send(json!({ "type": "hello", "session": {}, "queue": "support" }).to_string().into()).await.expect("sent");
+    let mut frames = Vec::new();
+    for wanted in ["session", "availability", "agent"] {
+        if wanted == "agent" {
+            socket
+                .send(json!({ "type": "begin", "client_msg_id": "m", "queue": "support" }).to_string().into())
+                .await
+                .expect("sent");
+            take(&mut desk).await;
+        }
+        let mut frame = Value::Null;
+        while frame["type"] != wanted {
+            let message = socket.next().await.expect("an open socket").expect("a frame");
+            frame = serde_json::from_slice(&message.into_data()).unwrap_or_default();
+        }
+        frames.push(frame);
+    }
+    frames
+}
+
+/// Only a node makes the catalogue and a chat's updates. Their values come from its set-up, so their types are the facts.
 #[tokio::test]
-async fn the_released_catalogue_frame_is_still_sent() {
+async fn the_released_frames_of_a_node_are_still_sent() {
     let dir = super::samples();
     let node = super::serve(dir.path(), "--config tidegate.toml");
     let read = async {
@@ -272,17 +348,9 @@ async fn the_released_catalogue_frame_is_still_sent() {
     };
     let frame = tokio::time::timeout(PATIENCE, read).await.expect("the catalogue");
     let mut facts = Facts::default();
-    for (field, _) in entries(&frame) {
-        facts.add("catalogue", field);
-    }
-    for (path, value) in leaves("catalogue", &frame) {
-        let kind = match value {
-            Value::Bool(_) => "boolean",
-            Value::Number(_) => "number",
-            Value::String(_) => "string",
-            _ => "!may be null",
-        };
-        facts.add(&path, kind);
+    describe_types(&mut facts, &frame);
+    for frame in tokio::time::timeout(PATIENCE, chat_updates(&node)).await.expect("the chat's frames") {
+        describe_types(&mut facts, &frame);
     }
     facts.assert_compatible("catalogue-frame");
 }

@@ -8,6 +8,7 @@ import sys
 import tomllib
 from collections import defaultdict
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -79,8 +80,10 @@ class Checks:
         except UnnameableError:
             return
         if block["trait"]:
-            if found := traits.implemented(syntax, block):
-                self._bounds[found[0], found[1]].add(found[2])
+            # An impl that names an `internal` trait or type is no promise.
+            with suppress(UnnameableError):
+                if found := traits.implemented(syntax, block):
+                    self._bounds[found[0], found[1]].add(found[2])
             return
         named = replace(syntax, elided="'any").type(block["for"])
         syntax = replace(syntax, self_type=named)
@@ -107,7 +110,7 @@ def _order(crate: Crate, block: Json) -> tuple[ItemPath, list[str]]:
 
 
 def main() -> None:
-    """Writes one file for each Tidegate crate that `Cargo.toml` depends on."""
+    """Writes one file for each Tidegate crate that `Cargo.toml` depends on, if it has anything new."""
     if len(sys.argv) != 3:
         raise SystemExit(__doc__)
     dependencies = tomllib.loads((PACKAGE / "Cargo.toml").read_text(encoding="utf-8"))["dependencies"]
@@ -121,7 +124,9 @@ def main() -> None:
     meanings = {baseline.meaning(check) for baseline in older for check in baseline.checks}
     for crate in crates:
         file = directory / f"{crate.name.removeprefix('tidegate_')}.in"
-        file.write_text(Checks(crate, crates).baseline().without(paths, meanings).text(), encoding="utf-8")
+        added = Checks(crate, crates).baseline().without(paths, meanings)
+        if added.imports:
+            file.write_text(added.text(), encoding="utf-8")
 
 
 if __name__ == "__main__":

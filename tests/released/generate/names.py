@@ -11,6 +11,7 @@ TYPE_KINDS = {"struct", "enum", "union", "trait", "type_alias"}
 # Rustdoc gives the defining module of a foreign item, which is often private. The longest matching prefix maps it to a
 # public module. Otherwise an item of the standard library is in its top-level module, and any other in its crate's root.
 PUBLIC_MODULES = {
+    "axum::extract": "axum::extract",
     "axum_core::extract": "axum::extract",
     "axum_core::response": "axum::response",
     "core::sync::atomic": "std::sync::atomic",
@@ -50,6 +51,7 @@ def public_paths(crates: Iterable[Crate]) -> dict[ItemPath, ItemPath]:
         for export in crate.exports:
             if export.item and export.kind in TYPE_KINDS:
                 found[export.definition].append(export.path)
+        found.update({path: [path] for path in crate.from_hidden.values()})
     return {definition: min(paths, key=lambda path: (len(path), path)) for definition, paths in found.items()}
 
 

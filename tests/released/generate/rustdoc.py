@@ -43,6 +43,8 @@ class Crate:
         if self.json["format_version"] != FORMAT_VERSION:
             raise SystemExit(f"{file}: format {self.json['format_version']}; this generator reads {FORMAT_VERSION}")
         self.name: str = self.item(self.json["root"])["name"]
+        # The public path of each item that comes from a hidden module, by its id. `exports` fills it.
+        self.from_hidden: dict[int, ItemPath] = {}
         self._release = release
         release[self.name] = self
 
@@ -59,7 +61,7 @@ class Crate:
     def definition(self, item_id: int) -> ItemPath | None:
         """Where an item of any crate is defined. The path may lead through private modules."""
         summary = self.json["paths"].get(str(item_id))
-        return tuple(summary["path"]) if summary else None
+        return tuple(summary["path"]) if summary else self.from_hidden.get(item_id)
 
     def impls(self) -> Iterator[Json]:
         """The crate's impl blocks and inferred auto traits, without copies of blanket impls."""
@@ -79,6 +81,7 @@ class Crate:
             summary = self.json["paths"].get(str(item_id))
             if summary is None:
                 print(f"{'::'.join(prefix)}::{name} comes from a hidden module: write its checks by hand", file=sys.stderr)
+                self.from_hidden[item_id] = (*prefix, name)
                 continue
             item = self.item(item_id) if summary["crate_id"] == 0 else None
             yield Export((*prefix, name), summary["kind"], tuple(summary["path"]), item)

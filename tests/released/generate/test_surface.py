@@ -75,7 +75,7 @@ class PlantedFaults(unittest.TestCase):
             file = directory / f"{name}.rs"
             file.write_text(source)
             subprocess.run(["rustc", file, "--emit", "metadata", *common], check=True)
-            subprocess.run([WRAPPER, file, *common], check=True)
+            subprocess.run([WRAPPER, "--crate-name", name, file, *common], check=True)
             common += ["--extern", f"{name}={directory}/lib{name}.rmeta"]
         (directory / "released.in").write_text(RELEASED)
         (directory / "unreleased.txt").write_text("tidegate_low::gone\n")

@@ -46,4 +46,14 @@ pub mod release_101e0dad {
     crates!("api/101e0dad": rig, router, server, sim, store, voice, webhook, wire);
 }
 
+/// What this release has beyond `101e0dad`.
+pub mod release_d714a788 {
+    crates!("api/d714a788": answers, api, cell, channels, cluster, core, drill, email, exchange, history, http, matcher, media);
+    crates!("api/d714a788": model, model_client, node, outcomes, people, plan, replica, rig, router, server, sim, store, voice);
+
+    // These two come from a hidden module, so rustdoc's JSON omits their impls.
+    implements!(tidegate_model::input::CampaignChange<'static>: Copy + Eq + std::fmt::Debug + Send + Sync);
+    implements!(tidegate_model::task::AttemptStep: Copy + Eq + std::fmt::Debug + Send + Sync);
+}
+
 pub mod server;
