@@ -1,4 +1,4 @@
-//! Golden nodes: the log, watermark and snapshot that versions 1, 5 and 7 left behind after two hours of the demo.
+//! Golden nodes: the log, watermark and snapshot that versions 1, 5, 7 and 10 left behind after two hours of the demo.
 //!
 //! A later version must start on them, decide what was decided then, and go on. Each `tests/golden/v*/node` was written by
 //! `tidegate demo --hours 7-9 --dir`, stopped, and packed; `replay.json` is what `tidegate replay --json` said then. A change
@@ -6,23 +6,28 @@
 //!
 //! The submodules do the same for whole data directories, and for the messages between nodes: see `docs/contributing/golden-data.md`.
 
-mod deployment;
+mod bucket;
+pub(super) mod deployment;
 mod documents;
-mod fixed_date;
+pub(super) mod fixed_date;
 mod protocol;
 mod read_back;
 mod record;
+mod shards;
+mod tool_writes;
 
 use crate::support::golden::unpack;
 use crate::support::node::Serve;
 use crate::support::run::tidegate;
+use crate::support::sip::until;
 use serde_json::Value;
 use std::path::Path;
 
-const GOLDEN: [(u32, &str); 3] = [
+const GOLDEN: [(u32, &str); 4] = [
     (1, include_str!("../golden/v1/node/replay.json")),
     (5, include_str!("../golden/v5/node/replay.json")),
     (7, include_str!("../golden/v7/node/replay.json")),
+    (10, include_str!("../golden/v10/node/replay.json")),
 ];
 
 fn replay(dir: &Path) -> Value {
@@ -30,7 +35,7 @@ fn replay(dir: &Path) -> Value {
 }
 
 /// Each golden node in a directory of its own, with what `replay` said of it.
-fn golden() -> [(u32, tempfile::TempDir, Value); 3] {
+fn golden() -> [(u32, tempfile::TempDir, Value); 4] {
     GOLDEN.map(|(version, then)| {
         let dir = tempfile::tempdir().expect("a temporary directory");
         unpack(version, dir.path());
@@ -59,4 +64,16 @@ fn a_node_starts_on_what_an_older_one_left_and_goes_on() {
         let [now, then] = [&now["tenants"][0], &then["tenants"][0]];
         assert_eq!((&now["decisions_digest"], &now["exits"]), (&then["decisions_digest"], &then["exits"]), "version {version}");
     }
+}
+
+/// The log ends with a task that has a customer's message, and that its agent completed without a reply.
+#[test]
+fn a_task_that_version_10_counted_as_missed_stays_missed() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    unpack(10, dir.path());
+    assert_eq!(replay(dir.path())["tenants"][0]["exits"]["missed"], 1);
+    let node = Serve::on(dir.path()).start();
+    let missed = || node.get("/v1/tenants/1/history?outcome=missed").json();
+    let page = until("the history", || Some(missed()).filter(|page| page["current"] == true));
+    assert_eq!(page["contacts"].as_array().map(Vec::len), Some(1), "{page}");
 }

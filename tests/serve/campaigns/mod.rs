@@ -1,5 +1,6 @@
 //! Outbound campaigns on a real node, and a short way to call their routes.
 
+mod golden;
 mod lists;
 mod recovery;
 mod rules;

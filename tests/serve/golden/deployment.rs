@@ -70,7 +70,8 @@ pub fn output(command: &mut Command) -> String {
     String::from_utf8(output.stdout).expect("UTF-8")
 }
 
-async fn listen(routes: axum::Router) -> String {
+/// Serves a mock on a free port, and returns its URL.
+pub(super) async fn listen(routes: axum::Router) -> String {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let url = format!("http://{}", listener.local_addr().expect("an address"));
     tokio::spawn(async move { axum::serve(listener, routes).await });

@@ -3,7 +3,7 @@
 //! `tests/golden/documents-1` holds a whole [`Deployment`]. Its `recorded.json` has what the node answered, and the users' secrets.
 
 use super::deployment::{ADMIN_TOKEN, Deployment};
-use super::fixed_date::{pack, recorder, stored, unpack, write};
+use super::fixed_date::{pack, read_json, recorder, stored, unpack, write};
 use super::read_back::matches;
 use crate::serve::ai::heard;
 use crate::serve::talk::soon;
@@ -205,7 +205,7 @@ async fn read(archive: &Path) {
     let site = unpack(archive, 1).await;
     let kinds = kinds_of_documents(&site);
     assert!(kinds.is_superset(&KINDS.into()), "{kinds:?}");
-    let recorded: Value = serde_json::from_slice(&fs::read(site.dir().join("recorded.json")).expect("the file")).expect("JSON");
+    let recorded = read_json(&site, "recorded.json");
     for (path, response) in recorded["responses"].as_object().expect("the responses") {
         site.read(0, &format!("/v1/{}", path.replace('~', "tenants/1")), |now| matches(response, now)).await;
     }

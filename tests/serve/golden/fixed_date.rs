@@ -3,19 +3,20 @@
 //! `tests/golden/sessions-1` and `gateway-1` hold a whole [`Deployment`], with its configuration.
 
 use super::deployment::{ADMIN_TOKEN, Deployment, output};
+use super::read_back::matches;
 use crate::serve::talk::{meet, page_items, soon, take};
 use crate::serve::workplace::{PASSWORD, accept, ask, get, invite, ok, sign_in, text};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use tidegate_channels::client::{Begin, DeskClient};
 
-const MARCH_2021: i64 = 1_614_556_800;
+pub(super) const MARCH_2021: i64 = 1_614_556_800;
 const HOUR_S: i64 = 3_600;
 const NEW_PASSWORD: &str = "another password 密码";
 const GATEWAY: usize = 1;
-const CONFIGURATION: &str = r#"data_dir = "data"
+pub(crate) const CONFIGURATION: &str = r#"data_dir = "data"
 segment_mib = 1
 admin = [{ name = "operations", scope = "admin", token_file = "admin.token" }]
 
@@ -26,12 +27,12 @@ inbox = [{ name = "shop", account = 1 }]
 agent = [{ seat = 1, name = "Lin", skills = { sales = 8 } }, { seat = 2, name = "Chen", skills = { support = 9 } }]
 "#;
 
-pub(super) fn write(site: &Deployment, name: &str, text: &str) {
+pub(crate) fn write(site: &Deployment, name: &str, text: &str) {
     fs::write(site.dir().join(name), text).expect("written");
 }
 
 /// An empty deployment of the binary to record from.
-pub(super) async fn recorder(size: usize) -> Deployment {
+pub(crate) async fn recorder(size: usize) -> Deployment {
     let program = std::env::var_os("TIDEGATE_BINARY").unwrap_or_else(|| env!("CARGO_BIN_EXE_tidegate").into());
     let mut site = Deployment::new(program.into(), size).await;
     site.set_clock(MARCH_2021);
@@ -40,22 +41,67 @@ pub(super) async fn recorder(size: usize) -> Deployment {
     site
 }
 
-pub(super) fn pack(mut site: Deployment, archive: &Path) {
+pub(crate) fn pack(mut site: Deployment, archive: &Path) {
     site.kill();
     let options = ["--sort=name", "--owner=0", "--group=0", "--numeric-owner", "--exclude=spare-*", "-czf"];
     output(Command::new("tar").args(options).arg(archive).arg("-C").arg(site.dir()).arg("."));
 }
 
-/// Starts the binary under test on a recording, an hour after it was made.
-pub(super) async fn unpack(archive: &Path, size: usize) -> Deployment {
+/// A recording with the binary under test, an hour after it was made. No node runs yet.
+pub(crate) async fn extract(archive: &Path, size: usize) -> Deployment {
     let mut site = Deployment::new(env!("CARGO_BIN_EXE_tidegate").into(), size).await;
     output(Command::new("tar").args(["--no-same-owner", "-xzf"]).arg(archive).arg("-C").arg(site.dir()));
     site.set_clock(MARCH_2021 + HOUR_S);
+    site
+}
+
+/// As [`extract`], and starts the nodes.
+pub(super) async fn unpack(archive: &Path, size: usize) -> Deployment {
+    let mut site = extract(archive, size).await;
     site.start().await;
     site
 }
 
-pub(super) fn stored(name: &str) -> PathBuf {
+/// A JSON file beside the configuration.
+pub(super) fn read_json(site: &Deployment, name: &str) -> Value {
+    serde_json::from_slice(&fs::read(site.dir().join(name)).expect("the file")).expect("JSON")
+}
+
+/// Saves the first node's responses in `responses.json`. Paths are below `/v1`, and `~` is tenant 1.
+pub(crate) async fn note_responses(site: &Deployment, paths: &[&str]) {
+    let mut responses = Map::new();
+    for path in paths {
+        let path = format!("/v1/{}", path.replace('~', "tenants/1"));
+        let response = site.until(0, &path, |response| response["current"] != false).await;
+        responses.insert(path, response);
+    }
+    write(site, "responses.json", &json!(responses).to_string());
+}
+
+/// Every node gives the responses of [`note_responses`].
+pub(crate) async fn compare_responses(site: &Deployment) {
+    for (path, recorded) in read_json(site, "responses.json").as_object().expect("the responses") {
+        for at in 0..site.nodes.len() {
+            site.read(at, path, |actual| matches(recorded, actual)).await;
+        }
+    }
+}
+
+/// Configures a cluster of two. `second` has the second node's own keys, and any tables that follow them.
+pub(super) fn configure_pair(site: &Deployment, second: &str) {
+    write(site, "cluster.secret", "golden-data-cluster-secret-for-tests-only");
+    let member = |(name, role): (&String, &str)| {
+        let key = &site.run_json(&format!("cluster keys {name} --days 36500 --json"))[0]["key"];
+        format!("\n[[cluster.node]]\nname = \"{name}\"\naddress = \"127.0.0.1:0\"\nkeys = [{key}]\n{role}")
+    };
+    let members: String = site.names.iter().zip(["", second]).map(member).collect();
+    for name in &site.names {
+        let own = format!("certificate = \"{name}.crt\"\nprivate_key = \"{name}.key\"\nsecret_file = \"cluster.secret\"");
+        write(site, &format!("{name}.toml"), &format!("{CONFIGURATION}\n[cluster]\nname = \"golden\"\n{own}\n{members}"));
+    }
+}
+
+pub(crate) fn stored(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name)
 }
 
@@ -94,7 +140,7 @@ async fn record_sessions(archive: &Path) {
 
 async fn read_sessions(archive: &Path) {
     let mut site = unpack(archive, 1).await;
-    let secrets: Value = serde_json::from_slice(&fs::read(site.dir().join("secrets.json")).expect("the file")).expect("JSON");
+    let secrets = read_json(&site, "secrets.json");
     let secret = |name: &str| text(&secrets[name]);
     let node = &site.nodes[0];
     let user = |token: &str| ["login", "role"].map(|field| text(&get(node, token, "auth/me")[field]));
@@ -127,16 +173,7 @@ async fn read_sessions(archive: &Path) {
 /// One voter and one gateway. A served contact and a waiting one came in through the gateway.
 async fn record_gateway(archive: &Path) {
     let mut site = recorder(2).await;
-    write(&site, "cluster.secret", "golden-data-cluster-secret-for-tests-only");
-    let member = |(name, role): (&String, &str)| {
-        let key = &site.run_json(&format!("cluster keys {name} --days 36500 --json"))[0]["key"];
-        format!("\n[[cluster.node]]\nname = \"{name}\"\naddress = \"127.0.0.1:0\"\nkeys = [{key}]\n{role}")
-    };
-    let members: String = site.names.iter().zip(["", "role = \"gateway\"\n"]).map(member).collect();
-    for name in &site.names {
-        let own = format!("certificate = \"{name}.crt\"\nprivate_key = \"{name}.key\"\nsecret_file = \"cluster.secret\"");
-        write(&site, &format!("{name}.toml"), &format!("{CONFIGURATION}\n[cluster]\nname = \"golden\"\n{own}\n{members}"));
-    }
+    configure_pair(&site, "role = \"gateway\"\n");
     site.start().await;
     let (mut page, mut desk) = (site.customer(GATEWAY, "shop", "served").await, site.nodes[GATEWAY].desk("Lin").await);
     let claim = meet(&mut page, &mut desk).await;

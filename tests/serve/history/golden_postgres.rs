@@ -1,7 +1,7 @@
-//! A PostgreSQL history must open in every later release: `tests/golden/postgres-1` has a dump and its data directory.
+//! A PostgreSQL history must open in every later release: each `tests/golden/postgres-*` has a dump and its data directory.
 
+use super::golden::{add_line, assert_call_and_stays, call, fill_first_segment};
 use super::{ALWAYS, Centre, fields, found, get, serve_new, texts};
-use crate::serve::connections::customers;
 use crate::serve::expired_log::expire;
 use crate::serve::talk::soon;
 use crate::serve::workplace::golden::tar;
@@ -10,20 +10,18 @@ use serde_json::json;
 use std::fs;
 use std::path::Path;
 
-/// Two contacts that only the history still has, and 24 abandoned ones.
+/// Two chats and a call that only the history still has, and 24 abandoned ones.
 async fn record(archive: &Path) {
     let centre = Centre::new(Some(Postgres::new()));
+    add_line(&centre);
     let node = centre.site.start();
     let mut lin = node.desk("Lin").await;
     let mut page = serve_new(&node, &mut lin, "Refunded? 退款了吗").await;
     soon("an answer", page.answer(1, "satisfied", 4)).await;
     serve_new(&node, &mut lin, "hello").await;
     soon("pause", lin.pause("lunch")).await;
-    // Encrypted filler does not compress, so only the segment that will be removed gets it.
-    let (mut others, filler) = (customers(&node).await, "x".repeat(4_000));
-    for turn in (0..others.len()).cycle().take_while(|_| !centre.site.path("data/wal-00000002.seg").exists()) {
-        soon("a message", others[turn].send_text(&filler)).await;
-    }
+    call(&node);
+    let mut others = fill_first_segment(&centre, &node).await;
     for page in &mut others {
         soon("leave", page.leave()).await;
     }
@@ -31,7 +29,7 @@ async fn record(archive: &Path) {
     assert!(node.terminate().0.success());
     assert!(centre.site.start().terminate().0.success());
     expire(&centre.site.path("data"));
-    centre.query("DELETE FROM item WHERE contact > 2 AND content <> ''");
+    centre.query("DELETE FROM item WHERE contact > 3 AND content <> ''");
 
     let server = centre.postgres.as_ref().expect("a server");
     let dump = server.program("pg_dump").args(["--no-owner", &server.url()]).output().expect("it runs");
@@ -43,7 +41,7 @@ async fn record(archive: &Path) {
     tar(&centre.site, "-czf", archive, &["data", "history.sql"]);
 }
 
-async fn read_back(archive: &Path) {
+async fn read_back(archive: &Path, schema: u32) {
     let centre = Centre::new(Some(Postgres::new()));
     tar(&centre.site, "-xzf", archive, &[]);
     assert!(!centre.site.path("data/wal-00000001.seg").exists(), "the node could rebuild the history from its log");
@@ -54,16 +52,21 @@ async fn read_back(archive: &Path) {
     assert!(restored.status.success(), "{}", String::from_utf8_lossy(&restored.stderr));
 
     centre.site.ignore_downtime();
+    add_line(&centre);
     let node = centre.site.start();
     let base = &node.base();
+    let contacts = if schema >= 5 { 27_u64 } else { 26 };
     let total = &get(base, &format!("reports/queues?{ALWAYS}"))["total"];
-    assert_eq!(fields(total, ["answered", "contacts", "csat", "dispositions"]), json!([2, 26, 1.0, {"sold": 2}]));
+    assert_eq!(fields(total, ["answered", "contacts", "csat", "dispositions"]), json!([2, contacts, 1.0, {"sold": 2}]));
     assert_eq!(found(base, "q=refund 退款"), [1]);
     assert_eq!(texts(&get(base, "history/1")), ["Refunded? 退款了吗", "Noted"]);
     assert_eq!(get(base, &format!("reports/agents?{ALWAYS}&agent=1"))["rows"][0]["name"], "Lin");
+    if schema >= 5 {
+        assert_call_and_stays(base);
+    }
 
     serve_new(&node, &mut node.desk("Lin").await, "Another refund").await;
-    assert_eq!(found(base, "q=refund"), [27, 1]);
+    assert_eq!(found(base, "q=refund"), [contacts + 1, 1]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -71,10 +74,15 @@ async fn this_versions_postgres_history_is_read_back() {
     let dir = tempfile::tempdir().expect("a temporary directory");
     let archive = std::env::var_os("TIDEGATE_GOLDEN_POSTGRES").map_or_else(|| dir.path().join("node.tar.gz"), Into::into);
     record(&archive).await;
-    read_back(&archive).await;
+    read_back(&archive, 5).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_recorded_postgres_history_is_read_back() {
-    read_back(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/postgres-1/node.tar.gz")).await;
+    read_back(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/postgres-1/node.tar.gz"), 1).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_recorded_postgres_history_of_schema_5_is_read_back() {
+    read_back(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/postgres-2/node.tar.gz"), 5).await;
 }
