@@ -37,7 +37,7 @@ fn help_and_version_are_data() {
     for command in ["demo", "serve", "replay", "journal", "config"] {
         assert!(help.out.contains(command), "{command} is missing in:\n{}", help.out);
     }
-    assert_eq!(tidegate(["--version"]).ends(0, &[]).out, format!("tidegate {}\n", env!("CARGO_PKG_VERSION")));
+    assert_eq!(tidegate(["--version"]).ends(0, &[]).out, format!("tidegate {}\n", env!("BUILD_VERSION")));
 }
 
 #[test]

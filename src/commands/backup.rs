@@ -207,7 +207,7 @@ fn told(at: &Path, manifest: &Manifest) -> serde_json::Value {
     let Manifest { began_ms, holds, node, entries, files, .. } = manifest;
     json!({
         "directory": at, "began_ms": began_ms, "holds": holds, "node": node, "entries": entries, "files": files.len(),
-        "bytes": manifest.bytes(),
+        "bytes": manifest.bytes(), "release": manifest.release,
     })
 }
 
@@ -219,8 +219,8 @@ fn line(at: &Path, manifest: &Manifest, lang: Lang) -> String {
     });
     let entries = entries.unwrap_or_default();
     match lang {
-        Lang::En => format!("{}, as of {moment}{entries}, {files} files, {bytes} MiB", at.display()),
-        Lang::Zh => format!("{}，截至 {moment}{entries}，{files} 个文件，{bytes} MiB", at.display()),
+        Lang::En => format!("{}, as of {moment}{entries}, {files} files, {bytes} MiB, Tidegate {}", at.display(), manifest.release),
+        Lang::Zh => format!("{}，截至 {moment}{entries}，{files} 个文件，{bytes} MiB，Tidegate {}", at.display(), manifest.release),
     }
 }
 

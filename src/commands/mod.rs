@@ -120,6 +120,14 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
     }
 }
 
+/// Every command that prints a speed or a latency calls this beside it.
+fn note_development_build(lang: Lang) {
+    if env!("BUILD_PROFILE") != "release" {
+        let english = "This is a development build, which is several times slower. Measure speed with `cargo run --release`.";
+        eprintln!("{}", lang.say(english, "这是开发版构建，速度会慢数倍。测量性能请使用 `cargo run --release`。"));
+    }
+}
+
 /// A runtime for commands that need one.
 fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
     use anyhow::Context;

@@ -10,7 +10,7 @@ use std::path::PathBuf;
 
 /// Tidegate (潮闸): a contact router and contact-centre simulator that share one routing engine.
 #[derive(Debug, Parser)]
-#[command(name = "tidegate", version, propagate_version = true, arg_required_else_help = true)]
+#[command(name = "tidegate", version = env!("BUILD_VERSION"), propagate_version = true, arg_required_else_help = true)]
 pub(crate) struct Cli {
     /// Language of help, errors and reports.
     #[arg(long, global = true, value_enum, env = "TIDEGATE_LANG", default_value = "en")]

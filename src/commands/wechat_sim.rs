@@ -168,6 +168,9 @@ async fn serve(args: &WechatSim, standin: Arc<Standin>, steps: Option<Vec<script
     }
     server.abort();
     let report = standin.report();
+    if args.load.is_some() {
+        super::note_development_build(lang);
+    }
     if args.json {
         return print_json(&report);
     }

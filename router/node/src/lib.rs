@@ -9,6 +9,7 @@ mod retry;
 pub mod actors;
 pub mod admission;
 pub mod blobs;
+mod commit;
 mod compat;
 mod gauges;
 pub mod node;
@@ -23,6 +24,7 @@ pub use tidegate_webhook as webhook;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::commit::{commit, set_commit};
     pub use crate::node::blocking::block_with;
     pub use crate::node::builder::NodeBuilder;
     pub use crate::node::lifecycle::{recheck_connections, refuse_inactive_with};

@@ -32,7 +32,7 @@ pub enum Holds {
 pub struct Manifest {
     /// Format of the backup.
     pub format: u32,
-    /// The release that made it.
+    /// The version that made it, with its commit as build metadata: `0.4.0+1a2b3c4d`. Earlier releases refuse further fields.
     pub release: String,
     /// Wall time at which the copy began, in milliseconds since the Unix epoch: what was acknowledged before is in it.
     pub began_ms: u64,
@@ -83,7 +83,8 @@ pub struct Stored {
 impl Manifest {
     /// A manifest of this release that names no file yet.
     pub fn new(holds: Holds, began_ms: u64) -> Self {
-        let release = env!("CARGO_PKG_VERSION").to_owned();
+        let build = tidegate_router::internal::commit().map(|commit| format!("+{commit}")).unwrap_or_default();
+        let release = format!("{}{build}", env!("CARGO_PKG_VERSION"));
         let (links, files) = (Vec::new(), Vec::new());
         Self { format: FORMAT, release, began_ms, holds, node: None, entries: None, links, files }
     }

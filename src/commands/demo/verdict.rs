@@ -114,6 +114,7 @@ pub fn judge(
     })?;
 
     let faults = faults(plan, live, &found, &proof, tenant, replayed.unreadable_total, lang);
+    crate::commands::note_development_build(lang);
     if args.json {
         let mut value = report(plan, live, &found, &proof, &speeds, &figures, tenant);
         value["source"] = json!(args.trace.as_ref().map_or("generated".to_owned(), |path| path.display().to_string()));

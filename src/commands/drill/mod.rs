@@ -266,6 +266,7 @@ async fn conduct(args: &Drill, script: Script, lang: Lang) -> Result<(), Failure
         document["killed"] = json!(killed.map(|(node, at_s)| json!({ "node": node, "at_s": at_s })));
         (document, output::of_run(&report, killed, lang), judge(&report))
     };
+    super::note_development_build(lang);
     if args.json {
         print_json(&document)?;
     } else {
