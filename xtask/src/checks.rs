@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::process::{Run, cargo, command, env_or, is_set, script, target};
 use crate::visibility::{self, CLIPPY_ARGUMENTS};
-use crate::{system, tools};
+use crate::{long_tier, system, tools};
 
 /// Ends a part that cannot run here. The runner counts it, and decides whether that is allowed.
 pub fn skip(reason: &str) -> Result<()> {
@@ -24,7 +24,8 @@ pub fn fmt() -> Result<()> {
 
 pub fn clippy() -> Result<()> {
     system::require_component("clippy", "clippy")?;
-    let mut clippy = cargo("clippy --locked --workspace --all-targets --keep-going --message-format json --");
+    let mut clippy =
+        cargo("clippy --locked --workspace --all-targets --features tidegate/all-tests --keep-going --message-format json --");
     visibility::check_unreachable(&visibility::compile(clippy.args(CLIPPY_ARGUMENTS))?)
 }
 
@@ -42,9 +43,9 @@ pub(crate) fn rewrite_public_api() -> Result<()> {
     visibility::check_public_items(true)
 }
 
-/// Builds the API documentation, as pages and as JSON.
+/// Checks the API documentation, and writes it as JSON.
 fn document() -> Result<()> {
-    let mut doc = cargo("doc --locked --workspace --no-deps --message-format json");
+    let mut doc = cargo("doc --locked --workspace --no-deps --keep-going --message-format json");
     // With the variables that `cargo clippy` sets, cargo reuses its results instead of checking every library again.
     let driver = Path::new(command("rustc", "--print sysroot").read()?.trim_end()).join("bin/clippy-driver");
     if let Ok(driver) = driver.canonicalize() {
@@ -73,8 +74,10 @@ pub fn package() -> Result<()> {
 }
 
 pub fn benches() -> Result<()> {
-    // Naming no package selects the same features as the release build, whose libraries are then reused.
-    cargo("bench --locked --features tidegate-benches/peers --bench * --no-fail-fast").env("TIDEGATE_BENCH_DAY", "1").run()
+    // These packages select the same features as the release build, whose libraries are then reused.
+    let mut bench =
+        cargo("bench --locked -p tidegate -p tidegate-benches --features tidegate-benches/peers --bench * --no-fail-fast");
+    if long_tier::is_full() { bench.env("TIDEGATE_BENCH_DAY", "1").run() } else { bench.args(["--", "--quick"]).run() }
 }
 
 /// The binary as the part `build` made it.
@@ -87,18 +90,23 @@ pub fn demo() -> Result<()> {
 }
 
 pub fn demo_trace() -> Result<()> {
+    play_real_day(&test_binary())
+}
+
+fn play_real_day(binary: &Path) -> Result<()> {
     if !is_set("TIDEGATE_DATA") {
         return skip("TIDEGATE_DATA is not set");
     }
     let may = std::path::absolute(env_or("TIDEGATE_DATA", ""))?.join("anonymous-bank/may.txt.gz");
     let speed = env_or("TIDEGATE_DEMO_SPEED", "1440");
-    play(&test_binary(), &["--speed", &speed, "--trace", &may.to_string_lossy(), "--day", "1999-05-23"])
+    play(binary, &["--speed", &speed, "--trace", &may.to_string_lossy(), "--day", "1999-05-23"])
 }
 
 pub fn release() -> Result<()> {
     cargo("build --locked --release").run()?;
     play(&target("release/tidegate"), &[])?;
-    play(&target("release/tidegate"), &["--speed", "4000", "--week"])
+    play(&target("release/tidegate"), &["--speed", "4000", "--week"])?;
+    play_real_day(&target("release/tidegate"))
 }
 
 /// Runs `demo` in an empty directory. Its exit code judges the ledger and parity; the counts are checked again here.

@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 
 use crate::parts::{PARTS, Part, Tier, Work};
 use crate::process::{Run, is_set};
-use crate::suites;
+use crate::{long_tier, suites};
 
 pub const NODES: &str = "package(tidegate) & test(/^(api|compat|demo|drill|product|security|serve|tutorials|voice)::/) - test(/^serve::(cluster|shards)::/) \
                          | package(tidegate-router) & test(/^(live|cell::kill)::/)";
@@ -19,7 +19,7 @@ pub const BALANCED: &str = "(package(tidegate-browser) | package(tidegate) & tes
     - test(/^(journey|workforce)::|^settings::(people_and_answers|every_tab)|^console::a_supervisor_steps_into|a_task_starts_at_its_time/) \
     - test(/^controls::workforce::|^ai_replay::nightly::/)";
 pub const FUZZ: &str = "package(tidegate-fuzz)";
-pub const UPGRADE: &str = "package(tidegate) & test(/^serve::(cluster::rolling|shards::upgrade)::nightly::/)";
+pub const UPGRADE: &str = "package(tidegate) & test(/^serve::(clients::compat|cluster::rolling|shards::upgrade)::nightly::/)";
 pub const STALE_LEADER: &str = "package(tidegate) & test(/^serve::cluster::stale::/)";
 pub(crate) const STORMS: &str = "package(tidegate-wire) & test(storms_lose_and_repeat_nothing)";
 pub const PRODUCT: &str = "package(tidegate) & test(/^product::nightly::/)";
@@ -44,6 +44,13 @@ pub fn in_process() -> String {
 pub fn of_crates(crates: &str) -> String {
     let package = |name| if name == "tidegate" { "package(tidegate)".to_owned() } else { format!("package(tidegate-{name})") };
     format!("{} - {}", any(crates.split(' ').map(package)), any([UPGRADE, PRODUCT, EMBEDDINGS, SPEECH, MODEL_SERVER, STORMS]))
+}
+
+/// Tests on the real clock have two sizes, and the gate runs the smaller. So only `--full` runs the gate's tests again.
+pub(crate) fn beyond_the_gate(filter: &str) -> String {
+    let settings = include_str!("../../.config/nextest.toml");
+    let gate = settings.split("'''").nth(1).expect("the default filter is the first multi-line string");
+    if long_tier::is_full() { filter.to_owned() } else { format!("({filter}) - ({})", gate.trim()) }
 }
 
 /// The names of the tests that none of `parts` runs.

@@ -6,7 +6,9 @@
 mod checks;
 mod filters;
 mod guides;
+mod inputs;
 mod lint;
+mod long_tier;
 mod options;
 mod outcome;
 mod packages;
@@ -30,14 +32,15 @@ use anyhow::{Context, Result};
 use options::Options;
 
 const USAGE: &str = "\
-usage: ./verify [--install] [--quick | --nightly [--again] [--crate CRATE]...] [--within MINUTES] [--list] [PART...]
+usage: ./verify [--install] [--quick | (--nightly | --full) [--again] [--crate CRATE]...] [--within MINUTES] [--list] [PART...]
        cargo xtask test CRATE [NEXTEST ARGUMENT...]
        cargo xtask public-api    (rewrites the reviewed list of public Rust items)
 
   (no option)        everything that must hold for every commit
   --install          first install the missing Debian packages, as root or with sudo; without it, their tests are skipped
   --quick            formatting, lints, licences, and the tests that start no nodes and run no long simulations
-  --nightly          the long tier; a part that passed on this tree is not repeated, unless --again is given
+  --nightly          the long tier at smaller counts, stalest part first; it skips a part whose inputs have passed, unless --again is given
+  --full             the long tier at full counts, which takes most of a day
   --crate CRATE      only the parts of the long tier that cover this crate; may be repeated
   --within MINUTES   skip the parts that do not fit; they are counted, and fail the run when CI is set
   --list             list the parts instead of running them, with their usual durations

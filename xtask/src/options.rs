@@ -10,7 +10,9 @@ use crate::parts::{self, PARTS, Part, Tier};
 pub struct Options {
     pub tier: Tier,
     pub parts: Vec<&'static Part>,
-    /// Repeat long parts that already passed on this tree.
+    /// The long tier runs at full counts.
+    pub full: bool,
+    /// Repeat long parts whose inputs have already passed.
     pub again: bool,
     pub within: Option<Duration>,
     /// System packages may be installed.
@@ -21,13 +23,18 @@ pub struct Options {
 
 impl Options {
     pub fn parse(arguments: &[&str]) -> Result<Self> {
-        let mut options = Self { tier: Tier::Commit, parts: Vec::new(), again: false, within: None, install: false, list: false };
+        let mut options =
+            Self { tier: Tier::Commit, parts: Vec::new(), full: false, again: false, within: None, install: false, list: false };
         let mut crates = Vec::new();
         let mut arguments = arguments.iter();
         while let Some(&argument) = arguments.next() {
             match argument {
                 "--quick" => options.tier = Tier::Quick,
                 "--nightly" => options.tier = Tier::Nightly,
+                "--full" => {
+                    options.tier = Tier::Nightly;
+                    options.full = true;
+                }
                 "--again" => options.again = true,
                 "--install" => options.install = true,
                 "--list" => options.list = true,
@@ -71,6 +78,7 @@ mod tests {
         assert!(quick.iter().all(|name| commit.contains(name)) && quick.contains(&"clippy") && !quick.contains(&"browser"));
         assert!(commit.contains(&"browser") && nightly.contains(&"upgrade"));
         assert_eq!(commit.len() + nightly.len(), PARTS.len() + 1, "both build");
+        assert_eq!(names(&["--full"]), nightly);
         assert_eq!(names(&["--list"]).len(), PARTS.len());
         assert_eq!(names(&["--nightly", "asan", "fmt"]), ["fmt", "asan"]);
         assert_eq!(names(&["--install", "browser"]), ["tools", "build", "browser"]);

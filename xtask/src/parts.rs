@@ -52,19 +52,33 @@ pub enum Work {
     Nextest(fn() -> String, fn(Command) -> Result<()>),
 }
 
+/// What must change before a long part that has passed runs again.
+pub(crate) enum Inputs {
+    /// Its crates, or their dependencies.
+    Crates,
+    /// Anything but the manual.
+    Code,
+    Everything,
+}
+
 pub struct Part {
     pub name: &'static str,
     pub tier: Tier,
     pub lane: Lane,
     pub about: &'static str,
-    /// An estimate for two cores and a built tree.
+    /// An estimate for two cores; in the long tier, at full count.
     pub minutes: u64,
     /// In the long tier, the crates whose behaviour it checks: their names without `tidegate-`, separated by spaces.
     pub crates: &'static str,
+    pub inputs: Inputs,
     pub work: Work,
 }
 
 impl Part {
+    const fn reading(self, inputs: Inputs) -> Self {
+        Self { inputs, ..self }
+    }
+
     /// A guard against hangs, far above what a slow machine needs.
     pub fn limit(&self) -> Duration {
         Duration::from_mins(if self.lane == Alone { 60.max(self.minutes * 2) } else { 60 })
@@ -104,20 +118,21 @@ pub fn find(name: &str) -> Option<&'static Part> {
 }
 
 const fn part(name: &'static str, tier: Tier, lane: Lane, minutes: u64, about: &'static str, work: Work) -> Part {
-    Part { name, tier, lane, about, minutes, crates: "", work }
+    Part { name, tier, lane, about, minutes, crates: "", inputs: Everything, work }
 }
 
 const fn long(name: &'static str, minutes: u64, crates: &'static str, about: &'static str, work: Work) -> Part {
-    Part { name, tier: Nightly, lane: Alone, about, minutes, crates, work }
+    Part { name, tier: Nightly, lane: Alone, about, minutes, crates, inputs: Code, work }
 }
 
-/// Every test of some crates, at full count.
+/// Every test of some libraries, with more seeds than the gate tries.
 macro_rules! seeds {
     ($name:literal, $minutes:literal, $crates:literal, $about:literal) => {
-        long($name, $minutes, $crates, $about, Nextest(|| filters::of_crates($crates), |mut nextest| nextest.run()))
+        long($name, $minutes, $crates, $about, Nextest(|| filters::of_crates($crates), suites::seeds)).reading(Crates)
     };
 }
 
+use Inputs::{Code, Crates, Everything};
 use Lane::{Alone, Build, Compiler, Models, Setup, Tests, Waiting};
 use Tier::{Commit, Nightly, Quick};
 use Work::{Check, Nextest};
@@ -128,9 +143,9 @@ pub const PARTS: &[Part] = &[
     part("fmt", Quick, Setup, 1, "Rust formatting", Check(checks::fmt)),
     part("lint", Quick, Setup, 1, "linters and type checkers for JavaScript, Python and shell", Check(lint::run)),
     part("deny", Quick, Setup, 1, "bans, licences and sources of dependencies", Check(checks::deny)),
-    part("build", Quick, Build, 5, "builds every test binary", Check(suites::build)),
+    part("build", Quick, Build, 30, "builds every test binary", Check(suites::build)),
     part("tiers", Quick, Tests, 1, "every test belongs to some part", Check(filters::check_tiers)),
-    part("tests", Quick, Tests, 12, "unit, property and integration tests, repository rules, links", Nextest(filters::in_process, suites::in_process)),
+    part("tests", Quick, Tests, 12, "unit, property and integration tests, repository rules, links", Nextest(filters::in_process, |mut nextest| nextest.run())),
     part("fuzz", Commit, Tests, 1, "each fuzz target on its corpus and 500 mutations", Nextest(|| FUZZ.into(), |mut nextest| nextest.run())),
     part("nodes", Commit, Tests, 6, "single nodes on the real clock, with real mail, SIP and database peers", Nextest(|| NODES.into(), suites::nodes)),
     part("cluster", Commit, Tests, 3, "clusters of real processes under faults", Nextest(|| CLUSTER.into(), suites::heavy_nodes)),
@@ -150,40 +165,40 @@ pub const PARTS: &[Part] = &[
     part("shuttle", Commit, Models, 2, "the lock-free code and a whole cell under random schedules", Work::Tests(|| suites::shuttle(false))),
     part("minimum-rust", Commit, Models, 1, "the embeddable crates compile with their oldest supported Rust", Check(checks::minimum_rust)),
 
-    long("release", 25, "tidegate server", "the release binary plays the day and the week", Check(checks::release)),
+    long("release", 25, "tidegate server", "the release binary plays the day, the week and the bank's real day", Check(checks::release)),
     long("upgrade", 2, "tidegate server node cluster replica wire store cell journal core model", "a rolling upgrade from each released commit under load", Nextest(|| UPGRADE.into(), releases::upgrade)),
-    long("guides-slow", 20, "tidegate", "the guides whose commands take minutes", Work::Tests(guides::slow)),
+    long("guides-slow", 20, "tidegate", "the guides whose commands take minutes", Work::Tests(guides::slow)).reading(Everything),
     long("embeddings", 3, "answers ai model-client", "FAQ accuracy at three phrasings an entry, with two real embedding models", Nextest(|| filters::EMBEDDINGS.into(), suites::embeddings)),
     long("speech", 5, "voice media", "a spoken call with piper and whisper-tiny", Nextest(|| SPEECH.into(), suites::speech)),
     long("product", 45, "tidegate server node api history people channels email core", "random users on the whole product: 200 weeks and one year", Nextest(|| PRODUCT.into(), |mut nextest| nextest.run())),
     long("repeat", 60, "tidegate server browser harness", "the parts nodes, cluster and browser five times in a row", Work::Tests(suites::repeat)),
     long("balanced", 40, "api channels server node cluster console email", "the API, channel and browser tests with each request sent to a random node of three", Nextest(|| BALANCED.into(), suites::balanced)),
-    long("fuzz-timed", 20, "fuzz model core journal wire channels exchange email voice media", "each fuzz target for 30 s with a fresh seed; ten million audited inputs", Nextest(|| FUZZ.into(), suites::fuzz_timed)),
-    long("fuzz-asan", 50, "fuzz", "coverage-guided fuzzing under AddressSanitizer", Work::Tests(suites::fuzz_asan)),
-    long("asan", 5, "matcher", "the matcher's tests under AddressSanitizer", Work::Tests(suites::asan)),
-    long("valgrind", 5, "matcher", "the matcher's unit tests under Valgrind", Work::Tests(suites::valgrind)),
-    long("miri", 10, "matcher", "the matcher's unit tests under Miri", Work::Tests(suites::miri)),
-    long("loom-deep", 20, "matcher", "the loom models with more preemptions", Work::Tests(|| suites::loom(true))),
-    long("shuttle-deep", 20, "matcher cell", "the shuttle models at full count", Work::Tests(|| suites::shuttle(true))),
-    seeds!("seeds-model", 10, "model matcher", "model and matcher at full count"),
-    seeds!("seeds-core", 20, "core outcomes", "core and outcomes at full count"),
-    seeds!("seeds-journal", 10, "journal", "the journal at full count"),
-    seeds!("seeds-sim", 50, "sim", "the simulator at full count"),
-    seeds!("seeds-plan", 10, "plan exchange report", "the planner, its file readers and its reports at full count"),
-    seeds!("seeds-channels", 10, "channels answers ai model-client email voice media http", "channels and AI agents at full count"),
-    seeds!("seeds-replica", 100, "replica rig wire remote", "replication and transport at full count"),
-    long("seeds-transport", 110, "wire", "QUIC links through 20,000 simulated runs of network faults", Nextest(|| filters::STORMS.into(), |mut nextest| nextest.run())),
+    long("fuzz-timed", 20, "fuzz model core journal wire channels exchange email voice media", "each fuzz target for 30 s with a fresh seed; ten million audited inputs", Nextest(|| FUZZ.into(), suites::fuzz_timed)).reading(Crates),
+    long("fuzz-asan", 50, "fuzz", "coverage-guided fuzzing under AddressSanitizer", Work::Tests(suites::fuzz_asan)).reading(Crates),
+    long("asan", 5, "matcher", "the matcher's tests under AddressSanitizer", Work::Tests(suites::asan)).reading(Crates),
+    long("valgrind", 5, "matcher", "the matcher's unit tests under Valgrind", Work::Tests(suites::valgrind)).reading(Crates),
+    long("miri", 10, "matcher", "the matcher's unit tests under Miri", Work::Tests(suites::miri)).reading(Crates),
+    long("loom-deep", 20, "matcher", "the loom models with more preemptions", Work::Tests(|| suites::loom(true))).reading(Crates),
+    long("shuttle-deep", 20, "matcher cell", "the shuttle models at full count", Work::Tests(|| suites::shuttle(true))).reading(Crates),
+    seeds!("seeds-model", 10, "model matcher", "model and matcher with more seeds"),
+    seeds!("seeds-core", 20, "core outcomes", "core and outcomes with more seeds"),
+    seeds!("seeds-journal", 10, "journal", "the journal with more seeds"),
+    seeds!("seeds-sim", 50, "sim", "the simulator with more seeds"),
+    seeds!("seeds-plan", 10, "plan exchange report", "the planner, its file readers and its reports with more seeds"),
+    seeds!("seeds-channels", 10, "channels answers ai model-client email voice media http", "channels and AI agents with more seeds"),
+    seeds!("seeds-replica", 100, "replica rig wire remote", "replication and transport with more seeds"),
+    long("seeds-transport", 110, "wire", "QUIC links through 20,000 simulated runs of network faults", Nextest(|| filters::STORMS.into(), |mut nextest| nextest.run())).reading(Crates),
     seeds!("seeds-store", 15, "store cipher history", "the stores at full count, with five million keys"),
-    seeds!("seeds-router", 40, "router cell cluster node webhook diagnostics people api", "the router at full count"),
-    long("seeds-node", 120, "tidegate server node api history drill email voice", "the end-to-end tests at full count", Nextest(|| filters::of_crates("tidegate server drill"), |mut nextest| nextest.run())),
-    long("jieba", 3, "answers", "Chinese FAQs with the optional dictionary", Work::Tests(suites::jieba)),
-    long("browser-deep", 15, "browser console channels", "the pages through 200 dropped connections", Nextest(|| BROWSER.into(), |mut nextest| nextest.run())),
+    seeds!("seeds-router", 40, "router cell cluster node webhook diagnostics people api", "the router with more seeds"),
+    long("seeds-node", 120, "tidegate server listener node api history drill email voice", "the end-to-end tests that the gate leaves out; with --full, all at full count", Nextest(|| filters::beyond_the_gate(&filters::of_crates("tidegate server listener drill")), |mut nextest| nextest.run())),
+    long("jieba", 3, "answers", "Chinese FAQs with the optional dictionary", Work::Tests(suites::jieba)).reading(Crates),
+    long("browser-deep", 15, "browser console channels", "the browser tests that the gate leaves out; with --full, all at full count", Nextest(|| filters::beyond_the_gate(BROWSER), |mut nextest| nextest.run())),
     long("stale-leader", 25, "cluster replica", "200 leaders are paused for five seconds and resumed", Nextest(|| STALE_LEADER.into(), suites::stale_leader)),
-    long("minimum-rust-tests", 10, "model matcher core", "the embeddable crates' tests with their oldest supported Rust", Work::Tests(suites::minimum_rust)),
+    long("minimum-rust-tests", 10, "model matcher core", "the embeddable crates' tests with their oldest supported Rust", Work::Tests(suites::minimum_rust)).reading(Crates),
     long("contract-deep", 60, "api channels http", "Schemathesis with 400 examples per operation", Check(|| checks::contract(400))),
-    long("model-server", 5, "model-client", "the language model client against a real llama.cpp", Nextest(|| MODEL_SERVER.into(), suites::model_server)),
+    long("model-server", 5, "model-client", "the language model client against a real llama.cpp", Nextest(|| MODEL_SERVER.into(), suites::model_server)).reading(Crates),
     long("package", 30, "tidegate", "builds, lints, unpacks and starts the Debian package", Check(checks::package)),
-    long("install", 50, "tidegate", "the demo and the tutorials, installed from Git, the crates and the .deb", Check(packages::install)),
+    long("install", 50, "tidegate", "the demo and the tutorials, installed from Git, the crates and the .deb", Check(packages::install)).reading(Everything),
     long("wheel", 10, "python", "pip installs the Python package in a clean environment, where its tests pass", Work::Tests(python::wheel)),
     long("bench-figures", 60, "benches", "every benchmark beside its peers", Check(checks::benches)),
 ];

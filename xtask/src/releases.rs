@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 use crate::process::{Run, cargo, command, is_set, target};
 
 /// Clones carry no tags.
-const RELEASES: [&str; 2] = ["bff9ba36", "101e0dad"];
+const RELEASES: [&str; 3] = ["bff9ba36", "101e0dad", "d714a788"];
 
 /// Upgrades from the binary that `TIDEGATE_OLD_RELEASE` names, or else from every release.
 pub fn upgrade(mut nextest: Command) -> Result<()> {

@@ -1,16 +1,20 @@
 //! Runs the lanes of parts side by side, each part in its own process with a time limit and a log, and prints the totals.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::hash::{DefaultHasher, Hash, Hasher};
-use std::process::{ExitCode, Stdio};
+use std::path::Path;
+use std::process::{Command, ExitCode, ExitStatus, Stdio};
+use std::sync::mpsc::{RecvTimeoutError, sync_channel};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 
+use crate::inputs::Workspace;
+use crate::long_tier::{self, Passes};
 use crate::options::Options;
 use crate::outcome::{Counts, Outcome, Rules};
 use crate::parts::{Lane, Part, STAGES, Tier, Work};
-use crate::process::{Run, command, env_or, is_set, memory_directory, own_program, root, target};
+use crate::process::{command, env_or, is_set, memory_directory, own_program, target};
 use crate::system;
 use crate::timing::{self, clock};
 
@@ -21,6 +25,7 @@ const TIMED_OUT: i32 = 124;
 const ESSENTIAL: [&str; 5] = ["tools", "fmt", "build", "tests", "nodes"];
 
 const SLOWEST_SHOWN: usize = 20;
+const PROGRESS_EVERY: Duration = Duration::from_mins(3);
 
 /// A part that has run.
 struct Finished {
@@ -41,8 +46,9 @@ impl Finished {
 struct Runner<'a> {
     options: &'a Options,
     started: Instant,
-    /// In the long tier, what a part that passes is recorded with.
-    tree: Option<String>,
+    /// Of the long parts, by name, as they were before the build.
+    fingerprints: BTreeMap<&'static str, String>,
+    passes: Passes,
     may_install: bool,
 }
 
@@ -50,15 +56,17 @@ pub fn list(options: &Options) {
     for part in &options.parts {
         let tier = format!("{:?}", part.tier).to_lowercase();
         let covers = if part.crates.is_empty() { String::new() } else { format!(" [{}]", part.crates) };
-        println!("{:<19} {tier:<8} {:>8}  {}{covers}", part.name, timing::usual(part), part.about);
+        println!("{:<19} {tier:<8} {:>8}  {}{covers}", part.name, timing::usual(part, options.full), part.about);
     }
 }
 
 pub fn run(options: &Options) -> Result<ExitCode> {
     fs::create_dir_all(target("verify"))?;
-    fs::create_dir_all(target("nightly"))?;
-    let tree = (options.tier == Tier::Nightly).then(tree_id).transpose()?;
-    let runner = Runner { options, started: Instant::now(), tree, may_install: options.install || is_set("CI") };
+    let passes = Passes::open(target("nightly"), options.full)?;
+    let workspace = Workspace::load()?;
+    let long_parts = options.parts.iter().filter(|part| part.tier == Tier::Nightly && options.tier == Tier::Nightly);
+    let fingerprints = long_parts.map(|part| Ok((part.name, workspace.fingerprint(part)?))).collect::<Result<_>>()?;
+    let runner = Runner { options, started: Instant::now(), fingerprints, passes, may_install: options.install || is_set("CI") };
     let absent = system::absent(system::PACKAGES);
     if runner.may_install && !absent.is_empty() {
         println!("These Debian packages will be installed: {absent}\n");
@@ -86,28 +94,30 @@ pub fn run(options: &Options) -> Result<ExitCode> {
 impl Runner<'_> {
     fn run_lane(&self, lane: Lane, is_built: bool) -> Result<Vec<Finished>> {
         let mut finished = Vec::new();
-        for part in self.options.parts.iter().filter(|part| part.lane == lane) {
-            let (passed_on, tree) =
-                (target(&format!("nightly/{}.done", part.name)), self.tree.as_ref().filter(|_| lane == Lane::Alone));
-            if self.options.again {
-                let _ = fs::remove_file(&passed_on);
-            }
-            if tree.is_some() && fs::read_to_string(&passed_on).ok().as_ref() == tree {
-                println!("{:<19} already passed on this tree", part.name);
+        let mut parts: Vec<_> = self.options.parts.iter().copied().filter(|part| part.lane == lane).collect();
+        if lane == Lane::Alone {
+            self.passes.sort_stalest_first(&mut parts);
+        }
+        for part in parts {
+            let fingerprint = self.fingerprints.get(part.name);
+            if !self.options.again && fingerprint.is_some_and(|fingerprint| self.passes.has(part, fingerprint)) {
+                println!("{:<19} already passed with these inputs", part.name);
                 continue;
             }
             if part.needs_build() && !is_built {
                 println!("{:<19} not run: the build failed", part.name);
                 continue;
             }
-            println!("{:<19} started: {} (usually {})", part.name, part.about, timing::usual(part));
+            println!("{:<19} started: {} (usually {})", part.name, part.about, timing::usual(part, self.options.full));
             let began = Instant::now();
             let (outcome, log) = self.run_part(part)?;
             let done = Finished { part, outcome, wall: began.elapsed(), cpu: timing::cpu(&log), tests: timing::tests(&log) };
             println!("{}", done.outcome.notes.iter().fold(done.row(), |text, note| format!("{text}\n{:<19} {note}", "")));
-            if done.outcome.counts.failed + done.outcome.counts.skipped == 0 {
-                timing::remember(part, done.wall)?;
-                tree.map(|tree| fs::write(passed_on, tree)).transpose()?;
+            if done.outcome.counts.failed > 0 {
+                self.passes.forget(part);
+            } else if done.outcome.counts.skipped == 0 {
+                timing::remember(part, self.options.full, done.wall)?;
+                fingerprint.map(|fingerprint| self.passes.record(part, fingerprint)).transpose()?;
             }
             finished.push(done);
         }
@@ -132,9 +142,14 @@ impl Runner<'_> {
         child.env("CARGO_TERM_COLOR", "never").env("RUST_BACKTRACE", env_or("RUST_BACKTRACE", "1"));
         child.envs((self.options.tier == Tier::Quick && part.name == "tests").then_some(("TIDEGATE_QUICK", "1")));
         child.env(system::MAY_INSTALL, if self.may_install { "1" } else { "" });
+        child.env(long_tier::FULL, if self.options.full { "1" } else { "" });
+        if part.tier == Tier::Nightly && !self.options.full {
+            child.envs(long_tier::smaller_counts(part).iter().copied().filter(|(name, _)| !is_set(name)));
+        }
         let files = part.wants_memory_files().then(memory_directory).flatten();
         child.envs(files.as_ref().map(|directory| ("TMPDIR", directory.path())));
-        let status = child.status().context("cannot start setpriv: the gate needs Linux with util-linux")?;
+        let status =
+            run_with_progress(&mut child, part, &path).context("cannot start setpriv: the gate needs Linux with util-linux")?;
         let log = String::from_utf8_lossy(&fs::read(&path)?).into_owned();
         let timed_out = status.code() == Some(TIMED_OUT);
         if timed_out && limit < part.limit() && !log.lines().any(is_failure) {
@@ -200,13 +215,22 @@ fn excerpt(log: &str) -> Vec<String> {
     lines.iter().zip(shown).filter(|(_, shown)| *shown).map(|(line, _)| line.chars().take(600).collect()).collect()
 }
 
-/// Identifies the commit together with every uncommitted change.
-fn tree_id() -> Result<String> {
-    let mut hasher = DefaultHasher::new();
-    command("git", "rev-parse HEAD").read()?.hash(&mut hasher);
-    command("git", "diff --binary HEAD").read()?.hash(&mut hasher);
-    for path in command("git", "ls-files -z --others --exclude-standard").read()?.split_terminator('\0') {
-        (path, fs::read(root().join(path)).ok()).hash(&mut hasher);
-    }
-    Ok(format!("{:016x}", hasher.finish()))
+/// While a part runs, shows its latest step now and then.
+fn run_with_progress(child: &mut Command, part: &Part, log: &Path) -> std::io::Result<ExitStatus> {
+    let began = Instant::now();
+    std::thread::scope(|scope| {
+        let (_running, ended) = sync_channel::<()>(0);
+        scope.spawn(move || {
+            while ended.recv_timeout(PROGRESS_EVERY) == Err(RecvTimeoutError::Timeout) {
+                let bytes = fs::read(log).unwrap_or_default();
+                let text = String::from_utf8_lossy(&bytes);
+                let last = text
+                    .lines()
+                    .map(str::trim)
+                    .rfind(|line| ["Compiling", "Checking", "PASS"].iter().any(|word| line.starts_with(word)));
+                println!("{:<19} running  {:>6}  {:.100}", part.name, clock(began.elapsed()), last.unwrap_or_default());
+            }
+        });
+        child.status()
+    })
 }

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::Result;
 
-use crate::process::{Run, cargo, command, env_or, memory_directory, on_path, own_program, root, script, target};
-use crate::{checks, parts, system, tools};
+use crate::long_tier::{self, fresh_seed};
+use crate::process::{Run, cargo, env_or, memory_directory, on_path, own_program, root, script, target};
+use crate::{checks, filters, system, tools};
 
 /// What the part `build` leaves for nextest. With these files it does not call cargo, whose lock clippy may hold for minutes.
 const BINARIES: &str = "verify/binaries.json";
@@ -18,13 +18,15 @@ const METADATA: &str = "verify/metadata.json";
 pub fn one_crate(package: &str, arguments: &[&str]) -> Result<()> {
     tools::nextest()?;
     if package == "tidegate-browser" {
-        cargo("build --locked --package tidegate-features --package tidegate --bin tidegate").run()?;
+        cargo("build --locked --package tidegate-features --package tidegate --features tidegate/all-tests --bin tidegate")
+            .run()?;
     }
     let names_a_target = arguments.iter().any(|argument| ["--lib", "--bins", "--test"].contains(argument));
     let (report, files) = (root().join("target/nextest/default/junit.xml"), memory_directory());
     let _ = fs::remove_file(&report);
     let mut nextest = cargo("nextest run --package tidegate-features --package");
-    nextest.arg(package).args((!names_a_target).then_some("--tests")).args(arguments).env("TIDEGATE_XTASK", own_program());
+    nextest.arg(package).args((package == "tidegate").then_some("--features=tidegate/all-tests"));
+    nextest.args((!names_a_target).then_some("--tests")).args(arguments).env("TIDEGATE_XTASK", own_program());
     let result = nextest.envs(files.as_ref().map(|directory| ("TMPDIR", directory.path()))).run();
     // Nextest counts a skip as a pass, and hides what it printed.
     let report = fs::read_to_string(report).unwrap_or_default();
@@ -38,7 +40,8 @@ pub fn one_crate(package: &str, arguments: &[&str]) -> Result<()> {
 
 pub fn build() -> Result<()> {
     tools::nextest()?;
-    let binaries = cargo("nextest list --locked --workspace --tests --list-type binaries-only --message-format json").read()?;
+    let mut list = cargo("nextest list --locked --workspace --tests --features tidegate/all-tests");
+    let binaries = list.args(["--list-type=binaries-only", "--message-format=json"]).read()?;
     fs::write(target(BINARIES), binaries)?;
     fs::write(target(METADATA), cargo("metadata --locked --format-version 1 --all-features --no-deps").read()?)?;
     cargo("build --locked --package tidegate-features --package tidegate-python --lib").run()
@@ -54,22 +57,21 @@ pub fn on_the_build(arguments: &str) -> Command {
 }
 
 /// What tests print goes to the log, where the runner looks for skips.
-pub fn nextest(filter: &str, full_count: bool) -> Command {
+pub fn nextest(filter: &str, is_long: bool) -> Command {
     let mut nextest = on_the_build("run --success-output immediate --failure-output immediate --filterset");
     nextest.arg(filter);
-    if full_count {
-        nextest.args(["--profile", "nightly"]).env("TIDEGATE_NIGHTLY", "1");
+    if is_long {
+        nextest.args(["--profile", "nightly"]).env("TIDEGATE_NIGHTLY", "1").envs([fresh_seed("PROPTEST_RNG_SEED")]);
     }
     nextest
 }
 
-/// The longest simulations try a quarter of their seeds, which the commit's hash chooses.
-pub fn in_process(mut nextest: Command) -> Result<()> {
-    let commit = command("git", "rev-parse HEAD").read().unwrap_or_default();
-    let of_commit = commit.chars().next().and_then(|digit| digit.to_digit(16)).map_or("all".to_owned(), |n| (n % 4).to_string());
-    let quarter = env_or("TIDEGATE_QUARTER", &of_commit);
-    println!("TIDEGATE_QUARTER={quarter}");
-    nextest.env("TIDEGATE_QUARTER", quarter).run()
+/// Without `--full`, the libraries' tests multiply the gate's counts by `TIDEGATE_SCALE`.
+pub(crate) fn seeds(mut nextest: Command) -> Result<()> {
+    if !long_tier::is_full() {
+        nextest.env_remove("TIDEGATE_NIGHTLY");
+    }
+    nextest.run()
 }
 
 /// Runs so many tests at once for every two cores.
@@ -92,18 +94,26 @@ pub fn heavy_nodes(nextest: Command) -> Result<()> {
 /// Each single node of these tests becomes three behind a load balancer.
 pub fn balanced(mut nextest: Command) -> Result<()> {
     nextest.env_remove("TIDEGATE_NIGHTLY").env("TIDEGATE_BALANCED_BINARY", target("debug/tidegate"));
-    nextest.env("TIDEGATE_BINARY", root().join("tests/support/balanced.py"));
+    nextest.env("TIDEGATE_BINARY", root().join("tests/support/balanced.py")).args(long_tier::sample());
     heavy_nodes(nextest)
 }
 
 pub fn repeat() -> Result<()> {
-    ["nodes", "cluster", "browser"].repeat(5).into_iter().filter_map(parts::find).try_for_each(parts::Part::run)
+    let select = |filter| {
+        let mut selected = nextest(filter, false);
+        selected.args(long_tier::sample());
+        selected
+    };
+    for _ in 0..if long_tier::is_full() { 5 } else { 2 } {
+        nodes(select(filters::NODES))?;
+        heavy_nodes(select(filters::CLUSTER))?;
+        heavy_nodes(select(filters::BROWSER))?;
+    }
+    Ok(())
 }
 
 pub fn fuzz_timed(mut nextest: Command) -> Result<()> {
-    let seed = env_or("TIDEGATE_SEED", &SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs().to_string());
-    println!("TIDEGATE_SEED={seed}");
-    nextest.env("TIDEGATE_SEED", seed).env("TIDEGATE_FUZZ_SECONDS", env_or("TIDEGATE_FUZZ_SECONDS", "30"));
+    nextest.envs([fresh_seed("TIDEGATE_SEED")]).env("TIDEGATE_FUZZ_SECONDS", env_or("TIDEGATE_FUZZ_SECONDS", "30"));
     nextest.env("TIDEGATE_AUDITED_INPUTS", env_or("TIDEGATE_AUDITED_INPUTS", "10000000")).run()
 }
 
@@ -113,7 +123,7 @@ pub fn jieba() -> Result<()> {
 }
 
 pub fn stale_leader(mut nextest: Command) -> Result<()> {
-    nextest.env_remove("TIDEGATE_NIGHTLY").env("TIDEGATE_ROUNDS", "200").run()
+    nextest.env_remove("TIDEGATE_NIGHTLY").env("TIDEGATE_ROUNDS", env_or("TIDEGATE_ROUNDS", "200")).run()
 }
 
 /// The embedding server downloads its models on its first run.
@@ -143,17 +153,19 @@ fn models(cfgs: &[&str], arguments: &str, full_count: bool) -> Command {
     test
 }
 
-pub fn loom(full_count: bool) -> Result<()> {
-    if full_count {
+pub fn loom(is_long: bool) -> Result<()> {
+    let full_count = is_long && long_tier::is_full();
+    if is_long {
         // crossbeam-epoch's own switch is outside its stability promise, so it runs only here.
-        models(&["loom", "crossbeam_loom"], "-p tidegate-matcher loom_view_crossbeam::", true).run()?;
+        models(&["loom", "crossbeam_loom"], "-p tidegate-matcher loom_view_crossbeam::", full_count).run()?;
     }
     let preemptions = env_or("LOOM_MAX_PREEMPTIONS", if full_count { "3" } else { "2" });
     models(&["loom"], "-p tidegate-matcher loom_", full_count).env("LOOM_MAX_PREEMPTIONS", preemptions).run()
 }
 
-pub fn shuttle(full_count: bool) -> Result<()> {
-    models(&["shuttle"], "-p tidegate-matcher -p tidegate-cell shuttle", full_count).run()
+pub fn shuttle(is_long: bool) -> Result<()> {
+    let mut test = models(&["shuttle"], "-p tidegate-matcher -p tidegate-cell shuttle", is_long && long_tier::is_full());
+    test.envs(is_long.then(|| fresh_seed("TIDEGATE_SEED"))).run()
 }
 
 pub fn fuzz_asan() -> Result<()> {

@@ -1,13 +1,14 @@
 //! Where the time goes: a part's CPU time, its usual duration, and the slowest tests.
 
 use std::fs;
+use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use rustix::process::{Pid, WaitOptions, getpid, set_child_subreaper, wait};
 
-use crate::parts::Part;
+use crate::parts::{Part, Tier};
 use crate::process::target;
 
 const CPU_LINE: &str = "CPU seconds: ";
@@ -50,14 +51,19 @@ pub fn tests(log: &str) -> Vec<(Duration, String)> {
     tests
 }
 
-pub fn remember(part: &Part, wall: Duration) -> Result<()> {
-    Ok(fs::write(target(&format!("verify/{}.seconds", part.name)), wall.as_secs().to_string())?)
+fn last_duration(part: &Part, is_full: bool) -> PathBuf {
+    target(&format!("verify/{}{}.seconds", part.name, if is_full { ".full" } else { "" }))
 }
 
-/// How long the part took when it last passed here, or else its estimate, marked with `~`.
-pub fn usual(part: &Part) -> String {
-    let last = fs::read_to_string(target(&format!("verify/{}.seconds", part.name))).ok().and_then(|text| text.parse().ok());
-    last.map_or_else(|| format!("~{} min", part.minutes), |seconds| clock(Duration::from_secs(seconds)))
+pub fn remember(part: &Part, is_full: bool, wall: Duration) -> Result<()> {
+    Ok(fs::write(last_duration(part, is_full), wall.as_secs().to_string())?)
+}
+
+/// How long the part took when it last passed here, or else its estimate, marked with `~`, or with `<` if that is for larger counts.
+pub fn usual(part: &Part, is_full: bool) -> String {
+    let last = fs::read_to_string(last_duration(part, is_full)).ok().and_then(|text| text.parse().ok());
+    let mark = if part.tier == Tier::Nightly && !is_full { '<' } else { '~' };
+    last.map_or_else(|| format!("{mark}{} min", part.minutes), |seconds| clock(Duration::from_secs(seconds)))
 }
 
 pub fn clock(duration: Duration) -> String {

@@ -4,7 +4,7 @@ use crate::lexer::{code_only, without_tests};
 use crate::tree::{Tree, assert_caught, assert_clean};
 use std::collections::{BTreeMap, BTreeSet};
 
-const SOURCES: [&str; 12] = [
+const SOURCES: [&str; 13] = [
     "router/cell/src/",
     "router/store/src/",
     "router/cluster/src/",
@@ -15,6 +15,7 @@ const SOURCES: [&str; 12] = [
     "router/api/src/",
     "http/src/",
     "channels/src/",
+    "server/listener/src/",
     "server/src/",
     "src/",
 ];
