@@ -1,19 +1,14 @@
-//! Integration tests of the `tidegate` binary, built as one binary.
+//! Integration tests of the `tidegate` binary, built as one binary with the feature `all-tests`. `smoke.rs` has the others.
 
 mod answers;
 mod api;
 mod capacity;
-mod cli;
 mod compat;
 mod config;
 mod demo;
-mod demo_shop;
 mod doctor;
 mod drill;
-mod erlang;
-mod example;
 mod exchange;
-mod explain;
 mod forecast;
 mod manuals;
 mod misleading_input;
@@ -27,7 +22,6 @@ mod report;
 mod security;
 mod serve;
 mod shifts;
-mod simulate;
 mod simulate_campaigns;
 mod staff;
 mod support;

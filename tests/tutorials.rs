@@ -163,7 +163,10 @@ fn readme_commands(readme: &str) -> Vec<String> {
     let text = read(readme);
     let arguments = |line: &str| {
         let line = line.split(" #").next().unwrap_or(line).trim();
-        ["tidegate ", "cargo run --release -- "].iter().find_map(|program| line.strip_prefix(program)).map(str::to_owned)
+        ["tidegate ", "cargo run -- ", "cargo run --release -- "]
+            .iter()
+            .find_map(|program| line.strip_prefix(program))
+            .map(str::to_owned)
     };
     let mut commands = Vec::new();
     for (at, part) in text.split("```").enumerate() {
@@ -205,11 +208,14 @@ fn run_readme_command(dir: &TempDir, arguments: &str) {
 
 #[test]
 fn the_readme_commands_run() {
+    let mut played = Vec::new();
     for readme in READMES {
         let (dir, mut commands) = (empty_directory(), readme_commands(readme));
         commands.retain(|command| !command.contains(BANK_FILE));
         assert!(commands.len() >= 3, "{readme}: {commands:?}");
+        commands.retain(|command| !played.contains(command));
         commands.iter().for_each(|command| run_readme_command(&dir, command));
+        played.extend(commands);
     }
 }
 

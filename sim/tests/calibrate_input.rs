@@ -296,6 +296,10 @@ fn peak_kib() -> Option<u64> {
 
 #[test]
 fn a_long_record_needs_no_more_room_than_its_open_days() {
+    tidegate_harness::in_own_process(measure_a_long_log);
+}
+
+fn measure_a_long_log() {
     let nightly = std::env::var("TIDEGATE_NIGHTLY").is_ok_and(|value| value == "1");
     let count = if nightly { 10_000_000 } else { 20_000 };
     let rows = Rows { left: count, made: 0, line: format!("{HEADER}\n").into_bytes(), at: 0 };

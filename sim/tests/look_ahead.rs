@@ -369,6 +369,7 @@ fn what_cannot_be_forecast_is_refused_before_any_run() {
     assert_eq!(forecast(&snapshot, &Question::default(), &|| false), Err(ForecastError::Stopped));
 }
 
+#[cfg(feature = "all-tests")]
 mod nightly {
     use super::*;
 

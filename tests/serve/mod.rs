@@ -3,7 +3,7 @@
 //! | file | what it proves |
 //! |---|---|
 //! | `life.rs` | a contact from the first word to the wrap-up; a drain; what is told at the start |
-//! | `kill.rs` | `kill -9` in the middle of a conversation loses, repeats and reorders nothing |
+//! | `kill.rs`, built by `smoke.rs` | `kill -9` in the middle of a conversation loses, repeats and reorders nothing |
 //! | `cluster/` | three nodes: a killed leader is replaced within moments, and nothing acknowledged is lost or changed |
 //! | `shards/` | several shards and edges: any node serves any tenant, and one shard's failure is not another's |
 //! | `files.rs` | a file up, sent, read by both sides, over a `kill -9` at each step |
@@ -74,7 +74,6 @@ mod golden;
 mod history;
 mod identity;
 mod inbox;
-mod kill;
 mod life;
 mod lifetime;
 pub(crate) mod look_ahead;

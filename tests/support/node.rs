@@ -20,6 +20,7 @@ pub const PATIENCE: Duration = Duration::from_secs(60);
 
 /// How a node is started.
 pub struct Serve {
+    /// `tidegate serve` with its arguments so far.
     pub command: Command,
 }
 

@@ -185,7 +185,7 @@ impl Stand {
 
 /// Default count of a repeated test, or ten times it and more at night.
 pub fn scaled(by_day: usize, by_night: usize) -> usize {
-    if std::env::var_os("TIDEGATE_NIGHTLY").is_some_and(|v| v == "1") { by_night } else { by_day }
+    tidegate_harness::count(by_day as u64, by_night as u64) as usize
 }
 
 pub fn standing(position: u32) -> Standing {

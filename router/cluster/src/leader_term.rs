@@ -112,7 +112,7 @@ impl Cluster {
     /// Has a node that leads do something with webhooks; nothing when it did nothing, since it leads no more or not yet.
     ///
     /// # Errors
-    /// [`Lost`].
+    /// `Lost`.
     #[doc(hidden)]
     pub async fn pass_to_webhooks(&self, leader: NodeId, wish: Vec<u8>, until: Instant) -> Result<Option<Vec<u8>>, Lost> {
         self.entrust(leader, Errand::Webhooks(wish), until).await

@@ -213,15 +213,22 @@ fn combining() {
     assert_eq!(resident.with(|adder| adder.0), 0x11_1111, "an operation was lost or applied twice");
 }
 
+/// `TIDEGATE_SEED` chooses other schedules.
+fn seed() -> u64 {
+    std::env::var("TIDEGATE_SEED").map_or(618, |seed| seed.parse().expect("a number"))
+}
+
 fn iterations(quick: usize, nightly: usize) -> usize {
-    if std::env::var_os("TIDEGATE_NIGHTLY").is_some_and(|v| v == "1") { nightly } else { quick }
+    let scale = std::env::var("TIDEGATE_SCALE").map_or(1, |scale| scale.parse().expect("a number"));
+    if std::env::var_os("TIDEGATE_NIGHTLY").is_some_and(|v| v == "1") { nightly } else { quick.saturating_mul(scale).min(nightly) }
 }
 
 fn random(body: fn(), count: usize) {
-    match std::env::var("TIDEGATE_SEED").ok().and_then(|seed| seed.parse().ok()) {
-        Some(seed) => shuttle::check_random_with_seed(body, seed, count),
-        None => shuttle::check_random(body, count),
-    }
+    shuttle::check_random_with_seed(body, seed(), count);
+}
+
+fn pct(body: fn(), count: usize) {
+    shuttle::Runner::new(shuttle::scheduler::PctScheduler::new_from_seed(seed(), 3, count), shuttle::Config::default()).run(body);
 }
 
 #[test]
@@ -231,7 +238,7 @@ fn pipeline_under_random_schedules() {
 
 #[test]
 fn pipeline_under_pct() {
-    shuttle::check_pct(pipeline, iterations(400, 100_000), 3);
+    pct(pipeline, iterations(400, 100_000));
 }
 
 #[test]
@@ -241,13 +248,13 @@ fn combining_under_random_schedules() {
 
 #[test]
 fn combining_under_pct() {
-    shuttle::check_pct(combining, iterations(2_000, 400_000), 3);
+    pct(combining, iterations(2_000, 400_000));
 }
 
 /// Demands that `body` fails within `count` schedules, half of them random and half PCT, once `plant` is in.
 fn must_fail(plant: Plant, body: fn(), count: usize) {
-    let random = || planted::with(plant, || shuttle::check_random(body, count / 2));
-    let pct = || planted::with(plant, || shuttle::check_pct(body, count / 2, 3));
+    let random = || planted::with(plant, || random(body, count / 2));
+    let pct = || planted::with(plant, || pct(body, count / 2));
     let noticed = catch_unwind(AssertUnwindSafe(random)).is_err() || catch_unwind(AssertUnwindSafe(pct)).is_err();
     assert!(noticed, "{count} schedules did not notice {plant:?}");
 }

@@ -151,7 +151,7 @@ impl<'a> Attempt<'a> {
     }
 
     /// Mails a reset link to each membership that has a password and this login or e-mail address, in lower case. Its caller checks
-    /// [`Rates::reset`], and answers without waiting for it: the time that it takes shows whether there is such a user.
+    /// `Rates::reset`, and answers without waiting for it: the time that it takes shows whether there is such a user.
     pub async fn request_reset(&self, name: &str, language: Language) {
         for user in self.people.resettable(name) {
             self.people.note("user.request_reset", self.actor(&user.session_name(), &user.role), user.tenant).await;

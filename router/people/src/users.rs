@@ -61,7 +61,7 @@ pub struct User {
 
 impl Document for User {
     const KIND: u8 = 1;
-    /// All tenants' users are kept together; see [`Administration::check_room_for`].
+    /// All tenants' users are kept together; see `Administration::check_room_for`.
     const COUNT_MAX: usize = usize::MAX;
 }
 

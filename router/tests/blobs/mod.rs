@@ -95,7 +95,7 @@ fn seed() -> u64 {
 }
 
 fn scaled(by_day: u64, by_night: u64) -> u64 {
-    if std::env::var_os("TIDEGATE_NIGHTLY").is_some_and(|v| v == "1") { by_night } else { by_day }
+    tidegate_harness::count(by_day, by_night)
 }
 
 #[test]

@@ -18,13 +18,7 @@ use tidegate_router::log_time::{ClockLimits, ClockMode, ClockSource};
 /// The tenant of tests that need one.
 pub const TENANT: TenantId = TenantId(1);
 
-pub fn nightly() -> bool {
-    std::env::var_os("TIDEGATE_NIGHTLY").is_some_and(|v| v == "1")
-}
-
-pub fn count(normal: u64, full: u64) -> u64 {
-    if nightly() { full } else { normal }
-}
+pub use tidegate_harness::count;
 
 pub fn seed(default: u64) -> u64 {
     std::env::var("TIDEGATE_SEED").ok().and_then(|s| s.parse().ok()).unwrap_or(default)

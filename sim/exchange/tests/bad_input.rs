@@ -205,6 +205,10 @@ fn rounding_carries_the_remainder() {
 /// A year of twenty queues as a stream: nothing but the counts remains. Ten million rows with `TIDEGATE_NIGHTLY=1`.
 #[test]
 fn a_long_file_is_a_stream() {
+    tidegate_harness::in_own_process(measure_a_long_file);
+}
+
+fn measure_a_long_file() {
     struct Years {
         rows: u64,
         next: u64,

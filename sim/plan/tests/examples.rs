@@ -159,6 +159,7 @@ fn a_banks_first_morning() {
     check(&day, QUICK);
 }
 
+#[cfg(feature = "all-tests")]
 mod nightly {
     use super::{Alone, Effort, Played, QUICK, Question, check, example, plan};
 

@@ -194,6 +194,7 @@ fn work_that_cannot_abandon_stays_in_the_backlog() {
     assert_eq!((total.abandonment.map(|range| range.high), total.waiting_at_end), (Some(0.0), total.contacts));
 }
 
+#[cfg(feature = "all-tests")]
 mod nightly {
     use super::*;
 

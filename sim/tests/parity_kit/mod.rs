@@ -18,7 +18,7 @@ use tidegate_sim::twin::EntryLog;
 pub const TENANTS: u32 = 3;
 
 pub fn nightly(normal: usize, nightly: usize) -> usize {
-    if std::env::var("TIDEGATE_NIGHTLY").is_ok_and(|value| value == "1") { nightly } else { normal }
+    tidegate_harness::count(normal as u64, nightly as u64) as usize
 }
 
 pub fn seed() -> u64 {

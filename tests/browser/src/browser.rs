@@ -130,8 +130,8 @@ impl Browser {
             if !is_false {
                 return value;
             }
-            // Paces: asks again, and leaves the page some of the processor.
-            tokio::time::sleep(Duration::from_millis(20)).await;
+            // Paces: each question costs three processes some time, so a long wait asks less often.
+            tokio::time::sleep((begun.elapsed() / 4).clamp(Duration::from_millis(20), Duration::from_millis(150))).await;
         }
         let shown = self.ask("document.body.innerText").await;
         panic!("never: {expression}; the page shows: {shown}");

@@ -1,15 +1,12 @@
-//! The demo shop as the README shows it. It runs at night, and whenever pictures are asked for.
+//! The demo shop as the README shows it. It runs in the long tier.
 
-use crate::support::{AWAKE, nightly, picture, write};
+use crate::support::{AWAKE, picture, write};
 use std::process::Stdio;
 use tidegate_browser::{Browser, binary};
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::Command;
 
 async fn tour(lang: &str, [human, today, reply]: [&str; 3]) {
-    if !nightly() && std::env::var_os("TIDEGATE_PICTURES").is_none() {
-        return;
-    }
     let dir = tempfile::tempdir().expect("a directory");
     let mut command = Command::new(binary());
     // Without a search path the demo opens no browser of its own.

@@ -6,6 +6,7 @@
 //! [`sample_policy`] and [`sample_scenario`] write random files for property tests.
 #![forbid(unsafe_code)]
 
+mod alone;
 pub mod http;
 mod ports;
 mod samples;
@@ -14,9 +15,10 @@ mod skip;
 
 use std::process::Command;
 
+pub use alone::in_own_process;
 pub use ports::{lease_address, lease_ports};
 pub use samples::{sample_policy, sample_scenario};
-pub use seeds::tries_seed;
+pub use seeds::{count, tries_seed};
 pub use skip::{is_root, require, skip};
 
 /// The setting that a file may choose itself, the variable that otherwise sets it, and its value.

@@ -98,6 +98,7 @@ fn invented_questions_are_answered_or_left_alone() {
     kept(&measured("invented", &texts, Vec::new(), &strangers));
 }
 
+#[cfg(feature = "all-tests")]
 mod nightly {
     use super::both;
     use crate::texts::{banking77, clinc150};

@@ -45,31 +45,34 @@ fn sound(scheduler: impl Scheduler + 'static) {
     assert!(seen.iter().all(|(_, count)| *count > 0), "the model is too quiet: {seen:?}");
 }
 
+/// `TIDEGATE_SEED` chooses other schedules.
+fn seed() -> u64 {
+    std::env::var("TIDEGATE_SEED").map_or(618, |seed| seed.parse().expect("a number"))
+}
+
 fn iterations(quick: usize, nightly: usize) -> usize {
-    if std::env::var_os("TIDEGATE_NIGHTLY").is_some_and(|v| v == "1") { nightly } else { quick }
+    let scale = std::env::var("TIDEGATE_SCALE").map_or(1, |scale| scale.parse().expect("a number"));
+    if std::env::var_os("TIDEGATE_NIGHTLY").is_some_and(|v| v == "1") { nightly } else { quick.saturating_mul(scale).min(nightly) }
 }
 
 #[test]
 fn the_cell_under_random_schedules() {
-    let count = iterations(300, 100_000);
-    match std::env::var("TIDEGATE_SEED").ok().and_then(|seed| seed.parse().ok()) {
-        Some(seed) => sound(RandomScheduler::new_from_seed(seed, count)),
-        None => sound(RandomScheduler::new(count)),
-    }
+    sound(RandomScheduler::new_from_seed(seed(), iterations(300, 100_000)));
 }
 
 #[test]
 fn the_cell_under_pct() {
     // Few changes of priority: whole days in which one thread is always late, and little happens. The judge judges all the same.
-    run(PctScheduler::new(3, iterations(250, 100_000)), Log::Sound);
+    run(PctScheduler::new_from_seed(seed(), 3, iterations(250, 100_000)), Log::Sound);
 }
 
 /// Demands that `body` fails within so many schedules, random and PCT in turn.
 fn must_fail<R>(what: &str, count: usize, body: impl Fn(Box<dyn Scheduler + Send>) -> R) {
     const SPELL: usize = 100;
-    let noticed = (0..count.div_ceil(2 * SPELL)).any(|_| {
-        let random = || drop(body(Box::new(RandomScheduler::new(SPELL))));
-        let pct = || drop(body(Box::new(PctScheduler::new(3, SPELL))));
+    let noticed = (0..count.div_ceil(2 * SPELL)).any(|round| {
+        let seed = seed().wrapping_add(round as u64);
+        let random = || drop(body(Box::new(RandomScheduler::new_from_seed(seed, SPELL))));
+        let pct = || drop(body(Box::new(PctScheduler::new_from_seed(seed, 3, SPELL))));
         catch_unwind(AssertUnwindSafe(pct)).is_err() || catch_unwind(AssertUnwindSafe(random)).is_err()
     });
     assert!(noticed, "{count} schedules did not notice: {what}");

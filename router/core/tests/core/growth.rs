@@ -189,6 +189,7 @@ fn a_conversation_in_a_full_table_closes_on_time() {
     assert_eq!(floor.tenant.conversations(), 0);
 }
 
+#[cfg(feature = "all-tests")]
 mod nightly {
     use super::*;
 

@@ -15,7 +15,8 @@ pub struct Run {
 }
 
 pub fn nightly(normal: usize, nightly: usize) -> usize {
-    if std::env::var_os("TIDEGATE_NIGHTLY").is_some_and(|v| v == "1") { nightly } else { normal }
+    let scale = std::env::var("TIDEGATE_SCALE").map_or(1, |scale| scale.parse().expect("a number"));
+    if std::env::var_os("TIDEGATE_NIGHTLY").is_some_and(|v| v == "1") { nightly } else { normal.saturating_mul(scale).min(nightly) }
 }
 
 pub fn seed(default: u64) -> u64 {

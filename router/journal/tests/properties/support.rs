@@ -8,9 +8,10 @@ use tidegate_journal::{Disk, Hole, Journal, Options, Position, Record, Scanned};
 
 /// `small` runs by default, `full` at night.
 pub fn count(small: u64, full: u64) -> u64 {
+    let scale = std::env::var("TIDEGATE_SCALE").map_or(1, |scale| scale.parse().expect("a number"));
     match std::env::var("TIDEGATE_NIGHTLY") {
         Ok(value) if value == "1" => full,
-        _ => small,
+        _ => small.saturating_mul(scale).min(full),
     }
 }
 

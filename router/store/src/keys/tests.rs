@@ -379,6 +379,7 @@ fn two_nodes_exchange_little_more_than_their_difference() {
     assert_eq!(other.first_buckets(&[0, 1], 100).map(|(buckets, keys)| (buckets, keys.len())).ok(), Some((1, 2_001)));
 }
 
+#[cfg(feature = "all-tests")]
 mod nightly {
     use super::*;
     use std::time::Instant;
