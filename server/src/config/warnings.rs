@@ -2,7 +2,7 @@
 
 use super::Checked;
 use crate::channels::web::Web;
-use crate::resources::ACCOUNTS_FILE;
+use crate::data_dir::ACCOUNTS_FILE;
 
 impl Checked {
     /// One line for each.

@@ -12,6 +12,8 @@ use std::path::{Path, PathBuf};
 use tidegate_model::CellId;
 
 const CELLS: &str = "cells";
+/// The record of the configuration file's accounts.
+pub(crate) const ACCOUNTS_FILE: &str = "file-accounts.json";
 /// The cell that every node has.
 pub const FIRST: CellId = CellId(1);
 

@@ -32,7 +32,7 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 
 /// The record, in the data directory.
-pub(crate) const FILE: &str = "file-accounts.json";
+const FILE: &str = crate::data_dir::ACCOUNTS_FILE;
 /// How long another node may take to answer.
 const ANSWER_WITHIN: Millis = Millis(2_000);
 /// How long a node that cannot be reached delays the closing. A restart is shorter.

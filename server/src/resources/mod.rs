@@ -26,7 +26,7 @@ mod stored;
 mod write;
 
 pub(crate) use catalogue::{Catalogue, Declared};
-pub(crate) use closing::{Closer, FILE as ACCOUNTS_FILE};
+pub(crate) use closing::Closer;
 pub(crate) use first::request_first_inbox;
 pub(crate) use oauth::MailSignIns;
 
