@@ -198,6 +198,7 @@ fn files_that_are_not_ours_are_refused_without_their_content() {
         let error = Tokens::open(&kept.path(), b"the node's secret", now).expect_err("refused").to_string();
         assert!(error.contains("tokens.json") && error.contains("restore it") && !error.contains("canary-name"), "{error}");
     }
-    std::fs::write(kept.path(), vec![b' '; FILE_BYTES_MAX as usize + 1]).expect("written");
-    assert!(matches!(Tokens::open(&kept.path(), b"s", now), Err(TokensError::Damaged { .. })));
+    std::fs::File::create(kept.path()).and_then(|file| file.set_len(FILE_BYTES_MAX + 1)).expect("a sparse file");
+    let error = Tokens::open(&kept.path(), b"s", now).expect_err("refused");
+    assert!(matches!(error, TokensError::Damaged { .. }) && error.to_string().contains("too large"), "{error}");
 }
