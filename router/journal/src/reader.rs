@@ -310,16 +310,17 @@ impl<D: Disk> Scan<D> {
     /// Opens the segment that the scan stands in; a hole when it is not there though later ones are.
     fn enter(&mut self) -> Result<Option<Hole>, ScanError> {
         let segments = self.shared.segments.read().unwrap_or_else(PoisonError::into_inner);
-        if self.at >= self.limit {
-            self.over = true;
-            return Ok(None);
-        }
         let Some(first) = segments.keys().next().copied() else {
             self.over = true;
             return Ok(None);
         };
         if self.at.segment == 0 {
             self.at = Position { segment: first, offset: FIRST_FRAME };
+        }
+        // After a purge, even the first segment may lie beyond the limit.
+        if self.at >= self.limit {
+            self.over = true;
+            return Ok(None);
         }
         if self.at.segment < first {
             self.over = true;

@@ -7,7 +7,22 @@ use std::thread;
 
 use tidegate_journal::{Journal, Options, Position, ReadError, RealDisk, ScanError, Scanned};
 
-use crate::support::{Sent, count, write};
+use crate::support::{Sent, count, small_options, write};
+
+#[test]
+fn a_scan_from_the_start_keeps_its_limit_when_a_purge_passes_it() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let (journal, _) = Journal::open(RealDisk::open(directory.path()).expect("a disk"), small_options(1)).expect("a journal");
+    let mut writer = journal.writer().expect("the writer");
+    write(&mut writer, &[Sent::new(1, 0, 0, 100)]);
+    let scan = journal.scan(Position::START);
+    for ordinal in 1..20 {
+        write(&mut writer, &[Sent::new(1, ordinal, 0, 3_000)]);
+    }
+    assert!(writer.position().segment > scan.limit().segment);
+    journal.purge(writer.position()).expect("a purge");
+    assert_eq!(scan.count(), 0, "neither a later record nor a hole");
+}
 
 #[test]
 fn readers_beside_the_writer_and_the_purge() {
