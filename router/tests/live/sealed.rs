@@ -257,7 +257,8 @@ fn watched_keys(is_shared: bool, now: &Arc<AtomicU64>) -> (Keys, Arc<Mutex<Vec<C
 }
 
 /// One customer has three conversations with old keys: 7 is still open, 8 was used just now, and 9 is idle. Only 9 expires.
-async fn only_an_idle_key_expires(leader: &NodeHandle, asked: &NodeHandle, now: &AtomicU64) {
+async fn only_an_idle_key_expires(nodes: &[NodeHandle], asked: &NodeHandle, now: &AtomicU64) {
+    let leader = &nodes[0];
     says(leader, message(7, 50, 1, b"kestrel")).await;
     let [used, idle] = [8, 9].map(|conversation| message(conversation, 50, 2, b"plover"));
     for inbound in [used, idle] {
@@ -270,6 +271,8 @@ async fn only_an_idle_key_expires(leader: &NodeHandle, asked: &NodeHandle, now: 
     let keys = leader.keys().expect("keys");
     let old = keys.made_before(TENANT, 1, ConversationId::NONE, 10);
     assert_eq!(old, [7, 8, 9].map(ConversationId));
+    // A majority acknowledges a key, and a node reports the destruction only of a key that it has had.
+    until("every node to have the keys", async || nodes.iter().all(|node| node.keys().expect("keys").text(&text).is_some())).await;
     until("the open conversation", async || asked.query(TENANT, |machine| machine.conversations()).await == Ok(1)).await;
     assert_eq!(within("an expiry", asked.expire_keys(TENANT, old)).await.expect("expired"), 1);
     assert_eq!(keys.made_before(TENANT, 1, ConversationId::NONE, 10), [7, 8].map(ConversationId));
@@ -283,7 +286,7 @@ async fn a_single_node_expires_only_idle_keys() {
     let (keys, destroyed) = watched_keys(false, &now);
     config.keys = Some(keys);
     let node = node_with(config).await;
-    only_an_idle_key_expires(&node, &node, &now).await;
+    only_an_idle_key_expires(std::slice::from_ref(&node), &node, &now).await;
     assert_eq!(*destroyed.lock().unwrap(), [ConversationId(9)]);
     within("a drain", node.drain()).await.expect("clean");
 }
@@ -299,7 +302,7 @@ async fn a_cluster_expires_only_idle_keys_on_every_node() {
     let nodes = within("three nodes", futures_util::future::join_all(joining)).await;
     hub.until("nodes that serve", async || nodes.iter().all(NodeHandle::is_ready)).await;
     lead(&hub, &nodes, 0).await;
-    only_an_idle_key_expires(&nodes[0], &nodes[1], &now).await;
+    only_an_idle_key_expires(&nodes, &nodes[1], &now).await;
     let is_reported = || watched.iter().all(|(_, destroyed)| *destroyed.lock().unwrap() == [ConversationId(9)]);
     hub.until("every node to report the key", async || is_reported()).await;
     for node in nodes {
