@@ -6,6 +6,7 @@ use tidegate_sim::internal::ahead::{Forecast, Open, Question, Range, Slot, Snaps
 use world::{DAY, HOUR, Line, MINUTE, Queue, forgetful, oracle, outcome, snapshot, world};
 
 const SALES: Queue = Queue { name: "sales", peak: 600.0, handle_s: 180.0, patience_s: 150.0 };
+#[cfg(feature = "all-tests")]
 const SUPPORT: Queue = Queue { name: "support", peak: 240.0, handle_s: 300.0, patience_s: 240.0 };
 /// A Monday morning after four weeks, while traffic rises.
 const NOW: u64 = 28 * DAY + 9 * HOUR + 10 * MINUTE;
