@@ -8,10 +8,14 @@ if it begins with a bot; its attributes are replaced or merged.
 """
 
 import datetime
+import gc
 import re
 import uuid
 
 import schemathesis
+
+# The document and its strategies are millions of lasting objects, which the default threshold scans again and again.
+gc.set_threshold(200_000)
 
 schemathesis.serializer.alias("message/rfc822", "text/plain")
 

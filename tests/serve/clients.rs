@@ -26,11 +26,9 @@ fn tool(variable: &str) -> Option<PathBuf> {
 
 /// Runs a program in the site's directory, and returns all that it printed.
 #[track_caller]
-pub(super) fn run(site: &Site, program: &Path, arguments: &str) -> String {
+fn run(site: &Site, program: &Path, arguments: &str) -> String {
     let mut command = Command::new(program);
     command.args(arguments.split(' ')).current_dir(site.path("")).env("NODE_EXTRA_CA_CERTS", "certificate.pem");
-    // Compiling the generated Python client takes seconds, and one test imports it a dozen times.
-    command.env_remove("PYTHONDONTWRITEBYTECODE");
     let output = command.output().expect("it runs");
     let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     assert!(output.status.success(), "{arguments}:\n{text}");

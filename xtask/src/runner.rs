@@ -140,6 +140,8 @@ impl Runner<'_> {
         let mut child = command("setpriv", &format!("--pdeathsig TERM timeout --kill-after 20 {} {priority}", limit.as_secs()));
         child.arg(own_program()).args(["measure-part", part.name]).stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file);
         child.env("CARGO_TERM_COLOR", "never").env("RUST_BACKTRACE", env_or("RUST_BACKTRACE", "1"));
+        // The Python peers are installed without bytecode, and would otherwise be compiled at every start.
+        child.env_remove("PYTHONDONTWRITEBYTECODE");
         child.envs((self.options.tier == Tier::Quick && part.name == "tests").then_some(("TIDEGATE_QUICK", "1")));
         child.env(system::MAY_INSTALL, if self.may_install { "1" } else { "" });
         child.env(long_tier::FULL, if self.options.full { "1" } else { "" });

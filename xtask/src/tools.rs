@@ -67,14 +67,20 @@ pub fn venv(name: &str, packages: &str) -> Result<PathBuf> {
 pub fn constrained_venv(name: &str, packages: &str, constraints: &str) -> Result<PathBuf> {
     let contents = format!("{packages}\n{}", fs::read_to_string(root().join(constraints))?);
     let directory = once(name, &contents, |directory| {
-        system::require("python3-venv")?;
-        command("python3", "-m venv").arg(directory).run()?;
+        let pip = shared_pip()?;
+        command("python3", "-m venv --without-pip").arg(directory).run()?;
         // Compiling every module of the providers' SDKs takes longer than the tests that use them.
         let install =
             format!("install --quiet --no-compile --no-cache-dir --disable-pip-version-check -c {constraints} {packages}");
-        command(directory.join("bin/pip"), &install).run()
+        command(pip, "--python").arg(directory.join("bin/python")).args(install.split_whitespace()).run()
     })?;
     Ok(directory.join("bin"))
+}
+
+/// One pip serves all environments, because installing it takes longer than most of their packages.
+fn shared_pip() -> Result<PathBuf> {
+    system::require("python3-venv")?;
+    Ok(once("pip", "", |directory| command("python3", "-m venv").arg(directory).run())?.join("bin/pip"))
 }
 
 /// Installs the space-separated npm `packages`. Returns their `node_modules`.

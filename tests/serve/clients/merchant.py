@@ -1,6 +1,7 @@
 """A platform's merchant from creation to deletion, with a client from openapi-python-client.
 
-The argument is a step. `peers.json` has the nodes, the admin token and the addresses of the mail server, WeChat and the phones.
+Each line of input names a step, and is echoed when that is done. `peers.json` has the nodes, the admin token and the addresses of
+the mail server, WeChat and the phones; it is read again for each step.
 """
 
 import itertools
@@ -19,8 +20,6 @@ from tidegate_client.api.resources import list_resources, put_resource, remove_r
 from tidegate_client.api.seats import command_seat, read_seat
 from tidegate_client.api.tenants import delete_tenant, put_tenant, read_tenant_deletion
 
-PEERS = json.loads(Path("peers.json").read_text(encoding="utf-8"))
-NODES = [AuthenticatedClient(base, PEERS["token"], httpx_args={"trust_env": False}) for base in PEERS["nodes"]]
 MERCHANT, NEIGHBOUR, SEAT = "7", "8", "1"
 # An offer must outlast the start of the step that answers it.
 POLICY = """
@@ -34,7 +33,6 @@ queue = [
   { name = "bot", step = [{ name = "all", who = "ai" }] },
 ]
 """
-turns = itertools.cycle(NODES)
 
 
 def call(operation: Any, *path: str, **more: Any) -> Any:
@@ -153,4 +151,10 @@ def deleted() -> None:
         until("the deletion", lambda: call(read_tenant_deletion, MERCHANT).state == "deleted")
 
 
-{step.__name__: step for step in (create, answer, end, change, remove, again, delete, deleted)}[sys.argv[1]]()
+STEPS = {step.__name__: step for step in (create, answer, end, change, remove, again, delete, deleted)}
+for wanted in sys.stdin:
+    PEERS = json.loads(Path("peers.json").read_text(encoding="utf-8"))
+    NODES = [AuthenticatedClient(base, PEERS["token"], httpx_args={"trust_env": False}) for base in PEERS["nodes"]]
+    turns = itertools.cycle(NODES)
+    STEPS[wanted.strip()]()
+    print(wanted.strip(), flush=True)

@@ -1,7 +1,7 @@
 //! A tenant's whole life on three nodes, through the generated Python client, with real mail and SIP peers.
 
 use crate::serve::ai::heard;
-use crate::serve::clients::{generate_python, run};
+use crate::serve::clients::generate_python;
 use crate::serve::cluster::stand::Stand;
 use crate::serve::configured::Site;
 use crate::serve::mail::{WEI, letter};
@@ -16,8 +16,10 @@ use crate::support::sip::{AGENT, CALLER, Listener, Program, SippCaller};
 use crate::voice::changes::call;
 use crate::voice::phone::Phone;
 use serde_json::json;
+use std::io::{BufRead, BufReader, Write};
 use std::net::SocketAddr;
 use std::path::Path;
+use std::process::{Command, Stdio};
 use tidegate_channels::client::{Begin, DeskEvent};
 use tidegate_harness::lease_ports;
 
@@ -55,9 +57,15 @@ async fn a_merchant_is_created_served_changed_and_deleted_beside_another_tenants
         "phone": format!("sip:ada@127.0.0.1:{ports}"), "neighbour_phone": neighbour.uri(),
     });
     std::fs::write(site.path("merchant.py"), include_str!("../clients/merchant.py")).expect("written");
-    let step = |peers: &serde_json::Value, name: &str| {
+    // Importing the client takes seconds, so one process runs all steps. It ends with its input.
+    let mut program = Command::new(python);
+    program.arg("merchant.py").current_dir(site.path("")).stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut program = program.spawn().expect("Python runs");
+    let mut done = BufReader::new(program.stdout.take().expect("its output")).lines();
+    let mut step = |peers: &serde_json::Value, name: &str| {
         std::fs::write(site.path("peers.json"), peers.to_string()).expect("written");
-        run(&site, &python, &format!("merchant.py {name}"));
+        writeln!(program.stdin.as_mut().expect("its input"), "{name}").expect("written");
+        assert_eq!(done.next().and_then(Result::ok).as_deref(), Some(name));
     };
     step(&peers, "create");
     // Neither is on the node that will be down.
@@ -123,6 +131,7 @@ async fn a_merchant_is_created_served_changed_and_deleted_beside_another_tenants
     stand.restart(down);
     peers["nodes"] = nodes;
     step(&peers, "deleted");
+    assert!(program.wait().expect("it ends").success());
 
     other_caller.hears(&[AGENT]);
     neighbour.hears(&[CALLER]);
