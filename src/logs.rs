@@ -73,7 +73,7 @@ fn with_current_targets(directives: &str) -> String {
             ("tidegate_router", path) => {
                 ["cell", "store", "node", "diagnostics", "api"].map(|name| format!("{name}::{path}")).to_vec()
             }
-            ("tidegate_server", "") => vec!["listener".to_owned()],
+            ("tidegate_server", "") => vec!["listener".to_owned(), "feature".to_owned()],
             ("tidegate" | "tidegate_server", path) if path.starts_with("listener") || path.starts_with("forwarding") => {
                 vec![format!("listener::{path}")]
             }

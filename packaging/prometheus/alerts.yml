@@ -189,3 +189,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the history's write-ahead log has {{ $value | humanize1024 }}B"
           action: "A program keeps a read transaction open on history.sqlite. End it."
+      - alert: TidegateJobFails
+        expr: increase(tidegate_job_failures_total[10m]) > 0
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }}: a background job has failed"
+          action: "It restarts by itself. The log names the job and the cause; a panic is a bug to report."

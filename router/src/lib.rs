@@ -98,7 +98,7 @@ pub mod internal {
     pub use tidegate_api::internal::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
     pub use tidegate_api::internal::{Mail, Mailbox, Mailer, attach_mailer};
     pub use tidegate_api::internal::{MountedCaller, MountedRequest, MountedRoute, mount};
-    pub use tidegate_api::internal::{allow_drills, declared, resources};
+    pub use tidegate_api::internal::{allow_drills, declared, resources, server_api};
     pub use tidegate_api::internal::{enforce_blocks, first_administrator_code, has_record};
     pub use tidegate_cell::internal::{CellBuilder, policy_hashes};
     pub use tidegate_cluster::internal::config_for_cell;

@@ -12,6 +12,7 @@ use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use tidegate_feature::internal::{JobMonitor, JobRunner};
 use tidegate_journal::RealDisk;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
@@ -199,9 +200,10 @@ impl Carrier {
         &self.wire
     }
 
-    /// Runs a task on the consensus runtime, until the node's [`Link`] is dropped.
-    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
-        self.consensus.spawn(task);
+    /// Runs jobs on the consensus runtime, until the node's [`Link`] is dropped.
+    pub(crate) fn job_runner(&self, monitor: &JobMonitor) -> JobRunner {
+        let _entered = self.consensus.enter();
+        JobRunner::new(monitor)
     }
 
     /// A request to any node, this one included.

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
+use tidegate_feature::internal::JobRunner;
 use tidegate_history::History;
 use tidegate_model::TenantId;
 use tidegate_router::documents::Documents;
@@ -31,8 +32,8 @@ pub(crate) fn may_be_deleted(
     move |tenant| !*caught_up.borrow() || is_deleted(tenant)
 }
 
-/// Carries out suspensions and deletions on this node, until it is dropped.
-pub(crate) fn run(api: Api, history: History, dir: &Path) -> impl Future<Output = ()> + Send + use<> {
+/// Carries out suspensions and deletions on this node.
+pub(crate) fn start(api: &Api, history: History, dir: &Path, jobs: &JobRunner) {
     let dir = dir.to_owned();
     tidegate_router::internal::carry_out_deletions(
         api,
@@ -40,7 +41,8 @@ pub(crate) fn run(api: Api, history: History, dir: &Path) -> impl Future<Output 
             remove_files(&dir, tenants, policies)?;
             Ok(tidegate_history::internal::remove_tenants(&history, tenants.iter().copied())?)
         }),
-    )
+        jobs,
+    );
 }
 
 fn remove_files(dir: &Path, tenants: &BTreeSet<TenantId>, policies: &BTreeSet<String>) -> io::Result<()> {

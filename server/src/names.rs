@@ -13,6 +13,7 @@ use tidegate_channels::internal::{reset_agent_names, set_ai_timelines};
 use tidegate_core::Tenant;
 use tidegate_core::internal::ai_timelines;
 use tidegate_core::policy::WholePolicy;
+use tidegate_feature::internal::{Job, JobRunner, blocking};
 use tidegate_history::History;
 use tidegate_model::codec::{self, Precedence};
 use tidegate_model::input::{Admin, Input};
@@ -22,7 +23,6 @@ use tidegate_model::{Seq, TenantId, Timestamp};
 use tidegate_router::cell::{Follower, Step};
 use tidegate_router::node::{Cells, NodeHandle};
 use tokio::sync::Notify;
-use tokio::task::JoinSet;
 
 /// The pause before a tenant that could not be read is tried again.
 const RETRY: Duration = Duration::from_secs(1);
@@ -41,6 +41,8 @@ pub(crate) struct Names {
 #[derive(Default)]
 struct Stale {
     all: bool,
+    /// A refresh took the list and has not finished it.
+    is_unfinished: bool,
     tenants: BTreeSet<TenantId>,
     /// Those that were not here when they were read. The routing table learns of one that comes back only after its cell does.
     absent: BTreeSet<TenantId>,
@@ -62,43 +64,43 @@ impl Names {
         Arc::new(Listener { names: Arc::clone(self), next })
     }
 
-    /// Reads every tenant's names, and then keeps them current by tasks in `tasks`.
-    pub(crate) async fn start(self: Arc<Self>, cells: &Cells, history: &History, tasks: &mut JoinSet<()>) {
-        let mut routes = cells.first().cluster().map(|cluster| cluster.atlas().watch());
+    /// Reads every tenant's names, and then keeps them current.
+    pub(crate) async fn start(self: Arc<Self>, cells: &Cells, history: &History, jobs: &JobRunner) {
         self.stale.lock().all = true;
-        if tokio::time::timeout(START_DELAY_MAX, self.refresh(cells)).await.is_err() {
-            self.stale.lock().all = true;
-        }
-        let (table, history, tenants) = (Arc::clone(&self.table), history.clone(), residents(cells));
+        let _or_by_the_job = tokio::time::timeout(START_DELAY_MAX, self.refresh(cells)).await;
         // Old transcripts name queues that no policy has any more.
-        tasks.spawn(async move {
+        let state = (Arc::clone(&self.table), history.clone(), residents(cells));
+        jobs.start(Job::new("former-names", state, |(table, history, tenants)| async move {
             for tenant in tenants {
                 let history = history.clone();
-                let Ok(Ok(labels)) = tokio::task::spawn_blocking(move || history.labels(tenant)).await else { return };
+                let Ok(labels) = blocking(move || history.labels(tenant)).await else { return };
                 labels.symbols.values().for_each(|name| table.learn(name));
             }
-        });
-        let cells = cells.clone();
-        tasks.spawn(async move {
-            loop {
-                if self.refresh(&cells).await {
-                    tokio::select! {
-                        () = self.wanted.notified() => {}
-                        Some(()) = async { routes.as_mut()?.changed().await.ok() } => {}
-                    }
-                } else {
-                    tokio::time::sleep(RETRY).await;
+        }));
+        jobs.start(Job::new("names", (self, cells.clone()), |(names, cells)| names.keep_current(cells)));
+    }
+
+    async fn keep_current(self: Arc<Self>, cells: Cells) {
+        let mut routes = cells.first().cluster().map(|cluster| cluster.atlas().watch());
+        loop {
+            if self.refresh(&cells).await {
+                tokio::select! {
+                    () = self.wanted.notified() => {}
+                    Some(()) = async { routes.as_mut()?.changed().await.ok() } => {}
                 }
+            } else {
+                tokio::time::sleep(RETRY).await;
             }
-        });
+        }
     }
 
     /// False if a tenant could not be read, and stays stale.
     async fn refresh(&self, cells: &Cells) -> bool {
-        let Stale { all, mut tenants, mut absent } = std::mem::take(&mut *self.stale.lock());
+        let taken = Stale { is_unfinished: true, ..Stale::default() };
+        let Stale { all, is_unfinished, mut tenants, mut absent } = std::mem::replace(&mut *self.stale.lock(), taken);
         tenants.extend(absent.extract_if(.., |tenant| cells.of(*tenant).has_tenant(*tenant)));
         self.stale.lock().absent = absent;
-        if all {
+        if all || is_unfinished {
             tenants.extend(residents(cells));
         }
         let mut is_done = true;
@@ -113,6 +115,7 @@ impl Names {
                 is_done = false;
             }
         }
+        self.stale.lock().is_unfinished = false;
         is_done
     }
 

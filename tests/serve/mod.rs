@@ -74,6 +74,7 @@ mod golden;
 mod history;
 mod identity;
 mod inbox;
+mod jobs;
 mod life;
 mod lifetime;
 pub(crate) mod look_ahead;

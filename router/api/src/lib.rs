@@ -16,8 +16,8 @@ pub use tidegate_people::oidc;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::http::deletion::carry_out_deletions;
     pub use crate::http::erase::{EraseRows, erase_rows_with};
+    pub use crate::http::jobs::{carry_out_deletions, server_api};
     pub use crate::http::mail_sign_in::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
     pub use crate::http::mounted::{MountedCaller, MountedRequest, MountedRoute, mount};
     pub use crate::http::workplace::tool_and_form;

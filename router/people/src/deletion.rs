@@ -60,6 +60,57 @@ enum Pass {
     Done,
 }
 
+/// The suspensions and deletions that a node has yet to act on.
+#[derive(Default)]
+pub struct LifecycleChanges {
+    tenants: parking_lot::Mutex<BTreeSet<TenantId>>,
+    tenant_added: Notify,
+    deletions: Notify,
+}
+
+impl LifecycleChanges {
+    /// Ends the connections of suspended and deleted tenants, until it is dropped.
+    pub async fn end_connections(&self, people: &Administration) {
+        let Ok(documents) = people.documents() else { return };
+        let mut closed = BTreeSet::new();
+        loop {
+            let next = self.tenants.lock().pop_first();
+            let Some(tenant) = next else {
+                self.tenant_added.notified().await;
+                continue;
+            };
+            if tenant != NODE {
+                recheck_connections(&people.cells, tenant);
+                continue;
+            }
+            for deletion in documents.list::<Deletion>(NODE).iter().filter(|deletion| closed.insert(deletion.tenant)) {
+                recheck_connections(&people.cells, TenantId(deletion.tenant));
+            }
+        }
+    }
+
+    /// Removes the data of deleted tenants, until it is dropped.
+    pub async fn remove_data(&self, people: &Administration, remove_from_server: RemoveFromServer) {
+        let (mut passes, mut pause) = (BTreeMap::new(), RETRY.0);
+        loop {
+            let round = people.deletion_round(&mut passes, &remove_from_server).await.map_err(|error| error.to_string());
+            match round {
+                Ok(is_idle) => {
+                    pause = RETRY.0;
+                    let _either = timeout(if is_idle { Duration::MAX } else { RECHECK }, self.deletions.notified()).await;
+                }
+                Err(error) => {
+                    if pause == RETRY.1 / 2 {
+                        tracing::warn!("a deleted tenant's data is not removed from this node yet; will retry: {error}");
+                    }
+                    tokio::time::sleep(pause).await;
+                    pause = (pause * 2).min(RETRY.1);
+                }
+            }
+        }
+    }
+}
+
 impl Administration {
     /// The names of the listed nodes that have not removed a tenant's data yet.
     pub fn nodes_yet_to_delete(&self, tenant: TenantId) -> Vec<String> {
@@ -80,58 +131,20 @@ impl Administration {
         self.cells.first().cluster().map_or(NodeId(0), |cluster| cluster.me())
     }
 
-    /// Ends the connections of suspended and deleted tenants, and removes the data of deleted ones, until it is dropped.
-    pub async fn carry_out_deletions(&self, remove_from_server: RemoveFromServer) {
-        let Ok(documents) = self.documents() else { return };
-        let (news, changed) = (Arc::new(Notify::new()), Arc::new((parking_lot::Mutex::new(BTreeSet::new()), Notify::new())));
-        let (wake, listed) = (Arc::clone(&news), Arc::clone(&changed));
-        documents.watch(move |tenant, kind| {
+    /// Collects suspensions and deletions from now on.
+    pub fn watch_lifecycles(&self) -> Result<Arc<LifecycleChanges>, Error> {
+        let changes = Arc::<LifecycleChanges>::default();
+        let noted = Arc::clone(&changes);
+        self.documents()?.watch(move |tenant, kind| {
             if [Suspension::KIND, Deletion::KIND].contains(&kind) {
-                listed.0.lock().insert(tenant);
-                listed.1.notify_one();
+                noted.tenants.lock().insert(tenant);
+                noted.tenant_added.notify_one();
             }
             if [Deletion::KIND, Receipt::KIND].contains(&kind) {
-                wake.notify_one();
+                noted.deletions.notify_one();
             }
         });
-        // Beside the removal, which can take long.
-        let connections = async {
-            let mut closed = BTreeSet::new();
-            loop {
-                let next = changed.0.lock().pop_first();
-                let Some(tenant) = next else {
-                    changed.1.notified().await;
-                    continue;
-                };
-                if tenant != NODE {
-                    recheck_connections(&self.cells, tenant);
-                    continue;
-                }
-                for deletion in documents.list::<Deletion>(NODE).iter().filter(|deletion| closed.insert(deletion.tenant)) {
-                    recheck_connections(&self.cells, TenantId(deletion.tenant));
-                }
-            }
-        };
-        let removal = async {
-            let (mut passes, mut pause) = (BTreeMap::new(), RETRY.0);
-            loop {
-                let round = self.deletion_round(&mut passes, &remove_from_server).await.map_err(|error| error.to_string());
-                match round {
-                    Ok(is_idle) => {
-                        pause = RETRY.0;
-                        let _either = timeout(if is_idle { Duration::MAX } else { RECHECK }, news.notified()).await;
-                    }
-                    Err(error) => {
-                        if pause == RETRY.1 / 2 {
-                            tracing::warn!("a deleted tenant's data is not removed from this node yet; will retry: {error}");
-                        }
-                        tokio::time::sleep(pause).await;
-                        pause = (pause * 2).min(RETRY.1);
-                    }
-                }
-            }
-        };
-        tokio::join!(connections, removal);
+        Ok(changes)
     }
 
     /// Does what is due, and says whether nothing is left.

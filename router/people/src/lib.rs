@@ -47,7 +47,7 @@ pub mod internal {
     pub use crate::customers::identity::{Country, EMAIL_BYTES_MAX, Identity};
     pub use crate::customers::index::{customers_and_blocks, enforce_blocks, has_record};
     pub use crate::customers::{Customer, DeriveId, Details, Directory, Record, RecordState};
-    pub use crate::deletion::RemoveFromServer;
+    pub use crate::deletion::{LifecycleChanges, RemoveFromServer};
     pub use crate::error::{Conflict, Error, SeatError};
     pub use crate::first_administrator::first_administrator_code;
     pub use crate::lifecycle::{Deletion, Lifecycle, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};

@@ -20,6 +20,7 @@ use tidegate_ai::internal::Library;
 use tidegate_ai::{AiAgent, Learnt, Modes};
 use tidegate_channels::NameTable;
 use tidegate_channels::desk::Assistant;
+use tidegate_feature::internal::{Job, JobRunner};
 use tidegate_model::{ClassName, SeatId, TenantId};
 use tidegate_router::cluster::Reign;
 use tidegate_router::documents::{Document, Documents};
@@ -27,7 +28,7 @@ use tidegate_router::http::FaqEntry;
 use tidegate_router::internal::knowledge::KnowledgeService;
 use tidegate_router::node::{Cells, NodeHandle};
 use tokio::sync::{Notify, watch};
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::task::JoinHandle;
 
 /// Where a seat is served: the cell's place and this node's term as its leader. None on a standalone node.
 type Term = Option<(usize, Reign)>;
@@ -56,7 +57,6 @@ struct State {
     /// The tasks of deleted seats, which hand over their contacts.
     retiring: BTreeMap<(TenantId, SeatId), JoinHandle<()>>,
     services: watch::Sender<Option<NodeServices>>,
-    background: JoinSet<()>,
 }
 
 struct Agent {
@@ -96,6 +96,7 @@ impl Agents {
         names: &Arc<NameTable>,
         data_dir: &Path,
         leaves_asides: bool,
+        jobs: &JobRunner,
     ) -> Arc<Self> {
         let this = Arc::new(Self {
             documents: Arc::clone(documents),
@@ -107,7 +108,9 @@ impl Agents {
             state: Mutex::default(),
         });
         let added = Arc::<Added>::default();
-        this.state.lock().background.spawn(follow_entries(Arc::downgrade(&this), Arc::clone(&added)));
+        jobs.start(Job::new("faq-entries", (Arc::downgrade(&this), Arc::clone(&added)), |(agents, added)| {
+            follow_entries(agents, added)
+        }));
         documents.watch(move |tenant, kind| {
             if kind == FaqEntry::KIND {
                 added.tenants.lock().insert(tenant);
@@ -148,13 +151,18 @@ impl Agents {
     }
 
     /// Signs the seats in, once the node has caught up. `log` is where the node's log lies.
-    pub(crate) fn start(self: &Arc<Self>, cells: &Cells, log: PathBuf, caught_up: &watch::Receiver<bool>) {
+    pub(crate) fn start(self: &Arc<Self>, cells: &Cells, log: PathBuf, caught_up: &watch::Receiver<bool>, jobs: &JobRunner) {
         self.export_metrics(cells);
         let mut state = self.state.lock();
         state.cells = Some(cells.clone());
-        state.background.spawn(learning::keep(self.pupils.subscribe(), cells.clone(), log));
+        let learners = (self.pupils.subscribe(), cells.clone(), log);
+        jobs.start(Job::new("ai-trust", learners, |(pupils, cells, log)| learning::keep(pupils, cells, log)));
         for (place, node) in cells.all().iter().enumerate() {
-            state.background.spawn(follow_leadership(Arc::downgrade(self), place, node.clone(), caught_up.clone()));
+            let cell = (Arc::downgrade(self), place, node.clone(), caught_up.clone());
+            let job = Job::new("ai-placement", cell, |(agents, place, node, caught_up)| {
+                follow_leadership(agents, place, node, caught_up)
+            });
+            jobs.start(job.instance(place + 1));
         }
         state.place_all();
     }
@@ -170,10 +178,9 @@ impl Agents {
 
     /// The seats take no more; their contacts wait for the next start.
     pub(crate) async fn stop(&self) {
-        let State { tenants, retiring, mut background, .. } = std::mem::take(&mut *self.state.lock());
+        let State { tenants, retiring, .. } = std::mem::take(&mut *self.state.lock());
         let runs = tenants.into_values().flatten().flat_map(|agent| agent.runs.into_values());
         let tasks: Vec<_> = runs.map(|run| run.end(Order::Stop)).chain(retiring.into_values()).collect();
-        background.shutdown().await;
         for task in tasks {
             if let Err(error) = task.await {
                 tracing::error!(%error, "an AI agent's supervisor panicked");
@@ -328,14 +335,15 @@ async fn follow_leadership(agents: Weak<Agents>, place: usize, node: NodeHandle,
 
 async fn follow_entries(agents: Weak<Agents>, added: Arc<Added>) {
     loop {
-        added.bell.notified().await;
+        let next = added.tenants.lock().pop_first();
+        let Some(tenant) = next else {
+            added.bell.notified().await;
+            continue;
+        };
         let Some(agents) = agents.upgrade() else { return };
-        let tenants = std::mem::take(&mut *added.tenants.lock());
-        for tenant in tenants {
-            let state = agents.state.lock();
-            let Some(own) = state.tenants.get(&tenant) else { continue };
-            let entries = agents.documents.list(tenant).into();
-            own.iter().for_each(|agent| agent.mind.set(&agent.config, &entries, &agent.mind.library()));
-        }
+        let state = agents.state.lock();
+        let Some(own) = state.tenants.get(&tenant) else { continue };
+        let entries = agents.documents.list(tenant).into();
+        own.iter().for_each(|agent| agent.mind.set(&agent.config, &entries, &agent.mind.library()));
     }
 }

@@ -8,6 +8,7 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
+use tidegate_feature::internal::{Job, JobRunner, blocking};
 use tidegate_model::{Millis, TenantId};
 use tidegate_router::blobs::{Files, Store, Tree};
 use tidegate_router::documents::Documents;
@@ -15,7 +16,7 @@ use tidegate_router::internal::{
     Tenancy, attach_bucket, blobs_to_offload, bucket_backlog, delete_object, objects_to_delete, offload_blob,
 };
 use tidegate_router::node::Cells;
-use tokio::task::{JoinSet, spawn_blocking};
+use tokio::task::spawn_blocking;
 
 const ROUND: Duration = Duration::from_secs(1);
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(5);
@@ -27,6 +28,7 @@ const SWEPT_WAIT: Millis = Millis(3_600_000);
 
 type TenancyOf = dyn Fn(TenantId) -> Option<Tenancy> + Send + Sync;
 
+#[derive(Clone)]
 struct Mover {
     stores: Vec<Arc<Store<Tree>>>,
     tenancy: Arc<TenancyOf>,
@@ -35,13 +37,13 @@ struct Mover {
     errors: Arc<AtomicU64>,
 }
 
-/// Gives each cell's files the bucket, if there is one, and adds the task that moves them.
+/// Gives each cell's files the bucket, if there is one, and starts the job that moves them.
 pub(crate) async fn start(
     settings: Option<&Settings>,
     cells: &Cells,
     files: &[Files],
     documents: &Arc<Documents>,
-    tasks: &mut JoinSet<()>,
+    jobs: &JobRunner,
 ) -> anyhow::Result<()> {
     let Some(settings) = settings else { return Ok(()) };
     let client = Arc::new(Client::new(settings, "files").context("[storage] cannot be used")?);
@@ -73,7 +75,11 @@ pub(crate) async fn start(
         let holds = crate::history::holds(&cells, tenant).filter(|_| cells.is_ready())?;
         Some(if holds { Tenancy::Here } else { Tenancy::Elsewhere })
     });
-    tasks.spawn(Mover { stores, tenancy, local_time: settings.local_time, swept_wait, errors }.run());
+    jobs.start(Job::new(
+        "object-storage",
+        Mover { stores, tenancy, local_time: settings.local_time, swept_wait, errors },
+        Mover::run,
+    ));
     Ok(())
 }
 
@@ -86,7 +92,7 @@ impl Mover {
                 let (own, tenancy, local_time, wait) =
                     (Arc::clone(store), Arc::clone(&self.tenancy), self.local_time, self.swept_wait);
                 let due = move || (objects_to_delete(&own, &*tenancy, wait, BATCH), blobs_to_offload(&own, local_time, BATCH));
-                let Ok((objects, blobs)) = spawn_blocking(due).await else { return };
+                let (objects, blobs) = blocking(due).await;
                 has_more |= objects.len().max(blobs.len()) == BATCH;
                 let deleted = self.each(store, objects, |store, (object, tenancy)| delete_object(store, object, tenancy)).await;
                 let moved = self.each(store, blobs, offload_blob).await;

@@ -53,6 +53,7 @@ use routes::Routes;
 use runner::Runner;
 use std::sync::{Arc, Weak};
 use tidegate_channels::internal::CampaignRecords;
+use tidegate_feature::internal::{Job, JobRunner};
 use tidegate_model::{TenantId, Timestamp};
 use tidegate_router::http::{Api, Forecaster};
 use tidegate_router::node::Cells;
@@ -123,12 +124,25 @@ impl Campaigns {
         Arc::<Runner>::downgrade(&self.routes.runner)
     }
 
-    /// Runs the campaigns that this node leads, until it is dropped. Start it once the tenants' resources are in force.
-    pub(crate) async fn run(self: Arc<Self>, mut caught_up: watch::Receiver<bool>, retention_clock: impl Fn() -> Timestamp) {
-        if caught_up.wait_for(|is_so| *is_so).await.is_ok() {
-            let Lists { store, accounts } = &*self.lists;
-            tokio::join!(Arc::clone(&self.routes.runner).run(), removal::run(store.clone(), accounts.clone(), retention_clock));
-        }
+    /// Runs the campaigns that this node leads. Start it once the tenants' resources are in force.
+    pub(crate) fn start(
+        &self,
+        caught_up: &watch::Receiver<bool>,
+        retention_clock: impl Fn() -> Timestamp + Clone + Send + Sync + 'static,
+        jobs: &JobRunner,
+    ) {
+        let state = (Arc::clone(&self.routes.runner), caught_up.clone(), jobs.monitor().clone());
+        jobs.start(Job::new("campaigns", state, |(runner, mut caught_up, monitor)| async move {
+            if caught_up.wait_for(|is_so| *is_so).await.is_ok() {
+                runner.run(JobRunner::new(&monitor)).await;
+            }
+        }));
+        let state = (Arc::clone(&self.lists), caught_up.clone(), retention_clock);
+        jobs.start(Job::new("campaign-retention", state, |(lists, mut caught_up, clock)| async move {
+            if caught_up.wait_for(|is_so| *is_so).await.is_ok() {
+                removal::run(lists.store.clone(), lists.accounts.clone(), clock).await;
+            }
+        }));
     }
 
     /// Begins no more attempts on this node.

@@ -36,13 +36,13 @@ use tidegate_channels::internal::{answer_file_link, is_file_link};
 use tidegate_channels::provider::{Account, BUSY_PAUSE};
 use tidegate_email::Email;
 use tidegate_email::internal::send_account_mail;
+use tidegate_feature::internal::{Job, JobMonitor, JobRunner};
 use tidegate_model::port::{BoxFuture, Delivery, Notes, Promise, PushAnswer, PushChannel, Undelivered};
 use tidegate_model::{AccountId, TenantId, policy};
 use tidegate_router::actors::OutboxKey;
 use tidegate_router::cluster::{Cluster, Passed};
 use tidegate_router::node::{AccountStatus, Cells, NodeHandle};
 use tidegate_router::notes::NoteFiles;
-use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout_at};
 use tower::Service;
 
@@ -71,7 +71,7 @@ pub struct Channels {
     /// Web, desk and files.
     sockets: Vec<Arc<dyn Running>>,
     cells: Vec<Arc<Cell>>,
-    following: Vec<JoinHandle<()>>,
+    jobs: JobRunner,
 }
 
 /// What all cells have in common.
@@ -150,12 +150,13 @@ pub fn open_notes(cells: &Cells, dir: &Path) -> anyhow::Result<Arc<dyn Notes>> {
 
 impl Channels {
     /// Starts the channels, and gives the HTTP routes that never change.
-    pub async fn start(
+    pub(crate) async fn start(
         registry: Registry,
         sockets: &Arc<Sockets>,
         accounts: Accounts,
         cells: &Cells,
         host: Host,
+        monitor: &JobMonitor,
     ) -> anyhow::Result<(Router, Self)> {
         let node = cells.first();
         let sockets = vec![
@@ -179,15 +180,20 @@ impl Channels {
         accounts.0.into_iter().for_each(|one| tenants.entry(one.account.tenant).or_default().0.push(one));
         tenants.iter().for_each(|(tenant, accounts)| shared.want(*tenant, accounts));
         let all: Vec<_> = cells.all().iter().map(|node| Cell::open(node, &shared)).collect();
-        let follow = |cell: &Arc<Cell>| Some(tokio::spawn(follow(Arc::downgrade(cell), cell.node.cluster()?.clone(), led.clone())));
-        let following = all.iter().filter_map(follow).collect();
+        let jobs = JobRunner::new(monitor);
+        for cell in &all {
+            let Some(cluster) = cell.node.cluster() else { continue };
+            let state = (Arc::downgrade(cell), cluster.clone(), led.clone());
+            let job = Job::new("leader-channels", state, |(cell, cluster, kinds)| follow(cell, cluster, kinds));
+            jobs.start(job.instance(cluster.cell().0));
+        }
         let callbacks =
             Router::new().route("/v1/callbacks/{account}", any(callback)).with_state((cells.clone(), all.clone().into()));
         let lasting = shared.local.parts.iter().filter(|part| part.is_live()).map(|part| part.routes());
         let reach = super::web::reach_callbacks(callbacks.clone());
         let routes =
             sockets.iter().map(|channel| channel.routes().layer(reach.clone())).chain(lasting).fold(callbacks, Router::merge);
-        Ok((routes, Self { shared, sockets, cells: all, following }))
+        Ok((routes, Self { shared, sockets, cells: all, jobs }))
     }
 
     /// The routes of the channels that restart for a change, and then `rest`.
@@ -291,7 +297,7 @@ impl Channels {
 
     /// Takes no more work, and waits for what is under way. Web, desk and files go last, and together.
     pub async fn drain(&self) {
-        self.following.iter().for_each(JoinHandle::abort);
+        self.jobs.stop().await;
         *self.shared.is_open.lock().await = false;
         let led: Vec<_> = self.cells.iter().filter_map(|cell| cell.led.lock().take()).collect();
         let mut others = self.shared.local.running();
@@ -470,9 +476,21 @@ fn response(passed: Passed) -> Option<Response> {
     response.body(Body::from(passed.body)).ok()
 }
 
+/// Stops a cell's leader-only channels when [`follow`] panics, since nothing would then stop them at the end of the term.
+struct StopOnPanic(Weak<Cell>);
+
+impl Drop for StopOnPanic {
+    fn drop(&mut self) {
+        if let Some(cell) = self.0.upgrade().filter(|_| std::thread::panicking()) {
+            cell.led.lock().take().inspect(|led| led.stop());
+        }
+    }
+}
+
 /// Starts the leader-only channels with each term that this node leads, and stops them with it.
 async fn follow(cell: Weak<Cell>, cluster: Cluster, kinds: Vec<Arc<dyn Kind>>) {
     let Some((node, mut host)) = cell.upgrade().map(|cell| (cell.node.clone(), cell.shared.host.clone())) else { return };
+    let _stop_on_panic = StopOnPanic(cell.clone());
     host.ports.ingress = Arc::new(node.clone());
     // A node may lead at once after its start, with accounts that were changed or deleted while it was down.
     if let Some(this) = &host.node {

@@ -7,17 +7,18 @@
 use super::keys;
 use crate::data_dir;
 use anyhow::{Context, bail, ensure};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
+use tidegate_feature::internal::{Job, JobRunner, blocking};
 use tidegate_router::documents::{self, Documents};
 use tidegate_router::internal::is_file_of_deleted_tenant;
 use tidegate_router::{audit, files};
-use tokio::sync::oneshot;
-use tokio::task::{JoinHandle, spawn_blocking};
 
 /// The list, in the data directory.
 pub const FILE: &str = "inventory";
@@ -244,14 +245,12 @@ pub fn report(dir: &Path) -> anyhow::Result<()> {
 }
 
 /// Keeps the list of a running node current.
-pub struct Tracker {
-    stop: oneshot::Sender<()>,
-    task: JoinHandle<()>,
-}
+#[derive(Clone)]
+pub(crate) struct Tracker(Arc<Mutex<Listed>>);
 
 impl Tracker {
     /// Lists the directory of a node that has started, which uses up [`ACCEPT_LOSS`].
-    pub fn start(dir: &Path, token_key: Option<String>) -> anyhow::Result<Self> {
+    pub(crate) fn start(dir: &Path, token_key: Option<String>, jobs: &JobRunner) -> anyhow::Result<Self> {
         let mut list = Listed { dir: dir.to_owned(), inventory: Inventory { token_key, ..Inventory::default() } };
         list.refresh();
         if accepts_loss(dir) {
@@ -259,26 +258,19 @@ impl Tracker {
             let removed = fs::remove_file(&marker).and_then(|()| File::open(dir)?.sync_all());
             removed.with_context(|| format!("{} cannot be removed", marker.display()))?;
         }
-        let (stop, mut stopped) = oneshot::channel();
-        let task = tokio::spawn(async move {
-            let mut is_last = false;
-            while !is_last {
-                is_last = tokio::time::timeout(REFRESH, &mut stopped).await.is_ok();
-                let refresh = move || {
-                    list.refresh();
-                    list
-                };
-                let Ok(refreshed) = spawn_blocking(refresh).await else { return };
-                list = refreshed;
+        let tracker = Self(Arc::new(Mutex::new(list)));
+        jobs.start(Job::new("inventory", tracker.clone(), |tracker| async move {
+            loop {
+                tokio::time::sleep(REFRESH).await;
+                tracker.clone().refresh().await;
             }
-        });
-        Ok(Self { stop, task })
+        }));
+        Ok(tracker)
     }
 
-    /// Lists the directory a last time.
-    pub async fn stop(self) {
-        drop(self.stop);
-        let _ended = self.task.await;
+    /// Lists the directory again.
+    pub(crate) async fn refresh(self) {
+        blocking(move || self.0.lock().refresh()).await;
     }
 }
 

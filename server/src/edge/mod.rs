@@ -24,11 +24,12 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::{Handle, Key, KeyRing, NameTable, TokenAuthority};
+use tidegate_feature::internal::{Job, JobMonitor, JobRunner};
 use tidegate_model::Millis;
 use tidegate_router::admission::Admission;
 use tidegate_router::gauge::Gauges;
 use tokio::sync::oneshot;
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
 /// How long clients are asked to stay away when other nodes are there for them.
@@ -47,7 +48,7 @@ pub struct Edge {
     forwarder: Arc<Forwarder>,
     /// The file, the environment of the start, and the configuration in force.
     configured: (PathBuf, Environment, Checked),
-    tasks: JoinSet<()>,
+    jobs: JobRunner,
     link: cluster::Link,
     stop: oneshot::Sender<()>,
     server: JoinHandle<std::io::Result<()>>,
@@ -73,8 +74,10 @@ impl Edge {
     async fn assemble(checked: Checked, file: PathBuf, environment: Environment, listen: Option<String>) -> anyhow::Result<Self> {
         let membership = checked.cluster.as_ref().filter(|membership| membership.is_edge()).context("this node is not an edge")?;
         listener::raise_open_file_limit();
-        let (shards, link) = crate::shards::start_edge(membership).await?;
+        let monitor = JobMonitor::new(crate::system::wall_ms);
+        let (shards, link) = crate::shards::start_edge(membership, &monitor).await?;
         let gauges = Gauges::new();
+        monitor.export(&gauges);
         let admission = Admission::start(checked.admission.clone(), tokio::runtime::Handle::current(), &gauges)
             .context("admission control did not start")?;
         let routed = Routed::start(&shards, None, &admission, checked.files.file_bytes, &gauges);
@@ -102,9 +105,10 @@ impl Edge {
         let listen = listen.unwrap_or_else(|| checked.listen.clone());
         let listener = listener::bind(&listen).await.with_context(|| format!("cannot listen on {listen}; is it in use?"))?;
         let address = listener.local_addr().context("the listener has no address")?;
-        let mut tasks = JoinSet::new();
-        tasks.spawn(Arc::clone(&own.mirror).run());
-        tasks.spawn(shed_while_cut_off(Arc::clone(&own.shards), Arc::clone(&handle)));
+        let jobs = JobRunner::new(&monitor);
+        own.mirror.start(&jobs);
+        let state = (Arc::clone(&own.shards), Arc::clone(&handle));
+        jobs.start(Job::new("edge-shedding", state, |(shards, sockets)| shed_while_cut_off(shards, sockets)));
         let (stop, stopped) = oneshot::channel();
         let shutdown = async {
             let _ = stopped.await;
@@ -113,7 +117,7 @@ impl Edge {
         let server =
             tokio::spawn(listener::serve_with(listener, Arc::clone(&listening), Some(screen), routes, passing, Box::pin(shutdown)));
         let configured = (file, environment, checked);
-        Ok(Self { own, address, listening, sockets: handle, forwarder, configured, tasks, link, stop, server })
+        Ok(Self { own, address, listening, sockets: handle, forwarder, configured, jobs, link, stop, server })
     }
 
     /// Base address for clients.
@@ -163,14 +167,14 @@ impl Edge {
 
     /// Goes down gracefully: clients are sent to other nodes, and the requests under way are answered.
     #[inline(never)]
-    pub fn drain(mut self) -> BoxFuture<'static, Result<(), Error>> {
+    pub fn drain(self) -> BoxFuture<'static, Result<(), Error>> {
         Box::pin(async move {
             self.own.is_draining.store(true, Ordering::Relaxed);
             self.forwarder.begin_drain();
             self.sockets.drain(MOVE_AFTER).await;
             let _ = self.stop.send(());
             let served = self.server.await;
-            self.tasks.shutdown().await;
+            self.jobs.stop().await;
             self.link.leave().await;
             Ok(served.context("the server panicked")?.context("the listener failed")?)
         })

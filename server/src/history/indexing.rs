@@ -8,6 +8,7 @@ use tidegate_channels::ids;
 use tidegate_channels::internal::ChatNote;
 use tidegate_channels::provider::media::whole;
 use tidegate_email::{Message, Person};
+use tidegate_feature::internal::{Job, blocking};
 use tidegate_history::internal::{chat_sender, index_backlog, is_under_pressure, tenants_to_index};
 use tidegate_history::{Database, History};
 use tidegate_model::file::FileHash;
@@ -74,13 +75,15 @@ impl Indexer {
     }
 }
 
-/// Exports the backlog at once, and indexes for as long as the result is polled.
-pub(super) fn start(history: History, cells: Cells) -> impl Future<Output = ()> {
+/// Exports the backlog, and returns the job that indexes.
+pub(super) fn job(history: History, cells: Cells) -> Job {
     let backlog = Arc::new(AtomicU64::new(0));
     let counted = Arc::clone(&backlog);
     let help = "Contacts whose words are overdue for the search index";
     cells.first().gauges().export("tidegate_history_index_backlog_contacts", help, move || counted.load(Ordering::Relaxed));
-    run(Indexer { history, backlog, last: TenantId(0), paused_until: Instant::now(), next_count: Instant::now() }, cells)
+    Job::new("search-index", (history, backlog, cells), |(history, backlog, cells)| {
+        run(Indexer { history, backlog, last: TenantId(0), paused_until: Instant::now(), next_count: Instant::now() }, cells)
+    })
 }
 
 async fn run(indexer: Indexer, cells: Cells) {
@@ -100,7 +103,7 @@ async fn run(indexer: Indexer, cells: Cells) {
         let nodes = cells.all().iter().filter(|node| node.is_ready() && (is_own || node.cell().leads()));
         let tenants: Vec<_> = nodes.flat_map(|node| node.residents()).collect();
         let indexer = Arc::clone(&indexer);
-        if tokio::task::spawn_blocking(move || indexer.lock().round(tenants)).await.unwrap_or_default() {
+        if blocking(move || indexer.lock().round(tenants)).await {
             quiet_rounds = 0;
         }
         tokio::time::sleep(ROUND).await;

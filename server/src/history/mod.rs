@@ -15,6 +15,7 @@ use anyhow::Context;
 use host::{Joined, NodeHost};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use tidegate_feature::internal::{JobMonitor, JobRunner};
 use tidegate_history::{DIRECTORY, History, Host, Settings};
 use tidegate_model::TenantId;
 use tidegate_model::port::Blobs;
@@ -23,7 +24,6 @@ use tidegate_router::audit::Audit;
 use tidegate_router::cluster::Transport;
 use tidegate_router::keys::DestroyHook;
 use tidegate_router::node::{Archive, Cells};
-use tokio::task::JoinHandle;
 
 /// Whether a tenant is in this node's shard, by the shard's own logs; none while the node is catching up.
 pub(crate) fn holds(cells: &Cells, tenant: TenantId) -> Option<bool> {
@@ -39,19 +39,19 @@ pub struct Running {
     dir: PathBuf,
     directory: Option<Arc<Directory>>,
     account_names: Arc<upkeep::AccountNames>,
-    upkeep: Option<JoinHandle<()>>,
+    jobs: JobRunner,
 }
 
 impl Running {
     /// Makes the history that the cells will be started with.
-    pub fn new(settings: Settings, data_dir: &Path, secret: &[u8], cells: usize) -> Self {
+    pub fn new(settings: Settings, data_dir: &Path, secret: &[u8], cells: usize, monitor: &JobMonitor) -> Self {
         let (host, dir) = (Arc::new(NodeHost::new()), data_dir.join(DIRECTORY));
         let history = History::new(settings, dir.clone(), cells, secret, host.clone());
-        Self { history, host, dir, directory: None, account_names: Arc::default(), upkeep: None }
+        Self { history, host, dir, directory: None, account_names: Arc::default(), jobs: JobRunner::new(monitor) }
     }
 
     /// Gives the time by which data may expire.
-    pub(crate) fn retention_clock(&self) -> impl Fn() -> tidegate_model::Timestamp + use<> {
+    pub(crate) fn retention_clock(&self) -> impl Fn() -> tidegate_model::Timestamp + Clone + use<> {
         let host = Arc::clone(&self.host);
         move || tidegate_model::Timestamp(host.trusted_ms.load(std::sync::atomic::Ordering::Relaxed).min(crate::system::wall_ms()))
     }
@@ -117,9 +117,9 @@ impl Running {
                 std::fs::metadata(path).map_or(0, |file| file.len())
             },
         );
-        let upkeep = upkeep::run(history.clone(), cells.clone(), Arc::clone(&self.account_names), audit);
-        let indexing = indexing::start(history.clone(), cells.clone());
-        self.upkeep = Some(tokio::spawn(async move { tokio::join!(upkeep, trust, indexing).0 }));
+        upkeep::start(history.clone(), cells.clone(), Arc::clone(&self.account_names), audit, &self.jobs);
+        self.jobs.start(trust);
+        self.jobs.start(indexing::job(history.clone(), cells.clone()));
         Ok(())
     }
 
@@ -148,7 +148,6 @@ impl Running {
 
     /// What is left to do to stop it. It blocks.
     fn stopping(&mut self) -> impl FnOnce() + use<> {
-        self.upkeep.take().iter().for_each(JoinHandle::abort);
         let (history, host) = (self.history.clone(), self.host.clone());
         history.close();
         move || {
@@ -160,10 +159,7 @@ impl Running {
 
     /// Stores what the drained cells decided last, and closes the database.
     pub async fn stop(mut self) {
-        if let Some(upkeep) = self.upkeep.take() {
-            upkeep.abort();
-            let _aborted = upkeep.await;
-        }
+        self.jobs.stop().await;
         let _stopped = tokio::task::spawn_blocking(self.stopping()).await;
     }
 }

@@ -11,6 +11,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use tidegate_feature::internal::{Job, JobRunner, blocking};
 use tidegate_history::{Database, Error, History, Labels};
 use tidegate_model::internal::ShardId;
 use tidegate_model::name::symbol;
@@ -50,14 +51,18 @@ impl Follower for AccountNames {
     }
 }
 
-/// Each part has its own loop, so that a long one delays no other.
-pub(super) async fn run(history: History, cells: Cells, accounts: Arc<AccountNames>, audit: Audit) {
-    let upkeep = Upkeep { history, cells };
-    tokio::join!(upkeep.erasures(), upkeep.names_and_wall(&accounts), upkeep.retention(&audit));
+/// Each part is a job of its own, so that a long one delays no other.
+pub(super) fn start(history: History, cells: Cells, accounts: Arc<AccountNames>, audit: Audit, jobs: &JobRunner) {
+    let upkeep = Arc::new(Upkeep { history, cells, restored: Mutex::default() });
+    jobs.start(Job::new("history-erasure", Arc::clone(&upkeep), |upkeep| async move { upkeep.erasures().await }));
+    jobs.start(Job::new("history-names", (Arc::clone(&upkeep), accounts), |(upkeep, accounts)| async move {
+        upkeep.names_and_wall(&accounts).await;
+    }));
+    jobs.start(Job::new("retention", (upkeep, audit), |(upkeep, audit)| async move { upkeep.retention(&audit).await }));
 }
 
-/// Tells the history and the events by which time they may expire: at once, and then for as long as the result is polled.
-pub(super) fn trust_clock(host: Arc<NodeHost>, cells: Cells, dir: &Path) -> impl Future<Output = ()> + use<> {
+/// Tells the history and the events by which time they may expire: at once, and then by the job.
+pub(super) fn trust_clock(host: Arc<NodeHost>, cells: Cells, dir: &Path) -> Job {
     let last = Some(cells.first().recovery().last_at).filter(|last| last.0 > 0).unwrap_or_else(|| cells.first().cell().real_time());
     let mut clock = cells.first().cell().wall_time().map(|_| RetentionClock::open(dir, last));
     let mut advance = move || {
@@ -67,17 +72,13 @@ pub(super) fn trust_clock(host: Arc<NodeHost>, cells: Cells, dir: &Path) -> impl
         cells.all().iter().filter_map(NodeHandle::events).for_each(|events| events.trust_time_until(trusted));
     };
     advance();
-    async move {
+    Job::new("retention-clock", Arc::new(Mutex::new(advance)), |advance| async move {
         loop {
             sleep(ROUND).await;
-            let round = tokio::task::spawn_blocking(move || {
-                advance();
-                advance
-            });
-            let Ok(again) = round.await else { return };
-            advance = again;
+            let advance = Arc::clone(&advance);
+            blocking(move || advance.lock()()).await;
         }
-    }
+    })
 }
 
 /// Whether a tenant has arrived in this cell since the node started, from a cell of another shard.
@@ -89,6 +90,8 @@ fn has_come_from_another_shard(tenant: TenantId, node: &NodeHandle) -> bool {
 struct Upkeep {
     history: History,
     cells: Cells,
+    /// The tenants whose wall has its earlier counts. A restarted job must not add them again.
+    restored: Mutex<HashSet<TenantId>>,
 }
 
 impl Upkeep {
@@ -97,7 +100,7 @@ impl Upkeep {
         work: impl FnOnce(&History) -> Result<T, Error> + Send + 'static,
     ) -> Result<T, Error> {
         let history = self.history.clone();
-        tokio::task::spawn_blocking(move || work(&history)).await.map_err(|error| Error::Unavailable(error.to_string()))?
+        blocking(move || work(&history)).await
     }
 
     fn tenants(&self) -> Vec<(TenantId, &NodeHandle)> {
@@ -119,7 +122,7 @@ impl Upkeep {
 
     /// A failure is the database's, which the projector reports; it is tried again.
     async fn names_and_wall(&self, pending: &AccountNames) {
-        let (mut named, mut restored) = (HashMap::new(), HashSet::new());
+        let mut named = HashMap::new();
         let (mut applied, mut quiet_rounds) = (Vec::new(), 0);
         loop {
             // Policies and rules change only with the log. One more round takes in what follows an entry a moment later.
@@ -128,7 +131,7 @@ impl Upkeep {
             applied = now;
             // A tenant that returns from another shard has been counted there meanwhile.
             if quiet_rounds < 2 {
-                restored.retain(|tenant| super::holds(&self.cells, *tenant) != Some(false));
+                self.restored.lock().retain(|tenant| super::holds(&self.cells, *tenant) != Some(false));
             }
             // One query for each cell. With one for each tenant, a single busy tenant would make all idle ones cost CPU.
             let mut policies = BTreeMap::new();
@@ -151,10 +154,10 @@ impl Upkeep {
                         Err(_) => _ = pending.0.lock().entry(tenant).or_insert(accounts),
                     }
                 }
-                if !restored.contains(&tenant) && self.restore_wall(tenant, node).await == Ok(true) {
-                    restored.insert(tenant);
+                if !self.restored.lock().contains(&tenant) && self.restore_wall(tenant, node).await == Ok(true) {
+                    self.restored.lock().insert(tenant);
                 }
-                if !restored.contains(&tenant) {
+                if !self.restored.lock().contains(&tenant) {
                     quiet_rounds = 0;
                 }
             }

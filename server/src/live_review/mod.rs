@@ -24,6 +24,7 @@ use tidegate_ai::explain::{Contact, Has, LOOK_BACK, asked};
 use tidegate_answers::review::Reviewer;
 use tidegate_channels::NameTable;
 use tidegate_core::tenant::{ConversationView, OwnerRole};
+use tidegate_feature::internal::{Job, JobRunner};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
@@ -31,7 +32,6 @@ use tidegate_model::{ConversationId, EventId, Millis, Seq, TenantId, Timestamp};
 use tidegate_router::events::{Cursor, EventNo, Events, Fact, Page};
 use tidegate_router::node::NodeHandle;
 use tokio::sync::watch;
-use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, sleep_until};
 
 /// Entries of the log that are heard again after a restart.
@@ -52,13 +52,6 @@ const PAGE_BYTES: usize = 256 << 10;
 /// Rules of the tenants whose conversations are reviewed.
 pub(crate) type Reviews = BTreeMap<TenantId, Arc<str>>;
 
-/// Everybody who listens on a node.
-#[derive(Debug)]
-pub struct LiveReview {
-    stop: watch::Sender<bool>,
-    listening: JoinHandle<()>,
-}
-
 /// One tenant's.
 #[derive(Clone)]
 struct Ear {
@@ -73,20 +66,22 @@ struct Ear {
     forms: Arc<LiveForms>,
 }
 
-impl LiveReview {
-    /// Listens to all tenants of a cell, where the node keeps events; `reviews` are the rules of those that have any. When a
-    /// tenant's change, what it said lately is read again by the new ones; nothing is told twice.
-    pub(crate) fn start(
-        node: &NodeHandle,
-        reviews: watch::Receiver<Reviews>,
-        names: Arc<NameTable>,
-        senders: Senders,
-        forms: Arc<LiveForms>,
-    ) -> Option<Self> {
-        let events = node.events()?.clone();
-        let own = node.clone();
-        let ear = move |tenant, rules| Ear {
-            node: own.clone(),
+/// Listens to all tenants of a cell, where the node keeps events; `reviews` are the rules of those that have any. When a
+/// tenant's change, what it said lately is read again by the new ones; nothing is told twice.
+pub(crate) fn start(
+    node: &NodeHandle,
+    reviews: watch::Receiver<Reviews>,
+    names: Arc<NameTable>,
+    senders: Senders,
+    forms: Arc<LiveForms>,
+    jobs: &JobRunner,
+) {
+    let Some(events) = node.events() else { return };
+    let cell = node.cluster().map_or(1, |cluster| cluster.cell().0);
+    let state = (node.clone(), events.clone(), reviews.clone(), names, senders, forms);
+    let job = Job::fallible("live-review", state, |(node, events, mut reviews, names, senders, forms)| async move {
+        let ear = |tenant, rules| Ear {
+            node: node.clone(),
             events: events.clone(),
             tenant,
             names: Arc::clone(&names),
@@ -94,58 +89,19 @@ impl LiveReview {
             senders: senders.clone(),
             forms: Arc::clone(&forms),
         };
-        let (stop, stopped) = watch::channel(false);
-        Some(Self { stop, listening: tokio::spawn(follow(node.clone(), ear, reviews, stopped)) })
-    }
-
-    /// Listens no more.
-    pub async fn stop(self) {
-        let _ = self.stop.send(true);
-        if let Err(error) = self.listening.await {
-            tracing::error!(%error, "the live quality review panicked");
-        }
-    }
-}
-
-/// Listens for as long as this node leads, or alone to its end.
-async fn follow(
-    node: NodeHandle,
-    ear: impl Fn(TenantId, Option<Arc<str>>) -> Ear,
-    mut reviews: watch::Receiver<Reviews>,
-    mut stopped: watch::Receiver<bool>,
-) {
-    let mut reign = None;
-    let over = async move {
-        let _ = stopped.wait_for(|stopped| *stopped).await;
-    };
-    let mut over = std::pin::pin!(over);
-    loop {
-        let listening = async {
-            match node.events().filter(|_| node.cluster().is_none() || reign.is_some()) {
-                Some(events) => listen(&node, events, &mut reviews, &ear).await,
-                None => name_rules(&node, &mut reviews).await,
-            }
-        };
-        let next = async {
-            match node.cluster() {
-                Some(cluster) => cluster.reign_after(reign).await,
-                None => std::future::pending().await,
-            }
-        };
-        reign = tokio::select! {
-            next = next => next,
-            () = listening => {
-                tracing::error!("the live quality review is restarting");
-                sleep(PAUSE).await;
-                reign
-            }
-            () = &mut over => return,
-        };
+        listen(&node, &events, &mut reviews, ear).await;
+        Err("a tenant's live quality review stopped")
+    });
+    jobs.start(job.instance(cell).on_leader(node.cluster()));
+    if node.cluster().is_some() {
+        jobs.start(
+            Job::new("review-rule-names", (node.clone(), reviews), |(node, reviews)| name_rules(node, reviews)).instance(cell),
+        );
     }
 }
 
 /// A node that follows reviews nothing, but shows the leader's findings under their rules' names.
-async fn name_rules(node: &NodeHandle, reviews: &mut watch::Receiver<Reviews>) {
+async fn name_rules(node: NodeHandle, mut reviews: watch::Receiver<Reviews>) {
     let mut named = Reviews::new();
     loop {
         let (tenants, mut now) = (node.residents(), reviews.borrow_and_update().clone());

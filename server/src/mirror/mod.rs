@@ -19,11 +19,12 @@ use copies::Placed;
 use messages::{Changes, Holder, Position, Request, Settings, rank};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::NameTable;
 use tidegate_channels::internal::{NamesCopy, set_session_rate};
+use tidegate_feature::internal::{Job, JobMonitor, JobRunner};
 use tidegate_model::internal::ShardId;
 use tidegate_model::port::PortError;
 use tidegate_model::wire::ServiceId;
@@ -31,7 +32,6 @@ use tidegate_model::{Millis, NodeId, TenantId};
 use tidegate_router::audit::Actor;
 use tidegate_router::auth::AdminGrant;
 use tidegate_router::internal::set_admission_share;
-use tokio::task::JoinSet;
 
 /// How long a source keeps a poll waiting, and how long its answer may take in all.
 const POLL_FOR: Duration = Duration::from_secs(5);
@@ -63,8 +63,13 @@ impl Mirror {
     }
 
     /// Follows every other shard, also those that a reload adds. Start it after the sockets.
-    pub(crate) async fn run(self: Arc<Self>) {
-        let (mut directory, mut tasks, mut followed) = (self.shards.changes(), JoinSet::new(), HashMap::new());
+    pub(crate) fn start(self: &Arc<Self>, jobs: &JobRunner) {
+        jobs.start(Job::new("mirror", (Arc::clone(self), jobs.monitor().clone()), |(mirror, monitor)| mirror.run(monitor)));
+    }
+
+    async fn run(self: Arc<Self>, monitor: JobMonitor) {
+        let mut directory = self.shards.changes();
+        let followers = JobRunner::new(&monitor);
         let mut warned_of = BTreeSet::new();
         loop {
             for (_, entry) in self.shards.tenants().into_iter().filter(|(_, entry)| entry.state != State::Deleted) {
@@ -73,12 +78,10 @@ impl Mirror {
                     tracing::warn!(shard = entry.shard.0, "this node's configuration lacks a shard: {remedy}");
                 }
             }
-            let others: Vec<_> =
-                self.shards.list().iter().map(|shard| shard.id).filter(|id| Some(*id) != self.shards.own()).collect();
-            for shard in &others {
-                followed.entry(*shard).or_insert_with(|| tasks.spawn(Arc::clone(&self).follow(*shard)));
+            for shard in self.shards.list().iter().map(|shard| shard.id).filter(|id| Some(*id) != self.shards.own()) {
+                let job = Job::new("mirror-shard", (Arc::clone(&self), shard), |(mirror, shard)| mirror.follow_while_listed(shard));
+                followers.start(job.instance(shard.0));
             }
-            followed.extract_if(|shard, _| !others.contains(shard)).for_each(|(_, task)| task.abort());
             let copied: Vec<_> = self.copies.tenants.read().keys().copied().collect();
             for tenant in copied.into_iter().filter(|tenant| self.is_deleted(*tenant)) {
                 let _changing = self.changing.lock();
@@ -86,9 +89,19 @@ impl Mirror {
                 self.set_limits(tenant, &Settings::default());
                 self.sockets.serve_copy(tenant, &AccountsCopy::default());
             }
-            if directory.changed().await.is_err() {
-                return;
+            tokio::select! {
+                Ok(()) = directory.changed() => {}
+                () = followers.any_finished() => {}
             }
+        }
+    }
+
+    async fn follow_while_listed(self: Arc<Self>, shard: ShardId) {
+        let mut directory = self.shards.changes();
+        let unlisted = async { while self.shards.shard(shard).is_some() && directory.changed().await.is_ok() {} };
+        tokio::select! {
+            () = unlisted => {}
+            () = Arc::clone(&self).follow(shard) => {}
         }
     }
 

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
 use tidegate_channels::desk::{Draft, Judged, Said, Verdict};
 use tidegate_channels::internal::{InboxCopy, NamesCopy};
+use tidegate_feature::internal::Job;
 use tidegate_model::port::{BlobError, BoxFuture, FileHash, FileOwner, Ingress, Uploader};
 use tidegate_model::wire::{self, Refused, Service, ServiceId};
 use tidegate_model::{NodeId, TenantId};
@@ -66,8 +67,8 @@ impl Source {
     }
 
     /// Follows the names, the directory and suspensions. The resources call [`Follower::update`].
-    pub(crate) async fn run(self: Arc<Self>) {
-        let (mut directory, written) = (self.mirror.shards.changes(), Arc::new((Mutex::new(BTreeSet::new()), Notify::new())));
+    pub(crate) fn job(self: Arc<Self>) -> Job {
+        let written = Arc::new((Mutex::new(BTreeSet::new()), Notify::new()));
         let watched = Arc::downgrade(&written);
         self.node.documents.watch(move |tenant, _| {
             if let Some(written) = watched.upgrade() {
@@ -75,6 +76,11 @@ impl Source {
                 written.1.notify_one();
             }
         });
+        Job::new("mirror-source", (self, written), |(source, written)| source.run(written))
+    }
+
+    async fn run(self: Arc<Self>, written: Arc<(Mutex<BTreeSet<TenantId>>, Notify)>) {
+        let mut directory = self.mirror.shards.changes();
         let (mut changed, mut epoch) = (self.outdated(None), (self.node.epoch)());
         loop {
             let now = (self.node.epoch)();

@@ -17,6 +17,7 @@ use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_feature::internal::{Job, JobMonitor, JobRunner};
 use tidegate_history::History;
 use tidegate_model::internal::ShardId;
 use tidegate_model::wire::ServiceId;
@@ -25,7 +26,6 @@ use tidegate_router::cluster::Cluster;
 use tidegate_router::http::Api;
 use tidegate_router::internal::moves::{Residence, attach, follow_directory, read_other_shards_with, remove_departed};
 use tidegate_router::node::Cells;
-use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 /// How soon a node looks again at what it could not clean up yet.
@@ -46,18 +46,20 @@ struct Moves {
     states: Mutex<BTreeMap<TenantId, source::Snapshot>>,
 }
 
-/// Answers other nodes and the API for as long as the result lives, and does this node's part of every move while it is polled.
+/// Answers other nodes and the API and does this node's part of every move, for as long as the jobs run.
 pub(crate) fn start(
     shards: &Arc<Shards>,
     cells: &Cells,
     (history, bucket): (&History, Option<String>),
     api: &Api,
-) -> Option<impl Future<Output = ()> + Send + use<>> {
+    jobs: &JobRunner,
+) {
+    let Some((own, cluster)) = shards.own().zip(cells.first().cluster()) else { return };
     let moves = Arc::new(Moves {
         shards: Arc::clone(shards),
-        own: shards.own()?,
+        own,
         cells: cells.clone(),
-        cluster: cells.first().cluster()?.clone(),
+        cluster: cluster.clone(),
         history: history.clone(),
         api: api.clone(),
         bucket,
@@ -67,7 +69,7 @@ pub(crate) fn start(
     shards.serve(ServiceId::Moves, Arc::new(messages::Answers(Arc::downgrade(&moves))));
     attach(api, Arc::new(requests::Requests(Arc::downgrade(&moves))));
     read_other_shards_with(cells, &messages::event_reader(Arc::downgrade(&moves)));
-    Some(async move {
+    jobs.start(Job::new("moves", (moves, jobs.monitor().clone()), |(moves, monitor)| async move {
         let mut changes = moves.shards.changes();
         while !moves.shards.is_sharded() && changes.changed().await.is_ok() {}
         let publish = async {
@@ -76,8 +78,8 @@ pub(crate) fn start(
                 moves.publish();
             }
         };
-        tokio::join!(publish, Arc::clone(&moves).supervise());
-    })
+        tokio::join!(publish, Arc::clone(&moves).supervise(monitor));
+    }));
 }
 
 /// The cell of a shard to which a tenant is on its way.
@@ -112,8 +114,9 @@ impl Moves {
     }
 
     /// Runs a driver for each tenant that this shard must receive or clean up after.
-    async fn supervise(self: Arc<Self>) {
-        let (mut changes, mut drivers, mut driven) = (self.shards.changes(), JoinSet::new(), BTreeMap::new());
+    async fn supervise(self: Arc<Self>, monitor: JobMonitor) {
+        let mut changes = self.shards.changes();
+        let drivers = JobRunner::new(&monitor);
         let mut swept = BTreeMap::new();
         loop {
             let rows = self.shards.tenants();
@@ -121,8 +124,9 @@ impl Moves {
             let is_swept = self.sweep(&rows, &mut swept).await;
             let is_ended = self.end_orphans(&rows).await;
             for (tenant, entry) in rows {
-                if steps::home(self.own, &entry).is_some() && !driven.values().any(|other| *other == tenant) {
-                    driven.insert(drivers.spawn(driver::run(Arc::clone(&self), tenant)).id(), tenant);
+                if steps::home(self.own, &entry).is_some() {
+                    let job = Job::new("move", (Arc::clone(&self), tenant), |(moves, tenant)| driver::run(moves, tenant));
+                    drivers.start(job.instance(tenant.0));
                 }
             }
             tokio::select! {
@@ -131,10 +135,7 @@ impl Moves {
                         return;
                     }
                 }
-                Some(ended) = drivers.join_next_with_id() => {
-                    let id = ended.map_or_else(|error| error.id(), |(id, ())| id);
-                    driven.remove(&id);
-                }
+                () = drivers.any_finished() => {}
                 () = sleep(SWEEP_AGAIN), if !(is_swept && is_ended) => {}
             }
         }

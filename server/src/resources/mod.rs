@@ -46,12 +46,12 @@ use tidegate_answers::internal::form::Form;
 use tidegate_channels::channel::{Channel, Host};
 use tidegate_channels::provider::Account;
 use tidegate_email::internal::ChatInboxes;
+use tidegate_feature::internal::{Job, JobRunner};
 use tidegate_model::{AccountId, TenantId};
 use tidegate_router::documents::Document;
 use tidegate_router::http::Api;
 use tidegate_router::node::Cells;
 use tokio::sync::Notify;
-use tokio::task::JoinHandle;
 
 /// Before a tenant with something unfinished is looked at again.
 const RETRY: Duration = Duration::from_secs(2);
@@ -138,7 +138,6 @@ pub(crate) struct Resources {
     committing: tokio::sync::Mutex<()>,
     /// Tenants with a test under way.
     testing: Mutex<BTreeMap<TenantId, usize>>,
-    watching: Mutex<Option<JoinHandle<()>>>,
 }
 
 /// Tenants to look at.
@@ -153,7 +152,7 @@ struct Changed {
 
 impl Resources {
     pub(crate) fn new(catalogue: Catalogue, Surrounding { cells, api, host, channels, shards }: Surrounding) -> Arc<Self> {
-        let (changed, followers, in_force, failures, committing, testing, watching) = Default::default();
+        let (changed, followers, in_force, failures, committing, testing) = Default::default();
         let catalogue = Arc::new(catalogue);
         Arc::new(Self {
             catalogue,
@@ -168,12 +167,11 @@ impl Resources {
             failures,
             committing,
             testing,
-            watching,
         })
     }
 
     /// Brings every tenant into force, and from then on each that changes.
-    pub(crate) async fn start(self: &Arc<Self>, followers: Vec<Arc<dyn Follower>>) {
+    pub(crate) async fn start(self: &Arc<Self>, followers: Vec<Arc<dyn Follower>>, jobs: &JobRunner) {
         let (changed, documents) = (Arc::clone(&self.changed), &self.catalogue.documents);
         documents.watch(move |tenant, kind| {
             // A tenant's deletion is recorded under the id 0.
@@ -195,7 +193,8 @@ impl Resources {
             let this = this.upgrade();
             Box::pin(async move { this?.answer_commit(&request).await })
         });
-        *self.watching.lock() = Some(tokio::spawn(watch(Arc::downgrade(self), Arc::clone(&self.changed))));
+        jobs.start(Job::new("resources", Arc::clone(self), watch));
+        jobs.start(Job::new("resource-directory", Arc::clone(self), Self::follow_directory));
     }
 
     /// Sets `done` once the changes that this node missed while it was down are in force. That needs a majority of its cluster.
@@ -210,7 +209,6 @@ impl Resources {
     /// Changes nothing from now on.
     pub(crate) async fn stop(&self) {
         *self.followers.lock().await = None;
-        self.watching.lock().take().inspect(|task| task.abort());
     }
 
     /// What a configuration file would take from resources that were made over the API.
@@ -339,7 +337,10 @@ impl Drop for Unfinished<'_> {
     }
 }
 
-async fn watch(resources: std::sync::Weak<Resources>, changed: Arc<Changed>) {
+async fn watch(resources: Arc<Resources>) {
+    let changed = &resources.changed;
+    // A failed attempt may have taken the last notification.
+    changed.bell.notify_one();
     let mut due = None;
     loop {
         if due.is_none() && !changed.later.lock().is_empty() {
@@ -352,7 +353,6 @@ async fn watch(resources: std::sync::Weak<Resources>, changed: Arc<Changed>) {
                 false
             }
         };
-        let Some(resources) = resources.upgrade() else { return };
         if is_due {
             due = None;
             let later = std::mem::take(&mut *changed.later.lock());

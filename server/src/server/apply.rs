@@ -16,6 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_core::tenant::{AccessChange, SeatAccess};
 use tidegate_core::{AgentView, Tenant};
+use tidegate_feature::internal::{Job, JobRunner};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::limits::Limits;
 use tidegate_model::policy::AgentProfile;
@@ -127,6 +128,7 @@ impl Applier {
         api: &Api,
         directory: Option<Arc<Directory>>,
         dir: &Path,
+        jobs: &JobRunner,
     ) -> Arc<Self> {
         let path = dir.join(record::FILE);
         let record = record::read(&path);
@@ -136,7 +138,8 @@ impl Applier {
         replace_tokens_max(api, &file);
         let applier = Arc::new(Self { cells: cells.clone(), api: api.clone(), directory, path, state: Mutex::new((file, record)) });
         let (tried, first_try) = tokio::sync::oneshot::channel();
-        tokio::spawn(Arc::clone(&applier).apply_until_done(tried));
+        let state = (Arc::clone(&applier), Arc::new(parking_lot::Mutex::new(Some(tried))));
+        jobs.start(Job::new("configuration-catch-up", state, |(applier, tried)| applier.apply_until_done(tried.lock().take())));
         if cells.first().cluster().is_none() {
             let _tried = first_try.await;
         } else if has_changed {
@@ -148,12 +151,13 @@ impl Applier {
     /// Applies the file again whenever this shard has gained or lost one of its tenants.
     pub(super) async fn follow(self: Arc<Self>, mut present: watch::Receiver<BTreeSet<TenantId>>) {
         while present.changed().await.is_ok() {
-            Arc::clone(&self).apply_until_done(tokio::sync::oneshot::channel().0).await;
+            Arc::clone(&self).apply_until_done(None).await;
         }
     }
 
-    async fn apply_until_done(self: Arc<Self>, tried: tokio::sync::oneshot::Sender<()>) {
-        let (mut tried, mut pause, mut reported) = (Some(tried), RETRY.0, BTreeSet::new());
+    async fn apply_until_done(self: Arc<Self>, mut tried: Option<tokio::sync::oneshot::Sender<()>>) {
+        let mut pause = RETRY.0;
+        let mut reported = BTreeSet::new();
         while !self.cells.first().is_draining() {
             if self.cells.first().cluster().is_some() && !self.cells.is_ready() {
                 sleep(RETRY.0 / 5).await;

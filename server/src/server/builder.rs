@@ -171,7 +171,7 @@ impl Builder {
         server.provisioner.follow(&checked);
         super::clock::warn_if_behind(&server.cells);
         server.resources.create_first_inbox(dir).await?;
-        server.tracker = Some(inventory::Tracker::start(dir, token_key)?);
+        server.tracker = Some(inventory::Tracker::start(dir, token_key, &server.jobs)?);
         let reloader = |path| Reloader { path, environment, current: checked, drawn: tokens, registry, set_log_level }.into();
         server.reloader = file.map(reloader);
         Ok(server)

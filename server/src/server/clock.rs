@@ -3,13 +3,13 @@
 
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_feature::internal::{Job, JobRunner};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::internal::since;
 use tidegate_model::output::Outcome;
 use tidegate_model::{Millis, TenantId, Term};
 use tidegate_router::log_time::ClockSource;
 use tidegate_router::node::{Cells, NodeHandle};
-use tokio::task::JoinSet;
 
 const HOUR: Millis = Millis(3_600_000);
 const COMPARE_EVERY: Duration = Duration::from_millis(500);
@@ -48,22 +48,22 @@ pub fn warn_if_behind(cells: &Cells) {
     }
 }
 
-/// Keeps every cell's offset from log time to the real time. A node that leads has set it when this returns. It goes on until the
-/// result is dropped.
-pub async fn follow_corrections(cells: &Cells) -> JoinSet<()> {
-    let mut tasks = JoinSet::new();
-    for node in cells.all().iter().filter(|node| node.cell().wall_time().is_some()) {
+/// Keeps every cell's offset from log time to the real time. A node that leads has set it when this returns.
+pub(super) async fn follow_corrections(cells: &Cells, jobs: &JobRunner) {
+    for (cell, node) in (1..).zip(cells.all()).filter(|(_, node)| node.cell().wall_time().is_some()).collect::<Vec<_>>() {
         let mut corrections = Corrections::default();
         corrections.compare(node).await;
-        let node = node.clone();
-        tasks.spawn(async move {
+        // Only the first attempt knows what the tenants were told.
+        let known = Arc::new(parking_lot::Mutex::new(corrections));
+        let job = Job::new("clock-corrections", (node.clone(), known), |(node, known)| async move {
+            let mut corrections = std::mem::take(&mut *known.lock());
             while !node.is_draining() {
                 corrections.compare(&node).await;
                 tokio::time::sleep(COMPARE_EVERY).await;
             }
         });
+        jobs.start(job.instance(cell));
     }
-    tasks
 }
 
 /// Tenants that are asked at once. All of them would fill the cell's queue of queries, and requests would be refused.

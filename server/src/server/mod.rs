@@ -28,7 +28,6 @@ use crate::forwarding::{self, Forwarder};
 use crate::history;
 use crate::limits::Limits;
 use crate::listener::{self, Admission, Screen};
-use crate::live_review::LiveReview;
 use crate::mirror::{DataNode, Local, Mirror, Routed, Source};
 use crate::names::Names;
 use crate::resources::{Catalogue, Closer, Declared, Follower, MailSignIns, Resources, Surrounding};
@@ -49,6 +48,7 @@ use tidegate_channels::auth::system_clock;
 use tidegate_channels::channel::Host;
 use tidegate_channels::provider::Ports;
 use tidegate_channels::{Key, KeyRing, NameTable, TokenAuthority};
+use tidegate_feature::internal::{Job, JobMonitor, JobRunner};
 use tidegate_journal::RealDisk;
 use tidegate_model::port::{AgentGrant, Blobs};
 use tidegate_model::{CellId, Millis, SeatId, TenantId};
@@ -58,10 +58,10 @@ use tidegate_router::auth::{AdminGrant, Admins, Provider, Role, Tokens};
 use tidegate_router::blobs::{self, BlobLimits, Files, FilesByCell, Tree};
 use tidegate_router::documents::{self, Documents};
 use tidegate_router::http::{self, Security, SignIn};
-use tidegate_router::internal::NodeBuilder;
+use tidegate_router::internal::{NodeBuilder, server_api};
 use tidegate_router::node::{Cells, TenantConfig};
 use tokio::sync::{Notify, oneshot};
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::task::JoinHandle;
 
 /// How long clients are asked to stay away when other nodes are there for them.
 const MOVE_AFTER: Millis = Millis(100);
@@ -148,9 +148,8 @@ pub struct Server {
     campaigns: Arc<Campaigns>,
     closer: Arc<Closer>,
     ai: Arc<Agents>,
-    reviews: Vec<LiveReview>,
     history: history::Running,
-    clocks: JoinSet<()>,
+    jobs: JobRunner,
     provisioner: Arc<provision::Provisioner>,
     /// None on a standalone node.
     shards: Option<Arc<Shards>>,
@@ -184,6 +183,8 @@ impl Server {
         FileTables { tools, tables, bounds, storage, knowledge, forms }: FileTables,
     ) -> anyhow::Result<Self> {
         let Parts { listen, cells, cluster, ai, reviews, secret, file, .. } = parts;
+        let monitor = JobMonitor::new(wall_ms);
+        let jobs = JobRunner::new(&monitor);
         let mut followers: Vec<Arc<dyn Follower>> = Vec::new();
         let configured: Vec<TenantConfig> = cells.iter().flat_map(|cell| cell.tenants().to_vec()).collect();
         // First: the log holds a descriptor for each of its segments.
@@ -203,24 +204,25 @@ impl Server {
         followers.push(forms.clone());
         let (accounts, machines) = (catalogue.accounts(), catalogue.ai_seats());
         let ai = provision::local_ai(ai, directory.as_deref());
-        let ai = Agents::new(&ai, &accounts, &documents, &names, dir, cells.iter().all(NodeBuilder::has_events)).await;
+        let ai = Agents::new(&ai, &accounts, &documents, &names, dir, cells.iter().all(NodeBuilder::has_events), &jobs).await;
         let guard = security(dir, &secret)?;
         let key = Key::new("k1", secret.clone());
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
-        let mut history = history::Running::new(parts.history, dir, &secret, cells.len());
+        let mut history = history::Running::new(parts.history, dir, &secret, cells.len(), &monitor);
         history.join_shard(directory.clone());
         let naming = Names::new(Arc::clone(&names));
         let (catching_up, caught_up) = tokio::sync::watch::channel(cluster.is_none());
         let cells =
             cells.into_iter().map(|cell| cell.with_withholding(crate::deletion::may_be_deleted(&documents, &caught_up))).collect();
         let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history, &naming, &documents).await?;
-        let shards = directory.clone().zip(wire.as_ref()).map(|(directory, link)| Shards::new(directory, &link.carrier));
+        let shards = directory.clone().zip(wire.as_ref()).map(|(directory, link)| Shards::new(directory, &link.carrier, &monitor));
         let forwarder = shards.clone().map(|shards| forwarding::start(shards, cells.first().gauges()));
-        let mut clocks = clock::follow_corrections(&cells).await;
+        monitor.export(cells.first().gauges());
+        clock::follow_corrections(&cells, &jobs).await;
         let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
         history.start(&cells, transport.clone(), &accounts, guard.1.clone(), caught_up.clone())?;
         followers.push(history.account_names());
-        naming.start(&cells, &history.history, &mut clocks).await;
+        naming.start(&cells, &history.history, &jobs).await;
         let is_controlled = file.is_some() || !parts.admission.weights.is_empty();
         let control = admission::Admission::start(parts.admission, tokio::runtime::Handle::current(), cells.first().gauges())
             .context("admission control did not start")?;
@@ -228,7 +230,7 @@ impl Server {
         let controlled = is_controlled.then(|| Arc::clone(&control));
         let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, system_clock()).with_epoch(Arc::clone(&epoch)));
         let (files, notes) = (start_files(&cells, parts.files, dir).await?, channels::open_notes(&cells, dir)?);
-        crate::bucket::start(storage.as_ref(), &cells, &files, &documents, &mut clocks).await?;
+        crate::bucket::start(storage.as_ref(), &cells, &files, &documents, &jobs).await?;
         let blobs: Arc<dyn Blobs> = Arc::new(FilesByCell::new(cells.clone(), files.clone()));
         history.read_mail_from(&blobs);
         let workplace = http::Workplace {
@@ -281,7 +283,7 @@ impl Server {
         let (registry, chat_mail) = channels::chat_mail::connect(parts.registry, &accounts, &cells);
         followers.push(Arc::new(chat_mail));
         let catalogue = catalogue.running(&registry);
-        let (routes, channels) = Channels::start(registry, &sockets, accounts, &cells, host.clone()).await?;
+        let (routes, channels) = Channels::start(registry, &sockets, accounts, &cells, host.clone(), &monitor).await?;
         let channels = Arc::new(channels);
         let sockets = Arc::new(sockets.handle().context("the web channel did not start")?);
         for cell in cells.all() {
@@ -308,8 +310,16 @@ impl Server {
             sockets.adopt_seats(tenant, &seats);
         }
         let rules = tokio::sync::watch::Sender::new(reviews.into_iter().map(|(tenant, rules)| (tenant, rules.into())).collect());
-        let hear = |cell| LiveReview::start(cell, rules.subscribe(), Arc::clone(&ai_names), channels.senders(), Arc::clone(&forms));
-        let reviews = cells.all().iter().filter_map(hear).collect();
+        for cell in cells.all() {
+            crate::live_review::start(
+                cell,
+                rules.subscribe(),
+                Arc::clone(&ai_names),
+                channels.senders(),
+                Arc::clone(&forms),
+                &jobs,
+            );
+        }
         forms.export_metrics(&cells);
         let drain_wanted = Arc::new(Notify::new());
         let (tokens, audit) = guard;
@@ -325,23 +335,24 @@ impl Server {
             let provider = provider.all_memberships(oidc.all_memberships);
             guard.oidc = Some(SignIn::new(provider, &secret, is_https).under(sub_path));
         }
-        let others = Some(crate::openapi::openapi());
-        let api = http::Api::beside(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others).guarded(guard);
+        let others = crate::openapi::openapi();
+        let api = server_api(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others, monitor.clone())
+            .guarded(guard);
         let placed = directory.clone();
         let keeps = move |tenant| placed.as_ref().is_none_or(|directory| directory.keeps_documents_of(tenant));
-        let tools = Tools::new(&cells, &workplace.documents, &secret, keeps.clone());
+        let tools = Tools::new(&cells, &workplace.documents, &secret, keeps.clone(), &monitor);
         tools.mount(&api);
         channels.call_tools_with(&tools);
         followers.push(tools.clone());
         let cards = crate::ai::cards::Cards::new(&cells, &workplace.documents, &ai, &tools, &forms, keeps.clone());
         cards.mount(&api);
         followers.push(cards.clone());
-        clocks.spawn(cards.run());
+        jobs.start(cards.job());
         let campaign_store = campaigns::Store::new(&cells, &workplace.documents, &secret, Box::new(keeps.clone()));
         let workforce = Workforce::new(&cells, history.history.clone(), &workplace.documents, Box::new(keeps));
         workforce.mount(&api);
         channels.plan_with(&workforce);
-        clocks.spawn(Arc::clone(&workforce).run());
+        jobs.start(Job::new("workforce", Arc::clone(&workforce), Workforce::run));
         let (campaigns, forecaster) = Campaigns::mount(campaigns::Parts {
             store: campaign_store,
             cells: cells.clone(),
@@ -371,14 +382,12 @@ impl Server {
         if let Some(shards) = &shards {
             crate::other_shards::attach(&api, shards, cells.first().gauges());
             let stores = (&history.history, storage.as_ref().map(crate::bucket::Settings::address));
-            if let Some(moves) = crate::moves::start(shards, &cells, stores, &api) {
-                clocks.spawn(moves);
-            }
+            crate::moves::start(shards, &cells, stores, &api, &jobs);
         }
         let around =
             Surrounding { cells: cells.clone(), api: api.clone(), host, channels: channels.clone(), shards: shards.clone() };
         let resources = Resources::new(catalogue, around);
-        clocks.spawn(crate::deletion::run(api.clone(), history.history.clone(), dir));
+        crate::deletion::start(&api, history.history.clone(), dir, &jobs);
         followers.push(Arc::new(Limits {
             ai: Arc::downgrade(&ai),
             admission: controlled,
@@ -393,30 +402,31 @@ impl Server {
             let source = Source::start(&mirror, DataNode { cells: cells.clone(), documents, security, epoch, caught_up })?;
             // After the limits, which it sets again for a tenant that has left.
             followers.push(source.clone());
-            clocks.spawn(source.run());
-            clocks.spawn(mirror.run());
+            jobs.start(source.job());
+            mirror.start(&jobs);
         }
         let applier = match file {
-            Some(file) => Some(apply::Applier::start(file, &cells, &api, directory.clone(), dir).await),
+            Some(file) => Some(apply::Applier::start(file, &cells, &api, directory.clone(), dir, &jobs).await),
             None => None,
         };
         let provisioner = provision::Provisioner::new(&cells, shards.clone());
-        clocks.spawn(Arc::clone(&provisioner).run());
+        jobs.start(Job::new("provisioning", Arc::clone(&provisioner), provision::Provisioner::run));
         if let Some(applier) = &applier {
-            clocks.spawn(Arc::clone(applier).follow(provisioner.present()));
+            let state = (Arc::clone(applier), provisioner.present());
+            jobs.start(Job::new("configuration", state, |(applier, present)| applier.follow(present)));
         }
-        ai.start(&cells, log_dir, &caught_up);
-        resources.start(followers).await;
+        ai.start(&cells, log_dir, &caught_up, &jobs);
+        resources.start(followers, &jobs).await;
         ai.provide(services);
-        clocks.spawn(Arc::clone(&tools).run(caught_up.clone()));
-        clocks.spawn(Arc::clone(&campaigns).run(caught_up.clone(), history.retention_clock()));
-        clocks.spawn(Arc::clone(&resources).follow_directory());
+        jobs.start(tools.job(caught_up.clone()));
+        campaigns.start(&caught_up, history.retention_clock(), &jobs);
         let closer = Closer::open(&resources, wire.as_ref().map(|link| link.carrier.clone() as _), dir);
         if applier.is_some() {
             closer.follow(&configured).await;
-            clocks.spawn(Arc::clone(&closer).run());
+            jobs.start(Job::new("account-closing", Arc::clone(&closer), Closer::run));
         }
-        clocks.spawn(Arc::clone(&resources).catch_up_after_start(catching_up));
+        let state = (Arc::clone(&resources), catching_up);
+        jobs.start(Job::new("resource-catch-up", state, |(resources, done)| resources.catch_up_after_start(done)));
         if let Some(shards) = &shards {
             shards.catch_up().await;
         }
@@ -471,9 +481,8 @@ impl Server {
             campaigns,
             closer,
             ai,
-            reviews,
             history,
-            clocks,
+            jobs,
             provisioner,
             shards,
             forwarder,
@@ -533,15 +542,12 @@ impl Server {
         Box::pin(self.drain_inner())
     }
 
-    async fn drain_inner(mut self) -> Result<(), Error> {
+    async fn drain_inner(self) -> Result<(), Error> {
         self.finish_calls().await;
         self.tools.finish().await;
         self.resources.stop().await;
-        self.clocks.shutdown().await;
+        self.jobs.stop().await;
         self.ai.stop().await;
-        for review in self.reviews {
-            review.stop().await;
-        }
         if let Some(forwarder) = &self.forwarder {
             forwarder.finish_hosting().await;
         }
@@ -558,7 +564,7 @@ impl Server {
         }
         let served = self.server.await;
         if let Some(tracker) = self.tracker {
-            tracker.stop().await;
+            tracker.refresh().await;
         }
         served.context("the server panicked")?.context("the listener failed")?;
         drained.context("the node could not drain")?;

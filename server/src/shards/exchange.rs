@@ -119,12 +119,12 @@ impl Shards {
     }
 
     /// Compares tokens and documents with one node of each other shard, a different one each time.
-    pub(super) async fn keep_grants(self: Arc<Self>) {
+    pub(super) async fn keep_grants(self: Arc<Self>) -> Result<(), &'static str> {
         for turn in 0.. {
             self.until_sharded().await;
             let shards = self.other_shards();
             for (at, set) in [Set::Tokens, Set::Documents].into_iter().enumerate().filter(|_| !shards.is_empty()) {
-                let Some(own) = self.with_set(set, |held| summary(&held.digests())).await else { return };
+                let own = self.with_set(set, |held| summary(&held.digests())).await.ok_or("tokens and users cannot be listed")?;
                 self.summaries[at].store(own, Ordering::Relaxed);
                 let differs = |node: &NodeId| self.report(*node).is_some_and(|(report, _)| report.grants[at] != own);
                 let nodes = shards.iter().filter_map(|shard| self.any_node_of(*shard, turn)).filter(differs);
@@ -132,6 +132,7 @@ impl Shards {
             }
             sleep(COMPARE_EVERY).await;
         }
+        Ok(())
     }
 
     /// Finds the nodes whose files list other shards or nodes than this one's, for as long as the node runs.

@@ -26,6 +26,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+use tidegate_feature::internal::{Job, JobMonitor, JobRunner};
 use tidegate_model::internal::ShardId;
 use tidegate_model::name::mix;
 use tidegate_model::port::BoxFuture;
@@ -65,6 +66,7 @@ pub(crate) struct Report {
 pub(crate) struct Shards {
     directory: Arc<Directory>,
     carrier: Arc<Carrier>,
+    jobs: JobRunner,
     /// Never set on an edge.
     data: OnceLock<Data>,
     reports: RwLock<BTreeMap<NodeId, (Report, Instant)>>,
@@ -101,19 +103,20 @@ impl std::ops::Deref for Shards {
 }
 
 /// Connects an edge to the shards. It returns with the directory, unless no shard answers within a few seconds.
-pub(crate) async fn start_edge(membership: &Membership) -> anyhow::Result<(Arc<Shards>, Link)> {
+pub(crate) async fn start_edge(membership: &Membership, monitor: &JobMonitor) -> anyhow::Result<(Arc<Shards>, Link)> {
     let link = cluster::connect(membership).await?;
-    let shards = Shards::new(Directory::in_memory(membership), &link.carrier);
+    let shards = Shards::new(Directory::in_memory(membership), &link.carrier, monitor);
     shards.catch_up().await;
     Ok((shards, link))
 }
 
 impl Shards {
-    /// Its tasks run until the carrier's [`Link`] is dropped.
-    pub(crate) fn new(directory: Arc<Directory>, carrier: &Arc<Carrier>) -> Arc<Self> {
+    /// Its jobs run until the carrier's [`Link`] is dropped.
+    pub(crate) fn new(directory: Arc<Directory>, carrier: &Arc<Carrier>, monitor: &JobMonitor) -> Arc<Self> {
         let shards = Arc::new(Self {
             directory,
             carrier: Arc::clone(carrier),
+            jobs: carrier.job_runner(monitor),
             data: OnceLock::new(),
             reports: RwLock::default(),
             differing: RwLock::default(),
@@ -123,7 +126,7 @@ impl Shards {
             writing: tokio::sync::Mutex::default(),
         });
         shards.serve(ServiceId::Shards, Arc::new(messages::Answers(Arc::downgrade(&shards))));
-        carrier.spawn(Arc::clone(&shards).keep_reports());
+        shards.jobs.start(Job::new("shard-reports", Arc::clone(&shards), Self::keep_reports));
         shards
     }
 
@@ -145,8 +148,8 @@ impl Shards {
         if let Some(cluster) = cells.first().cluster() {
             relay_writes(cluster, Box::new(relay));
         }
-        self.carrier.spawn(Arc::clone(self).keep_grants());
-        self.carrier.spawn(Arc::clone(self).keep_comparing_lists());
+        self.jobs.start(Job::fallible("shard-grants", Arc::clone(self), Self::keep_grants));
+        self.jobs.start(Job::new("shard-lists", Arc::clone(self), Self::keep_comparing_lists));
     }
 
     /// Takes the shards and nodes of a configuration that was read again.

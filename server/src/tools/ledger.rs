@@ -13,6 +13,7 @@ use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_feature::internal::{Job, JobRunner};
 use tidegate_model::TenantId;
 use tidegate_router::cluster::Passed;
 use tidegate_router::documents::Document;
@@ -59,6 +60,7 @@ pub(super) struct Ledger {
     /// Of the open rows, by id.
     drivers: Mutex<HashMap<String, mpsc::Sender<Decide>>>,
     has_ended: watch::Sender<bool>,
+    jobs: JobRunner,
 }
 
 impl Ledger {
@@ -68,18 +70,23 @@ impl Ledger {
     }
 
     fn drive(self: &Arc<Self>, tools: &Arc<Tools>, row: Row) {
-        let ((sender, decisions), id) = (mpsc::channel(1), row.id.clone());
+        let instance = format!("{}/{}", self.tenant.0, row.id);
+        let state = (Arc::clone(self), Arc::clone(tools), row.id);
+        self.jobs.start(Job::new("tool-call", state, |(ledger, tools, id)| ledger.run_driver(tools, id)).instance(instance));
+    }
+
+    /// After a failure it takes the row over as a new leader would, from the last state that was saved.
+    async fn run_driver(self: Arc<Self>, tools: Arc<Tools>, id: String) {
+        let Some(row) = self.rows.lock().values().find(|row| row.id == id).cloned() else { return };
+        let (sender, decisions) = mpsc::channel(1);
         self.drivers.lock().insert(id.clone(), sender);
-        let driver = Driver::new(Arc::clone(tools), Arc::clone(self), row, decisions);
-        let (ledger, mut has_ended) = (Arc::clone(self), self.has_ended.subscribe());
-        tokio::spawn(async move {
-            tokio::select! {
-                biased;
-                _ = has_ended.wait_for(|has_ended| *has_ended) => {}
-                () = driver.run() => {}
-            }
-            ledger.drivers.lock().remove(&id);
-        });
+        let mut has_ended = self.has_ended.subscribe();
+        tokio::select! {
+            biased;
+            _ = has_ended.wait_for(|has_ended| *has_ended) => {}
+            () = Driver::new(tools, Arc::clone(&self), row, decisions).run() => {}
+        }
+        self.drivers.lock().remove(&id);
     }
 
     /// Returns once a majority has the row. After a failure any node may have it, so only the same row is tried again.
@@ -169,7 +176,14 @@ impl Tools {
         }
         let open: Vec<_> = rows.iter().filter(|row| !row.is_closed).cloned().collect();
         let rows = Mutex::new(rows.into_iter().map(|row| (row.slot, row)).collect());
-        let ledger = Arc::new(Ledger { tenant, term, rows, drivers: Mutex::default(), has_ended: watch::Sender::new(false) });
+        let ledger = Arc::new(Ledger {
+            tenant,
+            term,
+            rows,
+            drivers: Mutex::default(),
+            has_ended: watch::Sender::new(false),
+            jobs: JobRunner::new(&self.monitor),
+        });
         open.into_iter().for_each(|row| ledger.drive(self, row));
         ledgers.insert(tenant, Arc::clone(&ledger));
         Some(ledger)

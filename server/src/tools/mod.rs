@@ -42,6 +42,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
+use tidegate_feature::internal::{Job, JobMonitor};
 use tidegate_model::{ConversationId, TenantId};
 use tidegate_router::documents::{Document, Documents};
 use tidegate_router::node::Cells;
@@ -74,6 +75,7 @@ pub(crate) struct Tools {
     /// Shared by the writes that are out.
     sending: Arc<tokio::sync::RwLock<()>>,
     counters: Counters,
+    monitor: JobMonitor,
 }
 
 struct Declared {
@@ -95,6 +97,7 @@ impl Tools {
         documents: &Arc<Documents>,
         node_secret: &[u8],
         keeps: impl Fn(TenantId) -> bool + Send + Sync + 'static,
+        monitor: &JobMonitor,
     ) -> Arc<Self> {
         let tools = Arc::new(Self {
             cells: cells.clone(),
@@ -106,6 +109,7 @@ impl Tools {
             is_running: AtomicBool::new(false),
             sending: Arc::default(),
             counters: Counters::default(),
+            monitor: monitor.clone(),
         });
         let export = |name: &'static str, help: &'static str, read: fn(&Self) -> u64| {
             let weak = Arc::downgrade(&tools);
@@ -143,8 +147,15 @@ impl Tools {
         self.declared.read().get(&tenant)?.tools.iter().find(|tool| tool.settings.name == name).cloned()
     }
 
-    /// Drives the open rows of the tenants that this node leads, until it is dropped. Start it once the tools are in force.
-    pub(crate) async fn run(self: Arc<Self>, mut caught_up: watch::Receiver<bool>) {
+    /// Drives the open rows of the tenants that this node leads. Start it once the tools are in force.
+    pub(crate) fn job(self: &Arc<Self>, caught_up: watch::Receiver<bool>) -> Job {
+        let with_rows = Arc::new(Mutex::new(BTreeSet::<TenantId>::new()));
+        let arrived = Arc::clone(&with_rows);
+        self.documents.watch(move |tenant, kind| arrived.lock().extend((kind == Row::KIND).then_some(tenant)));
+        Job::new("tools", (Arc::clone(self), caught_up, with_rows), |(tools, caught_up, with_rows)| tools.run(caught_up, with_rows))
+    }
+
+    async fn run(self: Arc<Self>, mut caught_up: watch::Receiver<bool>, with_rows: Arc<Mutex<BTreeSet<TenantId>>>) {
         struct Running(Arc<Tools>);
         impl Drop for Running {
             fn drop(&mut self) {
@@ -154,9 +165,6 @@ impl Tools {
         if caught_up.wait_for(|is_so| *is_so).await.is_err() {
             return;
         }
-        let with_rows = Arc::new(Mutex::new(BTreeSet::<TenantId>::new()));
-        let arrived = Arc::clone(&with_rows);
-        self.documents.watch(move |tenant, kind| arrived.lock().extend((kind == Row::KIND).then_some(tenant)));
         let stored = self.documents.tenants_with::<Row>();
         with_rows.lock().extend(stored);
         let _running = Running(Arc::clone(&self));

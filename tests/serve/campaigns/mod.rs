@@ -6,7 +6,7 @@ mod recovery;
 mod rules;
 mod stored;
 mod triggers;
-mod trunk;
+pub(super) mod trunk;
 
 use crate::serve::configured::Site;
 use crate::support::node::{Answer, Node};

@@ -12,7 +12,7 @@ use std::time::UNIX_EPOCH;
 pub(super) const RINGS: u16 = 180;
 pub(super) const BUSY: u16 = 486;
 
-pub(super) struct Trunk {
+pub(crate) struct Trunk {
     address: SocketAddr,
     state: Arc<Mutex<State>>,
     dir: tempfile::TempDir,
@@ -28,7 +28,7 @@ struct State {
 
 impl Trunk {
     /// Every number is busy at first.
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let (socket, dir) = (UdpSocket::bind("127.0.0.1:0").expect("a port"), tempfile::tempdir().expect("a directory"));
         write_wav(&dir.path().join("notice.wav"), &tone(1_500.0, 0..800));
         let trunk = Self { address: socket.local_addr().expect("bound"), state: Arc::default(), dir };
@@ -43,7 +43,7 @@ impl Trunk {
         trunk
     }
 
-    pub(super) fn line(&self) -> String {
+    pub(crate) fn line(&self) -> String {
         format!(
             "\n[[tenant.voice]]\nname = 'hotline'\naccount = 50\nnumbers = ['+12125550100']\ncountry = 'US'\ndial = ['+1*']\n\
              sip.listen = '127.0.0.1:0'\nrecordings.notice = '{}'\ntrunk = [{{ addresses = ['127.0.0.1'], server = 'sip:{}' }}]\n",
@@ -65,7 +65,7 @@ impl Trunk {
         self.state().calls.iter().map(|(_, number)| number.clone()).collect()
     }
 
-    pub(super) fn calls_to(&self, row: usize) -> usize {
+    pub(crate) fn calls_to(&self, row: usize) -> usize {
         self.calls().iter().filter(|called| **called == number(row)).count()
     }
 
@@ -105,12 +105,12 @@ pub(super) fn number(row: usize) -> String {
     format!("+1212555{}", 1_000 + row)
 }
 
-pub(super) fn rows(count: usize) -> Value {
+pub(crate) fn rows(count: usize) -> Value {
     (1..=count).map(|row| json!({ "addresses": [number(row)] })).collect()
 }
 
 /// A recorded message: at any hour and without retries, unless `rules` say otherwise.
-pub(super) fn notice(name: &str, rules: Value) -> Value {
+pub(crate) fn notice(name: &str, rules: Value) -> Value {
     let mut all = json!({ "hours": { "mon-sun": "00:00-24:00" }, "retry_after_s": {}, "ring_s": 120 });
     rules.as_object().into_iter().flatten().for_each(|(key, value)| all[key] = value.clone());
     let call = json!({ "caller": { "recording": "notice" }, "message": { "recording": "notice" } });
@@ -118,7 +118,7 @@ pub(super) fn notice(name: &str, rules: Value) -> Value {
 }
 
 #[track_caller]
-pub(super) fn start(api: &Client, settings: Value, rows: Value) -> String {
+pub(crate) fn start(api: &Client, settings: Value, rows: Value) -> String {
     let campaign = api.create(settings, rows);
     api.act(&campaign, "start");
     campaign
@@ -132,7 +132,7 @@ pub(super) fn idles(api: &Client, campaign: &str, reason: &str) -> Value {
 
 /// Each row's result, once all have one.
 #[track_caller]
-pub(super) fn results(api: &Client, campaign: &str) -> Vec<Value> {
+pub(crate) fn results(api: &Client, campaign: &str) -> Vec<Value> {
     api.until(campaign, |it| it["counts"]["pending"] == 0 && it["state"] != "running");
     api.rows(campaign).iter().map(|row| row["result"].clone()).collect()
 }

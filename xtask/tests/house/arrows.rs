@@ -40,6 +40,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         "tidegate-cluster",
         &["tidegate-cell", "tidegate-core", "tidegate-journal", "tidegate-model", "tidegate-replica", "tidegate-store"],
     ),
+    ("tidegate-feature", &["tidegate-cell", "tidegate-cluster", "tidegate-model"]),
     ("tidegate-webhook", &["tidegate-cell", "tidegate-http", "tidegate-model", "tidegate-store"]),
     (
         "tidegate-node",
@@ -72,6 +73,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         &[
             "tidegate-people",
             "tidegate-diagnostics",
+            "tidegate-feature",
             "tidegate-cell",
             "tidegate-cluster",
             "tidegate-core",

@@ -15,7 +15,6 @@ mod checks;
 mod conditions;
 mod conversations;
 mod customers;
-pub(crate) mod deletion;
 mod directory;
 mod document;
 mod edge;
@@ -28,6 +27,7 @@ mod held_grant;
 mod history;
 mod idempotency;
 mod identities;
+pub(crate) mod jobs;
 pub(crate) mod mail_sign_in;
 pub(crate) mod mounted;
 pub(crate) mod moves;
@@ -95,6 +95,7 @@ use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+use tidegate_feature::internal::JobMonitor;
 use tidegate_http::fields as json;
 use tidegate_model::ids::TenantId;
 use tidegate_node::node::{Cells, NodeHandle};
@@ -139,6 +140,7 @@ struct Inner {
     workplace: OnceLock<Workplace>,
     resources: OnceLock<std::sync::Weak<dyn resources::ResourceService>>,
     people: Administration,
+    jobs: Option<JobMonitor>,
     references: Mutex<HashMap<TenantId, Arc<tokio::sync::Mutex<references::References>>>>,
 }
 
@@ -152,7 +154,17 @@ impl Api {
     /// As [`Self::new`], with other rates, and beside routes that somebody else serves on the same listener: their description
     /// becomes part of the document.
     pub fn beside(cells: impl Into<Cells>, admins: Admins, drain: Arc<Notify>, rates: RateLimits, others: Option<OpenApi>) -> Self {
-        let cells: Cells = cells.into();
+        Self::with_jobs(cells.into(), admins, drain, rates, others, None)
+    }
+
+    fn with_jobs(
+        cells: Cells,
+        admins: Admins,
+        drain: Arc<Notify>,
+        rates: RateLimits,
+        others: Option<OpenApi>,
+        jobs: Option<JobMonitor>,
+    ) -> Self {
         let node = cells.first().clone();
         let wall = wall::Wall::new(node.gauges());
         let rates = tidegate_people::rates::Rates::new(rates);
@@ -165,6 +177,7 @@ impl Api {
             wall,
             rates,
             others,
+            jobs,
             texts: OnceLock::new(),
             security: OnceLock::new(),
             look_ahead: OnceLock::new(),

@@ -117,6 +117,7 @@ pub(super) async fn take(Path((cell, tenant)): Path<(String, String)>, asked: As
 pub(super) async fn status(asked: Asked) -> Result<Json<Value>, Problem> {
     asked.node_wide()?;
     let mut shown = document(asked.api.cells()).await;
+    shown["jobs"] = json!(asked.api.inner.jobs.as_ref().map(|jobs| jobs.statuses()).unwrap_or_default());
     // To be noted elsewhere: a chain alone does not see its own end cut off.
     shown["audit"] = json!(asked.api.security().map(|security| security.audit.head().to_string()));
     if let (Some(all), Some(Value::Object(more))) = (shown.as_object_mut(), asked.api.people().sharded().map(|it| it.status())) {

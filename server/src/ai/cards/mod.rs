@@ -21,6 +21,7 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+use tidegate_feature::internal::Job;
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::{ConversationId, TenantId, Timestamp};
 use tidegate_outcomes::{DAY, WEEK};
@@ -102,16 +103,17 @@ impl Cards {
         cards
     }
 
-    /// Records outcomes while this node leads, until it is dropped.
-    pub(crate) async fn run(self: Arc<Self>) {
-        loop {
-            tokio::time::sleep(FOLLOW_EVERY).await;
-            if self.cells.first().cluster().is_none_or(|cluster| cluster.status().leader == Some(cluster.me())) {
-                for tenant in self.documents.tenants_with::<Slot>() {
-                    self.follow(tenant, FOLLOW_WITHIN).await;
+    /// Records outcomes.
+    pub(crate) fn job(self: &Arc<Self>) -> Job {
+        let job = Job::new("card-outcomes", Arc::clone(self), |cards| async move {
+            loop {
+                tokio::time::sleep(FOLLOW_EVERY).await;
+                for tenant in cards.documents.tenants_with::<Slot>() {
+                    cards.follow(tenant, FOLLOW_WITHIN).await;
                 }
             }
-        }
+        });
+        job.on_leader(self.cells.first().cluster())
     }
 
     /// Brings the outcomes of a tenant's sample up to date, the oldest first.

@@ -1,4 +1,4 @@
-//! The [`Runner`]: keeps a task for each tenant whose campaigns have work on this node, and none for the others.
+//! The [`Runner`]: keeps a job for each tenant whose campaigns have work on this node, and none for the others.
 
 use super::dialler::Dialler;
 use super::follow_ups;
@@ -14,10 +14,10 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
+use tidegate_feature::internal::{Job, JobRunner};
 use tidegate_model::TenantId;
 use tidegate_model::internal::since;
 use tokio::sync::Notify;
-use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 
 /// How soon a new leader takes over, and a failed turn is repeated.
@@ -80,20 +80,16 @@ impl Runner {
     }
 
     /// Runs until it is dropped.
-    pub(crate) async fn run(self: Arc<Self>) {
-        let (store, mut tasks) = (&self.parts.store, JoinSet::new());
-        let [mut dialling, mut following] = [(); 2].map(|()| HashMap::<TenantId, AbortHandle>::new());
+    pub(crate) async fn run(self: Arc<Self>, jobs: JobRunner) {
+        let store = &self.parts.store;
         loop {
-            while tasks.try_join_next().is_some() {}
-            dialling.retain(|_, task| !task.is_finished());
-            following.retain(|_, task| !task.is_finished());
             for id in store.tenants().into_iter().filter(|id| store.term(*id).is_ok()) {
                 let (worker, data) = (self.worker(id), store.cached(id));
                 if data.as_ref().is_none_or(|data| Arc::as_ptr(data) != worker.rests_on.lock().as_ptr()) {
-                    dialling.entry(id).or_insert_with(|| tasks.spawn(worker.work()));
+                    jobs.start(Job::new("campaign-dialler", worker, Worker::work).instance(id.0));
                 }
                 if data.is_some_and(|data| data.campaigns().any(follow_ups::listens)) {
-                    following.entry(id).or_insert_with(|| tasks.spawn(follow_ups::follow(self.tenant(id))));
+                    jobs.start(Job::new("campaign-triggers", self.tenant(id), follow_ups::follow).instance(id.0));
                 }
             }
             let _either_way = timeout(PAUSE, self.wake.notified()).await;
