@@ -107,7 +107,7 @@ pub mod internal {
     pub use tidegate_node::internal::{commit, set_commit};
     pub use tidegate_node::internal::{create_tenant_in, has_contact, recall_statistics, report_sent_to, set_admission_share};
     pub use tidegate_store::internal::{Bucket, Tenancy, attach_bucket, blobs_to_offload, bucket_backlog};
-    pub use tidegate_store::internal::{Opened, open_record, record_key, seal_record};
+    pub use tidegate_store::internal::{Opened, open_record, record_key, seal_in_conversation, seal_record};
     pub use tidegate_store::internal::{damaged_key_files, is_record_key, know_absent_tenants, know_deleted_tenants};
     pub use tidegate_store::internal::{delete_object, objects_to_delete, offload_blob};
     pub use tidegate_store::internal::{document_kind, document_name, documents_of_kinds};

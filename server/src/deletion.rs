@@ -1,7 +1,7 @@
 //! Removes what only the server holds of deleted tenants: history rows, a standalone node's account notes, policy texts and
 //! verdicts on drafts. The router removes the rest, and decides when. Also tells the node's other parts who is deleted.
 
-use crate::ai::judged;
+use crate::ai::verdicts::Verdicts;
 use crate::data_dir;
 use std::collections::BTreeSet;
 use std::io;
@@ -33,12 +33,13 @@ pub(crate) fn may_be_deleted(
 }
 
 /// Carries out suspensions and deletions on this node.
-pub(crate) fn start(api: &Api, history: History, dir: &Path, jobs: &JobRunner) {
+pub(crate) fn start(api: &Api, history: History, verdicts: Arc<Verdicts>, dir: &Path, jobs: &JobRunner) {
     let dir = dir.to_owned();
     tidegate_router::internal::carry_out_deletions(
         api,
         Arc::new(move |tenants: &BTreeSet<TenantId>, policies: &BTreeSet<String>| {
             remove_files(&dir, tenants, policies)?;
+            verdicts.remove_tenants(tenants)?;
             Ok(tidegate_history::internal::remove_tenants(&history, tenants.iter().copied())?)
         }),
         jobs,
@@ -54,5 +55,5 @@ fn remove_files(dir: &Path, tenants: &BTreeSet<TenantId>, policies: &BTreeSet<St
         let is_unused = |name: &str| name.strip_suffix(".toml").is_some_and(|hash| policies.contains(hash));
         remove(&data_dir::of(dir, cell).join("policies"), &is_unused)?;
     }
-    judged::remove_tenants(dir, tenants)
+    Ok(())
 }

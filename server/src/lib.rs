@@ -96,6 +96,7 @@ pub use tidegate_channels::provider::Account;
 pub mod internal {
     pub use crate::ai::minds::answerer;
     pub use crate::ai::replay::{Case, CaseReader, Comparison, Setup, decode_text};
+    pub use crate::ai::verdicts::Verdicts;
     pub use crate::bucket::BackupBucket;
     pub use crate::config::ai::embedder;
     pub use crate::config::encoding::read_utf8;

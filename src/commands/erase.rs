@@ -242,6 +242,7 @@ fn erase(dir: &Path, keys: &Keys, tenant: TenantId, whom: Whom, threads: &[Conve
             Store::sealed(tree, BlobLimits::default(), wall_clock(), Some(keys.clone())).context("the attachment directory")?;
         store.forget(tenant, threads).context("the customer's files")?;
     }
+    tidegate_server::internal::Verdicts::new(dir, vec![keys.clone()]).encrypt_old_drafts()?;
     // The node removes their search entries when it next starts.
     let history = tidegate_server::data_dir::meant(dir).0.join(tidegate_history::DIRECTORY);
     tidegate_history::note_erasure(&history, tenant, threads).context("the history's directory")?;

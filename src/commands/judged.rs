@@ -5,12 +5,11 @@
 use super::heard;
 use super::said::{Listener, Place, Said, listen};
 use crate::failure::Failure;
-use anyhow::{Context, anyhow};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::path::Path;
-use tidegate_server::ai::judged::files;
+use tidegate_server::internal::Verdicts;
 
 /// Texts that are wanted, by tenant, conversation and number.
 type Wanted = BTreeMap<(u64, String, u64), Option<String>>;
@@ -33,16 +32,7 @@ fn key(row: &Value, number: &str) -> Option<(u64, String, u64)> {
 }
 
 pub fn run(dir: &Path) -> Result<(), Failure> {
-    let mut rows: Vec<Value> = Vec::new();
-    for file in files(dir).iter().filter(|file| file.exists()) {
-        let shown = file.display();
-        let text = std::fs::read_to_string(file).with_context(|| format!("{shown} cannot be read")).map_err(Failure::Input)?;
-        // A deleted tenant leaves blank lines.
-        for (at, line) in text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty()) {
-            let row = serde_json::from_str(line).map_err(|error| Failure::Input(anyhow!("{shown}:{}: {error}", at + 1)))?;
-            rows.push(row);
-        }
-    }
+    let rows = Verdicts::read_all(dir).map_err(Failure::Input)?;
     let numbers = rows.iter().flat_map(|row| [key(row, "n"), key(row, "sent")]).flatten();
     let mut texts = Texts(numbers.map(|key| (key, None)).collect());
     let missed = listen(dir, None, &mut texts)?;

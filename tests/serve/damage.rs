@@ -131,7 +131,7 @@ async fn each_file(harm: fn(&Path), refused: &[&str]) {
         }
         let is_there = site.data.join(path).exists();
         if path.starts_with("drafts/") && is_there {
-            // Only this command reads them.
+            // A node would remove the damaged lines.
             site.run("answers judged ./node1").ends(3, &[name]);
             continue;
         }

@@ -47,6 +47,7 @@ mod ai;
 mod ai_cards;
 mod ai_channels;
 mod ai_dialogue;
+mod ai_drafts;
 mod ai_forms;
 mod ai_knowledge;
 mod ai_replay;

@@ -28,7 +28,9 @@ pub mod internal {
     pub use crate::blobs::store::drafts::{discard_drafts, drafts};
     pub use crate::events::store::remove_events;
     pub use crate::keys::expiry::keys_after;
-    pub use crate::keys::records::{Opened, customer_of, is_record_key, open_record, record_key, seal_record};
+    pub use crate::keys::records::{
+        Opened, customer_of, is_record_key, open_record, record_key, seal_in_conversation, seal_record,
+    };
     pub use crate::keys::shared::{blank_key, is_blank_key};
 
     /// The kind of a document's object.

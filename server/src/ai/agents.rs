@@ -3,17 +3,18 @@
 //! The seats of an agent share its settings, its FAQs and its model. An idle seat is two parked tasks: nothing polls for it.
 
 use super::AiConfig;
-use super::beside::{Beside, Helper};
+use super::beside::{Beside, DeskAssistant, Helper};
 use super::learning::{self, Pupil};
 use super::minds::{Counts, Current};
 use super::seats::{Order, Seat};
 use super::services::NodeServices;
+use super::verdicts::Verdicts;
 use crate::channels::Accounts;
 use crate::channels::web::Web;
 use futures_util::FutureExt as _;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use tidegate_ai::internal::Library;
@@ -94,14 +95,13 @@ impl Agents {
         accounts: &Accounts,
         documents: &Arc<Documents>,
         names: &Arc<NameTable>,
-        data_dir: &Path,
         leaves_asides: bool,
         jobs: &JobRunner,
     ) -> Arc<Self> {
         let this = Arc::new(Self {
             documents: Arc::clone(documents),
             names: Arc::clone(names),
-            beside: Arc::new(Beside::new(data_dir)),
+            beside: Arc::default(),
             counts: Arc::default(),
             leaves_asides,
             pupils: watch::Sender::default(),
@@ -130,8 +130,8 @@ impl Agents {
     }
 
     /// What drafts replies at the desks.
-    pub(crate) fn assistant(&self) -> Arc<dyn Assistant> {
-        self.beside.clone()
+    pub(crate) fn assistant(&self, verdicts: Arc<Verdicts>) -> Arc<dyn Assistant> {
+        Arc::new(DeskAssistant { beside: Arc::clone(&self.beside), verdicts })
     }
 
     /// What tries questions and searches documents for the API.

@@ -1,11 +1,10 @@
 //! Help for people: drafts from their tenant's AI agents, alerts, and a record of what they made of the drafts.
 
-use super::judged::Kept;
 use super::minds::Current;
+use super::verdicts::Verdicts;
 use parking_lot::RwLock;
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_ai::internal::{Answering, Audience, Finding};
 use tidegate_ai::mind::{BEFORE_MAX, Line, Question, Speaker};
@@ -32,19 +31,19 @@ pub(super) struct Helper {
 }
 
 /// The desks' assistant.
+pub(super) struct DeskAssistant {
+    pub(super) beside: Arc<Beside>,
+    pub(super) verdicts: Arc<Verdicts>,
+}
+
+/// What answers for each tenant.
+#[derive(Default)]
 pub(super) struct Beside {
     /// All AI agents of a tenant, in the order of the configuration.
     tenants: RwLock<BTreeMap<TenantId, Arc<[Helper]>>>,
-    dir: PathBuf,
-    /// Opened with the node's first AI agent.
-    kept: OnceLock<Option<Kept>>,
 }
 
 impl Beside {
-    pub(super) fn new(data_dir: &Path) -> Self {
-        Self { tenants: RwLock::default(), dir: data_dir.join("drafts"), kept: OnceLock::new() }
-    }
-
     pub(super) fn helpers(&self, tenant: TenantId) -> Option<Arc<[Helper]>> {
         self.tenants.read().get(&tenant).cloned()
     }
@@ -54,15 +53,13 @@ impl Beside {
             self.tenants.write().remove(&tenant);
             return;
         }
-        let report = |error: &anyhow::Error| tracing::error!("agents' verdicts on drafts are not saved: {error:#}");
-        self.kept.get_or_init(|| Kept::open(&self.dir).inspect_err(report).ok());
         self.tenants.write().insert(tenant, helpers.into());
     }
 }
 
-impl Assistant for Beside {
+impl Assistant for DeskAssistant {
     fn hint(&self, tenant: TenantId, question: &str, before: Vec<Said>) -> BoxFuture<Option<Hint>> {
-        let Some(minds) = self.helpers(tenant) else { return Box::pin(std::future::ready(None)) };
+        let Some(minds) = self.beside.helpers(tenant) else { return Box::pin(std::future::ready(None)) };
         let signals = Signals::of(question);
         let mood = match signals.mood {
             Mood::Angry => Some("angry"),
@@ -82,7 +79,7 @@ impl Assistant for Beside {
     }
 
     fn summary(&self, tenant: TenantId, said: Vec<Said>) -> BoxFuture<Option<String>> {
-        let Some(minds) = self.helpers(tenant) else { return Box::pin(std::future::ready(None)) };
+        let Some(minds) = self.beside.helpers(tenant) else { return Box::pin(std::future::ready(None)) };
         Box::pin(async move {
             let summed = async {
                 for Helper { mind, .. } in &*minds {
@@ -97,9 +94,7 @@ impl Assistant for Beside {
     }
 
     fn judged(&self, judged: Judged) {
-        if let Some(Some(kept)) = self.kept.get() {
-            kept.keep(&judged);
-        }
+        self.verdicts.record(judged);
     }
 }
 

@@ -8,7 +8,6 @@ mod beside;
 pub(crate) mod cards;
 pub(crate) mod documents;
 mod hand_over;
-pub mod judged;
 mod knowledge;
 pub mod learning;
 pub(crate) mod minds;
@@ -20,6 +19,7 @@ mod seats;
 mod services;
 pub(crate) mod start_form;
 pub mod trust;
+pub(crate) mod verdicts;
 
 pub(crate) use agents::Agents;
 pub(crate) use probe::{test, test_models};

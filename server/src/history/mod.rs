@@ -8,6 +8,7 @@ mod peers;
 mod retention_clock;
 mod upkeep;
 
+use crate::ai::verdicts::Verdicts;
 use crate::channels::Accounts;
 use crate::resources::Follower;
 use crate::shards::{Directory, State};
@@ -77,6 +78,7 @@ impl Running {
         transport: Option<Arc<dyn Transport>>,
         accounts: &Accounts,
         audit: Audit,
+        verdicts: Arc<Verdicts>,
         caught_up: tokio::sync::watch::Receiver<bool>,
     ) -> anyhow::Result<()> {
         self.account_names.add(accounts);
@@ -117,7 +119,7 @@ impl Running {
                 std::fs::metadata(path).map_or(0, |file| file.len())
             },
         );
-        upkeep::start(history.clone(), cells.clone(), Arc::clone(&self.account_names), audit, &self.jobs);
+        upkeep::start(history.clone(), cells.clone(), Arc::clone(&self.account_names), audit, verdicts, &self.jobs);
         self.jobs.start(trust);
         self.jobs.start(indexing::job(history.clone(), cells.clone()));
         Ok(())

@@ -2,6 +2,7 @@
 
 use super::host::NodeHost;
 use super::retention_clock::RetentionClock;
+use crate::ai::verdicts::Verdicts;
 use crate::channels::Accounts;
 use crate::resources::{Follower, InForce};
 use futures_util::future::BoxFuture;
@@ -52,8 +53,15 @@ impl Follower for AccountNames {
 }
 
 /// Each part is a job of its own, so that a long one delays no other.
-pub(super) fn start(history: History, cells: Cells, accounts: Arc<AccountNames>, audit: Audit, jobs: &JobRunner) {
-    let upkeep = Arc::new(Upkeep { history, cells, restored: Mutex::default() });
+pub(super) fn start(
+    history: History,
+    cells: Cells,
+    accounts: Arc<AccountNames>,
+    audit: Audit,
+    verdicts: Arc<Verdicts>,
+    jobs: &JobRunner,
+) {
+    let upkeep = Arc::new(Upkeep { history, cells, verdicts, restored: Mutex::default() });
     jobs.start(Job::new("history-erasure", Arc::clone(&upkeep), |upkeep| async move { upkeep.erasures().await }));
     jobs.start(Job::new("history-names", (Arc::clone(&upkeep), accounts), |(upkeep, accounts)| async move {
         upkeep.names_and_wall(&accounts).await;
@@ -90,6 +98,7 @@ fn has_come_from_another_shard(tenant: TenantId, node: &NodeHandle) -> bool {
 struct Upkeep {
     history: History,
     cells: Cells,
+    verdicts: Arc<Verdicts>,
     /// The tenants whose wall has its earlier counts. A restarted job must not add them again.
     restored: Mutex<HashSet<TenantId>>,
 }
@@ -236,6 +245,11 @@ impl Upkeep {
                 if let Err(error) = self.expire(tenant, node).await {
                     tracing::warn!("retention did not finish for tenant {tenant}, and goes on in an hour: {error}");
                 }
+            }
+            let verdicts = Arc::clone(&self.verdicts);
+            let history = self.history.clone();
+            if let Err(error) = blocking(move || verdicts.expire(&history)).await {
+                tracing::warn!("retention did not finish for AI drafts, and goes on in an hour: {error:#}");
             }
             // The tenants share one chain, so the one that keeps it longest decides.
             let cutoffs = self.tenants().into_iter().map(|(tenant, _)| self.history.cutoff(tenant, |kept| kept.audit));

@@ -16,6 +16,7 @@ mod reload;
 pub use builder::Builder;
 pub use reload::ReloadError;
 
+use crate::ai::verdicts::Verdicts;
 use crate::ai::{Agents, AiConfig};
 use crate::campaigns::{self, Campaigns};
 use crate::channels::web::Web;
@@ -204,7 +205,7 @@ impl Server {
         followers.push(forms.clone());
         let (accounts, machines) = (catalogue.accounts(), catalogue.ai_seats());
         let ai = provision::local_ai(ai, directory.as_deref());
-        let ai = Agents::new(&ai, &accounts, &documents, &names, dir, cells.iter().all(NodeBuilder::has_events), &jobs).await;
+        let ai = Agents::new(&ai, &accounts, &documents, &names, cells.iter().all(NodeBuilder::has_events), &jobs).await;
         let guard = security(dir, &secret)?;
         let key = Key::new("k1", secret.clone());
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
@@ -220,7 +221,9 @@ impl Server {
         monitor.export(cells.first().gauges());
         clock::follow_corrections(&cells, &jobs).await;
         let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
-        history.start(&cells, transport.clone(), &accounts, guard.1.clone(), caught_up.clone())?;
+        let verdicts = Verdicts::of_node(dir, &cells);
+        jobs.start(verdicts.upgrade_job(&cells));
+        history.start(&cells, transport.clone(), &accounts, guard.1.clone(), Arc::clone(&verdicts), caught_up.clone())?;
         followers.push(history.account_names());
         naming.start(&cells, &history.history, &jobs).await;
         let is_controlled = file.is_some() || !parts.admission.weights.is_empty();
@@ -261,7 +264,8 @@ impl Server {
             other_shards: forwarder.clone().map(|forwarder| forwarder as _),
         };
         host.node = Some(Arc::new(node));
-        let (local, (web, desk)) = (Local { cells: cells.clone(), assistant: ai.assistant(), blobs }, parts.sockets);
+        let (local, (web, desk)) =
+            (Local { cells: cells.clone(), assistant: ai.assistant(Arc::clone(&verdicts)), blobs }, parts.sockets);
         let routed = shards
             .as_ref()
             .map(|shards| Routed::start(shards, Some(local.clone()), &control, local.blobs.largest(), cells.first().gauges()));
@@ -387,7 +391,7 @@ impl Server {
         let around =
             Surrounding { cells: cells.clone(), api: api.clone(), host, channels: channels.clone(), shards: shards.clone() };
         let resources = Resources::new(catalogue, around);
-        crate::deletion::start(&api, history.history.clone(), dir, &jobs);
+        crate::deletion::start(&api, history.history.clone(), verdicts, dir, &jobs);
         followers.push(Arc::new(Limits {
             ai: Arc::downgrade(&ai),
             admission: controlled,

@@ -116,10 +116,19 @@ pub async fn read_back(dir: &Path, name: &str) {
     resume_the_webhook(&site, &recording).await;
     resume_wecom(&site, &mut lin, &recording).await;
     keep_serving(&site, &mut lin, &recording).await;
+    for node in 1..=site.nodes.len() {
+        let drafts = || std::fs::read_to_string(site.dir().join(format!("node{node}/drafts/judged.jsonl"))).unwrap_or_default();
+        crate::support::sip::until("encrypted drafts", || {
+            drafts().lines().all(|line| line.contains("encrypted_draft")).then_some(())
+        });
+    }
     site.kill();
     verify_journals(&site);
     for command in recording.commands.keys() {
         site.run(command);
+    }
+    if let Some((command, recorded)) = recording.commands.get_key_value("answers judged node1") {
+        matches(recorded, &site.run_json(command)).unwrap_or_else(|difference| panic!("tidegate {command}: {difference}"));
     }
 }
 

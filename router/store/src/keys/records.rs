@@ -1,9 +1,11 @@
 //! Keys for customer records, which are stored outside the log. Each record has a key of its own, so that it can be erased.
 //!
-//! The key store knows only conversations, so a record's key has a conversation id from a reserved range.
+//! The key store knows only conversations, so a record's key has a conversation id from a reserved range. A text about a
+//! conversation takes that conversation's key instead.
 
 use super::cache::By;
-use super::{Keys, UNREADABLE, Unsealed};
+use super::form::KeyId;
+use super::{Keys, UNREADABLE, Unsealed, sealed_name};
 use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
 use tidegate_model::port::PortError;
 
@@ -38,7 +40,32 @@ pub fn seal_record(keys: &Keys, tenant: TenantId, record: u64, text: &str) -> Re
     keys.settle().map(|()| sealed).map_err(|_| PortError::LogFailed)
 }
 
-/// Decrypts what [`seal_record`] gave. Blocking.
+/// Encrypts a text under the key that its conversation had at a wall-clock time; none if this node no longer has that key. It never
+/// creates a key, which would outlive an erasure. Blocking.
+pub fn seal_in_conversation(
+    keys: &Keys,
+    tenant: TenantId,
+    conversation: ConversationId,
+    written_ms: u64,
+    text: &str,
+) -> Result<Option<String>, PortError> {
+    let by = By::Conversation(tenant, conversation);
+    let look_up = || Ok(keys.table.find(by)?.held(by).map(|(slot, held)| (slot, *held)));
+    let Some((slot, held)) = keys.table.repairing(look_up).map_err(|_| UNREADABLE)? else {
+        return if keys.damaged_files().is_empty() { Ok(None) } else { Err(UNREADABLE) };
+    };
+    // A cluster's key may be dated by another node's clock, but its first generation follows no erasure.
+    let is_old_enough = held.made_ms <= written_ms || held.shared.is_some_and(|mark| mark.version.generation == 1);
+    if held.is_grave() || held.is_blank() || !is_old_enough {
+        return Ok(None);
+    }
+    let key = held.shared.map_or(KeyId { slot: slot ^ keys.inner.mark, draw: held.draw }, |mark| mark.key());
+    let mut nonce = [0; 16];
+    getrandom::fill(&mut nonce).map_err(|_| PortError::Closed)?;
+    Ok(Some(sealed_name(&held.secret, key, u128::from_le_bytes(nonce), text)))
+}
+
+/// Decrypts what [`seal_record`] or [`seal_in_conversation`] gave. Blocking.
 pub fn open_record(keys: &Keys, sealed: &str) -> Opened {
     match keys.unseal_name(sealed) {
         Some(Unsealed::Text(text)) => Opened::Text(text),

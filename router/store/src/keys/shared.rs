@@ -43,7 +43,7 @@ pub(in crate::keys) struct Mark {
 
 impl Mark {
     /// How texts name it.
-    fn key(&self) -> KeyId {
+    pub(super) fn key(&self) -> KeyId {
         KeyId::of(self.base << GENERATION_BITS | u64::from(self.version.generation))
     }
 }
@@ -106,7 +106,7 @@ impl Held {
     }
 
     /// See [`blank_key`].
-    fn is_blank(&self) -> bool {
+    pub(super) fn is_blank(&self) -> bool {
         !self.is_grave() && self.secret.0 == [0; 32]
     }
 
