@@ -91,7 +91,8 @@ impl LifecycleChanges {
 
     /// Removes the data of deleted tenants, until it is dropped.
     pub async fn remove_data(&self, people: &Administration, remove_from_server: RemoveFromServer) {
-        let (mut passes, mut pause) = (BTreeMap::new(), RETRY.0);
+        let mut passes = BTreeMap::new();
+        let mut pause = RETRY.0;
         loop {
             let round = people.deletion_round(&mut passes, &remove_from_server).await.map_err(|error| error.to_string());
             match round {
