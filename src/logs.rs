@@ -96,8 +96,9 @@ mod tests {
     }
 
     #[test]
-    fn a_directive_for_the_server_reaches_the_listener() {
+    fn a_directive_for_the_server_reaches_its_crates() {
         let all = super::with_current_targets("tidegate_server=info,tidegate_server::forwarding=debug");
-        assert!(all.ends_with(",tidegate_listener=info,tidegate_listener::forwarding=debug"), "{all}");
+        let added: Vec<&str> = all.split(',').skip(2).collect();
+        assert_eq!(added, ["tidegate_listener=info", "tidegate_feature=info", "tidegate_listener::forwarding=debug"]);
     }
 }
