@@ -4,11 +4,12 @@
 //! It refuses to know what a route does. Drive it: [`Api::allow`], [`body`], [`Query`] in each handler.
 
 use super::Api;
-use axum::body::{Body, Bytes};
+use axum::body::{Body, Bytes, HttpBody};
 use axum::extract::Request;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use futures_util::{StreamExt, TryStreamExt, stream};
 use tidegate_http::Problem;
 pub(super) use tidegate_http::fields::decimal;
 use tidegate_model::ids::{ConversationId, TenantId};
@@ -141,6 +142,23 @@ pub(super) async fn body(headers: &HeaderMap, body: Body, limit: usize) -> Resul
         Err(error) if is_limit(&error) => Err(too_large()),
         Err(_) => Err(Problem::malformed("the body is shorter than its declared length")),
     }
+}
+
+/// The middleware of a route whose fields are all optional: a missing body becomes `{}`.
+pub(super) async fn default_body(request: Request, next: Next) -> Response {
+    if request.body().size_hint().lower() > 0 {
+        return next.run(request).await;
+    }
+    // A chunked body may turn out to be empty. Nothing is read before the handler has admitted the request.
+    let or_empty_object = |body: Body| {
+        let mut chunks = body.into_data_stream().try_filter(|chunk| std::future::ready(!chunk.is_empty())).fuse();
+        let filled = async move {
+            let first = chunks.next().await.unwrap_or(Ok(Bytes::from_static(b"{}")));
+            stream::iter([first]).chain(chunks)
+        };
+        Body::from_stream(stream::once(filled).flatten())
+    };
+    next.run(request.map(or_empty_object)).await
 }
 
 fn is_limit(error: &axum::Error) -> bool {

@@ -128,7 +128,7 @@ struct Inner {
     look_ahead: OnceLock<what_if::LookAhead>,
     mail_sign_in: OnceLock<Arc<dyn mail_sign_in::MailSignIn>>,
     knowledge: OnceLock<Arc<dyn knowledge::KnowledgeService>>,
-    mounted: parking_lot::Mutex<Vec<Arc<mounted::MountedRoute>>>,
+    mounted: parking_lot::Mutex<Vec<Arc<tidegate_feature::internal::Endpoint>>>,
     erase_rows: OnceLock<erase::EraseRows>,
     moves: OnceLock<Arc<dyn moves::TenantMoves>>,
     drills: OnceLock<Vec<TenantId>>,
@@ -301,12 +301,14 @@ pub fn router_within(api: Api, time_max: Duration) -> Router {
     let mut router = Router::new();
     for op in operations::all() {
         let act = audit::act_of(&op);
-        let serve = match op.route.need {
-            Some(need) => {
-                op.route.serve.route_layer(axum::middleware::from_fn_with_state((api.clone(), need, act), audit::declared))
-            }
-            None => op.route.serve,
-        };
+        // Each layer runs before those above it.
+        let mut serve = op.route.serve;
+        if op.route.has_optional_body {
+            serve = serve.route_layer(axum::middleware::from_fn(checks::default_body));
+        }
+        if let Some(need) = op.route.need {
+            serve = serve.route_layer(axum::middleware::from_fn_with_state((api.clone(), need, act), audit::declared));
+        }
         router = router.route(op.path, serve);
     }
     mounted::add_to(router, &api)

@@ -27,6 +27,8 @@ pub(super) struct Route {
     pub(super) action: Option<&'static str>,
     /// Why a route that changes something is not audited.
     pub(super) exemption: Option<&'static str>,
+    /// A missing body is read as `{}`.
+    pub(super) has_optional_body: bool,
 }
 
 /// A handler without its type, so that axum's services are compiled once and not once for each route.
@@ -53,7 +55,7 @@ macro_rules! methods {
 methods!(get Get GET, put Put PUT, post Post POST, patch Patch PATCH, delete Delete DELETE);
 
 fn new(method: HttpMethod, name: &'static str, path: &'static str, serve: MethodRouter<Api>) -> Op {
-    let route = Route { method: name, serve, need: None, action: None, exemption: None };
+    let route = Route { method: name, serve, need: None, action: None, exemption: None, has_optional_body: false };
     let token = |_: &str| (shape::pattern("^[0-9a-f]{12}$"), "The token's public id.");
     let any_token = |_: &str| {
         (shape::any_text(), "The token's public id, `config:NAME` for a configured token, or `desk:TENANT` for desk tokens.")
@@ -77,7 +79,7 @@ pub(super) trait Declare: Sized {
     fn unaudited(self, reason: &'static str) -> Self;
     /// It takes an Idempotency-Key; a POST that creates or acts requires one.
     fn keyed(self, required: bool) -> Self;
-    /// It reads one JSON object of a named shape.
+    /// It reads one JSON object of a named shape. If no field is required, neither is the body.
     fn reads(self, name: &str, shape: RefOr<Schema>) -> Self;
     /// It reads text of these types, which may be empty.
     fn reads_text(self, kinds: &[&'static str], schema: RefOr<Schema>) -> Self;
@@ -110,8 +112,10 @@ impl Declare for Op {
             .problems(if required { &["idempotency-key-required"] } else { &[] })
     }
 
-    fn reads(self, name: &str, shape: RefOr<Schema>) -> Self {
-        self.json_body(name, shape).problems(&["too-deep", "too-many-values", "media-type"])
+    fn reads(mut self, name: &str, shape: RefOr<Schema>) -> Self {
+        self.route.has_optional_body = matches!(&shape, RefOr::T(Schema::Object(object)) if object.required.is_empty());
+        let op = if self.route.has_optional_body { self.optional_body() } else { self };
+        op.json_body(name, shape).problems(&["too-deep", "too-many-values", "media-type"])
     }
 
     fn reads_text(self, kinds: &[&'static str], schema: RefOr<Schema>) -> Self {

@@ -33,11 +33,11 @@ fn page(op: Op, after: RefOr<Schema>) -> Op {
 }
 
 fn erasing(op: Op) -> Op {
-    op.needs(Permission::EraseCustomers)
-        .keyed(false)
-        .optional_body()
-        .answers::<erase::Erasure>(200, "The erasure is durable.")
-        .problems(&["unknown-customer", "no-keys", "audit-failed"])
+    op.needs(Permission::EraseCustomers).keyed(false).answers::<erase::Erasure>(200, "The erasure is durable.").problems(&[
+        "unknown-customer",
+        "no-keys",
+        "audit-failed",
+    ])
 }
 
 /// Everything that is served.
@@ -686,7 +686,6 @@ fn events() -> Vec<Op> {
             "Update a webhook",
         ))
         .reads("ChangeWebhook", shape::object(&change))
-        .optional_body()
         .answer(200, "The updated webhook.", responses::webhook()),
         write(delete("/v1/tenants/{tenant}/webhooks/{id}", webhooks::remove).audited("webhook.remove").named(
             "webhooks",
@@ -701,7 +700,6 @@ fn events() -> Vec<Op> {
             "Rotate the secret; the old one also signs during a grace period",
         ))
         .reads("RotateWebhook", shape::object(&rotate))
-        .optional_body()
         .answer(200, "The new secret appears only in this response.", responses::webhook_with_secret()),
         write(post("/v1/tenants/{tenant}/webhooks/{id}/rewind", webhooks::rewind).audited("webhook.rewind").named(
             "webhooks",

@@ -85,8 +85,7 @@ pub(super) fn operations() -> Vec<Op> {
                 .audited("peak_plan.off")
                 .named("policies", "switchPeakPlanOff", "Switch a peak plan off")
                 .says("Contacts that it has diverted stay where they are, and callbacks stay due.")
-                .reads("SwitchPeakPlanOff", shape::object(&[]))
-                .optional_body(),
+                .reads("SwitchPeakPlanOff", shape::object(&[])),
         ),
     ]
 }
@@ -109,7 +108,7 @@ async fn on(Path((tenant, plan)): Path<(String, String)>, sent: Sent) -> Result<
 
 async fn off(Path((tenant, plan)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
     let (tenant, ready) = sent.json_at(&tenant, BODY_BYTES_MAX).await?;
-    Fields::read(if ready.body.is_empty() { b"{}" } else { &ready.body })?.end()?;
+    Fields::read(&ready.body)?.end()?;
     ready.once(&format!("{}/peak-plans/{plan}/off", tenant.0), switch(&ready, tenant, &plan, Millis(0))).await
 }
 
