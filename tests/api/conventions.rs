@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 /// Other crates serve all routes of these tags, or some.
 const OTHER_TAGS: [&str; 7] = ["workforce", "campaigns", "tools", "cards", "web", "mail", "desk"];
+const STALE: &str = "\"0000000000000000000000000000000000000000000000000000000000000000\"";
 
 struct Api {
     node: Node,
@@ -37,6 +38,19 @@ impl Api {
     #[track_caller]
     fn get(&self, path: &str) -> Value {
         self.send(self.request("GET", path)).good(200)
+    }
+
+    #[track_caller]
+    fn etag(&self, path: &str) -> String {
+        let read = self.send(self.request("GET", path));
+        let etag = read.head.lines().find_map(|line| line.strip_prefix("etag: "));
+        etag.unwrap_or_else(|| panic!("{path} has no ETag: {} {}", read.status, read.text)).trim().to_owned()
+    }
+
+    /// Creates a webhook that delivers nothing, and gives its path.
+    fn webhook(&self) -> String {
+        let body = json!({ "url": "https://receiver.example/hook", "paused": true });
+        format!("~/webhooks/{}", text(&self.send(self.request("POST", "~/webhooks").json(&body)).good(201)["id"]))
     }
 
     /// Starts a task, and gives the response.
@@ -86,4 +100,109 @@ fn a_missing_body_is_an_empty_object_where_no_field_is_required() {
         }
     }
     assert!(optional > 20, "{optional}");
+}
+
+#[test]
+fn no_write_succeeds_with_a_stale_etag() {
+    let api = Api::start();
+    let task = api.task("task");
+    let webhook = api.webhook();
+    api.send(api.request("POST", "~/customers").json(&json!({ "external_ids": ["wei"] }))).good(201);
+    let value = |part: &str| match part {
+        "{contact}" => text(&task["contact"]).to_owned(),
+        "{conversation}" => text(&task["conversation"]).to_owned(),
+        "{id}" => webhook.trim_start_matches("~/webhooks/").to_owned(),
+        "{customer}" => "wei".to_owned(),
+        _ if part.starts_with('{') => "1".to_owned(),
+        _ => part.to_owned(),
+    };
+    let mut refused = 0;
+    for Operation { method, path, described } in api.operations().into_iter().filter(|operation| operation.method != "GET") {
+        let path = path.split('/').map(value).collect::<Vec<_>>().join("/");
+        let response = api.send(api.request(&method, &path).key("stale").with("if-match", STALE));
+        assert!(described["responses"]["412"].is_object(), "{method} {path} does not declare 412");
+        // A handler that checks the condition itself may first find fault with the rest of the request.
+        let is_declared = described["parameters"].as_array().into_iter().flatten().any(|one| one["name"] == "If-Match");
+        let expected = if is_declared { &[400, 404, 412, 422][..] } else { &[412][..] };
+        assert!(expected.contains(&response.status), "{method} {path}: {} {}", response.status, response.text);
+        refused += usize::from(response.status == 412);
+    }
+    assert!(refused > 50, "{refused}");
+}
+
+#[test]
+fn a_write_needs_the_current_etag_and_its_retry_gets_the_first_response() {
+    let api = Api::start();
+    api.send(api.request("PUT", "/v1/tenants/8").json(&json!({ "name": "Acme", "size": "small" }))).good(201);
+    api.send(api.request("POST", "~/customers").json(&json!({ "external_ids": ["wei"] }))).good(201);
+    let contact = format!("~/contacts/{}", text(&api.task("task")["contact"]));
+    let webhook = api.webhook();
+    let account = "/v1/tenants/8/accounts/1";
+    for (method, resource, action, body, is_keyed) in [
+        ("PATCH", webhook.as_str(), "", json!({ "include_bodies": true }), true),
+        ("DELETE", webhook.as_str(), "", json!({}), true),
+        ("PUT", account, "", json!({ "name": "app", "delivery": "view", "weight": 2 }), true),
+        ("DELETE", account, "", json!({}), false),
+        ("DELETE", "~/customers/wei", "", json!({}), false),
+        ("POST", contact.as_str(), "/cancel", json!({ "reason": "duplicate" }), true),
+        ("PUT", "/v1/tenants/8", "", json!({ "name": "Apex" }), true),
+        ("POST", "/v1/tenants/8", "/suspend", json!({}), true),
+        ("DELETE", "/v1/tenants/8", "", json!({}), false),
+    ] {
+        let path = format!("{resource}{action}");
+        let write =
+            |key: &str, name: &str, value: &str| api.send(api.request(method, &path).key(key).with(name, value).json(&body));
+        let etag = api.etag(resource);
+        write(method, "if-match", STALE).problem(412, "changed");
+        write(method, "if-none-match", "*").problem(412, "changed");
+        assert_eq!(api.etag(resource), etag, "{method} {path}");
+
+        let first = write(method, "if-match", &etag);
+        assert!(first.status < 300, "{method} {path}: {}", first.text);
+        if is_keyed {
+            assert_eq!(write(method, "if-match", &etag).good(first.status), first.json(), "{method} {path}");
+        }
+        let late = write("another", "if-match", &etag);
+        assert!(late.status >= 400, "{method} {path}: {}", late.text);
+    }
+}
+
+#[test]
+fn if_none_match_only_creates() {
+    let api = Api::start();
+    let create = |name: &str| {
+        api.send(api.request("PUT", "/v1/tenants/8").with("if-none-match", "*").json(&json!({ "name": name, "size": "small" })))
+    };
+    api.send(api.request("PUT", "/v1/tenants/8").with("if-match", "*")).problem(412, "changed");
+    create("Acme").good(201);
+    create("Apex").problem(412, "changed");
+    assert_eq!(api.get("/v1/tenants/8")["name"], "Acme");
+}
+
+#[test]
+fn a_condition_is_checked_after_the_token() {
+    let api = Api::start();
+    let viewer = api.send(api.request("POST", "/v1/tokens").json(&json!({ "name": "wall", "role": "viewer" }))).good(201);
+    for (method, path) in [("PUT", "/v1/tenants/1/accounts/1"), ("POST", "/v1/tenants/1/webhooks")] {
+        let request = || Ask::new(method, path).with("if-match", STALE);
+        api.send(request()).problem(401, "unauthorised");
+        api.send(request().by(text(&viewer["token"]))).problem(403, "forbidden");
+    }
+    api.send(api.request("PUT", "/v1/tenants/9/accounts/1").with("if-match", STALE)).problem(404, "unknown-tenant");
+}
+
+#[test]
+fn of_simultaneous_writes_with_one_etag_only_one_succeeds() {
+    let api = Api::start();
+    let etag = api.etag("~/accounts/1");
+    let write = |weight: u16| {
+        let body = json!({ "name": "shop", "delivery": "view", "weight": weight });
+        api.send(api.request("PUT", "~/accounts/1").with("if-match", &etag).json(&body)).status
+    };
+    let mut statuses = std::thread::scope(|scope| {
+        let write = &write;
+        [2, 3, 4, 5].map(|weight| scope.spawn(move || write(weight))).map(|thread| thread.join().expect("no panic"))
+    });
+    statuses.sort_unstable();
+    assert_eq!(statuses, [200, 412, 412, 412]);
 }

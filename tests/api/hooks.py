@@ -4,7 +4,8 @@ A key names one write: schemathesis sends the same one with many bodies, which a
 fresh key instead, where it has a good one. A long poll waits for as long as it was asked to, so a good wait is cut to one
 second. If-Match and If-None-Match exclude each other; where a good case has both, one goes. So do a snooze's `for_ms` and
 `until`, which must be a time to come. A thread is merged into another, not into itself. A task has one start time, and none
-if it begins with a bot; its attributes are replaced or merged.
+if it begins with a bot; its attributes are replaced or merged. Some writes compare a condition with a read route before they read
+their body, so a made-up one would hide the rest of the case: these get only malformed conditions, and `conventions.rs` sends the others.
 """
 
 import datetime
@@ -49,3 +50,8 @@ def before_call(context, case, kwargs):
         headers["Idempotency-Key"] = uuid.uuid4().hex
     if "If-Match" in headers and headers.get("If-None-Match") == "*":
         del headers["If-None-Match"]
+    parameters = case.operation.definition.raw.get("parameters", [])
+    if any(one.get("description", "").startswith("The `ETag` of `GET ") for one in parameters):
+        for name, pattern in [("If-Match", r'\*|"[0-9a-f]{64}"'), ("If-None-Match", r"\*")]:
+            if re.fullmatch(pattern, str(headers.get(name))):
+                del headers[name]

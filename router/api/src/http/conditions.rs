@@ -1,7 +1,7 @@
 //! Conditional writes: the ETag of a resource, and `If-Match` and `If-None-Match` against it.
 
 use super::errors::to_problem;
-use super::op::Op;
+use super::op::{Declare, Op};
 use super::{policy, shape};
 use axum::http::HeaderMap;
 use tidegate_http::Problem;
@@ -47,9 +47,14 @@ impl Condition {
     }
 }
 
-/// Declares that an operation honours both headers.
+/// Declares that an operation's handler checks both headers.
 pub(super) fn conditional(op: Op) -> Op {
-    op.header("If-Match", shape::pattern("^(\\*|\"[0-9a-f]{64}\")$"), "Do this only if the resource still has this `etag`.")
+    with_headers(op.checks_conditions(), "Do this only if the resource still has this `etag`.")
+}
+
+/// Describes both headers.
+pub(super) fn with_headers(op: Op, if_match: &str) -> Op {
+    op.header("If-Match", shape::pattern("^(\\*|\"[0-9a-f]{64}\")$"), if_match)
         .header("If-None-Match", shape::words(&["*"]), "Do this only if the resource does not exist.")
         .problems(&["changed"])
 }

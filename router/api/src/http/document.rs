@@ -24,6 +24,8 @@ const DESCRIPTION: &str = "The platform API of a Tidegate node. Everything under
      scoped to the token's holder, the tenant and the path. Responses are cached in memory for 24 hours (the newest 4,096). \
      Logged commands are also deduplicated after that, and after a restart: customer commands within the tenant's last \
      `dedup_events` events (see its limits), and each seat's last sixteen commands.\n\n\
+     **Conditions.** A write that declares `If-Match` gets 412 if that or `If-None-Match` does not hold. Do not send \
+     them to other writes, which have no ETag to compare.\n\n\
      **Pagination.** A list returns `next`; pass it back as `after`. Cursors are opaque and stay valid while rows are added \
      and removed.\n\n\
      **Units.** Names end in their unit: `*_ms` are whole milliseconds; `*_at_ms`, `*_since_ms` and `*_until_ms` are log time \

@@ -20,6 +20,7 @@ mod document;
 mod edge;
 pub(crate) mod erase;
 mod errors;
+mod etags;
 mod explain;
 mod export;
 mod forward;
@@ -119,6 +120,7 @@ struct Inner {
     admins: ArcSwap<Admins>,
     /// By the tenant of the token; none for node-wide ones.
     answers: Mutex<HashMap<Option<TenantId>, idempotency::Answers>>,
+    conditional_writes: etags::Locks,
     drain: Arc<Notify>,
     wall: wall::Wall,
     rates: tidegate_people::rates::Rates,
@@ -173,6 +175,7 @@ impl Api {
             cells,
             admins: ArcSwap::from_pointee(admins),
             answers: Mutex::default(),
+            conditional_writes: etags::Locks::default(),
             drain,
             wall,
             rates,
@@ -299,10 +302,11 @@ pub fn router(api: Api) -> Router {
 /// As [`router`], with another longest time of a request.
 pub fn router_within(api: Api, time_max: Duration) -> Router {
     let mut router = Router::new();
-    for op in operations::all() {
-        let act = audit::act_of(&op);
+    let ops = operations::all();
+    for op in &ops {
+        let act = audit::act_of(op);
         // Each layer runs before those above it.
-        let mut serve = op.route.serve;
+        let mut serve = etags::serve(&api, op, &ops);
         if op.route.has_optional_body {
             serve = serve.route_layer(axum::middleware::from_fn(checks::default_body));
         }

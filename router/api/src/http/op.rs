@@ -15,7 +15,21 @@ use utoipa::openapi::{RefOr, Schema};
 /// Name of the security scheme of administration tokens.
 pub(super) const TOKEN_SCHEME: &str = "platform_token";
 
+/// The path of a tenant.
+pub(super) const TENANT: &str = "/v1/tenants/{tenant}";
+
 pub(super) type Op = Operation<Route>;
+
+/// What a route does with `If-Match` and `If-None-Match`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Conditions {
+    /// It refuses them. This is the default of a write.
+    Refused,
+    /// They are left to its handler.
+    OfHandler,
+    /// They are held against the read route with this path.
+    Of(&'static str),
+}
 
 /// What the router needs of an operation.
 pub(super) struct Route {
@@ -29,6 +43,11 @@ pub(super) struct Route {
     pub(super) exemption: Option<&'static str>,
     /// A missing body is read as `{}`.
     pub(super) has_optional_body: bool,
+    /// It takes an Idempotency-Key.
+    pub(super) is_keyed: bool,
+    pub(super) conditions: Conditions,
+    /// The fields that a read's ETag covers.
+    pub(super) etag: Option<&'static [&'static str]>,
 }
 
 /// A handler without its type, so that axum's services are compiled once and not once for each route.
@@ -55,7 +74,18 @@ macro_rules! methods {
 methods!(get Get GET, put Put PUT, post Post POST, patch Patch PATCH, delete Delete DELETE);
 
 fn new(method: HttpMethod, name: &'static str, path: &'static str, serve: MethodRouter<Api>) -> Op {
-    let route = Route { method: name, serve, need: None, action: None, exemption: None, has_optional_body: false };
+    let conditions = if name == "GET" { Conditions::OfHandler } else { Conditions::Refused };
+    let route = Route {
+        method: name,
+        serve,
+        need: None,
+        action: None,
+        exemption: None,
+        has_optional_body: false,
+        is_keyed: false,
+        conditions,
+        etag: None,
+    };
     let token = |_: &str| (shape::pattern("^[0-9a-f]{12}$"), "The token's public id.");
     let any_token = |_: &str| {
         (shape::any_text(), "The token's public id, `config:NAME` for a configured token, or `desk:TENANT` for desk tokens.")
@@ -79,6 +109,12 @@ pub(super) trait Declare: Sized {
     fn unaudited(self, reason: &'static str) -> Self;
     /// It takes an Idempotency-Key; a POST that creates or acts requires one.
     fn keyed(self, required: bool) -> Self;
+    /// The last declared response has an ETag: its own, or else a hash of these fields, or else of the whole body.
+    fn tagged(self, fields: &'static [&'static str]) -> Self;
+    /// It changes what the [tagged](Self::tagged) read route at `path` returns. A POST must fail if that is missing.
+    fn changes(self, path: &'static str) -> Self;
+    /// Its handler checks `If-Match` and `If-None-Match`.
+    fn checks_conditions(self) -> Self;
     /// It reads one JSON object of a named shape. If no field is required, neither is the body.
     fn reads(self, name: &str, shape: RefOr<Schema>) -> Self;
     /// It reads text of these types, which may be empty.
@@ -103,13 +139,29 @@ impl Declare for Op {
         self
     }
 
-    fn keyed(self, required: bool) -> Self {
+    fn keyed(mut self, required: bool) -> Self {
+        self.route.is_keyed = true;
         let says = "Identifies this write. A retry with the same key on the same path is applied once and gets the original response. \
              Use a fresh random value for each new write.";
         self.parameter("Idempotency-Key", ParameterIn::Header, required, shape::key(), says)
             .problems(&["bad-parameter", "unknown-parameter", "idempotency-conflict", "idempotency-under-way"])
             .problems(&["busy", "closed", "log-failed", "poisoned"])
             .problems(if required { &["idempotency-key-required"] } else { &[] })
+    }
+
+    fn tagged(mut self, fields: &'static [&'static str]) -> Self {
+        self.route.etag = Some(fields);
+        self.with_header("ETag", "For `If-Match`.")
+    }
+
+    fn changes(mut self, path: &'static str) -> Self {
+        self.route.conditions = Conditions::Of(path);
+        super::conditions::with_headers(self, &format!("The `ETag` of `GET {path}`. Do this only if it is still the same."))
+    }
+
+    fn checks_conditions(mut self) -> Self {
+        self.route.conditions = Conditions::OfHandler;
+        self
     }
 
     fn reads(mut self, name: &str, shape: RefOr<Schema>) -> Self {

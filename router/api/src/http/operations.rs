@@ -5,7 +5,7 @@
 
 use super::audit::CUSTOMER;
 use super::document::responses;
-use super::op::{Declare, Op, delete, get, patch, post, put};
+use super::op::{Conditions, Declare, Op, delete, get, patch, post, put};
 use super::shape::{self, any_text, anything, integer, pattern};
 use super::tokens::DESK_LIFE_S_MAX;
 use super::vocabulary::Vocabulary;
@@ -23,6 +23,9 @@ use tidegate_store::events::{EVENT_TYPES, PATTERNS_MAX};
 use utoipa::openapi::{RefOr, Schema};
 
 const NAME: usize = NAME_BYTES_MAX;
+const ACCOUNT: &str = "/v1/tenants/{tenant}/accounts/{account}";
+const VOCABULARY: &str = "/v1/tokens/{id}/vocabulary";
+const WEBHOOK: &str = "/v1/tenants/{tenant}/webhooks/{id}";
 
 const AS_WRITTEN: &str = "Sort the page by the provider's timestamps: a message that arrived up to two seconds out of order is shown where it was \
      written, without its `late` item.";
@@ -59,7 +62,7 @@ pub(super) fn all() -> Vec<Op> {
     ops.extend(guarded());
     ops.push(super::tenant_audit::operation());
     ops.extend(super::workplace::operations());
-    ops
+    ops.into_iter().map(|op| if op.route.conditions == Conditions::Refused { op.problems(&["changed"]) } else { op }).collect()
 }
 
 /// Tokens, the audit, sign-in.
@@ -112,13 +115,15 @@ fn guarded() -> Vec<Op> {
             .reads("RotateToken", shape::object(&rotate))
             .answer(200, "The token with its new secret.", responses::token_with_secret())
             .problems(&["unknown-token", "audit-failed", "no-such-route"]),
-        get("/v1/tokens/{id}/vocabulary", tokens::vocabulary)
+        get(VOCABULARY, tokens::vocabulary)
             .named("access", "getTokenVocabulary", "Read which release's values a token gets")
             .needs(Permission::ManageTokens)
             .answer(200, "The release; `0.3` unless the token is pinned.", responses::vocabulary())
+            .tagged(&[])
             .problems(&["unknown-token", "unknown-parameter", "no-such-route"]),
-        put("/v1/tokens/{id}/vocabulary", tokens::pin)
+        put(VOCABULARY, tokens::pin)
             .audited("token.pin")
+            .changes(VOCABULARY)
             .named("access", "putTokenVocabulary", "Pin a token to the values of an earlier release")
             .says(
                 "For clients generated from that release's document. The secret stays the same. Later transcript kinds read \
@@ -486,6 +491,7 @@ fn contacts() -> Vec<Op> {
             .named("contacts", "readContact", "Get an open contact")
             .needs(Permission::ReadFloor)
             .answers::<conversations::Contact>(200, "The contact.")
+            .tagged(&[])
             .problems(&["unknown-contact", "unknown-parameter"]),
         get("/v1/tenants/{tenant}/contacts/{contact}/explanation", explain::contact)
             .named("contacts", "explainContact", "Explain how an open or ended contact was routed")
@@ -516,21 +522,24 @@ fn people() -> Vec<Op> {
             .needs(Permission::ReadFloor)
             .answers::<roster::AccountList>(200, "The complete list.")
             .problems(&["unknown-parameter"]),
-        get("/v1/tenants/{tenant}/accounts/{account}", roster::read_one_account)
+        get(ACCOUNT, roster::read_one_account)
             .named("accounts", "readAccount", "Get a channel account")
             .needs(Permission::ReadFloor)
             .answers::<roster::Account>(200, "The account.")
+            .tagged(&[])
             .problems(&["unknown-account", "unknown-parameter"]),
-        put("/v1/tenants/{tenant}/accounts/{account}", roster::account)
+        put(ACCOUNT, roster::account)
             .audited("account.write")
+            .changes(ACCOUNT)
             .named("accounts", "putAccount", "Create or update a channel account")
             .needs(Permission::WriteAccounts)
             .keyed(false)
             .reads("PutAccount", shape::object(&account))
             .answer(200, "The change is logged and in effect.", Some(("application/json", roster::account_written())))
             .problems(&writes),
-        delete("/v1/tenants/{tenant}/accounts/{account}", roster::remove_account)
+        delete(ACCOUNT, roster::remove_account)
             .audited("account.remove")
+            .changes(ACCOUNT)
             .named("accounts", "removeAccount", "Remove a channel account")
             .says("This frees its place. Its past contacts stay in the history.")
             .needs(Permission::WriteAccounts)
@@ -589,6 +598,7 @@ fn policies() -> Vec<Op> {
             .problems(&["unknown-policy", "unknown-parameter"]),
         put("/v1/tenants/{tenant}/policy", policy::write)
             .audited("policy.activate")
+            .checks_conditions()
             .named("policies", "putPolicy", "Activate a policy")
             .says(
                 "TOML of at most 128 KiB, fully validated before it is logged. Offers, assignments and queue positions survive \
@@ -642,7 +652,7 @@ fn events() -> Vec<Op> {
     change.extend(settings());
     let rotate = [("keep_old_s", false, integer(0, 7 * 86_400)), ("secret", false, secret())];
     let one = |op: Op| op.problems(&["no-webhooks", "unknown-webhook", "busy", "closed"]);
-    let write = |op: Op| one(op.needs(Permission::ManageWebhooks).keyed(false));
+    let write = |op: Op| one(op.needs(Permission::ManageWebhooks).keyed(false).changes(WEBHOOK));
     vec![
         get("/v1/tenants/{tenant}/events", stream::read)
             .named("events", "streamEvents", "Stream a tenant's events (server-sent events)")
@@ -675,25 +685,18 @@ fn events() -> Vec<Op> {
             .reads("CreateWebhook", shape::object(&create))
             .answer(201, "The webhook is active.", responses::webhook_with_secret())
             .problems(&["no-webhooks", "limit-reached", "busy", "closed"]),
-        one(get("/v1/tenants/{tenant}/webhooks/{id}", webhooks::read)
+        one(get(WEBHOOK, webhooks::read)
             .named("webhooks", "readWebhook", "Get a webhook")
             .needs(Permission::ReadWebhooks)
             .answer(200, "The webhook.", responses::webhook())
+            .tagged(&["created_ms", "url", "types", "include_bodies", "paused", "secrets"])
             .problems(&["unknown-parameter"])),
-        write(patch("/v1/tenants/{tenant}/webhooks/{id}", webhooks::change).audited("webhook.change").named(
-            "webhooks",
-            "changeWebhook",
-            "Update a webhook",
-        ))
-        .reads("ChangeWebhook", shape::object(&change))
-        .answer(200, "The updated webhook.", responses::webhook()),
-        write(delete("/v1/tenants/{tenant}/webhooks/{id}", webhooks::remove).audited("webhook.remove").named(
-            "webhooks",
-            "removeWebhook",
-            "Delete a webhook",
-        ))
-        .answer(200, "The webhook is deleted.", Some(("application/json", shape::open_object(&[("removed", shape::switch())]))))
-        .problems(&webhooks::BODY_PROBLEMS),
+        write(patch(WEBHOOK, webhooks::change).audited("webhook.change").named("webhooks", "changeWebhook", "Update a webhook"))
+            .reads("ChangeWebhook", shape::object(&change))
+            .answer(200, "The updated webhook.", responses::webhook()),
+        write(delete(WEBHOOK, webhooks::remove).audited("webhook.remove").named("webhooks", "removeWebhook", "Delete a webhook"))
+            .answer(200, "The webhook is deleted.", Some(("application/json", shape::open_object(&[("removed", shape::switch())]))))
+            .problems(&webhooks::BODY_PROBLEMS),
         write(post("/v1/tenants/{tenant}/webhooks/{id}/rotate", webhooks::rotate).audited("webhook.rotate").named(
             "webhooks",
             "rotateWebhook",

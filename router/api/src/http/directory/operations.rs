@@ -11,6 +11,7 @@ use tidegate_store::auth::Permission;
 use utoipa::openapi::{RefOr, Schema};
 
 const TAG: &str = "customers";
+const CUSTOMER: &str = "/v1/tenants/{tenant}/customers/{customer}";
 
 fn country() -> RefOr<Schema> {
     shape::pattern("^[A-Z]{2}$")
@@ -51,11 +52,12 @@ fn reads() -> [Op; 3] {
         .query("blocked", shape::switch(), "Only blocked customers.")
         .answers::<CustomerPage>(200, "A page of customers, newest first.")
         .problems(&["bad-parameter"]);
-    let one = get("/v1/tenants/{tenant}/customers/{customer}", super::read)
+    let one = get(CUSTOMER, super::read)
         .audited("customer.read")
         .named(TAG, "getCustomer", "Read a customer")
         .says("The id of a merged record gives the customer that it is merged into.")
-        .answers::<CustomerView>(200, "The customer.");
+        .answers::<CustomerView>(200, "The customer.")
+        .tagged(&[]);
     let contacts = max(get("/v1/tenants/{tenant}/customers/{customer}/contacts", contacts::of_customer))
         .audited("customer.contacts")
         .named(TAG, "listCustomerContacts", "List a customer's contacts on all channels")
@@ -77,15 +79,16 @@ fn writes() -> [Op; 7] {
         .reads("CreateCustomer", details())
         .answers::<CustomerRef>(201, "The customer is saved.")
         .problems(&["identity-in-use"]);
-    let edit = conditions::conditional(patch("/v1/tenants/{tenant}/customers/{customer}", super::edit))
+    let edit = conditions::conditional(patch(CUSTOMER, super::edit))
         .audited("customer.edit")
         .named(TAG, "updateCustomer", "Change a customer")
         .says("Each given field replaces the old one whole. The id or identity of a merged record changes that record.")
         .reads("UpdateCustomer", details())
         .answers::<CustomerView>(200, "The customer.")
         .problems(&["identity-in-use"]);
-    let remove = delete("/v1/tenants/{tenant}/customers/{customer}", super::remove)
+    let remove = delete(CUSTOMER, super::remove)
         .audited("customer.remove")
+        .changes(CUSTOMER)
         .named(TAG, "removeCustomer", "Remove a record from the directory")
         .says(
             "Conversations and blocks stay, and records that were merged into it become separate again. See also `eraseCustomer`.",
@@ -93,20 +96,24 @@ fn writes() -> [Op; 7] {
         .answers::<CustomerRef>(200, "The record is removed.");
     let merge = put("/v1/tenants/{tenant}/customers/{customer}/merge", super::merge)
         .audited("customer.merge")
+        .changes(CUSTOMER)
         .named(TAG, "mergeCustomer", "Merge a customer into another")
         .reads("MergeCustomer", shape::object(&[("into", true, shape::line(1, CUSTOMER_BYTES_MAX))]))
         .answers::<CustomerView>(200, "The merged customer.");
     let unmerge = delete("/v1/tenants/{tenant}/customers/{customer}/merge", super::unmerge)
         .audited("customer.unmerge")
+        .changes(CUSTOMER)
         .named(TAG, "unmergeCustomer", "Undo the merge of a record")
         .answers::<CustomerView>(200, "The customer that the record is now.");
     let block = put("/v1/tenants/{tenant}/customers/{customer}/block", super::block)
         .audited("customer.block")
+        .changes(CUSTOMER)
         .named(TAG, "blockCustomer", "Refuse a customer's calls and messages on every channel")
         .answers::<CustomerView>(200, "The customer.")
         .problems(&["contradictory"]);
     let unblock = delete("/v1/tenants/{tenant}/customers/{customer}/block", super::unblock)
         .audited("customer.unblock")
+        .changes(CUSTOMER)
         .named(TAG, "unblockCustomer", "Remove a block, also that of an erased customer")
         .answers::<CustomerView>(200, "The customer.");
     [create, edit, remove, merge, unmerge, block, unblock]

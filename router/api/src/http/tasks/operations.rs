@@ -84,6 +84,7 @@ pub(in crate::http) fn operations() -> Vec<Op> {
     let cancel = post("/v1/tenants/{tenant}/contacts/{contact}/cancel", super::cancel)
         .named("contacts", "cancelContact", "Cancel a contact that no agent is serving")
         .says("It ends as `cancelled`, which counts neither as abandoned nor towards the service level.")
+        .changes("/v1/tenants/{tenant}/contacts/{contact}")
         .keyed(true)
         .reads("CancelContact", shape::object(&[("reason", true, name())]))
         .answers::<ContactChanged>(200, "The contact has ended.")

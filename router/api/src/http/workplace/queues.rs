@@ -29,6 +29,7 @@ pub(super) fn operations() -> Vec<Op> {
     let editing = |op: Op| {
         op.needs(Permission::WritePolicy)
             .keyed(false)
+            .checks_conditions()
             .header("If-Match", shape::pattern("^(\\*|\"[0-9a-f]{64}\")$"), "Change the queue only if it still has this ETag.")
             .problems(&["unknown-policy", "policy-invalid", "policy-changed", "policy-under-way"])
             .problems(&["queue-in-use", "contradictory", "limit-reached"])

@@ -4,7 +4,7 @@ use super::BODY_BYTES_MAX;
 use crate::http::errors::to_problem;
 use crate::http::idempotency::Answer;
 use crate::http::json::Fields;
-use crate::http::op::{Declare, Op, delete, get, post, put};
+use crate::http::op::{Declare, Op, TENANT, delete, get, post, put};
 use crate::http::request::{Asked, Sent};
 use crate::http::{Api, checks, shape};
 use axum::Json;
@@ -101,6 +101,7 @@ pub(super) fn operations() -> Vec<Op> {
     let switch = |op: Op| {
         op.needs(Permission::WriteAccounts)
             .keyed(false)
+            .changes(TENANT)
             .reads("SwitchTenant", shape::object(&[]))
             .answers::<TenantRow>(200, "It is in force on every node that answers.")
             .problems(&["contradictory"])
@@ -110,12 +111,14 @@ pub(super) fn operations() -> Vec<Op> {
             .named("tenants", "listTenants", "List tenants")
             .needs(Permission::ReadFigures)
             .answers::<TenantList>(200, "The complete list."),
-        get("/v1/tenants/{tenant}", read)
+        get(TENANT, read)
             .named("tenants", "readTenant", "Get a tenant")
             .needs(Permission::ReadFigures)
-            .answers::<TenantRow>(200, "The tenant."),
-        put("/v1/tenants/{tenant}", write)
+            .answers::<TenantRow>(200, "The tenant.")
+            .tagged(&["name", "state"]),
+        put(TENANT, write)
             .audited("tenant.write")
+            .changes(TENANT)
             .named("tenants", "putTenant", "Create or rename a tenant")
             .says(
                 "A new tenant has the account 1, and the policy of its `template` or a copy of another tenant's; by default, the queue \
@@ -141,8 +144,9 @@ pub(super) fn operations() -> Vec<Op> {
         switch(post("/v1/tenants/{tenant}/resume", resume).audited("tenant.resume"))
             .named("tenants", "resumeTenant", "Resume a suspended tenant")
             .says("The token must not be limited to one tenant."),
-        delete("/v1/tenants/{tenant}", remove)
+        delete(TENANT, remove)
             .audited("tenant.delete")
+            .changes(TENANT)
             .named("tenants", "deleteTenant", "Delete a tenant and all of its data")
             .says("It cannot be undone, and the id is never used again. The token must not be limited to one tenant.")
             .needs(Permission::EraseCustomers)

@@ -152,9 +152,11 @@ pub(super) fn operations() -> Vec<Op> {
         get("/v1/tenants/{tenant}/practice-results/{item}", read_result)
             .named(TAG, "getPracticeResult", "Read a result with its latest attempt")
             .answers::<PracticeResult>(200, "The result.")
+            .tagged(&[])
             .problems(&["unknown-item"]),
         delete("/v1/tenants/{tenant}/practice-results/{item}", remove_result)
             .audited("practice.remove")
+            .changes("/v1/tenants/{tenant}/practice-results/{item}")
             .named(TAG, "removePracticeResult", "Remove a result")
             .answers::<PracticeSummary>(200, "The result that was removed.")
             .problems(&["unknown-item"]),
