@@ -206,3 +206,51 @@ fn of_simultaneous_writes_with_one_etag_only_one_succeeds() {
     statuses.sort_unstable();
     assert_eq!(statuses, [200, 412, 412, 412]);
 }
+
+#[test]
+fn the_name_of_an_account_reads_back() {
+    let api = Api::start();
+    let etags = ["app", "kiosk"].map(|name| {
+        api.send(api.request("PUT", "~/accounts/2").json(&json!({ "name": name, "delivery": "view" }))).good(200);
+        assert_eq!(api.get("~/accounts/2")["name"], name);
+        let channels = api.get("~/channels");
+        let channel = channels["channels"].as_array().expect("channels").iter().find(|channel| channel["account"] == 2);
+        assert_eq!(channel.expect("the account")["name"], name);
+        api.etag("~/accounts/2")
+    });
+    assert_ne!(etags[0], etags[1]);
+    assert_eq!(api.get("~/accounts/1")["name"], "shop");
+}
+
+#[test]
+fn a_body_that_was_read_can_be_put_back() {
+    let api = Api::start();
+    let inbox = json!({
+        "settings": { "identity_key_files": { "k1": "key" } },
+        "secrets": { "key": "0123456789abcdef0123456789abcdef" },
+        "files": { "note.txt": { "text": "hello" } },
+    });
+    for (path, body) in [
+        ("/v1/tenants/8", json!({ "size": "small" })),
+        ("/v1/tenants/8", json!({ "name": "Acme" })),
+        ("~/agents/9", json!({ "name": "Ann", "skills": { "sales": 4 }, "login": "ann", "attributes": { "team": "a" } })),
+        ("~/agents/10", json!({ "name": "Bo" })),
+        ("~/accounts/2", json!({ "name": "app", "delivery": "view" })),
+        ("~/accounts/3", json!({ "name": "sms", "delivery": "push", "queue": "sales", "answerable_s": 600, "answers": 5 })),
+        ("~/resources/inbox/help", inbox),
+    ] {
+        let put = |body: &Value| api.send(api.request("PUT", path).json(body));
+        let written = put(&body);
+        assert!(written.status < 300, "{path}: {}", written.text);
+        let mut read = api.get(path);
+        put(&read).good(200);
+        let again = api.get(path);
+        // A resource gets a new revision with each write.
+        if path.contains("/resources/") {
+            read["etag"] = again["etag"].clone();
+        }
+        assert_eq!(again, read, "{path}");
+        read["colour"] = json!("red");
+        put(&read).problem(422, "unknown-field");
+    }
+}

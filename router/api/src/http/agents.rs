@@ -134,7 +134,7 @@ pub(super) fn operations() -> Vec<Op> {
             )
             .needs(Permission::WriteRoster)
             .keyed(false)
-            .reads("PutAgent", shape::object(&agent))
+            .reads("PutAgent", shape::with_read_only(&agent, &roster::AGENT_READ_ONLY))
             .shape("AgentWritten", roster::agent_written())
             .answer(200, "The change is logged and in effect.", json("AgentWritten"))
             .problems(&["contradictory", "limit-reached", "no-policy", "resource-in-use"]),

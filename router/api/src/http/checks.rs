@@ -4,6 +4,7 @@
 //! It refuses to know what a route does. Drive it: [`Api::allow`], [`body`], [`Query`] in each handler.
 
 use super::Api;
+use super::json::Fields;
 use axum::body::{Body, Bytes, HttpBody};
 use axum::extract::Request;
 use axum::http::{HeaderMap, StatusCode, header};
@@ -170,6 +171,17 @@ fn is_limit(error: &axum::Error) -> bool {
         source = error.source();
     }
     false
+}
+
+/// Reads a body that may be what a `GET` returned: without its `read_only` fields, and without those of `nullable` that are null.
+pub(super) fn writable_fields(body: &[u8], read_only: &[&'static str], nullable: &[&'static str]) -> Result<Fields, Problem> {
+    let fields = Fields::read(body)?;
+    let value: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
+    let nulls = nullable.iter().filter(|name| value[**name].is_null());
+    for name in read_only.iter().chain(nulls).copied().filter(|name| fields.has(name)) {
+        fields.any(name)?;
+    }
+    Ok(fields)
 }
 
 /// Checks the Content-Type of a body.

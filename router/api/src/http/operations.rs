@@ -512,8 +512,9 @@ fn people() -> Vec<Op> {
         ("name", true, shape::line(1, NAME)),
         ("delivery", true, shape::words(&["view", "push"])),
         ("weight", false, integer(1, roster::UNITS_MAX as u64)),
-        ("queue", false, shape::line(0, NAME)),
+        ("queue", false, shape::or_null(shape::line(0, NAME))),
         ("answerable_s", false, integer(0, roster::ANSWERABLE_MAX_S as u64)),
+        ("answers", false, integer(0, u16::MAX.into())),
     ];
     let writes = ["contradictory", "limit-reached", "no-policy"];
     vec![
@@ -534,7 +535,7 @@ fn people() -> Vec<Op> {
             .named("accounts", "putAccount", "Create or update a channel account")
             .needs(Permission::WriteAccounts)
             .keyed(false)
-            .reads("PutAccount", shape::object(&account))
+            .reads("PutAccount", shape::with_read_only(&account, &roster::ACCOUNT_READ_ONLY))
             .answer(200, "The change is logged and in effect.", Some(("application/json", roster::account_written())))
             .problems(&writes),
         delete(ACCOUNT, roster::remove_account)

@@ -9,7 +9,6 @@ use super::checks;
 use super::conditions::{Condition, Etag};
 use super::errors::to_problem;
 use super::idempotency::Answer;
-use super::json::Fields;
 use super::names::Names;
 use super::request::{Asked, Sent};
 use super::seats::PresenceWord;
@@ -48,6 +47,10 @@ pub const UNITS_MAX: i64 = 64;
 pub(super) const COST_MAX_MS: i64 = 1 << 31;
 /// Longest time for which a customer can be answered, in seconds: 30 days.
 pub(super) const ANSWERABLE_MAX_S: i64 = 30 * 86_400;
+/// The fields of an [`Agent`] that a `PUT` ignores.
+pub(super) const AGENT_READ_ONLY: [&str; 3] = ["seat", "presence", "etag"];
+/// The fields of an [`Account`] that a `PUT` ignores.
+pub(super) const ACCOUNT_READ_ONLY: [&str; 1] = ["account"];
 
 /// The parts of an agent that stay as they are when a request leaves them out.
 struct Details {
@@ -165,7 +168,7 @@ async fn write_agent(
 }
 
 fn read_agent(body: &[u8]) -> Result<(AgentProfile, Details), Problem> {
-    let fields = Fields::read(body)?;
+    let fields = checks::writable_fields(body, &AGENT_READ_ONLY, &[])?;
     let disabled = fields.flag("disabled")?;
     let login = fields.any("login").ok();
     if login.as_ref().is_some_and(|login| !login.is_string() && !login.is_null()) {
@@ -195,7 +198,7 @@ pub(super) fn read_attributes(value: Value) -> Result<Map<String, Value>, Proble
 }
 
 fn read_account(body: &[u8]) -> Result<AccountProfile, Problem> {
-    let fields = Fields::read(body)?;
+    let fields = checks::writable_fields(body, &ACCOUNT_READ_ONLY, &["queue"])?;
     let name = fields.text("name", 1..=NAME_BYTES_MAX)?;
     let delivery = fields.word("delivery", &[("view", Delivery::View), ("push", Delivery::Push)], None)?;
     let weight = fields.integer("weight", 1..=UNITS_MAX, Some(1))?;
@@ -276,6 +279,9 @@ pub(super) enum DeliveryWord {
 #[derive(Serialize, ToSchema)]
 pub(super) struct Account {
     account: u32,
+    /// That of its inbox or channel, or else the one last written, if the history has it. `listAccounts` leaves it out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<String>,
     delivery: DeliveryWord,
     /// Capacity units that one contact uses.
     weight: u16,
@@ -395,6 +401,7 @@ fn account_of(view: &AccountView, names: &Names) -> Account {
     };
     Account {
         account: view.account.0,
+        name: None,
         delivery,
         weight: view.weight,
         queue: names.text(view.queue.0),
@@ -422,7 +429,11 @@ pub(super) async fn read_one_account(
     let views = api.node(tenant).query(tenant, |machine| machine.accounts()).await.map_err(|error| Problem::of_port(&error))?;
     let view = views.iter().find(|view| view.account == id);
     let view = view.ok_or_else(|| Problem::not_found("unknown-account", "the tenant has no such channel account"))?;
-    Ok(Json(account_of(view, &Names::read(api, tenant).await?)))
+    let name = match api.configured_accounts(tenant).into_iter().find(|one| one.account == id) {
+        Some(configured) => Some(configured.name),
+        None => api.account_names(tenant).await.remove(&id),
+    };
+    Ok(Json(Account { name, ..account_of(view, &Names::read(api, tenant).await?) }))
 }
 
 /// GET the queues: who waits, and who could serve. O(resident conversations), in short questions.

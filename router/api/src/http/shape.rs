@@ -1,7 +1,7 @@
 //! Schemas of the values that only this API reads and writes.
 
 pub(super) use tidegate_http::schema::*;
-use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, Type};
+use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, SchemaType, Type};
 use utoipa::openapi::{RefOr, Schema};
 
 /// An object in a response. Its methods take field names separated by spaces; a name that ends in `?` may be null.
@@ -37,6 +37,15 @@ impl Record {
     pub(super) fn named(self, name: &str) -> RefOr<Schema> {
         self.0.title(Some(name)).build().into()
     }
+}
+
+/// The body of a `PUT`, which also takes the read-only fields of what its `GET` returns.
+pub(super) fn with_read_only<'a>(fields: &[(&'a str, bool, RefOr<Schema>)], read_only: &[&'a str]) -> RefOr<Schema> {
+    let ignored = ObjectBuilder::new().schema_type(SchemaType::AnyValue).description(Some("Read-only; it is ignored."));
+    let ignored: RefOr<Schema> = ignored.build().into();
+    let mut fields = fields.to_vec();
+    fields.extend(read_only.iter().map(|name| (*name, false, ignored.clone())));
+    object(&fields)
 }
 
 /// Any integer.

@@ -12,8 +12,10 @@ use super::names::Names;
 use super::op::Op;
 use super::{Api, shape};
 use jiff::tz::TimeZone;
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 use tidegate_history::{Error, History, Labels};
 use tidegate_http::Problem;
 use tidegate_model::name::written_symbol;
@@ -27,6 +29,8 @@ const READS_MAX: usize = 6;
 const TENANT_READS_MAX: usize = 4;
 /// When to ask again while the database is down.
 const AGAIN: Millis = Millis(5_000);
+/// How long a response waits for names that it can do without.
+const NAMES_WAIT: Duration = Duration::from_secs(3);
 
 pub(super) struct Attached {
     history: History,
@@ -51,6 +55,15 @@ impl Api {
 
     pub(super) fn history(&self) -> Option<&History> {
         self.inner.history.get().map(|attached| &attached.history)
+    }
+
+    /// The names that accounts were written with. The tenant's state has none, so they are missing while the history is.
+    pub(super) async fn account_names(&self, tenant: TenantId) -> BTreeMap<AccountId, String> {
+        let read = self.read_history(tenant, move |history| {
+            history.catch_up();
+            Ok(history.labels(tenant)?.accounts)
+        });
+        tokio::time::timeout(NAMES_WAIT, read).await.ok().and_then(Result::ok).unwrap_or_default()
     }
 
     /// Runs `read` where it may block.

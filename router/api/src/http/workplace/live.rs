@@ -92,7 +92,7 @@ struct ChannelList {
 #[derive(Serialize, ToSchema)]
 struct ChannelRow {
     account: u32,
-    /// The number, for an account that was created over the API.
+    /// For an account of the kind `api`, its number if the history lacks its name.
     name: String,
     /// `web`, `email`, `voice`, a provider, or `api`.
     kind: &'static str,
@@ -220,6 +220,14 @@ async fn channels(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Chann
             row.last_error = status.last_error.map(|(message, at_s)| ChannelError { message, at_s });
             row.peers = status.peers.into_iter().map(|(kind, name, up)| ChannelPeer { kind, name, up }).collect();
             row.inbound = status.inbound.into_iter().collect();
+        }
+    }
+    if channels.iter().any(|row| row.kind == "api") {
+        let mut names = asked.api.account_names(tenant).await;
+        for row in channels.iter_mut().filter(|row| row.kind == "api") {
+            if let Some(name) = names.remove(&AccountId(row.account)) {
+                row.name = name;
+            }
         }
     }
     Ok(Json(ChannelList { channels }))

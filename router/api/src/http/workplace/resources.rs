@@ -35,6 +35,8 @@ pub(super) const BODY_BYTES_MAX: usize = 12 << 20;
 const DEPTH_MAX: usize = 12;
 const VALUES_MAX: usize = 16_384;
 const ENTRY_NAME_BYTES_MAX: usize = 100;
+/// The fields of a [`Resource`] that a draft lacks.
+const READ_ONLY: [&str; 6] = ["kind", "name", "source", "warnings", "error", "etag"];
 
 /// Changes of secrets or files, by name.
 type Entries = BTreeMap<String, Option<Arc<[u8]>>>;
@@ -336,7 +338,8 @@ pub(super) fn operations() -> Vec<Op> {
             .says(
                 "`settings` has the keys of the kind's table in a configuration file, and replaces the old ones. The name and the \
                  account or seat number may be left out. Where the file takes a path, name an entry of `secrets` or `files`. Entries \
-                 that are left out stay, and null removes one. Secrets are never returned.",
+                 that are left out stay, and null removes one. Secrets are never returned. The body may also be a resource as it \
+                 was read, with its `etag`; its secrets and files then stay.",
             )
             .needs(Permission::WriteAccounts)
             .keyed(false)
@@ -381,7 +384,15 @@ pub(super) fn target(grant: &AdminGrant, tenant: TenantId, kind: String, name: S
 
 /// No message quotes a value or an entry's name: either may be a secret in the wrong place.
 fn read_draft(body: &[u8]) -> Result<Draft, Problem> {
-    draft_of(read_object(body)?)
+    let mut fields = read_object(body)?;
+    // A resource that was read has only the names of its secrets and the sizes of its files. Both stay as they are.
+    if fields.get("etag").is_some_and(Value::is_string) {
+        fields.retain(|field, value| !(READ_ONLY.contains(&field.as_str()) || field == "secrets" && value.is_array()));
+        if let Some(Value::Object(files)) = fields.get_mut("files") {
+            files.retain(|_, file| !file.is_number());
+        }
+    }
+    draft_of(fields)
 }
 
 pub(super) fn read_object(body: &[u8]) -> Result<Map<String, Value>, Problem> {

@@ -24,6 +24,8 @@ use utoipa::ToSchema;
 
 /// The highest id that a configuration may give a shard.
 const SHARDS_MAX: u32 = 64;
+/// The fields of a [`TenantRow`] that a `PUT` ignores.
+const READ_ONLY: [&str; 4] = ["tenant", "moving_to", "state", "suspended_since_ms"];
 
 /// A tenant. Its metrics have its counts and limits.
 #[derive(Serialize, ToSchema)]
@@ -90,7 +92,7 @@ struct TenantList {
 
 pub(super) fn operations() -> Vec<Op> {
     let body = [
-        ("name", false, shape::line(1, NAME_BYTES_MAX)),
+        ("name", false, shape::or_null(shape::line(1, NAME_BYTES_MAX))),
         ("size", false, shape::words(&SIZES.map(|(word, _)| word))),
         ("template", false, shape::words(&TEMPLATES.map(|template| template.name))),
         ("copy_policy_from", false, shape::integer(1, u32::MAX.into())),
@@ -130,7 +132,7 @@ pub(super) fn operations() -> Vec<Op> {
             )
             .needs(Permission::WriteAccounts)
             .keyed(false)
-            .reads("PutTenant", shape::object(&body))
+            .reads("PutTenant", shape::with_read_only(&body, &READ_ONLY))
             .answers::<TenantRow>(200, "The tenant existed already.")
             .answers::<TenantRow>(201, "The tenant is created and takes contacts.")
             .problems(&["limit-reached", "contradictory", "unknown-policy"]),
@@ -198,7 +200,7 @@ async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Json<TenantRow
 }
 
 fn read_body(body: &[u8]) -> Result<(Option<String>, Option<Limits>, FirstPolicy, WantedPlace), Problem> {
-    let fields = Fields::read(body)?;
+    let fields = checks::writable_fields(body, &READ_ONLY, &["name"])?;
     let name = fields.optional_text("name", 1..=NAME_BYTES_MAX)?;
     let limits = fields.word("size", &SIZES.map(|(word, limits)| (word, Some(limits))), Some(None))?;
     let template = fields.word("template", &TEMPLATES.map(|template| (template.name, Some(template))), Some(None))?;
