@@ -254,3 +254,68 @@ fn a_body_that_was_read_can_be_put_back() {
         put(&read).problem(422, "unknown-field");
     }
 }
+
+#[test]
+fn every_list_takes_a_limit() {
+    let api = Api::start();
+    let webhook = api.webhook();
+    api.send(api.request("POST", "~/customers").json(&json!({ "external_ids": ["wei"] }))).good(201);
+    let mut lists = 0;
+    for Operation { method, path, described } in api.operations() {
+        let id = text(&described["operationId"]);
+        // Tickets have no continuation, overdue contacts are a report, and the presets are fields of one object.
+        if method != "GET" || !id.starts_with("list") || ["listOrders", "listOverdue", "listCampaignPresets"].contains(&id) {
+            continue;
+        }
+        assert!(described["parameters"].as_array().expect("parameters").iter().any(|one| one["name"] == "cursor"), "{id}");
+        // These need an agent with a schedule, or a campaign.
+        if path.contains("/workforce/me/") || path.contains("{campaign}") {
+            continue;
+        }
+        let value = |part: &str| match part {
+            "{id}" => webhook.trim_start_matches("~/webhooks/").to_owned(),
+            "{customer}" => "wei".to_owned(),
+            "{kind}" => "inbox".to_owned(),
+            "{name}" => "shop".to_owned(),
+            _ if part.starts_with('{') => "1".to_owned(),
+            _ => part.to_owned(),
+        };
+        let path = path.split('/').map(value).collect::<Vec<_>>().join("/");
+        assert!(api.get(&path).get("next_cursor").is_none(), "{id}");
+        assert!(api.get(&format!("{path}?limit=1")).get("next_cursor").is_some(), "{id}");
+        let refused = api.send(api.request("GET", &format!("{path}?limit=0"))).problem(400, "bad-parameter");
+        assert_eq!(refused["field"], "limit", "{id}");
+        lists += 1;
+    }
+    assert!(lists > 30, "{lists}");
+}
+
+#[test]
+fn cursors_lead_through_each_kind_of_list() {
+    let api = Api::start();
+    for tenant in [7, 8] {
+        api.send(api.request("PUT", &format!("/v1/tenants/{tenant}")).json(&json!({ "size": "small" }))).good(201);
+    }
+    let transcript = format!("~/conversations/{}/messages", text(&api.task("task")["conversation"]));
+    for (path, field, key) in [
+        ("/v1/tenants", "tenants", "tenant"),
+        ("~/agents", "agents", "seat"),
+        ("~/live", "agents", "seat"),
+        (transcript.as_str(), "items", "n"),
+    ] {
+        let keys = |page: &Value| page[field].as_array().expect("rows").iter().map(|row| row[key].clone()).collect::<Vec<_>>();
+        let all = keys(&api.get(path));
+        let mut page = api.get(&format!("{path}?limit=1"));
+        let mut found = keys(&page);
+        assert!(found.len() == 1 && all.len() > 1, "{path}: {page}");
+        while let Some(cursor) = page["next_cursor"].as_str() {
+            page = api.get(&format!("{path}?limit=1&cursor={cursor}"));
+            found.extend(keys(&page));
+            assert!(found.len() <= all.len(), "{path}: {found:?}");
+        }
+        assert_eq!(found, all, "{path}");
+        let refused = api.send(api.request("GET", &format!("{path}?cursor=x"))).problem(400, "bad-parameter");
+        assert_eq!(refused["field"], "cursor", "{path}");
+    }
+    api.send(Ask::new("GET", "/v1/tenants?limit=0")).problem(401, "unauthorised");
+}

@@ -6,6 +6,7 @@ second. If-Match and If-None-Match exclude each other; where a good case has bot
 `until`, which must be a time to come. A thread is merged into another, not into itself. A task has one start time, and none
 if it begins with a bot; its attributes are replaced or merged. Some writes compare a condition with a read route before they read
 their body, so a made-up one would hide the rest of the case: these get only malformed conditions, and `conventions.rs` sends the others.
+A cursor is valid only if a node has issued it, and `max` is another name for `limit`.
 """
 
 import datetime
@@ -26,6 +27,10 @@ def before_call(context, case, kwargs):
     wait = str((case.query or {}).get("wait_s", ""))
     if wait.isdigit() and 1 < int(wait) <= 25:
         case.query["wait_s"] = 1
+    if case.meta and case.meta.generation.mode.is_positive and case.query:
+        case.query.pop("cursor", None)
+        if "limit" in case.query:
+            case.query.pop("max", None)
     if case.meta and case.meta.generation.mode.is_positive and isinstance(case.body, dict):
         if case.body.get("act") == "snooze" and "until" in case.body:
             case.body.pop("for_ms", None)

@@ -171,7 +171,8 @@ fn headers_and_paths_play_no_tricks() {
         ("max=1&max=1", "bad-parameter"),
         ("MAX=1", "unknown-parameter"),
         ("max=%31", "bad-parameter"),
-        ("limit=1", "unknown-parameter"),
+        ("size=1", "unknown-parameter"),
+        ("max=1&limit=1", "bad-parameter"),
     ] {
         rig.send(rig.ask("GET", &format!("/v1/tenants/1/seats?{query}"))).problem(400, slug);
     }

@@ -96,6 +96,7 @@ fn listing(op: Op) -> Op {
             "The `next` value of the previous page; omit it for the first page.",
         )
         .query("max", shape::integer(1, PAGE_MAX), "Maximum number of rows.")
+        .paged()
         .query("presence", shape::words(&PRESENCES.map(|(word, _)| word)), "Only agents with this presence.")
         .query("queue", shape::any_text(), "Only agents whose skills fit a step of this queue.")
         .query("skill", shape::any_text(), "Only agents who have this skill.")

@@ -154,6 +154,7 @@ pub(super) fn declare(op: Op) -> Op {
     .query("list", shape::words(&["mine", "unassigned", "all"]), "Which list; `mine` by default.")
     .query("after", shape::pattern("^[0-9]{1,19}-[0-9]{1,19}$"), "`next` of the previous page.")
     .query("max", shape::integer(1, PAGE_MAX), "Rows of the page; 100 by default.")
+    .paged()
     .answers::<AgentList>(200, "One page of the list.")
     .problems(&["unknown-seat", "bad-parameter", "unknown-parameter"])
 }

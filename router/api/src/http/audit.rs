@@ -47,6 +47,7 @@ const RECORDED: &[&str] = &[
     "channel",
     "contact",
     "conversation",
+    "cursor",
     "customer_form",
     "dry_run",
     "event",

@@ -26,8 +26,9 @@ const DESCRIPTION: &str = "The platform API of a Tidegate node. Everything under
      `dedup_events` events (see its limits), and each seat's last sixteen commands.\n\n\
      **Conditions.** A write that declares `If-Match` gets 412 if that or `If-None-Match` does not hold. Do not send \
      them to other writes, which have no ETag to compare.\n\n\
-     **Pagination.** A list returns `next`; pass it back as `after`. Cursors are opaque and stay valid while rows are added \
-     and removed.\n\n\
+     **Pagination.** Send `limit`, and pass the response's `next_cursor` back as `cursor` until it is null. Cursors are \
+     opaque. A list that also takes `after` or `before` keeps its place while rows are added and removed. Those parameters, \
+     `max`, `offset` and `next` are the earlier forms, and still work.\n\n\
      **Units.** Names end in their unit: `*_ms` are whole milliseconds; `*_at_ms`, `*_since_ms` and `*_until_ms` are log time \
      in milliseconds since the Unix epoch. 64-bit ids are decimal strings, and conversation ids are 32 hexadecimal digits. The \
      desk's WebSocket protocol writes the same 64-bit ids in hexadecimal.\n\n\
@@ -104,6 +105,7 @@ pub fn openapi_text(others: Option<OpenApi>) -> String {
     free_objects(&mut value);
     media_types(&mut value["paths"]);
     naming::name_schemas(&mut value);
+    super::paging::describe(&mut value);
     value["webhooks"] = events::webhooks();
     value["x-vocabularies"] = super::vocabulary::withheld();
     let mut text = serde_json::to_string_pretty(&value).unwrap_or_default();

@@ -35,6 +35,7 @@ pub(crate) mod moves;
 mod names;
 mod op;
 mod operations;
+mod paging;
 mod peak_plans;
 mod policy;
 mod references;
@@ -309,6 +310,9 @@ pub fn router_within(api: Api, time_max: Duration) -> Router {
         let mut serve = etags::serve(&api, op, &ops);
         if op.route.has_optional_body {
             serve = serve.route_layer(axum::middleware::from_fn(checks::default_body));
+        }
+        if let Some(paging) = op.route.paging {
+            serve = serve.route_layer(axum::middleware::from_fn_with_state(paging, paging::page));
         }
         if let Some(need) = op.route.need {
             serve = serve.route_layer(axum::middleware::from_fn_with_state((api.clone(), need, act), audit::declared));

@@ -1,5 +1,6 @@
 //! How a route of this API is declared: once, with its handler, permission, audit action and description.
 
+use super::paging::Paging;
 use super::{Api, shape, vocabulary};
 use axum::extract::Request;
 use axum::handler::Handler;
@@ -48,6 +49,7 @@ pub(super) struct Route {
     pub(super) conditions: Conditions,
     /// The fields that a read's ETag covers.
     pub(super) etag: Option<&'static [&'static str]>,
+    pub(super) paging: Option<Paging>,
 }
 
 /// A handler without its type, so that axum's services are compiled once and not once for each route.
@@ -85,6 +87,7 @@ fn new(method: HttpMethod, name: &'static str, path: &'static str, serve: Method
         is_keyed: false,
         conditions,
         etag: None,
+        paging: None,
     };
     let token = |_: &str| (shape::pattern("^[0-9a-f]{12}$"), "The token's public id.");
     let any_token = |_: &str| {
@@ -115,6 +118,16 @@ pub(super) trait Declare: Sized {
     fn changes(self, path: &'static str) -> Self;
     /// Its handler checks `If-Match` and `If-None-Match`.
     fn checks_conditions(self) -> Self;
+    /// It is a list that takes `limit` and `cursor`.
+    fn paged_by(self, paging: Paging) -> Self;
+    /// It is a list whose handler takes `after` and `max`, and returns `next`.
+    fn paged(self) -> Self {
+        self.paged_by(Paging::Next("after", "max"))
+    }
+    /// It is a list whose handler returns all rows in this field.
+    fn lists(self, field: &'static str) -> Self {
+        self.paged_by(Paging::Complete(field))
+    }
     /// It reads one JSON object of a named shape. If no field is required, neither is the body.
     fn reads(self, name: &str, shape: RefOr<Schema>) -> Self;
     /// It reads text of these types, which may be empty.
@@ -156,12 +169,17 @@ impl Declare for Op {
 
     fn changes(mut self, path: &'static str) -> Self {
         self.route.conditions = Conditions::Of(path);
-        super::conditions::with_headers(self, &format!("The `ETag` of `GET {path}`. Do this only if it is still the same."))
+        tidegate_feature::internal::with_condition_headers(self, &format!("The `ETag` of `GET {path}`. Do this only if it is still the same."))
     }
 
     fn checks_conditions(mut self) -> Self {
         self.route.conditions = Conditions::OfHandler;
         self
+    }
+
+    fn paged_by(mut self, paging: Paging) -> Self {
+        self.route.paging = Some(paging);
+        self.problems(&["bad-parameter"])
     }
 
     fn reads(mut self, name: &str, shape: RefOr<Schema>) -> Self {

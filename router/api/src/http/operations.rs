@@ -6,6 +6,7 @@
 use super::audit::CUSTOMER;
 use super::document::responses;
 use super::op::{Conditions, Declare, Op, delete, get, patch, post, put};
+use super::paging::Paging;
 use super::shape::{self, any_text, anything, integer, pattern};
 use super::tokens::DESK_LIFE_S_MAX;
 use super::vocabulary::Vocabulary;
@@ -32,7 +33,7 @@ const AS_WRITTEN: &str = "Sort the page by the provider's timestamps: a message 
 
 fn page(op: Op, after: RefOr<Schema>) -> Op {
     let op = op.query("after", after, "The `next` value of the previous page; omit it for the first page.");
-    op.query("max", integer(1, conversations::PAGE_MAX), "Maximum number of rows.")
+    op.query("max", integer(1, conversations::PAGE_MAX), "Maximum number of rows.").paged()
 }
 
 fn erasing(op: Op) -> Op {
@@ -98,6 +99,7 @@ fn guarded() -> Vec<Op> {
             .problems(&["too-many-tokens", "unknown-tenant", "audit-failed", "no-such-route"]),
         get("/v1/tokens", tokens::list)
             .named("access", "listTokens", "List API tokens, without their secrets")
+            .lists("tokens")
             .needs(Permission::ManageTokens)
             .answer(200, "All tokens that the caller may see.", responses::tokens())
             .problems(&["unknown-parameter", "no-such-route"]),
@@ -146,6 +148,7 @@ fn guarded() -> Vec<Op> {
         get("/v1/audit", tokens::audit)
             .audited("audit.read")
             .named("access", "readAudit", "List audit records, oldest first")
+            .paged_by(Paging::Next("after", "limit"))
             .needs(Permission::ReadAudit)
             .query("after", integer(0, tokens::RECORDS_MAX), "Return records after this number.")
             .query("limit", integer(1, 1_000), "Maximum number of records.")
@@ -520,6 +523,7 @@ fn people() -> Vec<Op> {
     vec![
         get("/v1/tenants/{tenant}/accounts", roster::accounts)
             .named("accounts", "listAccounts", "List channel accounts")
+            .lists("accounts")
             .needs(Permission::ReadFloor)
             .answers::<roster::AccountList>(200, "The complete list.")
             .problems(&["unknown-parameter"]),
@@ -578,6 +582,7 @@ fn people() -> Vec<Op> {
             ]),
         get("/v1/tenants/{tenant}/queues", roster::queues)
             .named("queues", "listQueues", "List queues with waiting contacts and available agents")
+            .lists("queues")
             .needs(Permission::ReadFloor)
             .answers::<roster::QueueList>(200, "All queues of the active policy.")
             .problems(&["unknown-parameter"]),
@@ -674,6 +679,7 @@ fn events() -> Vec<Op> {
             .problems(&["no-events", "events-gone", "busy"]),
         get("/v1/tenants/{tenant}/webhooks", webhooks::list)
             .named("webhooks", "listWebhooks", "List webhooks (at most 32 per tenant)")
+            .lists("webhooks")
             .needs(Permission::ReadWebhooks)
             .answer(200, "The complete list.", responses::webhooks())
             .problems(&["no-webhooks", "unknown-parameter", "busy", "closed"]),
@@ -721,6 +727,7 @@ fn events() -> Vec<Op> {
         .problems(&webhooks::BODY_PROBLEMS),
         one(get("/v1/tenants/{tenant}/webhooks/{id}/dead-letters", webhooks::letters)
             .named("webhooks", "listDeadLetters", "List events that could not be delivered")
+            .paged()
             .needs(Permission::ReadWebhooks)
             .query("after", shape::event(), "The `next` value of the previous page; omit it for the first page.")
             .query("max", integer(1, 100), "Maximum number of rows.")

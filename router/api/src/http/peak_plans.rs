@@ -70,6 +70,7 @@ pub(super) fn operations() -> Vec<Op> {
     vec![
         get("/v1/tenants/{tenant}/peak-plans", list)
             .named("policies", "listPeakPlans", "List the active policy's peak plans and their state")
+            .lists("plans")
             .needs(Permission::ReadPolicy)
             .answers::<PeakPlanList>(200, "The plans, in the order of the policy.")
             .problems(&["unknown-parameter"]),

@@ -4,6 +4,7 @@
 
 use super::audit::OWN_TOKEN;
 use super::op::{Declare, Op, get};
+use super::paging::Paging;
 use super::request::Asked;
 use super::shape;
 use super::tokens::RECORDS_MAX;
@@ -98,6 +99,7 @@ pub(super) fn operation() -> Op {
     get("/v1/tenants/{tenant}/audit", read)
         .audited("tenant_audit.read")
         .named("access", "readTenantAudit", "List a tenant's audit records, newest first")
+        .paged_by(Paging::Next("before", "limit"))
         .says("In a cluster, each node has the records of the requests that it served.")
         .needs(Permission::ReadAudit)
         .query("before", number(), "The `next` value of the previous page.")

@@ -39,6 +39,7 @@ fn reads() -> [Op; 3] {
     let list = max(get("/v1/tenants/{tenant}/customers", super::list))
         .audited("customer.list")
         .named(TAG, "listCustomers", "List saved customers, or look one up")
+        .paged()
         .says(
             "`phone`, `email`, `external_id` and `conversation` each find at most one customer, saved or not, and cannot be combined \
              with another filter.",
@@ -61,6 +62,7 @@ fn reads() -> [Op; 3] {
     let contacts = max(get("/v1/tenants/{tenant}/customers/{customer}/contacts", contacts::of_customer))
         .audited("customer.contacts")
         .named(TAG, "listCustomerContacts", "List a customer's contacts on all channels")
+        .paged()
         .query("items", shape::switch(), "Include each contact's transcript.")
         .answers::<HistoryPage>(200, "A page of open and ended contacts, newest first.")
         .problems(&["history-unavailable"]);

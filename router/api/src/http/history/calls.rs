@@ -92,6 +92,7 @@ pub(super) fn operation() -> Op {
     let list = get("/v1/tenants/{tenant}/calls", list)
         .audited("history.calls")
         .named("history", "listCalls", "List call records")
+        .paged()
         .says("`from` and `to` apply to a call's end. Numbers and Call-IDs, and searching by them, need the permission to read transcripts.")
         .needs(Permission::ReadFloor)
         .query("direction", shape::words(&CallDirection::ALL.map(CallDirection::slug)), "Only calls of this direction.")

@@ -184,6 +184,7 @@ pub(super) fn operations() -> Vec<Op> {
     let search = get("/v1/tenants/{tenant}/history", search)
         .audited("history.search")
         .named("history", "searchHistory", "Search past contacts")
+        .paged()
         .says("`from` and `to` apply to a contact's beginning. `q`, `items` and `summaries` also need the permission to read transcripts.")
         .needs(Permission::ReadFloor)
         .query("q", shape::any_text(), "Words and numbers that all occur in a contact's messages, senders or file names.")

@@ -30,6 +30,7 @@ pub(super) fn operations() -> Vec<Op> {
     vec![
         get("/v1/tenants/{tenant}/agents/{agent}/tenures", list)
             .named("agents", "listTenures", "List the agents who have had a seat")
+            .lists("tenures")
             .says("A transcript item belongs to the first of them whose `until_ms` is null or not before the item.")
             .needs(Permission::ReadFloor)
             .answers::<TenureList>(200, "The agents.")

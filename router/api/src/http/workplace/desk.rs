@@ -98,6 +98,7 @@ pub(super) fn operations() -> Vec<Op> {
         ))),
         get("/v1/desk/replies", replies)
             .named("desk", "deskReplies", "List canned replies")
+            .lists("replies")
             .answers::<CannedReplyList>(200, "The replies."),
         get("/v1/desk/conversations/{conversation}/presence", presence)
             .named("desk", "deskCustomerPresence", "Check whether the customer is connected")

@@ -163,6 +163,7 @@ pub(super) fn operations() -> Vec<Op> {
     vec![
         get("/v1/tenants/{tenant}/form-templates", templates)
             .named("resources", "listFormTemplates", "List the examples of guided forms")
+            .lists("templates")
             .needs(Permission::ReadWebhooks)
             .answers::<FormTemplateList>(200, "The complete list."),
         get("/v1/tenants/{tenant}/forms/{name}", read)

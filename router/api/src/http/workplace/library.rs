@@ -96,6 +96,7 @@ pub(super) fn operations() -> Vec<Op> {
     vec![
         get("/v1/tenants/{tenant}/replies", replies)
             .named("library", "listReplies", "List canned replies")
+            .lists("replies")
             .needs(Permission::ReadFloor)
             .answers::<CannedReplyList>(200, "The replies."),
         conditional(put("/v1/tenants/{tenant}/replies/{item}", put_reply))
@@ -113,6 +114,7 @@ pub(super) fn operations() -> Vec<Op> {
             .problems(&["unknown-item"]),
         get("/v1/tenants/{tenant}/faq", entries)
             .named("library", "listFaqEntries", "List the FAQ entries that were added over the API")
+            .lists("entries")
             .needs(Permission::ReadPolicy)
             .answers::<FaqEntryList>(200, "The entries."),
         conditional(put("/v1/tenants/{tenant}/faq/{item}", put_entry))

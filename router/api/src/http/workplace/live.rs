@@ -4,6 +4,7 @@ use super::capacity::{self, is_ready};
 use super::port;
 use crate::http::names::Names;
 use crate::http::op::{Declare, Op, get};
+use crate::http::paging::Paging;
 use crate::http::request::Asked;
 use crate::http::{Api, shape, wall};
 use axum::Json;
@@ -131,6 +132,7 @@ pub(super) fn operations() -> Vec<Op> {
     vec![
         get("/v1/tenants/{tenant}/live", live)
             .named("queues", "readLive", "Get queues, channels and agents as they are now")
+            .paged_by(Paging::Offset("agents"))
             .needs(Permission::ReadFloor)
             .query("q", shape::any_text(), "Only agents whose name holds this.")
             .query("state", shape::words(&STATES), "Only agents in this state.")
@@ -140,6 +142,7 @@ pub(super) fn operations() -> Vec<Op> {
             .answers::<LiveView>(200, "The view."),
         get("/v1/tenants/{tenant}/channels", channels)
             .named("accounts", "listChannels", "List channel accounts with their kind and health")
+            .lists("channels")
             .needs(Permission::ReadFloor)
             .answers::<ChannelList>(200, "The accounts."),
     ]

@@ -121,6 +121,7 @@ pub(super) fn operations() -> Vec<Op> {
             .answers::<MentionList>(200, "The agent's mentions."),
         get("/v1/desk/conversations/{conversation}/messages", messages)
             .named("desk", "deskMessages", "Read a conversation without a claim")
+            .paged()
             .says(
                 "The agent may read one that they serve, keep or kept last, one in their unassigned list, and one in their mentions. \
                  A read of the last two kinds is in the audit log.",

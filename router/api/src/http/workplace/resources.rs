@@ -311,10 +311,12 @@ pub(super) fn operations() -> Vec<Op> {
     vec![
         get("/v1/resource-kinds", kinds)
             .named("resources", "listResourceKinds", "List the kinds of resource, with the schema of each")
+            .lists("kinds")
             .needs(Permission::ReadPolicy)
             .answers::<ResourceKindList>(200, "The complete list."),
         get("/v1/tenants/{tenant}/resources", list)
             .named("resources", "listResources", "List a tenant's inboxes, accounts, AI agents and settings")
+            .lists("resources")
             .needs(Permission::ReadWebhooks)
             .query("kind", shape::any_text(), "Only resources of this kind.")
             .answers::<ResourceList>(200, "The complete list, by kind and name.")
@@ -327,6 +329,7 @@ pub(super) fn operations() -> Vec<Op> {
             .problems(&["unknown-resource"]),
         get("/v1/tenants/{tenant}/resources/{kind}/{name}/files", files)
             .named("resources", "listResourceFiles", "Get the files of a resource")
+            .lists("files")
             .says("A resource that the configuration file declares has none. Secrets are never returned.")
             .needs(Permission::WriteAccounts)
             .query("file", shape::any_text(), "Only the file with this name.")

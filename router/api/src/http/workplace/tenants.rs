@@ -111,6 +111,7 @@ pub(super) fn operations() -> Vec<Op> {
     vec![
         get("/v1/tenants", list)
             .named("tenants", "listTenants", "List tenants")
+            .lists("tenants")
             .needs(Permission::ReadFigures)
             .answers::<TenantList>(200, "The complete list."),
         get(TENANT, read)
@@ -138,6 +139,7 @@ pub(super) fn operations() -> Vec<Op> {
             .problems(&["limit-reached", "contradictory", "unknown-policy"]),
         get("/v1/tenant-templates", templates)
             .named("tenants", "listTenantTemplates", "List the policies that a new tenant can start from")
+            .lists("templates")
             .needs(Permission::ReadPolicy)
             .answers::<TenantTemplateList>(200, "The complete list."),
         switch(post("/v1/tenants/{tenant}/suspend", suspend).audited("tenant.suspend"))

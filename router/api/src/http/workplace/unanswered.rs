@@ -48,6 +48,7 @@ pub(super) fn operation() -> Op {
     get("/v1/tenants/{tenant}/unanswered", list)
         .audited("history.unanswered")
         .named("library", "listUnanswered", "List questions that AI agents could not answer")
+        .lists("groups")
         .says("It reads the newest 500 such ended contacts in each language, and leaves out questions of added FAQ entries.")
         .needs(Permission::ReadTranscripts)
         .query("from", shape::any_text(), "The start: an RFC 3339 time, or a date in `zone`.")

@@ -165,7 +165,7 @@ pub(super) fn operations() -> Vec<Op> {
         ("language", false, shape::words(&LANGUAGES.map(|(word, _)| word))),
         ("base_url", false, shape::pattern(BASE_URL_PATTERN)),
     ];
-    let listing = |path| get(path, list).needs(Permission::ManageTokens).answers::<UserList>(200, "The users.");
+    let listing = |path| get(path, list).lists("users").needs(Permission::ManageTokens).answers::<UserList>(200, "The users.");
     let changing = |op: Op| conditional(op).needs(Permission::ManageTokens).problems(&["bad-parameter", "contradictory"]);
     let writing = |path| {
         changing(put(path, write)).answers::<UserRow>(200, "The user.").problems(&[

@@ -35,6 +35,7 @@ pub(super) fn operations() -> Vec<Op> {
     vec![
         get("/v1/tenants/{tenant}/policy/versions", list)
             .named("policies", "listPolicyVersions", "List the active policy and those before it")
+            .lists("versions")
             .needs(Permission::ReadPolicy)
             .answers::<PolicyVersions>(200, "The versions."),
         get("/v1/tenants/{tenant}/policy/versions/{hash}", text)

@@ -49,11 +49,10 @@ fn operations_of(kind: &'static Kind) -> [Op; 4] {
         .into_iter()
         .fold(writing, |op, (name, schema)| if name == kind.schemas[0] { op.reads(name, schema) } else { op.shape(name, schema) });
     [
-        named(get(all, move |path: Path<String>, asked: Asked| list(kind, path, asked)), 0).needs(Permission::ReadPolicy).answer(
-            200,
-            "All of them, in the order of the policy.",
-            Some(("application/json", items)),
-        ),
+        named(get(all, move |path: Path<String>, asked: Asked| list(kind, path, asked)), 0)
+            .lists("items")
+            .needs(Permission::ReadPolicy)
+            .answer(200, "All of them, in the order of the policy.", Some(("application/json", items))),
         named(get(one, move |path: Element, asked: Asked| read(kind, path, asked)), 1)
             .needs(Permission::ReadPolicy)
             .answer(200, "The keys that the policy sets for it.", element())

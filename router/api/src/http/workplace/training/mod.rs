@@ -129,6 +129,7 @@ pub(super) fn operations() -> Vec<Op> {
     let for_supervisors = [
         get("/v1/tenants/{tenant}/exercises", list)
             .named(TAG, "listExercises", "List exercises with their scripts")
+            .lists("exercises")
             .answers::<ExerciseList>(200, "The tenant's own exercises and the built-in ones."),
         conditional(put("/v1/tenants/{tenant}/exercises/{item}", write))
             .audited("exercise.write")
@@ -148,6 +149,7 @@ pub(super) fn operations() -> Vec<Op> {
             .named(TAG, "tryExercise", "Play an exercise without storing a result"),
         get("/v1/tenants/{tenant}/practice-results", list_results)
             .named(TAG, "listPracticeResults", "List each agent's result in each exercise")
+            .lists("results")
             .answers::<PracticeResultList>(200, "The results."),
         get("/v1/tenants/{tenant}/practice-results/{item}", read_result)
             .named(TAG, "getPracticeResult", "Read a result with its latest attempt")
@@ -164,6 +166,7 @@ pub(super) fn operations() -> Vec<Op> {
     let for_agents = [
         get("/v1/desk/exercises", list_for_agent)
             .named(TAG, "deskExercises", "List exercises with the agent's own results")
+            .lists("exercises")
             .answers::<DeskExerciseList>(200, "The exercises that are not hidden."),
         plays(post("/v1/desk/exercises/{item}/attempt", practise))
             .unaudited("it changes only the agent's own result of practice")

@@ -1,0 +1,110 @@
+//! One form of paging for every list: `limit` and `cursor` in the request, `next_cursor` in the response.
+//!
+//! A route declares its [`Paging`]. [`page`] translates to the handler's own parameters, or cuts a page out of a complete list.
+//! A request with neither parameter passes untouched.
+
+use super::checks::Query;
+use super::operations;
+use axum::extract::{Request, State};
+use axum::http::{StatusCode, header};
+use axum::middleware::Next;
+use axum::response::Response;
+use serde_json::{Value, json};
+use tidegate_feature::internal::PAGE_ROWS_MAX;
+pub(super) use tidegate_feature::internal::Paging;
+use tidegate_http::Problem;
+
+const LIMIT: &str = "limit";
+const CURSOR: &str = "cursor";
+/// Rows of a page that is cut out of a complete list.
+const LIMIT_DEFAULT: u64 = 100;
+
+/// Makes a page of the handler's response, and gives the cursor of the next one.
+fn cut(paging: Paging, body: &mut Value, query: &Query<'_>) -> Result<Option<String>, Problem> {
+    let position = |name: &str| {
+        let position = query.integer(name, 0..=u32::MAX.into(), 0);
+        position.map_err(|_| Problem::parameter(CURSOR, "expected the `next_cursor` of the previous page"))
+    };
+    match paging {
+        Paging::Next(..) => Ok(body["next"].as_str().map(str::to_owned).or(body["next"].as_u64().map(|next| next.to_string()))),
+        Paging::Offset(field) => {
+            // A page without rows would be its own next one.
+            query.integer(LIMIT, 1..=u64::MAX, 1)?;
+            let end = position(CURSOR)? + position("offset")? + body[field].as_array().map_or(0, Vec::len) as u64;
+            Ok((Some(end) < body["of"].as_u64()).then(|| end.to_string()))
+        }
+        Paging::Complete(field) => {
+            let start = position(CURSOR)? as usize;
+            let end = start + query.integer(LIMIT, 1..=PAGE_ROWS_MAX, LIMIT_DEFAULT)? as usize;
+            let rows = body[field].as_array_mut().ok_or_else(|| Problem::internal("the list has no rows"))?;
+            let next = (end < rows.len()).then(|| end.to_string());
+            rows.truncate(end);
+            rows.drain(..start.min(rows.len()));
+            Ok(next)
+        }
+    }
+}
+
+/// The middleware of a list. It finds fault with a parameter only after the handler has admitted the request.
+pub(super) async fn page(State(paging): State<Paging>, mut request: Request, next: Next) -> Result<Response, Problem> {
+    let uri = request.uri().clone();
+    let pairs = uri.query().unwrap_or_default().split('&').filter(|pair| !pair.is_empty());
+    let pairs: Vec<_> = pairs.map(|pair| pair.split_once('=').unwrap_or((pair, ""))).collect();
+    let names: Vec<_> = pairs.iter().map(|(name, _)| *name).collect();
+    if !names.contains(&LIMIT) && !names.contains(&CURSOR) {
+        return Ok(next.run(request).await);
+    }
+    let own: Vec<_> = pairs.iter().filter_map(|(name, value)| Some(format!("{}={value}", paging.own_name(name)?))).collect();
+    let own = format!("{}?{}", uri.path(), own.join("&"));
+    *request.uri_mut() = own.parse().map_err(|_| Problem::parameter("query", "invalid query"))?;
+
+    let response = next.run(request).await;
+    let is_json = response.headers().get(header::CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().ends_with(b"json"));
+    if !is_json || !matches!(response.status(), StatusCode::OK | StatusCode::BAD_REQUEST) {
+        return Ok(response);
+    }
+    let (mut head, body) = response.into_parts();
+    let bytes = axum::body::to_bytes(body, usize::MAX).await.ok();
+    let body: Option<Value> = bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok());
+    let mut body = body.ok_or_else(|| Problem::internal("the list cannot be read"))?;
+    if head.status == StatusCode::OK {
+        let next_cursor = cut(paging, &mut body, &Query::read(uri.query(), &names)?)?;
+        body["next_cursor"] = json!(next_cursor);
+    }
+    // A problem must name the parameter that the caller sent.
+    for name in [LIMIT, CURSOR] {
+        if names.contains(&name) && paging.own_name(name).is_some_and(|own| body["field"] == own) {
+            body["field"] = json!(name);
+        }
+    }
+    head.headers.remove(header::CONTENT_LENGTH);
+    Ok(Response::from_parts(head, body.to_string().into()))
+}
+
+/// Adds the two parameters and `next_cursor` to each list of the OpenAPI document, whose responses have named schemas by now.
+pub(super) fn describe(document: &mut Value) {
+    let parameter = |name: &str, schema: Value, description: &str| {
+        let mut parameter = json!({ "name": name, "in": "query", "required": false, "schema": schema });
+        parameter["description"] = json!(description);
+        parameter
+    };
+    for op in operations::all() {
+        let Some(paging) = op.route.paging else { continue };
+        let operation = &mut document["paths"][op.path]["get"];
+        let mut parameters = operation["parameters"].as_array().cloned().unwrap_or_default();
+        if paging.own_name(LIMIT) != Some(LIMIT) {
+            let own = parameters.iter().find(|one| one["name"].as_str() == paging.own_name(LIMIT));
+            let schema =
+                own.map_or(json!({ "type": "integer", "minimum": 1, "maximum": PAGE_ROWS_MAX }), |own| own["schema"].clone());
+            parameters.push(parameter(LIMIT, schema, "Maximum number of rows. The response then has `next_cursor`."));
+        }
+        parameters.push(parameter(CURSOR, json!({ "type": "string" }), "The `next_cursor` of the previous page."));
+        operation["parameters"] = parameters.into();
+        let reference = operation.pointer("/responses/200/content/application~1json/schema/$ref").and_then(Value::as_str);
+        let pointer = reference.map(|reference| reference.trim_start_matches('#').to_owned());
+        if let Some(schema) = pointer.and_then(|pointer| document.pointer_mut(&pointer)) {
+            let description = "Pass as `cursor` to get the next page; null at the end. Only in a response to `limit` or `cursor`.";
+            schema["properties"]["next_cursor"] = json!({ "type": ["string", "null"], "description": description });
+        }
+    }
+}
