@@ -128,7 +128,7 @@ pub(super) trait Declare: Sized {
     fn lists(self, field: &'static str) -> Self {
         self.paged_by(Paging::Complete(field))
     }
-    /// It reads one JSON object of a named shape. If no field is required, neither is the body.
+    /// It reads one JSON object of a named shape. If no field is required, neither is the body, except for a PUT.
     fn reads(self, name: &str, shape: RefOr<Schema>) -> Self;
     /// It reads text of these types, which may be empty.
     fn reads_text(self, kinds: &[&'static str], schema: RefOr<Schema>) -> Self;
@@ -183,7 +183,9 @@ impl Declare for Op {
     }
 
     fn reads(mut self, name: &str, shape: RefOr<Schema>) -> Self {
-        self.route.has_optional_body = matches!(&shape, RefOr::T(Schema::Object(object)) if object.required.is_empty());
+        let is_optional = matches!(&shape, RefOr::T(Schema::Object(object)) if object.required.is_empty());
+        // A PUT replaces everything, so a body that was left out by mistake would reset its resource.
+        self.route.has_optional_body = is_optional && self.route.method != "PUT";
         let op = if self.route.has_optional_body { self.optional_body() } else { self };
         op.json_body(name, shape).problems(&["too-deep", "too-many-values", "media-type"])
     }
