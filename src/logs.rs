@@ -18,6 +18,18 @@ const QUIET: [&str; 2] = ["rmcp", "str0m"];
 /// Modules whose older names still work in directives.
 const TARGETS: [(&str, &str); 4] =
     [("r::live", "r::actors"), ("::standing", "::queue_position"), ("::floor", "::server"), ("::hearing", "::live_review")];
+/// The crates that a directive for the whole server covers too.
+const SERVER_CRATES: [&str; 8] = ["listener", "feature", "services", "ai_agents", "campaigns", "planning", "review", "tools"];
+/// Modules of the server that are now in other crates, and their paths there.
+const MOVED: [(&str, &str); 7] = [
+    ("ai", "ai_agents"),
+    ("campaigns", "campaigns"),
+    ("tools", "tools"),
+    ("workforce", "planning::workforce"),
+    ("look_ahead", "planning::look_ahead"),
+    ("live_review", "review::live_review"),
+    ("training", "review::training"),
+];
 
 /// The level of a process's log.
 #[derive(Clone, Debug)]
@@ -73,10 +85,11 @@ fn with_current_targets(directives: &str) -> String {
             ("tidegate_router", path) => {
                 ["cell", "store", "node", "diagnostics", "api"].map(|name| format!("{name}::{path}")).to_vec()
             }
-            ("tidegate_server", "") => vec!["listener".to_owned(), "feature".to_owned()],
+            ("tidegate_server", "") => SERVER_CRATES.map(str::to_owned).to_vec(),
             ("tidegate" | "tidegate_server", path) if path.starts_with("listener") || path.starts_with("forwarding") => {
                 vec![format!("listener::{path}")]
             }
+            ("tidegate" | "tidegate_server", path) if let Some(moved) = moved_from_server(path) => vec![moved],
             ("tidegate", path) if !path.is_empty() => vec![format!("server::{path}")],
             _ => Vec::new(),
         };
@@ -85,20 +98,29 @@ fn with_current_targets(directives: &str) -> String {
     all
 }
 
+fn moved_from_server(path: &str) -> Option<String> {
+    let module = path.split("::").next()?;
+    let (_, now) = MOVED.iter().find(|(old, _)| *old == module)?;
+    Some(path.replacen(module, now, 1))
+}
+
 #[cfg(test)]
 mod tests {
     #[test]
     fn a_directive_for_the_router_reaches_its_crates() {
         let all = super::with_current_targets("warn,tidegate_router=info,tidegate_router::live=debug,tidegate::ai");
-        for wanted in ["warn", "tidegate_cluster=info", "tidegate_node::actors=debug", "tidegate_server::ai=trace"] {
+        for wanted in ["warn", "tidegate_cluster=info", "tidegate_node::actors=debug", "tidegate_ai_agents=trace"] {
             assert!(all.split(',').any(|directive| directive == wanted), "{wanted} in {all}");
         }
     }
 
     #[test]
     fn a_directive_for_the_server_reaches_its_crates() {
-        let all = super::with_current_targets("tidegate_server=info,tidegate_server::forwarding=debug");
-        let added: Vec<&str> = all.split(',').skip(2).collect();
-        assert_eq!(added, ["tidegate_listener=info", "tidegate_feature=info", "tidegate_listener::forwarding=debug"]);
+        let all = super::with_current_targets(
+            "tidegate_server=info,tidegate_server::forwarding=debug,tidegate_server::campaigns::runner",
+        );
+        for wanted in ["listener=info", "tools=info", "listener::forwarding=debug", "campaigns::runner=trace"] {
+            assert!(all.split(',').any(|directive| directive == format!("tidegate_{wanted}")), "{wanted} in {all}");
+        }
     }
 }

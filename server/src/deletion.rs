@@ -1,7 +1,6 @@
 //! Removes what only the server holds of deleted tenants: history rows, a standalone node's account notes, policy texts and
-//! verdicts on drafts. The router removes the rest, and decides when. Also tells the node's other parts who is deleted.
+//! the files of features. The router removes the rest, and decides when. Also tells the node's other parts who is deleted.
 
-use crate::ai::verdicts::Verdicts;
 use crate::data_dir;
 use std::collections::BTreeSet;
 use std::io;
@@ -15,6 +14,7 @@ use tidegate_router::files;
 use tidegate_router::http::Api;
 use tidegate_router::internal::{Lifecycle, lifecycle_of};
 use tidegate_router::replicated::tenant_of_file;
+use tidegate_services::internal::Features;
 use tokio::sync::watch;
 
 /// Whether this node knows of a tenant's deletion.
@@ -33,13 +33,13 @@ pub(crate) fn may_be_deleted(
 }
 
 /// Carries out suspensions and deletions on this node.
-pub(crate) fn start(api: &Api, history: History, verdicts: Arc<Verdicts>, dir: &Path, jobs: &JobRunner) {
+pub(crate) fn start(api: &Api, history: History, features: Arc<Features>, dir: &Path, jobs: &JobRunner) {
     let dir = dir.to_owned();
     tidegate_router::internal::carry_out_deletions(
         api,
         Arc::new(move |tenants: &BTreeSet<TenantId>, policies: &BTreeSet<String>| {
             remove_files(&dir, tenants, policies)?;
-            verdicts.remove_tenants(tenants)?;
+            features.remove_tenants(tenants)?;
             Ok(tidegate_history::internal::remove_tenants(&history, tenants.iter().copied())?)
         }),
         jobs,

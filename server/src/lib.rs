@@ -47,7 +47,6 @@ pub mod ai;
 #[doc(hidden)]
 pub mod backup;
 mod bucket;
-mod campaigns;
 #[doc(hidden)]
 pub mod channels;
 #[doc(hidden)]
@@ -59,18 +58,16 @@ pub mod data_dir;
 mod deletion;
 mod doctor;
 mod edge;
+mod features;
 mod forms;
 mod forwarding;
 mod history;
 mod limits;
 #[doc(hidden)]
 pub mod listener;
-mod live_review;
-mod look_ahead;
 mod mirror;
 mod moves;
 mod names;
-mod openapi;
 mod other_shards;
 mod planner;
 mod remote_ports;
@@ -83,9 +80,6 @@ mod shards;
 pub mod suggest;
 #[doc(hidden)]
 pub mod system;
-mod tools;
-mod training;
-mod workforce;
 
 pub use server::{Builder, Error, ReloadError, Server};
 pub use tidegate_channels::channel;
@@ -94,16 +88,14 @@ pub use tidegate_channels::provider::Account;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::ai::minds::answerer;
-    pub use crate::ai::replay::{Case, CaseReader, Comparison, Setup, decode_text};
-    pub use crate::ai::verdicts::Verdicts;
     pub use crate::bucket::BackupBucket;
     pub use crate::config::ai::embedder;
     pub use crate::config::encoding::read_utf8;
     pub use crate::doctor::{Finding, Verdict, diagnose};
+    pub use tidegate_ai_agents::internal::{AiConfig, Case, CaseReader, Comparison, Setup, Verdicts, answerer, decode_text};
 
     pub use crate::edge::Edge;
-    pub use crate::openapi::openapi;
+    pub use crate::features::openapi;
     pub use crate::planner::Planner;
 
     /// The documents that a configuration gives a tenant.
@@ -111,9 +103,23 @@ pub mod internal {
         checked.knowledge.get(&tenant).map(|documents| tidegate_ai::internal::Library::new(documents)).unwrap_or_default()
     }
 
+    /// Gives a replay the forms and tools that a configuration has for its AI agent's tenant.
+    pub fn with_actions_of(setup: Setup, checked: &crate::config::Checked) -> Setup {
+        let Some(tenant) = setup.tenant() else { return setup };
+        let tools: Vec<_> = checked.tools.iter().filter(|(owner, _)| *owner == tenant).map(|(_, tool)| tool.clone()).collect();
+        setup.with_actions(checked.forms.get(&tenant).cloned().unwrap_or_default(), &tools)
+    }
+
+    /// Every verdict on an AI draft in the directory of a stopped node, with its draft decrypted.
+    pub fn read_verdicts(dir: &std::path::Path) -> anyhow::Result<Vec<serde_json::Value>> {
+        use crate::data_dir;
+        let keys = data_dir::all(dir).into_iter().filter_map(|cell| data_dir::keys::beside(&data_dir::of(dir, cell)).transpose());
+        Verdicts::new(dir, keys.collect::<anyhow::Result<_>>()?).read_all()
+    }
+
     /// Whether a tenant in a data directory ever had a campaign or a do-not-call list.
     pub fn has_campaigns(dir: &std::path::Path, tenant: tidegate_model::TenantId) -> bool {
-        let root = crate::workforce::Family::Campaigns.root_name(tenant);
+        let root = tidegate_services::internal::Family::of(&tidegate_feature::internal::kinds::CAMPAIGNS).root_name(tenant);
         crate::data_dir::meant(dir).0.join(crate::backup::document_path(root)).exists()
     }
 

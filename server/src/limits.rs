@@ -1,17 +1,18 @@
-//! Brings each tenant's AI agents, quotas, retention and review rules into force in the parts of the node that go by them.
+//! Brings each tenant's AI agents, quotas and retention into force in the parts of the node that go by them.
 
-use crate::ai::Agents;
-use crate::live_review::Reviews;
+use crate::channels::Accounts;
+use crate::channels::web::Web;
 use crate::resources::{Follower, InForce};
 use futures_util::future::BoxFuture;
+use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
+use tidegate_ai_agents::internal::Agents;
 use tidegate_history::History;
-use tidegate_model::{AccountId, TenantId};
+use tidegate_model::{AccountId, ClassName, TenantId};
 use tidegate_router::admission::Admission;
 use tidegate_router::blobs::Files;
 use tidegate_router::http::Api;
 use tidegate_router::internal::{allow_drills, set_admission_share, set_file_quota};
-use tokio::sync::watch;
 
 /// Those parts. The resources drop it when the node drains.
 pub(crate) struct Limits {
@@ -22,7 +23,6 @@ pub(crate) struct Limits {
     pub(crate) sockets: Weak<tidegate_channels::Handle>,
     pub(crate) api: Api,
     pub(crate) history: History,
-    pub(crate) reviews: watch::Sender<Reviews>,
 }
 
 /// A tenant's weight in admission control, and the accounts whose customers go first.
@@ -31,6 +31,12 @@ pub(crate) fn admission_share(now: &InForce) -> (Option<u32>, Vec<AccountId>) {
     let priority = accounts.filter(|one| quotas.priority_accounts.contains(&one.name)).map(|one| one.account).collect();
     // Only an account brings customers.
     (quotas.admission_weight.or((!now.accounts.0.is_empty()).then_some(1)), priority)
+}
+
+/// The classes that a tenant's inboxes give to older customers, whom no AI agent serves.
+pub(crate) fn classes_for_people(tenant: TenantId, accounts: &Accounts) -> BTreeSet<ClassName> {
+    let own = Accounts(accounts.0.iter().filter(|one| one.account.tenant == tenant).cloned().collect());
+    own.of::<Web>().into_iter().filter_map(|(_, inbox)| inbox.face.elder_class).map(|class| ClassName::of(&class)).collect()
 }
 
 impl Limits {
@@ -48,27 +54,15 @@ impl Limits {
         }
         allow_drills(&self.api, tenant, quotas.drills);
     }
-
-    fn set_review(&self, tenant: TenantId, rules: Option<&str>) {
-        self.reviews.send_if_modified(|all| {
-            let is_other = all.get(&tenant).map(|known| &**known) != rules;
-            if is_other {
-                all.remove(&tenant);
-                all.extend(rules.map(|rules| (tenant, Arc::from(rules))));
-            }
-            is_other
-        });
-    }
 }
 
 impl Follower for Limits {
     fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
         if let Some(ai) = self.ai.upgrade() {
             ai.set_documents(tenant, &now.documents);
-            ai.set(tenant, &now.ai, &now.accounts);
+            ai.set(tenant, &now.ai, &classes_for_people(tenant, &now.accounts));
         }
         self.set_quotas(tenant, now);
-        self.set_review(tenant, now.review.as_deref());
         tidegate_history::internal::set_retention(
             &self.history,
             tenant,

@@ -9,7 +9,7 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::path::Path;
-use tidegate_server::internal::Verdicts;
+use tidegate_server::internal::read_verdicts;
 
 /// Texts that are wanted, by tenant, conversation and number.
 type Wanted = BTreeMap<(u64, String, u64), Option<String>>;
@@ -32,7 +32,7 @@ fn key(row: &Value, number: &str) -> Option<(u64, String, u64)> {
 }
 
 pub fn run(dir: &Path) -> Result<(), Failure> {
-    let rows = Verdicts::read_all(dir).map_err(Failure::Input)?;
+    let rows = read_verdicts(dir).map_err(Failure::Input)?;
     let numbers = rows.iter().flat_map(|row| [key(row, "n"), key(row, "sent")]).flatten();
     let mut texts = Texts(numbers.map(|key| (key, None)).collect());
     let missed = listen(dir, None, &mut texts)?;

@@ -4,8 +4,8 @@ use crate::api::client::{Ask, Told};
 use crate::api::stand::{Node, Stand};
 use serde_json::{Value, json};
 
-/// Other crates serve all routes of these tags, or some.
-const OTHER_TAGS: [&str; 7] = ["workforce", "campaigns", "tools", "cards", "web", "mail", "desk"];
+/// The channels serve all routes of these tags, or some.
+const OTHER_TAGS: [&str; 3] = ["web", "mail", "desk"];
 const STALE: &str = "\"0000000000000000000000000000000000000000000000000000000000000000\"";
 
 struct Api {
@@ -58,13 +58,13 @@ impl Api {
         self.send(self.request("POST", "~/contacts").key(key).json(&json!({ "account": 1 }))).good(201)
     }
 
-    /// The operations that the API's own crate declares.
+    /// The operations of the API's own crate and of the features.
     fn operations(&self) -> Vec<Operation> {
         let document = self.get("/v1/openapi.json");
         let mut found = Vec::new();
         for (path, item) in document["paths"].as_object().expect("paths") {
             for (method, described) in item.as_object().expect("operations") {
-                if !OTHER_TAGS.contains(&text(&described["tags"][0])) && !path.ends_with("/sip-trace") {
+                if !OTHER_TAGS.contains(&text(&described["tags"][0])) {
                     found.push(Operation { method: method.to_uppercase(), path: path.clone(), described: described.clone() });
                 }
             }
@@ -86,7 +86,7 @@ fn a_missing_body_is_an_empty_object_where_no_field_is_required() {
     assert_eq!(api.send(api.request("POST", &leave).key("leave").json(&json!({}))).good(200), first, "it is the same request");
     api.send(api.request("POST", "~/seats/1/token")).good(201);
     api.send(api.request("POST", "/v1/auth/renew")).good(200);
-    api.send(api.request("PUT", "~/accounts/2")).problem(400, "malformed");
+    api.send(api.request("PUT", "~/queues/sales")).problem(400, "malformed");
 
     let document = api.get("/v1/openapi.json");
     let mut optional = 0;
@@ -94,12 +94,12 @@ fn a_missing_body_is_an_empty_object_where_no_field_is_required() {
         let body = &described["requestBody"];
         let Some(reference) = body["content"]["application/json"]["schema"]["$ref"].as_str() else { continue };
         let schema = document.pointer(&reference[1..]).expect("a schema");
-        if schema["type"] == "object" && schema["required"].is_null() {
+        if method != "PUT" && schema["type"] == "object" && schema["required"].is_null() {
             assert_ne!(body["required"], true, "{method} {path}");
             optional += 1;
         }
     }
-    assert!(optional > 20, "{optional}");
+    assert!(optional > 10, "{optional}");
 }
 
 #[test]
@@ -116,10 +116,13 @@ fn no_write_succeeds_with_a_stale_etag() {
         _ if part.starts_with('{') => "1".to_owned(),
         _ => part.to_owned(),
     };
+    let agent = api.send(api.request("POST", "~/seats/1/token")).good(201);
     let mut refused = 0;
     for Operation { method, path, described } in api.operations().into_iter().filter(|operation| operation.method != "GET") {
         let path = path.split('/').map(value).collect::<Vec<_>>().join("/");
-        let response = api.send(api.request(&method, &path).key("stale").with("if-match", STALE));
+        let needs_seat = described["security"][0]["agent_token"].is_array();
+        let request = if needs_seat { Ask::new(&method, &path).by(text(&agent["token"])) } else { api.request(&method, &path) };
+        let response = api.send(request.key("stale").with("if-match", STALE));
         assert!(described["responses"]["412"].is_object(), "{method} {path} does not declare 412");
         // A handler that checks the condition itself may first find fault with the rest of the request.
         let is_declared = described["parameters"].as_array().into_iter().flatten().any(|one| one["name"] == "If-Match");

@@ -10,7 +10,7 @@
 //!
 //! `./verify contract` asks schemathesis the rest. `TIDEGATE_NIGHTLY=1` raises counts.
 
-mod client;
+pub(crate) mod client;
 mod conventions;
 mod document;
 mod hostile;

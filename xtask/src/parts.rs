@@ -166,7 +166,7 @@ pub const PARTS: &[Part] = &[
     part("minimum-rust", Commit, Models, 1, "the embeddable crates compile with their oldest supported Rust", Check(checks::minimum_rust)),
 
     long("release", 25, "tidegate server", "the release binary plays the day, the week and the bank's real day", Check(checks::release)),
-    long("upgrade", 2, "tidegate server node cluster replica wire store cell journal core model", "a rolling upgrade from each released commit under load", Nextest(|| UPGRADE.into(), releases::upgrade)),
+    long("upgrade", 2, "tidegate server feature node cluster replica wire store cell journal core model", "a rolling upgrade from each released commit under load", Nextest(|| UPGRADE.into(), releases::upgrade)),
     long("guides-slow", 20, "tidegate", "the guides whose commands take minutes", Work::Tests(guides::slow)).reading(Everything),
     long("embeddings", 3, "answers ai model-client", "FAQ accuracy at three phrasings an entry, with two real embedding models", Nextest(|| filters::EMBEDDINGS.into(), suites::embeddings)),
     long("speech", 5, "voice media", "a spoken call with piper and whisper-tiny", Nextest(|| SPEECH.into(), suites::speech)),
@@ -190,7 +190,7 @@ pub const PARTS: &[Part] = &[
     long("seeds-transport", 110, "wire", "QUIC links through many simulated runs of network faults", Nextest(|| filters::STORMS.into(), |mut nextest| nextest.run())).reading(Crates),
     seeds!("seeds-store", 15, "store cipher history", "the stores with millions of keys"),
     seeds!("seeds-router", 40, "router cell cluster node webhook diagnostics people api", "the router with more seeds"),
-    long("seeds-node", 120, "tidegate server listener node api history drill email voice", "the end-to-end tests that the gate leaves out; with --full, all at full count", Nextest(|| filters::beyond_the_gate(&filters::of_crates("tidegate server listener drill")), |mut nextest| nextest.run())),
+    long("seeds-node", 120, "tidegate server listener feature services ai-agents campaigns planning review tools node api history drill email voice", "the end-to-end tests that the gate leaves out; with --full, all at full count", Nextest(|| filters::beyond_the_gate(&filters::of_crates("tidegate server listener drill")), |mut nextest| nextest.run())),
     long("jieba", 3, "answers", "Chinese FAQs with the optional dictionary", Work::Tests(suites::jieba)).reading(Crates),
     long("browser-deep", 15, "browser console channels", "the browser tests that the gate leaves out; with --full, all at full count", Nextest(|| filters::beyond_the_gate(BROWSER), |mut nextest| nextest.run())),
     long("stale-leader", 25, "cluster replica", "leaders are paused for five seconds and resumed", Nextest(|| STALE_LEADER.into(), suites::stale_leader)),

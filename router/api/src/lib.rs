@@ -19,7 +19,7 @@ pub mod internal {
     pub use crate::http::erase::{EraseRows, erase_rows_with};
     pub use crate::http::jobs::{carry_out_deletions, server_api};
     pub use crate::http::mail_sign_in::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
-    pub use crate::http::mounted::{MountedCaller, MountedRequest, MountedRoute, mount};
+    pub use crate::http::mounted::mount;
     pub use crate::http::workplace::tool_and_form;
     pub use tidegate_people::internal::{Country, Identity};
     pub use tidegate_people::internal::{Lifecycle, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
@@ -36,8 +36,6 @@ pub mod internal {
         pub use crate::http::shards::{attach, resume_deletion, vacate_seat};
         pub use tidegate_people::internal::{DirectoryError, ListedShard, Placement, Shards};
     }
-
-    pub use tidegate_people::internal::is_shared_between_shards;
 
     /// What the server implements and calls for moves between shards.
     pub mod moves {

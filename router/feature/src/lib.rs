@@ -1,13 +1,26 @@
-//! What a server's features are built on: supervised background jobs.
+//! What a server's features are built on: the registry of stored data, routes, calls to the leader and supervised background jobs.
 //!
 //! This crate is internal: embedders use `tidegate-server`.
 
 #![forbid(unsafe_code)]
 
+mod forwarded;
 mod jobs;
+mod kinds;
+mod leader;
+mod routes;
 
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::forwarded::{FORWARDED_BYTES_MAX, Topic, deflate, inflate};
     pub use crate::jobs::{Job, JobMonitor, JobRunner, JobStatus, blocking};
+    pub use crate::leader::{Leader, NoReply, Resend};
+    pub use crate::routes::{Access, Declaration, Endpoint, KEY_BYTES_MAX, PathParameter, Reply, Request, Route, RouteGroup};
+    pub use crate::routes::{PAGE_ROWS_MAX, Paging, path_parameter, person_id, with_condition_headers};
+
+    /// The registry of stored data.
+    pub mod kinds {
+        pub use crate::kinds::*;
+    }
 }

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::collections::HashMap;
 use std::sync::Arc;
+use tidegate_feature::internal::kinds;
 use tidegate_model::port::Ingress as _;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_store::auth::Role;
@@ -22,7 +23,7 @@ struct AgentAttributes {
 }
 
 impl Document for AgentAttributes {
-    const KIND: u8 = 5;
+    const KIND: u8 = kinds::AGENT_ATTRIBUTES.number;
     const COUNT_MAX: usize = 20_000;
 }
 

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_feature::internal::kinds;
 use tidegate_model::{NodeId, TenantId};
 use tidegate_node::internal::{delete_state, recheck_connections, remove_stored};
 use tidegate_node::node::NodeHandle;
@@ -39,7 +40,7 @@ pub type RemoveFromServer = Arc<dyn Fn(&BTreeSet<TenantId>, &BTreeSet<String>) -
 struct Receipt {}
 
 impl Document for Receipt {
-    const KIND: u8 = 47;
+    const KIND: u8 = kinds::DELETION_RECEIPT.number;
     const COUNT_MAX: usize = usize::MAX;
 }
 

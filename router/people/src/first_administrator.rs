@@ -7,6 +7,7 @@ use crate::administration::Administration;
 use crate::error::Error;
 use crate::users::{INVITATION_LIFE_MS, NODE, User, hash_of, new_code};
 use serde::{Deserialize, Serialize};
+use tidegate_feature::internal::kinds;
 use tidegate_store::auth::Role;
 use tidegate_store::documents::Document;
 
@@ -18,7 +19,7 @@ struct SpentCodes {
 }
 
 impl Document for SpentCodes {
-    const KIND: u8 = 51;
+    const KIND: u8 = kinds::SPENT_CODES.number;
     const COUNT_MAX: usize = 1;
 }
 

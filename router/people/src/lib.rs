@@ -60,7 +60,7 @@ pub mod internal {
     pub use crate::revision::{Precondition, Revision};
     pub use crate::sessions::actor;
     pub use crate::shard_requests::ShardRequest;
-    pub use crate::shards::{DirectoryError, ListedShard, Placement, Shards, is_shared_between_shards};
+    pub use crate::shards::{DirectoryError, ListedShard, Placement, Shards};
     pub use crate::sign_in::{Attempt, Credentials, FirstAdministrator, RefusalLog, Session};
     pub use crate::switching::{Choice, Wanted};
     pub use crate::templates::{TEMPLATES, Template};

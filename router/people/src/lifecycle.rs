@@ -9,6 +9,7 @@ use crate::users::NODE;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use tidegate_core::Tenant;
+use tidegate_feature::internal::kinds;
 use tidegate_model::TenantId;
 use tidegate_model::internal::since;
 use tidegate_model::port::PortError;
@@ -56,7 +57,7 @@ pub(crate) struct Suspension {
 }
 
 impl Document for Suspension {
-    const KIND: u8 = 45;
+    const KIND: u8 = kinds::SUSPENSION.number;
     const COUNT_MAX: usize = 1;
 }
 
@@ -73,7 +74,7 @@ pub struct Deletion {
 }
 
 impl Document for Deletion {
-    const KIND: u8 = 46;
+    const KIND: u8 = kinds::DELETION.number;
     const COUNT_MAX: usize = usize::MAX;
 }
 

@@ -9,6 +9,7 @@ use crate::error::Error;
 use crate::users::{NODE, User};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use tidegate_feature::internal::kinds;
 use tidegate_model::TenantId;
 use tidegate_store::documents::Document;
 
@@ -18,7 +19,7 @@ use tidegate_store::documents::Document;
 struct Further(User);
 
 impl Document for Further {
-    const KIND: u8 = 50;
+    const KIND: u8 = kinds::MEMBERSHIP.number;
     /// See [`Administration::check_room_for`].
     const COUNT_MAX: usize = usize::MAX;
 }

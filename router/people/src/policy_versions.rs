@@ -4,6 +4,7 @@ use crate::administration::Administration;
 use crate::error::Error;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
+use tidegate_feature::internal::kinds;
 use tidegate_model::TenantId;
 use tidegate_node::node::ActivePolicy;
 use tidegate_store::documents::Document;
@@ -33,7 +34,7 @@ struct PolicyVersions {
 }
 
 impl Document for PolicyVersions {
-    const KIND: u8 = 4;
+    const KIND: u8 = kinds::POLICY_VERSIONS.number;
     const COUNT_MAX: usize = 1;
 }
 

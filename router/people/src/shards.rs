@@ -6,12 +6,6 @@ use std::time::Duration;
 use tidegate_model::internal::ShardId;
 use tidegate_model::{NodeId, TenantId};
 
-/// Whether every shard has a copy of this kind of document. These are users (1, 50), spent codes for a first administrator (51), the
-/// epoch of desk tokens (7), tokens' vocabularies (52), and tenants' names (6), suspensions (45) and deletions (46, 47).
-pub const fn is_shared_between_shards(kind: u8) -> bool {
-    matches!(kind, 1 | 6 | 7 | 45..=47 | 50..=52)
-}
-
 /// A shard as the configuration lists it.
 pub struct ListedShard {
     /// Its number.

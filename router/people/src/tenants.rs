@@ -9,6 +9,7 @@ use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_core::Tenant;
+use tidegate_feature::internal::kinds;
 use tidegate_model::internal::{ShardId, size};
 use tidegate_model::limits::Limits;
 use tidegate_model::policy::{AccountProfile, Delivery};
@@ -67,7 +68,7 @@ struct TenantName {
 }
 
 impl Document for TenantName {
-    const KIND: u8 = 6;
+    const KIND: u8 = kinds::TENANT_NAME.number;
     const COUNT_MAX: usize = 1;
 }
 

@@ -6,6 +6,7 @@ use crate::revision::{Precondition, Revision};
 use crate::totp::Totp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use tidegate_feature::internal::kinds;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_store::auth::{AdminGrant, Role};
 use tidegate_store::documents::Document;
@@ -60,7 +61,7 @@ pub struct User {
 }
 
 impl Document for User {
-    const KIND: u8 = 1;
+    const KIND: u8 = kinds::USER.number;
     /// All tenants' users are kept together; see `Administration::check_room_for`.
     const COUNT_MAX: usize = usize::MAX;
 }

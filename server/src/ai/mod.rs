@@ -1,97 +1,11 @@
-//! A node's AI agents, which are created, changed and deleted while it runs.
-//!
-//! What an agent says is decided in `tidegate-ai`. Here `Agents` keeps the list, `seats` serves each agent where its cell is led,
-//! `minds` learns the FAQs, `documents` reads files, and `beside` drafts replies for people from both.
+//! What the AI agents of `tidegate-ai-agents` need from the node's log, and what the commands use of them.
 
-mod agents;
-mod beside;
-pub(crate) mod cards;
-pub(crate) mod documents;
-mod hand_over;
-mod knowledge;
-pub mod learning;
-pub(crate) mod minds;
-pub mod model;
+pub(crate) mod evidence;
 pub mod outcomes;
-mod probe;
-pub(crate) mod replay;
-mod seats;
-mod services;
-pub(crate) mod start_form;
-pub mod trust;
-pub(crate) mod verdicts;
 
-pub(crate) use agents::Agents;
-pub(crate) use probe::{test, test_models};
-pub(crate) use seats::hand_over_removed;
-pub(crate) use services::NodeServices;
+pub use tidegate_ai_agents::internal::read_faq;
 
-use anyhow::{Context, anyhow};
-use model::{EmbeddingsConfig, ModelConfig};
-use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
-use tidegate_ai::AiAgent;
-use tidegate_answers::dialogue::Mode;
-use tidegate_answers::faq::{Faq, FaqError, Finding, Format};
-use tidegate_channels::channel::Contents;
-use tidegate_model::internal::pool;
-use tidegate_model::policy::AgentProfile;
-use tidegate_model::{SeatId, TenantId};
-
-/// An AI agent as configured.
-#[derive(Clone, Debug, PartialEq)]
-pub struct AiConfig {
-    /// The tenant.
-    pub tenant: TenantId,
-    /// Its first seat.
-    pub seat: SeatId,
-    /// How many seats share its FAQs and its model.
-    pub(crate) seats: u32,
-    /// Each seat's profile in the roster.
-    pub profile: AgentProfile,
-    /// What it may do.
-    pub agent: AiAgent,
-    /// What it answers from.
-    pub faqs: Vec<Faq>,
-    /// A language model for what the FAQs have no sure answer to.
-    pub model: Option<ModelConfig>,
-    pub(crate) embeddings: Option<EmbeddingsConfig>,
-    pub(crate) vision: Option<ModelConfig>,
-    /// Where trust stands that follows from outcomes, and what it says.
-    pub trust: Option<PathBuf>,
-    /// Whether the node writes that file itself.
-    pub learns: bool,
-    pub trusted: BTreeMap<String, Mode>,
-}
-
-impl AiConfig {
-    pub(crate) fn seats(&self) -> impl Iterator<Item = SeatId> + use<> {
-        pool::seats(self.seat, self.seats)
-    }
-
-    /// As the roster takes it.
-    pub(crate) fn profiles(&self) -> impl Iterator<Item = (SeatId, AgentProfile)> + '_ {
-        self.seats().map(|seat| (seat, self.profile.clone()))
-    }
-}
-
-/// Reads a FAQ's file.
-///
-/// # Errors
-/// What is wrong with it, with its name.
-pub fn read_faq(path: &Path) -> anyhow::Result<(Faq, Vec<Finding>)> {
-    read_faq_from(&Contents::on_disk(path))
-}
-
-pub(crate) fn read_faq_from(file: &Contents) -> anyhow::Result<(Faq, Vec<Finding>)> {
-    let format = Format::of(&file.to_string());
-    let format = format.ok_or_else(|| anyhow!("{file} is not a FAQ file; use .toml or .csv"))?;
-    let bytes = file.read().with_context(|| format!("{file} cannot be read"))?;
-    Faq::read(&bytes, format).map_err(|error| {
-        let findings: String = match &error {
-            FaqError::Empty { findings } => findings.iter().take(20).map(|finding| format!("\n  {finding}")).collect(),
-            _ => String::new(),
-        };
-        anyhow!("{file}: {error}{findings}")
-    })
+/// The file that says how far AI agents are trusted.
+pub mod trust {
+    pub use tidegate_ai_agents::internal::{AiMode, TrustFile, by_symbol, named, names};
 }

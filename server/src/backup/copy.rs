@@ -3,7 +3,7 @@
 use super::check::check;
 use super::manifest::{Holds, Link, Manifest, Stored};
 use super::taken::{create, pour, settled};
-use super::{DATA, EVENTS, KEYS, is_log, is_passing, log_of, of_each_cell, top, workforce};
+use super::{DATA, EVENTS, KEYS, is_log, is_passing, log_of, of_each_cell, paged, top};
 use crate::data_dir;
 use anyhow::{Context, anyhow, ensure};
 use indicatif::ProgressBar;
@@ -134,7 +134,7 @@ impl Copier<'_> {
         (self.manifest.node, self.manifest.entries) = (checked.node, checked.entries);
         let mut last_pieces = BTreeMap::new();
         for path in files(self.from, "")? {
-            if let Some((family, tenant, piece)) = workforce::document(&path) {
+            if let Some((family, tenant, piece)) = paged::document(&path) {
                 let last = last_pieces.entry((family, tenant)).or_insert(0);
                 *last = piece.unwrap_or(0).max(*last);
                 continue;
@@ -148,7 +148,7 @@ impl Copier<'_> {
             }
         }
         for ((family, tenant), last_piece) in last_pieces {
-            workforce::read(self.from, family, tenant, last_piece)?.iter().try_for_each(|(path, bytes)| self.bytes(path, bytes))?;
+            paged::read(self.from, family, tenant, last_piece)?.iter().try_for_each(|(path, bytes)| self.bytes(path, bytes))?;
         }
         if self.manifest.holds == Holds::AllButKeys { Ok(()) } else { self.keys() }
     }

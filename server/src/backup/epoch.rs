@@ -5,6 +5,7 @@ use anyhow::Context;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::sync::Arc;
+use tidegate_feature::internal::kinds;
 use tidegate_model::TenantId;
 use tidegate_router::documents::{Document, DocumentError, Documents};
 
@@ -18,7 +19,7 @@ const PLACE: (TenantId, &str) = (TenantId(0), "epoch");
 struct Epoch(u64);
 
 impl Document for Epoch {
-    const KIND: u8 = 7;
+    const KIND: u8 = kinds::DESK_EPOCH.number;
     const COUNT_MAX: usize = 1;
 }
 

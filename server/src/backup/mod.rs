@@ -12,13 +12,13 @@ mod copy;
 mod epoch;
 mod keys;
 mod manifest;
+mod paged;
 mod place;
 mod rebuild;
 mod restore;
 mod taken;
-mod workforce;
 
-pub(crate) use workforce::document_path;
+pub(crate) use paged::document_path;
 
 pub use copy::{copy, copy_log, needed, standing};
 pub(crate) use epoch::token_epoch;

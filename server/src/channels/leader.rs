@@ -11,12 +11,9 @@
 use super::desk::Desk;
 use super::files::Files;
 use super::group::{Failures, Group, Key, register};
-use super::outreach;
 use super::web::Web;
 use super::{Accounts, Configured, Kind, Registry, Sockets};
 use crate::data_dir;
-use crate::tools::{self, Tools};
-use crate::workforce::{self, Workforce};
 use anyhow::Context;
 use axum::Router;
 use axum::body::{Body, to_bytes};
@@ -29,20 +26,21 @@ use parking_lot::{Mutex, RwLock};
 use std::any::Any;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::Path;
-use std::sync::{Arc, OnceLock, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_channels::channel::{Channel, Host, Running, RunsOn, Terms};
 use tidegate_channels::internal::{answer_file_link, is_file_link};
 use tidegate_channels::provider::{Account, BUSY_PAUSE};
 use tidegate_email::Email;
 use tidegate_email::internal::send_account_mail;
-use tidegate_feature::internal::{Job, JobMonitor, JobRunner};
+use tidegate_feature::internal::{Job, JobMonitor, JobRunner, Leader};
 use tidegate_model::port::{BoxFuture, Delivery, Notes, Promise, PushAnswer, PushChannel, Undelivered};
 use tidegate_model::{AccountId, TenantId, policy};
 use tidegate_router::actors::OutboxKey;
 use tidegate_router::cluster::{Cluster, Passed};
 use tidegate_router::node::{AccountStatus, Cells, NodeHandle};
 use tidegate_router::notes::NoteFiles;
+use tidegate_services::internal::{OUTREACH_TOPIC, Senders, answer_outreach};
 use tokio::time::{Instant, sleep, timeout_at};
 use tower::Service;
 
@@ -54,16 +52,10 @@ const PAUSE: Duration = Duration::from_millis(20);
 const RETRY: Duration = Duration::from_secs(5);
 /// Longest answer to a callback.
 const ANSWER_BYTES_MAX: usize = 64 << 10;
-/// The method of a forwarded change of a resource. No HTTP method has a space, so no callback can pose as one.
-pub(crate) const COMMIT: &str = "COMMIT RESOURCE";
 /// The method of a forwarded invitation or password reset. Its path is the mailbox's name.
 const ACCOUNT_MAIL: &str = "SEND MAIL";
 /// How long such a message may take, with the search for a leader.
 const ACCOUNT_MAIL_WITHIN: Duration = Duration::from_secs(15);
-
-type Committer = Box<dyn Fn(Vec<u8>) -> BoxFuture<Option<Vec<u8>>> + Send + Sync>;
-
-type Answerer = Box<dyn Fn(Passed) -> BoxFuture<Option<Passed>> + Send + Sync>;
 
 /// The channels of a node.
 pub struct Channels {
@@ -82,11 +74,8 @@ struct Shared {
     wanted: RwLock<Wanted>,
     /// Held while channels start or change; false after the drain has begun.
     is_open: tokio::sync::Mutex<bool>,
-    committer: OnceLock<Committer>,
-    tools: OnceLock<Weak<Tools>>,
-    workforce: OnceLock<Weak<Workforce>>,
-    /// With the method of their forwarded requests.
-    campaigns: OnceLock<(&'static str, Answerer)>,
+    /// Takes the messages of other nodes that are not for a channel.
+    leader: Arc<Leader>,
 }
 
 /// The accounts of all cells, wherever they run.
@@ -108,24 +97,21 @@ struct Cell {
 }
 
 /// Finds the channel of an account that runs on this node. It does not keep the channels alive.
-#[derive(Clone)]
-pub struct Senders(Vec<Weak<Cell>>);
+struct CellSenders(Vec<Weak<Cell>>);
 
-impl Senders {
-    /// Nothing for a web inbox, or while another node leads.
-    pub fn get(&self, key: OutboxKey) -> Option<(Account, Arc<dyn Running>)> {
+impl Senders for CellSenders {
+    fn get(&self, key: OutboxKey) -> Option<(Account, Arc<dyn Running>)> {
         self.0.iter().find_map(|cell| cell.upgrade()?.find(key))
     }
 
-    /// How campaigns reach an account of the tenant whose cell `node` is.
-    pub(crate) fn outreach(&self, node: &NodeHandle, key: Key) -> outreach::Route {
-        outreach::Route::new(key, self.0.iter().find_map(|cell| cell.upgrade()?.find_any(key)), node.cluster())
+    fn find(&self, tenant: TenantId, account: AccountId) -> Option<(Account, Arc<dyn Running>)> {
+        let (one, channel) = self.0.iter().find_map(|cell| cell.upgrade()?.find_any((tenant, account)))?;
+        Some((one.account, channel))
     }
 
-    /// The name of an account of any channel, wherever it runs.
-    pub(crate) fn account_name(&self, key: Key) -> Option<String> {
-        let accounts = self.0.first()?.upgrade()?.shared.accounts(&[key.0]);
-        accounts.0.into_iter().find(|one| one.key() == key).map(|one| one.account.name)
+    fn account_name(&self, tenant: TenantId, account: AccountId) -> Option<String> {
+        let accounts = self.0.first()?.upgrade()?.shared.accounts(&[tenant]);
+        accounts.0.into_iter().find(|one| one.key() == (tenant, account)).map(|one| one.account.name)
     }
 }
 
@@ -156,6 +142,7 @@ impl Channels {
         accounts: Accounts,
         cells: &Cells,
         host: Host,
+        leader: Arc<Leader>,
         monitor: &JobMonitor,
     ) -> anyhow::Result<(Router, Self)> {
         let node = cells.first();
@@ -174,8 +161,7 @@ impl Channels {
         for kind in here.iter().chain(&led) {
             local.add(Arc::clone(kind), true, &accounts).await?;
         }
-        let (wanted, committer, workforce, campaigns, tools) = Default::default();
-        let shared = Arc::new(Shared { local, kinds, host, wanted, tools, is_open: true.into(), committer, workforce, campaigns });
+        let shared = Arc::new(Shared { local, kinds, host, wanted: RwLock::default(), is_open: true.into(), leader });
         let mut tenants = BTreeMap::<_, Accounts>::new();
         accounts.0.into_iter().for_each(|one| tenants.entry(one.account.tenant).or_default().0.push(one));
         tenants.iter().for_each(|(tenant, accounts)| shared.want(*tenant, accounts));
@@ -228,30 +214,6 @@ impl Channels {
         failures
     }
 
-    /// Answers the changes of resources that other nodes forward to this one.
-    pub(crate) fn commit_with(&self, commit: impl Fn(Vec<u8>) -> BoxFuture<Option<Vec<u8>>> + Send + Sync + 'static) {
-        self.shared.committer.get_or_init(|| Box::new(commit));
-    }
-
-    /// Answers the requests about tools' writes that other nodes forward to this one.
-    pub(crate) fn call_tools_with(&self, tools: &Arc<Tools>) {
-        self.shared.tools.get_or_init(|| Arc::downgrade(tools));
-    }
-
-    /// Answers the workforce requests that other nodes forward to this one.
-    pub(crate) fn plan_with(&self, workforce: &Arc<Workforce>) {
-        self.shared.workforce.get_or_init(|| Arc::downgrade(workforce));
-    }
-
-    /// Answers the requests about campaigns that other nodes forward to this one. `answer` must not keep the channels alive.
-    pub(crate) fn run_campaigns_with(
-        &self,
-        method: &'static str,
-        answer: impl Fn(Passed) -> BoxFuture<Option<Passed>> + Send + Sync + 'static,
-    ) {
-        self.shared.campaigns.get_or_init(|| (method, Box::new(answer)));
-    }
-
     /// The mailboxes of all tenants, wherever they run.
     pub(super) fn mailboxes(&self) -> Vec<Configured> {
         let wanted = self.shared.wanted.read();
@@ -284,8 +246,8 @@ impl Channels {
         self.shared.local.running().iter().flat_map(|channel| channel.listeners()).collect()
     }
 
-    pub fn senders(&self) -> Senders {
-        Senders(self.cells.iter().map(Arc::downgrade).collect())
+    pub fn senders(&self) -> Arc<dyn Senders> {
+        Arc::new(CellSenders(self.cells.iter().map(Arc::downgrade).collect()))
     }
 
     /// See [`Running::finish`].
@@ -437,21 +399,11 @@ impl Cell {
             let sent = self.send_account_mail(&passed)?.await;
             return Some(Passed { body: serde_json::to_vec(&sent).ok()?, ..Passed::default() });
         }
-        if passed.line.0 == outreach::PASSED {
-            return outreach::answer(&passed, |key| self.find_any(key)).await;
+        if passed.line.0 == OUTREACH_TOPIC {
+            return answer_outreach(&passed, |key| self.find_any(key).map(|(one, channel)| (one.account, channel))).await;
         }
-        if passed.line.0 == tools::PASSED {
-            return self.shared.tools.get()?.upgrade()?.answer(passed).await;
-        }
-        if passed.line.0 == workforce::PASSED {
-            return self.shared.workforce.get()?.upgrade()?.answer(passed).await;
-        }
-        if let Some((_, answer)) = self.shared.campaigns.get().filter(|(method, _)| passed.line.0 == *method) {
-            return answer(passed).await;
-        }
-        if passed.line.0 == COMMIT {
-            let body = self.shared.committer.get()?(passed.body).await?;
-            return Some(Passed { body, ..Passed::default() });
+        if Leader::is_message(&passed) {
+            return self.shared.leader.receive(passed).await;
         }
         let (head, body) = self.answer(&passed).await?.into_parts();
         let headers = head.headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect();

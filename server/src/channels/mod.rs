@@ -10,13 +10,12 @@ mod files;
 mod group;
 mod leader;
 pub(crate) mod node;
-pub(crate) mod outreach;
 pub mod providers;
 pub(crate) mod sip_trace;
 mod sockets;
 pub mod web;
 
-pub(crate) use leader::{COMMIT, Channels, Senders, open_notes};
+pub(crate) use leader::{Channels, open_notes};
 pub(crate) use sockets::{AccountsCopy, SocketPorts, Sockets};
 
 use crate::settings::{Fault, Setting};

@@ -1,24 +1,18 @@
 //! The routes of a tenant's SIP trace. The node that gets a request asks all nodes, because each sees only its own calls.
 
-use axum::Json;
-use axum::http::StatusCode;
-use axum::response::{IntoResponse, Response};
 use futures_util::future::join_all;
 use serde::Deserialize;
 use std::sync::{Arc, Weak};
 use std::time::{SystemTime, UNIX_EPOCH};
 use tidegate_channels::internal::Node;
+use tidegate_feature::internal::{Access, Reply, Request, Route, RouteGroup};
 use tidegate_http::Problem;
-use tidegate_http::operation::Operation;
-use tidegate_http::schema::{any_text, decimal, integer, line, object, pattern};
+use tidegate_http::schema::{integer, line, object};
 use tidegate_model::TenantId;
 use tidegate_model::port::PortError;
-use tidegate_router::auth::{Permission, Role};
-use tidegate_router::http::Api;
-use tidegate_router::internal::{MountedRequest, MountedRoute};
+use tidegate_router::auth::Permission;
+use tidegate_services::internal::Feature;
 use tidegate_voice::internal::{SipTrace, TraceCommand, TraceReply, TraceSettings, TracedLine};
-use utoipa::openapi::OpenApi;
-use utoipa::openapi::path::HttpMethod;
 
 const PATH: &str = "/v1/tenants/{tenant}/sip-trace";
 const DURATION_S: u64 = 600;
@@ -37,77 +31,59 @@ struct Start {
     duration_s: Option<f64>,
 }
 
-/// Adds the routes to a document.
-pub(crate) fn describe(document: &mut OpenApi) {
-    let route = |method, id, summary| -> Operation {
-        Operation::new(method, PATH, (), |_| (pattern(decimal(u32::MAX.into())), "The tenant."))
-            .named("history", id, summary)
-            .secured("platform_token", "Needs the permission `write_accounts`: `admin`.".into())
-            .problems(&["bad-parameter", "unknown-parameter", "unauthorised", "forbidden", "audit-failed", "wrong-region"])
-            .problems(&[
-                "unknown-tenant",
-                "tenant-suspended",
-                "tenant-deleted",
-                "rate-limited",
-                "busy",
-                "closed",
-                "timeout",
-                "internal",
-            ])
-    };
-    let start = object(&[
-        ("line", true, line(1, 64)),
-        ("trunk", false, line(1, 64)),
-        ("number", false, line(1, NUMBER_BYTES_MAX)),
-        ("duration_s", false, integer(1, DURATION_S_MAX)),
-    ]);
-    route(HttpMethod::Put, "startSipTrace", "Start a SIP trace")
-        .says("It replaces the tenant's trace. It runs for `duration_s`, by default 600, and can be read for one more hour.")
-        .json_body("SipTraceStart", start)
-        .answers::<SipTrace>(200, "The new trace.")
-        .describe(document);
-    route(HttpMethod::Get, "getSipTrace", "Read the SIP trace")
-        .query("call_id", any_text(), "Only the messages with this Call-ID.")
-        .answers::<SipTrace>(200, "The messages of all nodes, and the lines that can be traced.")
-        .describe(document);
-    route(HttpMethod::Delete, "deleteSipTrace", "Stop and discard the SIP trace")
-        .answer(204, "There is no trace.", None)
-        .describe(document);
-}
+/// The feature that serves the routes.
+pub(crate) struct SipTraces(pub(crate) Weak<dyn Node>);
 
-/// Call it before the API's router is made.
-pub(crate) fn mount(api: &Api, node: &Arc<dyn Node>) {
-    let admits: fn(Role, bool) -> bool = |role, _| role.may(Permission::WriteAccounts);
-    let route = |(method, action)| {
-        let node = Arc::downgrade(node);
-        MountedRoute {
-            method,
-            path: PATH,
-            admits: Some(admits),
-            action: Some(action),
-            body_bytes_max: 1_024,
-            handler: Box::new(move |request| Box::pin(serve(Weak::clone(&node), method, request))),
-        }
-    };
-    let routes = [("PUT", "sip_trace.start"), ("GET", "sip_trace.read"), ("DELETE", "sip_trace.delete")];
-    tidegate_router::internal::mount(api, routes.map(route).into());
-}
-
-async fn serve(node: Weak<dyn Node>, method: &'static str, request: MountedRequest) -> Result<Response, Problem> {
-    if let Some((name, _)) = request.query.iter().find(|(name, _)| method != "GET" || name != "call_id") {
-        return Err(Problem::of("unknown-parameter", "this route has no such parameter; remove it").at(name.as_str()));
+impl Feature for SipTraces {
+    fn routes() -> RouteGroup<Self> {
+        let route = |method: &'static str| {
+            Route::new(method, PATH, Access::Permission(Permission::WriteAccounts), move |traces, request| {
+                serve(traces, method, request)
+            })
+            .body_bytes_max(1_024)
+            .described(|operation| operation.problems(&["wrong-region", "closed"]))
+        };
+        let start = route("PUT").named("startSipTrace", "Start a SIP trace").audited("sip_trace.start").described(|operation| {
+            let body = object(&[
+                ("line", true, line(1, 64)),
+                ("trunk", false, line(1, 64)),
+                ("number", false, line(1, NUMBER_BYTES_MAX)),
+                ("duration_s", false, integer(1, DURATION_S_MAX)),
+            ]);
+            operation
+                .says(
+                    "It replaces the tenant's trace. It runs for `duration_s`, by default 600, and can be read for one more hour.",
+                )
+                .json_body("SipTraceStart", body)
+                .answers::<SipTrace>(200, "The new trace.")
+        });
+        let read = route("GET")
+            .named("getSipTrace", "Read the SIP trace")
+            .audited("sip_trace.read")
+            .query("call_id", "Only the messages with this Call-ID.")
+            .described(|operation| {
+                operation.answers::<SipTrace>(200, "The messages of all nodes, and the lines that can be traced.")
+            });
+        let discard = route("DELETE")
+            .named("deleteSipTrace", "Stop and discard the SIP trace")
+            .audited("sip_trace.delete")
+            .described(|operation| operation.answer(204, "There is no trace.", None));
+        RouteGroup::new("history", [start, read, discard])
     }
-    let node = node.upgrade().ok_or_else(|| Problem::of_port(&PortError::Closed))?;
+}
+
+async fn serve(traces: Arc<SipTraces>, method: &'static str, request: Request) -> Result<Reply, Problem> {
+    let node = traces.0.upgrade().ok_or_else(|| Problem::of_port(&PortError::Closed))?;
     if method == "DELETE" {
         ask_all(&*node, request.tenant, TraceCommand::Discard).await;
-        return Ok(StatusCode::NO_CONTENT.into_response());
+        return Ok(Reply::no_content());
     }
     let mut trace = ask_all(&*node, request.tenant, TraceCommand::Read).await;
     if method == "PUT" {
         trace = ask_all(&*node, request.tenant, TraceCommand::Start(settings(&request.body, &trace.lines)?)).await;
     }
-    trace.messages.retain(|message| request.query.iter().all(|(_, call_id)| message.call_id == *call_id));
-    Ok(Json(trace).into_response())
+    trace.messages.retain(|message| request.parameter("call_id").is_none_or(|call_id| message.call_id == call_id));
+    Reply::json(&trace)
 }
 
 async fn ask_all(node: &dyn Node, tenant: TenantId, command: TraceCommand) -> SipTrace {

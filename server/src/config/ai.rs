@@ -1,15 +1,12 @@
 //! Checks AI agents, from the file or the API: their FAQs, the queues in which people take over, and whether the policy keeps the two apart.
 //!
-//! A FAQ is read here, and learnt in `crate::ai`.
+//! A FAQ is read here, and learnt in `tidegate-ai-agents`.
 
 use super::check::{Faults, cost_problem, skill_problems};
 use super::file::{Ai, AiEmbeddings, AiVision, SecondModel, Tenant};
 use super::layers::Path as Field;
 use super::model::{read_endpoint, read_model};
 use super::tenant_limits::{report, table_check};
-use crate::ai::model::{EmbeddingsConfig, ModelConfig};
-use crate::ai::trust::TrustFile;
-use crate::ai::{AiConfig, read_faq_from};
 use crate::suggest::unknown;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -17,6 +14,9 @@ use std::time::Duration;
 use tidegate_ai::gate::GateLimits;
 use tidegate_ai::internal::Embedder;
 use tidegate_ai::{AiAgent, Modes};
+use tidegate_ai_agents::internal::TrustFile;
+use tidegate_ai_agents::internal::{AiConfig, read_faq_from};
+use tidegate_ai_agents::internal::{EmbeddingsConfig, ModelConfig};
 use tidegate_answers::dialogue::{Mode, Patience};
 use tidegate_answers::faq::Faq;
 use tidegate_answers::internal::Thresholds;

@@ -4,8 +4,8 @@ use super::check::Faults;
 use super::file::Tenant;
 use super::layers::Path as Field;
 use super::tenant_limits::{report, table_check};
-use crate::ai::cards::Rule;
 use std::path::Path;
+use tidegate_ai_agents::internal::CardRule;
 use tidegate_core::policy::WholePolicy;
 use tidegate_router::node::TenantConfig;
 
@@ -18,7 +18,7 @@ pub(super) fn check_cards(base: &Path, tenant: &Tenant, at: &Field, config: Opti
         if tenant.card[..index].iter().any(|other| other.name == settings.name) {
             check.error("name", "must be unique within the tenant");
         }
-        Rule::check(settings, &mut check);
+        CardRule::check(settings, &mut check);
         report(&check, &at.then("card").at(index), &format!("card \"{}\"", settings.name), faults);
     }
 }

@@ -9,13 +9,13 @@ use super::file::{
     Admin, Agent, DeskSettings, EventSettings, File, Files, LogFormat, OnConflict, Role, Tenant, WebSettings, WebhookSettings,
 };
 use super::layers::{Environment, Path as Field, Places, layers};
-use crate::ai::AiConfig;
 use crate::channels::{Accounts, Registry, Table};
 use crate::suggest::unknown;
 use anyhow::anyhow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
+use tidegate_ai_agents::internal::AiConfig;
 use tidegate_answers::internal::form::Forms;
 use tidegate_answers::review::Reviewer;
 use tidegate_channels::channel::Check;
@@ -102,7 +102,7 @@ pub struct Checked {
     /// What resources from the API may reach and share.
     pub(crate) bounds: super::Bounds,
     /// The tools that it declares.
-    pub(crate) tools: crate::tools::FileTools,
+    pub(crate) tools: tidegate_tools::internal::FileTools,
     /// The tenants as the file has them.
     pub(crate) tables: Vec<Tenant>,
     /// The items that it declares for each tenant.

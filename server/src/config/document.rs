@@ -4,11 +4,11 @@ use super::check::Faults;
 use super::file::Tenant;
 use super::layers::Path as Field;
 use super::tenant_limits::{report, table_check};
-use crate::ai::documents;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use tidegate_ai_agents::internal::read_document;
 use tidegate_answers::internal::Document;
 use tidegate_channels::channel::Check;
 use tidegate_model::limits::NAME_BYTES_MAX;
@@ -60,7 +60,7 @@ pub(crate) fn check(given: &DocumentSettings, check: &mut Check<'_>) -> Option<A
         check.error("url", format!("must be an http or https address without spaces, of at most {URL_BYTES_MAX} bytes"));
     }
     let file = check.file("file", &path)?;
-    let text = file.read().map_err(|error| error.to_string()).and_then(|bytes| documents::read(&path, &bytes));
+    let text = file.read().map_err(|error| error.to_string()).and_then(|bytes| read_document(&path, &bytes));
     let text = text.map_err(|problem| check.error("file", format!("{file}: {problem}"))).ok()?;
     if text.empty_pages > 0 {
         let warning = format!("{} page(s) have no text; if they are scanned, run text recognition (OCR) first", text.empty_pages);

@@ -507,10 +507,10 @@ pub struct Tenant {
     pub(crate) account: Vec<AccountRouting>,
     /// Exercises of trainee mode, beside the built-in ones.
     #[serde(default)]
-    pub(crate) exercise: Vec<crate::training::ExerciseSettings>,
+    pub(crate) exercise: Vec<tidegate_review::internal::ExerciseSettings>,
     /// Calls to its own systems, for agents and AI agents.
     #[serde(default)]
-    pub(crate) tool: Vec<crate::tools::ToolSettings>,
+    pub(crate) tool: Vec<tidegate_tools::internal::ToolSettings>,
     /// Documents that its AI agents answer from and its agents search.
     #[serde(default)]
     pub(crate) document: Vec<super::document::DocumentSettings>,
@@ -519,7 +519,7 @@ pub struct Tenant {
     pub(crate) form: Vec<super::forms::FormSettings>,
     /// Rules for the cards that its desks suggest.
     #[serde(default)]
-    pub(crate) card: Vec<crate::ai::cards::CardSettings>,
+    pub(crate) card: Vec<tidegate_ai_agents::internal::CardSettings>,
     /// Canned replies.
     #[serde(default)]
     pub(crate) canned_reply: Vec<CannedReply>,

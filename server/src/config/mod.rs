@@ -25,7 +25,6 @@ mod layers;
 mod model;
 mod people;
 mod redact;
-mod replay;
 mod resources;
 mod shards;
 mod sign_in;

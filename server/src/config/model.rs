@@ -1,9 +1,9 @@
 //! Checks the language model of an AI agent: addresses, keys, limits and timeouts.
 
 use super::file::{AiModel, SecondModel};
-use crate::ai::model::{Endpoint, ModelConfig};
 use serde_json::{Map, Value};
 use std::time::Duration;
+use tidegate_ai_agents::internal::{Endpoint, ModelConfig};
 use tidegate_channels::channel::Check;
 use tidegate_model_client::gate::PerMinute;
 

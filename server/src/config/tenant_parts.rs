@@ -98,7 +98,7 @@ pub(super) fn read_items(tenant: &Tenant, at: &Field, faults: &mut Faults<'_>) -
     let mut unplayable = BTreeMap::new();
     for (index, table) in tenant.exercise.iter().enumerate() {
         let (item, exercise) = (Item::Exercise(table.id.clone()), table.clone().into_exercise());
-        unplayable.extend(crate::training::check(&exercise).err().map(|problem| (item.clone(), problem)));
+        unplayable.extend(tidegate_review::internal::check_exercise(&exercise).err().map(|problem| (item.clone(), problem)));
         given.push((item, json!(exercise), at.then("exercise").at(index), format!("exercise \"{}\"", table.id)));
     }
     let mut items = BTreeMap::new();

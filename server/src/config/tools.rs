@@ -4,9 +4,9 @@ use super::check::Faults;
 use super::file::Tenant;
 use super::layers::Path as Field;
 use super::tenant_limits::{report, table_check};
-use crate::tools::{FileTools, Tool};
 use std::path::Path;
 use tidegate_model::TenantId;
+use tidegate_tools::internal::{FileTools, Tool};
 
 pub(super) fn read_tools(base: &Path, tenants: &[Tenant], faults: &mut Faults<'_>) -> FileTools {
     let mut tools = FileTools::new();

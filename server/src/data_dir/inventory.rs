@@ -15,6 +15,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_feature::internal::kinds::{self, Loss};
 use tidegate_feature::internal::{Job, JobRunner, blocking};
 use tidegate_router::documents::{self, Documents};
 use tidegate_router::internal::is_file_of_deleted_tenant;
@@ -26,24 +27,6 @@ pub const FILE: &str = "inventory";
 pub const ACCEPT_LOSS: &str = "accept-loss";
 /// How often a running node checks and rewrites the list.
 const REFRESH: Duration = Duration::from_secs(10);
-
-/// What is listed in each cell's directory (a final slash means every file in it), and what its loss means.
-const WATCHED: [(&str, &str); 14] = [
-    ("tokens.json", "API tokens are no longer accepted"),
-    ("configuration.json", "edits to the configuration file count as conflicts"),
-    ("file-accounts.json", "an account that has left the configuration file may keep its open contacts"),
-    ("placement", "a change of a tenant's cell may go unnoticed"),
-    ("audit/", "the audit log is incomplete"),
-    ("accounts/", "the channel account has lost its position at the provider"),
-    ("documents/", "a user, a customer, a resource or something else made in the console or over the API is lost"),
-    ("drafts/", "agents' verdicts on drafts are lost"),
-    ("policies/", "the text of this policy may not be shown"),
-    ("webhooks/", "the webhook has lost its settings, its position or its dead letters"),
-    ("webhooks", "all webhooks are lost"),
-    ("history/history.sqlite", "reports, search and transcripts from before the log's start are lost"),
-    ("events", "old events are lost"),
-    ("blobs", "all attachments are lost"),
-];
 
 /// What a data directory held when its node last looked.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -73,7 +56,7 @@ impl Inventory {
         check_listable(&dir.join(data_dir::CELLS))?;
         let mut files = BTreeMap::new();
         for prefix in data_dir::all(dir).into_iter().map(data_dir::prefix) {
-            for (name, _) in WATCHED {
+            for name in kinds::FILES.iter().filter(|file| matches!(file.loss, Loss::Logged(_))).map(|file| file.name) {
                 let path = format!("{prefix}{name}");
                 if !dir.join(&path).try_exists()? {
                     continue;
@@ -119,8 +102,10 @@ impl Inventory {
                 None if path.strip_prefix("audit/").is_some_and(|name| audit::has_expired(&dir.join("audit"), name)) => continue,
                 None => "is missing",
             };
-            let meaning =
-                WATCHED.iter().find(|(name, _)| data_dir::within(path).starts_with(name)).map_or("", |(_, meaning)| *meaning);
+            let meaning = match kinds::File::of(path).map(|file| file.loss) {
+                Some(Loss::Logged(meaning)) => meaning,
+                _ => "",
+            };
             losses.push(format!("{} {problem}: {meaning}; restore it from a backup", dir.join(path).display()));
         }
         losses
@@ -186,9 +171,7 @@ fn check_listable(dir: &Path) -> io::Result<()> {
 
 /// Whether a name at the top of a data directory is of something that the node depends on.
 pub(crate) fn is_needed(name: &str) -> bool {
-    ["keys", "cluster", data_dir::CELLS, "token.key", "lock", "watermark"].contains(&name)
-        || ["wal-", "spare-", "snap-"].iter().any(|prefix| name.starts_with(prefix))
-        || WATCHED.iter().any(|(path, _)| path.split('/').next() == Some(name))
+    name == data_dir::CELLS || kinds::FILES.iter().any(|file| file.loss != Loss::Ignored && file.is_under(name))
 }
 
 /// The part of [`check`] that concerns the log. It never writes.

@@ -1,7 +1,6 @@
 //! [`Installation`]: what a node would run, from its configuration and from the resources in its data directory.
 
 use super::finding::{Finding, Topic};
-use crate::ai::AiConfig;
 use crate::channels::{Accounts, Registry};
 use crate::config::{Checked, Membership};
 use crate::data_dir::secret;
@@ -14,6 +13,7 @@ use std::fs::{self, File, TryLockError};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
+use tidegate_ai_agents::internal::AiConfig;
 use tidegate_email::Email;
 use tidegate_model::TenantId;
 use tidegate_router::documents::{self, Documents};

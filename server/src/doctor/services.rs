@@ -3,8 +3,8 @@
 use super::finding::{Finding, Topic};
 use super::installation::Installation;
 use super::{clock, tail};
-use crate::ai::AiConfig;
 use crate::system::wall_ms;
+use tidegate_ai_agents::internal::AiConfig;
 use tidegate_channels::channel::TestStep;
 use tidegate_email::check;
 use tidegate_email::settings::Settings as Mailbox;
@@ -124,7 +124,7 @@ pub(super) async fn trunks(topic: Topic, line: tidegate_voice::Config) -> Vec<Fi
 }
 
 pub(super) async fn models(topic: Topic, ai: AiConfig) -> Vec<Finding> {
-    crate::ai::test_models(&ai).await.iter().map(|step| tested(&topic.part(step.step()), step)).collect()
+    tidegate_ai_agents::internal::test_models(&ai).await.iter().map(|step| tested(&topic.part(step.step()), step)).collect()
 }
 
 fn tested(topic: &Topic, step: &TestStep) -> Finding {

@@ -8,7 +8,6 @@ mod peers;
 mod retention_clock;
 mod upkeep;
 
-use crate::ai::verdicts::Verdicts;
 use crate::channels::Accounts;
 use crate::resources::Follower;
 use crate::shards::{Directory, State};
@@ -25,6 +24,7 @@ use tidegate_router::audit::Audit;
 use tidegate_router::cluster::Transport;
 use tidegate_router::keys::DestroyHook;
 use tidegate_router::node::{Archive, Cells};
+use tidegate_services::internal::Features;
 
 /// Whether a tenant is in this node's shard, by the shard's own logs; none while the node is catching up.
 pub(crate) fn holds(cells: &Cells, tenant: TenantId) -> Option<bool> {
@@ -77,8 +77,6 @@ impl Running {
         cells: &Cells,
         transport: Option<Arc<dyn Transport>>,
         accounts: &Accounts,
-        audit: Audit,
-        verdicts: Arc<Verdicts>,
         caught_up: tokio::sync::watch::Receiver<bool>,
     ) -> anyhow::Result<()> {
         self.account_names.add(accounts);
@@ -119,10 +117,15 @@ impl Running {
                 std::fs::metadata(path).map_or(0, |file| file.len())
             },
         );
-        upkeep::start(history.clone(), cells.clone(), Arc::clone(&self.account_names), audit, verdicts, &self.jobs);
+        upkeep::start(history.clone(), cells.clone(), Arc::clone(&self.account_names), &self.jobs);
         self.jobs.start(trust);
         self.jobs.start(indexing::job(history.clone(), cells.clone()));
         Ok(())
+    }
+
+    /// Starts removing what has expired.
+    pub(crate) fn start_retention(&self, cells: &Cells, audit: Audit, features: Arc<Features>) {
+        self.jobs.start(upkeep::retention_job(self.history.clone(), cells.clone(), audit, features));
     }
 
     /// Lets the search read stored e-mails from these files.

@@ -2,7 +2,6 @@
 
 use super::host::NodeHost;
 use super::retention_clock::RetentionClock;
-use crate::ai::verdicts::Verdicts;
 use crate::channels::Accounts;
 use crate::resources::{Follower, InForce};
 use futures_util::future::BoxFuture;
@@ -21,6 +20,7 @@ use tidegate_router::audit::Audit;
 use tidegate_router::internal::is_record_key;
 use tidegate_router::node::{Cells, NodeHandle};
 use tidegate_router::statistics::Earlier;
+use tidegate_services::internal::Features;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -53,20 +53,20 @@ impl Follower for AccountNames {
 }
 
 /// Each part is a job of its own, so that a long one delays no other.
-pub(super) fn start(
-    history: History,
-    cells: Cells,
-    accounts: Arc<AccountNames>,
-    audit: Audit,
-    verdicts: Arc<Verdicts>,
-    jobs: &JobRunner,
-) {
-    let upkeep = Arc::new(Upkeep { history, cells, verdicts, restored: Mutex::default() });
+pub(super) fn start(history: History, cells: Cells, accounts: Arc<AccountNames>, jobs: &JobRunner) {
+    let upkeep = Arc::new(Upkeep { history, cells, restored: Mutex::default() });
     jobs.start(Job::new("history-erasure", Arc::clone(&upkeep), |upkeep| async move { upkeep.erasures().await }));
-    jobs.start(Job::new("history-names", (Arc::clone(&upkeep), accounts), |(upkeep, accounts)| async move {
+    jobs.start(Job::new("history-names", (upkeep, accounts), |(upkeep, accounts)| async move {
         upkeep.names_and_wall(&accounts).await;
     }));
-    jobs.start(Job::new("retention", (upkeep, audit), |(upkeep, audit)| async move { upkeep.retention(&audit).await }));
+}
+
+/// Removes what is past its retention, from the history, the audit log and the features.
+pub(super) fn retention_job(history: History, cells: Cells, audit: Audit, features: Arc<Features>) -> Job {
+    let upkeep = Arc::new(Upkeep { history, cells, restored: Mutex::default() });
+    Job::new("retention", (upkeep, audit, features), |(upkeep, audit, features)| async move {
+        upkeep.retention(&audit, &features).await
+    })
 }
 
 /// Tells the history and the events by which time they may expire: at once, and then by the job.
@@ -98,7 +98,6 @@ fn has_come_from_another_shard(tenant: TenantId, node: &NodeHandle) -> bool {
 struct Upkeep {
     history: History,
     cells: Cells,
-    verdicts: Arc<Verdicts>,
     /// The tenants whose wall has its earlier counts. A restarted job must not add them again.
     restored: Mutex<HashSet<TenantId>>,
 }
@@ -215,7 +214,7 @@ impl Upkeep {
         Ok(true)
     }
 
-    async fn retention(&self, audit: &Audit) {
+    async fn retention(&self, audit: &Audit, features: &Arc<Features>) {
         let (mut due, mut changed) = (Timestamp(0), HashSet::new());
         loop {
             sleep(ROUND).await;
@@ -246,10 +245,9 @@ impl Upkeep {
                     tracing::warn!("retention did not finish for tenant {tenant}, and goes on in an hour: {error}");
                 }
             }
-            let verdicts = Arc::clone(&self.verdicts);
-            let history = self.history.clone();
-            if let Err(error) = blocking(move || verdicts.expire(&history)).await {
-                tracing::warn!("retention did not finish for AI drafts, and goes on in an hour: {error:#}");
+            let features = Arc::clone(features);
+            if let Err(error) = blocking(move || features.expire()).await {
+                tracing::warn!("retention did not finish, and goes on in an hour: {error:#}");
             }
             // The tenants share one chain, so the one that keeps it longest decides.
             let cutoffs = self.tenants().into_iter().map(|(tenant, _)| self.history.cutoff(tenant, |kept| kept.audit));

@@ -4,11 +4,11 @@ use super::Resources;
 use super::catalogue::in_force;
 use super::kinds::{Config, ResourceKind};
 use super::write::invalid;
-use crate::ai::AiConfig;
-use crate::ai::model::Endpoint;
-use crate::ai::replay::{Comparison, Setup, job};
 use std::sync::Arc;
 use tidegate_ai::internal::Library;
+use tidegate_ai_agents::internal::AiConfig;
+use tidegate_ai_agents::internal::Endpoint;
+use tidegate_ai_agents::internal::{Comparison, Setup, start_replay};
 use tidegate_http::Problem;
 use tidegate_router::internal::ai_replay::ReplayJob;
 use tidegate_router::internal::resources::{Draft, Target};
@@ -33,7 +33,7 @@ impl Resources {
         }
         let refused = |cause| Problem::of("contradictory", format!("{cause}; set send_to_models to agree")).at("/send_to_models");
         let comparison = Comparison::new(before, after, job.may_send).map_err(refused)?;
-        job::start(comparison, job).map_err(|_| Problem::of("busy", "the node cannot start another thread"))
+        start_replay(comparison, job).map_err(|_| Problem::of("busy", "the node cannot start another thread"))
     }
 }
 

@@ -9,7 +9,6 @@ use super::kinds::{Config, ResourceKind, Surroundings};
 use super::pools::seat_count;
 use super::stored::{Numbers, Piece, Place, Retired, Stored};
 use super::write::pointer;
-use crate::channels::COMMIT;
 use crate::channels::web::Web;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -20,16 +19,18 @@ use tidegate_channels::channel::Channel;
 use tidegate_channels::internal::Confinement;
 use tidegate_core::Tenant;
 use tidegate_core::tenant::AccessChange;
+use tidegate_feature::internal::{Leader, NoReply, Resend};
 use tidegate_http::Problem;
 use tidegate_model::policy::AccountProfile;
 use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, Millis, SeatId, TenantId};
-use tidegate_router::cluster::Passed;
 use tidegate_router::http::AccessError;
 use tidegate_router::internal::resources::store_document;
 use tidegate_router::node::{BootstrapError, TenantConfig};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout_at};
 
+/// The topic of a forwarded change.
+pub(super) const TOPIC: &str = "COMMIT RESOURCE";
 /// How long a leader is looked for.
 const PATIENCE: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(20);
@@ -89,25 +90,26 @@ fn unknown(problem: Problem) -> Refusal {
 
 impl Resources {
     pub(super) async fn commit(&self, change: Change) -> Result<(), Refusal> {
-        let Some(cluster) = self.cells.first().cluster() else { return self.decide(&change).await };
         let body = serde_json::to_vec(&change).map_err(|_| Problem::internal("the change cannot be forwarded"))?;
-        let (passed, until) =
-            (Passed { line: (COMMIT.to_owned(), String::new()), headers: Vec::new(), body }, Instant::now() + PATIENCE);
+        let message = Leader::message(TOPIC, body);
+        let until = Instant::now() + PATIENCE;
         let no_leader = || unknown(Problem::of_port(&PortError::AskAgain { leader: None }));
         let mut was_sent = false;
-        while Instant::now() < until {
-            let answer = match cluster.leader_elsewhere() {
-                Some(leader) => {
-                    cluster.pass_on(leader, &passed, until).await.and_then(|answer| serde_json::from_slice(&answer.body).ok())
-                }
-                None if cluster.reign().is_some() => Some(self.decide(&change).await),
-                None => None,
+        while let Ok(sent) = timeout_at(until, self.leader.send(&message, Resend::Never)).await {
+            let answer = match sent {
+                Ok(Some(reply)) => serde_json::from_slice(&reply.body).ok(),
+                Ok(None) => Some(self.decide(&change).await),
+                Err(NoReply::Lost) => None,
+                Err(NoReply::NoLeader) => continue,
             };
             match answer {
                 // The change that came first may be this one, whose answer was lost.
-                Some(Err(Refusal::Changed)) if was_sent => return Err(no_leader()),
+                Some(Err(Refusal::Changed)) if was_sent => break,
                 Some(answer) => return answer,
-                None => was_sent |= cluster.leader_elsewhere().is_some(),
+                None => was_sent = true,
+            }
+            if Instant::now() + PAUSE >= until {
+                break;
             }
             sleep(PAUSE).await;
         }
@@ -115,9 +117,9 @@ impl Resources {
     }
 
     /// Nothing unless this node leads.
-    pub(super) async fn answer_commit(self: Arc<Self>, request: &[u8]) -> Option<Vec<u8>> {
+    pub(super) async fn answer_commit(self: Arc<Self>, request: Vec<u8>) -> Option<Vec<u8>> {
         self.cells.first().cluster()?.reign()?;
-        let change: Change = serde_json::from_slice(request).ok()?;
+        let change: Change = serde_json::from_slice(&request).ok()?;
         // A task of its own, so that a lost connection does not stop it half-way.
         serde_json::to_vec(&tokio::spawn(async move { self.decide(&change).await }).await.ok()?).ok()
     }

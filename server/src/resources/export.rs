@@ -7,12 +7,12 @@ use super::catalogue::{Entry, without_nulls};
 use super::kinds::{Config, Surroundings};
 use super::stored::{Numbers, Place, Retired};
 use super::write::pointer;
-use crate::workforce::Family;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use std::path::Path;
 use tidegate_channels::channel::Channel;
 use tidegate_core::{AccountView, AgentView, Tenant};
+use tidegate_feature::internal::kinds;
 use tidegate_http::Problem;
 use tidegate_model::internal::{pool, size};
 use tidegate_model::name::symbol;
@@ -20,17 +20,12 @@ use tidegate_model::policy::{AI_SKILL, AccountProfile, AgentProfile, Delivery};
 use tidegate_model::{Millis, TenantId};
 use tidegate_router::internal::declared::{self, Item as Declared};
 use tidegate_router::internal::resources::Export;
+use tidegate_router::replicated::Shelf;
+use tidegate_services::internal::Family;
 use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Table};
 
 /// The key under which a table of the file has the listener that resources from the API share.
 const LISTENERS: [(&str, &str); 2] = [(tidegate_voice::Voice::SECTION, "sip"), (tidegate_email::Email::SECTION, "smtp")];
-
-/// The records that no file can declare: the kind under which they are named as left out, and where they are stored.
-const RECORDS: [(&str, Family, &str); 3] = [
-    ("campaigns", Family::Campaigns, "campaign/"),
-    ("do_not_call", Family::Campaigns, "list/"),
-    ("workforce", Family::Workforce, ""),
-];
 
 /// What routing knows of a tenant.
 struct Roster {
@@ -111,6 +106,17 @@ fn has_profile(agent: &AgentView, profile: &AgentProfile) -> bool {
         && skills == agent.skills.iter().map(|(skill, level)| (skill.0, level.0)).collect::<BTreeMap<_, _>>()
 }
 
+/// The names of the records that a tenant has, and that no file can declare. Blocking.
+fn left_out_records(shelf: &dyn Shelf, tenant: TenantId) -> Vec<&'static str> {
+    let mut names = Vec::new();
+    for kind in kinds::ALL {
+        let kinds::Export::LeftOut(records) = kind.export else { continue };
+        names.extend(records.iter().filter(|(_, prefix)| Family::of(kind).may_have(shelf, tenant, prefix)).map(|(name, _)| *name));
+    }
+    names.sort_unstable();
+    names
+}
+
 /// TOML has no null, and no integer beyond 63 bits.
 fn fits_toml(value: &Value) -> bool {
     match value {
@@ -153,11 +159,9 @@ impl Resources {
             export.leave_out(kind, name);
         }
         let shelf = self.catalogue.documents.shelf();
-        let stored = tokio::task::spawn_blocking(move || {
-            RECORDS.map(|(kind, family, prefix)| family.may_have(&*shelf, tenant, prefix).then_some(kind))
-        });
-        for kind in stored.await.map_err(|_| Problem::internal("the tenant's records cannot be read"))?.into_iter().flatten() {
-            export.leave_out(kind, tenant.0.to_string());
+        let stored = tokio::task::spawn_blocking(move || left_out_records(&*shelf, tenant));
+        for name in stored.await.map_err(|_| Problem::internal("the tenant's records cannot be read"))? {
+            export.leave_out(name, tenant.0.to_string());
         }
         let Item::Table(document) = item(&without_nulls(json!({ "tenant": [table] })), 0) else {
             return Err(Problem::internal("the tenant cannot be written as TOML"));

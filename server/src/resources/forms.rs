@@ -2,7 +2,7 @@
 
 use super::catalogue::{Catalogue, in_force};
 use super::{Follower, InForce, Resources};
-use crate::forms::{LiveForms, TEMPLATES, preview};
+use crate::forms::{TEMPLATES, preview};
 use futures_util::future::BoxFuture;
 use std::sync::Arc;
 use tidegate_answers::internal::form::{Form, Forms};
@@ -11,6 +11,7 @@ use tidegate_model::TenantId;
 use tidegate_model::policy::Policy;
 use tidegate_router::internal::resources::Resource;
 use tidegate_router::internal::resources::forms::{FormDefinition, FormPreview, FormService, PreviewRequest};
+use tidegate_services::internal::LiveForms;
 
 impl Follower for LiveForms {
     fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {

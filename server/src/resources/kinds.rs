@@ -2,23 +2,23 @@
 //!
 //! Every registered channel is a kind. The others are AI agents and the three settings that a tenant has once.
 
-use crate::ai::AiConfig;
-use crate::ai::cards::{CardSettings, Rule};
 use crate::channels::{Accounts, Common, Configured, Kind, Registry, Table, from_json};
 use crate::config::file::Ai;
 use crate::config::{self, Quotas, RetentionSettings, ReviewSettings};
-use crate::tools::{Tool, ToolSettings};
 use schemars::{Schema, schema_for};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;
+use tidegate_ai_agents::internal::AiConfig;
+use tidegate_ai_agents::internal::{CardRule, CardSettings};
 use tidegate_answers::internal::form::Form;
 use tidegate_channels::channel::Check;
 use tidegate_channels::internal::{self, Confinement, Uses};
 use tidegate_channels::provider::Account;
 use tidegate_model::policy::{AccountProfile, Delivery, Policy};
 use tidegate_model::{AccountId, TenantId};
+use tidegate_tools::internal::{Tool, ToolSettings};
 
 /// The name of a resource that a tenant has once.
 pub(super) const DEFAULT: &str = "default";
@@ -44,7 +44,7 @@ pub(super) enum Config {
     Tool(Arc<Tool>),
     Document(Arc<tidegate_answers::internal::Document>),
     Form(Arc<Form>),
-    Card(Arc<Rule>),
+    Card(Arc<CardRule>),
     Retention(RetentionSettings),
     Quotas(Quotas),
     Review(String),
@@ -139,7 +139,7 @@ impl ResourceKind {
             Self::Tool => other(settings, around, |given, check| Tool::check(given, check).map(Config::Tool)),
             Self::Document => other(settings, around, |given, check| config::document::check(given, check).map(Config::Document)),
             Self::Form => other(settings, around, |given, check| config::forms::check(given, check).map(Config::Form)),
-            Self::Card => other(settings, around, |given, check| Rule::check(given, check).map(Config::Card)),
+            Self::Card => other(settings, around, |given, check| CardRule::check(given, check).map(Config::Card)),
             Self::Retention => other(settings, around, |given, check| config::check_retention(given, check).map(Config::Retention)),
             Self::Quotas => other(settings, around, |given, check| config::check_quotas(given, check).map(Config::Quotas)),
             Self::Review => other(settings, around, |given, check| config::check_review(given, check).map(Config::Review)),

@@ -30,7 +30,6 @@ pub(crate) use closing::Closer;
 pub(crate) use first::request_first_inbox;
 pub(crate) use oauth::MailSignIns;
 
-use crate::ai::AiConfig;
 use crate::channels::web::Web;
 use crate::channels::{Accounts, Channels, Sockets, chat_mail};
 use crate::config::{Quotas, RetentionSettings};
@@ -42,11 +41,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use stored::{Numbers, Piece, Place, Stored};
+use tidegate_ai_agents::internal::AiConfig;
 use tidegate_answers::internal::form::Form;
 use tidegate_channels::channel::{Channel, Host};
 use tidegate_channels::provider::Account;
 use tidegate_email::internal::ChatInboxes;
-use tidegate_feature::internal::{Job, JobRunner};
+use tidegate_feature::internal::{Job, JobRunner, Leader};
 use tidegate_model::{AccountId, TenantId};
 use tidegate_router::documents::Document;
 use tidegate_router::http::Api;
@@ -64,10 +64,10 @@ const LOOK: Duration = Duration::from_millis(20);
 pub(crate) struct InForce {
     pub(crate) accounts: Accounts,
     pub(crate) ai: Vec<AiConfig>,
-    pub(crate) tools: Vec<Arc<crate::tools::Tool>>,
+    pub(crate) tools: Vec<Arc<tidegate_tools::internal::Tool>>,
     pub(crate) documents: Vec<Arc<tidegate_answers::internal::Document>>,
     pub(crate) forms: Vec<Arc<Form>>,
-    pub(crate) cards: Vec<Arc<crate::ai::cards::Rule>>,
+    pub(crate) cards: Vec<Arc<tidegate_ai_agents::internal::CardRule>>,
     pub(crate) retention: Option<RetentionSettings>,
     pub(crate) quotas: Option<Quotas>,
     pub(crate) review: Option<String>,
@@ -86,24 +86,6 @@ impl Follower for Sockets {
     }
 }
 
-impl Follower for crate::tools::Tools {
-    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
-        Box::pin(async move { self.set(tenant, &now.tools, now.quotas.as_ref().and_then(|quotas| quotas.tool_writes_max)) })
-    }
-}
-
-impl Follower for crate::ai::cards::Cards {
-    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
-        Box::pin(async move { self.set_rules(tenant, now.cards.clone()) })
-    }
-}
-
-impl Follower for crate::training::Trainer {
-    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
-        Box::pin(async move { self.set_rules(tenant, now.review.as_deref()) })
-    }
-}
-
 impl Follower for ChatInboxes {
     fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
         Box::pin(async move { chat_mail::link(self, tenant, &now.accounts) })
@@ -116,6 +98,7 @@ pub(crate) struct Surrounding {
     pub(crate) api: Api,
     pub(crate) host: Host,
     pub(crate) channels: Arc<Channels>,
+    pub(crate) leader: Arc<Leader>,
     pub(crate) shards: Option<Arc<Shards>>,
 }
 
@@ -126,6 +109,7 @@ pub(crate) struct Resources {
     api: Api,
     host: Host,
     channels: Arc<Channels>,
+    leader: Arc<Leader>,
     shards: Option<Arc<Shards>>,
     changed: Arc<Changed>,
     /// Held while a tenant is brought into force. Nothing is before the start or after the stop.
@@ -151,7 +135,7 @@ struct Changed {
 }
 
 impl Resources {
-    pub(crate) fn new(catalogue: Catalogue, Surrounding { cells, api, host, channels, shards }: Surrounding) -> Arc<Self> {
+    pub(crate) fn new(catalogue: Catalogue, Surrounding { cells, api, host, channels, leader, shards }: Surrounding) -> Arc<Self> {
         let (changed, followers, in_force, failures, committing, testing) = Default::default();
         let catalogue = Arc::new(catalogue);
         Arc::new(Self {
@@ -160,6 +144,7 @@ impl Resources {
             api,
             host,
             channels,
+            leader,
             shards,
             changed,
             followers,
@@ -188,11 +173,8 @@ impl Resources {
         *self.followers.lock().await = Some(followers);
         self.catch_up().await;
         let this = Arc::downgrade(self);
-        tidegate_router::internal::resources::attach(&self.api, this.clone());
-        self.channels.commit_with(move |request| {
-            let this = this.upgrade();
-            Box::pin(async move { this?.answer_commit(&request).await })
-        });
+        tidegate_router::internal::resources::attach(&self.api, this);
+        self.leader.respond_to(commit::TOPIC, self, Self::answer_commit);
         jobs.start(Job::new("resources", Arc::clone(self), watch));
         jobs.start(Job::new("resource-directory", Arc::clone(self), Self::follow_directory));
     }

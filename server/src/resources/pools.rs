@@ -3,8 +3,8 @@
 use super::Resources;
 use super::stored::{Numbers, Place, Retired, Stored};
 use super::write::pointer;
-use crate::ai::AiConfig;
 use serde_json::Value;
+use tidegate_ai_agents::internal::AiConfig;
 use tidegate_core::Tenant;
 use tidegate_core::tenant::AccessChange;
 use tidegate_http::Problem;

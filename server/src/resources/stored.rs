@@ -11,6 +11,7 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tidegate_cipher::{Secret, TAG};
+use tidegate_feature::internal::kinds;
 use tidegate_model::{AccountId, TenantId};
 use tidegate_router::documents::{Document, Documents};
 
@@ -100,17 +101,17 @@ impl Place {
 }
 
 impl Document for Stored {
-    const KIND: u8 = 40;
+    const KIND: u8 = kinds::RESOURCE.number;
     const COUNT_MAX: usize = 10_000;
 }
 
 impl Document for Piece {
-    const KIND: u8 = 41;
+    const KIND: u8 = kinds::RESOURCE_PIECE.number;
     const COUNT_MAX: usize = 50_000;
 }
 
 impl Document for Numbers {
-    const KIND: u8 = 42;
+    const KIND: u8 = kinds::RESOURCE_NUMBERS.number;
     const COUNT_MAX: usize = 1;
 }
 

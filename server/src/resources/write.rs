@@ -405,8 +405,8 @@ impl Resources {
         let steps = async {
             match (kind, config) {
                 (ResourceKind::Account(channel), Some(Config::Account(account))) => channel.test(&account, self.host.clone()).await,
-                (_, Some(Config::Tool(tool))) => crate::tools::test(&tool).await,
-                (_, Some(Config::Ai(ai))) => crate::ai::test(Arc::unwrap_or_clone(ai)).await,
+                (_, Some(Config::Tool(tool))) => tidegate_tools::internal::test_tool(&tool).await,
+                (_, Some(Config::Ai(ai))) => tidegate_ai_agents::internal::test_agent(Arc::unwrap_or_clone(ai)).await,
                 _ => Vec::new(),
             }
         };

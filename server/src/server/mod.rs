@@ -16,26 +16,22 @@ mod reload;
 pub use builder::Builder;
 pub use reload::ReloadError;
 
-use crate::ai::verdicts::Verdicts;
-use crate::ai::{Agents, AiConfig};
-use crate::campaigns::{self, Campaigns};
 use crate::channels::web::Web;
 use crate::channels::{self, Accounts, Channels, Registry};
 use crate::cluster;
 use crate::config::file::{DeskSettings, WebSettings};
 use crate::config::{HttpSettings, Membership};
 use crate::data_dir::{self, inventory::Tracker, keys};
+use crate::features::{self, Extras};
 use crate::forwarding::{self, Forwarder};
 use crate::history;
-use crate::limits::Limits;
+use crate::limits::{Limits, classes_for_people};
 use crate::listener::{self, Admission, Screen};
 use crate::mirror::{DataNode, Local, Mirror, Routed, Source};
 use crate::names::Names;
 use crate::resources::{Catalogue, Closer, Declared, Follower, MailSignIns, Resources, Surrounding};
 use crate::shards::{Directory, Shards};
 use crate::system::{random, wall_ms};
-use crate::tools::{FileTools, Tools};
-use crate::workforce::Workforce;
 use anyhow::Context;
 use apply::FromFile;
 use futures_util::future::BoxFuture;
@@ -43,13 +39,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
+use tidegate_ai_agents::internal::{Agents, AiConfig, Verdicts};
 use tidegate_answers::internal::NO_ANSWER;
 use tidegate_answers::internal::form::Forms;
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::channel::Host;
 use tidegate_channels::provider::Ports;
 use tidegate_channels::{Key, KeyRing, NameTable, TokenAuthority};
-use tidegate_feature::internal::{Job, JobMonitor, JobRunner};
+use tidegate_feature::internal::{Job, JobMonitor, JobRunner, Leader};
 use tidegate_journal::RealDisk;
 use tidegate_model::port::{AgentGrant, Blobs};
 use tidegate_model::{CellId, Millis, SeatId, TenantId};
@@ -61,6 +58,8 @@ use tidegate_router::documents::{self, Documents};
 use tidegate_router::http::{self, Security, SignIn};
 use tidegate_router::internal::{NodeBuilder, server_api};
 use tidegate_router::node::{Cells, TenantConfig};
+use tidegate_services::internal::Features;
+use tidegate_tools::internal::FileTools;
 use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinHandle;
 
@@ -145,8 +144,7 @@ pub struct Server {
     sockets: Arc<tidegate_channels::Handle>,
     channels: Arc<Channels>,
     resources: Arc<Resources>,
-    tools: Arc<Tools>,
-    campaigns: Arc<Campaigns>,
+    features: Arc<Features>,
     closer: Arc<Closer>,
     ai: Arc<Agents>,
     history: history::Running,
@@ -205,7 +203,8 @@ impl Server {
         followers.push(forms.clone());
         let (accounts, machines) = (catalogue.accounts(), catalogue.ai_seats());
         let ai = provision::local_ai(ai, directory.as_deref());
-        let ai = Agents::new(&ai, &accounts, &documents, &names, cells.iter().all(NodeBuilder::has_events), &jobs).await;
+        let for_people = |tenant| classes_for_people(tenant, &accounts);
+        let ai = Agents::new(&ai, &for_people, &documents, &names, cells.iter().all(NodeBuilder::has_events), &jobs).await;
         let guard = security(dir, &secret)?;
         let key = Key::new("k1", secret.clone());
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
@@ -222,8 +221,7 @@ impl Server {
         clock::follow_corrections(&cells, &jobs).await;
         let transport = wire.as_ref().map(|link| link.carrier.clone() as _);
         let verdicts = Verdicts::of_node(dir, &cells);
-        jobs.start(verdicts.upgrade_job(&cells));
-        history.start(&cells, transport.clone(), &accounts, guard.1.clone(), Arc::clone(&verdicts), caught_up.clone())?;
+        history.start(&cells, transport.clone(), &accounts, caught_up.clone())?;
         followers.push(history.account_names());
         naming.start(&cells, &history.history, &jobs).await;
         let is_controlled = file.is_some() || !parts.admission.weights.is_empty();
@@ -263,7 +261,9 @@ impl Server {
             caught_up: caught_up.clone(),
             other_shards: forwarder.clone().map(|forwarder| forwarder as _),
         };
-        host.node = Some(Arc::new(node));
+        let node: Arc<dyn tidegate_channels::internal::Node> = Arc::new(node);
+        host.node = Some(Arc::clone(&node));
+        let node = Arc::downgrade(&node);
         let (local, (web, desk)) =
             (Local { cells: cells.clone(), assistant: ai.assistant(Arc::clone(&verdicts)), blobs }, parts.sockets);
         let routed = shards
@@ -287,7 +287,9 @@ impl Server {
         let (registry, chat_mail) = channels::chat_mail::connect(parts.registry, &accounts, &cells);
         followers.push(Arc::new(chat_mail));
         let catalogue = catalogue.running(&registry);
-        let (routes, channels) = Channels::start(registry, &sockets, accounts, &cells, host.clone(), &monitor).await?;
+        let leader = Leader::new(cells.first().cluster());
+        let (routes, channels) =
+            Channels::start(registry, &sockets, accounts, &cells, host.clone(), Arc::clone(&leader), &monitor).await?;
         let channels = Arc::new(channels);
         let sockets = Arc::new(sockets.handle().context("the web channel did not start")?);
         for cell in cells.all() {
@@ -313,17 +315,6 @@ impl Server {
             seats.retain(|seat| !machines.contains(&(tenant, *seat)));
             sockets.adopt_seats(tenant, &seats);
         }
-        let rules = tokio::sync::watch::Sender::new(reviews.into_iter().map(|(tenant, rules)| (tenant, rules.into())).collect());
-        for cell in cells.all() {
-            crate::live_review::start(
-                cell,
-                rules.subscribe(),
-                Arc::clone(&ai_names),
-                channels.senders(),
-                Arc::clone(&forms),
-                &jobs,
-            );
-        }
         forms.export_metrics(&cells);
         let drain_wanted = Arc::new(Notify::new());
         let (tokens, audit) = guard;
@@ -339,59 +330,55 @@ impl Server {
             let provider = provider.all_memberships(oidc.all_memberships);
             guard.oidc = Some(SignIn::new(provider, &secret, is_https).under(sub_path));
         }
-        let others = crate::openapi::openapi();
+        let others = features::openapi();
         let api = server_api(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others, monitor.clone())
             .guarded(guard);
         let placed = directory.clone();
-        let keeps = move |tenant| placed.as_ref().is_none_or(|directory| directory.keeps_documents_of(tenant));
-        let tools = Tools::new(&cells, &workplace.documents, &secret, keeps.clone(), &monitor);
-        tools.mount(&api);
-        channels.call_tools_with(&tools);
-        followers.push(tools.clone());
-        let cards = crate::ai::cards::Cards::new(&cells, &workplace.documents, &ai, &tools, &forms, keeps.clone());
-        cards.mount(&api);
-        followers.push(cards.clone());
-        jobs.start(cards.job());
-        let campaign_store = campaigns::Store::new(&cells, &workplace.documents, &secret, Box::new(keeps.clone()));
-        let workforce = Workforce::new(&cells, history.history.clone(), &workplace.documents, Box::new(keeps));
-        workforce.mount(&api);
-        channels.plan_with(&workforce);
-        jobs.start(Job::new("workforce", Arc::clone(&workforce), Workforce::run));
-        let (campaigns, forecaster) = Campaigns::mount(campaigns::Parts {
-            store: campaign_store,
+        let context = tidegate_services::internal::Context {
             cells: cells.clone(),
-            api: &api,
-            channels: &channels,
-            forms: forms.clone(),
+            documents: Arc::clone(&workplace.documents),
+            history: history.history.clone(),
+            blobs: Arc::clone(&workplace.blobs),
+            api: api.clone(),
+            leader: Arc::clone(&leader),
+            keeps: Arc::new(move |tenant| placed.as_ref().is_none_or(|directory| directory.keeps_documents_of(tenant))),
+            senders: channels.senders(),
+            forms,
+            names: ai_names,
+            monitor: monitor.clone(),
+            caught_up: caught_up.clone(),
+            secret: secret.clone(),
             public_url: parts.http.public_url.as_deref().map(|url| url.trim_end_matches('/').to_owned()),
-            look_ahead: crate::look_ahead::Sources::new(history.history.clone(), workforce),
             epoch: Arc::clone(&epoch),
-        });
-        let api = api.forecasting(forecaster);
-        campaign_records.get_or_init(|| campaigns.records());
-        followers.push(campaigns.clone());
+            retention_clock: Arc::new(history.retention_clock()),
+        };
+        let (features, connections) =
+            features::start(&context, Extras { agents: &ai, verdicts: &verdicts, reviews: &reviews, node })?;
+        let features = Arc::new(features);
+        features::erase_through(&api, &features);
+        history.start_retention(&cells, audit.clone(), Arc::clone(&features));
+        followers.extend(connections.followers);
+        campaign_records.get_or_init(|| connections.campaigns.records());
+        let api = api.forecasting(connections.forecaster);
         api.attach_history(history.history.clone());
         let documents = Arc::clone(&workplace.documents);
         tidegate_router::internal::knowledge::attach(&api, ai.knowledge());
-        let services = crate::ai::NodeServices {
-            cells: cells.clone(),
-            forms: forms.clone(),
-            tools: tools.clone(),
-            blobs: workplace.blobs.clone(),
-        };
-        host.node.iter().for_each(|node| channels::sip_trace::mount(&api, node));
-        crate::ai::start_form::mount(&api, &ai, services.clone());
         api.attach_workplace(workplace);
-        followers.push(crate::training::Trainer::start(&api)?);
         if let Some(shards) = &shards {
             crate::other_shards::attach(&api, shards, cells.first().gauges());
             let stores = (&history.history, storage.as_ref().map(crate::bucket::Settings::address));
             crate::moves::start(shards, &cells, stores, &api, &jobs);
         }
-        let around =
-            Surrounding { cells: cells.clone(), api: api.clone(), host, channels: channels.clone(), shards: shards.clone() };
+        let around = Surrounding {
+            cells: cells.clone(),
+            api: api.clone(),
+            host,
+            channels: channels.clone(),
+            leader,
+            shards: shards.clone(),
+        };
         let resources = Resources::new(catalogue, around);
-        crate::deletion::start(&api, history.history.clone(), verdicts, dir, &jobs);
+        crate::deletion::start(&api, history.history.clone(), Arc::clone(&features), dir, &jobs);
         followers.push(Arc::new(Limits {
             ai: Arc::downgrade(&ai),
             admission: controlled,
@@ -399,7 +386,6 @@ impl Server {
             sockets: Arc::downgrade(&sockets),
             api: api.clone(),
             history: history.history.clone(),
-            reviews: rules,
         }));
         if let Some(mirror) = mirror {
             let (security, caught_up) = (api.security().cloned(), caught_up.clone());
@@ -419,11 +405,10 @@ impl Server {
             let state = (Arc::clone(applier), provisioner.present());
             jobs.start(Job::new("configuration", state, |(applier, present)| applier.follow(present)));
         }
-        ai.start(&cells, log_dir, &caught_up, &jobs);
+        ai.start(&cells, Arc::new(move |tenants| crate::ai::evidence::read(&log_dir, tenants)), &caught_up, &jobs);
         resources.start(followers, &jobs).await;
-        ai.provide(services);
-        jobs.start(tools.job(caught_up.clone()));
-        campaigns.start(&caught_up, history.retention_clock(), &jobs);
+        ai.provide(connections.ai_services);
+        features.start_jobs(&context, &jobs);
         let closer = Closer::open(&resources, wire.as_ref().map(|link| link.carrier.clone() as _), dir);
         if applier.is_some() {
             closer.follow(&configured).await;
@@ -481,8 +466,7 @@ impl Server {
             sockets,
             channels,
             resources,
-            tools,
-            campaigns,
+            features,
             closer,
             ai,
             history,
@@ -532,7 +516,7 @@ impl Server {
     /// Refuses new calls and waits for those in progress, for at most their `drain_s`. It waits only once, so dropping the future
     /// lets [`Self::drain`] end them at once.
     pub async fn finish_calls(&self) {
-        self.campaigns.finish().await;
+        self.features.pause().await;
         self.channels.finish().await;
     }
 
@@ -548,7 +532,7 @@ impl Server {
 
     async fn drain_inner(self) -> Result<(), Error> {
         self.finish_calls().await;
-        self.tools.finish().await;
+        self.features.finish().await;
         self.resources.stop().await;
         self.jobs.stop().await;
         self.ai.stop().await;

@@ -3,7 +3,6 @@
 //! With one shard, cells create their tenants as they start, and a reload adds the new ones. With several, a tenant is first entered
 //! in the directory, which refuses an id that another shard has. So no edit of the file can create a tenant twice.
 
-use crate::ai::AiConfig;
 use crate::config::Checked;
 use crate::shards::{Change, ChangeError, Directory, Shards, State};
 use anyhow::Context;
@@ -11,6 +10,7 @@ use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_ai_agents::internal::AiConfig;
 use tidegate_model::internal::ShardId;
 use tidegate_model::{CellId, TenantId};
 use tidegate_router::internal::create_tenant_in;

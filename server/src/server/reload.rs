@@ -100,7 +100,7 @@ impl Reloader {
         self.apply(&change, &next, server).await.map_err(ReloadError::Halfway)?;
         let created = server.provisioner.declare(&next).await.map_err(ReloadError::Halfway)?;
         let ai = local_ai(self.current.ai.clone(), server.shards.as_deref().map(|shards| &**shards));
-        crate::ai::hand_over_removed(&server.cells, &ai, &next.ai).await;
+        tidegate_ai_agents::internal::hand_over_removed(&server.cells, &ai, &next.ai).await;
         let mut applied = server.apply(FromFile::of(&next)).await;
         let (resources, failures) = server.resources.declare(Declared::of(&next)).await;
         server.closer.follow(&next.tenants).await;

@@ -13,6 +13,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use tidegate_feature::internal::kinds;
 use tidegate_model::internal::ShardId;
 use tidegate_model::{NodeId, TenantId};
 use tidegate_router::documents::{Document, DocumentError, Documents};
@@ -23,14 +24,14 @@ use tokio::sync::watch;
 /// Rows belong to no tenant, because they outlive it.
 const NODE: TenantId = TenantId(0);
 /// The kind of document that a row is.
-const ROW: u8 = 70;
+const ROW: u8 = kinds::DIRECTORY_ROW.number;
 
 /// The shard whose data a directory holds. Shard 1 has no such document.
 #[derive(Serialize, Deserialize)]
 struct OwnShard(ShardId);
 
 impl Document for OwnShard {
-    const KIND: u8 = 71;
+    const KIND: u8 = kinds::OWN_SHARD.number;
     const COUNT_MAX: usize = 1;
 }
 

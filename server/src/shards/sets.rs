@@ -6,8 +6,9 @@ use serde::{Deserialize, Serialize};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use tidegate_feature::internal::kinds::is_shared_between_shards;
 use tidegate_router::documents::Documents;
-use tidegate_router::internal::{document_kind, documents_of_kinds, is_shared_between_shards};
+use tidegate_router::internal::{document_kind, documents_of_kinds};
 use tidegate_router::replicated::{Digests, Object, Shelf, bucket_of};
 
 /// Bytes of objects in one answer, about.

@@ -3,9 +3,9 @@
 use crate::centre::{Centre, PersonId};
 use crate::error::{Error, ErrorKind, Language, Result, Text, text};
 use crate::jobs::{Job, Jobs, Owner, Progress};
-use crate::store::Records;
 use serde::Serialize;
 use std::sync::Arc;
+use tidegate_handler::internal::Records;
 
 /// Who made the request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -83,14 +83,4 @@ pub(crate) fn random_bytes() -> Result<[u8; 32]> {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).map_err(Error::internal)?;
     Ok(bytes)
-}
-
-/// The first of our languages that an `Accept-Language` header names.
-pub fn language_of(header: &str) -> Language {
-    let known = |tag: &str| match tag.trim().split(['-', ';']).next()?.to_ascii_lowercase().as_str() {
-        "zh" => Some(Language::Chinese),
-        "en" => Some(Language::English),
-        _ => None,
-    };
-    header.split(',').find_map(known).unwrap_or_default()
 }

@@ -14,10 +14,8 @@ mod error;
 #[cfg(test)]
 mod fake_centre;
 mod jobs;
-mod local_store;
 mod operation;
 mod shrinkage;
-mod store;
 mod table;
 #[cfg(test)]
 mod testing;

@@ -4,15 +4,8 @@
 
 use crate::context::{Caller, Context};
 use crate::error::{Error, ErrorKind, Result, text};
-use crate::store::RECORD_BYTES_MAX;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
-use serde_path_to_error::Segment;
 use std::str::FromStr;
-use utoipa::ToSchema;
-use utoipa::openapi::{RefOr, Schema};
-
-const JSON_BYTES_MAX: usize = 4 << 20;
+pub(crate) use tidegate_handler::internal::{Body, File, NoBody, NoContent, Reply, Response, Shape, Upload};
 
 /// Who may call an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,197 +68,6 @@ fn value_of<'a>(pairs: &'a [(String, String)], name: &str) -> Option<&'a str> {
     pairs.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
 }
 
-/// A successful response.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Response {
-    /// Status 200 with JSON.
-    Json(Vec<u8>),
-    /// Status 200 with a download.
-    File(File),
-    /// Status 204.
-    Empty,
-}
-
-/// A download.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct File {
-    /// Its name.
-    pub name: String,
-    /// Its `Content-Type`.
-    pub media_type: &'static str,
-    /// Its content.
-    pub bytes: Vec<u8>,
-}
-
-impl File {
-    pub(crate) fn new(name: impl Into<String>, media_type: &'static str, bytes: impl Into<Vec<u8>>) -> Self {
-        Self { name: name.into(), media_type, bytes: bytes.into() }
-    }
-
-    pub(crate) fn csv(name: impl Into<String>, bytes: impl Into<Vec<u8>>) -> Self {
-        Self::new(name, "text/csv; charset=utf-8", bytes)
-    }
-
-    pub(crate) fn toml(name: impl Into<String>, bytes: impl Into<Vec<u8>>) -> Self {
-        Self::new(name, "application/toml", bytes)
-    }
-
-    pub(crate) fn xlsx(name: impl Into<String>, bytes: impl Into<Vec<u8>>) -> Self {
-        Self::new(name, "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet", bytes)
-    }
-
-    /// Its `Content-Disposition`, in ASCII whatever the name (RFC 8187).
-    pub fn disposition(&self) -> String {
-        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
-        let encode = |byte: u8| if is_plain(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") };
-        format!("attachment; filename*=UTF-8''{}", self.name.bytes().map(encode).collect::<String>())
-    }
-}
-
-/// What a body holds.
-pub enum Shape {
-    /// There is no body.
-    Empty,
-    /// A file.
-    Bytes,
-    /// JSON.
-    Json {
-        /// The name of its schema.
-        name: String,
-        /// That schema, and all that it refers to.
-        schemas: Vec<(String, RefOr<Schema>)>,
-    },
-}
-
-impl Shape {
-    /// That of a type.
-    pub fn of<T: ToSchema>() -> Self {
-        let mut schemas = vec![(T::name().into_owned(), T::schema())];
-        T::schemas(&mut schemas);
-        Self::Json { name: T::name().into_owned(), schemas }
-    }
-}
-
-/// The body of an operation that takes a file.
-pub(crate) struct Upload(pub Vec<u8>);
-
-/// The body of an operation that takes none.
-pub(crate) struct NoBody;
-
-/// The response of an operation that returns nothing.
-pub(crate) struct NoContent;
-
-/// What a handler can take.
-pub(crate) trait Body: Sized + 'static {
-    const BYTES_MAX: usize = JSON_BYTES_MAX;
-    fn shape() -> Shape;
-    fn read(bytes: Vec<u8>) -> Result<Self>;
-}
-
-impl Body for NoBody {
-    const BYTES_MAX: usize = 1 << 10;
-
-    fn shape() -> Shape {
-        Shape::Empty
-    }
-
-    fn read(_: Vec<u8>) -> Result<Self> {
-        Ok(Self)
-    }
-}
-
-impl Body for Upload {
-    const BYTES_MAX: usize = RECORD_BYTES_MAX;
-
-    fn shape() -> Shape {
-        Shape::Bytes
-    }
-
-    fn read(bytes: Vec<u8>) -> Result<Self> {
-        Ok(Self(bytes))
-    }
-}
-
-impl<T: DeserializeOwned + ToSchema + 'static> Body for T {
-    fn shape() -> Shape {
-        Shape::of::<T>()
-    }
-
-    fn read(bytes: Vec<u8>) -> Result<Self> {
-        read_json(&bytes)
-    }
-}
-
-/// Reads a JSON body.
-///
-/// # Errors
-/// It is invalid. The error names the field.
-pub fn read_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
-    let mut reader = serde_json::Deserializer::from_slice(bytes);
-    let value = serde_path_to_error::deserialize(&mut reader).map_err(|error| json_error(error.path().iter(), error.inner()))?;
-    reader.end().map_err(|error| json_error(std::iter::empty(), &error))?;
-    Ok(value)
-}
-
-fn json_error<'a>(path: impl Iterator<Item = &'a Segment>, error: &serde_json::Error) -> Error {
-    let short = |text: &str| text.chars().take(300).collect::<String>();
-    let message = error.to_string();
-    if !error.is_data() {
-        return Error::new(ErrorKind::Malformed, text!("Invalid JSON: {message}", "JSON 无效：{message}"));
-    }
-    let cause = short(message.rsplit_once(" at line ").map_or(message.as_str(), |(cause, _)| cause));
-    let step = |segment: &Segment| match segment {
-        Segment::Seq { index } => format!("/{index}"),
-        Segment::Map { key } | Segment::Enum { variant: key } => format!("/{}", key.replace('~', "~0").replace('/', "~1")),
-        Segment::Unknown => String::new(),
-    };
-    let mut field = short(&path.map(step).collect::<String>());
-    if let Some(name) = cause.strip_prefix("missing field `").and_then(|rest| rest.strip_suffix('`')) {
-        field = format!("{field}/{name}");
-        return Error::invalid(&field, text!("The field {field} is missing.", "缺少字段 {field}。"));
-    }
-    if field.is_empty() {
-        return Error::new(ErrorKind::Invalid, text!("The request is invalid: {cause}", "请求无效：{cause}"));
-    }
-    Error::invalid(&field, text!("The field {field} is invalid: {cause}", "字段 {field} 无效：{cause}"))
-}
-
-/// What a handler can return.
-pub(crate) trait Reply: 'static {
-    fn shape() -> Shape;
-    fn respond(self) -> Result<Response>;
-}
-
-impl Reply for NoContent {
-    fn shape() -> Shape {
-        Shape::Empty
-    }
-
-    fn respond(self) -> Result<Response> {
-        Ok(Response::Empty)
-    }
-}
-
-impl Reply for File {
-    fn shape() -> Shape {
-        Shape::Bytes
-    }
-
-    fn respond(self) -> Result<Response> {
-        Ok(Response::File(self))
-    }
-}
-
-impl<T: Serialize + ToSchema + 'static> Reply for T {
-    fn shape() -> Shape {
-        Shape::of::<T>()
-    }
-
-    fn respond(self) -> Result<Response> {
-        serde_json::to_vec(&self).map(Response::Json).map_err(Error::internal)
-    }
-}
-
 type Handler = Box<dyn Fn(&Context, &Request, Vec<u8>) -> Result<Response> + Send + Sync>;
 
 /// One row of the table.
@@ -292,6 +94,12 @@ pub struct Operation {
     pub is_heavy: bool,
     /// Whether only a node serves it.
     pub needs_centre: bool,
+    /// The field with its rows, if it returns a complete list.
+    pub rows: Option<&'static str>,
+    /// Whether it is a list that takes `before` and `max`, and returns `next`.
+    pub is_paged: bool,
+    /// Whether it returns the `revision` of the record that writes to the same path change.
+    pub has_revision: bool,
     request: fn() -> Shape,
     response: fn() -> Shape,
     body_bytes_max: usize,
@@ -332,6 +140,9 @@ impl Operation {
             queries: Vec::new(),
             is_heavy: false,
             needs_centre: false,
+            rows: None,
+            is_paged: false,
+            has_revision: false,
             request: B::shape,
             response: R::shape,
             body_bytes_max: B::BYTES_MAX,
@@ -370,6 +181,18 @@ impl Operation {
 
     pub(crate) fn on_node(self) -> Self {
         Self { needs_centre: true, ..self }
+    }
+
+    pub(crate) fn lists(self, field: &'static str) -> Self {
+        Self { rows: Some(field), ..self }
+    }
+
+    pub(crate) fn paged(self) -> Self {
+        Self { is_paged: true, ..self }
+    }
+
+    pub(crate) fn with_revision(self) -> Self {
+        Self { has_revision: true, ..self }
     }
 
     /// What it takes.

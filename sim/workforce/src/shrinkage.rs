@@ -1,9 +1,9 @@
 //! The measured shrinkage that a planner has adopted as the default of new plans. `adherence` measures it.
 
 use crate::error::Result;
-use crate::store::{Records, Stored};
 use crate::time::Day;
 use serde::{Deserialize, Serialize};
+use tidegate_handler::internal::{Records, Stored};
 use utoipa::ToSchema;
 
 /// There is one record.

@@ -49,6 +49,7 @@ fn general() -> Vec<Operation> {
         get("about", about).named("getWorkforceAbout", "Read what the host offers to the caller").access(Access::Staff),
         get("jobs", list_jobs)
             .named("listWorkforceJobs", "List recent calculations")
+            .lists("jobs")
             .says("Planners see all of the tenant's jobs, and others their own. A restart or a change of leader forgets them.")
             .query("topic", "Only jobs on this topic.")
             .access(Access::Staff),
@@ -177,8 +178,8 @@ mod tests {
 
     #[test]
     fn headers_are_read_and_written() {
-        assert_eq!(crate::context::language_of("de, zh-CN;q=0.8, en;q=0.5"), Language::Chinese);
-        assert_eq!(crate::context::language_of("*"), Language::English);
+        assert_eq!(tidegate_handler::internal::language_of("de, zh-CN;q=0.8, en;q=0.5"), Language::Chinese);
+        assert_eq!(tidegate_handler::internal::language_of("*"), Language::English);
         assert_eq!(File::csv("周\r\n\".csv", "").disposition(), "attachment; filename*=UTF-8''%E5%91%A8%0D%0A%22.csv");
     }
 }

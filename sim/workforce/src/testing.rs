@@ -4,11 +4,11 @@ use crate::centre::PersonId;
 use crate::context::{Caller, Context};
 use crate::error::{Language, Result};
 use crate::jobs::Jobs;
-use crate::local_store::LocalStore;
 use crate::operation::{Request, Response};
-use crate::store::Records;
 use serde_json::Value;
 use std::sync::Arc;
+use tidegate_handler::internal::LocalStore;
+use tidegate_handler::internal::Records;
 
 /// A planner without a contact centre, on Monday 2026-03-02 at 00:00 UTC.
 pub(crate) fn context() -> Context {

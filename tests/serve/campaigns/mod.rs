@@ -1,5 +1,6 @@
 //! Outbound campaigns on a real node, and a short way to call their routes.
 
+mod conventions;
 mod golden;
 mod lists;
 mod recovery;

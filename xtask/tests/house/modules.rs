@@ -4,7 +4,7 @@ use crate::lexer::{code_only, without_tests};
 use crate::tree::{Tree, assert_caught, assert_clean};
 use std::collections::{BTreeMap, BTreeSet};
 
-const SOURCES: [&str; 13] = [
+const SOURCES: [&str; 14] = [
     "router/cell/src/",
     "router/store/src/",
     "router/cluster/src/",
@@ -16,6 +16,7 @@ const SOURCES: [&str; 13] = [
     "http/src/",
     "channels/src/",
     "server/listener/src/",
+    "server/services/src/",
     "server/src/",
     "src/",
 ];

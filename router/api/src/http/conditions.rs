@@ -2,8 +2,9 @@
 
 use super::errors::to_problem;
 use super::op::{Declare, Op};
-use super::{policy, shape};
+use super::policy;
 use axum::http::HeaderMap;
+use tidegate_feature::internal::with_condition_headers;
 use tidegate_http::Problem;
 use tidegate_people::internal::{Precondition, Revision};
 
@@ -49,12 +50,5 @@ impl Condition {
 
 /// Declares that an operation's handler checks both headers.
 pub(super) fn conditional(op: Op) -> Op {
-    with_headers(op.checks_conditions(), "Do this only if the resource still has this `etag`.")
-}
-
-/// Describes both headers.
-pub(super) fn with_headers(op: Op, if_match: &str) -> Op {
-    op.header("If-Match", shape::pattern("^(\\*|\"[0-9a-f]{64}\")$"), if_match)
-        .header("If-None-Match", shape::words(&["*"]), "Do this only if the resource does not exist.")
-        .problems(&["changed"])
+    with_condition_headers(op.checks_conditions(), "Do this only if the resource still has this `etag`.")
 }

@@ -249,7 +249,7 @@ async fn store_call_records(
 
 async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Result<Response, Problem> {
     let (id, ready) = sent.json_at(tenant, BODY_BYTES_MAX).await?;
-    let fields = Fields::read(if ready.body.is_empty() { b"{}" } else { &ready.body })?;
+    let fields = Fields::read(&ready.body)?;
     let with_linked = fields.flag("linked")?.unwrap_or(false);
     let (ends_contacts, mut form) = (fields.flag("cancel_contacts")?, None);
     let readings: Vec<_> = match target {

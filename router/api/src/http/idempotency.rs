@@ -20,7 +20,7 @@ use tidegate_model::time::Millis;
 use tokio::time::Instant;
 
 /// Longest key, in bytes.
-pub const KEY_BYTES_MAX: usize = 128;
+pub const KEY_BYTES_MAX: usize = tidegate_feature::internal::KEY_BYTES_MAX;
 /// Answers kept at once for one tenant's tokens, and for node-wide ones.
 pub const KEYS_MAX: usize = 4_096;
 /// How long an answer is kept.

@@ -1,108 +1,115 @@
-//! Routes of a tenant whose handlers live in the server, such as those of workforce management and tools.
+//! Serves the routes that features declare, such as those of workforce management and tools.
 //!
-//! This module gives them what every other route has: authentication, rates, the audit log, limits on bodies and idempotency keys.
-//! The server describes them in the OpenAPI document itself.
+//! This module gives them what every other route has: authentication, rates, the audit log, limits on bodies, idempotency keys, paging
+//! and conditional writes.
 
 use super::audit::{self, Act};
 use super::errors::to_problem;
+use super::etags::{self, Resource};
 use super::idempotency::{Answer, Claim};
-use super::{Api, checks, request, shown};
-use axum::body::{Body, Bytes, HttpBody};
+use super::{Api, checks, paging, request, shown};
+use axum::body::Body;
 use axum::extract::{Path, Request, State};
-use axum::http::{HeaderMap, Method, header};
+use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::middleware::{Next, from_fn_with_state};
-use axum::response::{IntoResponse, Response};
-use axum::routing::{MethodFilter, on};
+use axum::response::Response;
+use axum::routing::{MethodFilter, MethodRouter, on};
 use axum::{Extension, Router};
 use std::sync::Arc;
+use tidegate_feature::internal::{self as feature, Access, Endpoint, Reply};
 use tidegate_http::Problem;
-use tidegate_model::port::BoxFuture;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_store::auth::{AdminGrant, Permission, Role};
 
 /// The largest request, and the largest response, for which an Idempotency-Key is remembered.
 const REMEMBERED_BYTES_MAX: usize = 16 << 10;
 
-/// One route.
-pub struct MountedRoute {
-    /// Its method.
-    pub method: &'static str,
-    /// Its whole path, which has the parameter `{tenant}`.
-    pub path: &'static str,
-    /// Whether a role may call it, with or without a seat of its own. None if it needs no token.
-    pub admits: Option<fn(Role, bool) -> bool>,
-    /// Its name in the audit log.
-    pub action: Option<&'static str>,
-    /// Its largest body.
-    pub body_bytes_max: usize,
-    /// What answers it.
-    pub handler: Box<dyn Fn(MountedRequest) -> BoxFuture<Result<Response, Problem>> + Send + Sync>,
-}
-
-/// A request that was admitted.
-pub struct MountedRequest {
-    /// Its tenant, which this shard has.
-    pub tenant: TenantId,
-    /// None on a route that needs no token.
-    pub caller: Option<MountedCaller>,
-    /// The parameters of its path, decoded.
-    pub parameters: Vec<(String, String)>,
-    /// The parameters of its query, decoded.
-    pub query: Vec<(String, String)>,
-    /// Its headers.
-    pub headers: HeaderMap,
-    /// Its body.
-    pub body: Bytes,
-}
-
 /// Who sent a request.
 #[derive(Clone)]
-pub struct MountedCaller {
-    /// Their token.
-    pub grant: AdminGrant,
+struct Caller {
+    grant: AdminGrant,
     /// Their login, their name as an agent, or else the token's name.
-    pub name: String,
+    name: String,
     /// Their own seat in the tenant, and how many agents were removed from it before them.
-    pub agent: Option<(SeatId, u32)>,
+    agent: Option<(SeatId, u32)>,
 }
 
 #[derive(Clone)]
-struct Admitted(TenantId, Option<MountedCaller>);
+struct Admitted(TenantId, Option<Caller>);
 
-type Mounted = State<(Api, Arc<MountedRoute>)>;
+type Mounted = State<(Api, Arc<Endpoint>)>;
 type Parameters = Path<Vec<(String, String)>>;
 
 /// Has every router that is made from now on serve these routes too.
-pub fn mount(api: &Api, routes: Vec<MountedRoute>) {
+pub fn mount(api: &Api, routes: Vec<Endpoint>) {
     api.inner.mounted.lock().extend(routes.into_iter().map(Arc::new));
 }
 
 pub(super) fn add_to(mut router: Router<Api>, api: &Api) -> Router<Api> {
-    for route in api.inner.mounted.lock().iter() {
-        let filter = route.method.parse::<Method>().ok().and_then(|method| MethodFilter::try_from(method).ok());
-        let Some(filter) = filter else { continue };
-        let state = (api.clone(), Arc::clone(route));
-        router =
-            router.route(route.path, on(filter, serve).route_layer(from_fn_with_state(state.clone(), guard)).with_state(state));
+    let all = api.inner.mounted.lock();
+    for route in all.iter() {
+        router = router.route(route.declared.path, layered(api, route, &all));
     }
     router
+}
+
+/// A route's handler, inside the layers that its declaration asks for. `all` has the read route that a write names.
+fn layered(api: &Api, route: &Arc<Endpoint>, all: &[Arc<Endpoint>]) -> MethodRouter<Api> {
+    let declared = &route.declared;
+    let method = declared.method.parse::<Method>().ok().and_then(|method| MethodFilter::try_from(method).ok());
+    let Some(method) = method else { return MethodRouter::new() };
+    // Each layer runs before those above it.
+    let mut handler: MethodRouter<(Api, Arc<Endpoint>)> = on(method, serve);
+    if let Some(fields) = declared.etag {
+        handler = handler.route_layer(from_fn_with_state(fields, etags::add_etag));
+    }
+    if let Some(paging) = declared.paging {
+        handler = handler.route_layer(from_fn_with_state(paging, paging::page));
+    }
+    if declared.method != "GET" {
+        let read = all.iter().find(|read| read.declared.etag.is_some() && Some(read.declared.path) == declared.changes);
+        let resource = read.map(|read| {
+            let path = read.declared.path;
+            Resource { path, reader: Router::new().route(path, layered(api, read, all)).with_state(api.clone()), is_keyed: true }
+        });
+        handler = handler.route_layer(from_fn_with_state((api.clone(), resource), check_conditions));
+    }
+    let state = (api.clone(), Arc::clone(route));
+    handler.route_layer(from_fn_with_state(state.clone(), guard)).with_state(state)
+}
+
+/// Holds a write's `If-Match` and `If-None-Match` against its resource, or refuses them if it has none.
+async fn check_conditions(
+    State((api, resource)): State<(Api, Option<Resource>)>,
+    Extension(admitted): Extension<Result<Admitted, Problem>>,
+    request: Request,
+    next: Next,
+) -> Result<Response, Problem> {
+    if !etags::is_conditional(request.headers()) {
+        return Ok(next.run(request).await);
+    }
+    let Admitted(_, caller) = admitted?;
+    match resource.zip(caller) {
+        Some((resource, caller)) => etags::checked(&api, &caller.grant, &resource, request, next).await,
+        None => Err(etags::unsupported(request.headers())),
+    }
 }
 
 /// Decides whether the request is admitted, and audits it. [`serve`] answers a refusal, so that it is recorded too.
 async fn guard(State((api, route)): Mounted, Path(parameters): Parameters, mut request: Request, next: Next) -> Response {
     let tenant = parameters.iter().find(|(name, _)| name == "tenant").map_or("", |(_, value)| value);
-    let (grant, admitted) = match route.admits {
-        None => (None, admit_anybody(&api, tenant)),
-        Some(admits) => match grant_of(&api, request.headers()).await {
-            Ok(grant) => (Some(grant.clone()), admit(&api, grant, tenant, admits).await),
+    let (grant, admitted) = match route.declared.access {
+        Access::Anybody => (None, admit_anybody(&api, tenant)),
+        access => match grant_of(&api, request.headers()).await {
+            Ok(grant) => (Some(grant.clone()), admit(&api, grant, tenant, access).await),
             Err(problem) => (None, Err(problem)),
         },
     };
     let is_permitted = admitted.is_ok();
     request.extensions_mut().insert(admitted);
-    let Some((action, security)) = route.action.zip(api.security().cloned()) else { return next.run(request).await };
+    let Some((action, security)) = route.declared.action.zip(api.security().cloned()) else { return next.run(request).await };
     // The audit does not read `need`.
-    let act = Act { method: route.method, path: route.path, action, need: Permission::Simulate };
+    let act = Act { method: route.declared.method, path: route.declared.path, action, need: Permission::Simulate };
     audit::recorded(security, act, grant, is_permitted, request, next).await
 }
 
@@ -119,7 +126,7 @@ fn admit_anybody(api: &Api, tenant: &str) -> Result<Admitted, Problem> {
     api.check_active(tenant).map(|()| Admitted(tenant, None))
 }
 
-async fn admit(api: &Api, grant: AdminGrant, tenant: &str, admits: fn(Role, bool) -> bool) -> Result<Admitted, Problem> {
+async fn admit(api: &Api, grant: AdminGrant, tenant: &str, access: Access) -> Result<Admitted, Problem> {
     let (tenant, user) = (api.reach(grant.tenant, tenant)?, api.people().user_of(&grant));
     let seat = match &user {
         Some(user) if user.tenant.is_some() => api.people().seat_of(user).await.map_err(to_problem)?,
@@ -134,15 +141,15 @@ async fn admit(api: &Api, grant: AdminGrant, tenant: &str, admits: fn(Role, bool
         });
         agent = found.await.map_err(|error| Problem::of_port(&error))?;
     }
-    if !admits(grant.role, agent.is_some()) {
-        let roles: Vec<_> = Role::ALL.into_iter().filter(|role| admits(*role, false)).map(Role::word).collect();
+    if !access.admits(grant.role, agent.is_some()) {
+        let roles: Vec<_> = access.roles().map(Role::word).collect();
         let needed =
             if roles.is_empty() { "a seat of your own".to_owned() } else { format!("one of the roles {}", roles.join(", ")) };
         return Err(checks::forbidden(format!("this needs {needed}; this token has the role {}", grant.role)));
     }
     let (agent, own_name) = agent.unzip();
     let name = own_name.or(user.map(|user| user.login)).unwrap_or_else(|| grant.name.clone());
-    Ok(Admitted(tenant, Some(MountedCaller { grant, name, agent })))
+    Ok(Admitted(tenant, Some(Caller { grant, name, agent })))
 }
 
 async fn serve(
@@ -151,37 +158,49 @@ async fn serve(
     Extension(admitted): Extension<Result<Admitted, Problem>>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (Admitted(tenant, caller), (head, body)) = (admitted?, request.into_parts());
+    let Admitted(tenant, caller) = admitted?;
+    let (head, body) = request.into_parts();
     let query = pairs(head.uri.query().unwrap_or_default())?;
-    let body = checks::body(&head.headers, body, route.body_bytes_max).await?;
-    let keyed = caller.as_ref().filter(|_| !head.method.is_safe() && body.len() <= REMEMBERED_BYTES_MAX);
-    let claim = keyed.map(|caller| {
-        let (seat, removals) = caller.agent.unwrap_or((SeatId::NONE, 0));
-        let path = format!("{} {} {}-{removals}", route.method, head.uri, seat.0);
-        let claim = api.answers(caller.grant.tenant).claim(&head.headers, &caller.grant.name, &path, &body);
-        claim.map(|claim| (caller.grant.clone(), claim))
-    });
-    let (claim, request) = (claim.transpose()?, MountedRequest { tenant, caller, parameters, query, headers: head.headers, body });
-    match claim {
-        Some((_, Claim::Done(answer))) => Ok(shown(answer, true)),
-        Some((grant, claim @ Claim::First(_))) => remember(&api, &grant, claim, (route.handler)(request).await?).await,
-        _ => (route.handler)(request).await,
+    let body = checks::body(&head.headers, body, route.declared.body_bytes_max).await?;
+    let header = |name: &str| head.headers.get(name).map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
+    let mut request = feature::Request::new(route.declared.name, tenant, body.to_vec());
+    request.params = parameters;
+    request.query = query;
+    request.accept_language = header("accept-language").unwrap_or_default();
+    let Some(Caller { grant, name, agent }) = caller else { return response(route.call(request).await?) };
+    request.set_caller(&grant, name, agent);
+    if head.method.is_safe() {
+        return response(route.call(request).await?);
     }
+    request.idempotency_key = header("idempotency-key");
+    let mut claim = Claim::Free;
+    if body.len() <= REMEMBERED_BYTES_MAX {
+        let (seat, removals) = agent.unwrap_or((SeatId::NONE, 0));
+        let path = format!("{} {} {}-{removals}", route.declared.method, head.uri, seat.0);
+        claim = api.answers(grant.tenant).claim(&head.headers, &grant.name, &path, &body)?;
+    }
+    match claim {
+        Claim::Done(answer) => Ok(shown(answer, true)),
+        Claim::First(_) => remember(&api, &grant, claim, route.call(request).await?).await,
+        Claim::Free => response(route.call(request).await?),
+    }
+}
+
+fn response(reply: Reply) -> Result<Response, Problem> {
+    let head = Response::builder().status(reply.status);
+    let head = reply.headers.into_iter().fold(head, |head, (name, value)| head.header(name, value));
+    head.body(Body::from(reply.body)).map_err(|_| Problem::internal("the response has an invalid header"))
 }
 
 /// Keeps a short JSON response for its key. Any other frees the key.
-async fn remember(api: &Api, grant: &AdminGrant, claim: Claim, response: Response) -> Result<Response, Problem> {
-    let is_json = response.headers().get(header::CONTENT_TYPE).is_some_and(|kind| kind == "application/json");
-    if !is_json || response.body().size_hint().exact().is_none_or(|bytes| bytes > REMEMBERED_BYTES_MAX as u64) {
-        return Ok(response);
-    }
-    let (head, body) = response.into_parts();
-    let bytes = checks::body(&HeaderMap::new(), body, REMEMBERED_BYTES_MAX).await?;
-    let Ok(body) = serde_json::from_slice(&bytes) else { return Ok((head, Body::from(bytes)).into_response()) };
-    request::once(api, grant, claim, std::future::ready(Ok(Answer { status: head.status, etag: None, body }))).await
+async fn remember(api: &Api, grant: &AdminGrant, claim: Claim, reply: Reply) -> Result<Response, Problem> {
+    let is_json = reply.headers.iter().any(|(name, value)| name == header::CONTENT_TYPE.as_str() && value == b"application/json");
+    let body = (is_json && reply.body.len() <= REMEMBERED_BYTES_MAX).then(|| serde_json::from_slice(&reply.body).ok()).flatten();
+    let Some((body, status)) = body.zip(StatusCode::from_u16(reply.status).ok()) else { return response(reply) };
+    request::once(api, grant, claim, std::future::ready(Ok(Answer { status, etag: None, body }))).await
 }
 
-/// The handler knows which names are valid.
+/// The route knows which names are valid.
 fn pairs(query: &str) -> Result<Vec<(String, String)>, Problem> {
     let names: Vec<&str> = query.split('&').filter(|pair| !pair.is_empty()).filter_map(|pair| pair.split('=').next()).collect();
     let query = checks::Query::read(Some(query), &names)?;

@@ -10,6 +10,7 @@ use axum::extract::Request;
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
+use tidegate_feature::internal::kinds;
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
@@ -44,7 +45,7 @@ struct Pin {
 }
 
 impl Document for Pin {
-    const KIND: u8 = 52;
+    const KIND: u8 = kinds::TOKEN_VOCABULARY.number;
     /// One for each token, and tokens have their own limit.
     const COUNT_MAX: usize = usize::MAX;
 }

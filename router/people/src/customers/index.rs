@@ -6,6 +6,7 @@
 use super::identity::Handle;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
+use tidegate_feature::internal::kinds;
 use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tidegate_node::node::Cells;
 use tidegate_store::documents::{Document, Documents};
@@ -28,7 +29,7 @@ pub(super) struct Stored {
 }
 
 impl Document for Stored {
-    const KIND: u8 = 20;
+    const KIND: u8 = kinds::CUSTOMER.number;
     const COUNT_MAX: usize = 20_000;
 }
 
@@ -37,7 +38,7 @@ impl Document for Stored {
 pub(super) struct Pointer(pub(super) u64);
 
 impl Document for Pointer {
-    const KIND: u8 = 21;
+    const KIND: u8 = kinds::CUSTOMER_HANDLE.number;
     const COUNT_MAX: usize = 100_000;
 }
 
@@ -46,7 +47,7 @@ impl Document for Pointer {
 pub(super) struct Block {}
 
 impl Document for Block {
-    const KIND: u8 = 22;
+    const KIND: u8 = kinds::CUSTOMER_BLOCK.number;
     const COUNT_MAX: usize = 50_000;
 }
 

@@ -32,10 +32,13 @@ pub(crate) fn operations() -> Vec<Operation> {
         delete("me/calendar", calendar::unsubscribe)
             .named("deleteWorkforceCalendar", "Revoke your calendar address")
             .audited("workforce.calendar.delete"),
-        get("me/requests", requests::own).named("listWorkforceMyRequests", "List your requests, and swaps proposed to you"),
+        get("me/requests", requests::own)
+            .named("listWorkforceMyRequests", "List your requests, and swaps proposed to you")
+            .lists("requests"),
         post("me/leave", leave::ask).named("requestWorkforceLeave", "Ask for leave").audited("workforce.request.leave"),
         get("me/swap-options", swaps::options)
             .named("listWorkforceSwapOptions", "List the colleagues who could take or exchange one of your shifts")
+            .lists("options")
             .query("week", "The first day of the shift's week.")
             .query("shift", "The shift's id."),
         post("me/swaps", swaps::ask)
@@ -49,8 +52,10 @@ pub(crate) fn operations() -> Vec<Operation> {
     let approvers = [
         get("requests", requests::list)
             .named("listWorkforceRequests", "List agents' requests")
+            .paged()
             .query("state", "`open` (the default), soonest first; or `closed`, newest first, 50 at a time.")
-            .query("before", "Only closed requests with a lower id."),
+            .query("before", "Only closed requests with a lower id. With `max`, only the open ones after this one.")
+            .query("max", "1 to 50 requests. By default, all open ones."),
         get("requests/{id}/effect", effect::read)
             .named("getWorkforceRequestEffect", "Simulate the published schedule with and without a request")
             .heavy(),

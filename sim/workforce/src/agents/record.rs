@@ -3,10 +3,10 @@
 use crate::centre::PersonId;
 use crate::context::Context;
 use crate::error::{Error, Result, text};
-use crate::store::{Change, Stored, Versioned};
 use crate::time::Day;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use tidegate_handler::internal::{Change, Stored, Versioned};
 use utoipa::ToSchema;
 
 /// One agent's requests that await an answer.

@@ -7,9 +7,9 @@ use crate::context::Context;
 use crate::error::{Error, Result, text};
 use crate::operation::Request;
 use crate::schedule;
-use crate::store::{Change, Versioned};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use tidegate_handler::internal::{Change, Versioned};
 use utoipa::ToSchema;
 
 const PAGE: usize = 50;
@@ -168,17 +168,24 @@ pub(super) fn list(cx: &Context, request: &Request) -> Result<List> {
         Some(_) => return Err(Error::parameter("state", text!("Choose open or closed.", "请选择 open 或 closed。"))),
     };
     let before = request.optional("before")?.unwrap_or(u64::MAX);
+    let max: Option<usize> = request.optional("max")?;
+    if max.is_some_and(|max| !(1..=PAGE).contains(&max)) {
+        return Err(Error::parameter("max", text!("Choose 1 to {PAGE}.", "请选择 1 到 {PAGE}。")));
+    }
     let mut requests: Vec<AgentRequest> = cx.store.list::<AgentRequest>()?.into_iter().map(|stored| stored.value).collect();
     refresh(cx, &mut requests)?;
     requests.retain(|request| request.status.is_open() == wants_open && (wants_open || request.id < before));
-    let mut next = None;
     if wants_open {
         requests.sort_by_key(|request| (request.status != Status::Pending, request.start_ms(), request.id));
+        // If that one has been closed since, the list starts again, so that none is missed.
+        let seen = requests.iter().position(|request| max.is_some() && request.id == before);
+        requests.drain(..seen.map_or(0, |last| last + 1));
     } else {
         requests.reverse();
-        next = requests.get(PAGE).map(|_| requests[PAGE - 1].id);
-        requests.truncate(PAGE);
     }
+    let max = max.unwrap_or(if wants_open { usize::MAX } else { PAGE });
+    let next = requests.get(max).map(|_| requests[max - 1].id);
+    requests.truncate(max);
     Ok(List { requests: requests.into_iter().map(|request| approver_entry(cx, request)).collect(), next })
 }
 

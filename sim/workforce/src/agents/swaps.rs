@@ -9,9 +9,9 @@ use crate::context::Context;
 use crate::error::{Error, Result, text};
 use crate::operation::Request;
 use crate::schedule::{self, ActivityKind, Breach, Schedule, Shift};
-use crate::store::Change;
 use crate::time::{Day, HOUR_MS};
 use serde::{Deserialize, Serialize};
+use tidegate_handler::internal::Change;
 use utoipa::ToSchema;
 
 /// Longer than any week with the night shift at its end.

@@ -10,10 +10,10 @@ use crate::context::Context;
 use crate::error::{Error, Result, Text, text};
 use crate::operation::{NoBody, NoContent, Request};
 use crate::schedule::{self, Schedule, Shift};
-use crate::store::{Change, Stored};
 use crate::time::{Day, HOUR_MS};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use tidegate_handler::internal::{Change, Stored};
 use utoipa::ToSchema;
 
 const KEY: &str = "list";

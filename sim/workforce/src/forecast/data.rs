@@ -9,13 +9,13 @@ use crate::context::Context;
 use crate::error::{Error, Language, Result, Text, text};
 use crate::jobs::{Job, Progress};
 use crate::operation::{File, NoContent, Operation, Request, Upload, delete, get, post, put};
-use crate::store::{Change, Stored, Versioned};
 use crate::time::{Day, zone};
 use flate2::Compression;
 use flate2::read::{GzEncoder, MultiGzDecoder};
 use serde::{Deserialize, Serialize};
 use std::io::Read as _;
 use std::sync::Arc;
+use tidegate_handler::internal::{Change, Stored, Versioned};
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::run::Crew;
 use utoipa::ToSchema;
@@ -33,7 +33,7 @@ const TOPIC: &str = "data";
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        get("data", list).named("listWorkforceData", "List the history files"),
+        get("data", list).named("listWorkforceData", "List the history files").lists("files"),
         post("data", upload)
             .named("uploadWorkforceData", "Upload a history file")
             .says("CSV, XLSX or Parquet, with volumes by interval or one row per contact. The job's result has its `id`.")
@@ -45,7 +45,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .says("It ends with yesterday. The job's result has its `id`.")
             .audited("workforce.data.history")
             .on_node(),
-        get("data/{id}", show).named("getWorkforceData", "Show how a history file was understood"),
+        get("data/{id}", show).named("getWorkforceData", "Show how a history file was understood").with_revision(),
         put("data/{id}", correct)
             .named("correctWorkforceData", "Read a history file with other options")
             .audited("workforce.data.correct"),

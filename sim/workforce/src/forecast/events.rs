@@ -4,11 +4,11 @@ use super::shared::{EVENT_COLUMNS, events_of};
 use crate::context::Context;
 use crate::error::{Error, Result, check_name, text};
 use crate::operation::{Operation, Request, get, put};
-use crate::store::Stored;
 use crate::time::Day;
 use serde::{Deserialize, Serialize};
 use std::io::Cursor;
 use tidegate_exchange::table::{Options, Source};
+use tidegate_handler::internal::Stored;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;
 use tidegate_sim::spreadsheet::guarded;
@@ -21,7 +21,7 @@ const NAME_CHARS_MAX: usize = 60;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        get("events", show).named("getWorkforceEvents", "List events and holidays"),
+        get("events", show).named("getWorkforceEvents", "List events and holidays").with_revision(),
         put("events", replace)
             .named("putWorkforceEvents", "Replace events and holidays")
             .says("They apply to forecasts that are made afterwards.")

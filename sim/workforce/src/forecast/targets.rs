@@ -5,8 +5,8 @@ use crate::context::Context;
 use crate::error::{Error, Result, text};
 use crate::operation::{Operation, Request, get, put};
 use crate::shrinkage;
-use crate::store::Stored;
 use serde::{Deserialize, Serialize};
+use tidegate_handler::internal::Stored;
 use tidegate_plan::staff::{CONCURRENCY_MAX, Options};
 use utoipa::ToSchema;
 
@@ -14,7 +14,7 @@ const KEY: &str = "all";
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        get("targets", show).named("getWorkforceTargets", "Read the staffing targets"),
+        get("targets", show).named("getWorkforceTargets", "Read the staffing targets").with_revision(),
         put("targets", replace).named("putWorkforceTargets", "Save the staffing targets").audited("workforce.targets.update"),
     ]
 }

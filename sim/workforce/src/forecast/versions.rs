@@ -8,9 +8,9 @@ use super::{number_of, rounded};
 use crate::context::Context;
 use crate::error::{Error, Result, Text, check_name, text};
 use crate::operation::{File, NoContent, Operation, Request, delete, get, post};
-use crate::store::{Change, Stored, Versioned};
 use crate::time::Day;
 use serde::{Deserialize, Serialize};
+use tidegate_handler::internal::{Change, Stored, Versioned};
 use utoipa::ToSchema;
 
 pub(super) const NAME_CHARS_MAX: usize = 80;
@@ -18,7 +18,7 @@ pub(super) const FORECAST_FILE: &str = "forecast.csv";
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        get("forecasts", list).named("listWorkforceForecasts", "List the forecast versions"),
+        get("forecasts", list).named("listWorkforceForecasts", "List the forecast versions").lists("forecasts"),
         post("forecasts/{id}/versions", revise)
             .named("reviseWorkforceForecast", "Make a version with other overrides")
             .audited("workforce.forecast.override"),

@@ -8,9 +8,9 @@ use crate::command::Command;
 use crate::context::Context;
 use crate::error::{Error, Result, text};
 use crate::operation::File;
-use crate::store::{Change, Stored};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use tidegate_handler::internal::{Change, Stored};
 use tidegate_plan::internal::{Rostering, rostering_flags, write_people, write_shifts};
 use tidegate_plan::solve::Options;
 

@@ -4,10 +4,10 @@ use super::settings::Settings;
 use super::types::Leave;
 use crate::context::Context;
 use crate::error::{Error, Result, text};
-use crate::store::{Change, Stored};
 use crate::time::{HOUR_MS, MINUTE_MS};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
+use tidegate_handler::internal::{Change, Stored};
 
 /// There is one record.
 const KEY: &str = "approved";

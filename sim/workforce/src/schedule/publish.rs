@@ -6,9 +6,9 @@ use super::types::{Schedule, Shift};
 use crate::centre::PersonId;
 use crate::context::Context;
 use crate::error::{Error, Result, text};
-use crate::store::Change;
 use crate::time::Day;
 use std::collections::{BTreeMap, BTreeSet};
+use tidegate_handler::internal::Change;
 
 /// The days on which a person's shifts differ.
 pub(super) fn changed_days(schedule: &Schedule, others: &[Shift]) -> BTreeSet<(PersonId, Day)> {

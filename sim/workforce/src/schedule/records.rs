@@ -7,11 +7,11 @@ use super::types::{Member, SHIFT_MAX_MS, Schedule, Shift, WEEK_DAYS, zone_named}
 use super::{leave, people};
 use crate::context::Context;
 use crate::error::{Error, Result, text};
-use crate::store::{Change, Stored};
 use crate::time::{Day, HOUR_MS};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use tidegate_handler::internal::{Change, Stored};
 
 const WEEKS_MAX: usize = 160;
 /// A week and a clock change.

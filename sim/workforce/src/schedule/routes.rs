@@ -15,10 +15,10 @@ use crate::context::Context;
 use crate::error::{Error, Result, text};
 use crate::jobs::Job;
 use crate::operation::{Access, File, NoContent, Operation, Request, delete, get, post, put};
-use crate::store::Change;
 use crate::time::Day;
 use crate::{forecast, shrinkage};
 use serde::{Deserialize, Serialize};
+use tidegate_handler::internal::Change;
 use utoipa::ToSchema;
 
 const VERSION: &str = "`published` for the version that agents see. Default: the draft, if there is one and the caller may plan.";
@@ -26,17 +26,17 @@ const REVISION: &str = "The revision that was read. Required.";
 
 pub(crate) fn operations() -> Vec<Operation> {
     vec![
-        get("schedule-settings", read_settings).named("getWorkforceScheduleSettings", "Read shift types, rules and people's terms"),
+        get("schedule-settings", read_settings).named("getWorkforceScheduleSettings", "Read shift types, rules and people's terms").with_revision(),
         put("schedule-settings", write_settings)
             .named("putWorkforceScheduleSettings", "Save shift types, rules and people's terms")
             .audited("workforce.schedule-settings.update"),
-        get("schedules", list).named("listWorkforceSchedules", "List the scheduled weeks").access(Access::Approve),
+        get("schedules", list).named("listWorkforceSchedules", "List the scheduled weeks").lists("schedules").access(Access::Approve),
         post("schedules", create)
             .named("solveWorkforceSchedule", "Make a week's draft from a forecast")
             .says("Starts a job, whose result has the `week`. Locked shifts stay, and so does a published week up to the end of today.")
             .audited("workforce.schedule.solve"),
         get("schedules/{week}", |cx, request| view(cx, &chosen(cx, request)?))
-            .named("getWorkforceSchedule", "Read a week's shifts, coverage and broken rules")
+            .named("getWorkforceSchedule", "Read a week's shifts, coverage and broken rules").with_revision()
             .query("version", VERSION)
             .access(Access::Approve),
         delete("schedules/{week}", remove)

@@ -12,9 +12,9 @@ use crate::error::{Error, Result, text};
 use crate::forecast::{self, Forecast, Targets};
 use crate::jobs::Progress;
 use crate::shrinkage;
-use crate::store::Change;
 use crate::time::{Day, MINUTE_MS};
 use std::collections::{BTreeMap, BTreeSet};
+use tidegate_handler::internal::Change;
 use tidegate_plan::internal::{Assignment, ROSTERING_ROUNDS_MAX, solve_by_agent};
 use tidegate_plan::{Planner, Stage};
 

@@ -11,6 +11,7 @@ use axum::Json;
 use axum::extract::Path;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use tidegate_feature::internal::kinds;
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
 use tidegate_model::limits::{BODY_BYTES_MAX as TEXT_BYTES_MAX, NAME_BYTES_MAX};
@@ -36,7 +37,7 @@ pub(super) struct CannedReply {
 }
 
 impl Document for CannedReply {
-    const KIND: u8 = 2;
+    const KIND: u8 = kinds::CANNED_REPLY.number;
     const COUNT_MAX: usize = 2_000;
 }
 
@@ -72,7 +73,7 @@ pub fn tool_and_form(entry: &FaqEntry) -> (Option<String>, Option<String>) {
 }
 
 impl Document for FaqEntry {
-    const KIND: u8 = 3;
+    const KIND: u8 = kinds::FAQ_ENTRY.number;
     const COUNT_MAX: usize = 1_000;
 }
 

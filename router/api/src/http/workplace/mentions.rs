@@ -19,6 +19,7 @@ use axum::extract::Path;
 use axum::http::HeaderMap;
 use serde::{Deserialize, Serialize};
 use std::hash::{DefaultHasher, Hash, Hasher};
+use tidegate_feature::internal::kinds;
 use tidegate_http::Problem;
 use tidegate_model::output::Item;
 use tidegate_model::port::{PortError, TranscriptItem};
@@ -56,7 +57,7 @@ struct Note {
 }
 
 impl Document for Stored {
-    const KIND: u8 = 60;
+    const KIND: u8 = kinds::MENTIONS.number;
     const COUNT_MAX: usize = 1_000_000;
 }
 

@@ -3,6 +3,7 @@
 use crate::http::json::Fields;
 use crate::http::shape;
 use serde::{Deserialize, Serialize};
+use tidegate_feature::internal::kinds;
 use tidegate_http::Problem;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_store::documents::Document;
@@ -89,7 +90,7 @@ pub(crate) struct StoredExercise {
 }
 
 impl Document for StoredExercise {
-    const KIND: u8 = 118;
+    const KIND: u8 = kinds::EXERCISE.number;
     const COUNT_MAX: usize = 200;
 }
 

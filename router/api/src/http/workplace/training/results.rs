@@ -3,6 +3,7 @@
 use super::attempt::{PracticeScore, PracticeState};
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
+use tidegate_feature::internal::kinds;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_store::documents::{Document, Documents};
 use tidegate_store::replicated::BODY_BYTES_MAX;
@@ -41,7 +42,7 @@ pub(super) struct PracticeResult {
 }
 
 impl Document for PracticeResult {
-    const KIND: u8 = 119;
+    const KIND: u8 = kinds::PRACTICE_RESULT.number;
     /// With room for attempts that finish at the same time.
     const COUNT_MAX: usize = RESULTS_MAX + 100;
 }

@@ -1,0 +1,131 @@
+//! Declares the workforce operations as routes, and runs them.
+
+use super::receipts::Outcome;
+use super::{PREFIX, Workforce};
+use std::sync::{Arc, LazyLock};
+use tidegate_feature::internal::{Access, Paging, Reply, Request, Route, RouteGroup, Topic};
+use tidegate_http::Problem;
+use tidegate_model::Millis;
+use tidegate_router::auth::{Permission, Role};
+use tidegate_services::internal::{describe_handler, problem, reply};
+use tidegate_workforce::internal::{self as library, Caller, Context, Error, Operation, PersonId};
+
+const TOPIC: Topic = Topic { name: "CALL WORKFORCE", is_compressed: false };
+/// Of the one list whose handler pages.
+const PAGE_ROWS_MAX: u64 = 50;
+const PLANNERS: Access = Access::Roles(&[Role::Planner, Role::Admin]);
+const APPROVERS: Access = Access::Roles(&[Role::Supervisor, Role::Operator, Role::Planner, Role::Admin]);
+
+pub(super) fn all() -> RouteGroup<Workforce> {
+    static PATHS: LazyLock<Vec<String>> =
+        LazyLock::new(|| library::operations().iter().map(|operation| format!("{PREFIX}{}", operation.path)).collect());
+    let routes = library::operations().iter().zip(PATHS.iter()).map(|(operation, path)| route(operation, path));
+    RouteGroup::new("workforce", routes)
+        .described("Forecasts, schedules, agents' requests, adherence and the day's plan. Texts follow `Accept-Language`.")
+}
+
+fn route(operation: &'static Operation, path: &'static str) -> Route<Workforce> {
+    let handler = move |workforce: Arc<Workforce>, request| workforce.serve(operation, request);
+    let mut route = Route::new(operation.method, path, access(operation.access), handler)
+        .named(operation.name, operation.summary)
+        .on_leader(TOPIC)
+        .body_bytes_max(operation.body_bytes_max())
+        .described(move |described| {
+            describe_handler(described.says(operation.description), operation.request(), 200, operation.response())
+        });
+    if let Some(action) = operation.audit {
+        route = route.audited(action);
+    }
+    if let Some(field) = operation.rows {
+        route = route.lists(field);
+    }
+    if operation.is_paged {
+        route = route.paged_by(Paging::Next("before", "max"), PAGE_ROWS_MAX);
+    }
+    if operation.has_revision {
+        route = route.tagged(&["revision"]);
+    } else if library::operations().iter().any(|read| read.has_revision && read.path == operation.path) {
+        route = route.changes(path);
+    }
+    operation.queries.iter().fold(route, |route, (name, description)| route.query(name, description))
+}
+
+fn access(access: library::Access) -> Access {
+    match access {
+        library::Access::Plan => PLANNERS,
+        library::Access::Approve => APPROVERS,
+        library::Access::Own => Access::Seat,
+        library::Access::Staff => Access::SeatOr(Permission::Simulate),
+        library::Access::Public => Access::Anybody,
+    }
+}
+
+impl Workforce {
+    async fn serve(self: Arc<Self>, operation: &'static Operation, request: Request) -> Result<Reply, Problem> {
+        let id = request.tenant;
+        let tenant = self.tenant(id);
+        let language = library::language_of(&request.accept_language);
+        let role = request.role();
+        let approves = role.is_some_and(|role| APPROVERS.admits(role, false));
+        let lane = match role {
+            Some(_) if approves => &tenant.staff,
+            Some(_) => &tenant.agents,
+            None => &tenant.public,
+        };
+        // The library limits those that simulate.
+        let mut permits = Vec::new();
+        for limit in [lane, &self.handlers].into_iter().filter(|_| !operation.is_heavy).cloned().collect::<Vec<_>>() {
+            permits.push(limit.acquire_owned().await);
+        }
+        let caller = Caller {
+            id: request.caller_id,
+            name: request.caller_name,
+            plans: role.is_some_and(|role| PLANNERS.admits(role, false)),
+            approves,
+            person: request.person.map(PersonId),
+        };
+        // Agents' writes are short or harmless to repeat, and must not push out the planners' receipts.
+        let write_id = request.write_id.filter(|_| approves && operation.audit.is_some());
+        let parameters = library::Request { params: request.params, query: request.query };
+        let body = request.body;
+        let done = tokio::task::spawn_blocking(move || {
+            let _permits = permits;
+            let may_act = role.is_some_and(|role| role.may(Permission::WriteRoster));
+            let cx = Context { language, ..self.context(id, &tenant.store, caller, may_act) };
+            let run = |body: Vec<u8>| operation.call(&cx, &parameters, body);
+            match write_id {
+                Some(write_id) => tenant.receipts.once(&*tenant.store, (&write_id, cx.now_ms), body, run),
+                None => run(body).map(Outcome::Done),
+            }
+        });
+        match done.await.unwrap_or_else(|_| Err(Error::internal("see the node's log"))) {
+            Ok(Outcome::Done(response)) => Ok(reply(response)),
+            Ok(Outcome::Repeated(response)) => Ok(reply(response).with_header("idempotent-replay", "true")),
+            Ok(Outcome::UnderWay) => {
+                Err(Problem::of("idempotency-under-way", "retry to get its response").at("Idempotency-Key").after(Millis(1_000)))
+            }
+            Ok(Outcome::OtherBody) => {
+                Err(Problem::of("idempotency-conflict", "repeat the first request unchanged, or use a new key")
+                    .at("Idempotency-Key"))
+            }
+            Err(error) => Err(problem(&error, language)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use library::Access::{Approve, Own, Plan, Staff};
+
+    #[test]
+    fn roles_have_the_documented_access() {
+        let roles = |wanted, has_seat| -> Vec<&str> {
+            Role::ALL.into_iter().filter(|role| access(wanted).admits(*role, has_seat)).map(Role::word).collect()
+        };
+        assert_eq!(roles(Plan, true), ["planner", "admin"]);
+        assert_eq!(roles(Approve, true), ["supervisor", "operator", "planner", "admin"]);
+        assert_eq!(roles(Staff, false), roles(Approve, false));
+        assert!(roles(Own, false).is_empty() && roles(Own, true).contains(&"agent"));
+    }
+}
