@@ -89,6 +89,7 @@ pub mod internal {
 
     pub use tidegate_api::internal::ai_replay;
     pub use tidegate_api::internal::knowledge;
+    pub use tidegate_api::internal::mount;
     pub use tidegate_api::internal::shards;
     pub use tidegate_api::internal::tool_and_form;
     pub use tidegate_api::internal::training;
@@ -96,7 +97,6 @@ pub mod internal {
     pub use tidegate_api::internal::{Lifecycle, carry_out_deletions, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_api::internal::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
     pub use tidegate_api::internal::{Mail, Mailbox, Mailer, attach_mailer};
-    pub use tidegate_api::internal::mount;
     pub use tidegate_api::internal::{allow_drills, declared, resources, server_api};
     pub use tidegate_api::internal::{enforce_blocks, first_administrator_code, has_record};
     pub use tidegate_cell::internal::{CellBuilder, policy_hashes};

@@ -121,6 +121,7 @@ pub(crate) fn all() -> RouteGroup<Tools> {
         Route::new("POST", "/v1/tenants/{tenant}/conversations/{conversation}/tools/{tool}", Access::Desk, use_tool)
             .named("useTool", "Run a read, or ask the customer to confirm a write")
             .audited("tool.use")
+            .optional_body()
             .described(|operation| {
                 let body = object(&[("arguments", false, extensible(&[])), ("language", false, or_null(words(&["en", "zh"])))]);
                 operation

@@ -100,6 +100,8 @@ pub struct Operation {
     pub is_paged: bool,
     /// Whether it returns the `revision` of the record that writes to the same path change.
     pub has_revision: bool,
+    /// Whether all fields of its body are optional.
+    pub has_optional_body: bool,
     request: fn() -> Shape,
     response: fn() -> Shape,
     body_bytes_max: usize,
@@ -143,6 +145,7 @@ impl Operation {
             rows: None,
             is_paged: false,
             has_revision: false,
+            has_optional_body: false,
             request: B::shape,
             response: R::shape,
             body_bytes_max: B::BYTES_MAX,
@@ -193,6 +196,10 @@ impl Operation {
 
     pub(crate) fn with_revision(self) -> Self {
         Self { has_revision: true, ..self }
+    }
+
+    pub(crate) fn optional_body(self) -> Self {
+        Self { has_optional_body: true, ..self }
     }
 
     /// What it takes.

@@ -169,7 +169,10 @@ impl Declare for Op {
 
     fn changes(mut self, path: &'static str) -> Self {
         self.route.conditions = Conditions::Of(path);
-        tidegate_feature::internal::with_condition_headers(self, &format!("The `ETag` of `GET {path}`. Do this only if it is still the same."))
+        tidegate_feature::internal::with_condition_headers(
+            self,
+            &format!("The `ETag` of `GET {path}`. Do this only if it is still the same."),
+        )
     }
 
     fn checks_conditions(mut self) -> Self {

@@ -68,6 +68,7 @@ pub struct Declaration {
     /// The path of the read whose ETag a write's conditions are held against. A write without one refuses them.
     pub changes: Option<&'static str>,
     summary: &'static str,
+    has_optional_body: bool,
     /// Of a response with a body.
     status: u16,
     queries: Vec<&'static str>,
@@ -111,6 +112,7 @@ impl<S: Send + Sync + 'static> Route<S> {
             etag: None,
             changes: None,
             summary: "",
+            has_optional_body: false,
             status: 200,
             queries: Vec::new(),
             topic: None,
@@ -181,6 +183,12 @@ impl<S: Send + Sync + 'static> Route<S> {
         self.described(move |operation| {
             with_condition_headers(operation, &format!("The `ETag` of `GET {path}`. Do this only if it is still the same."))
         })
+    }
+
+    /// All fields of its body are optional, so a missing one is read as `{}`.
+    pub fn optional_body(mut self) -> Self {
+        self.declared.has_optional_body = true;
+        self.described(Operation::optional_body)
     }
 
     /// It answers 201 in place of 200.
@@ -333,6 +341,9 @@ impl Endpoint {
                 &format!("没有名为“{name}”的参数。"),
             );
             return Err(problem.at(name.as_str()));
+        }
+        if declared.has_optional_body && request.body.is_empty() {
+            request.body = b"{}".to_vec();
         }
         request.identify_write();
         let mut reply = match declared.topic {

@@ -56,7 +56,7 @@ pub(super) fn operations() -> Vec<Route<Forecasts>> {
         "/v1/tenants/{tenant}/campaigns/{campaign}/forecast",
         "Predict a campaign's finish time and its effect on inbound contacts",
     );
-    vec![route("POST", path, "forecastCampaign", summary, forecast).access(READERS), internal(RUNNING, running)]
+    vec![route("POST", path, "forecastCampaign", summary, forecast).access(READERS).optional_body(), internal(RUNNING, running)]
 }
 
 /// The running campaigns of a tenant at a real time, from the leader.

@@ -36,6 +36,9 @@ fn route(operation: &'static Operation, path: &'static str) -> Route<Workforce> 
     if let Some(action) = operation.audit {
         route = route.audited(action);
     }
+    if operation.has_optional_body {
+        route = route.optional_body();
+    }
     if let Some(field) = operation.rows {
         route = route.lists(field);
     }

@@ -34,6 +34,7 @@ pub(crate) fn operations() -> Vec<Operation> {
             .heavy(),
         post("day/proposals", propose::start)
             .named("proposeWorkforceAdjustments", "Look for ways to close today's gaps")
+            .optional_body()
             .says("Starts a job. Its result has `proposals`, a list of `WorkforceProposal` with the best first.")
             .unaudited(SIMULATES),
         post("day/effect", propose::effect)
