@@ -23,7 +23,7 @@ fn files(dir: &Path, found: &mut Vec<PathBuf>) {
 }
 
 /// Parts of a file in which something was written: files are full of zeroes before they are used, and no text has one.
-fn written(bytes: &[u8]) -> Vec<&[u8]> {
+pub(crate) fn written(bytes: &[u8]) -> Vec<&[u8]> {
     const NOTHING: [u8; 4_096] = [0; 4_096];
     let mut parts = Vec::new();
     let mut begin = 0;

@@ -35,6 +35,7 @@
 //! | `overload/` | a late node refuses new customers on every channel, fairly, and keeps serving the others |
 //! | `history/` | reports, search, erasure and retention on SQLite and PostgreSQL, through kills, outages and an expired log |
 //! | `tenancy/` | grants end and sessions renew; one-time codes; conditional writes; customers' own ids; each tenant's limits |
+//! | `life_cycle/` | every kind of stored data is exported, erased, expired, moved and deleted as the registry says |
 //! | `lifetime.rs` | memory and restart time after five million customers (long tier) |
 //! | `damage.rs` | each file of a data directory, deleted or damaged, is repaired or named; a backup never drops a key |
 //! | `disk.rs` | a full disk and a failing fdatasync: nothing more is acknowledged, and it is said |
@@ -77,6 +78,7 @@ mod identity;
 mod inbox;
 mod jobs;
 mod life;
+mod life_cycle;
 mod lifetime;
 pub(crate) mod look_ahead;
 pub mod mail;

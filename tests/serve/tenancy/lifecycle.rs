@@ -17,7 +17,7 @@ use tidegate_channels::client::{ClientError, WebClient};
 use tidegate_journal::{Journal, OnDamage, Options, Position, RealDisk, Scanned};
 use tidegate_model::{ConversationId, TenantId};
 
-fn files_below(dir: &Path) -> Vec<PathBuf> {
+pub(crate) fn files_below(dir: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(dir).into_iter().flatten().map(|entry| entry.expect("an entry").path());
     entries.flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect()
 }
