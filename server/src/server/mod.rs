@@ -330,7 +330,7 @@ impl Server {
             let provider = provider.all_memberships(oidc.all_memberships);
             guard.oidc = Some(SignIn::new(provider, &secret, is_https).under(sub_path));
         }
-        let others = features::openapi();
+        let others = features::openapi;
         let api = server_api(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others, monitor.clone())
             .guarded(guard);
         let placed = directory.clone();

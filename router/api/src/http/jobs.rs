@@ -10,8 +10,15 @@ use tokio::sync::Notify;
 use utoipa::openapi::OpenApi;
 
 /// As [`Api::beside`], with a server's background jobs in the status.
-pub fn server_api(cells: Cells, admins: Admins, drain: Arc<Notify>, rates: RateLimits, others: OpenApi, jobs: JobMonitor) -> Api {
-    Api::with_jobs(cells, admins, drain, rates, Some(others), Some(jobs))
+pub fn server_api(
+    cells: Cells,
+    admins: Admins,
+    drain: Arc<Notify>,
+    rates: RateLimits,
+    others: fn() -> OpenApi,
+    jobs: JobMonitor,
+) -> Api {
+    Api::with_jobs(cells, admins, drain, rates, Box::new(move || Some(others())), Some(jobs))
 }
 
 /// Starts the jobs that end the connections of suspended and deleted tenants, and remove the data of deleted ones.

@@ -116,6 +116,9 @@ pub struct Api {
     inner: Arc<Inner>,
 }
 
+/// Describes the routes that are served beside the API. That takes longer than the rest of a start, so it waits for a request.
+type OtherRoutes = Box<dyn Fn() -> Option<OpenApi> + Send + Sync>;
+
 struct Inner {
     cells: Cells,
     admins: ArcSwap<Admins>,
@@ -125,7 +128,7 @@ struct Inner {
     drain: Arc<Notify>,
     wall: wall::Wall,
     rates: tidegate_people::rates::Rates,
-    others: Option<OpenApi>,
+    others: OtherRoutes,
     texts: OnceLock<(String, String)>,
     security: OnceLock<Arc<audit::Security>>,
     look_ahead: OnceLock<what_if::LookAhead>,
@@ -157,7 +160,7 @@ impl Api {
     /// As [`Self::new`], with other rates, and beside routes that somebody else serves on the same listener: their description
     /// becomes part of the document.
     pub fn beside(cells: impl Into<Cells>, admins: Admins, drain: Arc<Notify>, rates: RateLimits, others: Option<OpenApi>) -> Self {
-        Self::with_jobs(cells.into(), admins, drain, rates, others, None)
+        Self::with_jobs(cells.into(), admins, drain, rates, Box::new(move || others.clone()), None)
     }
 
     fn with_jobs(
@@ -165,7 +168,7 @@ impl Api {
         admins: Admins,
         drain: Arc<Notify>,
         rates: RateLimits,
-        others: Option<OpenApi>,
+        others: OtherRoutes,
         jobs: Option<JobMonitor>,
     ) -> Self {
         let node = cells.first().clone();
@@ -216,7 +219,7 @@ impl Api {
     /// The OpenAPI document and the reference page, made when first asked for.
     fn texts(&self) -> &(String, String) {
         self.inner.texts.get_or_init(|| {
-            let text = openapi_text(self.inner.others.clone());
+            let text = openapi_text((self.inner.others)());
             let page = serde_json::from_str(&text).map(|value| tidegate_http::pages::reference_page(&value)).unwrap_or_default();
             (text, page)
         })
