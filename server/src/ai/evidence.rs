@@ -46,7 +46,8 @@ fn copied(log: &Path) -> anyhow::Result<tempfile::TempDir> {
 
 /// A copy may take half of what is free: a node without room acknowledges nothing.
 fn leaves_room(needed: u64, free: u64) -> anyhow::Result<()> {
-    let (needed_mib, free_mib) = (needed >> 20, free >> 20);
+    let needed_mib = needed >> 20;
+    let free_mib = free >> 20;
     anyhow::ensure!(
         needed <= free / 2,
         "a copy of the log needs {needed_mib} MiB, more than half of the {free_mib} MiB that are free"

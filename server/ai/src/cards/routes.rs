@@ -102,7 +102,8 @@ fn note(verdict: Verdict, path: &'static str) -> Route<Cards> {
 impl Cards {
     async fn suggest(&self, request: &Request) -> Result<ActionCardList, Problem> {
         let seat = request.seat.unwrap_or_default();
-        let (tenant, id) = (request.tenant, u128::from_str_radix(request.parameter("conversation").unwrap_or_default(), 16));
+        let tenant = request.tenant;
+        let id = u128::from_str_radix(request.parameter("conversation").unwrap_or_default(), 16);
         let conversation =
             ConversationId(id.map_err(|_| Problem::parameter("conversation", "must be 1 to 32 hexadecimal digits"))?);
         self.cells.catch_up(tenant).await.map_err(|_| busy())?;

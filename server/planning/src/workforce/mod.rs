@@ -125,8 +125,8 @@ impl Workforce {
 
     /// Blocking.
     fn context(&self, tenant: TenantId, store: &Arc<TenantStore>, caller: Caller, may_act: bool) -> Context {
-        let (cells, history, runtime) = (self.cells.clone(), self.history.clone(), self.runtime.clone());
-        let centre = NodeCentre { tenant, cells, history, runtime, may_act };
+        let centre =
+            NodeCentre { tenant, cells: self.cells.clone(), history: self.history.clone(), runtime: self.runtime.clone(), may_act };
         Context {
             tenant: tenant.0,
             caller,
