@@ -93,12 +93,12 @@ pub mod internal {
     pub use tidegate_api::internal::shards;
     pub use tidegate_api::internal::tool_and_form;
     pub use tidegate_api::internal::training;
-    pub use tidegate_api::internal::{Country, EraseRows, Identity, erase_rows_with};
+    pub use tidegate_api::internal::{Country, EraseRows, Erasure, Identity, erase_customer, erase_rows_with};
     pub use tidegate_api::internal::{Lifecycle, carry_out_deletions, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_api::internal::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
     pub use tidegate_api::internal::{Mail, Mailbox, Mailer, attach_mailer};
     pub use tidegate_api::internal::{allow_drills, declared, resources, server_api};
-    pub use tidegate_api::internal::{enforce_blocks, first_administrator_code, has_record};
+    pub use tidegate_api::internal::{enforce_blocks, first_administrator_code};
     pub use tidegate_cell::internal::{CellBuilder, policy_hashes};
     pub use tidegate_cluster::internal::config_for_cell;
     pub use tidegate_cluster::internal::{Written, read_document_as_leader, relay_writes, write_document_as_leader};

@@ -117,11 +117,7 @@ pub mod internal {
         Verdicts::new(dir, keys.collect::<anyhow::Result<_>>()?).read_all()
     }
 
-    /// Whether a tenant in a data directory ever had a campaign or a do-not-call list.
-    pub fn has_campaigns(dir: &std::path::Path, tenant: tidegate_model::TenantId) -> bool {
-        let root = tidegate_services::internal::Family::of(&tidegate_feature::internal::kinds::CAMPAIGNS).root_name(tenant);
-        crate::data_dir::meant(dir).0.join(crate::backup::document_path(root)).exists()
-    }
+    pub use crate::server::StoppedNode;
 
     /// The shard of a cluster's data node.
     pub fn shard_of(checked: &crate::config::Checked) -> Option<tidegate_model::internal::ShardId> {

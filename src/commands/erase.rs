@@ -1,7 +1,7 @@
 //! `tidegate erase`: what was said in a customer's conversations is nobody's to read any more, in no copy of the log either.
 //!
-//! On a running node, which is any node of a cluster, over its API; or on the directory of a stopped one. The audit has the act before it is
-//! done. His files go first and his keys last, so that an act that was cut short can be asked for again.
+//! On a running node, which is any node of a cluster, over its API; or on the directory of a stopped one. Both run the same
+//! procedure.
 
 use super::cluster::ask;
 use super::{heard, print_json};
@@ -10,20 +10,16 @@ use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use clap::Args;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use tidegate_journal::RealDisk;
 use tidegate_model::TenantId;
 use tidegate_model::ids::{ConversationId, CustomerId};
-use tidegate_router::audit::{Actor, Audit};
-use tidegate_router::blobs::{BlobLimits, Store, Tree, wall_clock};
-use tidegate_router::documents::{self, Documents};
 use tidegate_router::http::customer_of;
-use tidegate_router::internal::has_record;
-use tidegate_router::keys::{EraseError, Keys, Whom};
+use tidegate_router::keys::Whom;
 use tidegate_server::data_dir::log::log_directory;
-use tidegate_server::system::wall_ms;
+use tidegate_server::internal::StoppedNode;
 
 /// Who is to be erased.
 #[derive(Debug, Clone)]
@@ -48,6 +44,16 @@ struct Erasure {
     wrote_in_complete: bool,
 }
 
+impl Erasure {
+    /// From the API's answer.
+    fn of(tenant: TenantId, answer: &Value) -> Self {
+        let ids =
+            |field: &str| answer[field].as_array().into_iter().flatten().filter_map(|id| Some(id.as_str()?.to_owned())).collect();
+        let wrote_in_complete = answer["wrote_in_complete"] == true;
+        Self { tenant, conversations: ids("conversations"), linked: ids("linked"), wrote_in: ids("wrote_in"), wrote_in_complete }
+    }
+}
+
 /// `tidegate erase`.
 #[derive(Debug, Args)]
 pub struct Erase {
@@ -64,8 +70,8 @@ pub struct Erase {
     /// With --at: a file whose first line is a token with permission to erase customers.
     #[arg(long, value_name = "FILE", default_value = "admin.token", requires = "at")]
     pub token_file: PathBuf,
-    /// With --at: also erase conversations on other channels that are linked by a verified identity.
-    #[arg(long, requires = "at")]
+    /// Also erase conversations on other channels that are linked by a verified identity.
+    #[arg(long)]
     pub linked: bool,
     /// Tenant id; needed if there are several.
     #[arg(long)]
@@ -160,16 +166,7 @@ fn on_running(args: &Erase, at: &str) -> Result<Erasure, Failure> {
     };
     let body = json!({ "linked": args.linked }).to_string().into_bytes();
     let answer = ask(&node, "POST", &format!("/v1/tenants/{}/{whom}/erase", tenant.0), body, 200)?;
-    let named =
-        |field: &str| answer[field].as_array().into_iter().flatten().filter_map(|id| Some(id.as_str()?.to_owned())).collect();
-    let wrote_in_complete = answer["wrote_in_complete"] == true;
-    Ok(Erasure {
-        tenant,
-        conversations: named("conversations"),
-        linked: named("linked"),
-        wrote_in: named("wrote_in"),
-        wrote_in_complete,
-    })
+    Ok(Erasure::of(tenant, &answer))
 }
 
 fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
@@ -179,7 +176,7 @@ fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
              (--at URL)";
         return Err(Failure::Input(anyhow!("{shown} {problem}")));
     }
-    let _stopped = RealDisk::open(log_directory(dir).map_err(Failure::Input)?)
+    let disk = RealDisk::open(log_directory(dir).map_err(Failure::Input)?)
         .with_context(|| {
             format!(
                 "{shown} cannot be opened; if the node is running, use its API: POST \
@@ -199,52 +196,12 @@ fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
         Erased::Conversation(conversation) => Whom::Conversation(*conversation),
         Erased::Named(name) => Whom::Customer(customer_of(tenant, name)),
     };
-    if tidegate_server::internal::has_campaigns(dir, tenant) {
-        let problem =
-            "this tenant has used campaigns, whose lists may hold the customer; start the node and erase them there (--at URL)";
-        return Err(Failure::Input(anyhow!("{shown}: {problem}")));
-    }
-    if is_saved(dir, &keys, tenant, whom).map_err(Failure::Input)? {
-        let problem = "this customer is saved in the customer directory; start the node and erase them there (--at URL)";
-        return Err(Failure::Input(anyhow!("{shown}: {problem}")));
-    }
-    let threads = keys.threads_of(tenant, whom);
-    if threads.is_empty() {
-        return Err(Failure::Input(anyhow!("{shown}: {}", EraseError::Unknown)));
-    }
-    let secret = tidegate_server::data_dir::secret::open(dir).map_err(Failure::Input)?;
-    let audit = Audit::open(&dir.join("audit"), tidegate_router::audit::key(&secret), wall_ms).context("the audit log")?;
-    let details = [("count", threads.len().to_string()), ("conversation", format!("{:032x}", threads[0].0))];
-    let actor = Actor { name: "command line".to_owned(), ..Actor::node() };
-    let asked = audit.asked("customer.erase", actor, Some(tenant.0), &details).context("the audit log")?;
-    let done = erase(dir, &keys, tenant, whom, &threads);
-    asked.outcome(if done.is_ok() { "done" } else { "failed" }, &[]).context("the audit log")?;
-    done?;
-    let conversations = threads.iter().map(|id| format!("{:032x}", id.0)).collect();
-    Ok(Erasure { tenant, conversations, linked: Vec::new(), wrote_in: Vec::new(), wrote_in_complete: false })
-}
-
-/// Only a running node erases a record and the customer's other identities.
-fn is_saved(dir: &Path, keys: &Keys, tenant: TenantId, whom: Whom) -> anyhow::Result<bool> {
-    let path = dir.join(documents::DIRECTORY);
-    if !path.is_dir() {
-        return Ok(false);
-    }
-    let documents = Documents::open(&path, wall_ms).with_context(|| format!("{} cannot be read", path.display()))?;
-    Ok(has_record(&documents, keys, &tidegate_server::data_dir::secret::open(dir)?, tenant, whom))
-}
-
-fn erase(dir: &Path, keys: &Keys, tenant: TenantId, whom: Whom, threads: &[ConversationId]) -> anyhow::Result<()> {
-    let blobs = dir.join("blobs");
-    if blobs.is_dir() {
-        let tree = Tree::open(&blobs).context("the attachment directory")?;
-        let (store, _) =
-            Store::sealed(tree, BlobLimits::default(), wall_clock(), Some(keys.clone())).context("the attachment directory")?;
-        store.forget(tenant, threads).context("the customer's files")?;
-    }
-    tidegate_server::internal::Verdicts::new(dir, vec![keys.clone()]).encrypt_old_drafts()?;
-    // The node removes their search entries when it next starts.
-    let history = tidegate_server::data_dir::meant(dir).0.join(tidegate_history::DIRECTORY);
-    tidegate_history::note_erasure(&history, tenant, threads).context("the history's directory")?;
-    keys.erase(tenant, whom).context("the customer's keys").map(drop)
+    super::runtime()?.block_on(async {
+        let node = StoppedNode::open(dir, disk, keys).await?;
+        match node.erase(tenant, whom, args.linked).await? {
+            Ok(erasure) => Ok(Erasure::of(tenant, &json!(erasure))),
+            Err(problem) if problem.status.is_client_error() => Err(Failure::Input(anyhow!("{shown}: {}", problem.detail))),
+            Err(problem) => Err(Failure::check(problem.detail)),
+        }
+    })
 }

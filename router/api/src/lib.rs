@@ -16,7 +16,7 @@ pub use tidegate_people::oidc;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::http::erase::{EraseRows, erase_rows_with};
+    pub use crate::http::erase::{EraseRows, Erasure, erase_customer, erase_rows_with};
     pub use crate::http::jobs::{carry_out_deletions, server_api};
     pub use crate::http::mail_sign_in::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
     pub use crate::http::mounted::mount;
@@ -24,7 +24,7 @@ pub mod internal {
     pub use tidegate_people::internal::{Country, Identity};
     pub use tidegate_people::internal::{Lifecycle, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_people::internal::{Mail, Mailbox, Mailer};
-    pub use tidegate_people::internal::{enforce_blocks, first_administrator_code, has_record};
+    pub use tidegate_people::internal::{enforce_blocks, first_administrator_code};
 
     /// What a configuration file sets, beside policies, rosters and resources.
     pub mod declared {

@@ -45,7 +45,7 @@ pub mod internal {
     pub use crate::agents::LoginChange;
     pub use crate::customers::erase::ERASED_REASON;
     pub use crate::customers::identity::{Country, EMAIL_BYTES_MAX, Identity};
-    pub use crate::customers::index::{customers_and_blocks, enforce_blocks, has_record};
+    pub use crate::customers::index::{customers_and_blocks, enforce_blocks};
     pub use crate::customers::{Customer, DeriveId, Details, Directory, Record, RecordState};
     pub use crate::deletion::{LifecycleChanges, RemoveFromServer};
     pub use crate::error::{Conflict, Error, SeatError};

@@ -18,8 +18,6 @@ mod rebuild;
 mod restore;
 mod taken;
 
-pub(crate) use paged::document_path;
-
 pub use copy::{copy, copy_log, needed, standing};
 pub(crate) use epoch::token_epoch;
 pub use keys::{check_keys, check_replaceable};

@@ -13,7 +13,7 @@ use tidegate_services::internal::Family;
 /// How often the root may change during the reading.
 const TRIES: usize = 100;
 
-pub(crate) fn document_path(name: Name) -> String {
+fn document_path(name: Name) -> String {
     format!("{DIRECTORY}/{}-{}.note", name.tenant.0, name.of)
 }
 

@@ -32,12 +32,13 @@ fn an_erasure_reaches_rows_that_were_never_dialled_and_spares_the_list() {
     let api = Client::of(&node);
     let (may, june) = (fill(&api, settings("May")), fill(&api, settings("June")));
     assert_eq!(erase_wei(&api), 2);
-    assert_eq!(api.ok("POST", "customers/crm-2/erase", json!({}))["campaign_rows"], 2);
-    assert_eq!(api.ask("POST", "customers/crm-2/erase", json!({})).status, 404);
+    assert_eq!(api.ask("POST", "customers/tel%3A%2B8613800138000/erase", json!({})).status, 404);
     api.ok("DELETE", &format!("{june}/rows/3"), Value::Null);
     node.kill();
-    let stopped = tidegate(["erase", "name:crm-3", "--dir", &site.path("data").display().to_string()]);
-    stopped.ends(3, &["campaigns", "--at"]);
+    let data = site.path("data").display().to_string();
+    tidegate(["erase", "name:crm-3", "--dir", &data]).ends(3, &["there is no key"]);
+    tidegate(["erase", "name:crm-2", "--dir", &data]).ends(0, &[]);
+    tidegate(["erase", "name:crm-2", "--dir", &data]).ends(3, &["there is no key"]);
 
     let node = site.start();
     let api = Client::of(&node);

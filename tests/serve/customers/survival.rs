@@ -23,7 +23,6 @@ fn records_merges_and_blocks_survive_a_kill_and_a_restore() {
     for is_restored in [false, true] {
         node.kill();
         if is_restored {
-            tidegate([Path::new("erase"), Path::new("name:shop"), Path::new("--dir"), &data]).ends(3, &["customer directory"]);
             std::fs::remove_dir_all(&data).expect("removed");
             tidegate([Path::new("restore"), &backup, &data]).ends(0, &[]);
         }
@@ -31,6 +30,27 @@ fn records_merges_and_blocks_survive_a_kill_and_a_restore() {
         assert_eq!((&read(&node, "/shop"), &wei["name"]), (&wei, &json!("Wei")));
         post(&node, ADMIN, "~/contacts", json!({ "account": 1, "customer": "shop" })).problem(403, "refused-by-rule");
     }
+}
+
+#[test]
+fn a_stopped_node_erases_a_saved_customer_with_their_other_identities() {
+    let site = Site::new();
+    let node = site.start();
+    create(&node, json!({ "name": "Wei", "external_ids": ["wei", "shop"] }));
+    create(&node, json!({ "name": "Li", "external_ids": ["li"] }));
+    contact(&node, "shop");
+    contact(&node, "li");
+    assert!(node.terminate().0.success());
+    let data = site.path("data").display().to_string();
+    let erased = tidegate(["erase", "name:wei", "--linked", "--json", "--dir", &data]);
+    let erased: Value = serde_json::from_str(&erased.ends(0, &[]).out).expect("JSON");
+    assert_eq!(erased["conversations"].as_array().map(Vec::len), Some(1), "{erased}");
+
+    let node = site.start();
+    ask(&node, ADMIN, "GET", "~/customers/shop", Value::Null).problem(404, "unknown-customer");
+    assert_eq!(read(&node, "/li")["name"], "Li");
+    let left = get(&node, ADMIN, "~/contacts")["contacts"].take();
+    assert_eq!(left.as_array().map(Vec::len), Some(1), "only Li still waits: {left}");
 }
 
 #[test]

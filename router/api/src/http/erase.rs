@@ -42,7 +42,7 @@ const NAMED: usize = 16;
 
 /// What was erased.
 #[derive(Serialize, ToSchema)]
-pub(super) struct Erasure {
+pub struct Erasure {
     /// The erased conversations, each 32 hexadecimal digits. Their transcripts keep their items, without text.
     conversations: Vec<String>,
     /// Conversations linked by a verified identity or a campaign's row that were not erased; empty if `linked` was set.
@@ -55,6 +55,14 @@ pub(super) struct Erasure {
     /// How many rows of campaigns were erased, with their survey answers.
     #[serde(skip_serializing_if = "Option::is_none")]
     campaign_rows: Option<usize>,
+}
+
+impl Erasure {
+    /// What the audit's record says about it.
+    pub fn audit_details(&self) -> Vec<(&'static str, String)> {
+        let named = &self.conversations[..self.conversations.len().min(NAMED)];
+        vec![("count", self.conversations.len().to_string()), ("conversations", named.join(" "))]
+    }
 }
 
 /// Erases the rows of campaigns that belong to these customers or conversations. It gives the conversations of each row.
@@ -251,41 +259,87 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
     let (id, ready) = sent.json_at(tenant, BODY_BYTES_MAX).await?;
     let fields = Fields::read(&ready.body)?;
     let with_linked = fields.flag("linked")?.unwrap_or(false);
-    let (ends_contacts, mut form) = (fields.flag("cancel_contacts")?, None);
-    let readings: Vec<_> = match target {
-        Target::Customer(text) => {
-            form = fields.word(customers::FORM, &customers::FORMS.map(|(word, form)| (word, Some(form))), Some(None))?;
-            customers::readings(id, text, form)?.into_iter().map(Whom::Customer).collect()
+    let ends_contacts = fields.flag("cancel_contacts")?;
+    let form = match target {
+        Target::Customer(_) => {
+            fields.word(customers::FORM, &customers::FORMS.map(|(word, form)| (word, Some(form))), Some(None))?
         }
-        Target::Conversation(text) => vec![Whom::Conversation(checks::conversation(text)?)],
+        Target::Conversation(_) => None,
     };
+    let request = Request { target, form, readings: readings(id, target, form)?, with_linked, ends_contacts };
     fields.end()?;
-    if readings.iter().any(|whom| matches!(whom, Whom::Conversation(id) if is_record_key(*id))) {
-        return Err(problem(EraseError::Unknown));
-    }
-    let node = ready.api.node(id);
-    if node.keys().is_none() {
-        return Err(Problem::of(
-            "no-keys",
-            "this node stores messages unencrypted; they are deleted only when old log segments expire",
-        ));
-    }
-    super::moves::check_not_moving(&ready.api, id)?;
-    let mut named = Vec::new();
+    request.check(&ready.api, id)?;
+    let mut details = Vec::new();
     let act = async {
-        let senders = sender_ids(&ready.api, id, (target, form), with_linked).await;
-        let customer = in_directory(&ready.api, id, (target, form), ends_contacts == Some(true)).await?;
+        let erasure = request.carry_out(&ready.api, id).await?;
+        details = erasure.audit_details();
+        Ok(Answer::of(StatusCode::OK, &erasure))
+    };
+    let mut response = ready.once(&format!("{tenant}/{path}/erase"), act).await?;
+    response.extensions_mut().insert(Details(details));
+    Ok(response)
+}
+
+/// Erases somebody as the routes do. The caller audits it.
+pub fn erase_customer(api: &Api, tenant: TenantId, whom: Whom, with_linked: bool) -> BoxFuture<Result<Erasure, Problem>> {
+    let api = api.clone();
+    Box::pin(async move {
+        let (target, form) = match whom {
+            Whom::Customer(id) => (Target::Customer(&format!("{:016x}", id.0)), Some(customers::Form::Hex)),
+            Whom::Conversation(id) => (Target::Conversation(&format!("{:032x}", id.0)), None),
+        };
+        let request = Request { target, form, readings: vec![whom], with_linked, ends_contacts: None };
+        request.check(&api, tenant)?;
+        request.carry_out(&api, tenant).await
+    })
+}
+
+/// Everybody whom a path could mean.
+fn readings(tenant: TenantId, target: Target<'_>, form: Option<customers::Form>) -> Result<Vec<Whom>, Problem> {
+    Ok(match target {
+        Target::Customer(text) => customers::readings(tenant, text, form)?.into_iter().map(Whom::Customer).collect(),
+        Target::Conversation(text) => vec![Whom::Conversation(checks::conversation(text)?)],
+    })
+}
+
+/// An erasure that was asked for.
+struct Request<'a> {
+    target: Target<'a>,
+    form: Option<customers::Form>,
+    readings: Vec<Whom>,
+    with_linked: bool,
+    /// By default, only a saved customer's contacts end.
+    ends_contacts: Option<bool>,
+}
+
+impl Request<'_> {
+    fn check(&self, api: &Api, tenant: TenantId) -> Result<(), Problem> {
+        if self.readings.iter().any(|whom| matches!(whom, Whom::Conversation(id) if is_record_key(*id))) {
+            return Err(problem(EraseError::Unknown));
+        }
+        if api.node(tenant).keys().is_none() {
+            let detail = "this node stores messages unencrypted; they are deleted only when old log segments expire";
+            return Err(Problem::of("no-keys", detail));
+        }
+        super::moves::check_not_moving(api, tenant)
+    }
+
+    async fn carry_out(self, api: &Api, id: TenantId) -> Result<Erasure, Problem> {
+        let Self { target, form, readings, with_linked, ends_contacts } = self;
+        let node = api.node(id);
+        let senders = sender_ids(api, id, (target, form), with_linked).await;
+        let customer = in_directory(api, id, (target, form), ends_contacts == Some(true)).await?;
         if customer.is_some() {
-            names::keep_reason(&ready.api, id, ERASED_REASON).await?;
+            names::keep_reason(api, id, ERASED_REASON).await?;
         }
         // First, so that nothing more is dialled, and because the keys are the way to the customer's other ids.
         let mut whose: Vec<_> = senders.iter().flatten().copied().map(Whom::Customer).chain(readings.clone()).collect();
-        let mut rows = erase_rows(&ready.api, id, &whose).await?;
+        let mut rows = erase_rows(api, id, &whose).await?;
         let cancels = customer.is_some() && ends_contacts != Some(false);
-        let _erased_anyway = store_call_records(&ready.api, id, (target, form), cancels).await;
+        let _erased_anyway = store_call_records(api, id, (target, form), cancels).await;
         let mut erased = match customer {
             Some(customer) => {
-                let directory = ready.api.directory(id)?;
+                let directory = api.directory(id)?;
                 match directory.erase(&customer, with_linked, cancels).await {
                     Err(Error::Erase(EraseError::Unknown)) => None,
                     erased => Some(erased.map_err(to_problem)?),
@@ -295,15 +349,15 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
         };
         if let Some(erased) = &erased {
             whose.extend(erased.conversations.iter().copied().map(Whom::Conversation));
-            rows.extend(erase_rows(&ready.api, id, &whose).await?);
+            rows.extend(erase_rows(api, id, &whose).await?);
         }
         let campaign_rows = Some(rows.len()).filter(|count| *count > 0);
         if campaign_rows.is_some() {
             let erased = erased.get_or_insert_with(|| Erased { conversations: Vec::new(), left: Vec::new() });
-            follow_rows((&ready.api, id), rows.concat(), with_linked, erased).await?;
+            follow_rows((api, id), rows.concat(), with_linked, erased).await?;
         }
         let mut chats = erased.as_ref().map(|erased| erased.conversations.clone()).unwrap_or_default();
-        if let Ok(directory) = ready.api.directory(id) {
+        if let Ok(directory) = api.directory(id) {
             directory.erase_records_of(&chats).await.map_err(to_problem)?;
         }
         // A node that never had the key is not told of its end, but may have the name.
@@ -311,26 +365,23 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
         if let (None, Target::Conversation(text)) = (&erased, target) {
             chats.push(checks::conversation(text)?);
         }
-        if let Some(history) = ready.api.history().filter(|_| erased.is_some()).cloned() {
+        if let Some(history) = api.history().filter(|_| erased.is_some()).cloned() {
             // If the database is down or slow, the node goes on with it by itself.
             let _later = tokio::time::timeout(PURGE_WAIT, tokio::task::spawn_blocking(move || history.purge_erased())).await;
         }
-        let (mut others, wrote_in_complete) = wrote_in(&ready.api, id, senders, &chats).await;
+        let (mut others, wrote_in_complete) = wrote_in(api, id, senders, &chats).await;
         if erased.is_none() && others.is_empty() {
             return Err(problem(EraseError::Unknown));
         }
         let erased = erased.unwrap_or_else(|| Erased { conversations: Vec::new(), left: Vec::new() });
         others.retain(|other| !erased.conversations.contains(other));
         let named_all = |ids: &[ConversationId]| ids.iter().map(|id| format!("{:032x}", id.0)).collect::<Vec<_>>();
-        let (conversations, linked) = (named_all(&erased.conversations), named_all(&erased.left));
-        named = vec![("count", conversations.len().to_string())];
-        named.push(("conversations", conversations.iter().take(NAMED).cloned().collect::<Vec<_>>().join(" ")));
-        Ok(Answer::of(
-            StatusCode::OK,
-            &Erasure { conversations, linked, wrote_in: named_all(&others), wrote_in_complete, campaign_rows },
-        ))
-    };
-    let mut response = ready.once(&format!("{tenant}/{path}/erase"), act).await?;
-    response.extensions_mut().insert(Details(named));
-    Ok(response)
+        Ok(Erasure {
+            conversations: named_all(&erased.conversations),
+            linked: named_all(&erased.left),
+            wrote_in: named_all(&others),
+            wrote_in_complete,
+            campaign_rows,
+        })
+    }
 }

@@ -10,8 +10,6 @@ use tidegate_feature::internal::kinds;
 use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tidegate_node::node::Cells;
 use tidegate_store::documents::{Document, Documents};
-use tidegate_store::internal::customer_of;
-use tidegate_store::keys::{Keys, Whom};
 
 /// A saved customer, under its id.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -69,18 +67,6 @@ pub fn enforce_blocks(cells: &Cells, documents: Arc<Documents>, secret: [u8; 32]
 /// How many saved customers a tenant has, and how many blocked identities.
 pub fn customers_and_blocks(documents: &Documents, tenant: TenantId) -> (usize, usize) {
     (documents.count::<Stored>(tenant), documents.count::<Block>(tenant))
-}
-
-/// Whether the directory has a record of somebody, on a stopped node with this secret. Blocking.
-pub fn has_record(documents: &Documents, keys: &Keys, node_secret: &[u8], tenant: TenantId, whom: Whom) -> bool {
-    // As the server derives the key that it attaches the documents with.
-    let index = Index { documents, secret: &blake3::derive_key("tidegate one-time codes 1", node_secret), tenant };
-    let customer = match whom {
-        Whom::Customer(id) => Some(id),
-        Whom::Conversation(id) => customer_of(keys, tenant, id).ok().flatten(),
-    };
-    let conversations = keys.threads_of(tenant, whom).into_iter().map(Handle::Conversation);
-    conversations.chain(customer.map(Handle::Customer)).any(|handle| index.record_of(handle).is_some())
 }
 
 impl Index<'_> {
