@@ -3,13 +3,15 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Stdio;
 
 use anyhow::Result;
 
-use crate::process::{Run, cargo, command, lock, on_path, root, target};
+use crate::process::{Run, cargo, command, env_or, lock, on_path, root, target};
 use crate::system;
 
 const PYTHON_CONSTRAINTS: &str = ".ci/python-constraints.txt";
+const UV: &str = "uv==0.14.0";
 
 pub fn nextest() -> Result<()> {
     cargo_tool("cargo-nextest", "0.9.143")
@@ -67,20 +69,27 @@ pub fn venv(name: &str, packages: &str) -> Result<PathBuf> {
 pub fn constrained_venv(name: &str, packages: &str, constraints: &str) -> Result<PathBuf> {
     let contents = format!("{packages}\n{}", fs::read_to_string(root().join(constraints))?);
     let directory = once(name, &contents, |directory| {
-        let pip = shared_pip()?;
+        let installers = installers()?;
         command("python3", "-m venv --without-pip").arg(directory).run()?;
-        // Compiling every module of the providers' SDKs takes longer than the tests that use them.
-        let install =
-            format!("install --quiet --no-compile --no-cache-dir --disable-pip-version-check -c {constraints} {packages}");
-        command(pip, "--python").arg(directory.join("bin/python")).args(install.split_whitespace()).run()
+        let mut install =
+            command(installers.join("uv"), &format!("pip install --quiet --no-cache --system-certs -c {constraints}"));
+        // uv does not read pip's settings.
+        let configured = command(installers.join("pip"), "config get global.index-url").stderr(Stdio::null()).output()?.stdout;
+        let index = env_or("PIP_INDEX_URL", String::from_utf8_lossy(&configured).trim());
+        install.envs((!index.is_empty()).then_some(("UV_DEFAULT_INDEX", index)));
+        install.arg("--python").arg(directory.join("bin/python")).args(packages.split_whitespace()).run()
     })?;
     Ok(directory.join("bin"))
 }
 
-/// One pip serves all environments, because installing it takes longer than most of their packages.
-fn shared_pip() -> Result<PathBuf> {
+/// The directory of `pip` and of `uv`, which installs the peers in a fraction of pip's time.
+fn installers() -> Result<PathBuf> {
     system::require("python3-venv")?;
-    Ok(once("pip", "", |directory| command("python3", "-m venv").arg(directory).run())?.join("bin/pip"))
+    let create = |directory: &Path| {
+        command("python3", "-m venv").arg(directory).run()?;
+        command(directory.join("bin/pip"), "install --quiet --no-cache-dir --disable-pip-version-check").arg(UV).run()
+    };
+    Ok(once("uv", UV, create)?.join("bin"))
 }
 
 /// Installs the space-separated npm `packages`. Returns their `node_modules`.
