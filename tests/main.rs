@@ -1,4 +1,4 @@
-//! Integration tests of the `tidegate` binary, built as one binary with the feature `all-tests`. `smoke.rs` has the others.
+//! Integration tests of the `tidegate` binary, built as one binary that plain `cargo test` leaves out. `smoke.rs` has the others.
 
 mod answers;
 mod api;

@@ -45,5 +45,5 @@ fn the_demos_latencies_come_with_a_note_in_a_development_build() {
     let ran = tidegate(["demo", "--hours", "7-8", "--speed", "500", "--json", "--picture", picture.to_str().unwrap()]).ends(0, &[]);
     let result: Value = serde_json::from_str(&ran.out).unwrap();
     assert!(result["offer_ms"]["p99"].is_number(), "{result}");
-    assert_eq!(ran.err.contains("development build"), cfg!(debug_assertions), "{}", ran.err);
+    assert_eq!(ran.err.contains("development build"), env!("BUILD_PROFILE") != "release", "{}", ran.err);
 }

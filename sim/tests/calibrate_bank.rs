@@ -235,6 +235,7 @@ fn judged(name: &str, fitted: &Calibration, replications: u64, days: bool) -> Ju
 /// What the method does to months that follow those it has seen: choices are made here, September is for the end.
 /// The guide's table of errors must be what the method gives.
 #[test]
+#[ignore = "long tier"]
 fn months_are_predicted_from_those_before() {
     if fitted().is_none() {
         return;

@@ -190,6 +190,7 @@ fn mixed(hour: u64) -> (Centre, Traffic) {
 }
 
 #[test]
+#[ignore = "long tier"]
 fn intervals_cover_at_least_82_of_100_hours() {
     let [covered, halved] = coverage(100, mixed);
     assert!(covered.iter().all(|hours| *hours >= 82), "{covered:?}");
@@ -369,11 +370,11 @@ fn what_cannot_be_forecast_is_refused_before_any_run() {
     assert_eq!(forecast(&snapshot, &Question::default(), &|| false), Err(ForecastError::Stopped));
 }
 
-#[cfg(feature = "all-tests")]
 mod nightly {
     use super::*;
 
     #[test]
+    #[ignore = "long tier"]
     fn intervals_cover_nine_hours_in_ten() {
         let [covered, _] = coverage(1_000, |hour| mixed(hour + 1));
         assert!(covered.iter().all(|hours| (870..=960).contains(hours)), "{covered:?}");
@@ -381,6 +382,7 @@ mod nightly {
 
     /// Its duration is the figure in the guide.
     #[test]
+    #[ignore = "long tier"]
     fn a_thousand_agents_with_a_proposal() {
         let centre = Centre { agents: 500, load: 1.05, arrivals: "" };
         let snapshot = centre.snapshot(&centre.live(1), 15 * 60_000);

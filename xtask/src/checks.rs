@@ -24,9 +24,13 @@ pub fn fmt() -> Result<()> {
 
 pub fn clippy() -> Result<()> {
     system::require_component("clippy", "clippy")?;
-    let mut clippy =
-        cargo("clippy --locked --workspace --all-targets --features tidegate/all-tests --keep-going --message-format json --");
-    visibility::check_unreachable(&visibility::compile(clippy.args(CLIPPY_ARGUMENTS))?)
+    let lint = |targets: &str| {
+        let mut clippy = cargo(&format!("clippy --locked --workspace {targets} --keep-going --message-format json --"));
+        visibility::compile(clippy.args(CLIPPY_ARGUMENTS))
+    };
+    // The binary's `integration` has `test = false`, so it is not among all targets.
+    let [most, end_to_end] = ["--all-targets", "--test integration"].map(lint);
+    visibility::check_unreachable(&most?.into_iter().chain(end_to_end?).collect())
 }
 
 pub fn deny() -> Result<()> {

@@ -1,15 +1,16 @@
 //! Which tests of the workspace build each part runs, as nextest filters, and the check that together they leave none out.
 //!
 //! For the parts that run on every commit, `.config/nextest.toml` also takes away the modules named `nightly`.
+//! Plain `cargo test` runs the default members' tests, except the binary's `integration` and those that are marked `#[ignore]`.
 
 use anyhow::{Result, ensure};
 
+use crate::long_tier;
 use crate::parts::{PARTS, Part, Tier, Work};
 use crate::process::{Run, is_set};
-use crate::{long_tier, suites};
+use crate::suites::{self, END_TO_END};
 
-pub const NODES: &str = "package(tidegate) & test(/^(api|compat|demo|drill|product|security|serve|tutorials|voice)::/) - test(/^serve::(cluster|shards)::/) \
-                         | package(tidegate-router) & test(/^(live|cell::kill)::/)";
+pub const NODES: &str = "package(tidegate) & test(/^(api|compat|demo|drill|product|security|serve|tutorials|voice)::/) - test(/^serve::(cluster|shards)::/)";
 pub const CLUSTER: &str = "package(tidegate) & test(/^serve::(cluster|shards)::/)";
 pub const BROWSER: &str = "package(tidegate-browser)";
 /// Tests that only use a node's address. The others use what each node has for itself: its directory, metrics, audit log and replays.
@@ -27,7 +28,9 @@ pub const EMBEDDINGS: &str = "package(tidegate) & test(/^serve::ai_knowledge::ni
 pub const SPEECH: &str = "package(tidegate) & test(/^voice::speech::nightly::/)";
 pub const MODEL_SERVER: &str = "package(tidegate-model-client) & test(/^real::/)";
 /// The long simulations, which `--quick` leaves out.
-const SLOW: &str = "test(/^(contract|rig|why|plan|apart|cell|core_rig|calibrate_bands|calibrate_bank)::/)";
+const SLOW: &str = "test(/^(rig|why|plan)::/)";
+/// The libraries' tests that `cargo test` ignores because they need a peer.
+const WITH_PEERS: &str = "test(/::foreign::|pyarrow|pyworkforce|dkimpy|openpyxl/)";
 /// No test, but the child process of others.
 const CHILD: &str = "test(/::the_node_that_is_killed$/)";
 
@@ -35,9 +38,18 @@ fn any<T: AsRef<str>>(filters: impl IntoIterator<Item = T>) -> String {
     filters.into_iter().fold("(none()".to_owned(), |all, filter| format!("{all} | ({})", filter.as_ref())) + ")"
 }
 
+/// The test binaries of plain `cargo test`, without the tests that need a peer.
+fn libraries() -> String {
+    let members = suites::default_members().expect("the part `build` has run");
+    let packages = any(members.iter().map(|name| format!("package(={name})")));
+    format!("{packages} - binary_id(={END_TO_END}) - {WITH_PEERS}")
+}
+
 /// The part `tests`: whatever no other part of its tier runs.
 pub fn in_process() -> String {
-    format!("not {}", any([NODES, CLUSTER, BROWSER, FUZZ].into_iter().chain(is_set("TIDEGATE_QUICK").then_some(SLOW))))
+    let libraries = libraries();
+    let others = [&libraries, NODES, CLUSTER, BROWSER, FUZZ];
+    format!("not {}", any(others.into_iter().chain(is_set("TIDEGATE_QUICK").then_some(SLOW))))
 }
 
 /// The tests of the space-separated `crates`, except those that have a part of their own.
@@ -53,7 +65,13 @@ pub(crate) fn beyond_the_gate(filter: &str) -> String {
     if long_tier::is_full() { filter.to_owned() } else { format!("({filter}) - ({})", gate.trim()) }
 }
 
-/// The names of the tests that none of `parts` runs.
+/// The names of the tests that `filter` selects. `ignored` is a value of nextest's `--run-ignored`.
+fn list(filter: &str, ignored: &str) -> Result<String> {
+    let arguments = format!("list --ignore-default-filter --message-format oneline --run-ignored {ignored} --filterset");
+    suites::on_the_build(&arguments).arg(filter).read()
+}
+
+/// The names of the tests that neither `cargo test` nor any of `parts` runs.
 fn left_out<'a>(parts: impl Iterator<Item = &'a Part>) -> Result<String> {
     let selected = parts.filter_map(|part| match part.work {
         Work::Nextest(filter, _) if part.tier == Tier::Nightly => Some(filter()),
@@ -61,7 +79,7 @@ fn left_out<'a>(parts: impl Iterator<Item = &'a Part>) -> Result<String> {
         _ => None,
     });
     let filter = format!("not ({} | {CHILD})", any(selected));
-    suites::on_the_build("list --ignore-default-filter --message-format oneline --filterset").arg(filter).read()
+    Ok(list(&filter, "only")? + &list(&format!("{filter} - ({})", libraries()), "default")?)
 }
 
 /// The part `tiers`.
@@ -70,5 +88,8 @@ pub fn check_tiers() -> Result<()> {
     ensure!(planted.contains("keys::tests::nightly::"), "without the part seeds-store, its long test was not missed:\n{planted}");
     let missed = left_out(PARTS.iter())?;
     ensure!(missed.trim().is_empty(), "no part runs these tests; add their crate to one in xtask/src/parts.rs:\n{missed}");
+    let misplaced = format!("not ({CHILD} | binary_id(={END_TO_END})) & ({} - default() | {WITH_PEERS})", libraries());
+    let misplaced = list(&misplaced, "default")?;
+    ensure!(misplaced.trim().is_empty(), "these need a peer or belong to the long tier; mark them with #[ignore]:\n{misplaced}");
     Ok(())
 }

@@ -38,11 +38,12 @@ usage: ./verify [--install] [--quick | (--nightly | --full) [--again] [--crate C
 
   (no option)        everything that must hold for every commit
   --install          first install the missing Debian packages, as root or with sudo; without it, their tests are skipped
-  --quick            formatting, lints, licences, and the tests that start no nodes and run no long simulations
+  --quick            formatting, lints, licences, `cargo test`, and the other tests that start no nodes
   --nightly          the long tier at smaller counts, stalest part first; it skips a part whose inputs have passed, unless --again is given
   --full             the long tier at full counts, which takes most of a day
   --crate CRATE      only the parts of the long tier that cover this crate; may be repeated
   --within MINUTES   skip the parts that do not fit; they are counted, and fail the run when CI is set
+  --read-cargo-test  judge the output of `cargo test -- --show-output` on the standard input, instead of running it
   --list             list the parts instead of running them, with their usual durations
   PART...            run only these parts
 

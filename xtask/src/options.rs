@@ -17,14 +17,24 @@ pub struct Options {
     pub within: Option<Duration>,
     /// System packages may be installed.
     pub install: bool,
+    /// The output of `cargo test` arrives on the standard input, so it is not started.
+    pub reads_cargo_test: bool,
     /// Only list the parts.
     pub list: bool,
 }
 
 impl Options {
     pub fn parse(arguments: &[&str]) -> Result<Self> {
-        let mut options =
-            Self { tier: Tier::Commit, parts: Vec::new(), full: false, again: false, within: None, install: false, list: false };
+        let mut options = Self {
+            tier: Tier::Commit,
+            parts: Vec::new(),
+            full: false,
+            again: false,
+            within: None,
+            install: false,
+            reads_cargo_test: false,
+            list: false,
+        };
         let mut crates = Vec::new();
         let mut arguments = arguments.iter();
         while let Some(&argument) = arguments.next() {
@@ -37,6 +47,7 @@ impl Options {
                 }
                 "--again" => options.again = true,
                 "--install" => options.install = true,
+                "--read-cargo-test" => options.reads_cargo_test = true,
                 "--list" => options.list = true,
                 "--crate" => crates.push(*arguments.next().context("--crate takes a crate's name")?),
                 "--within" => {

@@ -99,6 +99,8 @@ fn read(log: &str) -> (Counts, Vec<Skip>) {
     let mut counts = Counts::default();
     let mut skips: Vec<Skip> = Vec::new();
     let mut test = String::new();
+    // Ignored tests that another part runs.
+    let mut assigned = 0;
     for line in log.lines() {
         let trimmed = line.trim_start();
         if let Some(reason) = trimmed.strip_prefix("SKIPPED: ") {
@@ -109,6 +111,10 @@ fn read(log: &str) -> (Counts, Vec<Skip>) {
         } else if let Some(reason) = line.strip_prefix("SKIPPED ") {
             // One of pytest's own skips.
             skips.push(Skip { test: String::new(), reasons: vec![reason.to_owned()], counted_as_passed: false });
+        } else if ["... ignored, long tier", "... ignored, needs a peer"].iter().any(|end| line.ends_with(end)) {
+            assigned += 1;
+        } else if let Some(name) = line.strip_prefix("---- ").and_then(|rest| rest.strip_suffix(" stdout ----")) {
+            test = format!("{name}: ");
         } else if ["PASS [", "LEAK [", "FAIL ["].iter().any(|status| trimmed.starts_with(status)) {
             test = format!("{}: ", trimmed.rsplit(' ').next().unwrap_or_default());
         } else if trimmed.starts_with("Summary [")
@@ -118,11 +124,17 @@ fn read(log: &str) -> (Counts, Vec<Skip>) {
             test.clear();
             counts.passed += number_before(line, "passed");
             counts.failed += number_before(line, "failed") + number_before(line, "timed");
-            let ignored = (0..number_before(line, "ignored")).map(|_| vec!["an ignored test".to_owned()]);
+            let unassigned = number_before(line, "ignored").saturating_sub(std::mem::take(&mut assigned));
+            let ignored = (0..unassigned).map(|_| vec!["an ignored test".to_owned()]);
             skips.extend(ignored.map(|reasons| Skip { test: String::new(), reasons, counted_as_passed: false }));
         }
     }
     (counts, skips)
+}
+
+/// Whether cargo reports with this line that a build or a test binary failed. A binary that crashes prints no counts.
+pub(crate) fn is_cargo_error(line: &str) -> bool {
+    line.starts_with("error: could not compile") || (line.starts_with("error: ") && line.contains("test failed, to rerun"))
 }
 
 fn number_before(line: &str, word: &str) -> u32 {
@@ -180,6 +192,15 @@ mod tests {
         assert_eq!(counts("SKIPPED: no time left", true, false, LOCAL), (0, 0, 1));
         assert_eq!(counts("SKIPPED: no time left", true, true, CI), (0, 1, 0));
         assert_eq!(counts("test result: ok. 3 passed; 0 failed; 1 ignored;", true, true, CI), (3, 1, 0));
+    }
+
+    #[test]
+    fn cargo_test_may_ignore_only_what_another_part_runs() {
+        let log = |reason| format!("test a ... ignored, {reason}\ntest result: ok. 3 passed; 0 failed; 1 ignored;\n");
+        assert_eq!(counts(&(log("long tier") + &log("needs a peer")), true, true, CI), (6, 0, 0));
+        assert_eq!(counts(&(log("long tier") + &log("flaky")), true, true, CI), (6, 1, 0));
+        assert!(is_cargo_error("error: test failed, to rerun pass `-p tidegate-sim --lib`"));
+        assert!(!is_cargo_error("error: a message that a test printed"));
     }
 
     #[test]

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Result;
 
 use crate::filters::{self, BALANCED, BROWSER, CLUSTER, FUZZ, MODEL_SERVER, NODES, PRODUCT, SPEECH, STALE_LEADER, UPGRADE};
-use crate::process::{Run, cargo};
+use crate::process::Run;
 use crate::{checks, guides, lint, packages, pages, peers, python, releases, suites};
 
 /// The first tier in which a part runs.
@@ -29,6 +29,8 @@ pub enum Lane {
     /// Downloads and linters.
     Setup,
     Build,
+    /// Plain `cargo test`, which shares the build's work.
+    Libraries,
     Tests,
     /// Paced runs of the binary, which mostly wait.
     Waiting,
@@ -41,7 +43,7 @@ pub enum Lane {
 }
 
 /// The lanes of a stage run side by side. [`Lane::Models`] runs beside both stages, and [`Lane::Alone`] after them.
-pub const STAGES: [&[Lane]; 2] = [&[Setup, Build], &[Tests, Waiting, Compiler]];
+pub const STAGES: [&[Lane]; 2] = [&[Setup, Build, Libraries], &[Tests, Waiting, Compiler]];
 
 pub enum Work {
     /// Counts as one check.
@@ -81,7 +83,7 @@ impl Part {
 
     /// A guard against hangs, far above what a slow machine needs.
     pub fn limit(&self) -> Duration {
-        Duration::from_mins(if self.lane == Alone { 60.max(self.minutes * 2) } else { 60 })
+        Duration::from_mins(if self.lane == Alone { 60.max(self.minutes * 2) } else { 80 })
     }
 
     /// Whether it reads no clock, and so can make do with the processor time that tests leave.
@@ -98,7 +100,7 @@ impl Part {
 
     /// Whether it starts many nodes at once, whose syncs would wait for each other on a disk.
     pub fn wants_memory_files(&self) -> bool {
-        matches!(self.lane, Tests | Waiting) || self.name == "repeat"
+        matches!(self.lane, Libraries | Tests | Waiting) || self.name == "repeat"
     }
 
     pub fn covers(&self, package: &str) -> bool {
@@ -133,7 +135,7 @@ macro_rules! seeds {
 }
 
 use Inputs::{Code, Crates, Everything};
-use Lane::{Alone, Build, Compiler, Models, Setup, Tests, Waiting};
+use Lane::{Alone, Build, Compiler, Libraries, Models, Setup, Tests, Waiting};
 use Tier::{Commit, Nightly, Quick};
 use Work::{Check, Nextest};
 
@@ -143,9 +145,10 @@ pub const PARTS: &[Part] = &[
     part("fmt", Quick, Setup, 1, "Rust formatting", Check(checks::fmt)),
     part("lint", Quick, Setup, 1, "linters and type checkers for JavaScript, Python and shell", Check(lint::run)),
     part("deny", Quick, Setup, 1, "bans, licences and sources of dependencies", Check(checks::deny)),
-    part("build", Quick, Build, 30, "builds every test binary", Check(suites::build)),
+    part("build", Quick, Build, 45, "builds every test binary", Check(suites::build)),
+    part("libraries", Quick, Libraries, 50, "plain `cargo test`: the libraries, their examples and a short end-to-end set", Work::Tests(suites::libraries)),
     part("tiers", Quick, Tests, 1, "every test belongs to some part", Check(filters::check_tiers)),
-    part("tests", Quick, Tests, 12, "unit, property and integration tests, repository rules, links", Nextest(filters::in_process, |mut nextest| nextest.run())),
+    part("tests", Quick, Tests, 4, "the planner's commands, libraries against their peers, the replica simulation, repository rules", Nextest(filters::in_process, |mut nextest| nextest.run())),
     part("fuzz", Commit, Tests, 1, "each fuzz target on its corpus and 500 mutations", Nextest(|| FUZZ.into(), |mut nextest| nextest.run())),
     part("nodes", Commit, Tests, 6, "single nodes on the real clock, with real mail, SIP and database peers", Nextest(|| NODES.into(), suites::nodes)),
     part("cluster", Commit, Tests, 3, "clusters of real processes under faults", Nextest(|| CLUSTER.into(), suites::heavy_nodes)),
@@ -153,16 +156,16 @@ pub const PARTS: &[Part] = &[
     // The day's storm needs a whole core, and the demo judges delays. So no other tests run beside it.
     part("demo", Commit, Tests, 1, "the built-in day through the binary: ledger and parity", Check(checks::demo)),
     part("demo-trace", Commit, Tests, 1, "the bank's real 23 May 1999 through the binary", Check(checks::demo_trace)),
-    part("contract", Commit, Waiting, 4, "Schemathesis: a real node answers as openapi.json declares", Check(|| checks::contract(8))),
+    part("contract", Commit, Waiting, 4, "Schemathesis: a real node answers as openapi.json declares", Check(|| checks::contract(2))),
     part("helm", Commit, Waiting, 1, "the Helm chart is valid, and what it renders runs three nodes on loopback", Check(packages::helm)),
     part("python", Commit, Waiting, 1, "the Python package: frames, Ctrl-C, a local Dask cluster", Work::Tests(python::in_place)),
     part("guides", Commit, Waiting, 5, "the commands and configuration that the guides show", Work::Tests(guides::quick)),
-    part("doctests", Quick, Compiler, 2, "examples in the API documentation", Work::Tests(|| cargo("test --locked --workspace --doc --no-fail-fast").run())),
+    part("doctests", Quick, Compiler, 1, "examples in the documentation of the test rig", Work::Tests(suites::other_doctests)),
     part("pages", Quick, Compiler, 2, "the TypeScript application: types, lints, unit tests; the committed bundle is current", Check(pages::run)),
     part("clippy", Quick, Compiler, 3, "Rust lints; the released Rust API still compiles", Check(checks::clippy)),
     part("rustdoc", Commit, Compiler, 2, "the API documentation builds without warnings; new public items are on the reviewed list", Check(checks::rustdoc)),
     part("loom", Commit, Models, 1, "the lock-free code under every schedule of a small model", Work::Tests(|| suites::loom(false))),
-    part("shuttle", Commit, Models, 2, "the lock-free code and a whole cell under random schedules", Work::Tests(|| suites::shuttle(false))),
+    part("shuttle", Commit, Models, 2, "the lock-free code under random schedules", Work::Tests(|| suites::shuttle(false))),
     part("minimum-rust", Commit, Models, 1, "the embeddable crates compile with their oldest supported Rust", Check(checks::minimum_rust)),
 
     long("release", 25, "tidegate server", "the release binary plays the day, the week and the bank's real day", Check(checks::release)),
@@ -179,7 +182,7 @@ pub const PARTS: &[Part] = &[
     long("valgrind", 5, "matcher", "the matcher's unit tests under Valgrind", Work::Tests(suites::valgrind)).reading(Crates),
     long("miri", 10, "matcher", "the matcher's unit tests under Miri", Work::Tests(suites::miri)).reading(Crates),
     long("loom-deep", 20, "matcher", "the loom models with crossbeam-epoch; with --full, more preemptions", Work::Tests(|| suites::loom(true))).reading(Crates),
-    long("shuttle-deep", 20, "matcher cell", "the shuttle models with more schedules", Work::Tests(|| suites::shuttle(true))).reading(Crates),
+    long("shuttle-deep", 20, "matcher cell", "the lock-free code with more random schedules, and a whole cell", Work::Tests(|| suites::shuttle(true))).reading(Crates),
     seeds!("seeds-model", 10, "model matcher", "model and matcher with more seeds"),
     seeds!("seeds-core", 20, "core outcomes", "core and outcomes with more seeds"),
     seeds!("seeds-journal", 10, "journal", "the journal with more seeds"),

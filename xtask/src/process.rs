@@ -39,11 +39,7 @@ pub fn command(program: impl AsRef<OsStr>, arguments: &str) -> Command {
 }
 
 pub fn cargo(arguments: &str) -> Command {
-    let mut cargo = command("cargo", arguments);
-    if !is_set("RUSTC_WRAPPER") {
-        cargo.env("RUSTC_WRAPPER", root().join("xtask/scripts/rustc-wrapper"));
-    }
-    cargo
+    command("cargo", arguments)
 }
 
 /// A script of `xtask/scripts`.

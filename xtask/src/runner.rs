@@ -12,17 +12,17 @@ use anyhow::{Context, Result};
 use crate::inputs::Workspace;
 use crate::long_tier::{self, Passes};
 use crate::options::Options;
-use crate::outcome::{Counts, Outcome, Rules};
+use crate::outcome::{self, Counts, Outcome, Rules};
 use crate::parts::{Lane, Part, STAGES, Tier, Work};
 use crate::process::{command, env_or, is_set, memory_directory, own_program, target};
-use crate::system;
 use crate::timing::{self, clock};
+use crate::{suites, system};
 
 /// The exit code of `timeout` when the limit was reached.
 const TIMED_OUT: i32 = 124;
 
 /// Parts that `--within` never leaves out.
-const ESSENTIAL: [&str; 5] = ["tools", "fmt", "build", "tests", "nodes"];
+const ESSENTIAL: [&str; 6] = ["tools", "fmt", "build", "libraries", "tests", "nodes"];
 
 const SLOWEST_SHOWN: usize = 20;
 const PROGRESS_EVERY: Duration = Duration::from_mins(3);
@@ -139,6 +139,9 @@ impl Runner<'_> {
         let priority = if part.yields() { "nice -n 19" } else { "" };
         let mut child = command("setpriv", &format!("--pdeathsig TERM timeout --kill-after 20 {} {priority}", limit.as_secs()));
         child.arg(own_program()).args(["measure-part", part.name]).stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file);
+        if self.options.reads_cargo_test && part.lane == Lane::Libraries {
+            child.env(suites::READS_CARGO_TEST, "1").stdin(Stdio::inherit());
+        }
         child.env("CARGO_TERM_COLOR", "never").env("RUST_BACKTRACE", env_or("RUST_BACKTRACE", "1"));
         // The Python peers are installed without bytecode, and would otherwise be compiled at every start.
         child.env_remove("PYTHONDONTWRITEBYTECODE");
@@ -157,11 +160,12 @@ impl Runner<'_> {
         if timed_out && limit < part.limit() && !log.lines().any(is_failure) {
             return Ok((out_of_time(), log));
         }
-        let mut outcome = Outcome::judge(&log, status.success(), !matches!(part.work, Work::Check(_)), rules);
+        let succeeded = status.success() && !(part.lane == Lane::Libraries && log.lines().any(outcome::is_cargo_error));
+        let mut outcome = Outcome::judge(&log, succeeded, !matches!(part.work, Work::Check(_)), rules);
         if timed_out {
             outcome.notes.push(format!("stopped at its limit of {}", clock(limit)));
         }
-        if !status.success() {
+        if outcome.counts.failed > 0 {
             println!("--- {}\n{}\n---", path.display(), excerpt(&log).join("\n"));
         }
         Ok((outcome, log))
@@ -202,7 +206,7 @@ impl Runner<'_> {
 
 fn is_failure(line: &str) -> bool {
     let nextest = ["FAIL [", "TIMEOUT [", "SIGABRT [", "SIGSEGV ["].iter().any(|word| line.trim_start().starts_with(word));
-    nextest || line.starts_with("error") || (line.starts_with("test ") && line.ends_with("FAILED"))
+    nextest || line.starts_with("error") || line == "failures:" || (line.starts_with("test ") && line.ends_with("FAILED"))
 }
 
 /// The first failures with the lines after them, and the end of the log: a build server may keep nothing else.
@@ -229,7 +233,7 @@ fn run_with_progress(child: &mut Command, part: &Part, log: &Path) -> std::io::R
                 let last = text
                     .lines()
                     .map(str::trim)
-                    .rfind(|line| ["Compiling", "Checking", "PASS"].iter().any(|word| line.starts_with(word)));
+                    .rfind(|line| ["Compiling", "Checking", "Running", "PASS"].iter().any(|word| line.starts_with(word)));
                 println!("{:<19} running  {:>6}  {:.100}", part.name, clock(began.elapsed()), last.unwrap_or_default());
             }
         });

@@ -1,32 +1,34 @@
 //! The parts that run tests. All but the models and sanitizers share one build of the workspace.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::process::Command;
+use std::{fs, io};
 
-use anyhow::Result;
+use anyhow::{Context, Result, ensure};
+use serde_json::Value;
 
 use crate::long_tier::{self, fresh_seed};
-use crate::process::{Run, cargo, env_or, memory_directory, on_path, own_program, root, script, target};
+use crate::process::{Run, cargo, env_or, is_set, memory_directory, on_path, own_program, root, script, target};
 use crate::{checks, filters, system, tools};
 
 /// What the part `build` leaves for nextest. With these files it does not call cargo, whose lock clippy may hold for minutes.
 const BINARIES: &str = "verify/binaries.json";
 const METADATA: &str = "verify/metadata.json";
+/// The binary's tests that plain `cargo test` leaves out.
+pub(crate) const END_TO_END: &str = "tidegate::integration";
 
 /// `cargo xtask test`. Selecting `tidegate-features` too keeps the dependency features of the workspace build.
 pub fn one_crate(package: &str, arguments: &[&str]) -> Result<()> {
     tools::nextest()?;
     if package == "tidegate-browser" {
-        cargo("build --locked --package tidegate-features --package tidegate --features tidegate/all-tests --bin tidegate")
-            .run()?;
+        cargo("build --locked --package tidegate-features --package tidegate --bin tidegate").run()?;
     }
     let names_a_target = arguments.iter().any(|argument| ["--lib", "--bins", "--test"].contains(argument));
     let (report, files) = (root().join("target/nextest/default/junit.xml"), memory_directory());
     let _ = fs::remove_file(&report);
-    let mut nextest = cargo("nextest run --package tidegate-features --package");
-    nextest.arg(package).args((package == "tidegate").then_some("--features=tidegate/all-tests"));
-    nextest.args((!names_a_target).then_some("--tests")).args(arguments).env("TIDEGATE_XTASK", own_program());
+    let mut nextest = cargo("nextest run --run-ignored all --package tidegate-features --package");
+    let targets: &[&str] = if package == "tidegate" { &["--bins", "--test=*"] } else { &["--tests"] };
+    nextest.arg(package).args(targets.iter().filter(|_| !names_a_target)).args(arguments).env("TIDEGATE_XTASK", own_program());
     let result = nextest.envs(files.as_ref().map(|directory| ("TMPDIR", directory.path()))).run();
     // Nextest counts a skip as a pass, and hides what it printed.
     let report = fs::read_to_string(report).unwrap_or_default();
@@ -38,11 +40,43 @@ pub fn one_crate(package: &str, arguments: &[&str]) -> Result<()> {
     result
 }
 
+/// How the runner tells the part `libraries` that `cargo test` is already writing to its input.
+pub(crate) const READS_CARGO_TEST: &str = "TIDEGATE_READS_CARGO_TEST";
+
+/// Plain `cargo test`. What tests print goes to the log, where the runner looks for skips.
+pub(crate) fn libraries() -> Result<()> {
+    if is_set(READS_CARGO_TEST) {
+        return Ok(io::copy(&mut io::stdin(), &mut io::stdout()).map(drop)?);
+    }
+    cargo("test --locked --no-fail-fast -- --show-output").run()
+}
+
+/// The examples of the default members are part of `cargo test`.
+pub(crate) fn other_doctests() -> Result<()> {
+    cargo("test --locked --doc --no-fail-fast -p tidegate-features -p tidegate-rig").run()
+}
+
+/// The names of the default members, from the build's metadata.
+pub(crate) fn default_members() -> Result<Vec<String>> {
+    let metadata: Value = serde_json::from_slice(&fs::read(target(METADATA))?)?;
+    let defaults = metadata["workspace_default_members"].as_array().context("cargo named no default members")?;
+    let packages = metadata["packages"].as_array().into_iter().flatten().filter(|package| defaults.contains(&package["id"]));
+    Ok(packages.filter_map(|package| package["name"].as_str()).map(str::to_owned).collect())
+}
+
 pub fn build() -> Result<()> {
     tools::nextest()?;
-    let mut list = cargo("nextest list --locked --workspace --tests --features tidegate/all-tests");
-    let binaries = list.args(["--list-type=binaries-only", "--message-format=json"]).read()?;
-    fs::write(target(BINARIES), binaries)?;
+    let list = |targets: &str| -> Result<Value> {
+        let mut list =
+            cargo(&format!("nextest list --locked --workspace {targets} --list-type=binaries-only --message-format=json"));
+        Ok(serde_json::from_str(&list.read()?)?)
+    };
+    let mut binaries = list("--tests")?;
+    // `--tests` leaves out a target with `test = false`, even if it is named too.
+    let end_to_end = list("--test integration")?["rust-binaries"][END_TO_END].take();
+    ensure!(end_to_end.is_object(), "cargo did not build {END_TO_END}");
+    binaries["rust-binaries"][END_TO_END] = end_to_end;
+    fs::write(target(BINARIES), binaries.to_string())?;
     fs::write(target(METADATA), cargo("metadata --locked --format-version 1 --all-features --no-deps").read()?)?;
     cargo("build --locked --package tidegate-features --package tidegate-python --lib").run()
 }
@@ -58,7 +92,7 @@ pub fn on_the_build(arguments: &str) -> Command {
 
 /// What tests print goes to the log, where the runner looks for skips.
 pub fn nextest(filter: &str, is_long: bool) -> Command {
-    let mut nextest = on_the_build("run --success-output immediate --failure-output immediate --filterset");
+    let mut nextest = on_the_build("run --run-ignored all --success-output immediate --failure-output immediate --filterset");
     nextest.arg(filter);
     if is_long {
         nextest.args(["--profile", "nightly"]).env("TIDEGATE_NIGHTLY", "1").envs([fresh_seed("PROPTEST_RNG_SEED")]);
@@ -144,7 +178,7 @@ pub fn speech(mut nextest: Command) -> Result<()> {
 /// `--target`, the flags do not reach procedural macros, so all models share those.
 fn models(cfgs: &[&str], arguments: &str, full_count: bool) -> Command {
     // The short runs take less time than optimising them fully would.
-    let short = "--config profile.dev.debug-assertions=false --config profile.dev.package.tidegate-matcher.opt-level=1 \
+    let short = "--config profile.dev.package.tidegate-matcher.debug-assertions=false --config profile.dev.package.tidegate-matcher.opt-level=1 \
         --config profile.dev.package.tidegate-core.opt-level=0";
     let profile = if full_count { "--release" } else { short };
     let mut test = cargo(&format!("test --locked {profile} --target host-tuple --no-fail-fast --test integration {arguments}"));
@@ -164,7 +198,9 @@ pub fn loom(is_long: bool) -> Result<()> {
 }
 
 pub fn shuttle(is_long: bool) -> Result<()> {
-    let mut test = models(&["shuttle"], "-p tidegate-matcher -p tidegate-cell shuttle", is_long && long_tier::is_full());
+    // The whole cell needs a second build of the core.
+    let selection = if is_long { "-p tidegate-matcher -p tidegate-cell shuttle" } else { "-p tidegate-matcher shuttle" };
+    let mut test = models(&["shuttle"], selection, is_long && long_tier::is_full());
     test.envs(is_long.then(|| fresh_seed("TIDEGATE_SEED"))).run()
 }
 

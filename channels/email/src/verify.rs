@@ -196,6 +196,7 @@ mod tests {
     }
 
     #[tokio::test]
+    #[ignore = "needs a peer"]
     async fn a_signature_by_dkimpy_passes_until_the_text_changes() {
         if !std::path::Path::new("/usr/bin/dkimsign").exists() {
             return println!("SKIPPED: python3-dkim is not installed");

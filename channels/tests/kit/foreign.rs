@@ -57,6 +57,7 @@ fn takes(rig: &Rig, callback: &Callback, text: &str) -> bool {
 }
 
 #[test]
+#[ignore = "needs a peer"]
 fn libraries_of_the_providers_agree() {
     let Some(mut foreign) = Foreign::start() else { return };
     let rounds = if std::env::var_os("TIDEGATE_NIGHTLY").is_some_and(|v| v == "1") { 10_000 } else { 200 };

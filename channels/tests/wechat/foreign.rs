@@ -114,6 +114,7 @@ fn script(name: &str) -> std::path::PathBuf {
 }
 
 #[test]
+#[ignore = "needs a peer"]
 fn wechatpy_opens_ours_and_we_open_its() {
     let Some(python) = std::env::var_os("TIDEGATE_WECHATPY").filter(|python| Path::new(python).exists()) else {
         println!("SKIPPED: TIDEGATE_WECHATPY names no Python with wechatpy (./verify installs one)");
@@ -127,6 +128,7 @@ fn wechatpy_opens_ours_and_we_open_its() {
 }
 
 #[test]
+#[ignore = "needs a peer"]
 fn wecom_crypto_opens_ours_and_we_open_its() {
     let Some(modules) = std::env::var_os("TIDEGATE_WECOM_CRYPTO").filter(|modules| Path::new(modules).exists()) else {
         println!("SKIPPED: TIDEGATE_WECOM_CRYPTO names no directory with @wecom/crypto (./verify installs one)");

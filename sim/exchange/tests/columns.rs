@@ -202,6 +202,7 @@ fn foreign(arguments: &[&Path]) -> Option<String> {
 }
 
 #[test]
+#[ignore = "needs a peer"]
 fn every_form_of_pyarrow_is_the_same_text() {
     let dir = tempfile::tempdir().expect("a directory");
     if foreign(&[dir.path()]).is_none() {
@@ -226,6 +227,7 @@ fn every_form_of_pyarrow_is_the_same_text() {
 }
 
 #[test]
+#[ignore = "needs a peer"]
 fn pyarrow_reads_ours() {
     let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("ours.parquet");

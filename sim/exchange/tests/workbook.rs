@@ -87,7 +87,6 @@ fn results_come_in_and_the_planners_own_stays() {
     assert_eq!(Book::open(Cursor::new(&again), "plan.xlsx").expect("a workbook").sheets(), sheets);
     assert_eq!(parts(&again).keys().collect::<Vec<_>>(), new.keys().collect::<Vec<_>>());
     assert_eq!(read(&again).expect("a scenario").scenario, planned.scenario);
-    foreign(&again);
 }
 
 fn rows_of(bytes: &[u8], sheet: &str) -> Vec<String> {
@@ -143,8 +142,13 @@ fn a_grid_shows_a_night_under_the_day_that_it_starts() {
     assert_eq!(rows_of(&book, "Grid"), expected);
 }
 
-/// What another program reads of it; skipped where that is not there.
-fn foreign(bytes: &[u8]) {
+#[test]
+#[ignore = "needs a peer"]
+fn openpyxl_reads_results_that_were_written_twice() {
+    let before = template(Language::English).expect("a workbook");
+    let planned = read(&before).expect("a scenario");
+    let tables = tables(&outcome(&planned), planned.start, None, Language::English);
+    let bytes = with_sheets(&with_sheets(&before, &tables).expect("results"), &tables).expect("results");
     let script = "import openpyxl, sys\n\
         book = openpyxl.load_workbook(sys.argv[1])\n\
         sheet = book['Result']\n\

@@ -181,6 +181,7 @@ fn chats_share_a_seat_and_slow_each_other_down() {
 }
 
 #[test]
+#[ignore = "long tier"]
 fn a_day_has_its_hours_and_its_absences() {
     let text = "length = \"6h\"\ngrid = \"1h\"\n[[demand]]\nname = \"a\"\n\
                 arrivals = { grid = \"1h\", contacts = [60, 120, 180, 150, 100, 60], busyness = { shape = 60 } }\n\

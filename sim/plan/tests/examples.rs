@@ -159,12 +159,12 @@ fn a_banks_first_morning() {
     check(&day, QUICK);
 }
 
-#[cfg(feature = "all-tests")]
 mod nightly {
     use super::{Alone, Effort, Played, QUICK, Question, check, example, plan};
 
     /// A search whose rounds end early leaves a pool at what it began with.
     #[test]
+    #[ignore = "long tier"]
     fn a_pool_that_is_many_times_too_large_does_not_stay_it() {
         let night = example("double-11.toml", |scenario| {
             *scenario = scenario.clone().with_peak(3.0).expect("a peak");
@@ -186,11 +186,13 @@ mod nightly {
     }
 
     #[test]
+    #[ignore = "long tier"]
     fn a_banks_week() {
         check_in_full("bank-week.toml");
     }
 
     #[test]
+    #[ignore = "long tier"]
     fn a_small_double_11() {
         let night = example("double-11.toml", |scenario| {
             for demand in &mut scenario.demand {
@@ -203,6 +205,7 @@ mod nightly {
     }
 
     #[test]
+    #[ignore = "long tier"]
     fn a_double_11() {
         check_in_full("double-11.toml");
     }

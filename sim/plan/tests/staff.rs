@@ -42,6 +42,7 @@ print(json.dumps([positions(*case) for case in json.loads(sys.argv[1])]))
 "#;
 
 #[test]
+#[ignore = "needs a peer"]
 fn erlang_c_agrees_with_pyworkforce() {
     let (mut cases, mut ours) = (Vec::new(), Vec::new());
     // Shrinkages that are exact in binary: pyworkforce rounds 21 / (1 - 0.3) up to 31.

@@ -103,6 +103,7 @@ fn judged(world: World, seed: u64, draws: u64, replications: u64) -> Three {
 const FIRST_SEED: u64 = 7_001;
 
 #[test]
+#[ignore = "long tier"]
 fn nine_days_of_ten_lie_within_their_bands() {
     let nightly = std::env::var("TIDEGATE_NIGHTLY").is_ok_and(|value| value == "1");
     let first = std::env::var("TIDEGATE_SEED").ok().and_then(|text| text.parse().ok()).unwrap_or(FIRST_SEED);

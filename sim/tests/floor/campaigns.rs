@@ -35,6 +35,7 @@ fn report(setup: &Setup, replications: u64) -> CampaignReport {
 }
 
 #[test]
+#[ignore = "long tier"]
 fn abandonment_ends_under_the_cap_when_the_answer_rate_doubles() {
     for (agents, minutes) in [(5, 120), (15, 60), (50, 30)] {
         let minutes = if nightly() { 480 } else { minutes };

@@ -66,6 +66,7 @@ fn the_n_model_is_exact() {
 }
 
 #[test]
+#[ignore = "long tier"]
 fn the_w_model_is_exact() {
     check(
         "W",

@@ -13,6 +13,7 @@ use tidegate_sim::run::{Alone, Figure, Outcome, RunConfig, simulate};
 type Reading = (&'static str, fn(&Outcome) -> Figure, f64);
 
 #[test]
+#[ignore = "long tier"]
 fn intervals_of_mirrored_pairs_cover_at_their_rate_and_are_narrower() {
     let (load, agents, patience) = (10.0, 10, 2.0);
     let demand = Demand::new(load, 1.0).expect("a demand");

@@ -12,6 +12,7 @@ use tidegate_sim::run::{Alone, Outcome, Percentiles, RunConfig, simulate};
 type Reading = fn(&Percentiles) -> Option<[f64; 2]>;
 
 #[test]
+#[ignore = "long tier"]
 fn intervals_of_percentiles_cover_at_their_rate() {
     cover(0.6, 1, "30h");
     cover(9.0, 10, "12h");

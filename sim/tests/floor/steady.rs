@@ -45,6 +45,7 @@ fn cover(what: &str, figures: &[Figure], truth: f64) -> f64 {
 }
 
 #[test]
+#[ignore = "long tier"]
 fn erlangs_controls_narrow_the_interval_and_it_still_covers() {
     let setup = one_agent("length = '24h'\nwarm_up = '6h'", 0);
     let runs = seeds().map(|seed| steady(&setup, seed, 30));

@@ -6,7 +6,6 @@ use tidegate_sim::internal::ahead::{Forecast, Open, Question, Range, Slot, Snaps
 use world::{DAY, HOUR, Line, MINUTE, Queue, forgetful, oracle, outcome, snapshot, world};
 
 const SALES: Queue = Queue { name: "sales", peak: 600.0, handle_s: 180.0, patience_s: 150.0 };
-#[cfg(feature = "all-tests")]
 const SUPPORT: Queue = Queue { name: "support", peak: 240.0, handle_s: 300.0, patience_s: 240.0 };
 /// A Monday morning after four weeks, while traffic rises.
 const NOW: u64 = 28 * DAY + 9 * HOUR + 10 * MINUTE;
@@ -195,12 +194,12 @@ fn work_that_cannot_abandon_stays_in_the_backlog() {
     assert_eq!((total.abandonment.map(|range| range.high), total.waiting_at_end), (Some(0.0), total.contacts));
 }
 
-#[cfg(feature = "all-tests")]
 mod nightly {
     use super::*;
 
     /// Its output is the table in the guide.
     #[test]
+    #[ignore = "long tier"]
     fn intervals_cover_85_of_100_unseen_hours() {
         let [with, without, oracle] = scores(&[SALES, SUPPORT], 1, &Vec::from_iter(0..100));
         assert!(with.covered.iter().all(|hours| *hours >= 85), "{with:?}");
@@ -212,6 +211,7 @@ mod nightly {
 
     /// Chance weighs less in a larger centre, so more of an interval's width can be learnt away.
     #[test]
+    #[ignore = "long tier"]
     fn intervals_of_a_larger_centre_are_at_most_half_as_wide() {
         let queues = [SALES, SUPPORT].map(|queue| Queue { peak: 4.0 * queue.peak, ..queue });
         let [with, without, _] = scores(&queues, 1, &Vec::from_iter(0..100));

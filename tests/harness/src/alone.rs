@@ -17,6 +17,7 @@ pub fn in_own_process(body: impl FnOnce()) {
     test.args(["--nocapture", "--exact", thread::current().name().expect("a test's thread has its name")]);
     let output = test.env(IS_ALONE, "1").output().expect("the test binary starts");
     let printed = String::from_utf8_lossy(&output.stdout);
-    print!("{printed}");
+    // The gate adds up the lines with results, and the caller prints one too.
+    printed.lines().filter(|line| !line.starts_with("test result: ")).for_each(|line| println!("{line}"));
     assert!(output.status.success() && printed.contains(" 1 passed"), "{}", String::from_utf8_lossy(&output.stderr));
 }

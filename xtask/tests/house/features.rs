@@ -29,6 +29,13 @@ fn testing_one_crate_reuses_the_workspace_build() {
 }
 
 #[test]
+fn the_gate_reuses_what_plain_cargo_test_has_built() {
+    let whole = features(&["--workspace"]);
+    let differing: Vec<_> = features(&[]).difference(&whole).cloned().collect();
+    assert_clean("the workspace build gives these more features; add those to the binary's dev-dependencies", &differing);
+}
+
+#[test]
 fn plain_cargo_builds_no_test_rig_into_the_product() {
     let rigs = |selection: &[&str]| -> Vec<String> {
         let tree =
@@ -41,7 +48,7 @@ fn plain_cargo_builds_no_test_rig_into_the_product() {
 }
 
 #[test]
-fn plain_cargo_tests_every_library_but_not_the_long_tier() {
+fn plain_cargo_tests_every_library() {
     let tree = Tree::load();
     let members = members(&tree);
     let defaults = members[0].1["workspace"]["default-members"].as_array().unwrap();
@@ -50,11 +57,6 @@ fn plain_cargo_tests_every_library_but_not_the_long_tier() {
         let directory = path.trim_end_matches("/Cargo.toml");
         if !defaults.contains(&directory.into()) {
             violations.push(format!("Cargo.toml: add {directory} to `default-members`"));
-        }
-        for file in tree.ending(".rs").filter(|file| file.path.starts_with(directory)) {
-            if file.text.replace("#[cfg(feature = \"all-tests\")]\nmod nightly", "").contains("mod nightly") {
-                violations.push(format!("{}: put the module `nightly` behind the feature `all-tests`", file.path));
-            }
         }
     }
     assert_clean("plain `cargo test`", &violations);

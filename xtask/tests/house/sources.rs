@@ -99,9 +99,14 @@ fn stubs(tree: &Tree) -> Vec<String> {
         concat!("expect(dead", "_code"),
         concat!("expect(un", "used"),
     ];
+    // These keep a test out of plain `cargo test`. The part `tiers` proves that another part runs it.
+    let run_elsewhere = ["#[ignore = \"long tier\"]", "#[ignore = \"needs a peer\"]"];
     let mut violations = Vec::new();
     for file in tree.ending(".rs") {
-        for (line, code, _) in lines_with(file, &code_only(&file.text)) {
+        for (line, code, text) in lines_with(file, &code_only(&file.text)) {
+            if run_elsewhere.contains(&text.trim()) {
+                continue;
+            }
             let found = banned.iter().filter(|word| code.replace(' ', "").contains(**word));
             violations.extend(found.map(|word| format!("{}:{line}: `{word}`: finish it or leave it out", file.path)));
         }

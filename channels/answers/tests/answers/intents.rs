@@ -98,12 +98,12 @@ fn invented_questions_are_answered_or_left_alone() {
     kept(&measured("invented", &texts, Vec::new(), &strangers));
 }
 
-#[cfg(feature = "all-tests")]
 mod nightly {
     use super::both;
     use crate::texts::{banking77, clinc150};
 
     #[test]
+    #[ignore = "long tier"]
     fn whole_sets_are_answered_or_left_alone() {
         let (Some(banking), Some(clinc)) = (banking77(), clinc150()) else { return };
         both(&banking, &clinc);

@@ -8,6 +8,7 @@ use tidegate_model_client::client::{Client, Provider, Setup};
 use tidegate_model_client::tools::Toolbox;
 
 #[tokio::test]
+#[ignore = "long tier"]
 async fn a_real_server_answers() {
     let Ok(address) = std::env::var("TIDEGATE_LLAMA_SERVER") else {
         println!("SKIPPED: TIDEGATE_LLAMA_SERVER names no server");

@@ -189,11 +189,11 @@ fn a_conversation_in_a_full_table_closes_on_time() {
     assert_eq!(floor.tenant.conversations(), 0);
 }
 
-#[cfg(feature = "all-tests")]
 mod nightly {
     use super::*;
 
     #[test]
+    #[ignore = "long tier"]
     fn a_huge_tenant_takes_3900_contacts_a_second_for_20_minutes() {
         let tenant = serve_a_peak(SEM_VERSION, size::HUGE, 3_900, 20 * 60, 180_000);
         // Three of the last three minutes' contacts began in their very first millisecond, and have just ended.

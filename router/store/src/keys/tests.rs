@@ -379,7 +379,6 @@ fn two_nodes_exchange_little_more_than_their_difference() {
     assert_eq!(other.first_buckets(&[0, 1], 100).map(|(buckets, keys)| (buckets, keys.len())).ok(), Some((1, 2_001)));
 }
 
-#[cfg(feature = "all-tests")]
 mod nightly {
     use super::*;
     use std::time::Instant;
@@ -416,6 +415,7 @@ mod nightly {
 
     /// `TIDEGATE_CUSTOMERS` replaces the five million.
     #[test]
+    #[ignore = "long tier"]
     fn five_million_keys_cost_little_more_than_half_a_million() {
         let total: u64 = std::env::var("TIDEGATE_CUSTOMERS").map_or(5_000_000, |count| count.parse().expect("a number"));
         // A start reads the last file, so both counts end with a full one.
