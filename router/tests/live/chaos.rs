@@ -393,9 +393,15 @@ async fn every_level_of_the_tree_comes_back_with_everything_below_it() {
         let last = anna.node_transcript().await.last().map_or(0, |item| item.n);
         within(&what, anna.woken().reaches(last)).await;
         // A contact can end before the kill takes effect, and a supervisor that dies with the root is not counted.
-        let is_supervisor = matches!(victim, Victim::ConversationNursery | Victim::SeatNursery | Victim::OutboxNursery);
+        let is_pending = || match victim {
+            Victim::ConversationNursery | Victim::SeatNursery | Victim::OutboxNursery => {
+                node.live().status().nursery_restarts == before.nursery_restarts
+            }
+            Victim::Root => node.live().status().root_restarts == before.root_restarts,
+            _ => false,
+        };
         let restarted = async {
-            while is_supervisor && node.live().status().nursery_restarts == before.nursery_restarts {
+            while is_pending() {
                 tokio::task::yield_now().await;
             }
         };
