@@ -206,7 +206,7 @@ impl Runner<'_> {
 
 fn is_failure(line: &str) -> bool {
     let nextest = ["FAIL [", "TIMEOUT [", "SIGABRT [", "SIGSEGV ["].iter().any(|word| line.trim_start().starts_with(word));
-    nextest || line.starts_with("error") || line == "failures:" || (line.starts_with("test ") && line.ends_with("FAILED"))
+    nextest || line.starts_with("error:") || line.starts_with("error[") || line == "failures:"
 }
 
 /// The first failures with the lines after them, and the end of the log: a build server may keep nothing else.
