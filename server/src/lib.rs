@@ -117,7 +117,7 @@ pub mod internal {
         Verdicts::new(dir, keys.collect::<anyhow::Result<_>>()?).read_all()
     }
 
-    pub use crate::server::StoppedNode;
+    pub use crate::server::stopped::StoppedNode;
 
     /// The shard of a cluster's data node.
     pub fn shard_of(checked: &crate::config::Checked) -> Option<tidegate_model::internal::ShardId> {

@@ -12,12 +12,10 @@ mod clock;
 pub(crate) mod provision;
 mod record;
 mod reload;
-mod stopped;
+pub(crate) mod stopped;
 
 pub use builder::Builder;
 pub use reload::ReloadError;
-#[doc(hidden)]
-pub use stopped::StoppedNode;
 
 use crate::channels::web::Web;
 use crate::channels::{self, Accounts, Channels, Registry};
