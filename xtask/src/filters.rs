@@ -10,7 +10,7 @@ use crate::parts::{PARTS, Part, Tier, Work};
 use crate::process::{Run, is_set};
 use crate::suites::{self, END_TO_END};
 
-pub const NODES: &str = "package(tidegate) & test(/^(api|compat|demo|drill|product|security|serve|tutorials|voice)::/) - test(/^serve::(cluster|shards)::/)";
+pub const NODES: &str = "binary_id(=tidegate::integration) & test(/^(api|compat|demo|drill|product|security|serve|tutorials|voice)::/) - test(/^serve::(cluster|shards)::/)";
 pub const CLUSTER: &str = "package(tidegate) & test(/^serve::(cluster|shards)::/)";
 pub const BROWSER: &str = "package(tidegate-browser)";
 /// Tests that only use a node's address. The others use what each node has for itself: its directory, metrics, audit log and replays.
