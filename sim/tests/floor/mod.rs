@@ -33,6 +33,7 @@ mod kit;
 mod machines;
 mod pairs;
 mod parity;
+mod peak_factor;
 mod peak_plans;
 mod peers;
 mod percentiles;

@@ -6,6 +6,7 @@ mod routing;
 mod scenario;
 mod support;
 
+mod access;
 mod ai_steps;
 mod answerable;
 mod assignees;
