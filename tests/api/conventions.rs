@@ -2,6 +2,7 @@
 
 use crate::api::client::{Ask, Told};
 use crate::api::stand::{Node, Stand};
+use crate::support::sip::until;
 use serde_json::{Value, json};
 
 /// The channels serve all routes of these tags, or some.
@@ -266,8 +267,9 @@ fn every_list_takes_a_limit() {
     let mut lists = 0;
     for Operation { method, path, described } in api.operations() {
         let id = text(&described["operationId"]);
-        // Tickets have no continuation, overdue contacts are a report, and the presets are fields of one object.
-        if method != "GET" || !id.starts_with("list") || ["listOrders", "listOverdue", "listCampaignPresets"].contains(&id) {
+        let is_list = id.starts_with("list") || id.starts_with("search") || path.contains("/reports/");
+        // The presets are fields of one object, and the last hour always has 61 samples.
+        if method != "GET" || !is_list || ["listCampaignPresets", "reportRecent"].contains(&id) {
             continue;
         }
         assert!(described["parameters"].as_array().expect("parameters").iter().any(|one| one["name"] == "cursor"), "{id}");
@@ -290,7 +292,8 @@ fn every_list_takes_a_limit() {
         assert_eq!(refused["field"], "limit", "{id}");
         lists += 1;
     }
-    assert!(lists > 30, "{lists}");
+    assert!(lists > 40, "{lists}");
+    api.send(api.request("GET", "~/reports/queues?format=csv&limit=1")).problem(400, "bad-parameter");
 }
 
 #[test]
@@ -321,4 +324,78 @@ fn cursors_lead_through_each_kind_of_list() {
         assert_eq!(refused["field"], "cursor", "{path}");
     }
     api.send(Ask::new("GET", "/v1/tenants?limit=0")).problem(401, "unauthorised");
+}
+
+/// Each property of a response or a request, with the name of its schema and its neighbours.
+fn properties<'a>(name: &'a str, schema: &'a Value, found: &mut Vec<(&'a str, &'a str, &'a Value)>) {
+    let own = &schema["properties"];
+    found.extend(own.as_object().into_iter().flatten().map(|(field, _)| (name, field.as_str(), own)));
+    let parts = schema.as_object().into_iter().flat_map(|parts| parts.values()).chain(schema.as_array().into_iter().flatten());
+    parts.for_each(|part| properties(name, part, found));
+}
+
+#[test]
+fn timestamps_accounts_and_exits_have_one_form_in_every_schema() {
+    let api = Api::start();
+    let document = api.get("/v1/openapi.json");
+    let mut all = Vec::new();
+    document["components"]["schemas"].as_object().expect("schemas").iter().for_each(|(name, one)| properties(name, one, &mut all));
+    let mut twins = 0;
+    // The first is of the chat's protocol. The others were released as closed objects, so the campaign and its rows have their twins.
+    let exempt = ["WebHoursResponse", "CampaignSettings", "NewCampaignRow"];
+    for (schema, field, neighbours) in all.into_iter().filter(|(schema, ..)| !exempt.contains(schema)) {
+        let is = |kind: &str| neighbours[field]["type"].to_string().contains(kind);
+        let is_timestamp = field.ends_with("_at") || field.ends_with("_since") || ["began", "ended", "not_before"].contains(&field);
+        let names = match field {
+            "account" if is("string") => vec!["account_id".to_owned()],
+            "outcome" if neighbours["contact"].is_object() && neighbours["direction"].is_object() => vec!["exit".to_owned()],
+            _ if is_timestamp && !is("boolean") => vec![format!("{field}_ms"), format!("{}_ms", field.trim_end_matches("_at"))],
+            _ => continue,
+        };
+        assert!(names.iter().any(|name| neighbours[name].is_object()), "{schema}.{field} has no twin: {names:?}");
+        twins += 1;
+    }
+    assert!(twins > 15, "{twins}");
+    for Operation { path, described, .. } in api.operations() {
+        let has = |name: &str| described["parameters"].as_array().into_iter().flatten().any(|one| one["name"] == name);
+        // Workforce management counts in days.
+        assert!(!has("from") || path.contains("/workforce/") || has("from_ms") && has("to_ms"), "{path}");
+    }
+}
+
+#[test]
+fn a_contact_is_found_and_reported_in_the_standard_forms() {
+    let api = Api::start();
+    let contact = api.task("task")["contact"].clone();
+    api.send(api.request("POST", &format!("~/contacts/{}/cancel", text(&contact))).key("end").json(&json!({ "reason": "spam" })))
+        .good(200);
+    let found = until("the history", || Some(api.get("~/history?exit=cancelled")["contacts"][0].clone()).filter(Value::is_object));
+    assert_eq!([&found["contact"], &found["exit"], &found["account_id"]], [&contact, &json!("cancelled"), &json!(1)]);
+    assert_eq!(api.get("~/history?exit=served")["contacts"], json!([]));
+
+    let began_ms = found["began_ms"].as_u64().expect("a timestamp");
+    let range = format!("from_ms={began_ms}&to_ms={}", began_ms + 1);
+    assert_eq!(api.get(&format!("~/history?{range}"))["contacts"][0]["contact"], contact);
+    assert_eq!(api.get(&format!("~/history?to_ms={began_ms}"))["contacts"], json!([]));
+    api.send(api.request("GET", "~/history?from=2027-01-01&from_ms=0")).problem(400, "bad-parameter");
+    let export = api.get(&format!("~/reports/contacts?{range}&zone=Asia/Shanghai"));
+    assert_eq!([&export["from_ms"], &export["to_ms"]], [began_ms, began_ms + 1]);
+    for field in ["began_ms", "ended_ms", "exit"] {
+        assert_eq!(export["rows"][0][field], found[field], "{field}");
+    }
+    let row = &api.get(&format!("~/reports/channels?{range}"))["rows"][0];
+    assert_eq!([&row["start_ms"], &row["account_id"]], [began_ms, 1]);
+}
+
+#[test]
+fn a_task_starts_at_a_timestamp() {
+    let api = Api::start();
+    let start = jiff::Timestamp::from_second(jiff::Timestamp::now().as_second() + 3_600).expect("a timestamp");
+    let create = |key: &str, body: Value| api.send(api.request("POST", "~/contacts").key(key).json(&body));
+    let read = |created: Told| api.get(&format!("~/contacts/{}", text(&created.good(201)["contact"])));
+    let by_number = read(create("number", json!({ "account": 1, "start_at_ms": start.as_millisecond() })));
+    let by_text = read(create("text", json!({ "account": 1, "start_at": start.to_string() })));
+    assert_eq!(by_number["state"], "scheduled");
+    assert!(by_number["starts_at_ms"].is_u64() && by_number["starts_at_ms"] == by_text["starts_at_ms"], "{by_number} {by_text}");
+    create("both", json!({ "account": 1, "start_at_ms": start.as_millisecond(), "start_in_ms": 1 })).problem(422, "bad-field");
 }

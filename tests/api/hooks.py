@@ -32,13 +32,17 @@ def before_call(context, case, kwargs):
         if "limit" in case.query:
             case.query.pop("max", None)
     if case.meta and case.meta.generation.mode.is_positive and isinstance(case.body, dict):
-        if case.body.get("act") == "snooze" and "until" in case.body:
-            case.body.pop("for_ms", None)
-            case.body["until"] = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)).isoformat()
-        if "start_at" in case.body:
-            case.body.pop("start_in_ms", None)
-            case.body["start_at"] = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)).isoformat()
-        if case.body.get("with") == "bot" and case.body.keys() & {"start_at", "start_in_ms"}:
+        tomorrow = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)
+        times = [("start_at", "start_in_ms")] + ([("until", "for_ms")] if case.body.get("act") == "snooze" else [])
+        for name, delay in times:
+            if name in case.body:
+                case.body.pop(f"{name}_ms", None)
+                case.body.pop(delay, None)
+                case.body[name] = tomorrow.isoformat()
+            elif f"{name}_ms" in case.body:
+                case.body.pop(delay, None)
+                case.body[f"{name}_ms"] = int(tomorrow.timestamp() * 1000)
+        if case.body.get("with") == "bot" and case.body.keys() & {"start_at", "start_at_ms", "start_in_ms"}:
             del case.body["with"]
         if "merge_attributes" in case.body:
             case.body.pop("attributes", None)

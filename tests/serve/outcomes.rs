@@ -61,3 +61,24 @@ async fn a_contact_is_judged_by_its_customer_and_its_order_is_done() {
     let told = tidegate(["--lang", "zh", "outcomes", &log, "--check"]).ends(0, &[]).out;
     assert!(told.contains("客户确认已解决 1") && told.contains("工单"), "{told}");
 }
+
+#[tokio::test]
+async fn cursors_lead_through_tickets_by_deadline() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let node = Serve::on(dir.path()).start();
+    let put = node.admin_request("PUT", "/v1/tenants/1/policy", &node.admin(), "application/toml", &format!("{POLICY}{AFTER}"));
+    assert_eq!(put.status, 200, "{}", put.text);
+    let mut page = node.customer().await;
+    let mut desk = node.desk("Lin").await;
+    let claim = meet(&mut page, &mut desk).await;
+    for urgency in ["normal", "urgent", "normal"] {
+        soon("a ticket", desk.act(json!({ "type": "order", "claim": claim.claim, "kind": "refund", "urgency": urgency }))).await;
+    }
+    let get = |query: &str| node.get(&format!("/v1/tenants/1/orders{query}")).json();
+    let contacts =
+        |page: &Value| page["orders"].as_array().expect("tickets").iter().map(|one| one["contact"].clone()).collect::<Vec<_>>();
+    let first = get("?limit=2");
+    let last = get(&format!("?limit=2&cursor={}", first["next_cursor"].as_str().expect("a cursor")));
+    assert_eq!([contacts(&first), contacts(&last)].concat(), contacts(&get("")));
+    assert_eq!([&last["total"], &last["next_cursor"]], [&json!(3), &Value::Null]);
+}

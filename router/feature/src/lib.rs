@@ -16,8 +16,10 @@ pub mod internal {
     pub use crate::forwarded::{FORWARDED_BYTES_MAX, Topic, deflate, inflate};
     pub use crate::jobs::{Job, JobMonitor, JobRunner, JobStatus, blocking};
     pub use crate::leader::{Leader, NoReply, Resend};
-    pub use crate::routes::{Access, Declaration, Endpoint, KEY_BYTES_MAX, PathParameter, Reply, Request, Route, RouteGroup};
-    pub use crate::routes::{PAGE_ROWS_MAX, Paging, path_parameter, person_id, with_condition_headers};
+    pub use crate::routes::{
+        Access, Conditions, Declaration, Declared, Endpoint, PathParameter, Reply, Request, Route, RouteGroup,
+    };
+    pub use crate::routes::{KEY_BYTES_MAX, PAGE_ROWS_MAX, Paging, path_parameter, person_id};
 
     /// The registry of stored data.
     pub mod kinds {

@@ -41,7 +41,7 @@ impl FormStarter {
 impl Feature for FormStarter {
     fn routes() -> RouteGroup<Self> {
         let route = Route::new("POST", PATH, Access::Desk, start)
-            .named("startForm", "Have an AI agent take the customer through a form")
+            .named("tools", "startForm", "Have an AI agent take the customer through a form")
             .audited("form.start")
             .body_bytes_max(1_024)
             .described(|operation| {
@@ -52,7 +52,7 @@ impl Feature for FormStarter {
                     .answers::<FormStarted>(200, "The contact was transferred.")
                     .problems(&["unknown-resource", "wrong-state"])
             });
-        RouteGroup::new("tools", [route]).path_parameters(|name| match name {
+        RouteGroup::new([route]).path_parameters(|name| match name {
             "conversation" => (pattern("^[0-9a-fA-F]{1,32}$"), "The conversation id."),
             "form" => (any_text(), "The form's name."),
             other => path_parameter(other),

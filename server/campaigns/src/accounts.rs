@@ -18,7 +18,8 @@ use utoipa::ToSchema;
 #[derive(Clone, Debug, Serialize, ToSchema)]
 #[schema(as = CampaignAccount)]
 pub(crate) struct Account {
-    #[serde(skip)]
+    #[serde(rename = "account_id")]
+    #[schema(value_type = u32)]
     pub(crate) id: AccountId,
     pub(crate) name: String,
     pub(crate) channel: Channel,

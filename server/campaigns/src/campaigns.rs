@@ -93,8 +93,8 @@ impl Feature for Campaigns {
             of(runner::operations(), |all| Arc::clone(&all.routes.runner)),
             of(forecast::operations(), |all| Arc::clone(&all.forecasts)),
         ];
-        RouteGroup::new("campaigns", routes.into_iter().flatten())
-            .described("Outbound campaigns, their rows and the do-not-call list. Texts follow `Accept-Language`.")
+        RouteGroup::new(routes.into_iter().flatten())
+            .with_tag("campaigns", "Outbound campaigns, their rows and the do-not-call list. Texts follow `Accept-Language`.")
     }
 
     fn jobs(self: Arc<Self>, context: &Context) -> Vec<Job> {

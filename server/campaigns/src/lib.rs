@@ -32,6 +32,7 @@ mod records;
 mod removal;
 mod routes;
 mod row;
+mod row_view;
 mod rules;
 mod runner;
 mod schedule;

@@ -9,10 +9,12 @@ use super::export::export;
 use super::import::{Import, Sent, into_campaign, into_do_not_call};
 use super::operation::{File, NoBody, NoContent, Request, Upload, invalid_parameter, route};
 use super::row::{NewRow, Outcome, Row, Status};
+use super::row_view::RowView;
 use super::store::Store;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use tidegate_feature::internal::{Access, FORWARDED_BYTES_MAX, Paging, Route};
+use tidegate_http::schema::any_text;
 use tidegate_router::auth::Permission;
 use tidegate_services::internal::wall_ms;
 use utoipa::ToSchema;
@@ -32,7 +34,7 @@ struct NewCampaignRows {
 
 #[derive(Serialize, ToSchema)]
 struct CampaignRows {
-    rows: Vec<Row>,
+    rows: Vec<RowView>,
     /// How many pass the filter, on all pages.
     total: usize,
     /// The `after` of the next page.
@@ -68,7 +70,8 @@ struct DoNotCallEntry {
     address: String,
     listed: bool,
     source: Option<Source>,
-    /// In milliseconds since 1970.
+    added_at_ms: Option<u64>,
+    /// The earlier name of `added_at_ms`.
     added_at: Option<u64>,
 }
 
@@ -79,39 +82,41 @@ pub(super) fn operations() -> Vec<Route<Lists>> {
     const EXPORT: &str = "/v1/tenants/{tenant}/campaigns/{campaign}/export";
     const LIST: &str = "/v1/tenants/{tenant}/do-not-call";
     let adds = |operation: Route<Lists>| {
-        operation.body_bytes_max(FORWARDED_BYTES_MAX).query("dry_run", "`true` only reports what would be added.")
+        operation.body_bytes_max(FORWARDED_BYTES_MAX).query("dry_run", any_text(), "`true` only reports what would be added.")
     };
     let imports = |operation| {
-        adds(operation)
-            .query("sheet", "The sheet of a workbook.")
-            .query("address_columns", "The headers of the columns with addresses, separated by commas.")
+        adds(operation).query("sheet", any_text(), "The sheet of a workbook.").query(
+            "address_columns",
+            any_text(),
+            "The headers of the columns with addresses, separated by commas.",
+        )
     };
     let filters = |operation: Route<Lists>| {
         operation
-            .query("status", "Only rows that are `pending`, `done` or `erased`.")
-            .query("result", "Only rows with this final result.")
-            .query("after", "Only rows after this number.")
+            .query("status", any_text(), "Only rows that are `pending`, `done` or `erased`.")
+            .query("result", any_text(), "Only rows with this final result.")
+            .query("after", any_text(), "Only rows after this number.")
     };
     vec![
         adds(route("POST", ROWS, "addCampaignRows", "Add rows to a campaign", add_rows)).audited("campaign.add_rows"),
         imports(route("POST", IMPORT, "importCampaignRows", "Add rows from a CSV or XLSX file", import_rows))
-            .query("consent", "Where these customers gave their consent, if the file does not say.")
+            .query("consent", any_text(), "Where these customers gave their consent, if the file does not say.")
             .audited("campaign.import"),
         filters(route("GET", ROWS, "listCampaignRows", "List a campaign's rows with their results", list_rows))
-            .query("search", "A part of an address, a key, an attribute or an answer.")
-            .query("limit", "1 to 1,000 rows; 100 by default.")
-            .paged_by(Paging::Next("after", "limit"), PAGE_ROWS_MAX as u64),
+            .query("search", any_text(), "A part of an address, a key, an attribute or an answer.")
+            .query("limit", any_text(), "1 to 1,000 rows; 100 by default.")
+            .paged_by(Paging::Next("after", "limit")),
         route("GET", ROW, "getCampaignRow", "Read a row with its attempts", get_row),
         route("DELETE", ROW, "eraseCampaignRow", "Erase a row's addresses, attributes and answers", erase_row)
             .audited("campaign.erase_row"),
         filters(route("GET", EXPORT, "exportCampaign", "Download a campaign's results", export_rows))
-            .query("format", "`csv` (the default) or `xlsx`.")
-            .query("limit", "At most so many rows; all by default.")
+            .query("format", any_text(), "`csv` (the default) or `xlsx`.")
+            .query("limit", any_text(), "At most so many rows; all by default.")
             .audited("campaign.export"),
         route("GET", LIST, "countDoNotCall", "Count the addresses on the do-not-call list", count),
         adds(route("POST", LIST, "addDoNotCall", "Add addresses to the do-not-call list", add)).audited("do_not_call.add"),
         imports(route("POST", "/v1/tenants/{tenant}/do-not-call/import", "importDoNotCall", "Add addresses from a file", import))
-            .query("country", "The country of numbers without `+`; defaults to that of the tenant's lines.")
+            .query("country", any_text(), "The country of numbers without `+`; defaults to that of the tenant's lines.")
             .audited("do_not_call.import"),
         route("POST", "/v1/tenants/{tenant}/do-not-call/check", "checkDoNotCall", "Check whether an address is listed", check)
             .audited("do_not_call.check"),
@@ -158,7 +163,7 @@ async fn list_rows(lists: Arc<Lists>, request: Request, _: NoBody) -> Result<Cam
     let page = lists.store.compute(request.tenant, move |data| {
         let (rows, total) = filtered(data.campaign(request.required("campaign")?)?, &request)?;
         let next = (rows.len() > limit).then(|| rows[limit - 1].number);
-        Ok(CampaignRows { rows: rows.into_iter().take(limit).cloned().collect(), total, next })
+        Ok(CampaignRows { rows: rows.into_iter().take(limit).map(RowView::from).collect(), total, next })
     });
     page.await
 }
@@ -182,8 +187,8 @@ fn row_of<'a>(campaign: &'a Campaign, request: &Request) -> Result<&'a Row> {
     })
 }
 
-async fn get_row(lists: Arc<Lists>, request: Request, _: NoBody) -> Result<Row> {
-    row_of(lists.store.read(request.tenant).await?.campaign(request.required("campaign")?)?, &request).cloned()
+async fn get_row(lists: Arc<Lists>, request: Request, _: NoBody) -> Result<RowView> {
+    row_of(lists.store.read(request.tenant).await?.campaign(request.required("campaign")?)?, &request).map(RowView::from)
 }
 
 async fn erase_row(lists: Arc<Lists>, request: Request, _: NoBody) -> Result<NoContent> {
@@ -224,7 +229,7 @@ async fn import(lists: Arc<Lists>, request: Request, Upload(file): Upload) -> Re
 async fn check(lists: Arc<Lists>, request: Request, body: DoNotCallAddress) -> Result<DoNotCallEntry> {
     let address = lists.address(&request, body)?;
     let (source, added_at) = lists.store.read(request.tenant).await?.do_not_call.get(&address).unzip();
-    Ok(DoNotCallEntry { address, listed: source.is_some(), source, added_at })
+    Ok(DoNotCallEntry { address, listed: source.is_some(), source, added_at_ms: added_at, added_at })
 }
 
 async fn remove(lists: Arc<Lists>, request: Request, body: DoNotCallAddress) -> Result<NoContent> {

@@ -49,7 +49,7 @@ where
 {
     let serve = move |state, request| serve(request, read_body, move |request, body| handler(state, request, body), R::respond);
     Route::new(method, path, MANAGERS, serve)
-        .named(name, summary)
+        .named("campaigns", name, summary)
         .on_leader(TOPIC)
         .body_bytes_max(BODY_BYTES_MAX)
         .described_with_status(|operation, status| describe_handler(operation, B::shape(), status, R::shape()))

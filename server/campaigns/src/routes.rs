@@ -13,6 +13,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use tidegate_feature::internal::Route;
 use tidegate_handler::internal::{Body, Shape, read_json};
+use tidegate_http::schema::any_text;
 use tidegate_model::TenantId;
 use tidegate_model::port::Ingress as _;
 use tidegate_router::node::Cells;
@@ -27,7 +28,7 @@ pub(super) struct Routes {
     pub(super) epoch: Arc<dyn Fn() -> u64 + Send + Sync>,
 }
 
-/// A campaign. Times are milliseconds since 1970.
+/// A campaign. `created_at`, `started_at` and `ended_at` are the earlier names of the fields that end in `_ms`.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Campaign)]
 struct View {
@@ -36,9 +37,14 @@ struct View {
     revision: u64,
     state: State,
     settings: Settings,
+    /// The number of its account; null if that was deleted.
+    account_id: Option<u32>,
     created_at: u64,
+    created_at_ms: u64,
     started_at: Option<u64>,
+    started_at_ms: Option<u64>,
     ended_at: Option<u64>,
+    ended_at_ms: Option<u64>,
     counts: Counts,
     live: Live,
     /// Why it cannot run, such as a deleted line or queue.
@@ -74,12 +80,20 @@ struct SentView {
     _id: Option<IgnoredAny>,
     #[serde(rename = "state")]
     _state: Option<IgnoredAny>,
+    #[serde(rename = "account_id")]
+    _account_id: Option<IgnoredAny>,
     #[serde(rename = "created_at")]
     _created_at: Option<IgnoredAny>,
     #[serde(rename = "started_at")]
     _started_at: Option<IgnoredAny>,
     #[serde(rename = "ended_at")]
     _ended_at: Option<IgnoredAny>,
+    #[serde(rename = "created_at_ms")]
+    _created_at_ms: Option<IgnoredAny>,
+    #[serde(rename = "started_at_ms")]
+    _started_at_ms: Option<IgnoredAny>,
+    #[serde(rename = "ended_at_ms")]
+    _ended_at_ms: Option<IgnoredAny>,
     #[serde(rename = "counts")]
     _counts: Option<IgnoredAny>,
     #[serde(rename = "live")]
@@ -114,7 +128,7 @@ pub(super) fn operations() -> Vec<Route<Routes>> {
             .access(READERS)
             .tagged(&["id", "revision", "state"]),
         route("PUT", ONE, "changeCampaign", "Replace a campaign's settings", put)
-            .query("revision", "Refuses the change unless the campaign still has this revision.")
+            .query("revision", any_text(), "Refuses the change unless the campaign still has this revision.")
             .changes(ONE)
             .audited("campaign.change"),
         route("DELETE", ONE, "deleteCampaign", "Delete a campaign with its rows and results", delete)
@@ -176,7 +190,9 @@ impl Routes {
 
     /// Completes settings from their account, and checks them.
     async fn checked(&self, tenant: TenantId, mut settings: Settings) -> Result<Settings> {
-        if let Some(account) = self.accounts.find(tenant, &settings.account) {
+        let by_number = || self.accounts.of(tenant).accounts.iter().find(|one| one.id.0.to_string() == settings.account).cloned();
+        if let Some(account) = self.accounts.find(tenant, &settings.account).or_else(by_number) {
+            settings.account = account.name;
             (settings.channel, settings.country) = (account.channel, settings.country.or(account.country));
         }
         settings.name = settings.name.trim().to_owned();
@@ -188,9 +204,26 @@ impl Routes {
         let Campaign { id, revision, state, created_at, started_at, ended_at, .. } = *campaign;
         let missing = options.check(&campaign.settings).err().filter(|_| ended_at.is_none());
         let problem = campaign.is_unreadable.then(unreadable).or(missing).map(|error| error.text.get(request.language).to_owned());
-        let (settings, counts) = (Settings::clone(&campaign.settings), campaign.counts().clone());
+        let account = options.accounts.iter().find(|account| account.name == campaign.settings.account);
+        let settings = Settings::clone(&campaign.settings);
+        let counts = campaign.counts().clone();
         let live = self.runner.live(request.tenant, campaign, request.language).await;
-        View { id, revision, state, settings, created_at, started_at, ended_at, counts, live, problem }
+        View {
+            id,
+            revision,
+            state,
+            settings,
+            account_id: account.map(|account| account.id.0),
+            created_at,
+            created_at_ms: created_at,
+            started_at,
+            started_at_ms: started_at,
+            ended_at,
+            ended_at_ms: ended_at,
+            counts,
+            live,
+            problem,
+        }
     }
 
     async fn view_of(&self, request: &Request, id: u32) -> Result<View> {

@@ -81,13 +81,13 @@ pub(crate) struct NewRow {
     pub(crate) consent: Option<Consent>,
     /// The customer said no: the row ends as `no_consent`, whatever the rules require.
     pub(crate) consent_refused: bool,
-    /// The earliest time of an attempt, in milliseconds since 1970.
+    /// The earliest time of an attempt, in milliseconds since 1970. A request may name it `not_before_ms`.
+    #[serde(alias = "not_before_ms")]
     pub(crate) not_before: u64,
 }
 
 /// A row of a campaign. Times are milliseconds since 1970.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[schema(as = CampaignRow)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Row {
     /// From 1, in the order of adding.
     pub(crate) number: u32,
@@ -111,8 +111,7 @@ pub(crate) struct Row {
 }
 
 /// One call or message that has ended.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[schema(as = CampaignAttempt)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Attempt {
     pub(crate) number: u32,
     /// Which of the row's addresses, from 0.

@@ -28,7 +28,7 @@ pub(crate) enum Mode {
 pub(crate) struct Settings {
     /// Unlike that of the tenant's other campaigns.
     pub(crate) name: String,
-    /// The name of the line, mailbox or provider account.
+    /// The name of the line, mailbox or provider account. A request may give its number instead, in digits.
     pub(crate) account: String,
     /// It follows from the account.
     #[serde(default)]

@@ -67,7 +67,7 @@ pub trait Feature: Send + Sync + 'static {
     where
         Self: Sized,
     {
-        RouteGroup::empty()
+        RouteGroup::new([])
     }
 
     /// Its background work, which starts once the tenants' resources are in force.

@@ -16,7 +16,8 @@ pub fn problem(error: &Error, language: Language) -> Problem {
     let mut problem = Problem::of(error.kind.slug(), error.text.get(language).to_owned());
     problem.field = error.field.as_deref().map(Into::into);
     problem.retry_after = matches!(error.kind, ErrorKind::Busy | ErrorKind::Unavailable).then_some(Millis(1_000));
-    problem
+    // These routes were released with the wider type.
+    if error.kind == ErrorKind::UnknownField { problem.with("subtype", "/problems/unknown-field".into()) } else { problem }
 }
 
 /// A response as the API sends it.

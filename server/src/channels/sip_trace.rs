@@ -7,7 +7,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use tidegate_channels::internal::Node;
 use tidegate_feature::internal::{Access, Reply, Request, Route, RouteGroup};
 use tidegate_http::Problem;
-use tidegate_http::schema::{integer, line, object};
+use tidegate_http::schema::{any_text, integer, line, object};
 use tidegate_model::TenantId;
 use tidegate_model::port::PortError;
 use tidegate_router::auth::Permission;
@@ -43,32 +43,33 @@ impl Feature for SipTraces {
             .body_bytes_max(1_024)
             .described(|operation| operation.problems(&["wrong-region", "closed"]))
         };
-        let start = route("PUT").named("startSipTrace", "Start a SIP trace").audited("sip_trace.start").described(|operation| {
-            let body = object(&[
-                ("line", true, line(1, 64)),
-                ("trunk", false, line(1, 64)),
-                ("number", false, line(1, NUMBER_BYTES_MAX)),
-                ("duration_s", false, integer(1, DURATION_S_MAX)),
-            ]);
-            operation
+        let start =
+            route("PUT").named("history", "startSipTrace", "Start a SIP trace").audited("sip_trace.start").described(|operation| {
+                let body = object(&[
+                    ("line", true, line(1, 64)),
+                    ("trunk", false, line(1, 64)),
+                    ("number", false, line(1, NUMBER_BYTES_MAX)),
+                    ("duration_s", false, integer(1, DURATION_S_MAX)),
+                ]);
+                operation
                 .says(
                     "It replaces the tenant's trace. It runs for `duration_s`, by default 600, and can be read for one more hour.",
                 )
                 .json_body("SipTraceStart", body)
                 .answers::<SipTrace>(200, "The new trace.")
-        });
+            });
         let read = route("GET")
-            .named("getSipTrace", "Read the SIP trace")
+            .named("history", "getSipTrace", "Read the SIP trace")
             .audited("sip_trace.read")
-            .query("call_id", "Only the messages with this Call-ID.")
+            .query("call_id", any_text(), "Only the messages with this Call-ID.")
             .described(|operation| {
                 operation.answers::<SipTrace>(200, "The messages of all nodes, and the lines that can be traced.")
             });
         let discard = route("DELETE")
-            .named("deleteSipTrace", "Stop and discard the SIP trace")
+            .named("history", "deleteSipTrace", "Stop and discard the SIP trace")
             .audited("sip_trace.delete")
             .described(|operation| operation.answer(204, "There is no trace.", None));
-        RouteGroup::new("history", [start, read, discard])
+        RouteGroup::new([start, read, discard])
     }
 }
 

@@ -115,11 +115,11 @@ pub(crate) fn all() -> RouteGroup<Tools> {
     let calls = |tools: Arc<Tools>, request: Sent| async move { Reply::json(&tools.calls(&request).await?) };
     let routes = [
         Route::new("GET", "/v1/tenants/{tenant}/tools", Access::SeatOr(Permission::ReadPolicy), list)
-            .named("listTools", "List the tools that agents can use")
+            .named("tools", "listTools", "List the tools that agents can use")
             .lists("tools")
             .described(|operation| operation.answers::<ToolList>(200, "The tools.")),
         Route::new("POST", "/v1/tenants/{tenant}/conversations/{conversation}/tools/{tool}", Access::Desk, use_tool)
-            .named("useTool", "Run a read, or ask the customer to confirm a write")
+            .named("tools", "useTool", "Run a read, or ask the customer to confirm a write")
             .audited("tool.use")
             .optional_body()
             .described(|operation| {
@@ -131,27 +131,31 @@ pub(crate) fn all() -> RouteGroup<Tools> {
                     .answers::<ToolResult>(200, "The result or the proposal.")
             }),
         Route::new("GET", "/v1/tenants/{tenant}/tool-calls", Access::Permission(Permission::ReadTranscripts), calls)
-            .named("listToolCalls", "List writes, or those that wait for a supervisor")
-            .typed_query("view", || words(&["all", "waiting"]), "`all`, the default, has the newest first; `waiting` the oldest.")
-            .typed_query("offset", || integer(0, Row::COUNT_MAX as u64), "How many to skip.")
-            .typed_query("max", || integer(0, PAGE_MAX as u64), "How many to return. The default is 50.")
-            .paged_by(Paging::Offset("calls"), PAGE_MAX as u64)
+            .named("tools", "listToolCalls", "List writes, or those that wait for a supervisor")
+            .query("view", words(&["all", "waiting"]), "`all`, the default, has the newest first; `waiting` the oldest.")
+            .query("offset", integer(0, Row::COUNT_MAX as u64), "How many to skip.")
+            .query("max", integer(0, PAGE_MAX as u64), "How many to return. The default is 50.")
+            .query("limit", integer(1, PAGE_MAX as u64), "Maximum number of rows. The response then has `next_cursor`.")
+            .paged_by(Paging::Offset("calls"))
             .described(|operation| operation.answers::<ToolCallList>(200, "The writes.")),
         decision(Action::Approve, "/v1/tenants/{tenant}/tool-calls/{call}/approve")
-            .named("approveToolCall", "Approve a write, which is then sent")
+            .named("tools", "approveToolCall", "Approve a write, which is then sent")
             .audited("tool.approve"),
         decision(Action::Reject, "/v1/tenants/{tenant}/tool-calls/{call}/reject")
-            .named("rejectToolCall", "Reject a write that waits for approval")
+            .named("tools", "rejectToolCall", "Reject a write that waits for approval")
             .audited("tool.reject"),
         decision(Action::SettleDone, "/v1/tenants/{tenant}/tool-calls/{call}/settle-done")
-            .named("settleToolCallAsDone", "Record that a write in doubt was carried out")
+            .named("tools", "settleToolCallAsDone", "Record that a write in doubt was carried out")
             .audited("tool.settle_done"),
         decision(Action::SettleFailed, "/v1/tenants/{tenant}/tool-calls/{call}/settle-failed")
-            .named("settleToolCallAsFailed", "Record that a write in doubt was not carried out")
+            .named("tools", "settleToolCallAsFailed", "Record that a write in doubt was not carried out")
             .audited("tool.settle_failed"),
     ];
-    RouteGroup::new("tools", routes)
-        .described("Calls to a tenant's own systems, and their approval. Tools are declared as resources of the kind `tool`.")
+    RouteGroup::new(routes)
+        .with_tag(
+            "tools",
+            "Calls to a tenant's own systems, and their approval. Tools are declared as resources of the kind `tool`.",
+        )
         .path_parameters(|name| match name {
             "conversation" => (pattern("^[0-9a-fA-F]{1,32}$"), "The conversation id."),
             "tool" => (any_text(), "The tool's name."),

@@ -170,10 +170,11 @@ fn json_error<'a>(path: impl Iterator<Item = &'a Segment>, error: &serde_json::E
         field = format!("{field}/{name}");
         return Error::invalid(&field, text(format!("The field {field} is missing."), format!("缺少字段 {field}。")));
     }
+    let kind = if cause.starts_with("unknown field `") { ErrorKind::UnknownField } else { ErrorKind::Invalid };
     if field.is_empty() {
-        return Error::new(ErrorKind::Invalid, text(format!("The request is invalid: {cause}"), format!("请求无效：{cause}")));
+        return Error::new(kind, text(format!("The request is invalid: {cause}"), format!("请求无效：{cause}")));
     }
-    Error::invalid(&field, text(format!("The field {field} is invalid: {cause}"), format!("字段 {field} 无效：{cause}")))
+    Error::new(kind, text(format!("The field {field} is invalid: {cause}"), format!("字段 {field} 无效：{cause}"))).at(field)
 }
 
 /// What a handler can return.

@@ -50,6 +50,8 @@ pub enum ErrorKind {
     Malformed,
     /// A field, or an uploaded file, is wrong.
     Invalid,
+    /// The body has a field that does not exist.
+    UnknownField,
     /// A parameter in the path or the query is wrong.
     Parameter,
     /// The operation has no such parameter.
@@ -83,7 +85,7 @@ impl ErrorKind {
     pub fn slug(self) -> &'static str {
         match self {
             Self::Malformed => "malformed",
-            Self::Invalid => "bad-field",
+            Self::Invalid | Self::UnknownField => "bad-field",
             Self::Parameter => "bad-parameter",
             Self::UnknownParameter => "unknown-parameter",
             Self::NotFound => "unknown-item",

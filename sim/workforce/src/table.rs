@@ -169,7 +169,7 @@ mod tests {
         assert_eq!(fault(&["from"], r#"{"days":[1]}"#), None);
         assert_eq!(fault(&[], r#"{"days":[1,-1]}"#), invalid("/days/1"));
         assert_eq!(fault(&[], "{}"), invalid("/days"));
-        assert_eq!(fault(&[], r#"{"day":1}"#), invalid("/day"));
+        assert_eq!(fault(&[], r#"{"day":1}"#), Some((ErrorKind::UnknownField, Some("/day".to_owned()))));
         assert_eq!(fault(&[], r#"{"days":[1]} x"#), Some((ErrorKind::Malformed, None)));
         assert_eq!(fault(&["to"], "{}"), Some((ErrorKind::UnknownParameter, Some("to".to_owned()))));
         assert_eq!(fault(&["from", "from"], "{}"), Some((ErrorKind::Parameter, Some("from".to_owned()))));

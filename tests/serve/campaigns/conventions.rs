@@ -1,6 +1,6 @@
 //! Campaigns page, check ETags and take back what was read, like the rest of the API.
 
-use super::trunk::{Trunk, notice, rows};
+use super::trunk::{Trunk, notice, number, rows};
 use super::{Client, site_with};
 use crate::api::client::Ask;
 use serde_json::{Value, json};
@@ -27,7 +27,21 @@ fn a_campaign_is_changed_only_as_it_was_read() {
     let mut current = api.get(&campaign);
     assert_eq!(current["settings"]["name"], "June");
     current["colour"] = json!("red");
-    send(request("PUT").json(&current)).problem(422, "bad-field");
+    let refused = send(request("PUT").json(&current)).problem(422, "bad-field");
+    assert_eq!([&refused["subtype"], &refused["field"]], ["/problems/unknown-field", "/colour"]);
+
+    let line = &api.get("campaign-options")["accounts"][0];
+    let mut by_number = notice("August", json!({}));
+    by_number["account"] = json!("999");
+    assert_eq!(send(request("PUT").json(&by_number)).problem(422, "bad-field")["field"], "/account");
+    by_number["account"] = json!(line["account_id"].to_string());
+    let changed = send(request("PUT").json(&by_number)).good(200);
+    assert_eq!([&changed["settings"]["account"], &changed["account_id"]], [&json!("hotline"), &line["account_id"]]);
+    assert!(changed["created_at_ms"].is_u64() && changed["created_at_ms"] == changed["created_at"], "{changed}");
+
+    api.ok("POST", &format!("{campaign}/rows"), json!({ "rows": [{ "addresses": [number(2)], "not_before_ms": 5 }] }));
+    let row = api.get(&format!("{campaign}/rows/2"));
+    assert_eq!([&row["not_before_ms"], &row["added_at_ms"]], [&json!(5), &row["added_at"]]);
 }
 
 #[test]

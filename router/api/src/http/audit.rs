@@ -51,6 +51,7 @@ const RECORDED: &[&str] = &[
     "customer_form",
     "dry_run",
     "event",
+    "exit",
     "file",
     "from",
     "from_ms",
@@ -158,7 +159,8 @@ pub fn audited_routes() -> Vec<Act> {
 }
 
 pub(super) fn act_of(op: &Op) -> Option<Act> {
-    Some(Act { method: op.route.method, path: op.path, action: op.route.action?, need: op.route.need? })
+    let declared = &op.declared;
+    Some(Act { method: declared.method, path: declared.path, action: declared.action?, need: declared.access.permission()? })
 }
 
 /// The middleware of one route: it gives the handler the declared permission, and audits the call.
@@ -330,10 +332,10 @@ mod tests {
     #[test]
     fn every_write_is_audited_or_says_why_not() {
         for op in crate::http::operations::all() {
-            let (route, is_audited) = (&op.route, act_of(&op).is_some());
-            assert_eq!(is_audited, route.action.is_some(), "{}: an audited route needs a permission", op.path);
-            let is_exempt = route.exemption.is_some_and(|reason| reason.len() > 20);
-            assert!(route.method == "GET" || is_audited != is_exempt, "{} {}", route.method, op.path);
+            let (route, is_audited) = (&op.declared, act_of(&op).is_some());
+            assert_eq!(is_audited, route.action.is_some(), "{}: an audited route needs a permission", route.path);
+            let is_exempt = route.audit_exemption.is_some_and(|reason| reason.len() > 20);
+            assert!(route.method == "GET" || is_audited != is_exempt, "{} {}", route.method, route.path);
         }
     }
 

@@ -1,10 +1,9 @@
 //! Conditional writes: the ETag of a resource, and `If-Match` and `If-None-Match` against it.
 
 use super::errors::to_problem;
-use super::op::{Declare, Op};
+use super::op::Op;
 use super::policy;
 use axum::http::HeaderMap;
-use tidegate_feature::internal::with_condition_headers;
 use tidegate_http::Problem;
 use tidegate_people::internal::{Precondition, Revision};
 
@@ -50,5 +49,5 @@ impl Condition {
 
 /// Declares that an operation's handler checks both headers.
 pub(super) fn conditional(op: Op) -> Op {
-    with_condition_headers(op.checks_conditions(), "Do this only if the resource still has this `etag`.")
+    op.checks_conditions().condition_headers("Do this only if the resource still has this `etag`.")
 }

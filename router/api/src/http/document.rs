@@ -30,12 +30,12 @@ const DESCRIPTION: &str = "The platform API of a Tidegate node. Everything under
      opaque. A list that also takes `after` or `before` keeps its place while rows are added and removed. Those parameters, \
      `max`, `offset` and `next` are the earlier forms, and still work.\n\n\
      **Units.** Names end in their unit: `*_ms` are whole milliseconds; `*_at_ms`, `*_since_ms` and `*_until_ms` are log time \
-     in milliseconds since the Unix epoch. 64-bit ids are decimal strings, and conversation ids are 32 hexadecimal digits. The \
+     in milliseconds since the Unix epoch. A timestamp in another form has a twin that ends in `_ms`. 64-bit ids are decimal strings, and conversation ids are 32 hexadecimal digits. The \
      desk's WebSocket protocol writes the same 64-bit ids in hexadecimal.\n\n\
      **Lists of values.** An `enum` in a response never grows. A string whose values are only described may gain more. For a \
      client of release 0.1 or 0.2, pin its token with `PUT /v1/tokens/{id}/vocabulary`.\n\n\
      **Errors** are RFC 9457 problem details. `type` is the path of a page on this node that describes the error in English \
-     and Chinese.\n\n\
+     and Chinese. Where a route keeps a wider `type` for its earlier clients, `subtype` has the exact one.\n\n\
      **Limits.** A token may make 2,000 requests a second (burst 4,000). An address may make 4,000 (burst 8,000) and 1 failed \
      authentication a second (burst 20). Beyond that the response is 429 with `Retry-After`. `RateLimit-Policy` and \
      `RateLimit` report the remaining quota. Body limits: commands 32 KiB, profiles 16 KiB, policies 128 KiB. JSON may nest 8 \
@@ -61,7 +61,7 @@ pub fn openapi(others: Option<OpenApi>) -> OpenApi {
     components.schemas.insert("Event".to_owned(), events::schema());
     document.components = Some(components);
     for op in operations::all() {
-        op.describe(&mut document);
+        super::op::describe(op, &mut document);
     }
     let tags = [
         ("conversations", "Customer conversations, for platforms with their own front end"),
@@ -165,6 +165,7 @@ fn problem_shape() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
     let builder = utoipa::openapi::schema::ObjectBuilder::new()
         .description(Some("RFC 9457 problem details."))
         .property("type", shape::pattern("^/problems/[a-z-]+$"))
+        .property("subtype", shape::pattern("^/problems/[a-z-]+$"))
         .property("title", text())
         .property("status", shape::integer(400, 599))
         .property("detail", text())

@@ -7,8 +7,8 @@
 use super::conditions::Etag;
 use super::errors::to_problem;
 use super::idempotency::{Answer, Claim};
-use super::op::{Conditions, Op, TENANT};
-use super::{Api, checks, policy, request};
+use super::op::{Op, TENANT};
+use super::{Api, checks, paging, policy, request};
 use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::handler::Handler;
@@ -21,6 +21,7 @@ use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
+use tidegate_feature::internal::{Conditions, Declaration};
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
 use tidegate_model::port::Ingress;
@@ -85,33 +86,42 @@ impl Resource {
     }
 }
 
-/// The handler of an operation, with what its declaration says about ETags. `all` has the read route that a write names.
-pub(super) fn serve(api: &Api, op: &Op, all: &[Op]) -> MethodRouter<Api> {
-    let handler = op.route.serve.clone();
-    if let Some(fields) = op.route.etag {
-        return handler.route_layer(from_fn_with_state(fields, add_etag));
+/// Gives a read its ETag and its paging.
+pub(super) fn with_read_layers<S: Clone + Send + Sync + 'static>(
+    mut handler: MethodRouter<S>,
+    declared: &Declaration,
+) -> MethodRouter<S> {
+    if let Some(fields) = declared.etag {
+        handler = handler.route_layer(from_fn_with_state(fields, add_etag));
     }
-    let resource = match op.route.conditions {
-        Conditions::OfHandler => return handler,
-        Conditions::Refused => None,
-        Conditions::Of(path) => read_route(path, all).zip(op.route.need).map(|(read, need)| {
-            let reader = Router::new().route(path, serve(api, read, all)).layer(Extension(need)).with_state(api.clone());
-            Resource { path, reader, is_keyed: op.route.is_keyed }
-        }),
-    };
-    handler.route_layer(from_fn_with_state((api.clone(), op.route.need, resource), guard))
+    if let Some(paging) = declared.paging {
+        handler = handler.route_layer(from_fn_with_state(paging, paging::page));
+    }
+    handler
 }
 
-fn read_route<'a>(path: &str, all: &'a [Op]) -> Option<&'a Op> {
-    all.iter().find(|op| op.path == path && op.route.etag.is_some())
+/// Whether `read` is the route whose ETag the conditions of `write` are held against.
+pub(super) fn is_resource_of(read: &Declaration, write: &Declaration) -> bool {
+    read.etag.is_some() && write.conditions == Conditions::Of(read.path)
+}
+
+/// The handler of an operation, with what its declaration says about ETags and paging. `all` has the read route that a write names.
+pub(super) fn serve(api: &Api, op: &Op, all: &[Op]) -> MethodRouter<Api> {
+    let handler = with_read_layers(op.handler.clone(), &op.declared);
+    if op.declared.conditions == Conditions::OfHandler {
+        return handler;
+    }
+    let need = op.declared.access.permission();
+    let resource = all.iter().find(|read| is_resource_of(&read.declared, &op.declared)).zip(need).map(|(read, need)| {
+        let path = read.declared.path;
+        let reader = Router::new().route(path, serve(api, read, all)).layer(Extension(need)).with_state(api.clone());
+        Resource { path, reader, is_keyed: op.declared.is_keyed }
+    });
+    handler.route_layer(from_fn_with_state((api.clone(), need, resource), guard))
 }
 
 /// The middleware of a read route. The ETag is the body's own `etag`, or else a hash of `fields`, or else of the whole body.
-pub(super) async fn add_etag(
-    State(fields): State<&'static [&'static str]>,
-    request: Request,
-    next: Next,
-) -> Result<Response, Problem> {
+async fn add_etag(State(fields): State<&'static [&'static str]>, request: Request, next: Next) -> Result<Response, Problem> {
     let response = next.run(request).await;
     if response.status() != StatusCode::OK || response.headers().contains_key(header::ETAG) {
         return Ok(response);
@@ -218,9 +228,10 @@ mod tests {
     #[test]
     fn each_write_lies_below_the_read_route_that_it_names() {
         let all = crate::http::operations::all();
-        for op in &all {
-            if let Conditions::Of(path) = op.route.conditions {
-                assert!(op.path.starts_with(path) && read_route(path, &all).is_some() && op.route.need.is_some(), "{}", op.path);
+        for write in all.iter().map(|op| &op.declared) {
+            if let Conditions::Of(path) = write.conditions {
+                let has_read = all.iter().any(|read| is_resource_of(&read.declared, write));
+                assert!(write.path.starts_with(path) && has_read && write.access.permission().is_some(), "{}", write.path);
             }
         }
     }

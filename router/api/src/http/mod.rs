@@ -311,16 +311,13 @@ pub fn router_within(api: Api, time_max: Duration) -> Router {
         let act = audit::act_of(op);
         // Each layer runs before those above it.
         let mut serve = etags::serve(&api, op, &ops);
-        if op.route.has_optional_body {
+        if op.declared.has_optional_body {
             serve = serve.route_layer(axum::middleware::from_fn(checks::default_body));
         }
-        if let Some(paging) = op.route.paging {
-            serve = serve.route_layer(axum::middleware::from_fn_with_state(paging, paging::page));
-        }
-        if let Some(need) = op.route.need {
+        if let Some(need) = op.declared.access.permission() {
             serve = serve.route_layer(axum::middleware::from_fn_with_state((api.clone(), need, act), audit::declared));
         }
-        router = router.route(op.path, serve);
+        router = router.route(op.declared.path, serve);
     }
     mounted::add_to(router, &api)
         .fallback(no_route)

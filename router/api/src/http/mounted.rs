@@ -7,7 +7,7 @@ use super::audit::{self, Act};
 use super::errors::to_problem;
 use super::etags::{self, Resource};
 use super::idempotency::{Answer, Claim};
-use super::{Api, checks, paging, request, shown};
+use super::{Api, checks, request, shown};
 use axum::body::Body;
 use axum::extract::{Path, Request, State};
 use axum::http::{HeaderMap, Method, StatusCode, header};
@@ -16,7 +16,7 @@ use axum::response::Response;
 use axum::routing::{MethodFilter, MethodRouter, on};
 use axum::{Extension, Router};
 use std::sync::Arc;
-use tidegate_feature::internal::{self as feature, Access, Endpoint, Reply};
+use tidegate_feature::internal::{self as feature, Access, Conditions, Endpoint, Reply};
 use tidegate_http::Problem;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_store::auth::{AdminGrant, Permission, Role};
@@ -59,18 +59,16 @@ fn layered(api: &Api, route: &Arc<Endpoint>, all: &[Arc<Endpoint>]) -> MethodRou
     let method = declared.method.parse::<Method>().ok().and_then(|method| MethodFilter::try_from(method).ok());
     let Some(method) = method else { return MethodRouter::new() };
     // Each layer runs before those above it.
-    let mut handler: MethodRouter<(Api, Arc<Endpoint>)> = on(method, serve);
-    if let Some(fields) = declared.etag {
-        handler = handler.route_layer(from_fn_with_state(fields, etags::add_etag));
-    }
-    if let Some(paging) = declared.paging {
-        handler = handler.route_layer(from_fn_with_state(paging, paging::page));
-    }
-    if declared.method != "GET" {
-        let read = all.iter().find(|read| read.declared.etag.is_some() && Some(read.declared.path) == declared.changes);
+    let mut handler: MethodRouter<(Api, Arc<Endpoint>)> = etags::with_read_layers(on(method, serve), declared);
+    if declared.conditions != Conditions::OfHandler {
+        let read = all.iter().find(|read| etags::is_resource_of(&read.declared, declared));
         let resource = read.map(|read| {
             let path = read.declared.path;
-            Resource { path, reader: Router::new().route(path, layered(api, read, all)).with_state(api.clone()), is_keyed: true }
+            Resource {
+                path,
+                reader: Router::new().route(path, layered(api, read, all)).with_state(api.clone()),
+                is_keyed: declared.is_keyed,
+            }
         });
         handler = handler.route_layer(from_fn_with_state((api.clone(), resource), check_conditions));
     }

@@ -5,7 +5,7 @@
 
 use super::audit::CUSTOMER;
 use super::document::responses;
-use super::op::{Conditions, Declare, Op, delete, get, patch, post, put};
+use super::op::{Declare, Op, delete, get, patch, post, put};
 use super::paging::Paging;
 use super::shape::{self, any_text, anything, integer, pattern};
 use super::tokens::DESK_LIFE_S_MAX;
@@ -63,7 +63,7 @@ pub(super) fn all() -> Vec<Op> {
     ops.extend(guarded());
     ops.push(super::tenant_audit::operation());
     ops.extend(super::workplace::operations());
-    ops.into_iter().map(|op| if op.route.conditions == Conditions::Refused { op.problems(&["changed"]) } else { op }).collect()
+    ops
 }
 
 /// Tokens, the audit, sign-in.
@@ -478,6 +478,8 @@ fn contacts() -> Vec<Op> {
                  conversation.",
             )
             .needs(Permission::ReadFloor)
+            .paged()
+            .query("after", pattern("^[0-9]{1,19}-[0-9]{1,19}$"), "`next` of the previous page.")
             .query("max", integer(1, tickets::ROWS_MAX), "Maximum number of rows; default 100.")
             .query("names", shape::switch(), "Name the customers of the first 200 rows, if the token may read transcripts.")
             .answers::<tickets::Orders>(200, "The tickets."),

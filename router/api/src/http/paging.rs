@@ -4,7 +4,6 @@
 //! A request with neither parameter passes untouched.
 
 use super::checks::Query;
-use super::operations;
 use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};
 use axum::middleware::Next;
@@ -60,6 +59,12 @@ pub(super) async fn page(State(paging): State<Paging>, mut request: Request, nex
 
     let response = next.run(request).await;
     let is_json = response.headers().get(header::CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().ends_with(b"json"));
+    if !is_json && response.status() == StatusCode::OK && matches!(paging, Paging::Complete(_)) {
+        return Err(Problem::parameter(
+            if names.contains(&LIMIT) { LIMIT } else { CURSOR },
+            "only JSON has pages; a file has all rows",
+        ));
+    }
     if !is_json || !matches!(response.status(), StatusCode::OK | StatusCode::BAD_REQUEST) {
         return Ok(response);
     }
@@ -81,28 +86,14 @@ pub(super) async fn page(State(paging): State<Paging>, mut request: Request, nex
     Ok(Response::from_parts(head, body.to_string().into()))
 }
 
-/// Adds the two parameters and `next_cursor` to each list of the OpenAPI document, whose responses have named schemas by now.
+/// Adds `next_cursor` to each list of the OpenAPI document, whose responses have named schemas by now.
 pub(super) fn describe(document: &mut Value) {
-    let parameter = |name: &str, schema: Value, description: &str| {
-        let mut parameter = json!({ "name": name, "in": "query", "required": false, "schema": schema });
-        parameter["description"] = json!(description);
-        parameter
-    };
-    for op in operations::all() {
-        let Some(paging) = op.route.paging else { continue };
-        let operation = &mut document["paths"][op.path]["get"];
-        let mut parameters = operation["parameters"].as_array().cloned().unwrap_or_default();
-        if paging.own_name(LIMIT) != Some(LIMIT) {
-            let own = parameters.iter().find(|one| one["name"].as_str() == paging.own_name(LIMIT));
-            let schema =
-                own.map_or(json!({ "type": "integer", "minimum": 1, "maximum": PAGE_ROWS_MAX }), |own| own["schema"].clone());
-            parameters.push(parameter(LIMIT, schema, "Maximum number of rows. The response then has `next_cursor`."));
-        }
-        parameters.push(parameter(CURSOR, json!({ "type": "string" }), "The `next_cursor` of the previous page."));
-        operation["parameters"] = parameters.into();
-        let reference = operation.pointer("/responses/200/content/application~1json/schema/$ref").and_then(Value::as_str);
-        let pointer = reference.map(|reference| reference.trim_start_matches('#').to_owned());
-        if let Some(schema) = pointer.and_then(|pointer| document.pointer_mut(&pointer)) {
+    let reads = document["paths"].as_object().into_iter().flatten().map(|(_, item)| &item["get"]);
+    let lists = reads.filter(|read| read["parameters"].as_array().into_iter().flatten().any(|one| one["name"] == CURSOR));
+    let references = lists.filter_map(|list| list.pointer("/responses/200/content/application~1json/schema/$ref")?.as_str());
+    let pointers: Vec<_> = references.map(|reference| reference.trim_start_matches('#').to_owned()).collect();
+    for pointer in pointers {
+        if let Some(schema) = document.pointer_mut(&pointer) {
             let description = "Pass as `cursor` to get the next page; null at the end. Only in a response to `limit` or `cursor`.";
             schema["properties"]["next_cursor"] = json!({ "type": ["string", "null"], "description": description });
         }

@@ -254,7 +254,7 @@ pub(super) async fn one(Path((tenant, seat)): Path<(String, String)>, asked: Ask
 }
 
 /// Latest time of a shift's end, in milliseconds since 1970: the year 5138.
-const TIME_MAX_MS: i64 = 100_000_000_000_000;
+const TIME_MAX_MS: i64 = shape::TIME_MS_MAX.cast_signed();
 /// A snooze lasts from a second to a year.
 const SNOOZE_MS: std::ops::RangeInclusive<i64> = 1_000..=365 * 86_400_000;
 /// Why an agent may close a contact without a reply.
@@ -405,7 +405,9 @@ fn read(fields: &Fields, clock: (Timestamp, i64)) -> Result<Act, Problem> {
             }
         }
         Word::TimeOut => SeatAct::TimeOut { claim: claim()? },
-        Word::Snooze => SeatAct::Snooze { claim: claim()?, until: read_time(fields, ("for_ms", SNOOZE_MS), "until", clock)? },
+        Word::Snooze => {
+            SeatAct::Snooze { claim: claim()?, until: read_time(fields, ("for_ms", SNOOZE_MS), ["until", "until_ms"], clock)? }
+        }
         Word::Take => SeatAct::Take { conversation: conversation()?, contact: ContactId(fields.id("contact")?) },
         Word::Close => {
             let reason = fields.word("reason", &CLOSE_REASONS.map(|text| (text, ReasonName::of(text))), None)?;
@@ -480,7 +482,12 @@ pub(super) fn command_shape() -> RefOr<Schema> {
         act(&["leaves_at"], vec![("at_ms", true, shape::integer(0, TIME_MAX_MS.unsigned_abs()))]),
         act(
             &["snooze"],
-            vec![("claim", true, id()), ("for_ms", false, snooze_ms), ("until", false, shape::line(1, TIME_BYTES_MAX))],
+            vec![
+                ("claim", true, id()),
+                ("for_ms", false, snooze_ms),
+                ("until", false, shape::line(1, TIME_BYTES_MAX)),
+                ("until_ms", false, shape::integer(0, shape::TIME_MS_MAX)),
+            ],
         ),
         act(&["take"], vec![("conversation", true, shape::path_parameter("conversation").0), ("contact", true, id())]),
         act(&["close"], vec![("claim", true, id()), ("reason", true, shape::words(&CLOSE_REASONS))]),

@@ -48,6 +48,9 @@ pub(super) fn with_read_only<'a>(fields: &[(&'a str, bool, RefOr<Schema>)], read
     object(&fields)
 }
 
+/// The latest timestamp in a request.
+pub(super) const TIME_MS_MAX: u64 = 100_000_000_000_000;
+
 /// Any integer.
 pub(super) fn whole() -> RefOr<Schema> {
     ObjectBuilder::new().schema_type(Type::Integer).build().into()

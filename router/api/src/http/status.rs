@@ -209,7 +209,7 @@ fn account(account: AccountStatus) -> Value {
         "tenant": account.tenant.0,
         "name": account.name,
         "state": if account.is_failing { "failing" } else { "ok" },
-        "last_error": account.last_error.map(|(message, at_s)| json!({ "message": message, "at_s": at_s })),
+        "last_error": account.last_error.map(|(message, at_s)| json!({ "message": message, "at_s": at_s, "at_ms": at_s * 1_000 })),
         "fetch_age_s": account.fetch_age_s,
         "inbound": BTreeMap::from_iter(account.inbound),
         "replies": BTreeMap::from_iter(account.replies),

@@ -61,23 +61,40 @@ pub(super) struct Orders {
     total: usize,
     /// Earliest deadline first.
     orders: Vec<Order>,
+    /// Pass as `after` to get the next page; null at the end.
+    next: Option<String>,
 }
 
 /// GET the orders.
 pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Orders>, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &["max", "names"])?;
+    let (tenant, query) = asked.read_at(&tenant, &["after", "max", "names"])?;
     let max = query.integer("max", 1..=ROWS_MAX, 100)? as usize;
+    let invalid = || Problem::parameter("after", "expected `next` of the previous page");
+    let after = query.value("after").map(|text| position_of(text).ok_or_else(invalid)).transpose()?;
     let with_names = query.switch("names")? && asked.api.shows_attributes(&asked.headers);
     let names = Names::read(&asked.api, tenant).await?;
     let found = asked.api.node(tenant).query(tenant, Tenant::orders).await;
     let mut found = found.map_err(|error| Problem::of_port(&error))?;
     let total = found.len();
-    found.sort_by_key(|order| (order.due, order.contact));
+    found.retain(|order| Some(position(order)) > after);
+    found.sort_by_key(position);
+    let next = (found.len() > max).then(|| position(&found[max - 1])).map(|(due_ms, contact)| format!("{due_ms}-{contact}"));
     found.truncate(max);
     let wanted: Vec<_> = found.iter().filter(|_| with_names).map(|order| order.from).collect();
     let named = summaries::read(&asked.api, tenant, wanted).await;
     let name = |order: &OrderView| named.get(&order.from)?.customer_name.clone();
-    Ok(Json(Orders { total, orders: found.iter().map(|order| row(order, &names, name(order))).collect() }))
+    Ok(Json(Orders { total, orders: found.iter().map(|order| row(order, &names, name(order))).collect(), next }))
+}
+
+/// Its place in the list.
+fn position(order: &OrderView) -> (u64, u64) {
+    (order.due.0, order.contact.0)
+}
+
+fn position_of(cursor: &str) -> Option<(u64, u64)> {
+    let (due_ms, contact) = cursor.split_once('-')?;
+    let number = |text: &str| text.parse().ok().filter(|_| !text.starts_with('+'));
+    number(due_ms).zip(number(contact))
 }
 
 fn row(order: &OrderView, names: &Names, customer_name: Option<String>) -> Order {

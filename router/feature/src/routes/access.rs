@@ -7,6 +7,8 @@ use tidegate_store::auth::{Permission, Role};
 pub enum Access {
     /// It needs no token.
     Anybody,
+    /// Its handler knows the caller by other means, such as a desk token. Only the router's own routes can.
+    OfHandler,
     /// The roles with this permission.
     Permission(Permission),
     /// The roles with both.
@@ -26,6 +28,7 @@ impl Access {
     pub fn admits(self, role: Role, has_seat: bool) -> bool {
         match self {
             Self::Anybody => true,
+            Self::OfHandler => false,
             Self::Permission(permission) => role.may(permission),
             Self::Both(first, second) => role.may(first) && role.may(second),
             Self::Roles(roles) => roles.contains(&role),
@@ -33,6 +36,11 @@ impl Access {
             Self::SeatOr(permission) => has_seat || role.may(permission),
             Self::Desk => has_seat && (role.may(Permission::ActAsOwnSeat) || role.may(Permission::ActAtAnySeat)),
         }
+    }
+
+    /// The one permission that it asks for.
+    pub fn permission(self) -> Option<Permission> {
+        if let Self::Permission(permission) = self { Some(permission) } else { None }
     }
 
     /// The roles that may call without a seat.
@@ -44,7 +52,7 @@ impl Access {
     pub(super) fn security(self) -> Option<(&'static str, String)> {
         let roles = self.roles().map(|role| format!("`{role}`")).collect::<Vec<_>>().join(", ");
         Some(match self {
-            Self::Anybody => return None,
+            Self::Anybody | Self::OfHandler => return None,
             Self::Permission(permission) => ("platform_token", format!("Needs the permission `{permission}`: {roles}.")),
             Self::Both(..) | Self::Roles(_) => ("platform_token", format!("Needs one of the roles {roles}.")),
             Self::SeatOr(_) => ("platform_token", format!("Needs a seat, or one of the roles {roles}.")),

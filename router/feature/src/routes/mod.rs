@@ -1,16 +1,18 @@
-//! How a feature declares a [`Route`] of a tenant: who may call it, its audit action, its schemas, its handler and where that runs.
+//! A feature's routes. A [`Route`] is [`Declared`] like any other, and its handler can also run on the leader.
 //!
 //! A [`RouteGroup`] describes its routes in the OpenAPI document, and binds them to the feature's state as [`Endpoint`]s. The API gives
 //! those authentication, rates, the audit log, limits on bodies and idempotency keys.
 
 mod access;
 mod conventions;
+mod declaration;
 mod request;
 #[cfg(test)]
 mod tests;
 
 pub use access::Access;
-pub use conventions::{PAGE_ROWS_MAX, Paging, with_condition_headers};
+pub use conventions::{Conditions, PAGE_ROWS_MAX, Paging};
+pub use declaration::{Declaration, Declared, PathParameter};
 pub use request::{Reply, Request, person_id};
 
 use crate::forwarded::{FORWARDED_BYTES_MAX, Topic};
@@ -21,66 +23,24 @@ use tidegate_http::operation::Operation;
 use tidegate_http::schema::{any_text, decimal, pattern};
 use tidegate_model::Millis;
 use tidegate_model::port::BoxFuture;
-use utoipa::openapi::path::HttpMethod;
 use utoipa::openapi::tag::TagBuilder;
 use utoipa::openapi::{OpenApi, RefOr, Schema};
 
 /// The longest `Idempotency-Key`, in bytes.
 pub const KEY_BYTES_MAX: usize = 128;
-const BODY_BYTES_MAX: usize = 16 << 10;
 
 pub(crate) type Handler = Arc<dyn Fn(Request) -> BoxFuture<Result<Reply, Problem>> + Send + Sync>;
 
-/// It gets the status of a response with a body.
-type Description = Box<dyn FnOnce(Operation, u16) -> Operation>;
 type UnboundHandler<S> = Box<dyn Fn(Arc<S>, Request) -> BoxFuture<Result<Reply, Problem>> + Send + Sync>;
 
-/// Gives the schema and the description of a parameter in a path.
-pub type PathParameter = fn(&str) -> (RefOr<Schema>, &'static str);
-
-/// A route whose handler takes a feature's state `S`.
-#[must_use]
-pub struct Route<S> {
-    declared: Declaration,
-    /// They run only for the document, because schemas are slow to build.
-    descriptions: Vec<Description>,
-    handler: UnboundHandler<S>,
-}
-
-/// What the API needs to know of a route.
-pub struct Declaration {
-    /// Its method.
-    pub method: &'static str,
-    /// Its whole path, which has the parameter `{tenant}`. It is empty if only other nodes call it.
-    pub path: &'static str,
-    /// Its id in the OpenAPI document and between nodes.
-    pub name: &'static str,
-    /// Who may call it.
-    pub access: Access,
-    /// Its name in the audit log.
-    pub action: Option<&'static str>,
-    /// Its largest body.
-    pub body_bytes_max: usize,
-    /// How it pages, if it is a list.
-    pub paging: Option<Paging>,
-    /// The fields that its ETag covers, if it is a read that has one.
-    pub etag: Option<&'static [&'static str]>,
-    /// The path of the read whose ETag a write's conditions are held against. A write without one refuses them.
-    pub changes: Option<&'static str>,
-    summary: &'static str,
-    has_optional_body: bool,
-    /// Of a response with a body.
-    status: u16,
-    queries: Vec<&'static str>,
-    /// None if it runs on the node that is asked.
-    topic: Option<Topic>,
-}
+/// A route of a tenant whose handler takes a feature's state `S`.
+pub type Route<S> = Declared<UnboundHandler<S>>;
 
 /// The routes of one feature.
 #[must_use]
 pub struct RouteGroup<S> {
-    tag: &'static str,
-    description: Option<&'static str>,
+    /// A tag that it adds to the document, with its description.
+    tag: Option<(&'static str, &'static str)>,
     path_parameter: PathParameter,
     routes: Vec<Route<S>>,
 }
@@ -101,23 +61,9 @@ impl<S: Send + Sync + 'static> Route<S> {
         access: Access,
         handler: impl Fn(Arc<S>, Request) -> F + Send + Sync + 'static,
     ) -> Self {
-        let declared = Declaration {
-            method,
-            path,
-            name: "",
-            access,
-            action: None,
-            body_bytes_max: BODY_BYTES_MAX,
-            paging: None,
-            etag: None,
-            changes: None,
-            summary: "",
-            has_optional_body: false,
-            status: 200,
-            queries: Vec::new(),
-            topic: None,
-        };
-        Self { declared, descriptions: Vec::new(), handler: Box::new(move |state, request| Box::pin(handler(state, request))) }
+        let mut route = Self::with_handler(method, path, access, Box::new(move |state, request| Box::pin(handler(state, request))));
+        route.declared.is_keyed = method != "GET";
+        route
     }
 
     /// A route on the leader that only nodes call, through [`Leader::call`].
@@ -126,26 +72,7 @@ impl<S: Send + Sync + 'static> Route<S> {
         topic: Topic,
         handler: impl Fn(Arc<S>, Request) -> F + Send + Sync + 'static,
     ) -> Self {
-        Self::new("POST", "", Access::Roles(&[]), handler).named(name, "").on_leader(topic)
-    }
-
-    /// Its unique id, and what it does in one line.
-    pub fn named(mut self, name: &'static str, summary: &'static str) -> Self {
-        self.declared.name = name;
-        self.declared.summary = summary;
-        self
-    }
-
-    /// Replaces who may call it.
-    pub fn access(mut self, access: Access) -> Self {
-        self.declared.access = access;
-        self
-    }
-
-    /// Each call is in the audit log before it is carried out.
-    pub fn audited(mut self, action: &'static str) -> Self {
-        self.declared.action = Some(action);
-        self
+        Self::new("POST", "", Access::Roles(&[]), handler).named("", name, "").on_leader(topic)
     }
 
     /// Runs it on the leader of the first cell. Only a `GET` is sent again when its reply is lost.
@@ -160,86 +87,27 @@ impl<S: Send + Sync + 'static> Route<S> {
         self
     }
 
-    /// It is a list that takes `limit`, up to `rows_max`, and `cursor`.
-    pub fn paged_by(mut self, paging: Paging, rows_max: u64) -> Self {
-        self.declared.paging = Some(paging);
-        self.described(move |operation| paging.with_parameters(operation, rows_max))
-    }
-
-    /// It is a list whose handler returns all rows in this field.
-    pub fn lists(self, field: &'static str) -> Self {
-        self.paged_by(Paging::Complete(field), PAGE_ROWS_MAX)
-    }
-
-    /// Its response has an ETag, which covers these fields. Call it after the response is described.
-    pub fn tagged(mut self, fields: &'static [&'static str]) -> Self {
-        self.declared.etag = Some(fields);
-        self.described(|operation| operation.with_header("ETag", "For `If-Match`."))
-    }
-
-    /// It changes what the [tagged](Self::tagged) read with this path returns. Its own path begins with that one.
-    pub fn changes(mut self, path: &'static str) -> Self {
-        self.declared.changes = Some(path);
-        self.described(move |operation| {
-            with_condition_headers(operation, &format!("The `ETag` of `GET {path}`. Do this only if it is still the same."))
-        })
-    }
-
-    /// All fields of its body are optional, so a missing one is read as `{}`.
-    pub fn optional_body(mut self) -> Self {
-        self.declared.has_optional_body = true;
-        self.described(Operation::optional_body)
-    }
-
     /// It answers 201 in place of 200.
     pub fn creates(mut self) -> Self {
         self.declared.status = 201;
         self
     }
 
-    /// An optional parameter of the query that takes any text. Those that are not declared are refused.
-    pub fn query(self, name: &'static str, description: &'static str) -> Self {
-        self.typed_query(name, any_text, description)
-    }
-
-    /// As [`Self::query`], with a schema.
-    pub fn typed_query(mut self, name: &'static str, schema: fn() -> RefOr<Schema>, description: &'static str) -> Self {
-        self.declared.queries.push(name);
-        self.described(move |operation| operation.query(name, schema(), description))
-    }
-
-    /// Adds its bodies, its own problems and any explanation to the document.
-    pub fn described(self, describe: impl FnOnce(Operation) -> Operation + 'static) -> Self {
-        self.described_with_status(|operation, _| describe(operation))
-    }
-
-    /// As [`Self::described`], with the status that [`Self::creates`] may change later.
-    pub fn described_with_status(mut self, describe: impl FnOnce(Operation, u16) -> Operation + 'static) -> Self {
-        self.descriptions.push(Box::new(describe));
-        self
-    }
-
     /// The same route for a state that has `S` as a part.
     pub fn within<T: 'static>(self, part: fn(&T) -> Arc<S>) -> Route<T> {
-        let Self { declared, descriptions, handler } = self;
-        Route { declared, descriptions, handler: Box::new(move |whole, request| handler(part(&whole), request)) }
+        self.map_handler(|handler| Box::new(move |whole: Arc<T>, request| handler(part(&whole), request)) as UnboundHandler<T>)
     }
 }
 
 impl<S: Send + Sync + 'static> RouteGroup<S> {
-    /// Routes under a tag that the OpenAPI document has already.
-    pub fn new(tag: &'static str, routes: impl IntoIterator<Item = Route<S>>) -> Self {
-        Self { tag, description: None, path_parameter, routes: routes.into_iter().collect() }
+    /// These routes.
+    pub fn new(routes: impl IntoIterator<Item = Route<S>>) -> Self {
+        Self { tag: None, path_parameter, routes: routes.into_iter().collect() }
     }
 
-    /// That of a feature without routes.
-    pub fn empty() -> Self {
-        Self::new("", [])
-    }
-
-    /// Adds its tag to the document.
-    pub fn described(self, description: &'static str) -> Self {
-        Self { description: Some(description), ..self }
+    /// Adds a tag to the document.
+    pub fn with_tag(self, name: &'static str, description: &'static str) -> Self {
+        Self { tag: Some((name, description)), ..self }
     }
 
     /// Describes the parameters in its paths, in place of [`path_parameter`].
@@ -249,26 +117,18 @@ impl<S: Send + Sync + 'static> RouteGroup<S> {
 
     /// Adds the routes to a document.
     pub fn describe(self, document: &mut OpenApi) {
-        if let Some(description) = self.description {
-            document.tags.get_or_insert_default().push(TagBuilder::new().name(self.tag).description(Some(description)).build());
+        if let Some((name, description)) = self.tag {
+            document.tags.get_or_insert_default().push(TagBuilder::new().name(name).description(Some(description)).build());
         }
-        let mut lists = Vec::new();
         for route in self.routes.into_iter().filter(|route| !route.declared.path.is_empty()) {
-            lists.extend(route.declared.paging.map(|_| route.declared.path));
-            let operation = route.declared.operation(self.tag, self.path_parameter);
-            let status = route.declared.status;
-            route.descriptions.into_iter().fold(operation, |operation, describe| describe(operation, status)).describe(document);
-        }
-        // Last, because each operation that returns a schema writes it anew.
-        for path in lists {
-            conventions::add_next_cursor(document, path);
+            route.describe(document, self.path_parameter, describe_admission);
         }
     }
 
     /// Serves the routes for as long as `state` lives, to other nodes too. Returns those of the HTTP API.
     pub fn bind(self, state: &Arc<S>, leader: &Arc<Leader>) -> Vec<Endpoint> {
         let mut endpoints = Vec::new();
-        for Route { mut declared, handler, .. } in self.routes {
+        for Declared { mut declared, handler, .. } in self.routes {
             let state = Arc::downgrade(state);
             let handler: Handler = Arc::new(move |request| match state.upgrade() {
                 Some(state) => handler(state, request),
@@ -292,33 +152,25 @@ impl<S: Send + Sync + 'static> RouteGroup<S> {
     }
 }
 
-impl Declaration {
-    fn operation(&self, tag: &'static str, path_parameter: PathParameter) -> Operation {
-        let method = match self.method {
-            "POST" => HttpMethod::Post,
-            "PUT" => HttpMethod::Put,
-            "PATCH" => HttpMethod::Patch,
-            "DELETE" => HttpMethod::Delete,
-            _ => HttpMethod::Get,
-        };
-        let mut operation = Operation::new(method, self.path, (), path_parameter)
-            .named(tag, self.name, self.summary)
-            .problems(&["bad-parameter", "unknown-parameter", "too-large", "no-such-route"])
-            .problems(&["unknown-tenant", "tenant-suspended", "tenant-deleted", "rate-limited", "busy", "timeout", "internal"])
-            .problems(if self.action.is_some() { &["audit-failed"] } else { &[] });
-        let Some((scheme, who)) = self.access.security() else { return operation };
-        if self.method != "GET" {
-            let says =
-                "Identifies this write. A retry with the same key on the same path is applied once and gets the original response.";
-            let key = pattern(format!("^[!-~]{{1,{KEY_BYTES_MAX}}}$"));
-            operation = operation.header("Idempotency-Key", key, says).problems(&[
-                "idempotency-conflict",
-                "idempotency-under-way",
-                "changed",
-            ]);
-        }
-        operation.secured(scheme, who).problems(&["unauthorised", "forbidden"])
+/// Describes what the API does before any feature's handler runs.
+fn describe_admission(declared: &Declaration, operation: Operation) -> Operation {
+    let mut operation = operation.problems(&["bad-parameter", "unknown-parameter", "too-large", "no-such-route"]).problems(&[
+        "unknown-tenant",
+        "tenant-suspended",
+        "tenant-deleted",
+        "rate-limited",
+        "busy",
+        "timeout",
+        "internal",
+    ]);
+    let Some((scheme, who)) = declared.access.security() else { return operation };
+    if declared.is_keyed {
+        let says =
+            "Identifies this write. A retry with the same key on the same path is applied once and gets the original response.";
+        let key = pattern(format!("^[!-~]{{1,{KEY_BYTES_MAX}}}$"));
+        operation = operation.header("Idempotency-Key", key, says).problems(&["idempotency-conflict", "idempotency-under-way"]);
     }
+    operation.secured(scheme, who).problems(&["unauthorised", "forbidden"])
 }
 
 /// The [`PathParameter`] of `{tenant}`, and of ids that an earlier response gave.
@@ -333,7 +185,7 @@ impl Endpoint {
     /// Runs an admitted request where its route belongs.
     pub async fn call(&self, mut request: Request) -> Result<Reply, Problem> {
         let declared = &self.declared;
-        if let Some((name, _)) = request.query.iter().find(|(name, _)| !declared.queries.contains(&name.as_str())) {
+        if let Some((name, _)) = request.query.iter().find(|(name, _)| declared.queries.iter().all(|(known, _)| known != name)) {
             let name: String = name.chars().filter(|c| !c.is_control()).take(64).collect();
             let problem = request.problem(
                 "unknown-parameter",

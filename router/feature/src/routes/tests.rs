@@ -13,9 +13,13 @@ async fn echo(name: Arc<String>, request: Request) -> Result<Reply, Problem> {
 }
 
 fn notes() -> RouteGroup<String> {
-    let read = Route::new("GET", NOTES, Access::Anybody, echo).named("listNotes", "List notes").query("colour", "Only these.");
-    let write = Route::new("POST", NOTES, Access::Permission(Permission::Simulate), echo).named("addNote", "Add a note");
-    RouteGroup::new("notes", [read, write.audited("note.add").creates().on_leader(TOPIC), Route::internal("count", TOPIC, echo)])
+    let read = Route::new("GET", NOTES, Access::Anybody, echo).named("notes", "listNotes", "List notes").query(
+        "colour",
+        any_text(),
+        "Only these.",
+    );
+    let write = Route::new("POST", NOTES, Access::Permission(Permission::Simulate), echo).named("notes", "addNote", "Add a note");
+    RouteGroup::new([read, write.audited("note.add").creates().on_leader(TOPIC), Route::internal("count", TOPIC, echo)])
 }
 
 fn request(endpoint: &Endpoint, query: &[(&str, &str)]) -> Request {

@@ -68,24 +68,24 @@ pub(super) fn all() -> RouteGroup<Cards> {
     let records = |cards: Arc<Cards>, request: Request| async move { Reply::json(&cards.records(request.tenant).await?) };
     let routes = [
         Route::new("GET", "/v1/tenants/{tenant}/conversations/{conversation}/cards", Access::Desk, suggest)
-            .named("suggestCards", "Suggest what to do next in a conversation")
-            .query("except", "The cards that the agent has used or dismissed, separated by commas.")
+            .named("cards", "suggestCards", "Suggest what to do next in a conversation")
+            .query("except", any_text(), "The cards that the agent has used or dismissed, separated by commas.")
             .described(|operation| {
                 operation.says("Each card counts as shown, once for the contact.").answers::<ActionCardList>(200, "The cards.")
             }),
         note(Verdict::Used, "/v1/tenants/{tenant}/cards/{card}/contacts/{contact}/used")
-            .named("noteCardUsed", "Record that a card was used")
+            .named("cards", "noteCardUsed", "Record that a card was used")
             .audited("card.use"),
         note(Verdict::Dismissed, "/v1/tenants/{tenant}/cards/{card}/contacts/{contact}/dismissed")
-            .named("noteCardDismissed", "Record that a card was dismissed")
+            .named("cards", "noteCardDismissed", "Record that a card was dismissed")
             .audited("card.dismiss"),
         Route::new("GET", "/v1/tenants/{tenant}/cards", Access::Permission(Permission::ReadWebhooks), records)
-            .named("listCardRecords", "List how each card has done")
+            .named("cards", "listCardRecords", "List how each card has done")
             .lists("cards")
             .described(|operation| operation.answers::<CardRecordList>(200, "The complete list.")),
     ];
-    RouteGroup::new("cards", routes.map(|route| route.body_bytes_max(1 << 10)))
-        .described("Next-best action at the desk. Rules are declared as resources of the kind `card`.")
+    RouteGroup::new(routes.map(|route| route.body_bytes_max(1 << 10)))
+        .with_tag("cards", "Next-best action at the desk. Rules are declared as resources of the kind `card`.")
         .path_parameters(|name| match name {
             "conversation" => (pattern("^[0-9a-fA-F]{1,32}$"), "The conversation id."),
             "contact" => (pattern(decimal(u64::MAX)), "The contact in which the card was shown."),

@@ -32,6 +32,8 @@ pub(super) struct Idle {
     pub(super) detail: Option<String>,
     /// When it is checked again, in milliseconds since 1970.
     pub(super) until: Option<u64>,
+    /// The same.
+    until_ms: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
@@ -64,11 +66,11 @@ impl From<Wait> for Reason {
 
 impl Reason {
     pub(super) const fn idle(self) -> Idle {
-        Idle { reason: self, text: String::new(), detail: None, until: None }
+        Idle { reason: self, text: String::new(), detail: None, until: None, until_ms: None }
     }
 
     pub(super) fn until(self, at_ms: u64) -> Idle {
-        Idle { until: Some(at_ms), ..self.idle() }
+        Idle { until: Some(at_ms), until_ms: Some(at_ms), ..self.idle() }
     }
 }
 

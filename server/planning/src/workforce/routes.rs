@@ -5,6 +5,7 @@ use super::{PREFIX, Workforce};
 use std::sync::{Arc, LazyLock};
 use tidegate_feature::internal::{Access, Paging, Reply, Request, Route, RouteGroup, Topic};
 use tidegate_http::Problem;
+use tidegate_http::schema::{any_text, integer};
 use tidegate_model::Millis;
 use tidegate_router::auth::{Permission, Role};
 use tidegate_services::internal::{describe_handler, problem, reply};
@@ -20,14 +21,16 @@ pub(super) fn all() -> RouteGroup<Workforce> {
     static PATHS: LazyLock<Vec<String>> =
         LazyLock::new(|| library::operations().iter().map(|operation| format!("{PREFIX}{}", operation.path)).collect());
     let routes = library::operations().iter().zip(PATHS.iter()).map(|(operation, path)| route(operation, path));
-    RouteGroup::new("workforce", routes)
-        .described("Forecasts, schedules, agents' requests, adherence and the day's plan. Texts follow `Accept-Language`.")
+    RouteGroup::new(routes).with_tag(
+        "workforce",
+        "Forecasts, schedules, agents' requests, adherence and the day's plan. Texts follow `Accept-Language`.",
+    )
 }
 
 fn route(operation: &'static Operation, path: &'static str) -> Route<Workforce> {
     let handler = move |workforce: Arc<Workforce>, request| workforce.serve(operation, request);
     let mut route = Route::new(operation.method, path, access(operation.access), handler)
-        .named(operation.name, operation.summary)
+        .named("workforce", operation.name, operation.summary)
         .on_leader(TOPIC)
         .body_bytes_max(operation.body_bytes_max())
         .described(move |described| {
@@ -43,14 +46,15 @@ fn route(operation: &'static Operation, path: &'static str) -> Route<Workforce> 
         route = route.lists(field);
     }
     if operation.is_paged {
-        route = route.paged_by(Paging::Next("before", "max"), PAGE_ROWS_MAX);
+        let description = "Maximum number of rows. The response then has `next_cursor`.";
+        route = route.paged_by(Paging::Next("before", "max")).query("limit", integer(1, PAGE_ROWS_MAX), description);
     }
     if operation.has_revision {
         route = route.tagged(&["revision"]);
     } else if library::operations().iter().any(|read| read.has_revision && read.path == operation.path) {
         route = route.changes(path);
     }
-    operation.queries.iter().fold(route, |route, (name, description)| route.query(name, description))
+    operation.queries.iter().fold(route, |route, (name, description)| route.query(name, any_text(), description))
 }
 
 fn access(access: library::Access) -> Access {

@@ -18,7 +18,7 @@ use tidegate_model::{SeatId, TenantId};
 use tidegate_people::internal::{Customer, EMAIL_BYTES_MAX, Error, Identity, actor};
 
 /// Contacts on a desk's page.
-const DESK_PAGE: usize = 20;
+pub(super) const DESK_PAGE: u64 = 20;
 
 async fn page(
     api: &Api,
@@ -87,9 +87,11 @@ pub(super) async fn served_contacts(
     headers: HeaderMap,
 ) -> Result<Json<HistoryPage>, Problem> {
     let (tenant, customer) = served(&api, &headers, &conversation, "customer.contacts").await?;
-    let (after, mut wanted) = (Query::read(query.as_deref(), &["after"])?.after()?, Search::default());
-    (wanted.with_items, wanted.max) = (true, DESK_PAGE);
-    page(&api, tenant, &customer, after, wanted).await
+    let query = Query::read(query.as_deref(), &["after", "max"])?;
+    let mut wanted = Search::default();
+    wanted.with_items = true;
+    wanted.max = query.integer("max", 1..=DESK_PAGE, DESK_PAGE)? as usize;
+    page(&api, tenant, &customer, query.after()?, wanted).await
 }
 
 /// An agent cannot list customers, so the other one is named by a whole address or number.

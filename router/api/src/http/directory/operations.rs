@@ -128,6 +128,8 @@ fn for_desks() -> [Op; 3] {
         .answers::<CustomerView>(200, "The customer.");
     let contacts = paged(get("/v1/desk/conversations/{conversation}/customer/contacts", contacts::served_contacts))
         .named("desk", "deskCustomerContacts", "List that customer's contacts on all channels")
+        .query("max", shape::integer(1, contacts::DESK_PAGE), "Contacts on a page; the default is 20.")
+        .paged()
         .answers::<HistoryPage>(200, "Up to 20 contacts with their transcripts, newest first.")
         .problems(&["history-unavailable"]);
     let merge = put("/v1/desk/conversations/{conversation}/customer/merge", contacts::merge_served)
@@ -145,7 +147,7 @@ fn for_desks() -> [Op; 3] {
 
 pub(in crate::http) fn operations() -> Vec<Op> {
     let declare = |op: Op| {
-        let of_one: &[_] = if op.path.contains("{customer}") { &["unknown-customer", "ambiguous-customer"] } else { &[] };
+        let of_one: &[_] = if op.declared.path.contains("{customer}") { &["unknown-customer", "ambiguous-customer"] } else { &[] };
         op.problems(of_one).problems(&["no-such-route", "no-keys", "unknown-parameter", "busy", "closed", "internal"])
     };
     reads().into_iter().chain(writes()).chain(for_desks()).map(declare).collect()

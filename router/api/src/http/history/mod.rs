@@ -10,6 +10,7 @@ mod tenures;
 use super::checks::{self, Query};
 use super::names::Names;
 use super::op::Op;
+use super::shape::TIME_MS_MAX;
 use super::{Api, shape};
 use jiff::tz::TimeZone;
 use std::collections::BTreeMap;
@@ -152,11 +153,18 @@ impl Context {
 }
 
 /// The parameters that reports and search share.
-const FILTERS: [&str; 7] = ["from", "to", "zone", "queue", "channel", "agent", "agent_at"];
+const FILTERS: [&str; 9] = ["from", "to", "from_ms", "to_ms", "zone", "queue", "channel", "agent", "agent_at"];
 
-fn with_filters(op: Op) -> Op {
+/// Declares the parameters that [`time`] reads.
+pub(super) fn with_range(op: Op) -> Op {
     op.query("from", shape::any_text(), "The start: an RFC 3339 time, or a date in `zone`.")
         .query("to", shape::any_text(), "The end: an RFC 3339 time, which is excluded, or a date in `zone`, which is included.")
+        .query("from_ms", shape::integer(0, TIME_MS_MAX), "The start, in place of `from`.")
+        .query("to_ms", shape::integer(0, TIME_MS_MAX), "The end, which is excluded, in place of `to`.")
+}
+
+fn with_filters(op: Op) -> Op {
+    with_range(op)
         .query("zone", shape::any_text(), "An IANA time zone, such as `Asia/Shanghai`. The default is `UTC`.")
         .query("queue", shape::any_text(), "Only this queue.")
         .query("channel", shape::any_text(), "Only the account of this name or number, or those of this kind, such as `email`.")
@@ -185,9 +193,15 @@ fn zoned(at: Timestamp, zone: &TimeZone) -> jiff::Zoned {
     jiff::Timestamp::from_millisecond(at.0.cast_signed()).unwrap_or_default().to_zoned(zone.clone())
 }
 
-/// `from` or `to`.
+/// `from` or `to`, as text or else under the same name with `_ms`.
 pub(super) fn time(query: &Query<'_>, name: &'static str, zone: &TimeZone) -> Result<Option<Timestamp>, Problem> {
-    let Some(text) = query.text(name)? else { return Ok(None) };
+    let name_ms = format!("{name}_ms");
+    let text = match (query.text(name)?, query.value(&name_ms)) {
+        (None, None) => return Ok(None),
+        (None, Some(_)) => return query.integer(&name_ms, 0..=TIME_MS_MAX, 0).map(|ms| Some(Timestamp(ms))),
+        (Some(_), Some(_)) => return Err(Problem::parameter(name, format!("give either {name} or {name_ms}, not both"))),
+        (Some(text), None) => text,
+    };
     let read = || match text.parse::<jiff::civil::Date>() {
         Ok(day) if text.len() == 10 => midnight(if name == "to" { day.tomorrow().ok()? } else { day }, zone),
         _ => u64::try_from(text.replace(' ', "+").parse::<jiff::Timestamp>().ok()?.as_millisecond()).ok().map(Timestamp),

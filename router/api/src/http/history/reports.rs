@@ -7,6 +7,7 @@ mod lists;
 mod recent;
 mod request;
 mod responses;
+mod standard_fields;
 mod stays;
 
 use super::Context;

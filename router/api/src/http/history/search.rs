@@ -74,6 +74,8 @@ struct PastContact {
     customer: Option<String>,
     /// Decimal string.
     account: String,
+    /// The same as a number.
+    account_id: u32,
     /// The account's name.
     channel: Option<String>,
     /// Its last queue.
@@ -87,6 +89,8 @@ struct PastContact {
     /// Null while it is open.
     ended_ms: Option<u64>,
     /// How it ended.
+    exit: Option<&'static str>,
+    /// The earlier name of `exit`.
     outcome: Option<&'static str>,
     /// With `refused`, `cancelled` or `not_connected`: why.
     reason: Option<String>,
@@ -190,7 +194,8 @@ pub(super) fn operations() -> Vec<Op> {
         .query("q", shape::any_text(), "Words and numbers that all occur in a contact's messages, senders or file names.")
         .query("conversation", shape::path_parameter("conversation").0, "Only this conversation.")
         .query("reference", shape::any_text(), "Only ended contacts with this reference.")
-        .query("outcome", shape::words(&ALL_OUTCOMES.map(Exit::slug)), "Only contacts that ended in this way.")
+        .query("exit", shape::words(&ALL_OUTCOMES.map(Exit::slug)), "Only contacts that ended in this way.")
+        .query("outcome", shape::words(&ALL_OUTCOMES.map(Exit::slug)), "The earlier name of `exit`.")
         .query("direction", shape::words(&DIRECTIONS.map(Direction::slug)), "Only contacts of this direction.")
         .query("tag", shape::any_text(), "Only contacts with this tag. It needs the permission to read transcripts.")
         .query("no_queue", shape::switch(), "Only contacts that have no queue.")
@@ -225,6 +230,7 @@ async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<History
             customers::FORM,
             "conversation",
             "reference",
+            "exit",
             "outcome",
             "direction",
             "items",
@@ -246,7 +252,11 @@ async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<History
     let readings = customers::in_query(tenant, &query)?;
     wanted.conversation = query.value("conversation").map(checks::conversation).transpose()?;
     wanted.reference = query.text("reference")?;
-    wanted.outcome = query.choice("outcome", &ALL_OUTCOMES.map(|exit| (exit.slug(), exit)))?;
+    let exits = ALL_OUTCOMES.map(|exit| (exit.slug(), exit));
+    wanted.outcome = match (query.choice("exit", &exits)?, query.choice("outcome", &exits)?) {
+        (Some(_), Some(_)) => return Err(Problem::parameter("outcome", "give either exit or outcome, not both")),
+        (exit, outcome) => exit.or(outcome),
+    };
     wanted.direction = query.choice("direction", &DIRECTIONS.map(|direction| (direction.slug(), direction)))?;
     wanted.ids = Some(query.after()?).filter(|after| *after > 0).map(|after| 0..after);
     wanted.max = query.integer("max", 1..=PAGE_MAX, 50)? as usize;
@@ -372,6 +382,7 @@ fn row(Found { contact, segments, snippet, data, .. }: Found, context: &Context,
         conversation: id_text(contact.conversation),
         customer: (!contact.customer.is_none()).then(|| format!("{:016x}", contact.customer.0)),
         account: contact.account.0.to_string(),
+        account_id: contact.account.0,
         channel: context.account(contact.account),
         queue: name(contact.queue.0),
         class: name(contact.class.0),
@@ -379,6 +390,7 @@ fn row(Found { contact, segments, snippet, data, .. }: Found, context: &Context,
         requested_ms: ms(contact.requested_at),
         assigned_ms: ms(contact.assigned_at),
         ended_ms: ms(contact.ended_at),
+        exit: contact.exit.map(Exit::slug),
         outcome: contact.exit.map(Exit::slug),
         reason: contact.exit.and_then(|exit| name(exit.reason().0)),
         agent: (!contact.agent.is_none()).then(|| contact.agent.0.to_string()),

@@ -1,6 +1,7 @@
 //! Times in requests: a task's start and timeout, and any time that may be given as a delay or as a date.
 
 use crate::http::json::Fields;
+use crate::http::shape::TIME_MS_MAX;
 use std::ops::RangeInclusive;
 use tidegate_http::Problem;
 use tidegate_model::input::FirstOwner;
@@ -25,13 +26,14 @@ pub(super) struct Times {
 impl Times {
     /// Whether a request has any of their fields.
     pub(super) fn are_in(fields: &Fields) -> bool {
-        ["start_at", "start_in_ms", "timeout_ms"].into_iter().any(|name| fields.has(name))
+        ["start_at", "start_at_ms", "start_in_ms", "timeout_ms"].into_iter().any(|name| fields.has(name))
     }
 
     pub(super) fn read(fields: &Fields, with: FirstOwner, clock: Clock) -> Result<Self, Problem> {
-        let starts_at = read_time(fields, ("start_in_ms", START_IN_MS), "start_at", clock)?;
+        let starts_at = read_time(fields, ("start_in_ms", START_IN_MS), ["start_at", "start_at_ms"], clock)?;
         if starts_at.is_some_and(|at| at.since(clock.0) > TASK_DURATION_MAX) {
-            return Err(Problem::field("/start_at", "expected a time at most 366 days from now"));
+            let field = if fields.has("start_at_ms") { "/start_at_ms" } else { "/start_at" };
+            return Err(Problem::field(field, "expected a time at most 366 days from now"));
         }
         if starts_at.is_some() && with == FirstOwner::Bot {
             return Err(Problem::field("/with", "a contact with a start time cannot begin with a bot"));
@@ -41,20 +43,27 @@ impl Times {
     }
 }
 
-/// The log time that a request names, as milliseconds from now in the field `delay` or as an RFC 3339 time in the field `date`.
+/// The log time that a request names: as milliseconds from now in the field `delay`, as an RFC 3339 time in `date`, or as a timestamp in
+/// `date_ms`.
 pub(in crate::http) fn read_time(
     fields: &Fields,
     (delay, range): (&'static str, RangeInclusive<i64>),
-    date: &'static str,
+    [date, date_ms]: [&'static str; 2],
     (now, offset_ms): Clock,
 ) -> Result<Option<Timestamp>, Problem> {
-    match (fields.has(delay), fields.optional_text(date, 1..=TIME_BYTES_MAX)?) {
-        (false, None) => Ok(None),
-        (true, Some(_)) => Err(Problem::field(format!("/{date}"), format!("give either {delay} or {date}, not both"))),
-        (true, None) => Ok(Some(now + Millis(fields.integer(delay, range, None)?.unsigned_abs()))),
-        (false, Some(text)) => match text.parse::<jiff::Timestamp>() {
-            Ok(real) => Ok(Some(Timestamp(real.as_millisecond().max(0).unsigned_abs()).shifted(offset_ms.saturating_neg()))),
-            Err(_) => Err(Problem::field(format!("/{date}"), "expected an RFC 3339 time, such as 2030-01-31T09:00:00+08:00")),
+    let only_one = |name: &str| Problem::field(format!("/{name}"), format!("give only one of {delay}, {date} and {date_ms}"));
+    let real_ms = match (fields.has(delay), fields.optional_text(date, 1..=TIME_BYTES_MAX)?, fields.has(date_ms)) {
+        (false, None, false) => return Ok(None),
+        (true, None, false) => return Ok(Some(now + Millis(fields.integer(delay, range, None)?.unsigned_abs()))),
+        (false, None, true) => fields.integer(date_ms, 0..=TIME_MS_MAX.cast_signed(), None)?,
+        (false, Some(text), false) => match text.parse::<jiff::Timestamp>() {
+            Ok(real) => real.as_millisecond().max(0),
+            Err(_) => {
+                return Err(Problem::field(format!("/{date}"), "expected an RFC 3339 time, such as 2030-01-31T09:00:00+08:00"));
+            }
         },
-    }
+        (_, Some(_), _) => return Err(only_one(date)),
+        (true, None, true) => return Err(only_one(date_ms)),
+    };
+    Ok(Some(Timestamp(real_ms.unsigned_abs()).shifted(offset_ms.saturating_neg())))
 }

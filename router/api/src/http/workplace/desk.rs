@@ -33,7 +33,7 @@ use utoipa::ToSchema;
 const AGENTS_MAX: usize = 200;
 const SEATS_PATTERN: &str = "^[0-9a-f]{1,16}(,[0-9a-f]{1,16}){0,63}$";
 const TAGS_MAX: usize = 16;
-const CONTACTS_PAGE: usize = 20;
+const CONTACTS_PAGE: u64 = 20;
 
 /// Where a contact can be transferred to.
 #[derive(Serialize, ToSchema)]
@@ -115,6 +115,8 @@ pub(super) fn operations() -> Vec<Op> {
             .query("q", shape::any_text(), "Words and numbers that all occur in a contact.")
             .query("conversation", shape::path_parameter("conversation").0, "A conversation that the agent serves.")
             .query("after", shape::pattern(shape::decimal(u64::MAX)), "`next` of the previous page.")
+            .query("max", shape::integer(1, CONTACTS_PAGE), "Contacts on a page; the default is 20.")
+            .paged()
             .answers::<HistoryPage>(200, "Up to 20 contacts with their transcripts, newest first.")
             .problems(&["history-unavailable", "audit-failed"]),
     ];
@@ -256,8 +258,10 @@ async fn tag(Path(conversation): Path<String>, desk: Desk, headers: HeaderMap, b
 }
 
 async fn contacts(desk: Desk) -> Result<Json<HistoryPage>, Problem> {
-    let (query, mut wanted) = (desk.query(&["q", "conversation", "after"])?, Search::default());
-    (wanted.text, wanted.with_items, wanted.max) = (query.text("q")?.filter(|text| !text.trim().is_empty()), true, CONTACTS_PAGE);
+    let (query, mut wanted) = (desk.query(&["q", "conversation", "after", "max"])?, Search::default());
+    wanted.text = query.text("q")?.filter(|text| !text.trim().is_empty());
+    wanted.with_items = true;
+    wanted.max = query.integer("max", 1..=CONTACTS_PAGE, CONTACTS_PAGE)? as usize;
     wanted.ids = Some(query.after()?).filter(|after| *after > 0).map(|after| 0..after);
     match query.value("conversation") {
         Some(text) => {

@@ -126,6 +126,7 @@ struct ChannelError {
     message: String,
     /// Seconds since the Unix epoch.
     at_s: u64,
+    at_ms: u64,
 }
 
 pub(super) fn operations() -> Vec<Op> {
@@ -220,7 +221,7 @@ async fn channels(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Chann
     for status in asked.api.cells().all().iter().flat_map(|node| node.accounts()).filter(|status| status.tenant == tenant) {
         if let Some(row) = channels.iter_mut().find(|row| row.name == status.name && row.kind != "web") {
             row.state = Some(if status.is_failing { "failing" } else { "ok" });
-            row.last_error = status.last_error.map(|(message, at_s)| ChannelError { message, at_s });
+            row.last_error = status.last_error.map(|(message, at_s)| ChannelError { message, at_s, at_ms: at_s * 1_000 });
             row.peers = status.peers.into_iter().map(|(kind, name, up)| ChannelPeer { kind, name, up }).collect();
             row.inbound = status.inbound.into_iter().collect();
         }

@@ -1,7 +1,7 @@
 //! Questions that AI agents could not answer, found in the history by the reply that says so, and grouped by likeness.
 
 use super::FaqEntry;
-use crate::http::history::{time, zone};
+use crate::http::history::{time, with_range, zone};
 use crate::http::op::{Declare, Op, get};
 use crate::http::request::Asked;
 use crate::http::shape;
@@ -45,21 +45,19 @@ struct QuestionGroup {
 type Questions = BTreeMap<(u64, u64, u32), String>;
 
 pub(super) fn operation() -> Op {
-    get("/v1/tenants/{tenant}/unanswered", list)
+    with_range(get("/v1/tenants/{tenant}/unanswered", list))
         .audited("history.unanswered")
         .named("library", "listUnanswered", "List questions that AI agents could not answer")
         .lists("groups")
         .says("It reads the newest 500 such ended contacts in each language, and leaves out questions of added FAQ entries.")
         .needs(Permission::ReadTranscripts)
-        .query("from", shape::any_text(), "The start: an RFC 3339 time, or a date in `zone`.")
-        .query("to", shape::any_text(), "The end: an RFC 3339 time, which is excluded, or a date in `zone`, which is included.")
         .query("zone", shape::any_text(), "An IANA time zone. The default is `UTC`.")
         .answers::<UnansweredList>(200, "Up to 100 groups.")
         .problems(&["bad-parameter", "history-unavailable"])
 }
 
 async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<UnansweredList>, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &["from", "to", "zone"])?;
+    let (tenant, query) = asked.read_at(&tenant, &["from", "to", "from_ms", "to_ms", "zone"])?;
     let (mut wanted, zone, workplace) = (Search::default(), zone(&query)?, asked.api.workplace()?);
     (wanted.from, wanted.to, wanted.with_items, wanted.max) =
         (time(&query, "from", &zone)?, time(&query, "to", &zone)?, true, CONTACTS_MAX);

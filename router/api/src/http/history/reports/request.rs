@@ -1,5 +1,6 @@
 //! The parameters of a report, and its response in each format.
 
+use super::standard_fields;
 use crate::http::history::table::{self, XLSX};
 use crate::http::history::{Context, FILTERS, agent, midnight, problem, time, with_filters, zone, zoned};
 use crate::http::op::Op;
@@ -8,7 +9,7 @@ use crate::http::shape;
 use axum::Json;
 use axum::response::{IntoResponse, Response};
 use jiff::tz::TimeZone;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use tidegate_history::internal::OpeningHours;
 use tidegate_history::{Interval, ReportQuery, Subject, boundaries};
 use tidegate_http::Problem;
@@ -53,9 +54,10 @@ pub(super) fn with_acceptable_wait(op: Op, description: &'static str) -> Op {
     op.query("within_s", shape::integer(0, WITHIN_S_MAX), description)
 }
 
-/// Declares `format`, and the response in each.
+/// Declares `format`, and the response in each. Only JSON is paged.
 pub(super) fn with_formats(op: Op, json: RefOr<Schema>) -> Op {
-    op.query("format", shape::words(&FORMATS), "The default is `json`.")
+    op.lists("rows")
+        .query("format", shape::words(&FORMATS), "The default is `json`.")
         .answer(200, "The report.", Some(("application/json", json)))
         .or_as("text/csv", shape::any_text())
         .or_as(XLSX, shape::any_text())
@@ -64,7 +66,9 @@ pub(super) fn with_formats(op: Op, json: RefOr<Schema>) -> Op {
 /// The JSON form of a report with such rows, and such a total.
 pub(super) fn envelope(row: RefOr<Schema>, total: RefOr<Schema>) -> RefOr<Schema> {
     let texts = ["from", "to", "zone"].map(|name| (name, shape::any_text()));
-    shape::open_object(&[texts, [("current", shape::switch()), ("rows", shape::list(row, 100_000)), ("total", total)]].concat())
+    let rows = shape::list(standard_fields::with_schemas(row), 100_000);
+    let report = shape::open_object(&[texts, [("current", shape::switch()), ("rows", rows), ("total", total)]].concat());
+    standard_fields::with_schemas(report)
 }
 
 impl Request {
@@ -118,11 +122,18 @@ impl Request {
         match self.format {
             "csv" => table::csv(&file, names, rows),
             "xlsx" => table::xlsx(&file, names, rows),
-            _ => Ok(Json(json!({
-                "from": self.text(from), "to": self.text(to), "zone": self.zone.iana_name().unwrap_or("UTC"),
-                "current": self.context.is_current, "rows": rows, "total": total,
-            }))
-            .into_response()),
+            _ => {
+                let fields = [
+                    ("from", self.text(from).into()),
+                    ("to", self.text(to).into()),
+                    ("zone", self.zone.iana_name().unwrap_or("UTC").into()),
+                    ("current", self.context.is_current.into()),
+                    ("rows", rows.iter().cloned().map(standard_fields::with_values).collect()),
+                    ("total", Value::from(total)),
+                ];
+                let report = fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
+                Ok(Json(standard_fields::with_values(report)).into_response())
+            }
         }
     }
 }
