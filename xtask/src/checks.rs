@@ -28,8 +28,8 @@ pub fn clippy() -> Result<()> {
         let mut clippy = cargo(&format!("clippy --locked --workspace {targets} --keep-going --message-format json --"));
         visibility::compile(clippy.args(CLIPPY_ARGUMENTS))
     };
-    // The binary's `integration` has `test = false`, so it is not among all targets.
-    let [most, end_to_end] = ["--all-targets", "--test integration"].map(lint);
+    // The binary's `integration` has `test = false`, so it is not among all targets. It goes first, because it uses only one core.
+    let [end_to_end, most] = ["--test integration", "--all-targets"].map(lint);
     visibility::check_unreachable(&most?.into_iter().chain(end_to_end?).collect())
 }
 
@@ -142,8 +142,8 @@ impl Drop for Node {
     }
 }
 
-/// Schemathesis against a node on loopback, with `examples` per operation.
-pub fn contract(examples: u32) -> Result<()> {
+/// Schemathesis against a node on loopback. Each operation gets its boundary values, and `examples` random requests.
+pub fn contract(examples: Option<u32>) -> Result<()> {
     let programs = tools::venv("schemathesis", "schemathesis==4.32.5")?;
     let directory = tempfile::tempdir()?;
     // Hundreds of failed authentications are part of the check.
@@ -164,7 +164,10 @@ pub fn contract(examples: u32) -> Result<()> {
     check.args(["--url", url, "--exclude-path", "/v1/drain", "--exclude-path-regex", "/(events|ws)$", "--continue-on-failure"]);
     // These would take away the tenant that the other cases need.
     check.args(["--exclude-operation-id", "deleteTenant", "--exclude-operation-id", "suspendTenant"]);
-    check.args(["--max-examples", &env_or("TIDEGATE_CONTRACT_EXAMPLES", &examples.to_string())]);
+    match examples {
+        Some(examples) => check.args(["--max-examples", &env_or("TIDEGATE_CONTRACT_EXAMPLES", &examples.to_string())]),
+        None => check.args(["--phases", "coverage"]),
+    };
     check.args(["--seed", &env_or("TIDEGATE_SEED", "618")]);
     // Hypothesis would write into the checkout while other parts read it.
     let cache = tempfile::tempdir()?;

@@ -197,11 +197,9 @@ pub fn loom(is_long: bool) -> Result<()> {
     models(&["loom"], "-p tidegate-matcher loom_", full_count).env("LOOM_MAX_PREEMPTIONS", preemptions).run()
 }
 
-pub fn shuttle(is_long: bool) -> Result<()> {
-    // The whole cell needs a second build of the core.
-    let selection = if is_long { "-p tidegate-matcher -p tidegate-cell shuttle" } else { "-p tidegate-matcher shuttle" };
-    let mut test = models(&["shuttle"], selection, is_long && long_tier::is_full());
-    test.envs(is_long.then(|| fresh_seed("TIDEGATE_SEED"))).run()
+pub fn shuttle() -> Result<()> {
+    let mut test = models(&["shuttle"], "-p tidegate-matcher -p tidegate-cell shuttle", long_tier::is_full());
+    test.envs([fresh_seed("TIDEGATE_SEED")]).run()
 }
 
 pub fn fuzz_asan() -> Result<()> {
