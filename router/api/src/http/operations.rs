@@ -577,6 +577,7 @@ fn people() -> Vec<Op> {
                 "already-open",
                 "answer-owed",
                 "not-async",
+                "no-recipient",
                 "unfit",
                 "no-policy",
                 "limit-reached",
