@@ -224,7 +224,6 @@ failure-unfit = That is not possible for this agent or chat right now.
 failure-too-large = The message or file is too large.
 failure-already-open = A call is in progress already.
 failure-answer-owed = The customer is waiting for a reply. Answer first, or snooze until a time.
-failure-no-recipient = This customer cannot receive a written reply. Write an internal note, and call them.
 failure-unknown = This conversation is no longer available.
 failure-unknown-contact = This conversation is no longer available.
 failure-unknown-conversation = This conversation is no longer available.

@@ -52,7 +52,6 @@ merge-title = Merge the open thread into this one?
 merge-lead = The thread that you have open will be closed. Its e-mails, and later replies to them, will appear in the thread named above. A merge cannot be undone.
 merge = Merge
 other-conversation = Another conversation
-ticket-origin = The conversation that this ticket came from
 earlier = Show earlier messages
 past-read = Show history ({ $count })
 known-token = matched by account

@@ -224,7 +224,6 @@ failure-unfit = 该坐席或当前会话暂时无法执行此操作。
 failure-too-large = 消息或文件过大。
 failure-already-open = 已有通话正在进行。
 failure-answer-owed = 客户正在等待回复。请先回复，或暂缓到指定时间。
-failure-no-recipient = 该客户无法收到文字回复。请改写内部消息，并致电客户。
 failure-unknown = 该会话已不可用。
 failure-unknown-contact = 该会话已不可用。
 failure-unknown-conversation = 该会话已不可用。

@@ -52,7 +52,6 @@ merge-title = 将当前邮件会话并入以下会话？
 merge-lead = 当前邮件会话将被关闭，其邮件和之后的回复都会显示在上方所列的会话中。合并无法撤销。
 merge = 合并
 other-conversation = 其他会话
-ticket-origin = 此工单的来源会话
 earlier = 显示更早的消息
 past-read = 查看历史会话（{ $count }）
 known-token = 通过登录账号关联

@@ -24,7 +24,7 @@ export function claimCommand(chat: Chat): (InboxCommand & { id: string }) | unde
   if (["pending", "snoozed", "reserved"].includes(name) && isOwn(seat)) return { id: "resume", label: t("kept-resume"), icon: Play, run: () => take(chat) };
   const isListed = chat.phase.value === "preview" || chat.listed.value?.assignment?.status === "waiting";
   if (name === "waiting" && isListed) return { id: "pick", label: t("pick"), icon: Hand, run: () => pick(chat) };
-  const mayReopen = name === "ended" && !isErased(chat) && !chat.origin.value;
+  const mayReopen = name === "ended" && !isErased(chat);
   return mayReopen && (isAssignee(chat) || chat.source === "history") ? { id: "reopen", label: t("reopen"), icon: RotateCcw, run: () => take(chat) } : undefined;
 }
 

@@ -577,7 +577,6 @@ fn people() -> Vec<Op> {
                 "already-open",
                 "answer-owed",
                 "not-async",
-                "no-recipient",
                 "unfit",
                 "no-policy",
                 "limit-reached",

@@ -21,7 +21,7 @@ pub const ORDERS_MAX: u32 = 1 << 16;
 /// How often a late order is told again.
 const TOLD_AGAIN_AFTER: Millis = Millis(24 * 3_600_000);
 /// How long the customer has to say whether it is solved.
-pub(super) const ANSWERED_WITHIN: Millis = Millis(7 * 24 * 3_600_000);
+const ANSWERED_WITHIN: Millis = Millis(7 * 24 * 3_600_000);
 /// How long an order that begins again waits for a free ticket before it asks again.
 const AGAIN_AFTER: Millis = Millis(60_000);
 
@@ -119,16 +119,6 @@ impl Tenant {
     /// When the order of a conversation changes by itself, if it is one.
     pub(super) fn order_next(&self, slot: u32) -> Option<Timestamp> {
         self.beside.orders.get(&slot).map(Order::next)
-    }
-
-    /// The customer's conversation, if this one is a ticket's own.
-    pub(super) fn ticket_origin(&self, slot: u32) -> Option<ConversationId> {
-        self.beside.orders.get(&slot).map(|order| order.from)
-    }
-
-    /// Whether a conversation is a ticket that is not yet nearly due.
-    pub(super) fn is_ticket_on_time(&self, slot: u32) -> bool {
-        self.beside.orders.get(&slot).is_some_and(|order| order.stage == OrderStage::OnTime)
     }
 
     /// Whether a customer's thread is still needed by an order that came of it.
