@@ -3,8 +3,8 @@
 //! Events stand in lanes, one a conversation and one for events without; of each lane the first is under way, and the next
 //! waits until it is delivered or a dead letter. Lanes go side by side up to a limit. A failed attempt is repeated after an
 //! exponential span with full jitter (Brooker, "Exponential Backoff And Jitter", 2015); after a configured time it becomes a
-//! dead letter and its lane goes on. When attempts fail in a row, whatever their lane, the receiver as a whole is left alone
-//! and then tried with one. Everything read and not yet delivered is [`Plan::pending`]: with the number read up to, that is
+//! dead letter and its lane goes on. When attempts fail in a row, whatever their lane, retries rest and then go one at a time. An
+//! event's first attempt does not wait for them. Everything read and not yet delivered is [`Plan::pending`]: with the number read up to, that is
 //! the whole cursor, and it stays small while one conversation is stuck and all others go on.
 //!
 //! Drive it: [`Plan::push`], [`Plan::next`] until it waits, [`Plan::done`] for every answer; `now` in milliseconds, growing.
@@ -171,6 +171,8 @@ struct Line {
     attempts: u32,
     first_ms: Option<u64>,
     is_sending: bool,
+    /// How many events had been delivered when its first one was first sent.
+    delivered_before: u64,
 }
 
 /// See the module head.
@@ -186,8 +188,10 @@ pub struct Plan {
     sending: usize,
     in_a_row: u32,
     breaks_in_a_row: u32,
-    /// Nothing is sent before; while the breaker is open, one at a time behind it.
+    /// Nothing is retried before; while the breaker is open, one at a time behind it.
     hold_until: u64,
+    /// Nothing at all is sent before, because the receiver asked for that.
+    retry_after: u64,
     letters: BTreeMap<EventNo, Letter>,
     counts: Counts,
 }
@@ -208,6 +212,7 @@ impl Plan {
             in_a_row: 0,
             breaks_in_a_row: 0,
             hold_until: 0,
+            retry_after: 0,
             letters: BTreeMap::new(),
             counts: Counts::default(),
         }
@@ -247,6 +252,7 @@ impl Plan {
             attempts: 0,
             first_ms: None,
             is_sending: false,
+            delivered_before: self.counts.delivered,
         });
         line.events.push_back(event);
         if line.events.len() == 1 {
@@ -256,8 +262,7 @@ impl Plan {
 
     /// What to do now.
     pub fn next(&mut self, now: u64) -> Next {
-        let limit = if self.breaks_in_a_row > 0 { 1 } else { self.pace.in_flight };
-        if self.sending >= limit {
+        if self.sending >= self.pace.in_flight {
             return Next::Idle;
         }
         while let Some(&(until, lane)) = self.waiting.first() {
@@ -267,17 +272,30 @@ impl Plan {
             self.waiting.pop_first();
             self.ready.push_back(lane);
         }
+        let retries_from = self.hold_until.max(self.retry_after);
         if self.ready.is_empty() {
-            return self.waiting.first().map_or(Next::Idle, |(until, _)| Next::Wait((*until).max(self.hold_until)));
+            return self.waiting.first().map_or(Next::Idle, |(until, _)| Next::Wait((*until).max(retries_from)));
         }
-        if self.hold_until > now {
-            return Next::Wait(self.hold_until);
+        if self.retry_after > now {
+            return Next::Wait(self.retry_after);
+        }
+        if self.is_broken() {
+            let untried = self.ready.iter().position(|lane| self.lines.get(lane).is_some_and(|line| line.attempts == 0));
+            match untried.and_then(|place| self.ready.remove(place)) {
+                Some(lane) => self.ready.push_front(lane),
+                None if self.sending > 0 => return Next::Idle,
+                None if retries_from > now => return Next::Wait(retries_from),
+                None => {}
+            }
         }
         while let Some(lane) = self.ready.pop_front() {
             let Some(line) = self.lines.get_mut(&lane) else { continue };
             let Some(event) = line.events.front().copied() else { continue };
             line.is_sending = true;
             line.first_ms.get_or_insert(now);
+            if line.attempts == 0 {
+                line.delivered_before = self.counts.delivered;
+            }
             line.attempts = line.attempts.saturating_add(1);
             self.sending += 1;
             self.counts.attempts += 1;
@@ -295,6 +313,8 @@ impl Plan {
         line.is_sending = false;
         self.sending -= 1;
         let (attempts, first_ms) = (line.attempts, line.first_ms.unwrap_or(now));
+        // The receiver has taken other events since this one failed, so it is this one that it rejects.
+        let is_rejected = attempts > 1 && self.counts.delivered > line.delivered_before;
         match answer {
             Answer::Taken => {
                 self.counts.delivered += 1;
@@ -309,7 +329,12 @@ impl Plan {
             }
             Answer::Failed { why, retry_after_ms } => {
                 self.counts.failures += 1;
-                self.fell(now, retry_after_ms);
+                if !is_rejected {
+                    self.fell(now);
+                }
+                if let Some(span) = retry_after_ms {
+                    self.retry_after = self.retry_after.max(now + span.min(RETRY_AFTER_MAX_MS));
+                }
                 if now.saturating_sub(first_ms) < self.pace.span_ms {
                     let until = now + self.jitter(attempts);
                     self.waiting.insert((until, ticket.lane));
@@ -352,7 +377,7 @@ impl Plan {
         }
     }
 
-    fn fell(&mut self, now: u64, retry_after_ms: Option<u64>) {
+    fn fell(&mut self, now: u64) {
         self.in_a_row = self.in_a_row.saturating_add(1);
         if self.in_a_row >= self.pace.breaker_after {
             // Attempts that were under way when it opened are no further proof.
@@ -361,9 +386,6 @@ impl Plan {
                 self.counts.breaks += 1;
                 self.hold_until = now + self.jitter(self.breaks_in_a_row);
             }
-        }
-        if let Some(span) = retry_after_ms {
-            self.hold_until = self.hold_until.max(now + span.min(RETRY_AFTER_MAX_MS));
         }
     }
 
@@ -406,6 +428,7 @@ impl Plan {
         self.in_a_row = 0;
         self.breaks_in_a_row = 0;
         self.hold_until = 0;
+        self.retry_after = 0;
         self.ready.extend(std::mem::take(&mut self.waiting).into_iter().map(|(_, lane)| lane));
     }
 

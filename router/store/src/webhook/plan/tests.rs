@@ -178,6 +178,30 @@ fn a_dead_receiver_is_tried_by_one_and_left_alone_longer_and_longer() {
 }
 
 #[test]
+fn rejected_events_do_not_delay_a_new_one() {
+    for rejected in [2, 3, 5, 20] {
+        let mut plan = Plan::new(Pace::default(), rejected);
+        (1..=rejected).for_each(|seq| plan.push(event(seq, seq.into())));
+        let mut retries = 0;
+        for second in 0..600 {
+            let now = second * 1_000;
+            let is_new = second >= 20 && second % 10 == 0;
+            if is_new {
+                plan.push(event(100 + second, (100 + second).into()));
+            }
+            let delivered = plan.counts().delivered;
+            while let Some((event, ticket)) = send(&mut plan, now) {
+                let is_rejected = event.no.seq.0 <= rejected;
+                retries += u64::from(is_rejected);
+                plan.done(ticket, if is_rejected { failed() } else { Answer::Taken }, now);
+            }
+            assert_eq!(plan.counts().delivered, delivered + u64::from(is_new), "{rejected} rejected, after {second} s");
+        }
+        assert!(retries < rejected * 25, "{retries} attempts for {rejected} rejected events: a success must not restart them");
+    }
+}
+
+#[test]
 fn what_the_receiver_asks_for_is_honoured_up_to_a_limit() {
     for (asked, until) in [(5_000, 5_000), (RETRY_AFTER_MAX_MS, RETRY_AFTER_MAX_MS), (u64::MAX, RETRY_AFTER_MAX_MS)] {
         let mut plan = Plan::new(PACE, 4);
