@@ -138,6 +138,36 @@ fn always() -> ReportQuery {
 }
 
 #[test]
+fn a_response_counts_for_its_own_agent_and_queue() {
+    let colleague = SeatId(2);
+    let mut script = Script::new();
+    script.chat(0, ContactId::NONE).items(14_000, &[REPLY]).items(20_000, &[Item::FromCustomer]).release(21_000);
+    script.queue(21_000, &[Item::Transferred], SUPPORT).accept_by(22_000, colleague);
+    script.items(50_000, &[Item::FromSeat { seat: colleague }]);
+    let counts = |agent, queue| {
+        let query = ReportQuery { agent, queue, ..always() };
+        let total = response_report(&script.history, TENANT, &query, false, &OpeningHours::default()).expect("read").1;
+        (total.contacts, [total.first_response, total.next_response].map(|times| times.percentile(50, false).map(|time| time.0)))
+    };
+    assert_eq!(counts(None, None), (1, [Some(14_000), Some(30_000)]));
+    assert_eq!([counts(Some(AGENT), None), counts(None, Some(SALES))], [(0, [Some(14_000), None]); 2]);
+    assert_eq!([counts(Some(colleague), None), counts(None, Some(SUPPORT))], [(1, [None, Some(30_000)]); 2]);
+    assert_eq!(counts(Some(AGENT), Some(SUPPORT)), (0, [None, None]));
+}
+
+#[test]
+fn a_contact_that_a_timer_closes_has_no_resolution_time() {
+    let mut script = Script::new();
+    script.chat(0, ContactId::NONE).items(10, &[REPLY]).end(20, Exit::Served);
+    script.chat(100, ContactId::NONE).items(110, &[REPLY]);
+    let closed = What::Progress(script.contact.id, Progress::ClosedByTimer);
+    script.store(172_800_000, vec![closed]).end(172_800_000, Exit::Served);
+    let total = script.responses();
+    assert_eq!((total.first_response.count(), total.resolution.count()), (2, 1));
+    assert_eq!(total.resolution.percentile(90, false), Some(Millis(20)));
+}
+
+#[test]
 fn campaign_calls_are_neither_demand_nor_contained() {
     let mut script = Script::new();
     script.begin(0, Direction::Outbound, true).end(50, Exit::Served);

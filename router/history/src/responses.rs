@@ -5,9 +5,9 @@
 use crate::read::{Labels, item_of};
 use crate::report::{ACCEPTED, ROWS_MAX, ReportQuery, too_large};
 use crate::rows::{CONTACT, Contact};
-use crate::search::ids_within;
+use crate::search::{Conditions, ids_within};
 use crate::sql::{Db, params};
-use crate::timeline::Timeline;
+use crate::timeline::{Author, Timeline};
 use crate::{Error, History};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Range;
@@ -169,7 +169,8 @@ fn resolution(chain: &[Link], lines: &[Timeline]) -> Option<Resolution> {
         Some(ignored) => lines[ignored + 1..].iter().any(has_answer),
         None => was_served(first) || lines.iter().any(has_answer),
     };
-    let is_settled = was_served(last) && was_answered && !lines[length - 1].has_given_up;
+    // A timer's end says nothing about when, or whether, the matter was settled.
+    let is_settled = was_served(last) && was_answered && !lines[length - 1].has_given_up && !last.is_closed_by_timer;
     let ended_at = last.ended_at.filter(|_| first.reopens.is_none() && is_settled)?;
     Some(Resolution {
         period: requested_at..ended_at,
@@ -216,11 +217,23 @@ pub fn contact_stories(
     tenant: TenantId,
     query: &ReportQuery,
     max: usize,
+    take: impl FnMut(Story),
+) -> Result<(), Error> {
+    stories(history, tenant, query, || query.filtered(tenant, ACCEPTED), max, take)
+}
+
+/// As [`contact_stories`], with other filters than the query's.
+fn stories(
+    history: &History,
+    tenant: TenantId,
+    query: &ReportQuery,
+    filters: impl Fn() -> Conditions,
+    max: usize,
     mut take: impl FnMut(Story),
 ) -> Result<(), Error> {
     let (labels, from, to) = (history.labels(tenant)?, query.boundaries.first().copied(), query.boundaries.last().copied());
     history.read(|db| {
-        let (ids, mut wanted) = (ids_within(db, tenant, from, to)?, query.filtered(tenant, ACCEPTED));
+        let (ids, mut wanted) = (ids_within(db, tenant, from, to)?, filters());
         wanted.sql += " AND ticket_due_ms IS NULL";
         wanted.and("began_ms + 0 >= {}", from).and("began_ms + 0 < {}", to).and("id < {}", Some(ids.end));
         // The last parameter moves on from batch to batch.
@@ -320,6 +333,7 @@ pub struct ResponseMetrics {
 }
 
 impl ResponseMetrics {
+    /// Adds all but people's responses.
     fn add(&mut self, Story { contact, timeline, tags, resolution, .. }: &Story, hours: &OpeningHours) {
         self.contacts += 1;
         self.tags_removed += u64::from(*tags == Tags::Removed);
@@ -331,9 +345,7 @@ impl ResponseMetrics {
             self.unanswered += u64::from(timeline.lacks_first_response && contact.ended_at.is_some());
             self.awaiting += u64::from(timeline.lacks_first_response && contact.ended_at.is_none());
             self.next_unanswered += u64::from(is_owed && (timeline.has_reply || contact.direction != Direction::Inbound));
-            self.first_response.extend(timeline.first_response.iter().map(measure));
             self.ai_first_response.extend(timeline.ai_response.iter().map(measure));
-            self.next_response.extend(timeline.next_responses.iter().map(measure));
         }
         let Some(resolution) = resolution else { return };
         self.reopened += u64::from(resolution.reopenings > 0);
@@ -344,12 +356,54 @@ impl ResponseMetrics {
             self.ai_resolution.extend([measure(&resolution.period)]);
         }
     }
+
+    fn add_response(&mut self, response: &Response<'_>, hours: &OpeningHours) {
+        let durations = if response.is_first { &mut self.first_response } else { &mut self.next_response };
+        durations.extend([hours.measure(response.author.queue, [response.wait])]);
+    }
+}
+
+/// One response by a person.
+struct Response<'a> {
+    is_first: bool,
+    author: Author,
+    wait: &'a Range<Timestamp>,
+}
+
+/// None of a cancelled contact.
+fn responses_of(Story { contact, timeline, .. }: &Story) -> impl Iterator<Item = Response<'_>> {
+    let first = timeline.first_response.iter().map(|wait| Response { is_first: true, author: timeline.first_author, wait });
+    let later = timeline.next_responses.iter().zip(&timeline.next_authors);
+    let later = later.map(|(wait, author)| Response { is_first: false, author: *author, wait });
+    first.chain(later).filter(move |_| !is_cancelled(contact))
+}
+
+/// The contacts in which the query's agent or queue had any part.
+fn with_a_part(query: &ReportQuery, tenant: TenantId) -> Conditions {
+    let in_any_turn = |column: &str| {
+        format!(
+            "({column} = {{}} OR EXISTS (SELECT 1 FROM segment s WHERE s.tenant = ?1 AND s.contact = contact.id AND s.{column} = {{}}))"
+        )
+    };
+    let mut wanted = Conditions::new(tenant);
+    wanted
+        .queue_and_accounts(None, query.accounts.as_deref())
+        .and(&in_any_turn("agent"), query.agent.map(|agent| agent.0))
+        .and(&in_any_turn("queue"), query.queue.map(|queue| queue.0));
+    wanted
+}
+
+/// Whether what an agent did in a queue at some time meets the query's filters.
+fn is_wanted(query: &ReportQuery, author: Author, at: Timestamp) -> bool {
+    query.agent.is_none_or(|agent| agent == author.seat)
+        && query.queue.is_none_or(|queue| queue == author.queue)
+        && query.tenure.as_ref().is_none_or(|tenure| tenure.contains(&at))
 }
 
 /// What a row of [`response_report`] is about.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Grouping {
-    /// The contacts' last queue.
+    /// The queue in which a response was given; for all else, the contact's last.
     Queue(QueueName),
     /// One of their tags; none for contacts without any that can be read.
     Tag(Option<String>),
@@ -358,7 +412,8 @@ pub enum Grouping {
 /// The rows by the place of the interval and their subject, and the total, in which each contact counts once.
 type ResponseReport = (BTreeMap<(usize, Grouping), ResponseMetrics>, ResponseMetrics);
 
-/// Counts each contact in the interval in which it began, for its last queue or for each of its tags. Blocking.
+/// Counts each contact in the interval in which it began, for its last queue or for each of its tags. A response counts for its
+/// own author and queue, and the rest for the contact's last. Blocking.
 ///
 /// # Errors
 /// The database cannot be read, or the report is too large.
@@ -370,18 +425,31 @@ pub fn response_report(
     hours: &OpeningHours,
 ) -> Result<ResponseReport, Error> {
     let (mut rows, mut total) = ResponseReport::default();
-    contact_stories(history, tenant, query, CONTACTS_MAX, |story| {
-        let groups = match &story.tags {
-            _ if !by_tag => vec![Grouping::Queue(story.contact.queue)],
+    let add = |story: Story| {
+        if rows.len() > ROWS_MAX {
+            return;
+        }
+        let interval = query.interval(story.contact.began_at);
+        let groups = |queue| match &story.tags {
+            _ if !by_tag => vec![Grouping::Queue(queue)],
             Tags::Known(tags) if !tags.is_empty() => tags.iter().map(|tag| Grouping::Tag(Some(tag.clone()))).collect(),
             _ => vec![Grouping::Tag(None)],
         };
-        if rows.len() <= ROWS_MAX {
-            let interval = query.interval(story.contact.began_at);
-            groups.into_iter().for_each(|group| rows.entry((interval, group)).or_default().add(&story, hours));
+        let last = Author { seat: story.contact.agent, queue: story.contact.queue };
+        if is_wanted(query, last, story.agent_since) {
+            for group in groups(last.queue) {
+                rows.entry((interval, group)).or_default().add(&story, hours);
+            }
             total.add(&story, hours);
         }
-    })?;
+        for response in responses_of(&story).filter(|response| is_wanted(query, response.author, response.wait.end)) {
+            for group in groups(response.author.queue) {
+                rows.entry((interval, group)).or_default().add_response(&response, hours);
+            }
+            total.add_response(&response, hours);
+        }
+    };
+    stories(history, tenant, query, || with_a_part(query, tenant), CONTACTS_MAX, add)?;
     if rows.len() > ROWS_MAX { Err(too_large(ROWS_MAX, "rows")) } else { Ok((rows, total)) }
 }
 

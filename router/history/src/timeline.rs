@@ -8,7 +8,14 @@ use tidegate_model::output::{Item, Wake};
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::provider::Undelivered;
 use tidegate_model::record::{Direction, Exit};
-use tidegate_model::{SeatId, Timestamp};
+use tidegate_model::{QueueName, SeatId, Timestamp};
+
+/// Who gave a response, and in which queue.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Author {
+    pub seat: SeatId,
+    pub queue: QueueName,
+}
 
 /// One contact's waits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -21,6 +28,10 @@ pub struct Timeline {
     pub ai_response: Option<Range<Timestamp>>,
     /// For each later reply by a person: from the oldest unanswered message to it.
     pub next_responses: Vec<Range<Timestamp>>,
+    /// Of `first_response`.
+    pub(crate) first_author: Author,
+    /// Of each of `next_responses`.
+    pub(crate) next_authors: Vec<Author>,
     /// The finished periods in which it was pending or snoozed.
     pub pending: Vec<Range<Timestamp>>,
     /// Whether it is pending or snoozed now.
@@ -94,7 +105,13 @@ impl Timeline {
         let (mut has_agent, mut is_callback, mut is_voicemail) = (false, false, false);
         // A scheduled task has waited since its start, even if the node was down then and queued it later.
         let mut start = contact.requested_at.filter(|_| began_at < Some(contact.began_at));
+        let mut serving = Author { seat: contact.agent, queue: contact.queue };
         for &TranscriptItem { n, at, item, .. } in items {
+            match item {
+                Item::Queued { queue } => serving.queue = queue,
+                Item::Assigned { seat } => serving.seat = seat,
+                _ => {}
+            }
             let at = start.take_if(|_| matches!(item, Item::Queued { .. })).map_or(at, |start| start.min(at));
             match item {
                 Item::Assigned { .. } => (has_agent, line.queued_at) = (true, None),
@@ -130,18 +147,20 @@ impl Timeline {
                 {
                     line.unanswered_since.get_or_insert(at);
                 }
-                Item::FromSeat { seat } | Item::FileFromSeat { seat } if !bounced.contains(&n) => line.reply(at, is_ai(seat, at)),
+                Item::FromSeat { seat } | Item::FileFromSeat { seat } if !bounced.contains(&n) => {
+                    line.reply(at, Author { seat, ..serving }, is_ai(seat, at));
+                }
                 Item::Assigned { seat } => {
                     is_with_ai = is_ai(seat, at);
                     // A customer who came in writing is called back in writing, and listening to a voicemail answers nobody.
                     let calls_back = is_callback && (contact.is_call || !has_written);
                     if (is_call || calls_back) && !is_voicemail && contact.direction != Direction::Outbound {
-                        line.reply(at, is_with_ai);
+                        line.reply(at, serving, is_with_ai);
                     }
                 }
                 Item::Call { event: CallEvent::Answered, .. } => {
                     is_voicemail = false;
-                    line.reply(at, is_with_ai);
+                    line.reply(at, serving, is_with_ai);
                 }
                 Item::Call { event: CallEvent::Started | CallEvent::Dialled, .. } => is_call = true,
                 Item::CallbackAsked { .. } => is_callback = true,
@@ -183,7 +202,7 @@ impl Timeline {
         line
     }
 
-    fn reply(&mut self, at: Timestamp, is_ai: bool) {
+    fn reply(&mut self, at: Timestamp, author: Author, is_ai: bool) {
         let (owed, first) = (self.unanswered_since.take(), self.requested_at.map(|since| since..at));
         if is_ai {
             self.ai_response = self.ai_response.take().or(first);
@@ -192,8 +211,10 @@ impl Timeline {
         self.has_reply = true;
         if self.first_response.is_none() && first.is_some() {
             self.first_response = first;
-        } else {
-            self.next_responses.extend(owed.map(|since| since..at));
+            self.first_author = author;
+        } else if let Some(since) = owed {
+            self.next_responses.push(since..at);
+            self.next_authors.push(author);
         }
     }
 }
@@ -201,7 +222,6 @@ impl Timeline {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tidegate_model::QueueName;
 
     const PERSON: SeatId = SeatId(1);
     const AI: SeatId = SeatId(9);
