@@ -195,3 +195,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: a background job has failed"
           action: "It restarts by itself. The log names the job and the cause; a panic is a bug to report."
+      - alert: TidegateTokenExpires
+        expr: tidegate_api_tokens_expiring > 0
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value }} API tokens expire within two weeks"
+          action: "GET /v1/tokens shows which. Rotate each with life_s, or revoke it."

@@ -320,6 +320,10 @@ impl Server {
         let drain_wanted = Arc::new(Notify::new());
         let (tokens, audit) = guard;
         let mut guard = Security::new(tokens, audit.clone(), authority.clone());
+        let tokens = Arc::downgrade(&guard.tokens);
+        cells.first().gauges().export("tidegate_api_tokens_expiring", "API tokens that expire within two weeks", move || {
+            tokens.upgrade().map_or(0, |tokens| tokens.count_expiring())
+        });
         if let Some(shards) = &shards {
             shards.attach(&cells, guard.tokens.clone(), Arc::clone(&workplace.documents));
         }

@@ -36,6 +36,18 @@ fn streams_end_with_a_revocation_a_rotation_a_sign_out_a_removal_and_a_reload() 
 }
 
 #[test]
+fn a_rotation_renews_a_token_only_if_it_names_a_life() {
+    let site = Site::new();
+    let node = site.start();
+    let made = ok(&node, ADMIN, "POST", "tokens", json!({ "name": "shop", "role": "operator" }));
+    let rotate = |body| ok(&node, ADMIN, "POST", &format!("tokens/{}/rotate", text(&made["id"])), body)["expires_ms"].as_u64();
+    let first = made["expires_ms"].as_u64();
+    assert_eq!(rotate(json!({})), first);
+    assert!(rotate(json!({ "life_s": 365 * 86_400 })) >= first.map(|at| at + 275 * 86_400_000));
+    assert!(node.admin_request("GET", "/metrics", ADMIN, "", "").text.contains("\ntidegate_api_tokens_expiring 0\n"));
+}
+
+#[test]
 fn a_wall_shows_the_tenant_that_it_names_if_the_token_reaches_it() {
     let site = Site::new();
     let node = site.start();

@@ -76,7 +76,10 @@ impl Api {
         if self.admins().check(token).is_none() {
             self.check_knows_grants()?;
         }
-        let grant = self.holder(token).ok_or_else(|| unauthorised("unknown token"))?;
+        let has_expired = || self.security().is_some_and(|security| security.tokens.has_expired(token));
+        let grant = self
+            .holder(token)
+            .ok_or_else(|| unauthorised(if has_expired() { "the token has expired" } else { "unknown token" }))?;
         grant.tenant.map_or(Ok(()), |tenant| self.check_active(tenant)).map(|()| grant)
     }
 

@@ -4,7 +4,7 @@
 //! POST   /v1/tokens                              {"name","role","tenant","seat","life_s"}: the text is shown once
 //! GET    /v1/tokens
 //! DELETE /v1/tokens/{id}
-//! POST   /v1/tokens/{id}/rotate                  {"grace_s"}: both secrets are good meanwhile
+//! POST   /v1/tokens/{id}/rotate                  {"grace_s","life_s"}: both secrets are good meanwhile
 //! PUT    /v1/tokens/{id}/vocabulary              {"vocabulary"}: the release whose values it gets; GET reads it
 //! POST   /v1/tenants/{tenant}/seats/{seat}/token {"life_s"}: a desk token for a page that embeds the desk
 //! GET    /v1/audit?after=&limit=
@@ -164,8 +164,10 @@ pub(super) async fn rotate(Path(id): Path<String>, sent: Sent) -> Result<Respons
     let ready = sent.json(grant, BODY_BYTES_MAX).await?;
     let fields = Fields::read(&ready.body)?;
     let grace_s = fields.integer("grace_s", 0..=GRACE_S_MAX as i64, Some(0))? as u64;
+    let life_s = fields.has("life_s").then(|| fields.integer("life_s", LIFE_S_MIN as i64..=LIFE_S_MAX as i64, None)).transpose()?;
     fields.end()?;
-    minted(&ready, &format!("tokens/{id}/rotate"), StatusCode::OK, move || security.tokens.rotate(&id, grace_s)).await
+    let life_s = life_s.map(i64::cast_unsigned);
+    minted(&ready, &format!("tokens/{id}/rotate"), StatusCode::OK, move || security.tokens.rotate_for(&id, grace_s, life_s)).await
 }
 
 /// GET a token's vocabulary.

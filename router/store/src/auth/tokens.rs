@@ -47,6 +47,8 @@ const ID_DIGITS: usize = 12;
 const SECRET_DIGITS: usize = 64;
 /// Last use is told this coarsely: to find tokens that nobody uses, and not to follow people.
 const LAST_USED_STEP_MS: u64 = 3_600_000;
+/// How long before its end a token counts as expiring.
+const WARNING_MS: u64 = 14 * 86_400_000;
 /// How long a dead token stays in the list, for whoever asks what it was.
 const DEAD_KEPT_MS: u64 = 90 * 86_400_000;
 /// Largest file that is read: above what [`TOKENS_MAX`] rows of every tenant need.
@@ -286,23 +288,39 @@ impl Tokens {
     /// What a token permits; nothing for an unknown, expired or revoked one. O(log tokens) in the id, which is public;
     /// constant in the secret.
     pub fn check(&self, text: &str) -> Option<AdminGrant> {
-        let text = TokenText::read(text)?;
         let now = (self.now)();
-        let hash = self.hash(text);
         let rows = self.rows.load();
+        let row = self.unrevoked(&rows, text, now).filter(|row| now < row.expires_ms)?;
+        row.last_used_ms.fetch_max(now - now % LAST_USED_STEP_MS, Ordering::Relaxed);
+        let role = row.role.parse().ok()?;
+        let (tenant, seat) = (row.tenant.map(TenantId), row.seat.map(SeatId));
+        Some(AdminGrant { name: row.name.clone(), role, tenant, seat, token: row.id.clone() })
+    }
+
+    /// Whether this is the text of a token that is refused only because its life is over.
+    pub fn has_expired(&self, text: &str) -> bool {
+        let now = (self.now)();
+        self.unrevoked(&self.rows.load(), text, now).is_some_and(|row| now >= row.expires_ms)
+    }
+
+    /// How many tokens expire within two weeks. It leaves out sessions, and tokens that were made for less than that. O(tokens).
+    pub fn count_expiring(&self) -> u64 {
+        let now = (self.now)();
+        let is_expiring = |row: &Row| (row.created_ms + 1..=now).contains(&row.expires_ms.saturating_sub(WARNING_MS));
+        self.rows.load().values().filter(|row| row.is_alive(now) && !is_session(&row.name) && is_expiring(row)).count() as u64
+    }
+
+    /// The row whose secret this is, unless it was revoked.
+    fn unrevoked<'r>(&self, rows: &'r BTreeMap<String, Arc<Row>>, text: &str, now: u64) -> Option<&'r Row> {
+        let text = TokenText::read(text)?;
+        let hash = self.hash(text);
         let row = rows.get(text.id)?;
         let current = row.hash.as_bytes().ct_eq(hash.as_bytes());
         let before = match &row.before {
             Some(before) if now < before.until_ms => before.hash.as_bytes().ct_eq(hash.as_bytes()),
             _ => subtle::Choice::from(0),
         };
-        if !bool::from(current | before) || row.revoked_ms.is_some() || now >= row.expires_ms {
-            return None;
-        }
-        row.last_used_ms.fetch_max(now - now % LAST_USED_STEP_MS, Ordering::Relaxed);
-        let role = row.role.parse().ok()?;
-        let (tenant, seat) = (row.tenant.map(TenantId), row.seat.map(SeatId));
-        Some(AdminGrant { name: row.name.clone(), role, tenant, seat, token: row.id.clone() })
+        (bool::from(current | before) && row.revoked_ms.is_none()).then_some(&**row)
     }
 
     /// Makes a token. Blocking: one synced file.
@@ -379,15 +397,27 @@ impl Tokens {
     /// # Errors
     /// [`TokensError`]; nothing has changed then.
     pub fn rotate(&self, id: &str, grace_s: u64) -> Result<Minted, TokensError> {
+        self.rotate_for(id, grace_s, None)
+    }
+
+    /// As [`Self::rotate`]. With `life_s`, the token lasts that long from now; a session cannot be lengthened in this way.
+    ///
+    /// # Errors
+    /// As [`Self::rotate`].
+    pub fn rotate_for(&self, id: &str, grace_s: u64, life_s: Option<u64>) -> Result<Minted, TokensError> {
         if grace_s > GRACE_S_MAX {
             return Err(TokensError::Grace);
         }
+        if life_s.is_some_and(|life_s| !(LIFE_S_MIN..=LIFE_S_MAX).contains(&life_s)) {
+            return Err(TokensError::Life);
+        }
         self.change(|rows, now| {
             let row = rows.get(id).filter(|row| row.is_alive(now)).ok_or(TokensError::Unknown)?;
+            let expires_ms = life_s.filter(|_| !is_session(&row.name)).map_or(row.expires_ms, |life_s| now + life_s * 1_000);
             let (hash, text) = self.secret(id)?;
             let before = (grace_s > 0).then(|| Before { hash: row.hash.clone(), until_ms: now.saturating_add(grace_s * 1_000) });
             // Clocks differ between nodes: a rotation is later than what it replaces.
-            let next = Row { hash, before, changed_ms: now.max(row.changed_ms + 1), ..row.copy() };
+            let next = Row { hash, before, expires_ms, changed_ms: now.max(row.changed_ms + 1), ..row.copy() };
             let minted = Minted { view: next.view(now), text };
             rows.insert(id.to_owned(), Arc::new(next));
             Ok(minted)

@@ -91,6 +91,24 @@ fn a_rotation_keeps_both_secrets_for_its_grace_alone() {
 }
 
 #[test]
+fn a_token_warns_before_it_expires_and_a_rotation_can_renew_it() {
+    const DAY_MS: u64 = 86_400_000;
+    let kept = Kept::new();
+    let tokens = kept.open();
+    let lasting = |days: u64| tokens.create(&NewToken { life_s: days * 86_400, ..new("shop", Role::Viewer) }).expect("made");
+    let [renewed, forgotten, _short] = [90, 90, 14].map(lasting);
+    assert_eq!(tokens.count_expiring(), 0);
+    later(76 * DAY_MS);
+    assert_eq!(tokens.count_expiring(), 2);
+    let renewed = tokens.rotate_for(&renewed.view.id, 0, Some(90 * 86_400)).expect("rotated");
+    assert_eq!((tokens.count_expiring(), tokens.has_expired(&forgotten.text)), (1, false));
+    later(15 * DAY_MS);
+    assert!(kept.open().check(&renewed.text).is_some() && tokens.check(&forgotten.text).is_none());
+    let guessed = format!("tg_{}_{}", forgotten.view.id, "0".repeat(64));
+    assert_eq!([&forgotten.text, &guessed].map(|text| tokens.has_expired(text)), [true, false]);
+}
+
+#[test]
 fn a_revoked_token_stays_revoked() {
     let kept = Kept::new();
     let tokens = kept.open();
