@@ -186,6 +186,8 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
             frame.seat = Some(seat.to_string());
         }
         Item::Transferred => frame.kind = "transferred",
+        Item::CustomerEndedChat => frame.kind = "customer_ended_chat",
+        Item::ClosedAutomatically if conversation.is_some() => frame.kind = "closed_automatically",
         // Customers hear of those who speak to them, and of nothing that is said among agents.
         Item::Joined { seat, role } | Item::Left { seat, role } if role.is_open() || conversation.is_some() => {
             frame.kind = if matches!(item.item, Item::Joined { .. }) { "joined" } else { "gone" };
@@ -346,6 +348,8 @@ mod tests {
         for (item, desk, customer) in [
             (Item::Pending { seat, until: Some(Timestamp(9)) }, r#""pending","seat":"1a","due":9}"#, other),
             (Item::Woken { why: Wake::Bounce, since: Timestamp(1) }, r#""woken","why":"bounce"}"#, other),
+            (Item::CustomerEndedChat, r#""customer_ended_chat"}"#, r#""customer_ended_chat"}"#),
+            (Item::ClosedAutomatically, r#""closed_automatically"}"#, other),
             (Item::FromThirdParty, r#""from_third_party","text":"cost"}"#, other),
             (Item::ToThirdParty { seat }, r#""to_third_party","seat":"1a","text":"cost"}"#, other),
             (ended(Exit::Missed), r#""ended","exit":"missed"}"#, served),

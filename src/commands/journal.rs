@@ -127,6 +127,7 @@ fn kind(input: &Input<'_>) -> &'static str {
             InboundAct::Recording { .. } => "recording",
             InboundAct::Task(_) => "task",
             InboundAct::Leave => "leave",
+            InboundAct::EndChat => "end_chat",
             InboundAct::Fail => "fail",
             _ => "inbound",
         },

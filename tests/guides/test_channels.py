@@ -67,6 +67,7 @@ class Node:
 
     def __init__(self, reader):
         self.reader = reader
+        self.claims = set()
         reader.sh("until grep -qs /console/ node.out; do kill -0 $PID || { cat node.out; false; }; sleep 0.1; done")
         self.printed = reader.sh("cat node.out")
         demonstration = re.search(r"Bearer (\w{64})", self.printed)
@@ -83,8 +84,16 @@ class Node:
         if self.api("GET", "seats/1")["presence"] != "ready":
             self.act("sign_in")
             self.act("ready")
-        offer = eventually(lambda: self.api("GET", "seats/1")["offers"])[0]
-        self.act("accept", offer=offer["offer"])
+
+        def arrived():
+            seat = self.api("GET", "seats/1")
+            assigned = [{"offer": one["claim"], **one} for one in seat["claims"] if one["claim"] not in self.claims]
+            return seat["offers"] or assigned
+
+        offer = eventually(arrived)[0]
+        self.claims.add(offer["offer"])
+        if "claim" not in offer:
+            self.act("accept", offer=offer["offer"])
         eventually(lambda: question in self.transcript(offer))
         return offer
 

@@ -311,9 +311,18 @@ pub(crate) fn transfer(tenant: &mut Tenant, seat: u32, choice: u32) -> Checked<b
         Some(queue) => json!({ "queue": queue }),
         None => json!({ "seat": colleague(seat, choice).to_string() }),
     };
-    let is_done = tenant.try_command(seat, json!({ "act": "transfer", "claim": claim.id, "to": to }))?;
-    tenant.ledger.contact(claim.contact).transfers += u64::from(is_done);
-    Ok(is_done)
+    if !tenant.try_command(seat, json!({ "act": "transfer", "claim": claim.id, "to": to }))? {
+        return Ok(false);
+    }
+    let contact = tenant.ledger.contact(claim.contact);
+    contact.transfers += 1;
+    contact.needs_agent = true;
+    let conversation = contact.conversation.clone();
+    // An e-mail becomes theirs without an offer.
+    if to["seat"].is_string() && tenant.desk(colleague(seat, choice))?["presence"] == "signed_out" {
+        tenant.entrust(colleague(seat, choice), &conversation);
+    }
+    Ok(true)
 }
 
 /// A colleague is invited, writes a note and leaves.

@@ -21,7 +21,11 @@ fn stored(tenant: &Tenant, count: impl Fn(u32) -> bool) -> Checked<Vec<Delivery>
     for (conversation, who) in threads.into_iter().filter(|(conversation, _)| !conversation.is_empty()) {
         found.push(Delivery { tenant: tenant.setup.label, to: conversation.clone(), text: tenant.transcript(conversation)? });
         if Channel::of(who).is_web() && !ledger.is_gone(who) {
-            found.push(Delivery { tenant: tenant.setup.label, to: name_of(who), text: page(tenant, &ledger.customers[&who].key)? });
+            found.push(Delivery {
+                tenant: tenant.setup.label,
+                to: name_of(who),
+                text: page(&tenant.site, &ledger.customers[&who].key)?,
+            });
         }
     }
     Ok(found)

@@ -5,7 +5,7 @@ use super::failure::{Check, Checked};
 use super::ledger::{Channel, Contact, Direction, LATE_MS, name_of};
 use super::pushes::{inbox, uses_hello};
 use super::setup::WECHAT_KEY;
-use super::site::{ADMIN, text, words};
+use super::site::{ADMIN, Site, text, words};
 use super::sockets::{Owner, Socket};
 use super::tenant::{Tenant, choose};
 use serde_json::{Value, json};
@@ -206,7 +206,7 @@ pub(crate) fn bounce(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> 
         .map(|_| true)
 }
 
-/// A customer in a chat leaves it, or unsubscribes on WeChat.
+/// A customer in a chat leaves it, or unsubscribes on WeChat. In an asynchronous queue, what is owed to a visitor stays.
 pub(crate) fn leave(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> {
     let ledger = &tenant.ledger;
     let can_leave = |channel: Channel| channel.is_web() || channel == Channel::WeChat;
@@ -217,6 +217,10 @@ pub(crate) fn leave(tenant: &mut Tenant, _: u32, choice: u32) -> Checked<bool> {
     } else {
         let body = json!({ "client_msg_id": tenant.site.new_word() });
         tenant.site.demand(&ledger.customers[&who].key, "POST", "/v1/web/leave", body)?;
+        let contact = &ledger.contacts[id - 1];
+        if ledger.policy.is_async(&contact.queue) && (contact.is_owed || contact.needs_agent || contact.status == "snoozed") {
+            return Ok(true);
+        }
     }
     let (now_ms, contact) = (tenant.site.now_ms(), tenant.ledger.contact(id));
     if contact.status == "active" || contact.is_pending() {
@@ -243,10 +247,10 @@ pub(crate) fn supplier_writes(tenant: &mut Tenant, _: u32, choice: u32) -> Check
 }
 
 /// Everything that a customer's page shows.
-pub(crate) fn page(tenant: &Tenant, token: &str) -> Checked<String> {
+pub(crate) fn page(site: &Site, token: &str) -> Checked<String> {
     let (mut shown, mut after) = (String::new(), Value::from(0));
     loop {
-        let mut part = tenant.site.get(token, &format!("/v1/web/transcript?after={after}&wait_s=0"))?;
+        let mut part = site.get(token, &format!("/v1/web/transcript?after={after}&wait_s=0"))?;
         shown += &part["items"].to_string();
         if part["n"] == after {
             return Ok(shown);

@@ -128,6 +128,8 @@ pub(crate) struct Contact {
     pub outcome: Option<&'static str>,
     pub transfers: u64,
     pub is_owed: bool,
+    /// Whether an agent has yet to act on a transfer or on the end of a snooze.
+    pub needs_agent: bool,
     pub is_follow_up: bool,
     pub has_written: bool,
     /// Those that have not bounced.
@@ -167,6 +169,7 @@ impl Contact {
 
     pub(crate) fn reply(&mut self, now_ms: u64) {
         (self.is_owed, self.replies) = (false, self.replies + 1);
+        self.needs_agent = false;
         self.first_reply_ms.get_or_insert(now_ms);
     }
 

@@ -121,7 +121,7 @@ pub(crate) struct Site {
 }
 
 impl Site {
-    pub(crate) fn open(fault: Option<Fault>, files: fn(&Peers) -> Files) -> Checked<Self> {
+    pub(crate) fn open(fault: Option<Fault>, files: impl FnOnce(&Peers) -> Files) -> Checked<Self> {
         let site = Self {
             running: RefCell::new(None),
             peers: Peers::start(),

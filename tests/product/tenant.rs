@@ -237,7 +237,9 @@ impl Tenant {
                 contact.end_with_agent(if is_live { "timed_out" } else { "served" }, now_ms);
                 continue;
             };
+            let was_snoozed = contact.status == "snoozed";
             (contact.queue, contact.status) = (text(&row["queue"]), text(&row["assignment"]["status"]));
+            contact.needs_agent = !contact.is_pending() && (contact.needs_agent || (was_snoozed && has_time_passed));
             contact.was_kept |= contact.is_pending();
             contact.has_entered_queue |= !contact.is_pending() && contact.starts_ms.is_none();
             if contact.status == "active" {

@@ -77,6 +77,64 @@ async fn list_page(desk: &DeskClient, list: &str, after: Option<&str>) -> Value 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_message_outlasts_end_chat_and_its_ticket_reaches_the_visitor_until_they_are_erased() {
+    let site = site("");
+    site.edit("policy.toml", "[desk]", "[[order_kind]]\nname = 'refund'\nqueue = 'inbox'\n\n[desk]");
+    let node = site.start();
+    let mut page = node.customer().await;
+    soon("a message", page.send_text("I was charged twice")).await;
+    soon("End chat", page.leave()).await;
+    soon("its item", page.wait_for("customer_ended_chat")).await;
+
+    let mut lin = node.desk("Lin").await;
+    let chat = take(&mut lin).await;
+    soon("a ticket", lin.act(json!({ "type": "order", "claim": chat.claim, "kind": "refund", "text": "38 back" }))).await;
+    soon("the end", lin.end(&chat.claim)).await;
+    let ticket = take(&mut lin).await;
+    soon("a reply", lin.send_text(&ticket.claim, "Which card was it?")).await;
+    assert_eq!(soon("the reply", page.wait_for("agent")).await.text, "Which card was it?");
+    soon("a snooze", lin.snooze(&ticket.claim, None)).await;
+    soon("the answer", page.send_text("The Visa")).await;
+    assert_eq!(returned(&mut lin).await.conversation, ticket.conversation);
+
+    let texts = async |claim: &ClaimSeen| {
+        let page = done(&node, ADMIN, "GET", &format!("conversations/{}/messages", claim.conversation), Value::Null).await;
+        page["items"].as_array().expect("items").iter().filter_map(|item| item.get("text").cloned()).collect::<Value>()
+    };
+    assert_eq!(texts(&chat).await, json!(["I was charged twice", "Which card was it?", "The Visa"]));
+    assert_eq!(texts(&ticket).await, json!(["38 back", "Which card was it?", "The Visa"]));
+    done(&node, ADMIN, "POST", &format!("conversations/{}/erase", chat.conversation), json!({})).await;
+    assert_eq!([texts(&chat).await, texts(&ticket).await], [json!([]), json!([])]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn with_team_access_a_colleague_reads_finds_and_takes_over_a_conversation() {
+    for has_access in [true, false] {
+        let site = site(&format!("team_access = {has_access}"));
+        let node = site.start();
+        let mut lin = node.desk("Lin").await;
+        let (_page, claim) = answered(&node, &mut lin).await;
+        soon("a snooze", lin.snooze(&claim.claim, None)).await;
+        let mut chen = node.desk("Chen").await;
+        let read =
+            |name: &str, path: &str| ask(&node, &link(&node, name).expect("a token"), "GET", &format!("desk/{path}"), Value::Null);
+        let messages = format!("conversations/{}/messages", claim.conversation);
+        assert_eq!(read("Chen", &messages).text.contains("Where is it?"), has_access);
+        assert_eq!(read("Wang", &messages).status, 403, "Wang lacks the queue's skills");
+        assert_eq!(read("Chen", "conversations?list=all").json()["conversations"][0]["team_access"] == true, has_access);
+        until(&node, ADMIN, "history", "/contacts/0/conversation", claim.conversation.as_str()).await;
+        let found = |name, scope| read(name, &format!("contacts?scope={scope}")).json()["contacts"].as_array().map(Vec::len);
+        assert_eq!([found("Chen", "team"), found("Chen", "own"), found("Wang", "team")], [usize::from(has_access), 0, 0].map(Some));
+        let taken = chen.take(&claim.conversation, claim.contact).await;
+        if has_access {
+            assert_eq!(returned(&mut chen).await.conversation, claim.conversation, "{taken:?}");
+        } else {
+            assert_refused(taken, "unfit");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_agent_who_closes_the_laptop_keeps_the_conversation_over_a_restart() {
     let site = site("assignee_wait = '1h'");
     site.edit("tidegate.toml", "data_dir = \"data\"", "data_dir = \"data\"\ndesk.lease_s = 1");

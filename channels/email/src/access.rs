@@ -9,6 +9,7 @@ use std::sync::Arc;
 use tidegate_channels::channel::Host;
 use tidegate_http::Problem;
 use tidegate_model::ConversationId;
+use tidegate_model::internal::since;
 use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::{AgentGrant, BlobError, OpenClaim, PortError};
 
@@ -79,12 +80,14 @@ impl Desk {
         Ok(claims)
     }
 
-    /// Whether the agent serves or keeps this thread, a linked one, or one that it was merged into.
+    /// Whether the agent serves, keeps or has team access to this thread, a linked one, or one that it was merged into.
     pub(crate) async fn may_read(&self, agent: &AgentGrant, thread: &Thread) -> Result<bool, Problem> {
         let (host, mut id, mut next) = (&self.host, thread.conversation, thread.merged_into());
         for _ in 0..THREADS_MAX {
             if host.serves(agent, id).await.map_err(port)?
                 || host.seats.is_assignee(agent.tenant, agent.seat, id).await.map_err(port)?
+                || (host.ports.ingress.logic_version(agent.tenant).await.is_ok_and(|version| version >= since::OWED_WORK)
+                    && host.seats.has_team_access(agent.tenant, agent.seat, id).await.map_err(port)?)
             {
                 return Ok(true);
             }

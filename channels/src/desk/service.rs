@@ -109,12 +109,14 @@ fn assignment_command(shared: &Shared, grant: &AgentGrant, id: CommandId, act: D
     let (version, port) = (shared.ingress.logic_version(tenant), Arc::clone(&shared.desk_port));
     let invalid = |what: &str| PortError::Invalid { what: what.to_owned() };
     Box::pin(async move {
-        if version.await? < since::ASYNC_QUEUES {
+        let version = version.await?;
+        if version < since::ASYNC_QUEUES {
             return Err(invalid("type: this command needs every node of the cluster to be upgraded"));
         }
         // The router lets any seat reopen any conversation, as a supervisor may.
         if let DeskAct::Take { conversation, .. } = act
             && !port.is_assignee(tenant, seat, conversation).await?
+            && !(version >= since::OWED_WORK && port.has_team_access(tenant, seat, conversation).await?)
         {
             return Ok(Outcome::Refused(Refusal::Unfit));
         }

@@ -19,8 +19,9 @@ use axum::response::{IntoResponse, Response};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use std::sync::Arc;
 use tidegate_model::file::{FILE_NAME_BYTES_MAX, clean_name};
+use tidegate_model::internal::since;
 use tidegate_model::port::{AgentGrant, Blobs, FileFacts, FileHash, FileOwner, PortError, Uploader};
-use tidegate_model::{ClaimId, ConversationId, TenantId};
+use tidegate_model::{ClaimId, ConversationId, SeatId, TenantId};
 
 /// Characters that stand for themselves in an extended parameter (RFC 8187, `attr-char`).
 const PLAIN: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
@@ -110,7 +111,8 @@ pub(crate) async fn desk_download(
         let mut served: Vec<ConversationId> = seen.claims.iter().map(|open| open.conversation).collect();
         // An agent may keep thousands of conversations without a claim, so the request names the one to look in.
         if let Some(kept) = named_conversation(raw.as_deref())?
-            && shared.desk_port.is_assignee(tenant, seat, kept).await.map_err(|error| Problem::port(&error))?
+            && (shared.desk_port.is_assignee(tenant, seat, kept).await.map_err(|error| Problem::port(&error))?
+                || has_team_access(shared, tenant, seat, kept).await?)
         {
             served.push(kept);
         }
@@ -122,6 +124,12 @@ pub(crate) async fn desk_download(
         download(&files, tenant, &served, &file, &headers, held).await
     };
     answer(shared, result.await)
+}
+
+/// Nodes before this version cannot be asked.
+async fn has_team_access(shared: &Shared, tenant: TenantId, seat: SeatId, conversation: ConversationId) -> Result<bool, Problem> {
+    let is_known = shared.ingress.logic_version(tenant).await.is_ok_and(|version| version >= since::OWED_WORK);
+    Ok(is_known && shared.desk_port.has_team_access(tenant, seat, conversation).await.map_err(|error| Problem::port(&error))?)
 }
 
 fn named_conversation(raw: Option<&str>) -> Result<Option<ConversationId>, Problem> {

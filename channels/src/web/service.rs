@@ -262,6 +262,9 @@ pub(super) fn accept(shared: &Shared, grant: &CustomerGrant, submission: Submiss
     if matches!(submission.act, CustomerAct::Reply { .. }) {
         return Box::pin(accept_reply(Arc::clone(&shared.ingress), grant.clone(), submission));
     }
+    if submission.act == CustomerAct::Leave {
+        return Box::pin(end_chat(Arc::clone(&shared.ingress), grant.clone(), submission));
+    }
     let CustomerAct::File { file } = &submission.act else {
         return shared.ingress.accept(grant.tenant, submission.inbound(grant, &FileFacts::default()));
     };
@@ -272,6 +275,18 @@ pub(super) fn accept(shared: &Shared, grant: &CustomerGrant, submission: Submiss
         let accepted = ingress.accept(grant.tenant, submission.inbound(&grant, &facts));
         accepted.await
     })
+}
+
+/// A visitor can still be answered after they have left. Until every node knows that, they leave as a caller does.
+async fn end_chat(ingress: Arc<dyn Ingress>, grant: CustomerGrant, submission: Submission) -> Result<Outcome, PortError> {
+    let no_file = FileFacts::default();
+    let mut inbound = submission.inbound(&grant, &no_file);
+    match ingress.logic_version(grant.tenant).await {
+        Ok(version) if version >= since::OWED_WORK => inbound.act = InboundAct::EndChat,
+        Ok(_) | Err(PortError::Unknown) => {}
+        Err(error) => return Err(error),
+    }
+    ingress.accept(grant.tenant, inbound).await
 }
 
 /// Until every node can read a reply, it is logged as an ordinary message.

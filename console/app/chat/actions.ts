@@ -7,7 +7,7 @@ import { bytesText, fitting, NAME_BYTES_MAX, visibleName } from "../lib/text";
 import type { Attachment } from "../transcript/item";
 import { mediaType } from "../transcript/media-type";
 import { isLive, linkState, send } from "./connection";
-import { lastOf } from "./contact";
+import { isContinued, lastOf } from "./contact";
 import { reasonText, t } from "./messages";
 import type { Body, Command } from "./outbox";
 import { problemType, renewSession, web } from "./session";
@@ -20,7 +20,7 @@ const routing = (): Body => ({ class: (isElder.peek() && face.peek().elder_class
 /** A class or a queue is asked for before a contact's first message. */
 export function sendMessage(body: Body): void {
   const wanted = routing();
-  if ((wanted.class || wanted.queue) && !isUnderWay.peek()) send("begin", wanted);
+  if ((wanted.class || wanted.queue) && !isUnderWay.peek() && !isContinued(items.peek())) send("begin", wanted);
   send("message", body);
   unreadAfter.value = undefined;
 }

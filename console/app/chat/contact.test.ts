@@ -2,10 +2,16 @@ import { expect, test } from "vitest";
 import { waitMessage } from "../lib/text";
 import type { Item } from "../transcript/item";
 import { readable } from "./brand";
-import { forCustomer, stageOf } from "./contact";
+import { forCustomer, isContinued, stageOf } from "./contact";
 
 const numbered = (...items: Partial<Item>[]): Item[] => items.map((item, at) => ({ n: at + 1, at: 5, kind: "customer", ...item }));
 const numbers = (items: Item[]): number[] => items.map((item) => item.n);
+
+test("a chat that the customer has ended goes on with its answer, and so does one with a ticket's reply", () => {
+  const left = numbered({ kind: "began" }, { kind: "queued" }, {}, { kind: "customer_ended_chat" }, { kind: "assigned" }, { kind: "agent" }, { kind: "ended" }, { kind: "agent" });
+  const after = (count: number): unknown => [stageOf(left.slice(0, count)), isContinued(left.slice(0, count))];
+  expect([3, 4, 5, 6, 7, 8].map(after)).toEqual([["waiting", false], ["ended", true], ["ended", true], ["serving", false], ["ended", false], ["ended", true]]);
+});
 
 test("the stage follows the last item that changes it", () => {
   const items = numbered({ kind: "began" }, { kind: "queued" }, { kind: "assigned" }, {}, { kind: "transferred" }, { kind: "ended" });

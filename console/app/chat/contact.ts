@@ -7,7 +7,12 @@ export type Stage = "none" | "bot" | "waiting" | "serving" | "ended";
 const STAGES: Record<string, Stage> = { began: "bot", queued: "waiting", assigned: "serving", transferred: "waiting", ended: "ended" };
 
 export const lastOf = (items: Item[], ...kinds: string[]): Item | undefined => items.findLast((item) => kinds.includes(item.kind));
-export const stageOf = (items: Item[]): Stage => STAGES[lastOf(items, ...Object.keys(STAGES))?.kind ?? ""] ?? "none";
+
+/** Whether the customer ended a chat that stays open for its answer, and nobody has written since. */
+export const isLeftOpen = (items: Item[]): boolean => lastOf(items, "customer_ended_chat", "customer", "agent", "ended")?.kind === "customer_ended_chat";
+/** Whether the next message has a reader although the chat has ended: it was left open, or an agent has replied in a ticket since. */
+export const isContinued = (items: Item[]): boolean => isLeftOpen(items) || (stageOf(items) === "ended" && lastOf(items, "ended", "agent")?.kind === "agent");
+export const stageOf = (items: Item[]): Stage => (isLeftOpen(items) ? "ended" : (STAGES[lastOf(items, ...Object.keys(STAGES))?.kind ?? ""] ?? "none"));
 export const isReply = (item: Item): boolean => item.kind === "agent" || item.kind === "ai";
 
 /** The items as a customer reads them. */

@@ -13,7 +13,7 @@ import { Transcript } from "../transcript/transcript";
 import { fetchFile, sendAgain, sendMessage } from "./actions";
 import { agentName, authorOf } from "./agents";
 import { Choices, type Question, questionsOf } from "./choices";
-import { forCustomer, isReply } from "./contact";
+import { forCustomer, isContinued, isReply } from "./contact";
 import { reasonText, t } from "./messages";
 import type { Command } from "./outbox";
 import { closed, face, isStaffed, isTurnedAway, isWithAi, items, outbox, stage, typist, unreadAfter } from "./state";
@@ -21,7 +21,7 @@ import { Survey } from "./survey";
 import { TranscriptButton } from "./transcript-mail";
 import { videoText } from "./video";
 
-const PLAIN_EVENTS = ["queued", "assigned", "joined", "gone", "transferred", "callback_asked", "callback_missed"];
+const PLAIN_EVENTS = ["queued", "assigned", "joined", "gone", "transferred", "callback_asked", "callback_missed", "customer_ended_chat"];
 
 function endText({ exit = "", reason }: Item): string {
   if (exit === "refused") return t(reason === "closed" ? "ended-closed" : reason === "queue full" ? "ended-full" : "ended-refused");
@@ -96,7 +96,7 @@ export function Conversation(): VNode {
       unreadAfter={unreadAfter.value}
       typing={typist.value ? `${authorOf({ seat: typist.value, ai: isWithAi.value })} ${shared("typing")}` : undefined}
       before={<Welcome isAlone={!entries.length && !outgoing.length} />}
-      after={stage.value === "ended" && !isTurnedAway.value && <li class="transcript-event event chat-again">{t("again")}<TranscriptButton /></li>}
+      after={stage.value === "ended" && !isTurnedAway.value && <li class="transcript-event event chat-again">{!isContinued(items.value) && t("again")}<TranscriptButton /></li>}
     />
   );
 }

@@ -25,9 +25,11 @@ function ByEmail(): VNode | null {
   );
 }
 
+const isAway = (): boolean => !!closed.value || isStaffed.value === false;
+
 function Away(): VNode | null {
   const hours = closed.value;
-  if (stage.value === "serving" || (!hours && isStaffed.value !== false)) return null;
+  if (stage.value === "serving" || !isAway()) return null;
   return (
     <section class={hours ? "chat-card closed" : "chat-card closed nobody"} role="status">
       {hours ? <Clock size={18} aria-hidden /> : <Moon size={18} aria-hidden />}
@@ -50,6 +52,7 @@ function Waiting(): VNode {
         <strong>{place ? t("waiting-position", { position: place.position, waiting: place.waiting }) : t("waiting")}</strong>
         <span>{!closed.value && t(...waitMessage(place?.wait_ms))} {t("wait-kept")}</span>
         {!hasAskedForLater && <Button small id="later" onClick={() => send("call_back")}>{t("answer-later")}</Button>}
+        {hasAskedForLater && !isAway() && <ByEmail />}
       </div>
     </section>
   );

@@ -3,7 +3,7 @@
 import { computed } from "@preact/signals";
 import { language } from "../lib/language";
 import { fitting, freshId } from "../lib/text";
-import { lastOf } from "./contact";
+import { isContinued, lastOf } from "./contact";
 import { openSession, renewSession, session, web } from "./session";
 import { isEmbedded, revision, settings, site, tellSite } from "./site";
 import { closed, face, hasUnsent, isUnderWay, items, saved } from "./state";
@@ -35,7 +35,7 @@ export const profile = computed(() => {
 
 /** The widget's form that stands in place of the message field. */
 export const dueForm = computed((): DueForm | undefined => {
-  if (!isEmbedded || isUnderWay.value || hasUnsent.value) return undefined;
+  if (!isEmbedded || isUnderWay.value || isContinued(items.value) || hasUnsent.value) return undefined;
   if (closed.value) return closed.value.takes_messages ? { kind: "offline", fields: DETAILS.filter((one) => !site.value.visitor[one]) } : undefined;
   const wanted = (settings.value.preChat ?? "").split(",").map((field) => field.trim());
   const fields = DETAILS.filter((one) => wanted.includes(one) && !profile.value[one]);

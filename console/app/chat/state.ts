@@ -6,7 +6,7 @@ import { language } from "../lib/language";
 import { browserStore, type Store } from "../lib/storage";
 import { visibleName } from "../lib/text";
 import type { Item } from "../transcript/item";
-import { lastOf, type Stage, stageOf } from "./contact";
+import { isLeftOpen, lastOf, type Stage, stageOf } from "./contact";
 import { t } from "./messages";
 import { Outbox } from "./outbox";
 import { inbox, ownPrefix, site } from "./site";
@@ -63,7 +63,9 @@ export const isWithAi = computed(() => stage.value === "serving" && !!lastOf(ite
 export const isTurnedAway = computed(
   () => !!closed.value && !closed.value.takes_messages && stage.value === "ended" && lastOf(items.value, "ended")?.reason === "closed",
 );
-export const mayAskForPerson = computed(() => !isTurnedAway.value && (!isUnderWay.value || stage.value === "bot" || isWithAi.value));
+export const mayAskForPerson = computed(
+  () => !isTurnedAway.value && !isLeftOpen(items.value) && (!isUnderWay.value || stage.value === "bot" || isWithAi.value),
+);
 export const isPersonFirst = computed(() => isElder.value || !!face.value.human_first);
 /** The queue of the open contact, or else that of a new one. */
 export const currentQueue = computed(() => lastOf(items.value, "queued", "ended")?.queue || site.value.queue);

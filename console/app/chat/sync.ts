@@ -9,7 +9,7 @@ import type { Preview } from "../widget/protocol";
 import { authorOf } from "./agents";
 import { brand } from "./brand";
 import { connect, followQueue, isLive, link, sendSeen } from "./connection";
-import { isReply } from "./contact";
+import { isContinued, isReply } from "./contact";
 import { anonymousSaved, hasNewReply, others } from "./identity";
 import { t } from "./messages";
 import { introduce, profile, sendProfile } from "./profile";
@@ -62,7 +62,7 @@ function markSeen(): void {
 
 /** While `active` is stored, the next page view connects without being opened. It is cleared only once this one has caught up. */
 function markActive(hasUnread: boolean): void {
-  const isActive = isUnderWay.peek() || hasUnread || others.peek().some((one) => one.open) || outbox.commands.peek().length > 0;
+  const isActive = isUnderWay.peek() || isContinued(items.peek()) || hasUnread || others.peek().some((one) => one.open) || outbox.commands.peek().length > 0;
   if (isActive) saved.set("active", `${Math.max(newest.peek(), mark("active"))}`);
   else if (isLive.peek() && newest.peek() >= mark("active")) saved.set("active", null);
 }

@@ -21,6 +21,6 @@ export const rowKind = (kind: string): string => ROW_KINDS[kind] ?? kind;
 
 /** Its `seat` stays decimal, whereas a desk's socket sends it in hexadecimal. */
 export function fromRow({ item, at_ms, due_ms, kind, conversation, ...rest }: Schemas["TranscriptRow"]): Item {
-  const fields = { ...rest, at: at_ms, kind: KINDS[item] ?? item, due: due_ms, reason: rest.reason ?? kind, order: conversation };
+  const fields = { ...rest, at: at_ms, kind: (item === "other" && rest.event) || (KINDS[item] ?? item), due: due_ms, reason: rest.reason ?? kind, order: conversation };
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null && value !== undefined)) as unknown as Item;
 }

@@ -33,6 +33,7 @@ answer-later = Reply to me later
 transferred = We are transferring you. You keep your place.
 ended-served = This chat has ended. Thank you!
 ended-left = You left the chat.
+customer_ended_chat = You left the chat. We will still answer you.
 ended-other = This chat has ended.
 ended-closed = We were closed, so no agent received this.
 ended-full = Our queue is full, so no agent received this. Please try again later.

@@ -85,6 +85,7 @@ inbox = Inbox
 
 kept = This conversation is still yours. It comes back when the customer writes.
 kept-resume = Resume now
+take-over = Take over
 snooze = Snooze
 snooze-lead = It stays yours, and comes back at once if the customer writes.
 snooze-reply = Until the customer replies
@@ -224,6 +225,7 @@ failure-unfit = That is not possible for this agent or chat right now.
 failure-too-large = The message or file is too large.
 failure-already-open = A call is in progress already.
 failure-answer-owed = The customer is waiting for a reply. Answer first, or snooze until a time.
+failure-no-recipient = This customer cannot receive a written reply. Write an internal note, and call them.
 failure-unknown = This conversation is no longer available.
 failure-unknown-contact = This conversation is no longer available.
 failure-unknown-conversation = This conversation is no longer available.

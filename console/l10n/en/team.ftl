@@ -99,7 +99,7 @@ no-skills = No skills yet
 no-skills-hint = A skill can be a language, a product or a task, such as refunds.
 
 ## Canned replies and the FAQ
-tab-replies = Canned replies
+tab-replies = Quick replies
 about-replies = Every agent can search and insert these replies at the desk.
 add-replies = Add reply
 heading-replies = Title
@@ -112,7 +112,7 @@ heading-faq = Questions
 text-faq = Answer
 questions-hint = Write 1 to 20 ways to ask the question, one on each line.
 edit-replies = Edit reply
-no-replies = No canned replies yet
+no-replies = No quick replies yet
 no-replies-hint = Save the answers that your team types every day. Agents find them by typing /.
 shortcut = Shortcut (optional)
 shortcut-column = Shortcut

@@ -33,6 +33,7 @@ answer-later = 稍后回复我
 transferred = 正在为您转接，您的位置会保留。
 ended-served = 本次会话已结束，谢谢！
 ended-left = 您已离开会话。
+customer_ended_chat = 您已离开会话，我们仍会答复您。
 ended-other = 本次会话已结束。
 ended-closed = 非服务时间，未能为您接入客服。
 ended-full = 排队人数已满，未能为您接入客服，请稍后再试。

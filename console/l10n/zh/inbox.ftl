@@ -85,6 +85,7 @@ inbox = 工作台
 
 kept = 该会话仍由您负责，客户回复后会自动回来。
 kept-resume = 立即继续
+take-over = 接手
 snooze = 暂缓
 snooze-lead = 会话仍由您负责，客户回复时会立即回来。
 snooze-reply = 直到客户回复
@@ -224,6 +225,7 @@ failure-unfit = 该坐席或当前会话暂时无法执行此操作。
 failure-too-large = 消息或文件过大。
 failure-already-open = 已有通话正在进行。
 failure-answer-owed = 客户正在等待回复。请先回复，或暂缓到指定时间。
+failure-no-recipient = 该客户无法收到文字回复。请改写内部消息，并致电客户。
 failure-unknown = 该会话已不可用。
 failure-unknown-contact = 该会话已不可用。
 failure-unknown-conversation = 该会话已不可用。

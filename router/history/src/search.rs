@@ -78,6 +78,8 @@ pub struct Search {
     /// When that agent had their seat.
     #[doc(hidden)]
     pub tenure: Option<Range<Timestamp>>,
+    /// Contacts whose last queue is one of these match without that agent.
+    pub team_queues: Vec<QueueName>,
     /// Its last queue.
     pub queue: Option<QueueName>,
     /// One of these accounts.
@@ -297,9 +299,14 @@ impl Shared {
         if let Some(counted) = search.counted {
             search.add_counted(counted, &mut wanted);
         } else {
+            let mut of_team = String::new();
+            for queue in search.team_queues.iter().filter(|_| search.agent.is_some()) {
+                wanted.params.push(queue.0.into());
+                of_team += &format!("queue = ?{} OR ", wanted.params.len());
+            }
             wanted.queue_and_accounts(search.queue, search.accounts.as_deref()).and(
                 &format!(
-                    "EXISTS (SELECT 1 FROM segment s WHERE s.tenant = ?1 AND s.contact = c.id AND s.agent = {{}} AND {accepted})"
+                    "({of_team}EXISTS (SELECT 1 FROM segment s WHERE s.tenant = ?1 AND s.contact = c.id AND s.agent = {{}} AND {accepted}))"
                 ),
                 search.agent.map(|agent| agent.0),
             );

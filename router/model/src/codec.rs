@@ -165,6 +165,7 @@ mod kind {
     pub const TASK: u8 = 83;
     pub const FAIL: u8 = 84;
     pub const REPLY: u8 = 85;
+    pub const END_CHAT: u8 = 86;
     // Seats' acts go on here.
     pub const FORWARD_MAIL: u8 = 96;
     pub const SNOOZE: u8 = 97;
@@ -317,6 +318,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 InboundAct::RequestAgent { .. } => (kind::REQUEST_AGENT, 0),
                 InboundAct::Message { .. } => (kind::MESSAGE, 0),
                 InboundAct::Leave => (kind::LEAVE, 0),
+                InboundAct::EndChat => (kind::END_CHAT, 0),
                 InboundAct::Fail => (kind::FAIL, 0),
                 InboundAct::Reply { .. } => (kind::REPLY, 0),
                 InboundAct::Task(_) => (kind::TASK, 0),
@@ -345,7 +347,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 InboundAct::Message { body } | InboundAct::Address { address: body } | InboundAct::Annotate { body, .. } => {
                     w.out.extend_from_slice(body)
                 }
-                InboundAct::Leave | InboundAct::Fail => {}
+                InboundAct::Leave | InboundAct::EndChat | InboundAct::Fail => {}
                 InboundAct::Task(task) => w.task(task),
                 InboundAct::Mail { mail, request, retry_minutes, .. } => {
                     w.request(request);
@@ -554,7 +556,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
     let id = r.u128()?;
     let argument = r.u64()?;
     let input = match kind {
-        kind::BEGIN..=kind::FLAG | kind::CALL..=kind::REPLY => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
+        kind::BEGIN..=kind::FLAG | kind::CALL..=kind::END_CHAT => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
         kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL | kind::FORWARD_MAIL..=kind::HAND_OVER_AS => {
             Input::Seat(seat::decode(&mut r, kind, key, id, argument)?)
         }
@@ -666,6 +668,7 @@ fn inbound<'a>(r: &mut Reader<'a>, kind: u8, small: u16, key: u128, id: u128, ar
             InboundAct::Annotate { kind, body: r.rest() }
         }
         kind::LEAVE => InboundAct::Leave,
+        kind::END_CHAT => InboundAct::EndChat,
         kind::FAIL => InboundAct::Fail,
         kind::REPLY => InboundAct::Reply { to: r.u32()?, body: r.rest() },
         kind::TASK => InboundAct::Task(r.task()?),

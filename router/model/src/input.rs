@@ -232,6 +232,9 @@ pub enum InboundAct<'a> {
         /// UTF-8 text; never read by a decision.
         body: &'a [u8],
     },
+    /// As [`Self::Leave`], for a customer who can still be answered later. In an asynchronous queue, a contact with an unanswered
+    /// message or a promise stays open. From version 11 on.
+    EndChat,
 }
 
 /// Who has a contact when it begins.

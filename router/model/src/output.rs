@@ -201,6 +201,8 @@ pub enum Refusal {
     NotAsync,
     /// The conversation has changed since the caller read it.
     Changed,
+    /// A reply would reach nobody.
+    NoRecipient,
 }
 
 /// Which limit.
@@ -576,6 +578,7 @@ impl Refusal {
             Self::AnswerOwed => 16,
             Self::NotAsync => 17,
             Self::Changed => 18,
+            Self::NoRecipient => 19,
             Self::Limit(kind) => 0x100 + kind as u64,
             Self::Rule(reason) => reason.0 | (1 << 63),
         }
@@ -602,6 +605,7 @@ impl Refusal {
             Self::AnswerOwed => "answer-owed",
             Self::Changed => "changed",
             Self::NotAsync => "not-async",
+            Self::NoRecipient => "no-recipient",
             Self::Limit(_) => "limit-reached",
             Self::Rule(_) => "refused-by-rule",
         }

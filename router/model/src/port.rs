@@ -267,6 +267,12 @@ pub trait SeatPort: Send + Sync + 'static {
         Box::pin(core::future::ready(Ok(false)))
     }
 
+    /// Whether the conversation's queue is one of the agent's, and lets its agents read and take over each other's conversations.
+    fn has_team_access(&self, tenant: TenantId, seat: SeatId, conversation: ConversationId) -> BoxFuture<Result<bool, PortError>> {
+        let _ = (tenant, seat, conversation);
+        Box::pin(core::future::ready(Ok(false)))
+    }
+
     /// A number for each of the agent's lists, "mine" and "unassigned", that changes when the list does.
     fn list_versions(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<(u64, u64), PortError>> {
         let _ = (tenant, seat);

@@ -60,6 +60,9 @@ impl<'a> Task<'a> {
         if matches!(self.action, TaskAction::Attempt(_)) {
             return crate::internal::since::CAMPAIGNS;
         }
+        if matches!(self.action, TaskAction::ForceCancel { .. }) {
+            return crate::internal::since::FORCED_CANCEL;
+        }
         let is_plain = self.starts_at.is_none() && self.timeout.is_none() && self.expected_n.is_none();
         if is_plain { TASKS_SINCE } else { crate::internal::since::TASK_TIMES }
     }
@@ -99,6 +102,13 @@ pub enum TaskAction<'a> {
     },
     /// A step of an outbound campaign's attempt. Only the server logs it, from version 10 of the deciding code.
     Attempt(AttemptStep),
+    /// As [`Self::Cancel`], also while an agent serves the contact, unless it is a call. From version 11 of the deciding code.
+    ForceCancel {
+        /// Which.
+        contact: ContactId,
+        /// Why.
+        reason: ReasonName,
+    },
 }
 
 /// A packed list of agents with their scores.

@@ -80,6 +80,7 @@ proptest! {
                 let word = survey::Word::new(survey::Question::Recommends, (event % 11) as u8).expect("in its range");
                 InboundAct::Answer { contact: ContactId(customer), word }
             }
+            _ if event % 2 == 0 => InboundAct::EndChat,
             _ => InboundAct::Leave,
         };
         let input = Input::Inbound(Inbound {

@@ -74,6 +74,7 @@ pub(crate) fn execute(backend: &dyn Backend, tenant: TenantId, call: &Call) -> A
         Call::Snapshot(seat) => wrap(seats.snapshot(tenant, seat), Answer::Snapshot),
         Call::Status(seat) => wrap(seats.status(tenant, seat), Answer::Status),
         Call::IsAssignee(seat, conversation) => wrap(seats.is_assignee(tenant, seat, conversation), Answer::Flag),
+        Call::HasTeamAccess(seat, conversation) => wrap(seats.has_team_access(tenant, seat, conversation), Answer::Flag),
         Call::ListVersions(seat) => wrap(seats.list_versions(tenant, seat), Answer::ListVersions),
         Call::Clock => wrap(seats.clock(tenant), Answer::Clock),
         Call::Context(conversation) => {

@@ -293,6 +293,8 @@ impl SeatPort for RoutedPorts {
         status(tenant, seat: SeatId) -> SeatStatus = seats, Key::Seat(tenant, seat), Call::Status(seat), Status;
         is_assignee(tenant, seat: SeatId, conversation: ConversationId) -> bool = seats,
             Key::Seat(tenant, seat), Call::IsAssignee(seat, conversation), Flag;
+        has_team_access(tenant, seat: SeatId, conversation: ConversationId) -> bool = seats,
+            Key::Seat(tenant, seat), Call::HasTeamAccess(seat, conversation), Flag;
         list_versions(tenant, seat: SeatId) -> (u64, u64) = seats, Key::Seat(tenant, seat), Call::ListVersions(seat), ListVersions;
         clock(tenant) -> (Timestamp, i64) = seats, Key::Tenant(tenant), Call::Clock, Clock;
         history(tenant, seat: SeatId, conversation: ConversationId) -> Vec<OtherConversation> = seats,

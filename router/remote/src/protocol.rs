@@ -93,6 +93,7 @@ pub(crate) enum Call {
     AgentTypes(SeatId, ConversationId),
     Introduce(ConversationId, String),
     Replies(ConversationId, Replies),
+    HasTeamAccess(SeatId, ConversationId),
 }
 
 #[derive(Serialize, Deserialize)]

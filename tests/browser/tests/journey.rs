@@ -308,7 +308,8 @@ impl Journey {
     async fn forward_to_the_supplier(&self) {
         let (text, photo) = (self.say("Here is the photo of the lid.", "这是壶盖的照片。"), data_encoding::HEXLOWER.encode(PIXEL));
         self.mail.send(&json!({ "text": text, "headers": { "Subject": "Teapot" }, "attachments": { "lid.png": photo } }));
-        self.accept().await;
+        // An e-mail needs no accepting.
+        self.click("a[data-status=active]").await;
         self.sees(".mail", text).await;
         self.check("mail").await;
         self.click("#mail-forward").await;

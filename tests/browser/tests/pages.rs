@@ -29,6 +29,7 @@ mod keys;
 mod knowledge;
 mod mail;
 mod markup;
+mod owed;
 mod past;
 mod peak;
 mod pixel;

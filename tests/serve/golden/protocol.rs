@@ -170,6 +170,7 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
         A::RequestAgent { request },
         A::Message { body: BODY },
         A::Leave,
+        A::EndChat,
         A::Fail,
         A::Reply { to: 63, body: BODY },
         A::File { file: FILE, late_s: 42 },
@@ -192,6 +193,7 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
         TaskAction::Cancel { contact, reason: ReasonName(57) },
     ];
     actions.extend(tasks.map(|action| A::Task(Task::new(action, 58).with_data(59, BODY))));
+    actions.push(A::Task(Task::new(TaskAction::ForceCancel { contact, reason: ReasonName(57) }, 58).with_data(59, BODY)));
     let [mut timed, mut conditional, _] = tasks.map(|action| Task::new(action, 58).with_data(59, BODY));
     (timed.starts_at, timed.timeout, conditional.expected_n) = (Some(Timestamp(60)), Some(Millis(61)), Some(62));
     actions.extend([timed, conditional].map(A::Task));

@@ -13,6 +13,17 @@ fn number(value: &Value) -> f64 {
     value.as_f64().expect("a number")
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pause_reason_that_the_policy_lacks_is_reported_by_its_text() {
+    let centre = Centre::new(None);
+    let node = centre.site.start();
+    for body in [json!({ "act": "sign_in" }), json!({ "act": "pause", "reason": "school run" })] {
+        crate::serve::access::done(&node, Site::ADMIN, "POST", "seats/1/commands", body).await;
+    }
+    get(&node.base(), "history");
+    assert_eq!(centre.query("SELECT reason FROM agent_states WHERE agent = 1 AND until_ms IS NULL"), "school run");
+}
+
 async fn a_shift_is_reported_by_queue_channel_and_agent(centre: Centre) {
     centre.site.edit("tidegate.toml", "name = \"Wang\"", "name = '=HYPERLINK(\"王\")'");
     let node = centre.site.start();

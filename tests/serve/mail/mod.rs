@@ -16,6 +16,7 @@ mod replies;
 mod senders;
 mod situations;
 mod threads;
+mod tickets;
 
 use super::configured::Site;
 use super::talk::{soon, take};

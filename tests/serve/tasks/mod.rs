@@ -66,6 +66,19 @@ async fn ids(node: &Node, path: &str) -> Value {
 }
 
 #[tokio::test]
+async fn an_assigned_task_is_cancelled_only_by_force() {
+    let site = site();
+    let node = &site.start();
+    ready(node).await;
+    post(node, "contacts", json!({ "account": 1, "queue": "support", "reference": "r" })).await;
+    command(node, json!({ "act": "accept", "offer": offer(node).await["offer"] })).await;
+    let plain = call(node, Site::ADMIN, "POST", "contacts/1/cancel", json!({ "reason": "paid", "force": false })).await;
+    assert_eq!((plain.0, &plain.1["type"]), (409, &json!("/problems/not-waiting")));
+    post(node, "contacts/1/cancel", json!({ "reason": "paid", "force": true })).await;
+    until(node, Site::ADMIN, "history/1", "/outcome", "cancelled").await;
+}
+
+#[tokio::test]
 async fn a_completed_task_is_served_although_its_customer_got_no_reply() {
     let site = site();
     let node = &site.start();

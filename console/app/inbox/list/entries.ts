@@ -28,6 +28,7 @@ export function listedEntry(row: Schemas["ListedConversation"], isMine = false):
   return {
     conversation, contact, queue, assignment, n, agent, isMine, account: String(row.account), channel: row.channel ?? undefined, status: assignment.status,
     at: row.last_event_at_ms, waitingSince: row.waiting_since_ms && (row.queued_at_ms ?? row.waiting_since_ms), isOverdue: row.overdue, summary: summaryIn(row, n),
+    hasTeamAccess: row.team_access,
   };
 }
 

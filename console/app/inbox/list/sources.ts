@@ -77,7 +77,7 @@ export function refreshLists(): void {
 
 export const listedOf = (entry: Entry) => ({
   conversation: entry.conversation, contact: entry.contact, queue: entry.queue, assignment: entry.assignment, n: entry.n,
-  channel: entry.channel ?? channelOfAccount(entry.account), name: entry.summary?.name,
+  channel: entry.channel ?? channelOfAccount(entry.account), name: entry.summary?.name, hasTeamAccess: entry.hasTeamAccess,
 });
 
 /** Conversations that have woken and wait for this agent to have room, and those with an unread mention. */

@@ -1,4 +1,4 @@
-// Search and reading of past conversations: those that this agent handled, or all of the customer on screen.
+// Search and reading of past conversations: those that this agent handled or has team access to, or all of the customer on screen.
 
 import { signal } from "@preact/signals";
 import { ArrowLeft, History, RotateCcw, Search, Tag } from "lucide-preact";
@@ -26,7 +26,7 @@ import "./history.css";
 const DIALOG = "history";
 const start = signal<{ conversation: string; text: string; reading?: Past }>({ conversation: "", text: "" });
 
-/** With a conversation, that customer's contacts; otherwise those that the agent handled. */
+/** With a conversation, that customer's contacts; otherwise all that the agent may read. */
 export function openHistory(conversation = "", text = "", reading?: Past): void {
   start.value = { conversation, text, reading };
   openDialog(DIALOG);
@@ -35,7 +35,7 @@ export function openHistory(conversation = "", text = "", reading?: Past): void 
 async function search(conversation: string, q: string, after?: string): Promise<PageOf<Past>> {
   if (hasNoWord(q)) return { rows: [] };
   const query = { q: q || undefined, conversation: conversation ? fullId(conversation) : undefined, after };
-  const asSearch = () => ok(desk.GET("/v1/desk/contacts", { params: { query } }));
+  const asSearch = () => ok(desk.GET("/v1/desk/contacts", { params: { query: { ...query, scope: "team" } } }));
   // The directory knows more of a customer's conversations, but it cannot be searched, and closes with the contact.
   const page = await (query.conversation && !q
     ? ok(desk.GET("/v1/desk/conversations/{conversation}/customer/contacts", { params: { path: { conversation: query.conversation }, query: { after } } })).catch(asSearch)

@@ -49,13 +49,13 @@ function Record({ customer }: { customer: Schemas["CustomerView"] }): VNode | nu
 
 /** The id that the site or the channel vouches for, unless several people share the conversation. */
 function VerifiedId({ chat }: { chat: Chat }): VNode | null {
-  const ids = new Set(chat.items.value.flatMap(({ kind, text }) => (text && (kind === "verified" || kind === "signed_in") ? [text] : [])));
+  const ids = new Set(chat.customerItems.value.flatMap(({ kind, text }) => (text && (kind === "verified" || kind === "signed_in") ? [text] : [])));
   return ids.size === 1 ? <p id="verified-id" class="notice">{t("verified-id", { id: visibleName([...ids][0]) })}</p> : null;
 }
 
 function Profile({ chat }: { chat: Chat }): VNode | null {
   const { name, email, attributes } = profileOf(chat);
-  const hasGiven = chat.items.value.some(({ kind }) => kind === "profile");
+  const hasGiven = chat.customerItems.value.some(({ kind }) => kind === "profile");
   if (!hasGiven || (!name && !email && !Object.keys(attributes).length)) return null;
   return (
     <Section id="profile" title={t("profile")}>

@@ -1,4 +1,5 @@
-// The customer's conversations on other channels, above the thread. The node decides at every read which of them may be shown.
+// The customer's conversations on other channels above the thread, and the one that a ticket came from.
+// The node decides at every read which of them may be shown.
 
 import { Link2 } from "lucide-preact";
 import type { VNode } from "preact";
@@ -12,9 +13,11 @@ import type { Item } from "../../transcript/item";
 import { StaffItems } from "../../transcript/staff";
 import { Button } from "../../ui/button";
 import { fullId } from "../list/model";
-import type { Chat } from "../state/chat";
+import { MailItem } from "../mail";
+import { mailOf } from "../mail/thread";
+import { type Chat, sameId } from "../state/chat";
 import { agentName, wasMe } from "../state/people";
-import { nameOf, queueName } from "../state/store";
+import { nameOf, queueName, rememberName } from "../state/store";
 import { t } from "./messages";
 import { filesOf } from "./past";
 import { linksOf } from "./record";
@@ -43,19 +46,26 @@ function Conversation({ chat, other, onRefused }: { chat: Chat; other: Other; on
     const { items = [] } = await ask(chat, { of: other.conversation, after: from });
     setRead({ from, items: [...items.filter(({ n }) => n <= until), ...(read?.items ?? [])] });
   }
+  const isOrigin = sameId(other.conversation, chat.origin.value);
+  useEffect(() => void (isOrigin && further().catch(onRefused)), [isOrigin]);
+  useEffect(() => void (isOrigin && read && (chat.originItems.value = read.items)), [isOrigin, read]);
+  const letter = isOrigin ? read?.items.find((item) => item.kind === "mail" && !item.seat && !item.erased) : undefined;
+  const sender = letter && mailOf(letter).data?.from;
+  useEffect(() => rememberName(chat.conversation, sender?.name || sender?.address || ""), [sender]);
   return (
     <li class="past" data-past={other.conversation} data-channel={other.channel}>
       <div class="past-head">
         <Link2 size={16} aria-hidden />
         <h3 class="grow">
-          <bdi>{visibleName(other.channel) || t("other-conversation")}</bdi>{" "}
+          <bdi>{isOrigin ? t("ticket-origin") : visibleName(other.channel) || t("other-conversation")}</bdi>{" "}
           <small class="hint">{[other.at && dateTime(other.at), ...other.by.map((by) => t(`known-${by}`))].filter(Boolean).join(" · ")}</small>
         </h3>
         {until > 0 && <Button small onClick={() => further().catch(onRefused)}>{read ? t("earlier") : t("past-read", { count: other.n })}</Button>}
       </div>
       {read && (
         <ol class="transcript-list">
-          <StaffItems items={read.items} customer={nameOf(chat)} agentName={agentName} isOwn={wasMe} queueName={queueName} fetchFile={filesOf(other.conversation)} filesOnRequest />
+          <StaffItems items={read.items} customer={nameOf(chat)} agentName={agentName} isOwn={wasMe} queueName={queueName}
+            fetchFile={filesOf(other.conversation)} filesOnRequest={!isOrigin} renderItem={(item) => (isOrigin && item.kind === "mail" ? <MailItem item={item} /> : undefined)} />
         </ol>
       )}
     </li>

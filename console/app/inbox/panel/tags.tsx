@@ -1,4 +1,4 @@
-// The tags of the conversation on screen.
+// The tags of the contact on screen. A new contact begins without any, as it does in the reports.
 
 import { type Signal, signal } from "@preact/signals";
 import { Plus, X } from "lucide-preact";
@@ -28,7 +28,7 @@ function savingOf(chat: Chat): Saving {
 
 function tagsOf(chat: Chat): string[] {
   const saving = savingOf(chat).value;
-  return saving && saving.n > chat.n.value ? saving.tags : (chat.items.value.findLast((item) => item.kind === "tags")?.tags ?? []);
+  return saving && saving.n > chat.n.value ? saving.tags : (chat.items.value.findLast((item) => item.kind === "tags" || item.kind === "began")?.tags ?? []);
 }
 
 async function setTags(chat: Chat, tags: string[]): Promise<void> {

@@ -147,7 +147,8 @@ async function finishServed(chat: Chat, type: string, fields?: object): Answer {
     toast(t(type === "snooze" ? "snooze-new-message" : "end-new-message"), "warn");
     return { type: "unfit" };
   }
-  const closed = isAssignee(chat) ? { conversation: chat.conversation, contact: chat.contact, name: nameOf(chat) } : null;
+  // A ticket that has ended is reopened only by its customer.
+  const closed = isAssignee(chat) && (type === "snooze" || !chat.origin.peek()) ? { conversation: chat.conversation, contact: chat.contact, name: nameOf(chat) } : null;
   const problem = await finish(chat, type, fields);
   if (!problem) lastClosed.value = closed;
   return problem;

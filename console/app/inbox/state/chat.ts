@@ -92,6 +92,12 @@ export class Chat {
   readonly isUndecided = computed(() => this.internal.value === undefined && inConsult(this.items.value));
   /** Whether it is the task for a customer who left a form. The customer is not in its conversation. */
   readonly isFollowUp = computed(() => this.items.value.some((item) => item.task?.reference?.startsWith("form-follow-up-")));
+  /** The customer's own conversation, if this is a ticket. */
+  readonly origin = computed(() => this.items.value.find((item) => item.kind === "order")?.order);
+  /** What has been read of that conversation. */
+  readonly originItems = signal<Item[]>([]);
+  /** The items that say who the customer is. */
+  readonly customerItems = computed(() => (this.origin.value ? this.originItems.value : this.items.value));
   readonly isCampaignCall = computed(() => Boolean(this.items.value.findLast((item) => item.kind === "task" || item.kind === "began")?.task?.campaign));
   readonly owedSince = computed(() => (this.isServed.value ? owedSince(this.items.value) : null));
   /** Whether its claim ended because it waits for the customer, or is snoozed. */

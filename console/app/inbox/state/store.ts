@@ -85,7 +85,7 @@ export function about(chat: Chat): About {
 
 /** What the customer last said of themselves. */
 export function profileOf(chat: Chat): Profile {
-  const items = chat.items.value;
+  const items = chat.customerItems.value;
   const profile = items.findLast((item) => item.kind === "profile")?.profile;
   // Anybody may be at an address that was typed before a sign-in.
   const email = items.findLast((item) => item.kind === "profile" || item.kind === "signed_in")?.profile?.email ?? "";
@@ -108,7 +108,7 @@ export function forgetName(conversation: string): void {
 
 /** The customer's name, safe to show. Empty if nobody knows it. */
 export function knownName(chat: Chat): string {
-  const [number, caller] = chat.items.value.findLast((item) => item.event === "started" || item.event === "dialled")?.text?.split("\n") ?? [];
+  const [number, caller] = chat.customerItems.value.findLast((item) => item.event === "started" || item.event === "dialled")?.text?.split("\n") ?? [];
   return visibleName(profileOf(chat).name || [caller, number].filter(Boolean).join(" ") || foundNames.value.get(chat.conversation.replace(/^0+/, "")));
 }
 

@@ -141,6 +141,8 @@ export interface Listed {
   n?: number;
   queue?: string | null;
   assignment?: Schemas["Assignment"] | null;
+  /** Whether the agent may take it over from a colleague. */
+  hasTeamAccess?: boolean;
   /** The customer's name, if the list knows it. */
   name?: string;
   channel?: string;

@@ -21,10 +21,12 @@ type Commands = ReturnType<CommandSource>;
 export function claimCommand(chat: Chat): (InboxCommand & { id: string }) | undefined {
   if (hasClaim(chat) || !chat.contact) return undefined;
   const { name, seat } = statusOf(chat);
-  if (["pending", "snoozed", "reserved"].includes(name) && isOwn(seat)) return { id: "resume", label: t("kept-resume"), icon: Play, run: () => take(chat) };
+  const isKept = ["pending", "snoozed", "reserved"].includes(name);
+  if (isKept && isOwn(seat)) return { id: "resume", label: t("kept-resume"), icon: Play, run: () => take(chat) };
+  if (isKept && chat.listed.value?.hasTeamAccess) return { id: "take-over", label: t("take-over"), icon: Hand, run: () => take(chat) };
   const isListed = chat.phase.value === "preview" || chat.listed.value?.assignment?.status === "waiting";
   if (name === "waiting" && isListed) return { id: "pick", label: t("pick"), icon: Hand, run: () => pick(chat) };
-  const mayReopen = name === "ended" && !isErased(chat);
+  const mayReopen = name === "ended" && !isErased(chat) && !chat.origin.value;
   return mayReopen && (isAssignee(chat) || chat.source === "history") ? { id: "reopen", label: t("reopen"), icon: RotateCcw, run: () => take(chat) } : undefined;
 }
 

@@ -10,11 +10,13 @@ import { Avatar } from "../../ui/avatar";
 import { Button } from "../../ui/button";
 import { toast, type Tone } from "../../ui/feedback";
 import { Field } from "../../ui/layout";
+import { isMailThread } from "../mail/thread";
 import { OutsideButton } from "../phone/outside";
 import { invite, transfer } from "../state/actions";
 import type { Chat } from "../state/chat";
 import { directory } from "../state/people";
 import { focusOn } from "../state/screen";
+import { canSnooze } from "../state/status";
 import { catalogue, isOwn, queueName } from "../state/store";
 import { t, whyText } from "../state/text";
 import { Chooser, type Option } from "./chooser";
@@ -97,8 +99,9 @@ export function Picker({ chat, name, outdated }: { chat: Chat; name: "transfer" 
       data: { "data-to-seat": agent.seat },
       isUnnumbered: true,
       run() {
+        const canWait = !isInvite && !agent.ai && canSnooze(chat) && (isMailThread(chat) || Boolean(chat.origin.peek()));
         // The note is stored first, so it would outlast the node's refusal.
-        if (presence === "signed_out") toast(t("failed", { why: whyText("not-signed-in") }), "bad");
+        if (presence === "signed_out" && !canWait) toast(t("failed", { why: whyText("not-signed-in") }), "bad");
         else if (isInvite) invite(chat, agent.seat, role);
         else transfer(chat, { seat: agent.seat });
       },

@@ -23,6 +23,7 @@ export interface Schedule {
 
 export interface Policy {
   default_queue: string;
+  idle_close_after?: string;
   skills?: string[];
   class?: { name: string }[];
   queue: Queue[];

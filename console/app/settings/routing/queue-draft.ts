@@ -14,6 +14,12 @@ export function queueDraft(policy: Policy, queue: Queue): QueueDraft {
   return { queue, desk: named(policy.desk?.queue, queue.name) ?? {}, isDefault: policy.default_queue === queue.name };
 }
 
+/** A new queue keeps conversations as the default queue does. */
+export function workflowOf(policy: Policy): Partial<Queue> {
+  const { async, assignee_wait, quiet_after, mail_quiet_after, auto_close_after, assign_mail, team_access } = named(policy.queue, policy.default_queue) ?? {};
+  return async ? { async, assignee_wait, quiet_after, mail_quiet_after, auto_close_after, assign_mail, team_access } : {};
+}
+
 /** The queues for calls. A conversation that stays open for days would otherwise keep them from its agent. */
 const interruptingCalls = ({ queue }: Policy, own: string): string[] =>
   queue.filter((one) => one.exclusive && !one.async && !one.interrupted_by?.length && one.name !== own).map(({ name }) => name);

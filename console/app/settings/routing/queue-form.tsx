@@ -12,12 +12,14 @@ import { type Agent, AI_SKILL } from "../team/roster";
 import { t } from "./messages";
 import { identifierOf, LabelFields, queueOptions } from "./names";
 import { changePolicy, type Policy, type Queue, queueLabel, same } from "./policy";
-import { queueChanges, type QueueDraft, queueDraft, withHours } from "./queue-draft";
+import { queueChanges, type QueueDraft, queueDraft, withHours, workflowOf } from "./queue-draft";
 import { PEOPLE_ONLY, Steps } from "./steps";
 
 const SELECTIONS = ["longest-idle", "round-robin", "best-skilled", "least-skilled", "least-loaded", "random"];
 const CLOSED = ["refuse", "wait", "overflow"] as const;
 const CODES_MAX = 15;
+/** What only an asynchronous queue has. */
+const LIVE = { async: undefined, assignee_wait: undefined, auto_close_after: undefined, assign_mail: undefined, team_access: undefined, mail_quiet_after: undefined };
 
 interface PartProps {
   policy: Policy;
@@ -34,12 +36,41 @@ function Mode({ queue, set }: Omit<PartProps, "policy">): VNode {
           <Field label={t(`mode-${mode}`)} hint={t(`mode-${mode}-hint`)}>
             <input
               type="radio" name="mode" value={mode} checked={!!queue.async === (mode === "async")}
-              onChange={() => set(mode === "async" ? { ...queue, async: true } : { ...queue, async: undefined, assignee_wait: undefined })}
+              onChange={() => set(mode === "async" ? { ...queue, async: true } : { ...queue, ...LIVE })}
             />
           </Field>
         ))}
       </div>
     </fieldset>
+  );
+}
+
+/** How agents keep conversations, and when those close by themselves. */
+function Workflow({ policy, queue, set }: PartProps): VNode {
+  const bind = binder(queue, set);
+  const { auto_close_after: after, quiet_after: quietAfter } = queue;
+  const mode = after === undefined ? "" : after === "never" ? "never" : "after";
+  const modes: Option[] = [["never", t("never")], ["after", t("auto-close-after")], ["", t("auto-close-idle", { time: policy.idle_close_after ?? "48h" })]];
+  return (
+    <>
+      <div class="fields">
+        <DurationField label={t("field-assignee_wait")} hint={t("hint-assignee_wait")} placeholder="2min" {...bind("assignee_wait")} />
+        <DurationField
+          label={t("field-quiet_after")} hint={t("hint-quiet_after")} placeholder={t("never")} {...bind("quiet_after")}
+          set={(time) => set({ ...queue, quiet_after: time, mail_quiet_after: time && queue.mail_quiet_after })}
+        />
+        {quietAfter && <DurationField label={t("field-mail_quiet_after")} placeholder={quietAfter} {...bind("mail_quiet_after")} />}
+      </div>
+      <div class="fields">
+        <SelectField
+          label={t("field-auto_close")} hint={t("hint-auto_close")} name="auto_close" options={modes} value={mode}
+          set={(chosen) => bind("auto_close_after").set(chosen === "after" ? "24h" : chosen || undefined)}
+        />
+        {mode === "after" && <DurationField label={t("field-auto_close_after")} {...bind("auto_close_after")} set={(time = "24h") => bind("auto_close_after").set(time)} />}
+      </div>
+      <CheckField label={t("field-assign_mail")} {...bind("assign_mail")} set={(on) => bind("assign_mail").set(on || undefined)} />
+      <CheckField label={t("field-team_access")} {...bind("team_access")} set={(on) => bind("team_access").set(on || undefined)} />
+    </>
   );
 }
 
@@ -104,14 +135,14 @@ export function QueueForm({ policy, agents, entry, writable, place, saved }: Que
   const [{ first, warned }] = useState(() => {
     // AI agents serve a new queue only if somebody chooses that.
     const step = policy.skills?.includes(AI_SKILL) ? [{ name: "people", who: PEOPLE_ONLY }] : undefined;
-    return { first: queueDraft(policy, entry ?? { name: "", step }), warned: new Set<string>() };
+    return { first: queueDraft(policy, entry ?? { name: "", ...workflowOf(policy), step }), warned: new Set<string>() };
   });
   const [draft, setDraft] = useState(first);
   const { queue, desk } = draft;
   const setQueue = (changed: Queue): void => setDraft({ ...draft, queue: changed });
   const setDesk = (changed: QueueDraft["desk"]): void => setDraft({ ...draft, desk: changed });
   const [bind, bindDesk] = [binder(queue, setQueue), binder(desk, setDesk)];
-  const duration = (key: "offer_timeout" | "wrap_up" | "overdue_after" | "gives_up_after" | "quiet_after" | "assignee_wait", placeholder: string): VNode =>
+  const duration = (key: "offer_timeout" | "wrap_up" | "overdue_after" | "gives_up_after", placeholder: string): VNode =>
     <DurationField label={t(`field-${key}`)} hint={t.has(`hint-${key}`) ? t(`hint-${key}`) : undefined} placeholder={placeholder} {...bind(key)} />;
   const title = entry ? queueLabel(policy, entry.name) : t("add-queue");
   async function save(): Promise<void> {
@@ -140,7 +171,7 @@ export function QueueForm({ policy, agents, entry, writable, place, saved }: Que
           </div>
           <div class="fields">{duration("offer_timeout", "20s")}{duration("wrap_up", "0s")}</div>
           <div class="fields">{duration("overdue_after", t("never"))}{duration("gives_up_after", t("never"))}</div>
-          {queue.async && <div class="fields">{duration("assignee_wait", "2min")}{duration("quiet_after", t("default"))}</div>}
+          {queue.async && <Workflow policy={policy} queue={queue} set={setQueue} />}
         </Section>
         <Advanced id="queue-advanced">
           <div class="fields">

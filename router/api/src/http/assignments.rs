@@ -13,9 +13,7 @@ use serde::Serialize;
 use tidegate_core::tenant::ContactStatus;
 use tidegate_core::{OwnerRole, Tenant};
 use tidegate_http::Problem;
-use tidegate_model::name::{Level, SkillName};
-use tidegate_model::policy::Queue;
-use tidegate_model::{ConversationId, QueueName, SeatId, TenantId, Timestamp};
+use tidegate_model::{ConversationId, SeatId, TenantId, Timestamp};
 use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
 
@@ -87,6 +85,9 @@ pub(super) struct ListedConversation {
     /// The agent who serves or keeps it, as a decimal string.
     agent: Option<String>,
     assignment: Assignment,
+    /// In the list `all`: whether the agent may read it, and `take` it from a colleague who is not serving it now.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    team_access: bool,
     /// Whether the row has the following fields, as far as they are known. See `summaries_since`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     summarised: bool,
@@ -116,6 +117,7 @@ struct Entry {
     waiting_since: Option<Timestamp>,
     is_overdue: bool,
     agent: Option<SeatId>,
+    has_team_access: bool,
 }
 
 impl Entry {
@@ -126,6 +128,7 @@ impl Entry {
             waiting_since: contact.filter(|_| status.state().slug() == "waiting").and_then(|open| open.requested_at),
             is_overdue: contact.is_some_and(|open| open.overdue),
             agent: serving.or(status.assignee()),
+            has_team_access: false,
             status,
         }
     }
@@ -206,7 +209,8 @@ pub(super) async fn list(
 
 /// A list's entries; for "all" those from one place of the table on, with the next place. None if the seat has no agent.
 fn entries(machine: &Tenant, seat: SeatId, list: List, from: u32) -> Option<(Vec<Entry>, Option<u32>)> {
-    let (agent, mut found, mut next) = (machine.agent(seat)?, Vec::new(), None);
+    machine.agent(seat)?;
+    let (mut found, mut next) = (Vec::new(), None);
     match list {
         List::Mine => {
             found.extend(
@@ -218,15 +222,15 @@ fn entries(machine: &Tenant, seat: SeatId, list: List, from: u32) -> Option<(Vec
             found.extend(waiting.map(|(since, status)| Entry { waiting_since: Some(since), ..Entry::of(machine, status) }));
         }
         List::All => {
-            let has = |name: &str, least: Level| {
-                agent.skills.iter().any(|(skill, level)| *skill == SkillName::of(name) && level.0 >= least.0)
-            };
-            let can_serve = |queue: &&Queue| queue.steps.iter().any(|step| step.admits(has));
-            let queues = machine.base_policy().into_iter().flat_map(|policy| &policy.queues).filter(can_serve);
-            let queues: Vec<_> = queues.map(|queue| QueueName::of(&queue.name)).collect();
+            let queues = machine.queues_of(seat);
+            let shared = machine.team_queues_of(seat);
             next = machine.browse(from, PLACES, |view| {
                 if view.contact.is_some_and(|open| queues.contains(&open.queue)) {
-                    found.extend(machine.contact_status(view.conversation).map(|status| Entry::of(machine, status)));
+                    let entry = |status: ContactStatus| Entry {
+                        has_team_access: shared.contains(&status.queue()),
+                        ..Entry::of(machine, status)
+                    };
+                    found.extend(machine.contact_status(view.conversation).map(entry));
                 }
                 found.len() <= LISTED_MAX
             });
@@ -266,7 +270,7 @@ async fn rows(
     let mut summaries = summaries::read(api, tenant, wanted).await;
     let names = Names::read(api, tenant).await?;
     let accounts = api.configured_accounts(tenant);
-    let row = |Entry { status, waiting_since, is_overdue, agent }: &Entry| {
+    let row = |Entry { status, waiting_since, is_overdue, agent, has_team_access }: &Entry| {
         let (account, summary) =
             (accounts.iter().find(|one| one.account == status.account()), summaries.remove(&status.conversation()));
         let (summarised, summary) = (summary.is_some(), summary.unwrap_or_default());
@@ -286,6 +290,7 @@ async fn rows(
             overdue: *is_overdue,
             agent: agent.map(|seat| seat.0.to_string()),
             assignment: status.into(),
+            team_access: *has_team_access,
             summarised,
             customer_name: summary.customer_name,
             preview: summary.preview,

@@ -79,7 +79,7 @@ fn guarded() -> Vec<Op> {
     let place = vec![("tenant", true, integer(1, u64::from(u32::MAX))), ("seat", true, pattern(shape::decimal(u64::MAX)))];
     let agent = token(shape::words(&[Role::Agent.word()]), place);
     let by_role = Role::ALL.map(|role| (role.word(), if role == Role::Agent { "CreateAgentToken" } else { "CreateStaffToken" }));
-    let rotate = [("grace_s", false, integer(0, GRACE_S_MAX))];
+    let rotate = [("grace_s", false, integer(0, GRACE_S_MAX)), ("life_s", false, integer(LIFE_S_MIN, LIFE_S_MAX))];
     let draw = [("life_s", false, integer(LIFE_S_MIN, DESK_LIFE_S_MAX))];
     vec![
         post("/v1/tokens", tokens::create)
@@ -88,7 +88,7 @@ fn guarded() -> Vec<Op> {
             .says(
                 "The secret appears only in this response. A token cannot have more permissions than its creator. An agent \
                  token needs a tenant and a seat. Other tokens have no seat; without a tenant (or with 0) they cover the whole \
-                 node.",
+                 node. It expires after `life_s`, by default after 90 days.",
             )
             .needs(Permission::ManageTokens)
             .keyed(false)
@@ -112,6 +112,7 @@ fn guarded() -> Vec<Op> {
         post("/v1/tokens/{id}/rotate", tokens::rotate)
             .audited("token.rotate")
             .named("access", "rotateToken", "Rotate a token's secret; the old one stays valid for a grace period")
+            .says("With `life_s`, the token lasts that long from now. Otherwise it expires as before.")
             .needs(Permission::ManageTokens)
             .keyed(false)
             .reads("RotateToken", shape::object(&rotate))
@@ -577,6 +578,7 @@ fn people() -> Vec<Op> {
                 "already-open",
                 "answer-owed",
                 "not-async",
+                "no-recipient",
                 "unfit",
                 "no-policy",
                 "limit-reached",

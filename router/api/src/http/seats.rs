@@ -350,7 +350,10 @@ fn read(fields: &Fields, clock: (Timestamp, i64)) -> Result<Act, Problem> {
         Word::SignIn => SeatAct::SignIn,
         Word::SignOut => SeatAct::SignOut,
         Word::Ready => SeatAct::Ready,
-        Word::Pause => SeatAct::Pause { reason: reason("reason")? },
+        Word::Pause => {
+            let text = fields.text("reason", 1..=NAME_BYTES_MAX)?;
+            return fields.end().map(|()| Act::Explained(SeatAct::Pause { reason: ReasonName::of(&text) }, text));
+        }
         Word::Accept => SeatAct::Accept { offer: offer()? },
         Word::Decline => {
             let (offer, text) = (offer()?, fields.text("reason", 1..=NAME_BYTES_MAX)?);
@@ -509,8 +512,12 @@ async fn check_assignment(api: &Api, tenant: TenantId, input: SeatInput<'_>, is_
     if let SeatAct::Take { conversation, .. } = input.act
         && !is_supervisor
         && !node.is_assignee(tenant, input.seat, conversation).await.map_err(port)?
+        && !node.has_team_access(tenant, input.seat, conversation).await.map_err(port)?
     {
-        return Err(Problem::of("unfit", "an agent can take only a conversation whose assignee they are"));
+        return Err(Problem::of(
+            "unfit",
+            "an agent can take only a conversation whose assignee they are, or one of a queue with team_access",
+        ));
     }
     Ok(())
 }

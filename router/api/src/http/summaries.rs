@@ -60,7 +60,10 @@ impl Summary {
         for item in items {
             let text = if item.is_erased() { "" } else { std::str::from_utf8(&item.body).unwrap_or_default() };
             match item.item {
-                Item::Began { .. } => (unanswered, question, summary.reference) = (0, None, None),
+                Item::Began { .. } => {
+                    (unanswered, question, summary.reference) = (0, None, None);
+                    summary.tags.clear();
+                }
                 Item::FromCustomer | Item::FileFromCustomer => {
                     unanswered += 1;
                     (summary.preview, question) = (Preview::of(item, "customer", unanswered), Some((item, unanswered)));
@@ -147,17 +150,29 @@ pub(super) async fn read(api: &Api, tenant: TenantId, mut conversations: Vec<Con
         if Instant::now() > until {
             break;
         }
-        let Ok(items) = ends(api, tenant, conversation, n).await else { continue };
+        let Ok(mut items) = ends(api, tenant, conversation, n).await else { continue };
         let mut summary = Summary::of(&items, sender(api, tenant, &items).await.as_deref());
+        // A ticket has the name of the conversation that it came from.
+        let mut named = conversation;
+        if let Some(from) = ticket_origin(&items) {
+            let first = node.any_transcript(tenant, from, 0, FIRST_ITEMS as usize).await.unwrap_or_default();
+            summary.customer_name = Summary::of(&first, sender(api, tenant, &first).await.as_deref()).customer_name;
+            (named, items) = (from, first);
+        }
         // A provider's name for the customer is only in memory, where erasure does not reach it.
         if summary.customer_name.is_none() && !items.iter().any(TranscriptItem::is_erased) {
-            let context = SeatPort::context(node, tenant, conversation).await;
+            let context = SeatPort::context(node, tenant, named).await;
             summary.customer_name = context.and_then(|context| filled(&context.customer?));
         }
-        summary.customer_name = saved_name(api, tenant, (conversation, customer), summary.customer_name.take()).await;
+        summary.customer_name = saved_name(api, tenant, (named, customer), summary.customer_name.take()).await;
         found.insert(conversation, summary);
     }
     found
+}
+
+/// The customer's conversation, if these are the first items of a ticket.
+pub(super) fn ticket_origin(items: &[TranscriptItem]) -> Option<ConversationId> {
+    if let Item::Order { from, .. } = items.first()?.item { Some(from) } else { None }
 }
 
 /// The first and the last items of a transcript whose newest is `n`.
@@ -203,6 +218,15 @@ mod tests {
         let item =
             |(n, (item, body)): (u32, &(Item, &[u8]))| TranscriptItem { n, at: Timestamp(0), item: *item, body: (*body).into() };
         Summary::of(&(1..).zip(items).map(item).collect::<Vec<_>>(), None)
+    }
+
+    #[test]
+    fn a_new_contact_begins_without_tags() {
+        let tags = annotation::tags_text(&["damaged".to_owned()]);
+        let mut items: Vec<(Item, &[u8])> = vec![(Item::Annotated { kind: Annotation::Tags }, tags.as_bytes())];
+        assert_eq!(summary(&items).tags, ["damaged"]);
+        items.push((Item::Began { contact: tidegate_model::ContactId(2) }, &[]));
+        assert!(summary(&items).tags.is_empty());
     }
 
     #[test]

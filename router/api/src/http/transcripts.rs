@@ -108,6 +108,7 @@ pub(super) struct TranscriptRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     messages: Option<Vec<u32>>,
     /// With `call`: `started`, `dialled`, `answered`, `ended`, `unreachable`, `held`, `resumed`, `recording_started` or `recording_paused`.
+    /// With `other`: `customer_ended_chat`, after which the contact stays open, or `closed_automatically`.
     #[serde(skip_serializing_if = "Option::is_none")]
     event: Option<&'static str>,
     /// With `profile`: `name`, `email` and `attributes`, as the customer's page gave them.
@@ -118,7 +119,7 @@ pub(super) struct TranscriptRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     task: Option<serde_json::Value>,
-    /// With `tags`: all that the conversation has from then on.
+    /// With `tags`: all that the contact has from then on.
     #[serde(skip_serializing_if = "Option::is_none")]
     tags: Option<Vec<String>>,
     /// With `tool_call`, `form`, `picture` and `video`, unless the step has nothing to tell staff.
@@ -417,6 +418,8 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         Item::FileFromSeat { seat: by } => TranscriptRow { seat: seat(by), file: file(), ..row(RowKind::FromSeat) },
         Item::Assigned { seat: to } => TranscriptRow { seat: seat(to), ..row(RowKind::Assigned) },
         Item::Transferred => row(RowKind::Transferred),
+        Item::CustomerEndedChat => TranscriptRow { event: Some("customer_ended_chat"), ..row(RowKind::Other) },
+        Item::ClosedAutomatically => TranscriptRow { event: Some("closed_automatically"), ..row(RowKind::Other) },
         Item::Ended { exit } => {
             let built_in = built_in_reasons().find(|text| ReasonName::of(text) == exit.reason());
             let reason = built_in.map(str::to_owned).or_else(|| names.text(exit.reason().0));

@@ -92,6 +92,8 @@ const NOT_CONNECTED: u8 = 50;
 const ABANDONED_IN_MENU: u8 = 51;
 const MERGED: u8 = 52;
 const IN_REPLY_TO: u8 = 53;
+const CUSTOMER_ENDED_CHAT: u8 = 54;
+const CLOSED_AUTOMATICALLY: u8 = 55;
 
 /// Exits by their number in the index; a refusal's reason follows.
 const EXITS: [Exit; 8] = [
@@ -168,6 +170,8 @@ impl Thread {
             }
             Item::Assigned { seat } => self.tagged(ASSIGNED, seat.0),
             Item::Transferred => self.items.push(TRANSFERRED),
+            Item::CustomerEndedChat => self.items.push(CUSTOMER_ENDED_CHAT),
+            Item::ClosedAutomatically => self.items.push(CLOSED_AUTOMATICALLY),
             Item::Joined { seat, role } => {
                 self.tagged(JOINED, seat.0);
                 self.items.push(role as u8);
@@ -451,6 +455,8 @@ impl Walk<'_> {
             }
             CANCELLED => Item::Ended { exit: Exit::Cancelled(ReasonName(self.word()?)) },
             MISSED => Item::Ended { exit: Exit::Missed },
+            CUSTOMER_ENDED_CHAT => Item::CustomerEndedChat,
+            CLOSED_AUTOMATICALLY => Item::ClosedAutomatically,
             NOT_CONNECTED => Item::Ended { exit: Exit::NotConnected(ReasonName(self.word()?)) },
             ABANDONED_IN_MENU => Item::Ended { exit: Exit::AbandonedInMenu },
             PENDING => {
@@ -581,7 +587,7 @@ mod tests {
             proptest::sample::select(super::Annotation::ALL).prop_map(|kind| Item::Annotated { kind }),
             any::<u64>().prop_map(|s| Item::FileFromSeat { seat: SeatId(s) }),
             any::<u64>().prop_map(|s| Item::Assigned { seat: SeatId(s) }),
-            Just(Item::Transferred),
+            proptest::sample::select(&[Item::Transferred, Item::CustomerEndedChat, Item::ClosedAutomatically][..]),
             any::<u64>().prop_map(|s| Item::Whispered { seat: SeatId(s) }),
             (any::<u64>(), 0_usize..5).prop_map(|(s, role)| Item::Joined { seat: SeatId(s), role: Role::ALL[role] }),
             (any::<u64>(), 0_usize..5).prop_map(|(s, role)| Item::Left { seat: SeatId(s), role: Role::ALL[role] }),

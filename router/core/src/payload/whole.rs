@@ -3,8 +3,9 @@
 use super::PAYLOAD_BYTES_MAX;
 use crate::compat;
 use crate::fields::Malformed;
-use crate::policy::{Options, WholePolicy};
+use crate::policy::{Options, WholePolicy, Workflow};
 use crate::sections::{Reader, Writer};
+use alloc::string::String;
 use alloc::vec::Vec;
 use tidegate_model::internal::since;
 
@@ -19,6 +20,7 @@ const DEADLINES_IN_OPENING_HOURS: u8 = 5;
 const PEAK_PLANS: u8 = 6;
 const ASYNC_QUEUES: u8 = 7;
 const OUTBOUND_RESERVES: u8 = 8;
+const WORKFLOWS: u8 = 9;
 
 pub(crate) fn whole_policy(policy: &WholePolicy, version: u32) -> Vec<u8> {
     if version < since::SECTIONS {
@@ -44,6 +46,9 @@ pub(crate) fn whole_policy(policy: &WholePolicy, version: u32) -> Vec<u8> {
     sections.value_if(!peak_plans.is_empty(), PEAK_PLANS, peak_plans);
     sections.value_if(!async_queues.is_empty(), ASYNC_QUEUES, async_queues);
     sections.value_if(!outbound_reserves.is_empty(), OUTBOUND_RESERVES, outbound_reserves);
+    let workflows = async_queues.iter().map(|(name, queue)| (name, queue.workflow));
+    let workflows: Vec<_> = workflows.filter(|(_, workflow)| *workflow != Workflow::default()).collect();
+    sections.value_if(!workflows.is_empty(), WORKFLOWS, &workflows);
     sections.end();
     bytes
 }
@@ -68,7 +73,7 @@ pub(crate) fn read_stored_policy(bytes: &[u8]) -> Option<WholePolicy> {
 
 fn read_sections(bytes: &[u8]) -> Result<WholePolicy, Malformed> {
     let mut sections = Reader(bytes);
-    let policy = WholePolicy {
+    let mut policy = WholePolicy {
         base: sections.value(BASE)?.ok_or(Malformed)?,
         is_random: sections.value_or_default(RANDOM)?,
         routing: sections.value_or_default(QUEUE_ROUTING)?,
@@ -80,5 +85,9 @@ fn read_sections(bytes: &[u8]) -> Result<WholePolicy, Malformed> {
         async_queues: sections.value_or_default(ASYNC_QUEUES)?,
         outbound_reserves: sections.value_or_default(OUTBOUND_RESERVES)?,
     };
+    let workflows: Vec<(String, Workflow)> = sections.value_or_default(WORKFLOWS)?;
+    for (name, workflow) in workflows {
+        policy.async_queues.get_mut(&name).ok_or(Malformed)?.workflow = workflow;
+    }
     sections.end().map(|()| policy)
 }

@@ -23,6 +23,7 @@ pub use crate::compat::{
     check, encode, encode_with_options, encode_with_peak_plans, parse, parse_whole, parse_with_options, parse_with_peak_plans,
 };
 pub use asynchronous::AsyncQueue;
+pub(crate) use asynchronous::{AutoClose, Workflow};
 pub use check::PolicyFault;
 pub use nearest::nearest;
 pub use options::Options;

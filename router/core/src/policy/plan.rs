@@ -6,7 +6,7 @@
 use super::capacity::Capacity;
 use super::check::PolicyFault;
 use super::places::Places;
-use super::{AsyncQueue, Options, QueueRouting, StepRouting, WholePolicy};
+use super::{AsyncQueue, Options, QueueRouting, StepRouting, WholePolicy, Workflow};
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -120,6 +120,12 @@ pub(crate) struct Plan {
 }
 
 impl QueuePlan {
+    /// The defaults in a live queue.
+    #[inline]
+    pub(crate) fn workflow(&self) -> Workflow {
+        self.asynchronous.map(|settings| settings.workflow).unwrap_or_default()
+    }
+
     pub(crate) fn is_open(&self, policy: &Policy, at: Timestamp) -> bool {
         self.hours.is_none_or(|hours| policy.hours[usize::from(hours)].is_open(at.shifted(self.clock_offset_ms)))
     }

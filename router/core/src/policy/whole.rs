@@ -90,7 +90,9 @@ impl WholePolicy {
     pub fn newest_setting(&self) -> Option<(u32, String)> {
         let routed = self.base.queues.iter().find(|queue| self.routing.contains_key(&queue.name));
         let asynchronous = self.base.queues.iter().find(|queue| self.async_queues.contains_key(&queue.name));
+        let workflow = self.async_queues.iter().find_map(|(name, queue)| Some((name, queue.workflow.changed_key()?)));
         let settings = [
+            workflow.map(|(queue, key)| (since::OWED_WORK, alloc::format!("queue \"{queue}\".{key}"))),
             self.outbound_reserves
                 .keys()
                 .next()

@@ -9,7 +9,7 @@
 
 use super::Tenant;
 use super::dialogue::Start;
-use super::inbound::{Asked, idle_close_after};
+use super::inbound::Asked;
 use super::state::{Conversation, NOWHERE, Owner};
 use crate::fields::Malformed;
 use crate::policy::capacity::UNITS_MAX;
@@ -19,6 +19,7 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::{Choice, TicketSlot};
+use tidegate_model::internal::since;
 use tidegate_model::output::{Chain, Item, LimitKind, Presence, Refusal, SeatNotice, Wake};
 use tidegate_model::record::Exit;
 use tidegate_model::{ContactId, ConversationId, Millis, ReasonName, SeatId, Timestamp};
@@ -90,15 +91,57 @@ impl Tenant {
         self.assignee(slot).filter(|seat| !self.assignments.away.contains(seat) && !self.seat_access(*seat).disabled)
     }
 
-    fn is_signed_in(&self, seat: SeatId) -> bool {
+    pub(super) fn is_signed_in(&self, seat: SeatId) -> bool {
         self.seat_slot(seat).and_then(|slot| self.seats.get(slot)).is_some_and(|seat| seat.signed_in())
     }
 
-    /// Whether this agent could be the assignee of this contact in this queue. Calls, callbacks and tickets are live in any queue.
+    /// Whether this agent could be the assignee of this contact in this queue. Calls and callbacks are live in any queue.
     #[inline]
     fn can_keep(&self, slot: u32, queue: u16, seat: SeatId) -> bool {
         let is_async = self.plan.as_ref().is_some_and(|plan| plan.queues[usize::from(queue)].asynchronous.is_some());
-        is_async && !self.is_call(slot) && !self.is_order(slot) && self.seat_slot(seat).is_some() && !self.is_ai(seat)
+        let is_live = || self.is_call(slot) || (self.is_order(slot) && self.version < since::TICKET_REPLIES);
+        is_async && !is_live() && self.seat_slot(seat).is_some() && !self.is_ai(seat)
+    }
+
+    /// Whether this is an e-mail thread, and not a ticket that came from one.
+    pub(super) fn is_mail(&self, slot: u32) -> bool {
+        let Some(c) = self.conversations.get(slot).filter(|c| self.mailboxes.retry_for(c.account).is_some()) else { return false };
+        // A chat's account gets e-mail too, when a reply that was mailed to its visitor bounces.
+        let is_chat = self.version >= since::OWED_WORK && self.can_be_asked(c.account);
+        !is_chat && !self.is_order(slot)
+    }
+
+    /// Whether a served contact can be transferred to this agent while they are signed out.
+    pub(super) fn can_wait_for(&self, slot: u32, seat: SeatId) -> bool {
+        let is_reachable = !self.assignments.away.contains(&seat) && !self.seat_access(seat).disabled && !self.is_ai(seat);
+        let is_deferred = self.is_mail(slot) || self.is_order(slot);
+        self.version >= since::OWED_WORK && is_reachable && is_deferred && self.is_keepable(slot)
+    }
+
+    /// A transferred contact becomes that of the agent whom it names, who is signed out.
+    pub(super) fn wait_for_absent(&mut self, slot: u32, asked: &Asked, seniority: Timestamp) {
+        self.assign(slot, asked.preferred);
+        self.reserve_for_assignee(slot, asked.queue);
+        if let Some(c) = self.conversations.get_mut(slot) {
+            c.dialogue.has_woken = true;
+        }
+        self.enqueue_for_assignee(slot, asked, seniority);
+    }
+
+    /// Whether this offer is of an e-mail that its agent gets without accepting.
+    #[inline]
+    pub(super) fn is_assigned_at_once(&self, choice: &Choice) -> bool {
+        let slot = self.ticket_owner[choice.ticket.0 as usize];
+        let (Some(plan), Some(c)) = (&self.plan, self.conversations.get(slot)) else { return false };
+        plan.queues[usize::from(c.queue)].workflow().assigns_mail
+            && self.is_mail(slot)
+            && self.can_keep(slot, c.queue, choice.seat_id)
+    }
+
+    /// Names the agent to whom a follow-up returns, in a conversation without a contact; none for anyone.
+    pub(super) fn set_last_assignee(&mut self, slot: u32, seat: SeatId) {
+        self.assign(slot, seat);
+        self.assignments.open.remove(&(seat, slot));
     }
 
     /// Whether the agent who serves this contact can keep it without a claim.
@@ -134,7 +177,7 @@ impl Tenant {
         }
     }
 
-    fn tell_assignee(&mut self, slot: u32, seat: SeatId) {
+    pub(super) fn tell_assignee(&mut self, slot: u32, seat: SeatId) {
         if let Some(c) = self.conversations.get(slot).filter(|_| self.is_signed_in(seat)) {
             self.notify(seat, SeatNotice::Assignment { conversation: c.id });
         }
@@ -260,7 +303,7 @@ impl Tenant {
 
     /// When a pending contact wakes or closes.
     pub(super) fn pending_deadline(&self, plan: &Plan, slot: u32, c: &Conversation) -> Timestamp {
-        self.wakes_at(slot).unwrap_or_else(|| c.last_event_at + idle_close_after(plan, c))
+        self.wakes_at(slot).unwrap_or_else(|| if self.is_order(slot) { Timestamp::NEVER } else { self.idle_at(plan, slot, c) })
     }
 
     pub(super) fn wakes_at(&self, slot: u32) -> Option<Timestamp> {
@@ -271,6 +314,9 @@ impl Tenant {
     pub(super) fn close_by_timer(&mut self, slot: u32) {
         let claim = self.conversations.get(slot).map_or(NOWHERE, |c| c.engagement);
         self.report(slot, tidegate_model::output::Progress::ClosedByTimer);
+        if self.version >= since::OWED_WORK {
+            self.item(slot, Item::ClosedAutomatically);
+        }
         self.exit(slot, Exit::Served);
         self.release(claim);
     }
@@ -282,9 +328,9 @@ impl Tenant {
         }
     }
 
-    /// Its assignee has left, so a snooze would keep an unanswered customer out of everybody's sight.
+    /// Its assignee has left, so a snooze would keep an unanswered customer or a ticket out of everybody's sight.
     pub(super) fn end_snooze_if_owed(&mut self, slot: u32) {
-        if self.conversations.get(slot).is_some_and(|c| !c.dialogue.is_answered) {
+        if self.is_order(slot) || self.conversations.get(slot).is_some_and(|c| !c.dialogue.is_answered) {
             self.wake_if_pending(slot, Wake::Snooze);
         }
     }
@@ -308,9 +354,11 @@ impl Tenant {
     }
 
     fn reserve_for_assignee(&mut self, slot: u32, queue: u16) {
-        let (Some(plan), Some(c)) = (&self.plan, self.conversations.get(slot)) else { return };
-        let is_mail = self.mailboxes.retry_for(c.account).is_some();
-        let until = wait::assignee_until(&plan.queues[usize::from(queue)], plan.policy.base(), self.at, is_mail);
+        let Some(plan) = &self.plan else { return };
+        // A ticket waits as an e-mail does, until it is nearly due.
+        let can_wait = self.is_mail(slot) || self.is_ticket_on_time(slot);
+        let until = wait::assignee_until(&plan.queues[usize::from(queue)], plan.policy.base(), self.at, can_wait);
+        let until = until.min(self.order_next(slot).unwrap_or(Timestamp::NEVER));
         if let Some(of) = self.assignments.all.get_mut(&slot) {
             of.reserved_until = Some(until);
         }
@@ -395,9 +443,11 @@ impl Tenant {
         let slot = self.conversation_slot(conversation).ok_or(Refusal::NotOpen)?;
         let c = self.conversations.get(slot).ok_or(Refusal::NotOpen)?;
         self.probe(c.id);
-        let is_theirs = self.assignee(slot).map_or(c.owner == Owner::Pending, |assignee| assignee == agent.id);
+        let may_replace = |assignee| assignee == agent.id || self.has_team_access(agent.id, conversation);
+        let is_theirs = self.assignee(slot).map_or(c.owner == Owner::Pending, may_replace);
+        let can_be_resumed = c.owner != Owner::Nobody && self.version >= since::TICKET_REPLIES;
         let take = match c.owner {
-            _ if agent.is_ai() || self.is_order(slot) || self.is_call(slot) => return Err(Refusal::Unfit),
+            _ if agent.is_ai() || (self.is_order(slot) && !can_be_resumed) || self.is_call(slot) => return Err(Refusal::Unfit),
             Owner::Nobody if contact.is_none() || c.dialogue.contact != contact => return Err(Refusal::NotOpen),
             Owner::Nobody => Take::Reopen { conversation: slot, asked: self.plan_reopening(c, agent.id)? },
             _ if c.contact != contact => return Err(Refusal::AlreadyOpen),
@@ -425,6 +475,9 @@ impl Tenant {
                 conversation
             }
             Take::Resume { conversation } => {
+                if self.assignee(conversation).is_some_and(|colleague| colleague != id) {
+                    self.assign(conversation, id);
+                }
                 match self.conversations.get(conversation).map(|c| c.owner) {
                     Some(Owner::Pending) => self.wake(conversation, Wake::Resumed),
                     Some(Owner::Aside) => self.comes_back(conversation),

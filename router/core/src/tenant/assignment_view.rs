@@ -4,6 +4,7 @@ use super::Tenant;
 use super::state::{NOWHERE, Owner};
 use alloc::vec::Vec;
 use tidegate_matcher::market::LaneId;
+use tidegate_model::name::{Level, SkillName};
 use tidegate_model::record::Direction;
 use tidegate_model::{AccountId, ContactId, ConversationId, QueueName, SeatId, Timestamp};
 
@@ -147,6 +148,29 @@ impl Tenant {
     /// Whether this agent is the assignee of the conversation's open contact, or else of its last one. O(log conversations).
     pub fn is_assignee(&self, seat: SeatId, conversation: ConversationId) -> bool {
         self.conversation_slot(conversation).and_then(|slot| self.assignee(slot)) == Some(seat)
+    }
+
+    /// The queues that an agent has the skills for, at any step. O(steps of the policy).
+    pub fn queues_of(&self, seat: SeatId) -> Vec<QueueName> {
+        let (Some(agent), Some(policy)) = (self.agent(seat), self.base_policy()) else { return Vec::new() };
+        let has =
+            |name: &str, least: Level| agent.skills.iter().any(|(skill, level)| *skill == SkillName::of(name) && *level >= least);
+        let served = policy.queues.iter().filter(|queue| queue.steps.iter().any(|step| step.admits(has)));
+        served.map(|queue| QueueName::of(&queue.name)).collect()
+    }
+
+    /// Those of a person's queues that have `team_access`.
+    pub fn team_queues_of(&self, seat: SeatId) -> Vec<QueueName> {
+        let Some(plan) = self.plan.as_ref().filter(|_| !self.is_ai(seat)) else { return Vec::new() };
+        let mut queues = self.queues_of(seat);
+        queues.retain(|name| plan.queue(*name).is_some_and(|queue| plan.queues[usize::from(queue)].workflow().has_team_access));
+        queues
+    }
+
+    /// Whether the conversation's open contact, or else its last one, is in one of the agent's [team queues](Self::team_queues_of).
+    pub fn has_team_access(&self, seat: SeatId, conversation: ConversationId) -> bool {
+        let found = self.conversation_slot(conversation).and_then(|slot| self.conversations.get(slot));
+        found.is_some_and(|c| self.team_queues_of(seat).contains(&c.queue_name))
     }
 
     /// Up to `max` written contacts that are next in line in asynchronous queues, and that this signed-in agent has the skills for.

@@ -202,7 +202,9 @@ impl Tenant {
             return;
         };
         let Some(after) = self.capacity().and_then(|capacity| capacity.quiet_after(engagement.queue)) else { return };
-        let until = self.at + after;
+        let queue = self.plan.as_ref().and_then(|plan| plan.queues.get(usize::from(plan.queue(engagement.queue)?)));
+        let for_mail = queue.and_then(|queue| queue.workflow().mail_quiet_after).filter(|_| self.is_mail(engagement.conversation));
+        let until = self.at + for_mail.unwrap_or(after);
         if let Some(engagement) = self.engagements.get_mut(slot) {
             self.timers.set(&mut engagement.timer, Timed::Engagement(slot), until);
             self.dirty_engagements.mark(slot);

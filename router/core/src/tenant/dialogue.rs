@@ -26,11 +26,11 @@ pub(crate) struct Dialogue {
     /// The contact; none if it began before version 10.
     pub(super) contact: ContactId,
     /// The transcript number of a person's last reply, until it bounces; 0 for none.
-    last_reply: u32,
+    pub(super) last_reply: u32,
     /// Replies that have not bounced. Speaking on a call counts as one.
     replies: u8,
     pub(super) direction: Direction,
-    began_as_call: bool,
+    pub(super) began_as_call: bool,
     is_follow_up: bool,
     has_written: bool,
     /// Whether the customer is owed nothing.
@@ -69,6 +69,11 @@ impl Dialogue {
     /// Whether only the customer can move the contact on.
     pub(super) const fn waits_for_customer(&self) -> bool {
         self.is_answered && !self.needs_agent
+    }
+
+    /// Whether the customer waits for an agent's reply, or an agent has yet to act. One who only opened a chat waits for none.
+    pub(super) fn expects_agent(&self) -> bool {
+        self.needs_agent || (!self.is_answered && (self.has_written || self.has_woken || self.direction != Direction::Inbound))
     }
 
     /// Whether the customer came in writing, so that a callback is a written reply and no call.
@@ -186,9 +191,11 @@ impl Tenant {
 
     /// A message did not reach the customer. If it was a person's last reply, the answer is owed again.
     pub(super) fn undelivered(&mut self, slot: u32, n: u32, why: Undelivered) {
-        // No agent can do anything about a provider that takes no more answers.
-        let can_be_repeated = !matches!(why, Undelivered::Spent | Undelivered::TooLate);
-        let Some(c) = self.conversations.get(slot).filter(|c| can_be_repeated && c.dialogue.last_reply == n) else { return };
+        self.bounce_to_ticket(slot, Some(n), why);
+        // No agent can repeat a reply to a provider that takes no more. An assignee must still learn that the customer has none.
+        let is_owed = !matches!(why, Undelivered::Spent | Undelivered::TooLate)
+            || (self.version >= since::OWED_WORK && self.assignee(slot).is_some());
+        let Some(c) = self.conversations.get(slot).filter(|c| is_owed && c.dialogue.last_reply == n) else { return };
         let is_kept = self.mailboxes.retry_for(c.account).is_some() || self.assignee(slot).is_some();
         if c.owner != Owner::Nobody {
             self.reply_bounced(slot);
@@ -204,6 +211,7 @@ impl Tenant {
         }
         self.owe_answer(slot);
         self.wake_if_pending(slot, Wake::Bounce);
+        self.review_idle_time(slot);
     }
 
     /// The request of an internal contact in the queue and class of the last one. Opening hours and queue lengths do not apply.

@@ -146,6 +146,9 @@ impl Tenant {
         self.fold_clock(&mut chain);
         self.routing.fold(&mut chain);
         self.assignments.fold(&mut chain);
+        if !self.ticket_replies.is_empty() {
+            chain.bytes(&postcard::to_extend(&self.ticket_replies, alloc::vec::Vec::new()).unwrap_or_default());
+        }
         self.schedule.fold(&mut chain);
         self.deskless.iter().for_each(|seat| chain.word(seat.0));
         for (seat, changes) in &self.ai_changes {

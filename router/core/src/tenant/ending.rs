@@ -97,6 +97,7 @@ impl Tenant {
         self.emit(Output::Contact(record));
         self.await_follow_up(slot, served);
         if self.is_order(slot) {
+            self.end_ticket_replies(slot, if served { seat } else { SeatId::NONE });
             self.order_left(slot, record.contact, served);
         } else if served {
             self.remember(customer, seat);

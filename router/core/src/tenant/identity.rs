@@ -317,11 +317,18 @@ impl Tenant {
     }
 
     /// As [`Self::linked`], for whoever serves or keeps the conversation now; `None` for everybody else: the right to read a
-    /// customer's history comes and goes with his contact.
+    /// customer's history comes and goes with his contact. A ticket has the conversation that it came from, and that one's others.
     pub fn linked_for(&self, seat: SeatId, conversation: ConversationId) -> Option<Vec<LinkedView>> {
         let seat = self.seats.get(self.seat_slot(seat)?)?;
         let mut engaged = seat.engaged.iter().filter_map(|slot| self.engagements.get(*slot));
         let is_kept = self.contact_status(conversation).is_some_and(|status| status.assignee() == Some(seat.id));
-        (is_kept || engaged.any(|e| e.conversation_id == conversation && e.stage.in_service())).then(|| self.linked(conversation))
+        if !is_kept && !engaged.any(|e| e.conversation_id == conversation && e.stage.in_service()) {
+            return None;
+        }
+        let Some(origin) = self.conversation_slot(conversation).and_then(|slot| self.ticket_origin(slot)) else {
+            return Some(self.linked(conversation));
+        };
+        let own = self.account_of(origin).map(|account| LinkedView { conversation: origin, account, by: Vec::new() });
+        Some(own.into_iter().chain(self.linked(origin)).collect())
     }
 }

@@ -78,6 +78,7 @@ enum Act {
         is_voicemail: bool,
     },
     Leave,
+    EndChat,
     Fail,
     CallBack {
         after: Millis,
@@ -172,7 +173,7 @@ impl Tenant {
             InboundAct::Message { .. } | InboundAct::LateMessage { .. } | InboundAct::Reply { .. } | InboundAct::File { .. } => {
                 let file = matches!(inbound.act, InboundAct::File { .. });
                 let item = if file { Item::FileFromCustomer } else { Item::FromCustomer };
-                if owner == Owner::Nobody {
+                if owner == Owner::Nobody && !self.answers_ticket(inbound.conversation) {
                     self.plan_opening(resident, &default(), asked).map(|opening| Act::Open { opening, item })
                 } else {
                     Ok(Act::Say { item })
@@ -183,6 +184,7 @@ impl Tenant {
                     Origin::ThirdParty | Origin::Bounce if !self.has_outcomes() => Err(Refusal::Malformed),
                     Origin::Agent if self.seat_slot(request.preferred).is_none() => Err(Refusal::UnknownSeat),
                     Origin::Agent if self.effects.room() == 0 => Err(Refusal::Limit(LimitKind::Effects)),
+                    Origin::Person | Origin::Program | Origin::Bounce if self.answers_ticket(inbound.conversation) => Ok(None),
                     Origin::Person | Origin::Program if owner == Owner::Nobody => self
                         .plan_opening(resident.filter(|_| *origin == Origin::Person), request, asked)
                         .map(|opening| Some(Begins::Inbound(opening))),
@@ -243,6 +245,9 @@ impl Tenant {
             },
             InboundAct::Leave if owner == Owner::Nobody => Err(Refusal::NotOpen),
             InboundAct::Leave => Ok(Act::Leave),
+            InboundAct::EndChat if self.version < since::OWED_WORK => Err(Refusal::Malformed),
+            InboundAct::EndChat if owner == Owner::Nobody => Err(Refusal::NotOpen),
+            InboundAct::EndChat => Ok(Act::EndChat),
             InboundAct::Fail if self.version < since::FAILED_CALLS => Err(Refusal::Malformed),
             InboundAct::Fail if owner == Owner::Nobody => Err(Refusal::NotOpen),
             InboundAct::Fail => Ok(Act::Fail),
@@ -381,6 +386,7 @@ impl Tenant {
                 self.customer_wrote(slot);
                 self.rearm(slot);
                 self.customer_speaks(slot);
+                self.pass_to_ticket(slot, item);
             }
             Act::Mail { origin, agent, retry_minutes, begins } => {
                 self.mailboxes.set(change.account, retry_minutes);
@@ -398,6 +404,7 @@ impl Tenant {
                 self.rearm(slot);
             }
             Act::Leave => self.customer_leaves(slot),
+            Act::EndChat => self.end_chat(slot),
             Act::Fail => self.cut_contact(slot, tidegate_model::record::Exit::Failed),
             Act::CallBack { after } => self.call_back(slot, self.at + after),
             Act::Annotate(kind) => {
@@ -593,6 +600,11 @@ impl Tenant {
             Owner::Nobody if order.is_none() => self.follow_up_until(c),
             _ => None,
         });
+        let kept = kept.map(|at| at.min(order.unwrap_or(Timestamp::NEVER)));
+        let Some(c) = self.conversations.get(slot) else { return };
+        // Silence ends no order, and no call. A call keeps a deadline all the same, as every open contact does.
+        let on_call = (self.calls.has(c.id) || self.videos.contains(&slot)).then(|| self.at + Millis(3_600_000));
+        let idle = order.or(on_call).unwrap_or_else(|| self.idle_at(plan, slot, c));
         let starts_at = self.starts_at(slot);
         let patient = callback.is_some() || order.is_some();
         let waiting = self.conversations.get(slot).filter(|c| c.owner == Owner::Lane);
@@ -600,9 +612,6 @@ impl Tenant {
             .map_or(Timestamp::NEVER, |c| wait::deadline(&plan.queues[usize::from(c.queue)], &self.wait_of(slot, c, patient)));
         let latest = self.timer_horizon(slot, self.at);
         let Some(c) = self.conversations.get_mut(slot) else { return };
-        // Silence ends no order, and no call. A call keeps a deadline all the same, as every open contact does.
-        let on_call = (self.calls.has(c.id) || self.videos.contains(&slot)).then(|| self.at + Millis(3_600_000));
-        let idle = order.or(on_call).unwrap_or_else(|| c.last_event_at + idle_close_after(plan, c));
         let deadline = match c.owner {
             Owner::Lane => {
                 // From version 7, inactivity does not end a contact that waits.

@@ -8,6 +8,7 @@ use super::state::Conversation;
 use alloc::collections::BTreeMap;
 use tidegate_model::mail::Origin;
 use tidegate_model::output::{Chain, Item, Refusal, Wake};
+use tidegate_model::provider::Undelivered;
 use tidegate_model::{AccountId, Millis, SeatId};
 
 /// The accounts that have had an e-mail, with the minutes for which their replies are tried.
@@ -68,13 +69,22 @@ impl Tenant {
         let n = self.conversations.get(slot).map_or(0, |c| c.n + 1);
         self.mail_items(slot, origin, agent);
         match origin {
-            Origin::Person | Origin::Program => self.customer_wrote(slot),
-            Origin::Agent => self.customer_answered(slot, n),
+            Origin::Person | Origin::Program => {
+                self.customer_wrote(slot);
+                self.pass_to_ticket(slot, Item::FromCustomer);
+            }
+            Origin::Agent => {
+                self.take_last_word(slot);
+                self.customer_answered(slot, n);
+            }
             Origin::ThirdParty => {
                 self.set_needs_agent(slot, true);
                 self.wake_if_pending(slot, Wake::ThirdParty);
             }
-            Origin::Bounce => self.reply_bounced(slot),
+            Origin::Bounce => {
+                self.bounce_to_ticket(slot, None, Undelivered::Refused);
+                self.reply_bounced(slot);
+            }
             _ => {}
         }
         self.rearm(slot);

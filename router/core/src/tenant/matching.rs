@@ -200,7 +200,8 @@ impl Tenant {
             Change::LookOn { from, left } => self.look_on(from, left),
             Change::Offer { face, choice, again } => {
                 let before = self.engagements.room();
-                let returning = self.is_return(&choice).then(|| self.engagements.next_slot());
+                let returning =
+                    (self.is_return(&choice) || self.is_assigned_at_once(&choice)).then(|| self.engagements.next_slot());
                 self.offer(face, &choice);
                 if let Some(engagement) = returning {
                     self.accept(engagement);
@@ -545,6 +546,7 @@ impl Tenant {
         c.step = carry.step;
         let (owner, contact) = (c.owner, c.contact);
         if matches!(owner, Owner::Seat | Owner::Aside | Owner::Pending) {
+            self.review_idle_time(slot);
             return false;
         }
         self.queue_lengths[usize::from(carry.asked.queue)] += 1;

@@ -43,6 +43,7 @@ mod matching;
 mod names;
 mod order;
 mod outbox;
+mod owed;
 mod peak;
 mod residence;
 mod room;
@@ -54,6 +55,7 @@ mod snapshot;
 mod snapshot_old;
 mod state;
 mod task;
+mod ticket_reply;
 mod timing;
 mod video;
 mod views;
@@ -160,6 +162,8 @@ pub struct Tenant {
     videos: alloc::collections::BTreeSet<u32>,
     assignments: assignment::Assignments,
     recently_closed: closed::RecentlyClosed,
+    /// By the slot of the ticket's own conversation.
+    ticket_replies: alloc::collections::BTreeMap<u32, ticket_reply::TicketReply>,
     schedule: schedule::Schedule,
     /// Agents who are signed in without a desk.
     deskless: BTreeSet<SeatId>,
@@ -261,6 +265,7 @@ impl Tenant {
             videos: alloc::collections::BTreeSet::new(),
             assignments: assignment::Assignments::default(),
             recently_closed: closed::RecentlyClosed::default(),
+            ticket_replies: alloc::collections::BTreeMap::new(),
             schedule: schedule::Schedule::default(),
             deskless: BTreeSet::new(),
             ai_changes: BTreeMap::new(),

@@ -11,6 +11,7 @@ use super::state::{Conversation, Extra, Owner, Step};
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_model::input::FirstOwner;
+use tidegate_model::internal::since;
 use tidegate_model::name::mix;
 use tidegate_model::output::{Item, Life, LimitKind, Output, Refusal};
 use tidegate_model::survey::{Question, Questions, Word};
@@ -21,7 +22,7 @@ pub const ORDERS_MAX: u32 = 1 << 16;
 /// How often a late order is told again.
 const TOLD_AGAIN_AFTER: Millis = Millis(24 * 3_600_000);
 /// How long the customer has to say whether it is solved.
-const ANSWERED_WITHIN: Millis = Millis(7 * 24 * 3_600_000);
+pub(super) const ANSWERED_WITHIN: Millis = Millis(7 * 24 * 3_600_000);
 /// How long an order that begins again waits for a free ticket before it asks again.
 const AGAIN_AFTER: Millis = Millis(60_000);
 
@@ -119,6 +120,16 @@ impl Tenant {
     /// When the order of a conversation changes by itself, if it is one.
     pub(super) fn order_next(&self, slot: u32) -> Option<Timestamp> {
         self.beside.orders.get(&slot).map(Order::next)
+    }
+
+    /// The customer's conversation, if this one is a ticket's own.
+    pub(super) fn ticket_origin(&self, slot: u32) -> Option<ConversationId> {
+        self.beside.orders.get(&slot).map(|order| order.from)
+    }
+
+    /// Whether a conversation is a ticket that is not yet nearly due.
+    pub(super) fn is_ticket_on_time(&self, slot: u32) -> bool {
+        self.beside.orders.get(&slot).is_some_and(|order| order.stage == OrderStage::OnTime)
     }
 
     /// Whether a customer's thread is still needed by an order that came of it.
@@ -310,6 +321,11 @@ impl Tenant {
 
     /// A waiting order goes before whatever is not overdue.
     fn hurry(&mut self, slot: u32) {
+        // It has waited for an assignee who is signed out.
+        let is_aside = self.conversations.get(slot).is_some_and(|c| c.owner == Owner::Aside);
+        if is_aside && self.version >= since::TICKET_REPLIES && self.may_come_back(slot) {
+            self.comes_back(slot);
+        }
         let Some(c) = self.conversations.get_mut(slot).filter(|c| c.owner == Owner::Lane && !c.overdue) else { return };
         c.overdue = true;
         let contact = c.contact;

@@ -162,6 +162,11 @@ impl Tenant {
                 if self.guest_role(engagement).is_some_and(|role| !role.is_open()) {
                     return Err(Refusal::Unfit);
                 }
+                let conversation = self.engagements.get(engagement).map_or(NOWHERE, |e| e.conversation);
+                let is_plain = matches!(content, Content::Text | Content::File);
+                if self.replies_as_ticket(conversation) && !(is_plain && self.ticket_recipient(conversation).is_some()) {
+                    return Err(Refusal::NoRecipient);
+                }
                 if self.effects.room() == 0 {
                     return Err(Refusal::Limit(LimitKind::Effects));
                 }
@@ -287,7 +292,8 @@ impl Tenant {
             }
             TransferTo::Seat(seat) => {
                 let target = self.seat_slot(seat).and_then(|s| self.seats.get(s)).ok_or(Refusal::UnknownSeat)?;
-                if !target.signed_in() {
+                let can_wait = || self.engagements.get(engagement).is_some_and(|e| self.can_wait_for(e.conversation, seat));
+                if !target.signed_in() && !can_wait() {
                     return Err(Refusal::NotSignedIn);
                 }
                 // Naming a colleague overrides skills, but not who may serve the customer's class or how much an agent can carry.
@@ -608,8 +614,13 @@ impl Tenant {
         self.dirty_conversations.mark(conversation);
         let n = self.conversations.get(conversation).map_or(0, |c| c.n + 1);
         match content {
-            Content::Text => self.item(conversation, Item::FromSeat { seat }),
-            Content::File => self.item(conversation, Item::FileFromSeat { seat }),
+            Content::Text | Content::File => {
+                let item = if matches!(content, Content::Text) { Item::FromSeat { seat } } else { Item::FileFromSeat { seat } };
+                self.item(conversation, item);
+                if self.replies_as_ticket(conversation) {
+                    self.reply_from_ticket(conversation, item);
+                }
+            }
             Content::Mail => self.mail_items(conversation, Origin::Agent, seat),
             Content::Forward => {
                 self.item(conversation, Item::Mail { seat, automatic: false });
@@ -620,7 +631,11 @@ impl Tenant {
         self.set_needs_agent(conversation, false);
         if !matches!(content, Content::Forward) {
             self.customer_answered(conversation, if is_ai { 0 } else { n });
+            self.take_last_word(conversation);
             self.expect_customer(slot);
+        }
+        if self.is_keepable(conversation) {
+            self.review_idle_time(conversation);
         }
         (contact, self.conversations.get(conversation).map_or(0, |c| c.n))
     }
@@ -708,9 +723,13 @@ impl Tenant {
             self.forget_replies(conversation);
         }
         let seniority = self.conversations.get(conversation).map_or(self.at, |c| c.requested_at);
-        self.enqueue_with_offer(conversation, asked, seniority, from);
-        if let Some(from) = from {
-            self.transferred(conversation, from, asked.preferred, why.is_some());
+        if !asked.preferred.is_none() && !self.is_signed_in(asked.preferred) {
+            self.wait_for_absent(conversation, asked, seniority);
+        } else {
+            self.enqueue_with_offer(conversation, asked, seniority, from);
+            if let Some(from) = from {
+                self.transferred(conversation, from, asked.preferred, why.is_some());
+            }
         }
         self.end_segment(slot);
         contact

@@ -50,6 +50,7 @@ const VIDEOS: u8 = 19;
 const CAMPAIGNS: u8 = 20;
 const RECENTLY_CLOSED: u8 = 21;
 const TASKS: u8 = 22;
+const TICKET_REPLIES: u8 = 23;
 
 /// Why bytes are no snapshot of a tenant.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -114,6 +115,7 @@ impl Tenant {
         sections.value_if(!self.recently_closed.is_empty(), RECENTLY_CLOSED, &self.recently_closed);
         let tasks: Vec<u32> = dialogues.iter().filter(|(_, dialogue)| dialogue.is_task).map(|(slot, _)| *slot).collect();
         sections.value_if(!tasks.is_empty(), TASKS, &tasks);
+        sections.value_if(!self.ticket_replies.is_empty(), TICKET_REPLIES, &self.ticket_replies);
         sections.end();
     }
 
@@ -154,6 +156,7 @@ impl Tenant {
         t.campaigns = sections.value_or_default(CAMPAIGNS)?;
         t.recently_closed = sections.value_or_default(RECENTLY_CLOSED)?;
         t.restore_tasks(sections.value_or_default(TASKS)?)?;
+        t.ticket_replies = sections.value_or_default(TICKET_REPLIES)?;
         sections.end().map_err(|_| unreadable("cut short, or an unknown section"))?;
         if records.0.is_empty() { Ok(t) } else { Err(unreadable("records")) }
     }

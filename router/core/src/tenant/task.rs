@@ -101,7 +101,12 @@ impl Tenant {
                 Ok(Change::Update { contact, routing: self.plan_reroute(plan, c, queue, class, skills)?, data })
             }
             TaskAction::Cancel { contact, .. } if named(contact)?.owner == Owner::Seat => Err(Refusal::Unfit),
-            TaskAction::Cancel { reason, .. } => Ok(Change::Cancel { reason }),
+            TaskAction::ForceCancel { contact, .. }
+                if named(contact).map(|c| c.owner == Owner::Seat && self.calls.has(c.id))? =>
+            {
+                Err(Refusal::Unfit)
+            }
+            TaskAction::Cancel { reason, .. } | TaskAction::ForceCancel { reason, .. } => Ok(Change::Cancel { reason }),
             _ => Err(Refusal::Malformed),
         }
     }
@@ -181,6 +186,9 @@ impl Tenant {
                     Some(asked) => self.reroute(slot, asked),
                     None => {}
                 }
+            }
+            Change::Cancel { reason } if self.conversations.get(slot).is_some_and(|c| c.owner == Owner::Seat) => {
+                self.cut_contact(slot, Exit::Cancelled(reason));
             }
             Change::Cancel { reason } => {
                 self.withdraw_offers(slot, Rescind::CustomerLeft);

@@ -3,7 +3,6 @@
 //! One deadline a record; what is due is read from the record when it fires, in a fixed order. Each fire is planned on an
 //! untouched state like any input.
 
-use super::inbound::idle_close_after;
 use super::state::{Owner, Stage, Step};
 use super::{Delta, Tenant};
 use crate::policy::wait::{self, WaitDue};
@@ -27,6 +26,7 @@ pub(super) enum Change {
     NextStep { conversation: u32, step: u8 },
     OfferExpired { engagement: u32 },
     ComesBack { conversation: u32 },
+    Unanswerable { conversation: u32 },
     SnoozeOver { conversation: u32 },
     CloseByTimer { conversation: u32 },
     OrderDue { conversation: u32 },
@@ -60,7 +60,7 @@ impl Tenant {
         };
         let held =
             is_order || self.calls.has(c.id) || self.has_video(slot) || (c.owner == Owner::Nobody && self.awaits_order(c.id));
-        let idle = !held && c.last_event_at + idle_close_after(plan, c) <= self.at;
+        let idle = !held && self.idle_at(plan, slot, c) <= self.at;
         // The customer of an interrupted claim is waiting, too.
         let is_interrupted = || self.engagements.get(c.engagement).is_some_and(|e| e.stage == Stage::Interrupted);
         match c.owner {
@@ -74,7 +74,7 @@ impl Tenant {
             Owner::Seat if idle && self.is_keepable(slot) && c.dialogue.waits_for_customer() => {
                 Change::CloseByTimer { conversation }
             }
-            Owner::Seat if idle && self.is_keepable(slot) => Change::Requeue { engagement: c.engagement },
+            Owner::Seat if idle && (self.is_keepable(slot) || self.is_owed(slot)) => Change::Requeue { engagement: c.engagement },
             Owner::Bot if idle => Change::Exit { conversation, exit: Exit::TimedOut },
             Owner::Manual if idle => Change::Exit { conversation, exit: Exit::Failed },
             Owner::Seat if idle && self.keeps_live() && is_interrupted() => Change::Requeue { engagement: c.engagement },
@@ -82,7 +82,11 @@ impl Tenant {
             Owner::Aside if self.may_come_back(slot) => Change::ComesBack { conversation },
             Owner::Aside if self.starts_at(slot).is_some() => Change::Rearm { conversation },
             Owner::Aside if idle && !self.is_called_back(slot) && self.absent_assignee_until(slot).is_none() => {
-                Change::Exit { conversation, exit: Exit::TimedOut }
+                if self.is_owed(slot) {
+                    Change::Unanswerable { conversation }
+                } else {
+                    Change::Exit { conversation, exit: Exit::TimedOut }
+                }
             }
             Owner::Lane => {
                 let queue = &plan.queues[usize::from(c.queue)];
@@ -137,6 +141,7 @@ impl Tenant {
                 }
             }
             Change::ComesBack { conversation } => self.comes_back(conversation),
+            Change::Unanswerable { conversation } => self.release_unanswerable(conversation),
             Change::SnoozeOver { conversation } => self.wake_if_pending(conversation, Wake::Snooze),
             Change::CloseByTimer { conversation } => self.close_by_timer(conversation),
             Change::OrderDue { conversation } => self.order_is_due(conversation),

@@ -316,7 +316,8 @@ impl Tenant {
             let lapses = self.liveness.exclusions.deadline(TicketSlot(c.ticket)) != Timestamp::NEVER;
             let just_waits = self.keeps_live() && c.owner == Owner::Lane && !lapses;
             let timed = c.timer.deadline != Timestamp::NEVER || c.owner == Owner::Offer || just_waits;
-            if !c.contact.is_none() && !timed && self.steps.is_empty() && self.backlog.is_empty() {
+            let never_closes = || self.plan.as_ref().is_some_and(|plan| self.idle_at(plan, slot, c) == Timestamp::NEVER);
+            if !c.contact.is_none() && !timed && self.steps.is_empty() && self.backlog.is_empty() && !never_closes() {
                 return Err("I3: an open contact has no deadline");
             }
         }

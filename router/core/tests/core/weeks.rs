@@ -22,7 +22,9 @@ const ASSIGNEE_WAIT: Millis = Millis(HOUR);
 
 fn policy(variant: u64) -> String {
     let more = ["quiet_after = '10min'\nwrap_up = '30s'", "offer_to = 2\noverdue_after = '5min'", "interrupted_by = ['live']"];
-    format!("{POLICY}assignee_wait = '1h'\n{}", more[variant as usize % more.len()])
+    let workflow = ["", "auto_close_after = 'never'", "auto_close_after = '3h'", "assign_mail = true", "team_access = true"];
+    let (more, workflow) = (more[variant as usize % more.len()], workflow[variant as usize % workflow.len()]);
+    format!("{POLICY}assignee_wait = '1h'\n{more}\n{workflow}\n[[order_kind]]\nname = 'refund'\nqueue = 'inbox'\ndue = '2d'\n")
 }
 
 struct Week {
@@ -42,11 +44,22 @@ impl Week {
         mix(self.state) % bound
     }
 
+    fn is_ignored_in_inbox(&self, conversation: ConversationId) -> bool {
+        let is_in_inbox = self.floor.tenant.contact_status(conversation).is_some_and(|of| of.queue() == QueueName::of("inbox"));
+        is_in_inbox && self.ignored.contains(&conversation) && !self.excused.contains(&conversation)
+    }
+
     fn customer(&mut self, id: u64, agent: u64) {
         let (conversation, account) = (u128::from(id), if id % 2 == 0 { WEB } else { PUSH });
         let head = self.floor.tenant.transcript_head(ConversationId(conversation)).unwrap_or(0);
         let n = head.saturating_sub(self.below(4) as u32);
         _ = match self.below(12) {
+            0 if account == WEB => {
+                let was_ignored = self.is_ignored_in_inbox(ConversationId(conversation));
+                let outcome = self.floor.customer(account, conversation, InboundAct::EndChat);
+                assert!(!was_ignored || self.floor.exits().is_empty(), "End chat dropped a message");
+                outcome
+            }
             0 => self.floor.customer(account, conversation, InboundAct::Leave),
             1 => self.floor.customer(account, conversation, InboundAct::Undelivered { n, why: Undelivered::Refused }),
             2 if self.below(4) == 0 => self.floor.customer(account, conversation, InboundAct::CallBack { after: Millis(MINUTE) }),
@@ -70,7 +83,8 @@ impl Week {
             (1..30, Some(open)) => SeatAct::Accept { offer: open.offer },
             (0..4, _) => SeatAct::SignIn,
             (4..9, _) => SeatAct::Ready,
-            (9..17, _) => SeatAct::Send { claim, body: b"It ships today" },
+            (9, _) => SeatAct::Order { claim, kind: ReasonName::of("refund"), urgent: false, note: b"" },
+            (10..17, _) => SeatAct::Send { claim, body: b"It ships today" },
             (17..22, _) => SeatAct::Snooze { claim, until: None },
             (22, _) => SeatAct::Snooze { claim, until: Some(self.floor.now() + Millis(1 + self.below(3 * DAY))) },
             (23..26, _) => SeatAct::End { claim },
@@ -87,11 +101,17 @@ impl Week {
             (37, _) => [SeatAct::LinkDown, SeatAct::LinkUp, SeatAct::Pause { reason: ReasonName::NONE }][self.below(3) as usize],
             _ => SeatAct::SignOut,
         };
-        let kept = |floor: &Floor| floor.tenant.assigned_to(SeatId(seat)).iter().map(|of| of.contact()).collect::<Vec<_>>();
-        let before = kept(&self.floor);
+        let before = self.floor.tenant.assigned_to(SeatId(seat));
         self.floor.seat(seat, act);
         if act == SeatAct::SignOut {
-            assert_eq!(kept(&self.floor), before, "signing out changed an assignee");
+            for kept in before {
+                let now = self.floor.tenant.contact_status(kept.conversation()).filter(|now| now.contact() == kept.contact());
+                let now = now.expect("signing out ends nothing");
+                // With `assign_mail`, a colleague gets an e-mail that is anyone's without accepting it.
+                let is_passed_on =
+                    kept.state() == ContactState::Waiting && kept.account() == PUSH && now.state() == ContactState::Active;
+                assert!(now.assignee() == Some(SeatId(seat)) || is_passed_on, "signing out changed {kept:?} to {now:?}");
+            }
         }
     }
 

@@ -9,6 +9,7 @@ const CREATE: u8 = 0;
 const CREATE_WITH_BOT: u8 = 1;
 const CANCEL: u8 = 2;
 const ATTEMPT: u8 = 3;
+const FORCE_CANCEL: u8 = 4;
 /// Its three low bits say whether the queue, the class and the skills change.
 const UPDATE: u8 = 8;
 // Each optional field that is set follows its tag, in this order. No action has these numbers.
@@ -50,8 +51,8 @@ impl Writer<'_> {
                 self.out.push(ATTEMPT);
                 self.attempt(act);
             }
-            TaskAction::Cancel { contact, reason } => {
-                self.out.push(CANCEL);
+            TaskAction::Cancel { contact, reason } | TaskAction::ForceCancel { contact, reason } => {
+                self.out.push(if matches!(task.action, TaskAction::Cancel { .. }) { CANCEL } else { FORCE_CANCEL });
                 self.u64(contact.0);
                 self.u64(reason.0);
             }
@@ -76,6 +77,7 @@ impl<'a> Reader<'a> {
             }
             ATTEMPT => TaskAction::Attempt(AttemptStep(self.attempt()?)),
             CANCEL => TaskAction::Cancel { contact: ContactId(self.u64()?), reason: ReasonName(self.u64()?) },
+            FORCE_CANCEL => TaskAction::ForceCancel { contact: ContactId(self.u64()?), reason: ReasonName(self.u64()?) },
             number if number & !7 == UPDATE => {
                 let (contact, request) = (ContactId(self.u64()?), self.request()?);
                 TaskAction::Update {

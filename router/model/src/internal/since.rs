@@ -106,3 +106,10 @@ pub const RECENTLY_CLOSED: u32 = 10;
 pub const COMPLETED_TASKS: u32 = 11;
 /// A task, a ticket or an e-mail may be transferred to a queue that refuses new contacts.
 pub const DEFERRED_TRANSFERS: u32 = 11;
+/// In an asynchronous queue, a customer's End chat, silence or a refused delivery ends no contact that is owed an answer. Queues may
+/// set how they close answered contacts, assign e-mail and share conversations. An e-mail may be transferred to an agent who is signed out.
+pub const OWED_WORK: u32 = 11;
+/// A reply in a ticket goes to its customer, and their answer to the ticket. Tickets may have an assignee.
+pub const TICKET_REPLIES: u32 = 11;
+/// A platform can cancel a contact that an agent is serving.
+pub const FORCED_CANCEL: u32 = 11;

@@ -246,6 +246,10 @@ pub enum Item {
         /// Its number, as the customer's channel gave it.
         n: u32,
     },
+    /// The customer ended the chat. The contact stays open, because they are owed an answer.
+    CustomerEndedChat,
+    /// The customer was answered and wrote no more, and [`Self::Ended`] follows: for agents alone.
+    ClosedAutomatically,
 }
 
 impl Item {
@@ -379,6 +383,8 @@ impl Item {
             }
             Self::HandedOverFor { why } => chain.word(49 | u64::from(why.code()) << 8),
             Self::InReplyTo { n } => chain.word(50 | u64::from(n) << 8),
+            Self::CustomerEndedChat => chain.word(51),
+            Self::ClosedAutomatically => chain.word(52),
             Self::FromThirdParty => chain.word(46),
             Self::ToThirdParty { seat } => {
                 chain.word(47);

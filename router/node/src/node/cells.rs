@@ -168,6 +168,7 @@ by_tenant!(SeatPort {
     snapshot(seat: SeatId) -> BoxFuture<Result<SeatSnapshot, PortError>>;
     status(seat: SeatId) -> BoxFuture<Result<SeatStatus, PortError>>;
     is_assignee(seat: SeatId, conversation: ConversationId) -> BoxFuture<Result<bool, PortError>>;
+    has_team_access(seat: SeatId, conversation: ConversationId) -> BoxFuture<Result<bool, PortError>>;
     list_versions(seat: SeatId) -> BoxFuture<Result<(u64, u64), PortError>>;
     clock() -> BoxFuture<Result<(tidegate_model::Timestamp, i64), PortError>>;
     context(conversation: ConversationId) -> BoxFuture<Option<OfferContext>>;

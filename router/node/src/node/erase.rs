@@ -6,9 +6,12 @@
 use super::{ForgetFiles, NodeHandle};
 use std::collections::BTreeSet;
 use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
+use tidegate_model::output::Item;
 use tidegate_model::port::PortError;
 use tidegate_store::keys::{EraseError, Keys, Whom};
 use tidegate_store::replicated::AT_ONCE;
+
+const PAGE_ITEMS: usize = 256;
 
 /// Who was erased.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -120,7 +123,46 @@ impl NodeHandle {
         Ok(erased)
     }
 
+    /// Their tickets go first, because a ticket's replies are also in its customer's conversation, under the ticket's key.
     async fn erase_one(&self, tenant: TenantId, whom: Whom, keys: &Keys) -> Result<Vec<ConversationId>, EraseError> {
+        let mut erased = Vec::new();
+        for conversation in self.threads_of(tenant, vec![whom], keys).await? {
+            for ticket in self.tickets_of(tenant, conversation).await? {
+                match self.destroy_keys(tenant, Whom::Conversation(ticket), keys).await {
+                    Ok(gone) => erased.extend(gone),
+                    // Nobody has written in it.
+                    Err(EraseError::Unknown) => {}
+                    Err(error) => return Err(error),
+                }
+            }
+        }
+        let own = self.destroy_keys(tenant, whom, keys).await?;
+        Ok([own, erased].concat())
+    }
+
+    /// The conversations of the tickets that were made in this one.
+    async fn tickets_of(&self, tenant: TenantId, conversation: ConversationId) -> Result<Vec<ConversationId>, EraseError> {
+        let logged = self.at(tenant).cell().transcripts().outline(tenant, conversation);
+        let first = logged.first().map_or(u32::MAX, |(n, ..)| *n);
+        let mut items: Vec<Item> = logged.into_iter().map(|(.., item)| item).collect();
+        // The items before those are only in the history.
+        let mut after = 0;
+        while after + 1 < first {
+            let page = match self.any_transcript(tenant, conversation, after, PAGE_ITEMS).await {
+                Ok(page) => page,
+                Err(PortError::Unknown) => break,
+                Err(PortError::AskAgain { .. }) => return Err(EraseError::NoMajority),
+                Err(_) => return Err(EraseError::Disk(std::io::Error::other("a conversation cannot be read; try again"))),
+            };
+            let Some(last) = page.last().filter(|last| last.n > after) else { break };
+            after = last.n;
+            items.extend(page.iter().map(|read| read.item));
+        }
+        let ticket = |item| if let Item::OrderMade { order, .. } = item { Some(order) } else { None };
+        Ok(items.into_iter().filter_map(ticket).collect())
+    }
+
+    async fn destroy_keys(&self, tenant: TenantId, whom: Whom, keys: &Keys) -> Result<Vec<ConversationId>, EraseError> {
         if let Some(cluster) = self.cluster() {
             return cluster.erase(tenant, whom).await;
         }

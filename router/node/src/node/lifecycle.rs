@@ -42,7 +42,11 @@ impl NodeHandle {
             InboundAct::Task(Task { action: TaskAction::Attempt(step), .. }) => {
                 !matches!(AttemptAct::of(*step), AttemptAct::Begin { .. } | AttemptAct::Dial { .. })
             }
-            InboundAct::Leave | InboundAct::Fail | InboundAct::Recording { .. } | InboundAct::Undelivered { .. } => true,
+            InboundAct::Leave
+            | InboundAct::EndChat
+            | InboundAct::Fail
+            | InboundAct::Recording { .. }
+            | InboundAct::Undelivered { .. } => true,
             // These follow a message that was acknowledged, or a reply that was sent. Nobody would give them again.
             InboundAct::File { .. }
             | InboundAct::Prove { .. }

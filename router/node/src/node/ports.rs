@@ -235,6 +235,10 @@ impl SeatPort for NodeHandle {
         Box::pin(self.query(tenant, move |machine| machine.is_assignee(seat, conversation)))
     }
 
+    fn has_team_access(&self, tenant: TenantId, seat: SeatId, conversation: ConversationId) -> BoxFuture<Result<bool, PortError>> {
+        Box::pin(self.query(tenant, move |machine| machine.has_team_access(seat, conversation)))
+    }
+
     fn list_versions(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<(u64, u64), PortError>> {
         let beside = self.inner.beside_lists.get().map_or(0, |version| version(tenant, seat));
         Box::pin(self.query(tenant, move |machine| {

@@ -65,6 +65,9 @@ async fn served(api: &Api, headers: &HeaderMap, conversation: &str, action: &'st
         return Err(Problem::of("foreign-conversation", "the agent does not serve this conversation"));
     }
     note(api, tenant, seat, action, ("conversation", format!("{:032x}", conversation.0))).await?;
+    // A ticket's customer is that of the conversation that it came from.
+    let first = api.node(tenant).any_transcript(tenant, conversation, 0, 1).await.unwrap_or_default();
+    let conversation = crate::http::summaries::ticket_origin(&first).unwrap_or(conversation);
     let found = api.directory(tenant)?.find(&Identity::Conversation(conversation.0)).await;
     Ok((tenant, found.and_then(|found| found.ok_or(Error::UnknownCustomer)).map_err(to_problem)?))
 }

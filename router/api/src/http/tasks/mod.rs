@@ -176,6 +176,7 @@ async fn cancel(Path((tenant, contact)): Path<(String, String)>, sent: Sent) -> 
     let act = async {
         let fields = Fields::read(&ready.body)?;
         let reason = fields.text("reason", 1..=NAME_BYTES_MAX)?;
+        let is_forced = fields.flag("force")?.unwrap_or(false);
         fields.end()?;
         let (account, conversation) = match open_contact(api, tenant, contact).await? {
             Some(view) => (view.account, view.conversation),
@@ -183,7 +184,8 @@ async fn cancel(Path((tenant, contact)): Path<(String, String)>, sent: Sent) -> 
             None => past_contact(api, tenant, contact).await.ok_or_else(conversations::unknown_contact)?,
         };
         names::keep_reason(api, tenant, &reason).await?;
-        let action = TaskAction::Cancel { contact, reason: ReasonName::of(&reason) };
+        let reason = ReasonName::of(&reason);
+        let action = if is_forced { TaskAction::ForceCancel { contact, reason } } else { TaskAction::Cancel { contact, reason } };
         let target = (account, conversation, CustomerId::NONE);
         let outcome = log_task(&ready, tenant, key, target, (action, &TaskData::None), (Times::default(), None)).await?;
         taken(api, tenant, conversation, outcome, true).await?;

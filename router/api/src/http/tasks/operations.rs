@@ -83,11 +83,14 @@ pub(in crate::http) fn operations() -> Vec<Op> {
         .answers::<ContactChanged>(200, "The change is durable.")
         .problems(&["unknown-contact", "not-waiting", "unknown-queue", "unknown-class", "refused-by-rule"]);
     let cancel = post("/v1/tenants/{tenant}/contacts/{contact}/cancel", super::cancel)
-        .named("contacts", "cancelContact", "Cancel a contact that no agent is serving")
-        .says("It ends as `cancelled`, which counts neither as abandoned nor towards the service level.")
+        .named("contacts", "cancelContact", "Cancel a contact")
+        .says(
+            "It ends as `cancelled`, which counts neither as abandoned nor towards the service level. One that an agent is serving \
+             needs `force`, and the agent goes into wrap-up. A call in progress cannot be cancelled.",
+        )
         .changes("/v1/tenants/{tenant}/contacts/{contact}")
         .keyed(true)
-        .reads("CancelContact", shape::object(&[("reason", true, name())]))
+        .reads("CancelContact", shape::object(&[("reason", true, name()), ("force", false, shape::switch())]))
         .answers::<ContactChanged>(200, "The contact has ended.")
         .problems(&["unknown-contact", "not-waiting"]);
     let common = |op: Op| {

@@ -114,6 +114,7 @@ pub(super) fn operations() -> Vec<Op> {
             .says("The contacts that the agent handled, or those of a `conversation` that they serve and of its linked conversations.")
             .query("q", shape::any_text(), "Words and numbers that all occur in a contact.")
             .query("conversation", shape::path_parameter("conversation").0, "A conversation that the agent serves.")
+            .query("scope", shape::words(&["own", "team"]), "`team` adds all contacts of the agent's queues with `team_access`.")
             .query("after", shape::pattern(shape::decimal(u64::MAX)), "`next` of the previous page.")
             .query("max", shape::integer(1, CONTACTS_PAGE), "Contacts on a page; the default is 20.")
             .paged()
@@ -258,7 +259,8 @@ async fn tag(Path(conversation): Path<String>, desk: Desk, headers: HeaderMap, b
 }
 
 async fn contacts(desk: Desk) -> Result<Json<HistoryPage>, Problem> {
-    let (query, mut wanted) = (desk.query(&["q", "conversation", "after", "max"])?, Search::default());
+    let (query, mut wanted) = (desk.query(&["q", "conversation", "scope", "after", "max"])?, Search::default());
+    let is_for_team = query.choice("scope", &[("own", false), ("team", true)])?.unwrap_or(false);
     wanted.text = query.text("q")?.filter(|text| !text.trim().is_empty());
     wanted.with_items = true;
     wanted.max = query.integer("max", 1..=CONTACTS_PAGE, CONTACTS_PAGE)? as usize;
@@ -278,6 +280,10 @@ async fn contacts(desk: Desk) -> Result<Json<HistoryPage>, Problem> {
             let (access, _) = desk.api.seat_access(tenant, seat).await?;
             let tenure = desk.api.read_history(tenant, move |history| history.own_tenure(tenant, seat, access.removals)).await?;
             (wanted.agent, wanted.tenure) = (Some(seat), Some(tenure));
+            if is_for_team {
+                wanted.team_queues =
+                    desk.api.node(tenant).query(tenant, move |machine| machine.team_queues_of(seat)).await.map_err(port)?;
+            }
         }
     }
     desk.audit("history.search", Vec::new()).await?;

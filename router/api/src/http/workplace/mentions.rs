@@ -124,8 +124,8 @@ pub(super) fn operations() -> Vec<Op> {
             .named("desk", "deskMessages", "Read a conversation without a claim")
             .paged()
             .says(
-                "The agent may read one that they serve, keep or kept last, one in their unassigned list, and one in their mentions. \
-                 A read of the last two kinds is in the audit log.",
+                "The agent may read one that they serve, keep or kept last, one in their unassigned list or their mentions, and \
+                 one of their queues with `team_access`. A read of one that is not their own is in the audit log.",
             )
             .query("after", shape::integer(0, u32::MAX.into()), "An item number; 0 starts at the beginning.")
             .query("max", shape::integer(1, PAGE_MAX), "Items of the page; 100 by default.")
@@ -346,11 +346,11 @@ async fn messages(Path(conversation): Path<String>, desk: Desk) -> Result<Json<T
     let rights = desk.api.node(desk.tenant).query(desk.tenant, move |machine| {
         let has_claim = machine.seat_snapshot(seat).is_some_and(|seen| seen.claims.iter().any(|claim| claim.conversation == id));
         let is_own = has_claim || machine.is_assignee(seat, id);
-        (is_own, !is_own && assignments::may_pick(machine, seat, id))
+        (is_own, !is_own && (machine.has_team_access(seat, id) || assignments::may_pick(machine, seat, id)))
     });
-    let (is_own, may_pick) = rights.await.map_err(port)?;
+    let (is_own, is_shared) = rights.await.map_err(port)?;
     if !is_own {
-        if !may_pick && !is_mentioned(&desk, id).await? {
+        if !is_shared && !is_mentioned(&desk, id).await? {
             let detail = "the agent does not serve this conversation, cannot pick it and is not mentioned in it";
             return Err(Problem::of("foreign-conversation", detail));
         }

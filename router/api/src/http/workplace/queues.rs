@@ -95,8 +95,8 @@ fn queue_schema() -> RefOr<Schema> {
             &["length_max", "share", "per_agent_max", "quiet_keeps", "callback_attempts"],
             &shape::integer(0, u32::MAX.into()),
         ),
-        optional(&["exclusive", "async"], &shape::switch()),
-        optional(&["assignee_wait"], &text),
+        optional(&["exclusive", "async", "assign_mail", "team_access"], &shape::switch()),
+        optional(&["assignee_wait", "auto_close_after", "mail_quiet_after"], &text),
         optional(&["replaces", "interrupted_by", "declare_skills"], &shape::array(text.clone())),
         optional(&["step"], &shape::array(named("QueueStep"))),
     ];

@@ -2,8 +2,8 @@
 
 use super::faults::{Declared, Faults, Number};
 use super::who;
-use crate::policy::AsyncQueue;
 use crate::policy::routing::{EVERY_SKILL, QueueRouting, QueueSelection, StepRouting, Unavailable};
+use crate::policy::{AsyncQueue, AutoClose, Workflow};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -50,6 +50,14 @@ pub(super) struct RawQueue {
     is_async: bool,
     #[serde(default)]
     assignee_wait: Option<Spanned<String>>,
+    #[serde(default)]
+    auto_close_after: Option<Spanned<String>>,
+    #[serde(default)]
+    assign_mail: Option<Spanned<bool>>,
+    #[serde(default)]
+    mail_quiet_after: Option<Spanned<String>>,
+    #[serde(default)]
+    team_access: Option<Spanned<bool>>,
     #[serde(default)]
     takes: Option<Spanned<String>>,
     #[serde(default)]
@@ -206,11 +214,40 @@ pub(super) fn routing(raw: &RawQueue, names: &Names<'_>, faults: &mut Faults<'_>
 }
 
 pub(super) fn async_queue(raw: &RawQueue, faults: &mut Faults<'_>) -> Option<AsyncQueue> {
-    if let Some(wait) = raw.assignee_wait.as_ref().filter(|_| !raw.is_async) {
-        faults.add(wait.span().start, "queue.assignee_wait", "has no effect without async".into(), "add async = true".into());
+    if !raw.is_async {
+        let places = [
+            ("queue.assignee_wait", raw.assignee_wait.as_ref().map(Spanned::span)),
+            ("queue.auto_close_after", raw.auto_close_after.as_ref().map(Spanned::span)),
+            ("queue.assign_mail", raw.assign_mail.as_ref().map(Spanned::span)),
+            ("queue.mail_quiet_after", raw.mail_quiet_after.as_ref().map(Spanned::span)),
+            ("queue.team_access", raw.team_access.as_ref().map(Spanned::span)),
+        ];
+        for (field, place) in places.into_iter().filter_map(|(field, place)| Some((field, place?))) {
+            faults.add(place.start, field, "has no effect without async".into(), "add async = true".into());
+        }
+        return None;
     }
-    raw.is_async
-        .then(|| AsyncQueue::default().with_assignee_wait(faults.optional("queue.assignee_wait", raw.assignee_wait.as_ref())))
+    if let (None, Some(after)) = (&raw.quiet_after, &raw.mail_quiet_after) {
+        let problem = "has no effect without quiet_after".into();
+        faults.add(after.span().start, "queue.mail_quiet_after", problem, "add quiet_after = \"5min\"".into());
+    }
+    let auto_close = match &raw.auto_close_after {
+        None => AutoClose::WhenIdle,
+        Some(written) if written.get_ref() == "never" => AutoClose::Never,
+        Some(written) => AutoClose::After(faults.span("queue.auto_close_after", Some(written), Millis(1))),
+    };
+    if let Some(written) = raw.auto_close_after.as_ref().filter(|_| auto_close == AutoClose::After(Millis(0))) {
+        let remedy = "write a longer time, or \"never\"".into();
+        faults.add(written.span().start, "queue.auto_close_after", "would close every conversation at once".into(), remedy);
+    }
+    let mut settings = AsyncQueue::default().with_assignee_wait(faults.optional("queue.assignee_wait", raw.assignee_wait.as_ref()));
+    settings.workflow = Workflow {
+        auto_close,
+        assigns_mail: raw.assign_mail.as_ref().is_some_and(|assigns| *assigns.get_ref()),
+        mail_quiet_after: faults.optional("queue.mail_quiet_after", raw.mail_quiet_after.as_ref()),
+        has_team_access: raw.team_access.as_ref().is_some_and(|has_access| *has_access.get_ref()),
+    };
+    Some(settings)
 }
 
 /// What a quiet contact keeps of its units: all of them, unless the policy says less.

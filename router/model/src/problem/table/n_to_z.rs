@@ -38,6 +38,13 @@ pub(super) const ROWS: &[ProblemType] = &[
         ["Activate one: PUT /v1/tenants/{tenant}/policy.", "先激活策略：PUT /v1/tenants/{tenant}/policy。"],
     ),
     row(
+        "no-recipient",
+        409,
+        ["This reply would reach nobody", "此回复无法送达任何人"],
+        ["The ticket came from a call, or its channel account was removed.", "该工单来自电话，或其渠道账号已被删除。"],
+        ["Write an internal note, and contact the customer in another way.", "请改写内部消息，并通过其他方式联系客户。"],
+    ),
+    row(
         "no-room",
         507,
         ["Not enough storage for this file", "文件存储空间不足"],
@@ -76,10 +83,7 @@ pub(super) const ROWS: &[ProblemType] = &[
         "not-async",
         409,
         ["This conversation cannot be snoozed", "该会话无法暂缓"],
-        [
-            "Its queue is not asynchronous, or it is a call, a callback or a ticket.",
-            "其技能组不是异步技能组，或者它是通话、回呼或工单。",
-        ],
+        ["Its queue is not asynchronous, or it is a call or a callback.", "其技能组不是异步技能组，或者它是通话或回呼。"],
         ["End or transfer it, or set async = true on the queue.", "请结束或转接该会话，或为技能组设置 async = true。"],
     ),
     row(

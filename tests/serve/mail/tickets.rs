@@ -1,0 +1,33 @@
+//! A ticket that was made from an e-mail.
+
+use super::{Shop, WEI, field, letter, local, site, soon, take};
+use crate::serve::conversations::returned;
+use serde_json::{Value, json};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn its_agent_reads_the_thread_and_their_reply_continues_it() {
+    let site = site(&local(""));
+    site.edit("policy.toml", "wrap_up = \"30s\"", "async = true");
+    site.edit("policy.toml", "[desk]", "[[order_kind]]\nname = 'refund'\nqueue = 'support'\n\n[desk]");
+    let shop = Shop::of(site);
+    shop.post(&letter(&format!("Wei Li <{WEI}>"), "a", &[], "The lid is broken."));
+    let super::Agent { mut desk, claim } = shop.serve().await;
+    soon("a ticket", desk.act(json!({ "type": "order", "claim": claim.claim, "kind": "refund" }))).await;
+    let ticket = take(&mut desk).await;
+    soon("the end", desk.end(&claim.claim)).await;
+
+    let others = shop.desk("Chen", "GET", &format!("history?conversation={}", ticket.conversation), &Value::Null).json();
+    assert_eq!(others["others"][0]["conversation"], claim.conversation);
+    let mine = shop.desk("Chen", "GET", "conversations?list=mine&summaries_since=0", &Value::Null).json();
+    assert!(mine["conversations"][0]["customer_name"].as_str().is_some_and(|name| name.contains("Wei")), "{mine}");
+
+    soon("a reply", desk.send_text(&ticket.claim, "Which card was it?")).await;
+    let sent = shop.sent(1).remove(0);
+    assert!(sent.contains("Which card was it?") && sent.contains(WEI), "{sent}");
+    assert_eq!(field(&sent, "In-Reply-To"), "<a@customer.example>");
+    soon("a snooze", desk.snooze(&ticket.claim, None)).await;
+    shop.post(&letter(WEI, "b", &[&format!("References: {}", field(&sent, "Message-ID"))], "The Visa."));
+    assert_eq!(returned(&mut desk).await.conversation, ticket.conversation);
+    let answer = shop.items(&ticket.conversation).into_iter().rfind(|item| item["item"] == "from_customer").expect("the answer");
+    assert!(answer["text"].as_str().is_some_and(|text| text.contains("The Visa.")), "{answer}");
+}
