@@ -30,6 +30,7 @@ mod site;
 mod sockets;
 mod switchboard;
 mod tasks;
+mod team;
 mod tenant;
 mod wait;
 mod workforce;

@@ -5,13 +5,22 @@ use super::script::{parse, print, run, week, year};
 use super::{assert_found, assert_passes, shrunk};
 
 /// `TIDEGATE_SEEDS=1..500` runs another range.
-#[test]
-fn two_hundred_weeks() {
+fn seeds() -> std::ops::Range<u64> {
     let range = std::env::var("TIDEGATE_SEEDS").unwrap_or_else(|_| "1..201".into());
     let (from, to) = range.split_once("..").expect("FROM..TO");
-    for seed in from.parse::<u64>().expect("a number")..to.parse().expect("a number") {
+    from.parse().expect("a number")..to.parse().expect("a number")
+}
+
+#[test]
+fn two_hundred_weeks() {
+    for seed in seeds() {
         assert_passes(&format!("seed {seed}"), &week(seed));
     }
+}
+
+#[test]
+fn a_support_team_loses_nothing_in_two_hundred_weeks() {
+    seeds().for_each(|seed| drop(super::team::assert_loses_nothing(seed)));
 }
 
 #[test]

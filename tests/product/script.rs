@@ -11,8 +11,8 @@ use super::world::World;
 use std::collections::BTreeSet;
 use std::fmt;
 
-const WEEK_MINUTES: u32 = 7 * 24 * 60;
-const WAIT_MINUTES: [u32; 8] = [1, 2, 10, 45, 180, 600, 1_000, 3_000];
+pub(crate) const WEEK_MINUTES: u32 = 7 * 24 * 60;
+pub(crate) const WAIT_MINUTES: [u32; 8] = [1, 2, 10, 45, 180, 600, 1_000, 3_000];
 const CUSTOMERS: u32 = 2 * Channel::OF_CUSTOMERS.len() as u32;
 
 #[derive(Clone, Copy)]
@@ -67,10 +67,10 @@ pub(crate) fn print(script: &[Step]) -> String {
 }
 
 /// SplitMix64, written out so that no update of a library changes a seed's script.
-struct Random(u64);
+pub(crate) struct Random(pub u64);
 
 impl Random {
-    fn below(&mut self, bound: u32) -> u32 {
+    pub(crate) fn below(&mut self, bound: u32) -> u32 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
