@@ -225,7 +225,7 @@ class Centre:
     def answer_mail(self):
         self.go_ready()
         self.sh("swaks --server 127.0.0.1:2525 --from wei@example.com --to support@shop.example --silent")
-        self.act("send", claim=self.accept()["offer"], text="It is on its way.")
+        self.act("send", claim=self.claim()["claim"], text="It is on its way.")
 
     def claim(self, seat=1):
         return until(lambda: self.api(f"seats/{seat}")["claims"])[0]
